@@ -49,6 +49,18 @@ std::uint64_t SecondsNow() {
 
 std::uint32_t Narrow(std::uint64_t position) { return static_cast<std::uint32_t>(position); }
 
+// Small pieces on their way to the file; empty between two appends. Not a segment's own, for
+// thousands may be open.
+thread_local std::string piece_buffer;
+
+// Empties it, and keeps no more than a little of its memory.
+template <typename T>
+void Reuse(std::vector<T>& items) {
+  constexpr std::size_t kKeptMax = 16;
+  items.clear();
+  if (items.capacity() > kKeptMax) items.shrink_to_fit();
+}
+
 }  // namespace
 
 Result<std::shared_ptr<Segment>> Segment::Create(std::shared_ptr<SegmentDirectory> directory,
@@ -94,17 +106,17 @@ rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
 }
 
 rocksdb::IOStatus Segment::FlushBuffer() {
-  if (buffer_.empty()) return rocksdb::IOStatus::OK();
-  const rocksdb::IOStatus written = AppendToFile(buffer_);
-  buffer_.clear();
+  if (piece_buffer.empty()) return rocksdb::IOStatus::OK();
+  const rocksdb::IOStatus written = AppendToFile(piece_buffer);
+  piece_buffer.clear();
   return written;
 }
 
 rocksdb::IOStatus Segment::Write(std::string_view text) {
   written_ += text.size();
   if (text.size() <= kCopiedBytesMax) {
-    buffer_.append(text);
-    return buffer_.size() < kBufferBytes ? rocksdb::IOStatus::OK() : FlushBuffer();
+    piece_buffer.append(text);
+    return piece_buffer.size() < kBufferBytes ? rocksdb::IOStatus::OK() : FlushBuffer();
   }
   rocksdb::IOStatus status = FlushBuffer();
   return status.ok() ? AppendToFile(text) : status;
@@ -151,7 +163,9 @@ rocksdb::IOStatus Segment::Append(std::span<const Batch> batches) {
   while (!batches.empty() && status.ok()) {
     batches = batches.subspan(WriteBlock(batches, status));
   }
-  return status.ok() ? FlushBuffer() : status;
+  if (status.ok()) status = FlushBuffer();
+  piece_buffer.clear();
+  return status;
 }
 
 void Segment::Publish() {
@@ -164,13 +178,12 @@ void Segment::Publish() {
   contents_.entries.insert(contents_.entries.end(), new_entries_.begin(), new_entries_.end());
   for (const auto& batch : new_batches_) contents_.properties.Add(batch);
   contents_.end = written_;
-  new_blocks_.clear();
-  new_entries_.clear();
-  new_batches_.clear();
+  Reuse(new_blocks_);
+  Reuse(new_entries_);
+  Reuse(new_batches_);
 }
 
 Status Segment::Undo() {
-  buffer_.clear();
   new_blocks_.clear();
   new_entries_.clear();
   new_batches_.clear();

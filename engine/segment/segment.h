@@ -170,8 +170,7 @@ class Segment {
   mutable std::atomic<bool> found_damage_ = false;
 
   // Of who writes.
-  std::string buffer_;              // small pieces on their way to the file
-  std::uint64_t written_ = 0;       // with what is in buffer_
+  std::uint64_t written_ = 0;       // with what is still buffered
   std::uint64_t allocated_ = 0;     // on the disk
   bool torn_ = false;               // there is more behind it, which could not be cut off
   std::vector<Entry> new_entries_;  // not published
