@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// RocksDB 7 gives each column family two sets of 128 locks, for the opening of its tables and of
+// RocksDB gives each column family two sets of 128 locks, for the opening of its tables and of
 // its blob files: 16 KB, more than a third of what an idle family costs. A thread holds one of them
 // while it opens one file and takes no second, so families can share a few sets. Two files that
 // happen to have the same lock are opened one after the other.
@@ -13,13 +13,16 @@
 #include "engine/rocks/rocksdb_file_locks.h"
 
 #include <dlfcn.h>
+#include <rocksdb/version.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdlib>
 #include <functional>
 #include <mutex>
+#include <new>
 #include <string_view>
 
 namespace {
@@ -31,11 +34,12 @@ constexpr std::size_t kCacheLine = 128;
 constexpr std::size_t kCacheLine = 64;
 #endif
 constexpr std::size_t kLocksPerSet = 128;
-constexpr std::size_t kSetBytes = kLocksPerSet * kCacheLine;
+// RocksDB 9 makes them by new[], which puts their number before them.
+constexpr std::size_t kSetBytes = (kLocksPerSet + (ROCKSDB_MAJOR >= 9 ? 1 : 0)) * kCacheLine;
 constexpr std::size_t kSets = 16;
 
 alignas(kCacheLine) std::array<std::byte, kSets * kSetBytes> sets;
-std::array<std::mutex, kSets * kLocksPerSet> locks;  // for each of theirs
+std::array<std::mutex, sets.size() / kCacheLine> locks;  // for each of theirs
 std::atomic<std::uint64_t> next_set{0};
 std::atomic<std::uint64_t> sharing{0};
 
@@ -64,6 +68,23 @@ bool IsForFiles(const void* caller) {
   return true;
 }
 
+void* Allocate(std::size_t size, std::size_t alignment, const void* caller) {
+  if (size == kSetBytes && IsForFiles(caller)) {
+    sharing.fetch_add(1, std::memory_order_relaxed);
+    return &sets[next_set.fetch_add(1, std::memory_order_relaxed) % kSets * kSetBytes];
+  }
+  void* memory = nullptr;
+  return posix_memalign(&memory, std::max(alignment, sizeof(void*)), size) == 0 ? memory : nullptr;
+}
+
+void Free(void* memory) {
+  if (IsShared(memory)) {
+    sharing.fetch_sub(1, std::memory_order_relaxed);
+  } else {
+    std::free(memory);
+  }
+}
+
 // The library's own definition of what is replaced here.
 template <typename Function>
 Function* Original(const char* name) {
@@ -86,23 +107,25 @@ void* cacheline_aligned_alloc(std::size_t size);
 void cacheline_aligned_free(void* memory);
 
 void* cacheline_aligned_alloc(std::size_t size) {
-  if (size == kSetBytes && IsForFiles(__builtin_return_address(0))) {
-    sharing.fetch_add(1, std::memory_order_relaxed);
-    return &sets[next_set.fetch_add(1, std::memory_order_relaxed) % kSets * kSetBytes];
-  }
-  void* memory = nullptr;
-  return posix_memalign(&memory, kCacheLine, size) == 0 ? memory : nullptr;
+  return Allocate(size, kCacheLine, __builtin_return_address(0));
 }
 
-void cacheline_aligned_free(void* memory) {
-  if (IsShared(memory)) {
-    sharing.fetch_sub(1, std::memory_order_relaxed);
-  } else {
-    std::free(memory);
-  }
-}
+void cacheline_aligned_free(void* memory) { Free(memory); }
 
 }  // namespace rocksdb::port
+
+// Sanitizers have their own.
+#if ROCKSDB_MAJOR >= 9 && !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
+void* operator new[](std::size_t size, std::align_val_t alignment) {
+  void* memory = Allocate(size, static_cast<std::size_t>(alignment), __builtin_return_address(0));
+  if (memory == nullptr) throw std::bad_alloc();
+  return memory;
+}
+
+void operator delete[](void* memory, std::align_val_t) noexcept { Free(memory); }
+
+void operator delete[](void* memory, std::size_t, std::align_val_t) noexcept { Free(memory); }
+#endif
 
 // Those of rocksdb::port::Mutex.
 extern "C" {

@@ -23,7 +23,9 @@ namespace {
 
 // If the linker drops our definition everything still works, with 16 KB more for each partition.
 TEST(RocksdbFileLocksTest, FamiliesShareThem) {
-  if (ROCKSDB_MAJOR >= 9) GTEST_SKIP() << "this release makes its locks in another way";
+#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
+  if (ROCKSDB_MAJOR >= 9) GTEST_SKIP() << "the sanitizer makes the locks of this release";
+#endif
   testing::TempDir dir;
   rocksdb::Options options;
   options.create_if_missing = true;
