@@ -212,7 +212,7 @@ void RocksPartitionLog::AddBinding(Commit& commit) {
 }
 
 void RocksPartitionLog::FamilyMade(Result<std::shared_ptr<Family>> family) {
-  std::deque<Commit> failed;
+  std::vector<Commit> failed;
   std::shared_ptr<Store> store;
   bool dropped = false;
   {
@@ -230,7 +230,7 @@ void RocksPartitionLog::FamilyMade(Result<std::shared_ptr<Family>> family) {
         AddBinding(commit);
         Enqueue(std::move(commit));
       }
-      waiting_.clear();
+      waiting_ = std::vector<Commit>();  // with its memory
       if (config_.segment_bytes < kSmallSegmentBytes) {
         AskForAttention(AttentionList::Look::kSpace);  // the write buffer is fitted to it
       }
@@ -247,7 +247,7 @@ void RocksPartitionLog::FamilyMade(Result<std::shared_ptr<Family>> family) {
 }
 
 // What waits was never written, so memory ran ahead.
-std::deque<Commit> RocksPartitionLog::TakeBackWaiting() {
+std::vector<Commit> RocksPartitionLog::TakeBackWaiting() {
   if (Status status = ReadBackLocked(options_.ended_at); !status) {
     LOG(ERROR) << "partition is offline partition=" << options_.tp
                << " error=" << status.error().detail;
@@ -255,7 +255,7 @@ std::deque<Commit> RocksPartitionLog::TakeBackWaiting() {
   return std::exchange(waiting_, {});
 }
 
-void RocksPartitionLog::FailAll(std::deque<Commit> commits, Committer& admitted_by,
+void RocksPartitionLog::FailAll(std::vector<Commit> commits, Committer& admitted_by,
                                 const Status& why) {
   for (const Commit& commit : commits) admitted_by.Withdraw(commit.admission);
   for (Commit& commit : commits) commit.done(why);

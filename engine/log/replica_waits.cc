@@ -6,28 +6,26 @@
 #include <utility>
 
 namespace gneiss::engine {
+namespace {
+
+Offset LastOffset(const ReplicaWaits::Wait& wait) { return wait.result.last_offset; }
+
+}  // namespace
 
 // A retry may come in behind what was appended after its original.
 void ReplicaWaits::Add(Wait wait) {
-  const auto last_offset = [](const Wait& other) { return other.result.last_offset; };
-  const auto at = std::ranges::upper_bound(waits_, wait.result.last_offset, {}, last_offset);
+  const auto at = std::ranges::upper_bound(waits_, wait.result.last_offset, {}, LastOffset);
   waits_.insert(at, std::move(wait));
 }
 
 std::vector<ReplicaWaits::Wait> ReplicaWaits::TakeBelow(Offset high_watermark) {
-  std::vector<Wait> taken;
-  while (!waits_.empty() && waits_.front().result.last_offset < high_watermark) {
-    taken.push_back(std::move(waits_.front()));
-    waits_.pop_front();
-  }
+  const auto end = std::ranges::lower_bound(waits_, high_watermark, {}, LastOffset);
+  if (end == waits_.end()) return TakeAll();
+  std::vector<Wait> taken(std::make_move_iterator(waits_.begin()), std::make_move_iterator(end));
+  waits_.erase(waits_.begin(), end);
   return taken;
 }
 
-std::vector<ReplicaWaits::Wait> ReplicaWaits::TakeAll() {
-  std::vector<Wait> taken(std::make_move_iterator(waits_.begin()),
-                          std::make_move_iterator(waits_.end()));
-  waits_.clear();
-  return taken;
-}
+std::vector<ReplicaWaits::Wait> ReplicaWaits::TakeAll() { return std::exchange(waits_, {}); }
 
 }  // namespace gneiss::engine

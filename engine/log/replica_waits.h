@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <deque>
 #include <vector>
 
 #include "engine/api/partition_log.h"
@@ -25,7 +24,7 @@ class ReplicaWaits {
   bool empty() const { return waits_.empty(); }
 
  private:
-  std::deque<Wait> waits_;  // by their last offset
+  std::vector<Wait> waits_;  // by their last offset; an empty deque would take 600 bytes
 };
 
 }  // namespace gneiss::engine

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <deque>
 #include <limits>
 #include <map>
 #include <memory>
@@ -211,8 +210,8 @@ class RocksPartitionLog final : public PartitionLog,
   Committer& committer() const REQUIRES(mutex_) {
     return (moving_.next_store != nullptr ? moving_.next_store : place_.store)->committer();
   }
-  std::deque<Commit> TakeBackWaiting() REQUIRES(mutex_);
-  static void FailAll(std::deque<Commit> commits, Committer& admitted_by, const Status& why);
+  std::vector<Commit> TakeBackWaiting() REQUIRES(mutex_);
+  static void FailAll(std::vector<Commit> commits, Committer& admitted_by, const Status& why);
   void LetGoBelow(Offset log_start) EXCLUDES(mutex_);
   void AddBinding(Commit& commit) REQUIRES(mutex_);
   void FitSegments() REQUIRES(mutex_);
@@ -292,7 +291,7 @@ class RocksPartitionLog final : public PartitionLog,
   bool closed_ GUARDED_BY(mutex_) = false;
   bool damaged_ GUARDED_BY(mutex_) = false;  // the state could not be read back
   bool gap_is_being_filled_ GUARDED_BY(mutex_) = false;
-  std::deque<Commit> waiting_ GUARDED_BY(mutex_);  // for the family or the end of a hold, in order
+  std::vector<Commit> waiting_ GUARDED_BY(mutex_);  // for the family or the end of a hold, in order
   bool family_requested_ GUARDED_BY(mutex_) = false;
   std::vector<PendingDuplicate> duplicates_ GUARDED_BY(mutex_);
   PendingTransactions pending_transactions_ GUARDED_BY(mutex_);

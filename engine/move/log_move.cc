@@ -3,7 +3,6 @@
 
 #include <glog/logging.h>
 
-#include <deque>
 #include <future>
 #include <optional>
 #include <utility>
@@ -77,7 +76,7 @@ Result<LogMove::Held> LogMove::HoldWrites(const std::shared_ptr<Store>& next,
 }
 
 void LogMove::GoOn(Place place, std::shared_ptr<Family> family) {
-  std::deque<Commit> failed;
+  std::vector<Commit> failed;
   std::shared_ptr<Store> store;
   bool dropped = false;
   {
@@ -113,7 +112,7 @@ void LogMove::GoOn(Place place, std::shared_ptr<Family> family) {
 }
 
 void LogMove::GoOnAsBefore() {
-  std::deque<Commit> failed;
+  std::vector<Commit> failed;
   std::shared_ptr<Store> home, next;
   bool dropped = false;
   {
