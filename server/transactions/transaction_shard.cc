@@ -177,6 +177,12 @@ void TransactionShard::MakeLocked(Call call, Deliveries& out) {
         SetWake(entry, call.waits_until);
         entry->second.waiting.push_back(std::move(call));
       } else {
+        // It ends the producer, whose own error does not say why.
+        if (step.answer.error == ErrorCode::kInvalidTxnState) {
+          LOG_EVERY_T(WARNING, 10)
+              << "a producer ends a transaction that is not open id=" << entry->first
+              << " state=" << ToString(transaction.state().phase);
+        }
         tell(step.answer);
       }
       break;
