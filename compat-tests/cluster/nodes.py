@@ -50,6 +50,7 @@ BROKER = {
     "group.consumer.heartbeat.interval.ms": 300,
     # A follower that one hears nothing of leaves the in-sync replicas after this time.
     "replica.lag.time.max.ms": 6000,
+    "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
 }
 USUAL: Mapping[str, object] = {}
 JAVA_BROKER = {
@@ -72,6 +73,10 @@ class Place:
     @property
     def address(self) -> str:
         return f"{self.host}:{self.port}"
+
+    @property
+    def rack(self) -> str:
+        return f"rack-{self.node}"
 
     @property
     def relay(self) -> str:
@@ -175,6 +180,7 @@ def java_broker(
         **settings,
         "process.roles": "broker",
         "node.id": place.node,
+        "broker.rack": place.rack,
         "controller.quorum.bootstrap.servers": bootstrap,
         "listeners": f"PLAINTEXT://{place.address}",
         "advertised.listeners": f"PLAINTEXT://{place.relay}",
@@ -195,6 +201,7 @@ def gneiss_broker(
         **settings,
         "process.roles": "broker",
         "node.id": place.node,
+        "broker.rack": place.rack,
         "controller.quorum.bootstrap.servers": bootstrap,
         "advertised.listeners": f"PLAINTEXT://{place.relay}",
     }

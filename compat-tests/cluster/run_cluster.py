@@ -20,6 +20,7 @@ from harness import java_programs
 ALL = [
     "test_join",
     "test_links",
+    "test_followers",
     "test_throttle",
     "test_failover",
     "test_elections",

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Random trouble from a seed, for COMPAT_SECONDS; COMPAT_SEED repeats it."""
+"""Random trouble from a seed, for COMPAT_SECONDS; COMPAT_SEED repeats it.
+
+COMPAT_TROUBLE=fill_disk,kill_broker keeps it to those kinds.
+"""
 
 import os
 import random
@@ -11,7 +14,7 @@ from test_absence import has_stores
 from trouble import Trouble
 from workload import Groups, Records, Transactions, differences
 
-SECONDS = float(os.environ.get("COMPAT_SECONDS", "40"))
+SECONDS = float(os.environ.get("COMPAT_SECONDS", "180"))
 
 
 class TroubleTest(ClusterCase):
@@ -25,6 +28,8 @@ class TroubleTest(ClusterCase):
         records.wait_for_progress()  # each broker has a store now
         ours = filter(has_stores, self.cluster.brokers.values())
         trouble = Trouble(self.cluster, {one.id: self.cluster.fit_disk(one) for one in ours}, seed)
+        if kinds := os.environ.get("COMPAT_TROUBLE"):
+            trouble.keep_to(kinds.split(","))
         wrong: list[str] = []
         began = time.monotonic()
         while time.monotonic() - began < SECONDS and not wrong:

@@ -3,7 +3,7 @@
 
 import random
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 
 from cluster import START_SECONDS, Cluster, links
 from disks import Disk, State
@@ -42,6 +42,11 @@ class Trouble:
                 self.slow_disk_down: 2,
                 self.break_disk: 1,
             }
+
+    def keep_to(self, names: Collection[str]) -> None:
+        """From now on only these kinds, by the names of their methods."""
+        known = {kind.__name__: kind for kind in self._kinds}
+        self._kinds = {known[name]: self._kinds[known[name]] for name in names}
 
     def make(self) -> str:
         """One of them. Says what it was."""

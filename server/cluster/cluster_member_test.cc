@@ -218,6 +218,16 @@ TEST_F(ClusterMemberTest, AFeatureThatThisBuildLacksIsNamed) {
   EXPECT_TRUE(quorum_.registrations().empty());
 }
 
+TEST_F(ClusterMemberTest, AnOlderMetadataLevelIsNamedWithItsRemedy) {
+  protocol::FeatureLevelRecord feature;
+  feature.name = "metadata.version";
+  feature.feature_level = 6;
+  quorum_.Write({feature});
+  EXPECT_THAT(Refusal(), ::testing::ContainsRegex("has metadata.version 6 and this broker needs .* "
+                                                  "raise it with kafka-features upgrade"));
+  EXPECT_TRUE(quorum_.registrations().empty());
+}
+
 TEST_F(ClusterMemberTest, WithoutControllersTheErrorSaysWhereToLook) {
   quorum_.Stop();
   EXPECT_THAT(Refusal(), HasSubstr("check controller.quorum.bootstrap.servers"));

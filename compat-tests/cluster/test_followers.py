@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Followers as consumers and operators see them."""
+
+import json
+import re
+
+from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+
+from cluster import SETTLE_SECONDS
+from cluster_case import ClusterCase
+from control import page
+from nodes import Node
+from test_absence import has_stores
+from workload import create_topic
+
+
+def under_replicated(broker: Node) -> int:
+    line = r'^gneiss_replicated_partitions\{state="under_replicated"\} (\d+)'
+    (count,) = re.findall(line, page(broker, "/metrics"), re.MULTILINE)
+    return int(count)
+
+
+class FollowersTest(ClusterCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.topic = self.unique("followed")
+        self.leader, self.follower, *_ = self.cluster.brokers.values()
+        create_topic(self.bootstrap, self.topic, 1)
+        self.cluster.move_leader(self.topic, list(self.cluster.brokers)[:3])
+
+    def write(self, value: bytes) -> None:
+        producer = Producer({"bootstrap.servers": self.bootstrap, "acks": "all"})
+        producer.produce(self.topic, value)
+        self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
+
+    def test_a_consumer_reads_from_the_follower_in_its_rack(self) -> None:
+        sources: list[int] = []
+
+        def note_source(statistics: str) -> None:
+            if topic := json.loads(statistics)["topics"].get(self.topic):
+                sources.append(topic["partitions"].get("0", {}).get("broker", -1))
+
+        self.write(b"before")
+        consumer = Consumer(
+            {
+                "bootstrap.servers": self.bootstrap,
+                "group.id": self.topic,
+                "client.rack": self.follower.place.rack,
+                "statistics.interval.ms": 100,
+                "stats_cb": note_source,
+            }
+        )
+        self.addCleanup(consumer.close)
+        consumer.assign([TopicPartition(self.topic, 0, OFFSET_BEGINNING)])
+        values: list[bytes] = []
+
+        def has_read(count: int) -> bool:
+            sources.clear()
+            values.extend(message.value() for message in consumer.consume(10, 0.3))
+            return len(values) >= count and sources[-1:] == [self.follower.id]
+
+        self.cluster.wait_for(lambda: has_read(1), "a record from the follower")
+        self.write(b"after")
+        self.cluster.wait_for(lambda: has_read(2), "the next record from the follower")
+        self.assertEqual(values, [b"before", b"after"])
+
+    def test_the_leader_says_which_replica_is_out_of_sync_and_why(self) -> None:
+        if not has_stores(self.leader):
+            self.skipTest("a Java broker has no such pages")
+        self.assertEqual(under_replicated(self.leader), 0)
+        self.follower.kill()
+        self.write(b"without it")
+        self.cluster.wait_for(lambda: under_replicated(self.leader), "the metric to rise")
+        self.assertRegex(
+            page(self.leader, "/readyz"),
+            f"broker {self.follower.id} does not run.*: out of sync in",
+        )
+        self.follower.start()
+        self.cluster.wait_until_complete()
+        self.cluster.wait_for(lambda: not under_replicated(self.leader), "the metric to fall")
+        self.assertNotIn("out of sync", page(self.leader, "/readyz"))
