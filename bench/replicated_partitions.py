@@ -4,8 +4,9 @@
 
     bench/replicated_partitions.py [--rounds 3] [--only Gneiss]
 
-Each partition gets a record of 1 KB with acks=all. Then the brokers are left alone, and then one of
-them is restarted, cleanly and after kill -9, until all of its replicas are in sync again.
+Each partition gets a record of 1 KB with acks=all. Then the brokers are left alone until they have
+done what that has left them, and then one of them is restarted, cleanly and after kill -9, until
+all of its replicas are in sync again.
 """
 
 import argparse
@@ -17,6 +18,8 @@ from raw_client import Client, one_record_batch, produce_all
 
 PARTITIONS_PER_TOPIC = 100
 IDLE_SECONDS = 10
+CALM = 0.1  # of a core
+LOOKS_MAX = 30
 
 
 def write(members: Members, topics: list[str]) -> float:
@@ -28,6 +31,26 @@ def write(members: Members, topics: list[str]) -> float:
         own = [(topic, partition) for leader, topic, partition in led if leader == node.id]
         produce_all(Client(node.place.port), own, batch)
     return time.monotonic() - began
+
+
+def share_of_a_core(members: Members) -> float:
+    """That each broker takes in the next seconds."""
+    before = members.cpu_seconds()
+    time.sleep(IDLE_SECONDS)
+    return (members.cpu_seconds() - before) / IDLE_SECONDS / len(members.nodes)
+
+
+def idle(members: Members) -> Figures:
+    """Partitions that have become quiet get their files some seconds after the last record. That is
+    work for the writes, so it is counted by itself."""
+    shares = [share_of_a_core(members) for _ in range(3)]
+    while max(shares[-2:]) > CALM and len(shares) < LOOKS_MAX:
+        shares.append(share_of_a_core(members))
+    return {
+        "after the writes, until it is calm (CPU-s of a broker)": sum(shares[:-1]) * IDLE_SECONDS,
+        "an idle broker: CPU (% of a core)": 100 * shares[-1],
+        "an idle broker: private memory (MB)": members.memory_mb("RssAnon"),
+    }
 
 
 def restart(members: Members, killed: bool) -> float:
@@ -55,11 +78,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
         figures = {"a first record to each (s)": write(members, topics)}
         figures["another record to each (s)"] = write(members, topics)
         members.wait_until_in_sync()
-        before = members.cpu_seconds()
-        time.sleep(IDLE_SECONDS)
-        share = (members.cpu_seconds() - before) / IDLE_SECONDS / len(members.nodes)
-        figures["an idle broker: CPU (% of a core)"] = 100 * share
-        figures["an idle broker: private memory (MB)"] = members.memory_mb("RssAnon")
+        figures |= idle(members)
         figures["start until in sync, after SIGTERM (s)"] = restart(members, killed=False)
         figures["start until in sync, after kill -9 (s)"] = restart(members, killed=True)
         return figures
