@@ -5,9 +5,12 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include "engine/testing/temp_dir.h"
 #include "server/testing/process_calls.h"
@@ -64,6 +67,58 @@ TEST(MemoryBudgetTest, MemoryAndWriteAheadLogDoNotGrowWithWhatIsWritten) {
   EXPECT_TRUE(kIsSanitized || memory < kBudget) << memory;
   EXPECT_GT(wal, 0U);
   EXPECT_LT(wal, kBudget);
+}
+
+// The kernel does not enforce this limit, but the broker keeps to it as to that of a container.
+class ResidentLimit {
+ public:
+  explicit ResidentLimit(rlim_t bytes) {
+    ::getrlimit(RLIMIT_RSS, &before_);
+    const rlimit limit{.rlim_cur = bytes, .rlim_max = before_.rlim_max};
+    ::setrlimit(RLIMIT_RSS, &limit);
+  }
+  ResidentLimit(const ResidentLimit&) = delete;
+  ResidentLimit& operator=(const ResidentLimit&) = delete;
+  ~ResidentLimit() { ::setrlimit(RLIMIT_RSS, &before_); }
+
+ private:
+  rlimit before_{};
+};
+
+TEST(MemoryBudgetTest, BurstsOfLargeRequestsToTenThousandPartitionsStayWithin512Megabytes) {
+  if (kIsSanitized) GTEST_SKIP() << "partitions alone take more";
+  constexpr std::uint64_t kLimit = 512 * kMegabyte;
+  constexpr int kTopics = 10, kPartitionsOfTopic = 1000, kProducers = 20;
+  const engine::testing::TempDir dir;
+  const ResidentLimit limit(kLimit);
+  testing::Process broker({"--data_dir=" + (dir / "data").string(), testing::kAnyPort});
+  const std::uint16_t port = testing::PortIn(broker.ReadLine());
+  testing::RawClient admin(port);
+  for (int t = 0; t < kTopics; ++t) {
+    testing::CreateTopic(admin, std::to_string(t), kPartitionsOfTopic);
+    ASSERT_EQ(testing::ProduceToEach(admin, std::to_string(t), "first", kPartitionsOfTopic), 0);
+  }
+  const auto produce = [port](int topic) {
+    testing::RawClient client(port);
+    client.set_timeout(std::chrono::minutes(2));
+    for (const std::size_t bytes : {8'000, 100, 8'000}) {
+      EXPECT_EQ(testing::ProduceToEach(client, std::to_string(topic), std::string(bytes, 'x'),
+                                       kPartitionsOfTopic),
+                0);
+    }
+  };
+  std::vector<std::future<void>> producers;
+  producers.reserve(kProducers);
+  for (int p = 0; p < kProducers; ++p) {
+    producers.push_back(std::async(std::launch::async, produce, p % kTopics));
+  }
+  std::uint64_t memory = 0;
+  for (const std::future<void>& producer : producers) {
+    do {
+      memory = std::max(memory, PrivateBytes(broker.pid()));
+    } while (producer.wait_for(std::chrono::milliseconds(5)) != std::future_status::ready);
+  }
+  EXPECT_LT(memory, kLimit * 9 / 10);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "engine/base/rocksdb_releases.h"
 #include "engine/rocks/batch_properties.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -28,8 +29,8 @@ void SwitchOffExtras(rocksdb::DBOptions& options) {
 
 // That of all stores together. An index has about 40 bytes for each block of 16 KB or more.
 const std::shared_ptr<rocksdb::Cache>& IndexCache() {
-  constexpr std::size_t kBytes = std::size_t{32} << 20;
-  static const auto& cache = *new std::shared_ptr<rocksdb::Cache>(rocksdb::NewLRUCache(kBytes));
+  static const auto& cache = *new std::shared_ptr<rocksdb::Cache>(
+      rocksdb::NewLRUCache(std::min(std::size_t{32} << 20, ProcessMemory::Own().limit() / 64)));
   return cache;
 }
 
@@ -96,7 +97,7 @@ rocksdb::ColumnFamilyOptions PartitionFamilyOptions(const StoreBudget& budget) {
   rocksdb::ColumnFamilyOptions options;
   options.compression = rocksdb::kNoCompression;  // batches come compressed if anyone wants it
   options.bottommost_compression = rocksdb::kNoCompression;
-  options.num_levels = 2;  // an idle family costs 39 KB instead of 65
+  options.num_levels = 2;  // each level costs an idle family 5 KB
   options.arena_block_size = std::size_t{4} << 10;
   options.level_compaction_dynamic_level_bytes = true;
   // L0 stays short, for each of its files costs a seek; files of a log do not overlap, so moving

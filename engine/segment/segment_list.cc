@@ -5,6 +5,7 @@
 #include <chrono>
 #include <thread>
 #include <utility>
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -14,6 +15,8 @@ constexpr std::chrono::seconds kWindow{1};
 constexpr std::size_t kUnjudged = std::size_t{1} << 40;
 // A file's index holds a line for each.
 constexpr std::size_t kBatchesMax = std::size_t{1} << 18;
+// Until then the index is in memory, where it has to make room.
+constexpr std::size_t kBatchesWithoutHeadroom = 128;
 
 }  // namespace
 
@@ -73,7 +76,11 @@ bool SegmentList::Publish(std::int64_t bytes_max) {
     segments_ = std::make_shared<const Segments>(std::move(with));
   }
   bytes_max = std::min(bytes_max, bytes_max_.load());
-  if (after < static_cast<std::uint64_t>(bytes_max) && open_->batches() < kBatchesMax) return true;
+  const std::size_t batches = open_->batches();
+  const bool makes_room =
+      batches >= kBatchesWithoutHeadroom && ProcessMemory::Own().Headroom() == 0;
+  if (after < static_cast<std::uint64_t>(bytes_max) && batches < kBatchesMax && !makes_room)
+    return true;
   CloseOpen();
   return false;
 }

@@ -169,6 +169,7 @@ bool Committer::MayWriteHere() {
   if (!options_.writes_for_others || health_ != Health::kWritable) return false;
   if (parks_ > 0 || stopping_ || sync_by_) return false;
   if (options_.memory != nullptr && options_.memory->over_budget()) return false;
+  if (ProcessMemory::Own().Headroom() == 0) return false;
   if (options_.disk != nullptr && options_.disk->low()) return false;
   // RocksDB may have writers wait: for its MANIFEST, for a new log, for a flush.
   const auto is_quick = [this](const Commit& one) {
@@ -373,6 +374,9 @@ void Committer::WriteGroup(std::vector<Commit>& group) {
 
 // The segments first: what RocksDB's log has cannot be taken back.
 rocksdb::Status Committer::WriteAll(bool sync_log) {
+  if (std::this_thread::get_id() == thread_.get_id()) {  // an event loop never waits
+    MemoryWait::WaitForProcess([this] { return IsAwaited(); });
+  }
   rocksdb::Status written = segments_.Write();
   if (written.ok()) {
     written = WriteToLog(sync_log);

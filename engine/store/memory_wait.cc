@@ -27,4 +27,12 @@ void MemoryWait::Wait(const std::function<bool()>& is_awaited) {
   if (looks == kMemoryLooks && memory_->used() >= before) held_ = before;
 }
 
+void MemoryWait::WaitForProcess(const std::function<bool()>& is_awaited) {
+  ProcessMemory& process = ProcessMemory::Own();
+  const std::size_t margin = process.limit() / 20;
+  for (int look = 0; look < kMemoryLooks && !process.CanSpare(margin) && !is_awaited(); ++look) {
+    std::this_thread::sleep_for(kMemoryLook);
+  }
+}
+
 }  // namespace gneiss::engine

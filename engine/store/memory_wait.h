@@ -20,6 +20,9 @@ class MemoryWait {
   // Until there is memory again, or somebody waits for the writer. Not for ever: a store that
   // cannot flush must not stop the others.
   void Wait(const std::function<bool()>& is_awaited);
+  // The same for any write, while the process is close to its limit: segments take memory, too,
+  // until they are sealed.
+  static void WaitForProcess(const std::function<bool()>& is_awaited);
 
  private:
   const std::shared_ptr<const MemtableMemory> memory_;

@@ -36,6 +36,15 @@ TEST(MemtableMemoryTest, ScalesDownBeyondTheBudget) {
   EXPECT_EQ(memory.used(), 0u);
 }
 
+TEST(MemtableMemoryTest, WritersWaitWhenTheProcessHasNoHeadroom) {
+  ProcessMemory full({.limit = 100 * kMegabyte, .measure = [] { return 80 * kMegabyte; }});
+  MemtableMemory memory(50 * kMegabyte, full);
+  memory.counter()->ReserveMem(10 * kMegabyte);
+  EXPECT_TRUE(memory.exhausted());
+  memory.counter()->FreeMem(10 * kMegabyte);
+  EXPECT_FALSE(memory.over_budget());
+}
+
 // Many partitions, each of which writes too little to be busy, in a budget that holds a tenth of
 // it.
 class ManyQuietPartitionsTest : public ::testing::TestWithParam<std::size_t> {

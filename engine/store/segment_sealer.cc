@@ -16,6 +16,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/base/rocksdb_releases.h"
 #include "engine/rocks/rocks_options.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -173,11 +174,12 @@ void SegmentSealer::SealFull(const Families& families) {
     return std::pair(one.made_at, one.item.segments.front()->begin());
   });
   const TimePoint now = Clock::System().Now();
+  const bool makes_room = ProcessMemory::Own().Headroom() == 0;
   std::set<std::shared_ptr<Family>> failed;
   for (const auto& [item, made_at, expired] : full) {
     if (failed.contains(item.family)) continue;
     const bool old = now - made_at > options_.full_age_max;
-    if (bytes <= options_.full_bytes_max && !old && !expired) continue;
+    if (bytes <= options_.full_bytes_max && !old && !expired && !makes_room) continue;
     bytes -= CostOf(*item.segments.front());
     // One partition that fails is no reason to leave the others, unless the store itself has.
     if (const Status taken = TakeOver({item}); !taken) {
@@ -201,12 +203,14 @@ void SegmentSealer::FlushFresh(const Families& families) {
 void SegmentSealer::BringBackQuiet(const Families& families) {
   Families wanted;
   std::vector<std::pair<std::size_t, std::shared_ptr<Family>>> by_traffic;
+  // Their next batch would get a segment again, and each turn leaves a small file.
+  const bool memtables_are_full = memory_ != nullptr && memory_->over_budget();
   for (const auto& family : families) {
     SegmentList& list = family->segments();
     const std::size_t traffic = list.TakeTraffic();
     if (list.TakeWish()) {
       wanted.push_back(family);
-    } else if (traffic < options_.quiet_bytes) {
+    } else if (traffic < options_.quiet_bytes && !memtables_are_full) {
       by_traffic.emplace_back(traffic, family);
     }
   }

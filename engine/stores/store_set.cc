@@ -15,6 +15,7 @@
 #include "engine/repair/cut_manifest.h"
 #include "engine/repair/repair.h"
 #include "engine/stores/descriptors.h"
+#include "protocol/base/process_memory.h"
 
 // What happens at a start:
 //
@@ -43,6 +44,7 @@ constexpr std::size_t kMemtableBytesLeast = std::size_t{8} << 10;
 // A tenth of what a disk can do, all stores together.
 constexpr std::size_t kFlushedPerSecond = 100;
 constexpr std::chrono::seconds kFlushIntervalMax{100};
+constexpr std::size_t kMemoryOfPartition = std::size_t{32} << 10;
 constexpr std::size_t kMemoryOfOpenFile = std::size_t{8} << 10;
 constexpr int kOpenFilesLeast = 64;
 // Each holds a mapping or two, besides those of RocksDB's files (descriptors.cc).
@@ -360,11 +362,12 @@ StoreBudget StoreSet::BudgetOf(std::size_t stores, std::size_t partitions) const
   budget.open_files_max = ShareDescriptors(DescriptorLimit()).of_stores / static_cast<int>(stores);
   budget.segmented_max = kSegmentedMax / static_cast<int>(stores);
   budget.open_segment_bytes = kOpenSegmentBytes / static_cast<std::int64_t>(stores);
-  // The indexes of open files are in memory, too.
+  // Open files take memory, too, which they do not give back when the process is short of it.
+  const std::size_t limit = ProcessMemory::Own().limit();
+  const std::size_t spare = limit - std::min(limit, partitions * kMemoryOfPartition);
+  const std::size_t files = std::min(options_.wal_bytes_total, spare / 12) / kMemoryOfOpenFile;
   budget.open_files_max =
-      std::min(budget.open_files_max,
-               std::max(kOpenFilesLeast,
-                        static_cast<int>(options_.wal_bytes_total / kMemoryOfOpenFile / stores)));
+      std::min(budget.open_files_max, std::max(kOpenFilesLeast, static_cast<int>(files / stores)));
   budget.background_threads = options_.background_threads;
   return budget;
 }

@@ -32,8 +32,8 @@ inline constexpr std::size_t kRequestMemoryBytes = std::size_t{512} << 20;
 inline constexpr std::chrono::seconds kFrameReadMax{10};
 inline constexpr std::chrono::seconds kSweepInterval{2};
 
-// How often a connection that waits for memory looks again, and how long it waits before it is
-// cut: without an end, half-read frames could wait for each other for ever.
+// How often a connection that waits for memory looks again, and how long nobody may get through
+// before it is cut: its request may be larger than all that the process has left.
 inline constexpr std::chrono::milliseconds kMemoryPollInterval{10};
 inline constexpr std::chrono::seconds kMemoryWaitMax{30};
 

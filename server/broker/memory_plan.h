@@ -2,12 +2,12 @@
 #pragma once
 
 #include <cstddef>
-#include <filesystem>
 
 namespace gneiss::server {
 
 // MemoryPlan shares out what the broker may take for what clients send and read. What partitions,
-// connections and groups cost while nothing happens comes on top of it.
+// connections and groups cost while nothing happens comes on top of it; where the whole gets too
+// much for the process, the shares give way (ProcessMemory).
 struct MemoryPlan {
   std::size_t requests = 0;       // frames, from their first byte to the answer
   std::size_t answers = 0;        // copies for clients that read slowly
@@ -19,9 +19,5 @@ MemoryPlan PlanMemory(std::size_t bytes);
 
 // Half of what the process can have, 1 GB at most.
 std::size_t DefaultMemory();
-
-// The least of the machine's memory, of the limits that hold for the process, and of those of its
-// container or service (cgroups of either version). `root` is that of the file system.
-std::size_t AvailableMemory(const std::filesystem::path& root = "/");
 
 }  // namespace gneiss::server

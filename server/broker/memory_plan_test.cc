@@ -8,6 +8,7 @@
 #include <string>
 
 #include "engine/testing/temp_dir.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::server {
 namespace {

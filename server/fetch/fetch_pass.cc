@@ -6,6 +6,7 @@
 
 #include "engine/api/joint_append.h"
 #include "protocol/base/big_endian.h"
+#include "protocol/base/process_memory.h"
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
 #include "server/partitions/partition_lookup.h"
@@ -186,13 +187,21 @@ bool FetchPass::CheckEpochs(const FetchItem& item, const engine::LogOffsets& off
   return true;
 }
 
+// A view pins an iterator, an open file and its index, until a reader that may be slow has it all.
+std::size_t FetchPass::ViewsMax() {
+  constexpr std::size_t kViewsLeast = 32;
+  constexpr std::size_t kHeadroomPerView = std::size_t{128} << 10;  // for eight such answers
+  return std::clamp(ProcessMemory::Own().Headroom() / kHeadroomPerView, kViewsLeast,
+                    limits::kFetchViewsMax);
+}
+
 FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTier tier,
                                           const engine::LogOffsets& offsets,
                                           FetchedPartition& answer) {
   const std::size_t left = limits_.bytes_max - std::min(bytes_, limits_.bytes_max);
   const std::size_t wanted = std::min(NotNegative(item.target->partition_max_bytes), left);
   // The first partition with records always gives a batch, however small the limits are.
-  if ((wanted == 0 && bytes_ > 0) || views_ == limits::kFetchViewsMax) return Outcome::kRead;
+  if ((wanted == 0 && bytes_ > 0) || views_ == views_max_) return Outcome::kRead;
   const Offset upper_bound = UpperBound(offsets);
   engine::ReadLimits read{.bytes_max = wanted,
                           .upper_bound = upper_bound,

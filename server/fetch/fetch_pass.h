@@ -82,6 +82,7 @@ class FetchPass {
                    FetchedPartition& answer);
   ErrorCode TellProgress(const FetchItem& item) const;
   void Refuse(ErrorCode error, FetchedPartition& answer);
+  static std::size_t ViewsMax();
 
   const std::span<const FetchItem> items_;
   const FetchLimits limits_;
@@ -91,6 +92,7 @@ class FetchPass {
   std::vector<FetchedPartition> answers_;  // one per item
   std::size_t next_ = 0;                   // the item to be read next
   std::size_t bytes_ = 0;
+  const std::size_t views_max_ = ViewsMax();
   std::size_t views_ = 0;
   std::size_t readable_bytes_ = 0;
   bool must_answer_ = false;

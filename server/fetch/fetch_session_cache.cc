@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/fetch/fetch_session_cache.h"
 
+#include <algorithm>
 #include <chrono>
 #include <limits>
 #include <utility>
 
+#include "protocol/base/process_memory.h"
 #include "server/base/limits.h"
 #include "server/fetch/replica_feed.h"
 
@@ -15,12 +17,15 @@ namespace {
 // A session is safe from eviction for this long after its creation or its last use.
 constexpr std::chrono::minutes kSafeFromEviction{2};
 
+// A partition in a session takes 200 bytes, and all of them a sixteenth of the memory at most.
+constexpr std::size_t kMemoryPerPartition = std::size_t{16} * 200;
+
 }  // namespace
 
 FetchSessionCache::FetchSessionCache(std::size_t slots, Clock& clock, std::size_t partitions_max)
     : replica_feeds_(std::make_unique<ReplicaFeeds>()),
       slots_max_(slots),
-      partitions_max_(partitions_max),
+      partitions_max_(std::min(partitions_max, ProcessMemory::Own().limit() / kMemoryPerPartition)),
       clock_(clock),
       random_(std::random_device{}()) {}
 

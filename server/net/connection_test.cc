@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -199,6 +200,17 @@ TEST(ConnectionTest, ALargeFrameWaitsForMemoryAndSmallOnesDoNot) {
   EXPECT_EQ(NextToken(holder), 1);
   EXPECT_EQ(NextToken(waiting), 2);
   EXPECT_EQ(server.Started(), (Tokens{1, 3, 2}));
+}
+
+TEST(ConnectionTest, HalfReadFramesThatFillTheMemoryDoNotWaitForEachOther) {
+  constexpr std::size_t kHalf = 500'000;
+  ScriptedServer server({.request_memory = std::size_t{1} << 20});
+  const std::string frame = ScriptedRequest(Scripted::kEcho, 1, std::string(900'000, 'a'));
+  std::array clients{server.Connect(), server.Connect()};
+  for (RawClient& client : clients) client.SendRaw(frame.substr(0, kHalf));
+  while (server.request_memory().used() < 2 * kHalf) std::this_thread::yield();
+  for (RawClient& client : clients) client.SendRaw(frame.substr(kHalf));
+  for (RawClient& client : clients) EXPECT_EQ(NextToken(client), 1);
 }
 
 // A few peers that stop in the middle of large frames must not starve the others.

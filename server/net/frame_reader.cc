@@ -37,6 +37,8 @@ class FrameReader::FrameBuffer {
     return {data_ + filled_, std::min(charge_.bytes(), size_) - filled_};
   }
   void Fill(std::size_t count) { filled_ += count; }
+  std::size_t charged() const { return charge_.bytes(); }
+  void AskForOverdraft() { charge_.AskForOverdraft(size_); }
 
   // Doubles the room; false when the budget is used up.
   bool TryGrow() {
@@ -126,15 +128,27 @@ asio::awaitable<Result<SharedBytes>> FrameReader::ReadLarge(std::size_t size) {
 // woken from whichever thread lets go of a frame.
 asio::awaitable<Status> FrameReader::MakeRoom(FrameBuffer& frame) {
   if (frame.TryGrow()) co_return Status();
-  budget_->BeginWait();
-  const TimePoint give_up = std::chrono::steady_clock::now() + limits::kMemoryWaitMax;
-  bool grown = false;
-  while (!grown && socket_.is_open() && std::chrono::steady_clock::now() < give_up) {
+  const std::size_t held = frame.charged();
+  budget_->BeginWait(held);
+  // The time in which it may not send does not count against the peer.
+  const TimePoint began = std::chrono::steady_clock::now();
+  const TimePoint::duration spent = began - *std::exchange(frame_began_, std::nullopt);
+  const auto try_again = [&frame] {
+    frame.AskForOverdraft();
+    return frame.TryGrow();
+  };
+  const auto is_stuck = [&] {
+    return std::chrono::steady_clock::now() >
+           std::max(began, budget_->last_release()) + limits::kMemoryWaitMax;
+  };
+  bool grown = try_again();
+  while (!grown && socket_.is_open() && !is_stuck()) {
     asio::steady_timer timer(socket_.get_executor(), limits::kMemoryPollInterval);
     co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
-    grown = frame.TryGrow();
+    grown = try_again();
   }
-  budget_->EndWait();
+  frame_began_ = std::chrono::steady_clock::now() - spent;
+  budget_->EndWait(held);
   if (grown) co_return Status();
   if (!socket_.is_open()) co_return Fail(Errc::kShuttingDown, "closed");
   co_return Fail(Errc::kResourceExhausted,

@@ -45,7 +45,7 @@ class FrameReader {
 
   // When the peer last sent anything.
   TimePoint last_read() const { return last_read_; }
-  // When the large frame began that is not complete yet, if there is one.
+  // When the large frame began that is not complete yet, if there is one and it waits for the peer.
   std::optional<TimePoint> frame_began() const { return frame_began_; }
 
  private:
