@@ -97,7 +97,7 @@ rocksdb::ColumnFamilyOptions PartitionFamilyOptions(const StoreBudget& budget) {
   rocksdb::ColumnFamilyOptions options;
   options.compression = rocksdb::kNoCompression;  // batches come compressed if anyone wants it
   options.bottommost_compression = rocksdb::kNoCompression;
-  options.num_levels = 2;  // each level costs an idle family 5 KB
+  options.num_levels = 2;  // each further level costs every family memory
   options.arena_block_size = std::size_t{4} << 10;
   options.level_compaction_dynamic_level_bytes = true;
   // L0 stays short, for each of its files costs a seek; files of a log do not overlap, so moving
