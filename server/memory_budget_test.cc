@@ -118,7 +118,36 @@ TEST(MemoryBudgetTest, BurstsOfLargeRequestsToTenThousandPartitionsStayWithin512
       memory = std::max(memory, PrivateBytes(broker.pid()));
     } while (producer.wait_for(std::chrono::milliseconds(5)) != std::future_status::ready);
   }
+  EXPECT_GT(memory, 0U);
   EXPECT_LT(memory, kLimit * 9 / 10);
+}
+
+TEST(MemoryBudgetTest, AProcessBeyondItsLimitIsSlowAndStillServes) {
+  const engine::testing::TempDir dir;
+  const ResidentLimit limit(kMegabyte);
+  testing::Process broker({"--data_dir=" + (dir / "data").string(), testing::kAnyPort,
+                           "--set=gneiss.memory.max.bytes=" + std::to_string(kBudget)});
+  testing::RawClient client(testing::PortIn(broker.ReadLine()));
+  testing::CreateTopic(client, "many", kPartitions);
+  ASSERT_EQ(testing::ProduceToEach(client, "many", std::string(15'000, 'x'), kPartitions), 0);
+
+  // An answer has fewer partitions now, and must not wait for more than these have.
+  protocol::FetchRequest request;
+  request.min_bytes = 2 << 20;
+  request.max_wait_ms = 600'000;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = "many";
+  topic.partitions.resize(kPartitions);
+  for (int p = 0; auto& partition : topic.partitions) {
+    partition.partition = p++;
+    partition.partition_max_bytes = 1 << 20;
+  }
+  const auto response = client.Call<protocol::FetchRequest, protocol::FetchResponse>(request, 11);
+  const auto served = std::ranges::count_if(
+      response.responses.at(0).partitions,
+      [](const auto& partition) { return partition.records && partition.records->size() > 0; });
+  EXPECT_GT(served, 0);
+  EXPECT_LT(served, kPartitions);
 }
 
 }  // namespace

@@ -42,6 +42,8 @@ alignas(kCacheLine) std::array<std::byte, kSets * kSetBytes> sets;
 std::array<std::mutex, sets.size() / kCacheLine> locks;  // for each of theirs
 std::atomic<std::uint64_t> next_set{0};
 std::atomic<std::uint64_t> sharing{0};
+// A library that was linked otherwise locks by itself, and must not get shared locks.
+std::atomic<bool> locks_come_here{false};
 
 bool IsShared(const void* lock) {
   const std::less<const void*> before;
@@ -69,7 +71,7 @@ bool IsForFiles(const void* caller) {
 }
 
 void* Allocate(std::size_t size, std::size_t alignment, const void* caller) {
-  if (size == kSetBytes && IsForFiles(caller)) {
+  if (size == kSetBytes && locks_come_here && IsForFiles(caller)) {
     sharing.fetch_add(1, std::memory_order_relaxed);
     return &sets[next_set.fetch_add(1, std::memory_order_relaxed) % kSets * kSetBytes];
   }
@@ -134,7 +136,10 @@ void gneiss_mutex_lock(void* mutex) __asm__("_ZN7rocksdb4port5Mutex4LockEv");
 void gneiss_mutex_unlock(void* mutex) __asm__("_ZN7rocksdb4port5Mutex6UnlockEv");
 
 void gneiss_mutex_lock(void* mutex) {
-  static const auto original = Original<void(void*)>("_ZN7rocksdb4port5Mutex4LockEv");
+  static const auto original = [] {
+    locks_come_here = true;
+    return Original<void(void*)>("_ZN7rocksdb4port5Mutex4LockEv");
+  }();
   if (IsShared(mutex)) {
     LockFor(mutex).lock();
   } else {

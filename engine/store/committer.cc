@@ -341,9 +341,21 @@ void Committer::TakeUp(const Family& family) {
                 std::make_move_iterator(aside.mapped().end()));
 }
 
+// Only records wait, and not at the cost of facts: by these the sealer gives memory back.
+void Committer::WaitForHeadroom(const std::vector<Commit>& group) const {
+  if (std::this_thread::get_id() != thread_.get_id()) return;  // an event loop never waits
+  const auto has_records = [](const Commit& commit) { return commit.batch.has_value(); };
+  MemoryWait::WaitForProcess([&] {
+    if (!std::ranges::all_of(group, has_records) || IsAwaited()) return true;
+    MutexLock lock(mutex_);
+    return !std::ranges::all_of(queue_, has_records);
+  });
+}
+
 void Committer::WriteGroup(std::vector<Commit>& group) {
   SetAsideHeld(group);
   if (group.empty()) return;
+  WaitForHeadroom(group);
   if (Status refusal = RefusalOf(group.front().admission); !refusal) {
     Complete(group, refusal);
     return;
@@ -374,9 +386,6 @@ void Committer::WriteGroup(std::vector<Commit>& group) {
 
 // The segments first: what RocksDB's log has cannot be taken back.
 rocksdb::Status Committer::WriteAll(bool sync_log) {
-  if (std::this_thread::get_id() == thread_.get_id()) {  // an event loop never waits
-    MemoryWait::WaitForProcess([this] { return IsAwaited(); });
-  }
   rocksdb::Status written = segments_.Write();
   if (written.ok()) {
     written = WriteToLog(sync_log);

@@ -142,6 +142,7 @@ class Committer final : private CommitBurst::Sleeper {
   rocksdb::Status WriteAll(bool sync_log) EXCLUDES(mutex_);
   rocksdb::Status WriteToLog(bool sync);
   bool IsAwaited() const EXCLUDES(mutex_);
+  void WaitForHeadroom(const std::vector<Commit>& group) const EXCLUDES(mutex_);
   rocksdb::Status UndoSegments(rocksdb::Status why);
   void Complete(std::vector<Commit>& group, const Status& status) EXCLUDES(mutex_);
   void Refuse(const rocksdb::Status& status) EXCLUDES(mutex_);

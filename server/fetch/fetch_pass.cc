@@ -201,7 +201,11 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   const std::size_t left = limits_.bytes_max - std::min(bytes_, limits_.bytes_max);
   const std::size_t wanted = std::min(NotNegative(item.target->partition_max_bytes), left);
   // The first partition with records always gives a batch, however small the limits are.
-  if ((wanted == 0 && bytes_ > 0) || views_ == views_max_) return Outcome::kRead;
+  if (wanted == 0 && bytes_ > 0) return Outcome::kRead;
+  if (views_ == views_max_) {
+    must_answer_ = true;  // waiting for min_bytes would add nothing to it
+    return Outcome::kRead;
+  }
   const Offset upper_bound = UpperBound(offsets);
   engine::ReadLimits read{.bytes_max = wanted,
                           .upper_bound = upper_bound,

@@ -56,7 +56,7 @@ void BrokerMetrics::AddMemory(MetricFamilies& out) const {
   const MemoryBudget& memory = parts_.request_memory;
   out.Gauge("gneiss_request_memory_bytes", "Memory of large requests that are read or handled.")
       .Add({}, std::uint64_t{memory.used()});
-  out.Gauge("gneiss_request_memory_limit_bytes", "queued.max.request.bytes.")
+  out.Gauge("gneiss_request_memory_limit_bytes", "What they may take just now.")
       .Add({}, std::uint64_t{memory.limit()});
 }
 

@@ -19,6 +19,6 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(server_net_test
   SOURCES bad_input_test.cc connection_counts_test.cc connection_test.cc handshakes_test.cc
-          listener_set_test.cc listener_test.cc listening_sockets_test.cc response_queue_test.cc
-          slow_reader_test.cc tls_test.cc work_loops_test.cc
+          listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
+          response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc
   DEPS gneiss_server_testing)

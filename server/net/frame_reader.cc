@@ -38,7 +38,10 @@ class FrameReader::FrameBuffer {
   }
   void Fill(std::size_t count) { filled_ += count; }
   std::size_t charged() const { return charge_.bytes(); }
-  void AskForOverdraft() { charge_.AskForOverdraft(size_); }
+  std::size_t uncharged() const { return size_ - charge_.bytes(); }
+  bool TryOverdraw(TimePoint waits_since) {
+    return charge_.TryOverdrawTo(size_, waits_since) && TryGrow();
+  }
 
   // Doubles the room; false when the budget is used up.
   bool TryGrow() {
@@ -133,16 +136,10 @@ asio::awaitable<Status> FrameReader::MakeRoom(FrameBuffer& frame) {
   // The time in which it may not send does not count against the peer.
   const TimePoint began = std::chrono::steady_clock::now();
   const TimePoint::duration spent = began - *std::exchange(frame_began_, std::nullopt);
-  const auto try_again = [&frame] {
-    frame.AskForOverdraft();
-    return frame.TryGrow();
-  };
-  const auto is_stuck = [&] {
-    return std::chrono::steady_clock::now() >
-           std::max(began, budget_->last_release()) + limits::kMemoryWaitMax;
-  };
+  const auto try_again = [&frame, began] { return frame.TryGrow() || frame.TryOverdraw(began); };
   bool grown = try_again();
-  while (!grown && socket_.is_open() && !is_stuck()) {
+  while (!grown && socket_.is_open() &&
+         !budget_->IsHopeless(frame.uncharged(), began, limits::kMemoryWaitMax)) {
     asio::steady_timer timer(socket_.get_executor(), limits::kMemoryPollInterval);
     co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
     grown = try_again();

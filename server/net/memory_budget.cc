@@ -2,6 +2,7 @@
 #include "server/net/memory_budget.h"
 
 #include <algorithm>
+#include <chrono>
 
 namespace gneiss::server {
 namespace {
@@ -10,12 +11,17 @@ namespace {
 constexpr std::size_t kBytesLeast = std::size_t{2} << 20;
 // A request with a few bytes for each of thousands of partitions takes so many times its frame.
 constexpr std::size_t kHeadroomPerByte = 8;
+// When nothing has come back for so long, those who hold it may wait for the one who asks: produces
+// for a replica's fetch.
+constexpr std::chrono::milliseconds kStandstill{100};
 
 }  // namespace
 
-bool MemoryBudget::TryReserve(std::size_t bytes) {
-  const std::size_t limit =
-      std::min(limit_, std::max(kBytesLeast, process_.Headroom() / kHeadroomPerByte));
+std::size_t MemoryBudget::limit() const {
+  return std::min(most_, std::max(kBytesLeast, process_.Headroom() / kHeadroomPerByte));
+}
+
+bool MemoryBudget::TryReserve(std::size_t bytes, std::size_t limit) {
   std::size_t used = used_.load(std::memory_order_relaxed);
   do {
     if (bytes > limit || used > limit - bytes) return false;
@@ -25,7 +31,7 @@ bool MemoryBudget::TryReserve(std::size_t bytes) {
 
 void MemoryBudget::Release(std::size_t bytes) {
   used_.fetch_sub(bytes, std::memory_order_relaxed);
-  if (is_short()) last_release_ = Clock::System().Now();
+  if (is_short()) last_progress_ = Clock::System().Now();
 }
 
 void MemoryBudget::BeginWait(std::size_t held) {
@@ -38,25 +44,42 @@ void MemoryBudget::EndWait(std::size_t held) {
   held_by_waiting_ -= held;
 }
 
-bool MemoryBudget::TryBeginOverdraft(std::size_t bytes) {
-  if (2 * held_by_waiting_ <= used()) return false;
-  return (bytes <= kBytesLeast || process_.CanSpare(bytes)) && !overdrawn_.exchange(true);
+bool MemoryBudget::Fits(std::size_t bytes) const {
+  return bytes <= kBytesLeast || process_.CanSpare(bytes);
+}
+
+bool MemoryBudget::IsHopeless(std::size_t bytes, TimePoint since,
+                              TimePoint::duration patience) const {
+  if (Fits(bytes)) since = std::max(since, last_progress_.load());
+  return Clock::System().Now() > since + patience;
+}
+
+bool MemoryBudget::TryOverdraw(std::size_t bytes, TimePoint since) {
+  if (!Fits(bytes)) return false;
+  // Half-read frames that hold most of it wait for each other.
+  const std::size_t half_read = held_by_waiting_;
+  if (half_read > 0 && TryReserve(bytes, 2 * half_read - 1 + bytes)) return true;
+  const TimePoint now = Clock::System().Now();
+  if (now < std::max(since, last_progress_.load()) + kStandstill) return false;
+  if (!process_.CanSpare(bytes * kHeadroomPerByte) || !TryReserve(bytes, most_)) return false;
+  last_progress_ = now;
+  return true;
 }
 
 bool Reservation::TryGrowTo(std::size_t bytes) {
   if (bytes <= bytes_) return true;
-  const std::size_t more = bytes - bytes_;
-  if (overdraws_) {
-    budget_->used_ += more;
-  } else if (!budget_->TryReserve(more)) {
+  const bool is_small = bytes <= MemoryBudget::kSmallBytes;
+  if (!budget_->TryReserve(bytes - bytes_, is_small ? budget_->most_ : budget_->limit())) {
     return false;
   }
   bytes_ = bytes;
   return true;
 }
 
-void Reservation::AskForOverdraft(std::size_t whole) {
-  overdraws_ = overdraws_ || budget_->TryBeginOverdraft(whole - bytes_);
+bool Reservation::TryOverdrawTo(std::size_t bytes, TimePoint since) {
+  if (!budget_->TryOverdraw(bytes - bytes_, since)) return false;
+  bytes_ = bytes;
+  return true;
 }
 
 }  // namespace gneiss::server

@@ -7,6 +7,7 @@
 #include <glog/logging.h>
 
 #include "engine/api/commit_burst.h"
+#include "protocol/base/process_memory.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/gneiss/fetch_write_batches.h"
 #include "server/replication/log_ends.h"
@@ -160,7 +161,7 @@ bool FetchLink::HoldsTooMuch() {
   std::erase_if(held_, [](const auto& answer) { return answer.first.expired(); });
   std::size_t bytes = 0;
   for (const auto& answer : held_) bytes += answer.second;
-  return writing_ > 0 && bytes > kHeldBytesMax;
+  return writing_ > 0 && bytes > std::min(kHeldBytesMax, ProcessMemory::Own().Headroom() / 8);
 }
 
 bool FetchLink::Connect() {
