@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-// Every bound of the server that is not a setting of Kafka's, with its reason. Kafka's own bounds
+// The bounds on what clients can make the server do, each with its reason. Kafka's own bounds
 // (socket.request.max.bytes, connections.max.idle.ms, ...) are in BrokerConfig.
 namespace gneiss::server::limits {
 

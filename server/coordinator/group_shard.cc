@@ -397,7 +397,8 @@ GroupShard::Group* GroupShard::Find(const std::string& group, std::uint64_t inca
   return found != nullptr && found->incarnation == incarnation ? found : nullptr;
 }
 
-GroupShard::Group* GroupShard::FindWriter(const std::string& group, std::uint64_t incarnation) {
+GroupShard::Group* GroupShard::FindEvenIfRemoved(const std::string& group,
+                                                 std::uint64_t incarnation) {
   const auto leaving = leaving_.find(incarnation);
   return leaving == leaving_.end() ? Find(group, incarnation) : &leaving->second;
 }

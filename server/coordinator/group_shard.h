@@ -201,7 +201,7 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   const Group* Find(const std::string& group) const REQUIRES(mutex_);
   Group* Find(const std::string& group, std::uint64_t incarnation) REQUIRES(mutex_);
   // One that is being removed, too.
-  Group* FindWriter(const std::string& group, std::uint64_t incarnation) REQUIRES(mutex_);
+  Group* FindEvenIfRemoved(const std::string& group, std::uint64_t incarnation) REQUIRES(mutex_);
   template <class State>
   Group& Create(const std::string& group, State state) REQUIRES(mutex_) {
     return groups_

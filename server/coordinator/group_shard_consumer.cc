@@ -143,7 +143,7 @@ void GroupShard::Resolved(const std::string& name, std::uint64_t incarnation,
   Deliveries deliveries;
   {
     const MutexLock lock(mutex_);
-    Group* group = FindWriter(name, incarnation);
+    Group* group = FindEvenIfRemoved(name, incarnation);
     if (group == nullptr || group->consumer() == nullptr) return;
     const EventContext event(*this, name);
     KeepToRecords(name, *group->consumer(), regexes, event.context().settings.record_bytes_max);

@@ -135,7 +135,7 @@ void GroupShard::EndCommit(CommitWrite write, const Result<Offset>& first) {
     const MutexLock lock(mutex_);
     if (error == ErrorCode::kNone) counters_.offsets_committed += write.offsets.size();
     // A group that was deleted meanwhile has tombstones behind this write.
-    Group* group = FindWriter(write.group, write.incarnation);
+    Group* group = FindEvenIfRemoved(write.group, write.incarnation);
     const bool is_leaving = leaving_.contains(write.incarnation);
     Offset written_at = first.value_or(kNoOffset);
     for (CommitWrite::Written& written : write.offsets) {
@@ -288,7 +288,7 @@ void GroupShard::WriteTombstones(const std::string& name, Group& group,
 void GroupShard::EndTombstones(const std::string& name, std::uint64_t incarnation,
                                const std::vector<TopicPartition>& partitions, ErrorCode error) {
   const MutexLock lock(mutex_);
-  Group* group = FindWriter(name, incarnation);
+  Group* group = FindEvenIfRemoved(name, incarnation);
   if (group == nullptr) return;  // its own tombstones came behind these
   for (const TopicPartition& tp : partitions) {
     if (error == ErrorCode::kNone) group->offsets.Erase(tp);

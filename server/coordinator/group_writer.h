@@ -24,6 +24,7 @@ namespace gneiss::server {
 //   WriteSnapshot    writes a classic group at once, and what was noted in front of it
 //   WriteRemoval     writes at once that a group is gone
 //   WriteCommit      writes offsets at once, and what was noted in front of them
+//   Append           queues records as they are
 //
 // Under each name one write is on its way (GroupBacklog says why). A large one is cut into batches:
 // one follows when the one before is durable, so that the log never has the end without the

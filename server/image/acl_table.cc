@@ -8,7 +8,7 @@ namespace gneiss::server {
 
 void AclTable::Add(const Uuid& id, const AclResource& resource, AclRule rule) {
   Remove(id);  // or it would count twice
-  places_.emplace(id, Place{.resource = resource, .principal = rule.principal});
+  positions_.emplace(id, AclPosition{.resource = resource, .principal = rule.principal});
   ++counts_[resource];
   Entries& entries = by_principal_[rule.principal][resource];
   std::optional<AddressRange> hosts = AddressRange::Parse(rule.host);
@@ -16,16 +16,16 @@ void AclTable::Add(const Uuid& id, const AclResource& resource, AclRule rule) {
 }
 
 bool AclTable::Remove(const Uuid& id) {
-  const auto known = places_.find(id);
-  if (known == places_.end()) return false;
-  const Place place = std::move(known->second);
-  places_.erase(known);
-  const auto rules = by_principal_.find(place.principal);
-  Entries& entries = rules->second[place.resource];
+  const auto known = positions_.find(id);
+  if (known == positions_.end()) return false;
+  const AclPosition position = std::move(known->second);
+  positions_.erase(known);
+  const auto rules = by_principal_.find(position.principal);
+  Entries& entries = rules->second[position.resource];
   std::erase_if(entries, [&id](const Entry& entry) { return entry.id == id; });
-  if (entries.empty()) rules->second.Erase(place.resource);
+  if (entries.empty()) rules->second.Erase(position.resource);
   if (rules->second.empty()) by_principal_.erase(rules);
-  if (--counts_[place.resource] == 0) counts_.Erase(place.resource);
+  if (--counts_[position.resource] == 0) counts_.Erase(position.resource);
   return true;
 }
 

@@ -31,7 +31,7 @@ class AclTable {
   void Add(const Uuid& id, const AclResource& resource, AclRule rule);
   bool Remove(const Uuid& id);  // false: there is none
   bool Contains(const AclResource& resource, const AclRule& rule) const;
-  std::size_t size() const { return places_.size(); }
+  std::size_t size() const { return positions_.size(); }
 
   // Null: there are none. As long as the table is not changed.
   const Rules* RulesFor(std::string_view principal) const;
@@ -41,7 +41,7 @@ class AclTable {
   void VisitAll(const std::function<void(const AclResource&, const Entries&)>& visit) const;
 
  private:
-  struct Place {
+  struct AclPosition {
     AclResource resource;
     std::string principal;
   };
@@ -54,7 +54,7 @@ class AclTable {
 
   std::unordered_map<std::string, Rules, Hash, std::equal_to<>> by_principal_;
   AclPatterns<std::size_t> counts_;  // of rules
-  std::unordered_map<Uuid, Place> places_;
+  std::unordered_map<Uuid, AclPosition> positions_;
 };
 
 }  // namespace gneiss::server

@@ -9,6 +9,20 @@
 #include "server/coordinator/common/coordinator_log.h"
 #include "server/transactions/state/transaction_records.h"
 
+// One call of a producer:
+//
+//  1. MakeLocked asks the id's Transaction, a pure state machine, for the next step. One change of
+//     an id is written at a time; a call that meets one waits a little, which saves a round trip.
+//  2. Store appends the new state to __transaction_state. It counts only when that is written:
+//     the next coordinator knows nothing else.
+//  3. The producer is answered. For an end that is before any partition has its marker, for the
+//     decision is on disk and whoever loads it carries it out.
+//  4. Settle has the markers written, again and again until all partitions have them, and then
+//     takes up the calls that have waited.
+//
+// All that calls others is collected under the lock and run after it (Deliver), so that they may
+// call back.
+
 namespace gneiss::server {
 namespace {
 
