@@ -23,8 +23,8 @@ FOLDERS = {
     "server": "commands broker dispatch config",
     "server/commands": "broker http net security config image "
                        "engine/stores engine/snapshot engine/repair engine/format <gflags>",
-    "server/broker": "join http telemetry metrics transactions coordinator replication cluster "
-                     "peers fetch net "
+    "server/broker": "cluster_join http telemetry metrics transactions coordinator replication "
+                     "cluster peers fetch net "
                      "partitions dispatch metadata security quota config loops image engine/stores "
                      "engine/snapshot <boost/asio>",
     "server/handlers": "telemetry transactions coordinator coordinator/protocol fetch "
@@ -35,8 +35,8 @@ FOLDERS = {
     "server/telemetry": "metrics config image",
     "server/metrics": "transactions coordinator fetch replication net partitions counters quota "
                       "<boost/asio>",
-    "server/join": "coordinator/common coordinator/records coordinator/offsets cluster peers "
-                   "metadata config image engine/rebind",
+    "server/cluster_join": "coordinator/common coordinator/records coordinator/offsets cluster "
+                           "peers metadata config image engine/rebind",
     "server/transactions": "transactions/state coordinator/common coordinator/records "
                            "coordinator/protocol cluster partitions metadata config loops image "
                            "replication "

@@ -9,9 +9,8 @@
 namespace gneiss::server {
 
 // KeptImage keeps the cluster's metadata in the data directory of a member, which can go on alone
-// with them when there are no controllers any more (server/join/leave_cluster.h). They are the
-// snapshot of its own metadata log, in which a member has nothing else.
-// Threads: one at a time.
+// with them when there are no controllers any more (server/cluster_join/leave_cluster.h). They are
+// the snapshot of its own metadata log, in which a member has nothing else. Threads: one at a time.
 class KeptImage {
  public:
   // `log` outlives it.

@@ -13,7 +13,7 @@
 
 namespace gneiss::server {
 
-// How far a broker that ran alone has come on its way into a cluster (server/join).
+// How far a broker that ran alone has come on its way into a cluster (server/cluster_join).
 //
 // ON DISK: the properties "join", "NAME:VALUE,...", and "join.topics", "OLD_ID:NEW_ID,...", of the
 // metadata log. Empty: nothing is under way.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/join/join_cluster.h"
+#include "server/cluster_join/join_cluster.h"
 
 #include <algorithm>
 #include <chrono>
@@ -21,9 +21,9 @@
 #include "server/base/limits.h"
 #include "server/cluster/clean_stop.h"
 #include "server/cluster/cluster_member.h"
+#include "server/cluster_join/group_move.h"
+#include "server/cluster_join/own_retention.h"
 #include "server/image/metadata_image.h"
-#include "server/join/group_move.h"
-#include "server/join/own_retention.h"
 #include "server/metadata/join_state.h"
 #include "server/metadata/log_replay.h"
 #include "server/metadata/node_properties.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/join/group_move.h"
+#include "server/cluster_join/group_move.h"
 
 #include <chrono>
 #include <memory>

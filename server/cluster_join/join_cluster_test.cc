@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/join/join_cluster.h"
+#include "server/cluster_join/join_cluster.h"
 
 #include <atomic>
 #include <chrono>
@@ -23,8 +23,8 @@
 #include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/offset_commit.h"
+#include "server/cluster_join/group_move.h"
 #include "server/dispatch/broker.h"
-#include "server/join/group_move.h"
 #include "server/metadata/join_state.h"
 #include "server/partitions/partition_table.h"
 #include "server/testing/fake_metadata.h"

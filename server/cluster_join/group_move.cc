@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/join/group_move.h"
+#include "server/cluster_join/group_move.h"
 
 #include <algorithm>
 #include <chrono>
@@ -15,10 +15,10 @@
 #include "protocol/error_codes.h"
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/offset_commit.h"
+#include "server/cluster_join/own_retention.h"
 #include "server/coordinator/common/coordinator_log.h"
 #include "server/coordinator/records/group_replay.h"
 #include "server/image/metadata_image.h"
-#include "server/join/own_retention.h"
 #include "server/metadata/join_state.h"
 #include "server/metadata/log_replay.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/join/own_retention.h"
+#include "server/cluster_join/own_retention.h"
 
 #include <cstddef>
 #include <string_view>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/join/leave_cluster.h"
+#include "server/cluster_join/leave_cluster.h"
 
 #include <string>
 #include <utility>
