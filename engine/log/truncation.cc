@@ -32,8 +32,9 @@
 //  6. TakeUpState reads back what is on disk now. Offsets and watermarks go back, and the log goes
 //     on.
 //  7. CutFiles has those files written anew, behind all other cuts that wait. Until then retention
-//     and log compaction leave the partition alone, and lookups by time do not believe its files.
-//     If the process dies before that, the next start does it.
+//     and log compaction leave the partition alone, lookups by time do not believe its files, and
+//     it gets no segments: a repair would replay the deletions of 5 over the files that they
+//     become. If the process dies before that, the next start does it.
 //
 // A log that begins anew is emptied by a deleted range, for which readers do not look: there 7
 // comes before the log goes on. Whole files are dropped, so that takes no time.
@@ -73,14 +74,17 @@ void Truncation::Begin(const std::shared_ptr<RocksPartitionLog>& log, const Aim&
 
 void Truncation::GoOn(const std::shared_ptr<RocksPartitionLog>& log) {
   std::shared_ptr<Store> store;
+  std::shared_ptr<Family> family;
   bool is_awaited = false;
   {
     const MutexLock lock(log->mutex_);
     if (!log->state_.has_cut_files()) return;
     store = log->place_.store;
+    family = log->family_;
     is_awaited = log->state_.left_in_files() == format::LeftInFiles::kDeletedRange;
   }
   const std::shared_ptr<Truncation> truncation(new Truncation(log, store, {Kind::kCut, {}}));
+  if (family) truncation->without_segments_ = store->TakeSegmentsOver(family).value_or(nullptr);
   std::promise<void> promise;
   const std::future<void> done = promise.get_future();
   store->work_thread().Add([truncation, promise = std::move(promise)]() mutable {
@@ -169,7 +173,7 @@ Result<bool> Truncation::TryHold(std::move_only_function<void(const Status&)>& h
 Status Truncation::RunHeld() {
   if (family_ == nullptr) return {};
   GNEISS_ASSIGN_OR_RETURN(const FamilyClaim claim, ClaimFiles());
-  GNEISS_ASSIGN_OR_RETURN(const Store::WithoutSegments whole, store_->TakeSegmentsOver(family_));
+  GNEISS_ASSIGN_OR_RETURN(without_segments_, store_->TakeSegmentsOver(family_));
   {
     const MutexLock lock(log_->mutex_);
     begins_anew_ = aim_.kind == Kind::kRestart || aim_.offset < log_->state_.log_start();

@@ -86,6 +86,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
   std::shared_ptr<Store> store_;
   const Aim aim_;
   std::shared_ptr<Family> family_;  // null: nothing was ever written
+  Store::WithoutSegments without_segments_;
   bool asked_for_family_ = false;
   bool is_held_ = false;
   bool begins_anew_ = false;

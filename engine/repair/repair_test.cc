@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
+#include <future>
 #include <iterator>
 #include <limits>
 #include <map>
@@ -533,38 +534,72 @@ TEST_F(RepairTest, WithoutAManifestNothingIsGivenToTheWrongPartition) {
   EXPECT_FALSE(fs::exists(pristine_ / "store-00.repair"));
 }
 
-// The write-ahead log has the old records and their end, and the new ones are in files alone.
-TEST_F(RepairTest, WhatWasWrittenBehindACutStays) {
-  const testing::TempDir killed;
-  {
-    const auto engine =
-        Open(pristine_.path(), {.busy_bytes = 1, .look_interval = std::chrono::hours(1)});
-    ASSERT_NE(engine, nullptr);
-    constexpr LeaderEpoch kFollowed{2};
-    const std::vector<std::shared_ptr<PartitionLog>> logs = {LogOf(*engine, 0), LogOf(*engine, 1)};
-    for (const auto& log : logs) ASSERT_TRUE(log->Follow(kFollowed));
-    ASSERT_TRUE(testing::RestartAndWait(*logs[0], kFollowed, Offset(0)));
-    ASSERT_TRUE(testing::TruncateAndWait(*logs[1], kFollowed, Offset(kRecords * 3 / 4)));
+// Partition 0 begins anew, 1 is cut, and both go on. The store is killed and loses its MANIFEST.
+class RepairBehindACutTest : public RepairTest {
+ protected:
+  static constexpr LeaderEpoch kFollowed{2};
+  static constexpr Offset kCut{kRecords * 3 / 4};
+
+  void SetUp() override {
+    engine_ = Open(pristine_.path(), {.busy_bytes = 1, .look_interval = std::chrono::hours(1)});
+    ASSERT_NE(engine_, nullptr);
+    logs_ = {LogOf(*engine_, 0), LogOf(*engine_, 1)};
+    for (const auto& log : logs_) ASSERT_TRUE(log->Follow(kFollowed));
+    ASSERT_TRUE(testing::RestartAndWait(*logs_[0], kFollowed, Offset(0)));
+  }
+  void TearDown() override { logs_.clear(); }
+
+  void GoOnAndKill() {
     for (int partition = 0; partition < 2; ++partition) {
-      PartitionLog& log = *logs[static_cast<std::size_t>(partition)];
+      PartitionLog& log = *logs_[static_cast<std::size_t>(partition)];
       ASSERT_TRUE(log.Lead(LeaderEpoch(3)));
       for (auto i = log.offsets().log_end.value(); i < kRecords - 1; ++i) {
         ASSERT_TRUE(testing::AppendAndWait(log, testing::BatchOf({ValueAt(partition, i)})));
       }
     }
-    ASSERT_TRUE(engine->stores().front()->TakeAllSegmentsOver());
-    fs::copy(pristine_.path(), killed.path(), fs::copy_options::recursive);
+    ASSERT_TRUE(engine_->stores().front()->TakeAllSegmentsOver());
+    for (const auto& entry : fs::directory_iterator(Copy(killed_))) {
+      if (entry.path().filename().string().starts_with("MANIFEST")) fs::resize_file(entry, 3);
+    }
   }
-  for (const auto& entry : fs::directory_iterator(killed / "store-00")) {
-    if (entry.path().filename().string().starts_with("MANIFEST")) fs::resize_file(entry.path(), 3);
+
+  void ExpectAllAfterRepair() {
+    const auto report = RepairStore({.store = killed_ / "store-00"});
+    ASSERT_TRUE(report) << report.error().detail;
+    const auto engine = Open(killed_.path());
+    ASSERT_NE(engine, nullptr);
+    EXPECT_EQ(Read(*engine, 0).records.size(), std::size_t{kRecords - 1});
+    EXPECT_EQ(Read(*engine, 1).records.size(), std::size_t{kRecords - 1});
+    EXPECT_EQ(Read(*engine, 2).records.size(), std::size_t{kRecords});
   }
-  const auto report = RepairStore({.store = killed / "store-00"});
-  ASSERT_TRUE(report) << report.error().detail;
-  const auto engine = Open(killed.path());
-  ASSERT_NE(engine, nullptr);
-  EXPECT_EQ(Read(*engine, 0).records.size(), std::size_t{kRecords - 1});
-  EXPECT_EQ(Read(*engine, 1).records.size(), std::size_t{kRecords - 1});
-  EXPECT_EQ(Read(*engine, 2).records.size(), std::size_t{kRecords});
+
+  const testing::TempDir killed_;
+  std::unique_ptr<RocksEngine> engine_;
+};
+
+// The write-ahead log has the old records and their end, and the new ones are in files alone.
+TEST_F(RepairBehindACutTest, WhatWasWrittenStays) {
+  ASSERT_TRUE(testing::TruncateAndWait(*logs_[1], kFollowed, kCut));
+  ASSERT_TRUE(testing::WaitFor([&](PartitionLog::FetchedDone done) {
+    engine_->stores().front()->work_thread().Add([done = std::move(done)]() mutable { done({}); });
+  }));
+  ASSERT_NO_FATAL_FAILURE(GoOnAndKill());
+  ExpectAllAfterRepair();
+}
+
+TEST_F(RepairBehindACutTest, WhatWasWrittenBeforeTheFilesWereCutStays) {
+  std::promise<void> killed;
+  // The thread that tells of the cut is the one that goes on with the files.
+  ASSERT_TRUE(testing::WaitFor([&](PartitionLog::FetchedDone done) {
+    logs_[1]->Truncate(kFollowed, kCut,
+                       [done = std::move(done), until = killed.get_future()](Status cut) mutable {
+                         done(std::move(cut));
+                         until.wait();
+                       });
+  }));
+  ASSERT_NO_FATAL_FAILURE(GoOnAndKill());
+  killed.set_value();
+  ExpectAllAfterRepair();
 }
 
 // Killed at its worst moments: before the exchange, between that and the last rename.
