@@ -26,6 +26,9 @@ std::unique_ptr<Compressor> MakeZstdCompressor(int level);
 // small batches of the coordinators.
 Result<std::string> CompressZstd(int level, std::span<const std::byte> input);
 
+// A small batch may unpack to a gigabyte. kMessageTooLarge where the process cannot spare `bytes`.
+Status CheckMemoryToUnpack(std::size_t bytes);
+
 // Makes `room` bytes behind `out` and lets `fill(char* at)` write to them; what it returns (at most
 // `room`) is kept. Returns that.
 template <class Fill>

@@ -46,6 +46,8 @@ class ZstdReader final : public Decompressor {
   explicit ZstdReader(std::span<const std::byte> input) : input_{input.data(), input.size(), 0} {}
 
   Result<std::size_t> Read(std::span<std::byte> out) override {
+    const std::size_t window_touched = std::min(unpacked_, ZSTD_sizeof_DCtx(context_.get()));
+    GNEISS_RETURN_IF_ERROR(CheckMemoryToUnpack(window_touched));
     ZSTD_outBuffer output{out.data(), out.size(), 0};
     while (output.pos == 0) {
       if (between_frames_ && input_.pos == input_.size) break;
@@ -59,12 +61,14 @@ class ZstdReader final : public Decompressor {
         return Fail(Errc::kCorrupt, "zstd frame ends too early");
       }
     }
+    unpacked_ += output.pos;
     return output.pos;
   }
 
  private:
   PooledContext<ZstdDecompression> context_;
   ZSTD_inBuffer input_;
+  std::size_t unpacked_ = 0;
   bool between_frames_ = true;
 };
 

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "protocol/base/process_memory.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/records/codec_streams.h"
 
@@ -12,6 +13,9 @@ namespace gneiss::records {
 namespace {
 
 constexpr std::size_t kChunkBytes = std::size_t{64} << 10;
+// Enough for the batches that clients make by their defaults, however short of memory the process
+// is.
+constexpr std::size_t kBytesAlwaysGiven = std::size_t{16} << 20;
 
 class PlainReader final : public Decompressor {
  public:
@@ -47,6 +51,11 @@ std::unexpected<Error> TooLarge(Codec codec, std::size_t bytes_max) {
 }
 
 }  // namespace
+
+Status CheckMemoryToUnpack(std::size_t bytes) {
+  if (bytes <= kBytesAlwaysGiven || ProcessMemory::Own().CanSpare(bytes)) return {};
+  return Fail(Errc::kMessageTooLarge, "records decompress to more than the memory that is left");
+}
 
 std::unique_ptr<Decompressor> Decompressor::Create(Codec codec, std::span<const std::byte> input) {
   switch (codec) {
@@ -97,6 +106,7 @@ Result<std::string> Decompress(Codec codec, std::span<const std::byte> input,
     // above the limit is asked for, to tell "just fits" from "too large".
     const std::size_t spare = out.capacity() - out.size();
     const std::size_t room = std::min(spare > 0 ? spare : out.size(), bytes_max - out.size() + 1);
+    if (spare == 0) GNEISS_RETURN_IF_ERROR(CheckMemoryToUnpack(out.size() + room));
     Result<std::size_t> read = 0;
     AppendWith(out, room, [&](char* at) {
       read = decompressor->Read(std::as_writable_bytes(std::span(at, room)));
@@ -122,6 +132,7 @@ Result<std::string> Transcode(Codec from, Codec to, int level, std::span<const s
     if (n == 0) return compressor->Finish();
     total += n;
     if (total > bytes_max) return TooLarge(from, bytes_max);
+    GNEISS_RETURN_IF_ERROR(CheckMemoryToUnpack(total));  // the other codec may not shrink it
     GNEISS_RETURN_IF_ERROR(compressor->Write(std::span(chunk.get(), n)));
   }
 }

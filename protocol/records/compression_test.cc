@@ -7,6 +7,8 @@
 #include <sys/resource.h>
 #include <zstd.h>
 
+#include <cstdlib>
+#include <iostream>
 #include <random>
 #include <string>
 #include <thread>
@@ -358,6 +360,44 @@ TEST(ZstdTest, AStreamOfTheHighestLevelIsRead) {
   const auto compressor = Compressor::Create(Codec::kZstd, 22);  // declares a window of 128 MiB
   ASSERT_TRUE(compressor->Write(AsBytes(plain)).has_value());
   EXPECT_TRUE(Expand(Codec::kZstd, compressor->Finish().value()).value() == plain);
+}
+
+// 256 MiB of zeros, in blocks of one repeated byte.
+std::string ZstdZeros(int window_log) {
+  std::string frame("\x28\xb5\x2f\xfd\0", 5);
+  frame += static_cast<char>((window_log - 10) << 3);
+  for (int i = 0; i < 2048; ++i) frame.append(i < 2047 ? "\2\0\x10\0" : "\3\0\x10\0", 4);
+  return frame;
+}
+
+Status ReadToTheEnd(const std::string& frame) {
+  const auto stream = Decompressor::Create(Codec::kZstd, AsBytes(frame));
+  std::vector<std::byte> window(64 << 10);
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const std::size_t n, stream->Read(window));
+    if (n == 0) return {};
+  }
+}
+
+[[noreturn]] void UnpackBeyondTheLimit() {
+  const rlimit limit{.rlim_cur = 1 << 20, .rlim_max = 1 << 20};
+  setrlimit(RLIMIT_RSS, &limit);
+  const auto is_refused = [](const auto& result) {
+    return !result && result.error().code == Errc::kMessageTooLarge;
+  };
+  const std::string narrow = ZstdZeros(20), wide = ZstdZeros(27);
+  std::cerr << "narrow=" << is_refused(ReadToTheEnd(narrow))
+            << " wide=" << is_refused(ReadToTheEnd(wide))
+            << " whole=" << is_refused(Expand(Codec::kZstd, narrow)) << " transcoded="
+            << is_refused(Transcode(Codec::kZstd, Codec::kLz4, 1, AsBytes(narrow), kUnbounded));
+  std::_Exit(0);
+}
+
+TEST(ShortOfMemoryTest, WhatWouldHoldMuchOfItIsRefused) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");  // a new process: the limit is read once
+  EXPECT_EXIT(UnpackBeyondTheLimit(), ::testing::ExitedWithCode(0),
+              "narrow=0 wide=1 whole=1 transcoded=1");
+  EXPECT_TRUE(ReadToTheEnd(ZstdZeros(27)));
 }
 
 }  // namespace
