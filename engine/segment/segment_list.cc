@@ -77,8 +77,7 @@ bool SegmentList::Publish(std::int64_t bytes_max) {
   }
   bytes_max = std::min(bytes_max, bytes_max_.load());
   const std::size_t batches = open_->batches();
-  const bool makes_room =
-      batches >= kBatchesWithoutHeadroom && ProcessMemory::Own().Headroom() == 0;
+  const bool makes_room = batches >= kBatchesWithoutHeadroom && ProcessMemory::Own().IsShort();
   if (after < static_cast<std::uint64_t>(bytes_max) && batches < kBatchesMax && !makes_room)
     return true;
   CloseOpen();

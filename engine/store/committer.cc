@@ -169,7 +169,7 @@ bool Committer::MayWriteHere() {
   if (!options_.writes_for_others || health_ != Health::kWritable) return false;
   if (parks_ > 0 || stopping_ || sync_by_) return false;
   if (options_.memory != nullptr && options_.memory->over_budget()) return false;
-  if (ProcessMemory::Own().Headroom() == 0) return false;
+  if (ProcessMemory::Own().IsShort()) return false;
   if (options_.disk != nullptr && options_.disk->low()) return false;
   // RocksDB may have writers wait: for its MANIFEST, for a new log, for a flush.
   const auto is_quick = [this](const Commit& one) {

@@ -174,7 +174,7 @@ void SegmentSealer::SealFull(const Families& families) {
     return std::pair(one.made_at, one.item.segments.front()->begin());
   });
   const TimePoint now = Clock::System().Now();
-  const bool makes_room = ProcessMemory::Own().Headroom() == 0;
+  const bool makes_room = ProcessMemory::Own().IsShort();
   std::set<std::shared_ptr<Family>> failed;
   for (const auto& [item, made_at, expired] : full) {
     if (failed.contains(item.family)) continue;

@@ -38,6 +38,7 @@ class ProcessMemory {
   // What is left of four fifths of the limit. The last fifth is for the page cache and for what the
   // kernel needs for the process's files and sockets.
   std::size_t Headroom();
+  bool IsShort() { return Headroom() == 0; }
   // For the one who cannot do without: it may take half of that fifth.
   bool CanSpare(std::size_t bytes);
 

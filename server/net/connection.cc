@@ -212,7 +212,7 @@ bool Connection::MayStart(const Request& request) const {
   if (in_flight_.size() >= limits::kProducesInFlightMax) return false;
   // No budget holds these back when the process is short of memory.
   const bool is_small = request.frame_bytes() <= MemoryBudget::kSmallBytes;
-  if (is_small && ProcessMemory::Own().Headroom() == 0) return false;
+  if (is_small && ProcessMemory::Own().IsShort()) return false;
   std::size_t bytes = request.frame_bytes();
   for (const Request* started : in_flight_) bytes += started->frame_bytes();
   return bytes <= limits::kProduceBytesInFlightMax;
