@@ -4,7 +4,9 @@
 from collections.abc import Sequence
 from typing import Protocol, TypeVar
 
-from cluster import Cluster
+from confluent_kafka import Producer
+
+from cluster import SETTLE_SECONDS, Cluster
 from tools import ToolCase  # of console-tools/
 
 SHOWN = 20
@@ -32,6 +34,13 @@ class ClusterCase(ToolCase):
         """Does not outlive the test."""
         self.addCleanup(load.stop)
         return load
+
+    def write_to(self, topic: str, *values: bytes) -> None:
+        """Returns when all replicas in sync of its first partition have them."""
+        producer = Producer({"bootstrap.servers": self.bootstrap, "acks": "all", "log_level": 0})
+        for value in values:
+            producer.produce(topic, value, partition=0)
+        self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
 
     def assert_nothing_wrong(self, wrong: Sequence[str]) -> None:
         for what in wrong[:SHOWN]:

@@ -4,7 +4,6 @@
 import re
 import time
 
-from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
 from cluster import SETTLE_SECONDS
@@ -29,12 +28,6 @@ class ElectionsTest(ClusterCase):
         create_topic(self.bootstrap, self.topic, 1, copies, configs)
         self.cluster.move_leader(self.topic, list(self.cluster.brokers)[:copies])
 
-    def write(self, *values: bytes) -> None:
-        producer = Producer({"bootstrap.servers": self.bootstrap, "acks": "all", "log_level": 0})
-        for value in values:
-            producer.produce(self.topic, value, partition=0)
-        self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
-
     def stored(self) -> list[bytes]:
         return [value for _, value in read_partitions(self.bootstrap, self.topic, 1)[0]]
 
@@ -47,9 +40,9 @@ class ElectionsTest(ClusterCase):
 
     def test_a_replica_that_lacks_records_leads_only_where_that_is_allowed(self) -> None:
         self.place(copies=2, min_in_sync=1)
-        self.write(b"both")
+        self.write_to(self.topic, b"both")
         self.second.stop()
-        self.write(b"lost", b"lost as well")
+        self.write_to(self.topic, b"lost", b"lost as well")
         self.first.stop()
         self.second.start()
         self.cluster.wait_for(
@@ -70,7 +63,7 @@ class ElectionsTest(ClusterCase):
         wanted = [{"Topic": self.topic, "Partitions": [0]}]
         self.cluster.ask("ElectLeaders", 2, ElectionType=UNCLEAN, TopicPartitions=wanted)
         self.await_state(self.second.id)
-        self.write(b"new")
+        self.write_to(self.topic, b"new")
         self.first.start()
         self.assert_nothing_wrong(differences(self.cluster, [self.topic]))
         self.assertEqual(self.stored(), [b"both", b"new"])
@@ -84,14 +77,14 @@ class ElectionsTest(ClusterCase):
         """It left the in-sync replicas when there were too few to acknowledge more (KIP-966)."""
         self.place(copies=3, min_in_sync=2)
         self.third.stop()
-        self.write(b"on two")
+        self.write_to(self.topic, b"on two")
         self.second.stop()
         self.await_state(self.first.id, {self.first.id})
         self.first.kill()
         self.third.start()
         self.second.start()
         self.await_state(self.second.id, {self.second.id, self.third.id})
-        self.write(b"after")
+        self.write_to(self.topic, b"after")
         self.first.start()
         self.assert_nothing_wrong(differences(self.cluster, [self.topic]))
         self.assertEqual(self.stored(), [b"on two", b"after"])

@@ -4,9 +4,8 @@
 import json
 import re
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 
-from cluster import SETTLE_SECONDS
 from cluster_case import ClusterCase
 from control import page
 from nodes import Node
@@ -28,11 +27,6 @@ class FollowersTest(ClusterCase):
         create_topic(self.bootstrap, self.topic, 1)
         self.cluster.move_leader(self.topic, list(self.cluster.brokers)[:3])
 
-    def write(self, value: bytes) -> None:
-        producer = Producer({"bootstrap.servers": self.bootstrap, "acks": "all"})
-        producer.produce(self.topic, value)
-        self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
-
     def test_a_consumer_reads_from_the_follower_in_its_rack(self) -> None:
         sources: list[int] = []
 
@@ -40,7 +34,7 @@ class FollowersTest(ClusterCase):
             if topic := json.loads(statistics)["topics"].get(self.topic):
                 sources.append(topic["partitions"].get("0", {}).get("broker", -1))
 
-        self.write(b"before")
+        self.write_to(self.topic, b"before")
         consumer = Consumer(
             {
                 "bootstrap.servers": self.bootstrap,
@@ -60,7 +54,7 @@ class FollowersTest(ClusterCase):
             return len(values) >= count and sources[-1:] == [self.follower.id]
 
         self.cluster.wait_for(lambda: has_read(1), "a record from the follower")
-        self.write(b"after")
+        self.write_to(self.topic, b"after")
         self.cluster.wait_for(lambda: has_read(2), "the next record from the follower")
         self.assertEqual(values, [b"before", b"after"])
 
@@ -69,7 +63,7 @@ class FollowersTest(ClusterCase):
             self.skipTest("a Java broker has no such pages")
         self.assertEqual(under_replicated(self.leader), 0)
         self.follower.kill()
-        self.write(b"without it")
+        self.write_to(self.topic, b"without it")
         self.cluster.wait_for(lambda: under_replicated(self.leader), "the metric to rise")
         self.assertRegex(
             page(self.leader, "/readyz"),
