@@ -112,7 +112,9 @@ Result<std::optional<ProducerState::Duplicate>> RocksPartitionLog::CheckProducer
 TransactionTicket RocksPartitionLog::BeginTransaction(const records::BatchHeader& batch,
                                                       FirstSequence first) {
   MutexLock lock(mutex_);
-  if (state_.producers().HasOpenTransaction(batch.producer_id, batch.producer_epoch)) {
+  // While the store refuses writes, the batch that has opened it may be in memory only.
+  if (state_.producers().HasOpenTransaction(batch.producer_id, batch.producer_epoch) &&
+      committer().health()) {
     return kNoTicket;
   }
   return pending_transactions_.Begin(batch, first, options_.clock->WallMs());

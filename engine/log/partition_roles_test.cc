@@ -3,6 +3,7 @@
 #include <chrono>
 #include <future>
 #include <limits>
+#include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -99,6 +100,28 @@ TEST_F(PartitionRolesTest, AnswersComeInTheOrderOfTheLog) {
   log_->ReplicatedTo(kFirst, Offset(100));
   EXPECT_FALSE(overtaken);
   EXPECT_EQ(later.get()->base_offset, Offset(2));
+}
+
+TEST_F(PartitionRolesTest, ATransactionThatAnotherLeaderHasTakenDoesNotHoldUpTheNext) {
+  const From first{.producer_id = 7, .sequence = 0, .transactional = true};
+  const From next{.producer_id = 7, .sequence = 1, .transactional = true};
+  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  log_->BeginTransaction(BatchOf({"a"}, first).header, FirstSequence::kAny);
+  ASSERT_TRUE(log_->Follow(kSecond));
+  const auto leader = OpenLeader();
+  ASSERT_TRUE(leader->Lead(kSecond));
+  ASSERT_TRUE(testing::AppendAndWait(*leader, BatchOf({"a"}, first)));
+  ASSERT_TRUE(
+      testing::AppendAndWait(*leader, testing::MarkerOf(records::ControlType::kCommit, first)));
+  ASSERT_TRUE(AppendFetched(kSecond, BatchesOf(*leader)));
+
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(5), Copies::kSeveral));
+  const auto ticket = log_->BeginTransaction(BatchOf({"b"}, next).header, FirstSequence::kAny);
+  std::promise<std::string> refusal;
+  log_->Append(BatchOf({"b"}, next), {.ticket = ticket}, [&](const Result<AppendResult>& result) {
+    refusal.set_value(result ? "" : result.error().detail);
+  });
+  EXPECT_EQ(refusal.get_future().get(), "");
 }
 
 TEST_F(PartitionRolesTest, TheOnlyCopyAnswersAtOnce) {

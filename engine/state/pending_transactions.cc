@@ -30,9 +30,10 @@ Status PendingTransactions::Check(const records::BatchHeader& batch, Transaction
                 "producer_id=" + std::to_string(batch.producer_id.value()) +
                     " has no open transaction here");
   }
+  // Its sequences tell a gap. The lowest one here may be of a batch that another leader has taken.
+  if (known) return {};
   const Pending& pending = at->second;
-  const bool must_be_first = !known && pending.first == FirstSequence::kZero;
-  if (batch.base_sequence > (must_be_first ? 0 : pending.lowest_sequence)) {
+  if (batch.base_sequence > (pending.first == FirstSequence::kZero ? 0 : pending.lowest_sequence)) {
     return Fail(Errc::kOutOfOrderSequence,
                 "producer_id=" + std::to_string(batch.producer_id.value()) +
                     " begins a transaction with sequence=" + std::to_string(batch.base_sequence));

@@ -51,14 +51,14 @@ TEST_F(PendingTransactionsTest, AMarkerVoidsTheTicket) {
 TEST_F(PendingTransactionsTest, ABatchThatOvertakesTheFirstIsOutOfOrder) {
   Begin(5);
   const TransactionTicket ticket = Begin(8);
-  EXPECT_EQ(Check(8, ticket), Errc::kOutOfOrderSequence);
-  EXPECT_EQ(Check(5, ticket), std::nullopt);
+  EXPECT_EQ(Check(8, ticket, false), Errc::kOutOfOrderSequence);
+  EXPECT_EQ(Check(5, ticket, false), std::nullopt);
 }
 
 TEST_F(PendingTransactionsTest, ANewEpochForgetsTheSequencesOfTheOld) {
   Begin(5);
   const TransactionTicket ticket = pending_.Begin(Transactional(9, 1), FirstSequence::kAny, 1000);
-  EXPECT_TRUE(pending_.Check(Transactional(9, 1), ticket, true).has_value());
+  EXPECT_TRUE(pending_.Check(Transactional(9, 1), ticket, false).has_value());
 }
 
 TEST_F(PendingTransactionsTest, WhereEachTransactionHasAnEpochAnUnknownProducerBeginsAtZero) {

@@ -183,6 +183,19 @@ TEST_F(CommitterTest, AFullDiskIsRefusedUntilThereIsRoom) {
   EXPECT_EQ(ReadAll().front(), "a");
 }
 
+// Without a ticket its batch would be refused for good if there is room again before it is
+// appended.
+TEST_F(CommitterTest, ATransactionThatAFullDiskHasRefusedIsNotOpen) {
+  const testing::From from{.producer_id = 7, .sequence = 0, .transactional = true};
+  Append({"makes the family"});
+  disk().FailWalWrites(rocksdb::IOStatus::NoSpace("full"));
+  EXPECT_EQ(TryAppend(BatchOf({"a"}, from)).error().code, Errc::kDiskFull);
+  EXPECT_NE(log_->BeginTransaction(BatchOf({"a"}, from).header, FirstSequence::kAny), kNoTicket);
+  disk().FailWalWrites(rocksdb::IOStatus::OK());
+  while (!TryAppend(BatchOf({"a"}, from))) std::this_thread::yield();
+  EXPECT_EQ(log_->BeginTransaction(BatchOf({"a"}, from).header, FirstSequence::kAny), kNoTicket);
+}
+
 // RocksDB goes on with the damaged WAL when it has nothing to flush, and then asserts.
 TEST_F(CommitterTest, ADiskThatStaysFullIsFoundFullAgain) {
   Append({"a"});
