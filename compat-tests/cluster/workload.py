@@ -108,7 +108,11 @@ class Transactions:
 
     def stop(self) -> list[str]:
         self._writer.stop()
-        return [f"{self.topic}: {self._writer.failure!r}"] if self._writer.failure else []
+        # A client believes then that acknowledged records are lost.
+        wrong: list[object] = [one for one in self._writer.fatal if "out of order" in one.str()]
+        if self._writer.failure:
+            wrong.append(self._writer.failure)
+        return [f"{self.topic}: {what!r}" for what in wrong]
 
     def check(self) -> list[str]:
         """Once it has stopped."""

@@ -26,6 +26,7 @@ class Writer:
         self.sent: list[Sent] = []
         self.outcomes: dict[str, Outcome] = {}
         self.failure: Exception | None = None
+        self.fatal: list[KafkaError] = []  # after each of them it went on with a new producer
         self._topic = topic
         self._random = random.Random(seed)
         self._numbers = [0] * partitions
@@ -74,6 +75,7 @@ class Writer:
                 retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
                 outcome = Outcome.ABORTED
             else:
+                self.fatal.append(error.args[0])
                 self._producer = self._new_producer()
                 outcome = Outcome.UNKNOWN
         self.outcomes[transaction] = outcome
