@@ -314,6 +314,7 @@ def run_in_turn(flags: argparse.Namespace, one_run: OneRun, what: str) -> dict[s
     commands = commands_of(flags)
     runs: dict[str, list[Figures]] = {name: [] for name in commands}
     disturbed = []
+    machine.adopt_orphans()
     for number in range(flags.rounds):
         for name in in_turn(commands, number):
             print(f"round {number + 1}: {name}", file=sys.stderr, flush=True)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a measurement has to know of the machine: who else works on it, and which disk it is."""
 
+import ctypes
 import os
 import pathlib
 import platform
@@ -10,6 +11,7 @@ from typing import NamedTuple
 
 TICKS = os.sysconf("SC_CLK_TCK")
 KERNEL_THREAD = 0x00200000  # PF_KTHREAD of a process's flags
+PR_SET_CHILD_SUBREAPER = 36
 # Cores that others may use beside a measurement. An idle machine has 0.00 to 0.02; under load a
 # virtual one always lacks a little that its host gives to others.
 OTHERS_MAX = 0.1
@@ -65,6 +67,11 @@ def tree(root: int, among: list[Process]) -> list[Process]:
     for process in found:  # it grows meanwhile
         found += children.get(process.pid, [])
     return found
+
+
+def adopt_orphans() -> None:
+    """A JVM whose start script is killed would count as another program from then on."""
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 
 
 class Others:

@@ -37,6 +37,7 @@ SESSION_MS, REBALANCE_MS = 60_000, 60_000
 QUIET_SECONDS = 5
 CROWD_NICENESS = 10
 GIVE_UP = 240
+FILES_PER_MEMBER = 2.2  # Gneiss keeps more than half of its limit from clients
 JOIN, HEARTBEAT, LEAVE, SYNC = 11, 12, 13, 14
 PHASES = ("alone", "joining", "heartbeats only", "rebalancing")
 
@@ -290,8 +291,10 @@ def main() -> None:
     parser.add_argument("--groups", type=int, default=1000)
     parser.add_argument("--members", type=int, default=10, help="of each group")
     flags = parser.parse_args()
-    files = flags.groups * flags.members + 1000  # of this process, and of the broker
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))  # of this process, and of the broker
+    if files < (needed := flags.groups * flags.members * FILES_PER_MEMBER):
+        sys.exit(f"So many members need a limit of {needed:.0f} open files, not {files}.")
     print_spreads(run_in_turn(flags, in_own_process, f"{flags.groups} groups of {flags.members}"))
 
 
