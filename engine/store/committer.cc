@@ -341,14 +341,19 @@ void Committer::TakeUp(const Family& family) {
                 std::make_move_iterator(aside.mapped().end()));
 }
 
-// Only records wait, and not at the cost of facts: by these the sealer gives memory back.
+// Only records wait, and not at the cost of facts: by these the sealer gives memory back. When it
+// has none to give, what waits here would only hold more.
 void Committer::WaitForHeadroom(const std::vector<Commit>& group) const {
+  if (!room_is_coming_) return;
   if (std::this_thread::get_id() != thread_.get_id()) return;  // an event loop never waits
   const auto has_records = [](const Commit& commit) { return commit.batch.has_value(); };
+  if (!std::ranges::all_of(group, has_records)) return;
+  std::ptrdiff_t seen = 0;  // of the queue, which only grows meanwhile
   MemoryWait::WaitForProcess([&] {
-    if (!std::ranges::all_of(group, has_records) || IsAwaited()) return true;
+    if (!room_is_coming_ || IsAwaited()) return true;
     MutexLock lock(mutex_);
-    return !std::ranges::all_of(queue_, has_records);
+    const auto unseen = queue_.begin() + std::exchange(seen, std::ssize(queue_));
+    return !std::all_of(unseen, queue_.end(), has_records);
   });
 }
 

@@ -120,6 +120,8 @@ class Committer final : private CommitBurst::Sleeper {
 
   // What all memtables of the store may take in a second, before partitions get segments.
   void SetMemtableRate(std::size_t bytes) { segments_.SetRoom(bytes); }
+  // Meanwhile records wait if the process is short of memory.
+  void SetRoomIsComing(bool is_coming) { room_is_coming_ = is_coming; }
 
  private:
   enum class Health { kWritable, kDiskFull, kFailed };
@@ -164,7 +166,8 @@ class Committer final : private CommitBurst::Sleeper {
   SegmentWrites segments_;     // of who writes
   MemoryWait memory_wait_;     // of who writes
   std::map<const Family*, std::deque<Commit>>
-      aside_;                                // of who writes: for partitions that are held
+      aside_;  // of who writes: for partitions that are held
+  std::atomic<bool> room_is_coming_ = false;
   std::atomic<bool> rocks_is_sound_ = true;  // no write of RocksDB's has failed since it resumed
 
   mutable Mutex mutex_;

@@ -23,6 +23,8 @@ namespace {
 
 // So many partitions are held together, for the fsyncs of their last few bytes.
 constexpr std::size_t kHeldMax = 16;
+// So many share the fsyncs of a turn that holds none of them.
+constexpr std::size_t kTurnMax = 32;
 // What has just become segmented is flushed together.
 constexpr std::chrono::milliseconds kPause{100};
 // More than it takes to have RocksDB take a segment over.
@@ -47,6 +49,14 @@ bool HasStopped(const rocksdb::Status& status) {
 
 bool IsExpired(const Family& family, const Segment& segment) {
   return segment.end() <= family.rules()->drop_below();
+}
+
+template <class T>
+std::vector<T> TakeLast(std::vector<T>& all, std::size_t most) {
+  const auto first = all.end() - static_cast<std::ptrdiff_t>(std::min(all.size(), most));
+  std::vector<T> last(first, all.end());
+  all.erase(first, all.end());
+  return last;
 }
 
 }  // namespace
@@ -74,6 +84,7 @@ void SegmentSealer::Add(const std::shared_ptr<Family>& family) {
 }
 
 void SegmentSealer::Wake() {
+  committer_.SetRoomIsComing(true);  // it may be long until this thread gets to MakeRoom
   MutexLock lock(mutex_);
   woken_ = true;
   wake_.NotifyAll();
@@ -101,6 +112,7 @@ void SegmentSealer::Run() {
       woken_ = false;
     }
     const Families families = Segmented();
+    if (ProcessMemory::Own().IsShort()) MakeRoom(families);
     SealFull(families);
     if (memory_ != nullptr && memory_->over_budget()) FlushFresh(families);
     if (Steady::now() < next_look) continue;
@@ -144,6 +156,25 @@ void SegmentSealer::RemoveFiles(const Families& dropped) {
   }
 }
 
+// Full segments hold their indexes in memory. Many go in one turn, or writers would outrun this.
+void SegmentSealer::MakeRoom(const Families& families) {
+  MutexLock work(work_mutex_);
+  std::vector<Item> full = FullOf(families);
+  while (!full.empty() && committer_.health()) Report(TakeOver(TakeLast(full, kTurnMax)));
+  committer_.SetRoomIsComing(!FullOf(families).empty());
+}
+
+std::vector<SegmentSealer::Item> SegmentSealer::FullOf(const Families& families) {
+  std::vector<Item> full;
+  for (const auto& family : families) {
+    const auto segments = family->segments().segments();
+    if (segments == nullptr) continue;
+    const auto open = std::ranges::find_if(*segments, [](auto& one) { return !one->closed(); });
+    if (open != segments->begin()) full.push_back({family, {segments->begin(), open}});
+  }
+  return full;
+}
+
 // The oldest first, until little enough is left. Of one partition never a later one before an
 // earlier one: readers would pass over it, and the next start would drop what it follows on.
 void SegmentSealer::SealFull(const Families& families) {
@@ -174,12 +205,11 @@ void SegmentSealer::SealFull(const Families& families) {
     return std::pair(one.made_at, one.item.segments.front()->begin());
   });
   const TimePoint now = Clock::System().Now();
-  const bool makes_room = ProcessMemory::Own().IsShort();
   std::set<std::shared_ptr<Family>> failed;
   for (const auto& [item, made_at, expired] : full) {
     if (failed.contains(item.family)) continue;
     const bool old = now - made_at > options_.full_age_max;
-    if (bytes <= options_.full_bytes_max && !old && !expired && !makes_room) continue;
+    if (bytes <= options_.full_bytes_max && !old && !expired) continue;
     bytes -= CostOf(*item.segments.front());
     // One partition that fails is no reason to leave the others, unless the store itself has.
     if (const Status taken = TakeOver({item}); !taken) {
@@ -214,7 +244,7 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
       by_traffic.emplace_back(traffic, family);
     }
   }
-  Families quiet = wanted;
+  Families quiet;
   std::ranges::sort(by_traffic, {}, [](const auto& one) { return one.first; });
   std::size_t room = quiet_room_;
   for (const auto& [traffic, family] : by_traffic) {
@@ -222,8 +252,15 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
     room -= traffic;
     quiet.push_back(family);
   }
-  if (quiet.empty()) return;
-  const Status back = BringBack(std::move(quiet));
+  Status back = wanted.empty() ? Status() : BringBack(wanted);
+  // Thousands take minutes, and MakeRoom cannot wait for that.
+  const auto needs_room = [&] {
+    return ProcessMemory::Own().IsShort() && !FullOf(families).empty();
+  };
+  while (!quiet.empty() && committer_.health() && !needs_room()) {
+    Status some = BringBack(TakeLast(quiet, kTurnMax));
+    if (back) back = std::move(some);
+  }
   if (back) return;
   LOG(WARNING) << "partitions stay segmented for now error=" << back.error().detail;
   for (const auto& family : wanted) {
@@ -236,15 +273,13 @@ Status SegmentSealer::BringBack(Families families) {
   MutexLock work(work_mutex_);
   Status first_failure;
   while (!families.empty()) {
-    const std::size_t count = std::min(families.size(), kHeldMax);
-    Families some(families.end() - static_cast<std::ptrdiff_t>(count), families.end());
+    Families some = TakeLast(families, kHeldMax);
     Status back = BringBackSome(some);
     // One that is deleted meanwhile is no reason to leave the others.
     const auto is_dropped = [](const auto& family) { return family->segments().dropped(); };
     while (!back && std::erase_if(some, is_dropped) > 0) back = BringBackSome(some);
     if (!back && !committer_.health()) return back;
     if (!back && first_failure) first_failure = std::move(back);
-    families.resize(families.size() - count);
   }
   return first_failure;
 }

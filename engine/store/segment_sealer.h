@@ -72,6 +72,8 @@ class SegmentSealer {
   void Run();
   Families Segmented() EXCLUDES(mutex_, work_mutex_);
   void RemoveFiles(const Families& dropped) EXCLUDES(work_mutex_);
+  void MakeRoom(const Families& families) EXCLUDES(work_mutex_);
+  static std::vector<Item> FullOf(const Families& families);
   void SealFull(const Families& families) EXCLUDES(work_mutex_);
   void FlushFresh(const Families& families) EXCLUDES(work_mutex_);
   void BringBackQuiet(const Families& families);

@@ -86,7 +86,7 @@ std::size_t AvailableMemory(const fs::path& root) {
 }
 
 ProcessMemory::ProcessMemory(Options options)
-    : options_(std::move(options)), ceiling_(options_.limit / 5 * 4), used_(options_.measure()) {}
+    : options_(std::move(options)), ceiling_(options_.limit / 4 * 3), used_(options_.measure()) {}
 
 ProcessMemory& ProcessMemory::Own() {
   static auto& own = *new ProcessMemory(

@@ -35,11 +35,11 @@ class ProcessMemory {
   static ProcessMemory& Own();
 
   std::size_t limit() const { return options_.limit; }
-  // What is left of four fifths of the limit. The last fifth is for the page cache and for what the
+  // What is left of three quarters of the limit. The rest is for the page cache and for what the
   // kernel needs for the process's files and sockets.
   std::size_t Headroom();
   bool IsShort() { return Headroom() == 0; }
-  // For the one who cannot do without: it may take half of that fifth.
+  // For the one who cannot do without: it may take a tenth of the limit more.
   bool CanSpare(std::size_t bytes);
 
  private:

@@ -30,17 +30,17 @@ class ProcessMemoryTest : public ::testing::Test, private Clock {
                          .clock = this}};
 };
 
-TEST_F(ProcessMemoryTest, AFifthIsLeftToTheKernel) {
-  EXPECT_EQ(HeadroomWith(300), 500U);
-  EXPECT_EQ(HeadroomWith(850), 0U);
+TEST_F(ProcessMemoryTest, AQuarterIsLeftToTheKernel) {
+  EXPECT_EQ(HeadroomWith(300), 450U);
+  EXPECT_EQ(HeadroomWith(800), 0U);
   EXPECT_TRUE(memory_.CanSpare(50));
   EXPECT_FALSE(memory_.CanSpare(51));
 }
 
 TEST_F(ProcessMemoryTest, WhatMallocKeepsIsTakenBackOnlyNearTheCeiling) {
   kept_by_malloc_ = 200;
-  EXPECT_EQ(HeadroomWith(300), 300U);
-  EXPECT_EQ(HeadroomWith(600), 200U);
+  EXPECT_EQ(HeadroomWith(300), 250U);
+  EXPECT_EQ(HeadroomWith(600), 150U);
   EXPECT_EQ(trims_, 1);
 }
 

@@ -12,8 +12,8 @@ constexpr std::size_t kBytesLeast = std::size_t{2} << 20;
 // A request with a few bytes for each of thousands of partitions takes so many times its frame.
 constexpr std::size_t kHeadroomPerByte = 8;
 // When nothing has come back for so long, those who hold it may wait for the one who asks: produces
-// for a replica's fetch.
-constexpr std::chrono::milliseconds kStandstill{100};
+// for a replica's fetch. It is longer than the engine holds writers back.
+constexpr std::chrono::seconds kStandstill{1};
 
 }  // namespace
 
@@ -56,9 +56,10 @@ bool MemoryBudget::IsHopeless(std::size_t bytes, TimePoint since,
 
 bool MemoryBudget::TryOverdraw(std::size_t bytes, TimePoint since) {
   if (!Fits(bytes)) return false;
-  // Half-read frames that hold most of it wait for each other.
+  // Half-read frames wait for each other when whole ones, which give it back, hold little.
   const std::size_t half_read = held_by_waiting_;
-  if (half_read > 0 && TryReserve(bytes, 2 * half_read - 1 + bytes)) return true;
+  const std::size_t whole_max = std::min(half_read, limit()) / 2;
+  if (half_read > 0 && TryReserve(bytes, half_read + whole_max + bytes)) return true;
   const TimePoint now = Clock::System().Now();
   if (now < std::max(since, last_progress_.load()) + kStandstill) return false;
   if (!process_.CanSpare(bytes * kHeadroomPerByte) || !TryReserve(bytes, most_)) return false;

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <memory>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -16,9 +17,9 @@ class ShortOfMemoryTest : public ::testing::Test {
  protected:
   void SetUp() override { ASSERT_TRUE(holder_.TryGrowTo(2 * kMegabyte)); }
 
-  const TimePoint long_ago_ = Clock::System().Now() - std::chrono::seconds(1);
+  const TimePoint long_ago_ = Clock::System().Now() - std::chrono::minutes(1);
   const TimePoint not_yet_ = Clock::System().Now() + std::chrono::hours(1);
-  ProcessMemory process_{{.limit = 500 * kMegabyte, .measure = [] { return 400 * kMegabyte; }}};
+  ProcessMemory process_{{.limit = 500 * kMegabyte, .measure = [] { return 375 * kMegabyte; }}};
   const std::shared_ptr<MemoryBudget> budget_ =
       std::make_shared<MemoryBudget>(100 * kMegabyte, process_);
   Reservation holder_{budget_};
@@ -35,6 +36,16 @@ TEST_F(ShortOfMemoryTest, OneGoesOnWhenThoseWhoWaitHoldTheMemory) {
   budget_->BeginWait(holder_.bytes());
   EXPECT_FALSE(holder_.TryOverdrawTo(60 * kMegabyte, not_yet_)) << "more than there is";
   EXPECT_TRUE(holder_.TryOverdrawTo(40 * kMegabyte, not_yet_));
+  EXPECT_FALSE(other_.TryOverdrawTo(kMegabyte, not_yet_));
+}
+
+// Each whole request becomes many times its size.
+TEST_F(ShortOfMemoryTest, MoreOfThoseWhoWaitLetNoMoreWholeRequestsIn) {
+  std::vector<Reservation> half_read;
+  for (int i = 0; i < 500; ++i) {
+    ASSERT_TRUE(half_read.emplace_back(budget_).TryGrowTo(MemoryBudget::kSmallBytes));
+    budget_->BeginWait(MemoryBudget::kSmallBytes);
+  }
   EXPECT_FALSE(other_.TryOverdrawTo(kMegabyte, not_yet_));
 }
 
