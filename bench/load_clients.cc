@@ -52,7 +52,10 @@ rd_kafka_NewTopic_t* NewTopic(const std::string& name, const Topics& topics,
 void CheckCreated(rd_kafka_event_t* event) {
   if (event == nullptr) Die("CreateTopics timed out");
   const rd_kafka_CreateTopics_result_t* result = rd_kafka_event_CreateTopics_result(event);
-  if (result == nullptr) Die(rd_kafka_event_error_string(event));
+  // Else the producer would have the topic made, with one partition.
+  if (result == nullptr || rd_kafka_event_error(event) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    Die(rd_kafka_event_error_string(event));
+  }
   std::size_t count = 0;
   const rd_kafka_topic_result_t** topics = rd_kafka_CreateTopics_result_topics(result, &count);
   for (std::size_t i = 0; i < count; ++i) {

@@ -82,13 +82,25 @@ class Members:
         return max(proc_value(f"/proc/{node.pid}/status", kind) for node in self.nodes) / 1024
 
     def create(self, topics: list[str], partitions: int) -> None:
+        """Returns when all brokers know them: librdkafka gives up on one that does not."""
+        configs: list[Value] = [{"Name": "min.insync.replicas", "Value": "2"}]
         client = WireClient(f"{HOST}:{self.port}", "bench")
         for topic in topics:
-            wanted: Value = {"Name": topic, "NumPartitions": partitions, "ReplicationFactor": 3}
-            answer: Any = client.call("CreateTopics", 7, Topics=[wanted])
+            wanted: dict[str, Value] = {
+                "Name": topic,
+                "NumPartitions": partitions,
+                "ReplicationFactor": 3,
+            }
+            answer: Any = client.call("CreateTopics", 7, Topics=[{**wanted, "Configs": configs}])
             if answer["Topics"][0]["ErrorCode"]:
                 sys.exit(f"{topic} is not created: {answer}")
         client.close()
+        deadline = time.monotonic() + START_SECONDS
+        for node in self.nodes:
+            while set(topics) - {one["Name"] for one in self._metadata(None, node)["Topics"]}:
+                if time.monotonic() > deadline:
+                    sys.exit(f"broker {node.id} does not learn of {topics[-1]}")
+                time.sleep(0.1)
 
     def leaders(self, topic: str) -> dict[int, int]:
         """By partition."""
@@ -113,8 +125,9 @@ class Members:
             time.sleep(0.2)
         sys.exit(f"the {self.name} do not get in sync")
 
-    def _metadata(self, topics: Value) -> Any:
-        with contextlib.closing(WireClient(f"{HOST}:{self.port}", "bench")) as client:
+    def _metadata(self, topics: Value, of: nodes.Node | None = None) -> Any:
+        port = of.place.port if of else self.port
+        with contextlib.closing(WireClient(f"{HOST}:{port}", "bench")) as client:
             return client.call("Metadata", 12, Topics=topics)
 
     def place(self, topic: str, partitions: int, replicas: list[int]) -> None:

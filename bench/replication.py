@@ -24,7 +24,14 @@ PRODUCE: dict[str, dict[str, object]] = {
 }
 # What an empty replica has to fetch: all of it from the first broker.
 BEHIND: dict[str, object] = {"records": 2_000_000, "partitions": 6, "topic": "behind"}
-LATENCY = {"workload": "latency", "rate": 500, "seconds": 20, "linger_ms": 0, "topic": "latency"}
+LATENCY = {
+    "workload": "latency",
+    "rate": 500,
+    "seconds": 20,
+    "linger_ms": 0,
+    "topic": "latency",
+    "partitions": 6,
+}
 
 
 def catch_up(flags: argparse.Namespace, members: Members) -> Figures:
@@ -72,12 +79,14 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
         figures["kill -9 to the next acknowledged record (s)"] = failover(members)
         members.wait_until_in_sync()
         for name, workload in PRODUCE.items():
+            members.create([str(workload["topic"])], int(str(workload["partitions"])))
             before = members.cpu_seconds()
             ran = load(flags.load, members, **workload, **REPLICATED)
             gigabytes = float(str(workload["records"])) / 1e6
             figures[f"{name}: MB/s"] = ran["mb_per_s"]
             figures[f"{name}: CPU-s/GB"] = (members.cpu_seconds() - before) / gigabytes
         figures |= catch_up(flags, members)
+        members.create([str(LATENCY["topic"])], int(str(LATENCY["partitions"])))
         ran = load(flags.load, members, **LATENCY, **REPLICATED)
         for quantile in ("p50_ms", "p99_ms"):
             figures[f"500 records/s: {quantile.removesuffix('_ms')} (ms)"] = ran[quantile]
