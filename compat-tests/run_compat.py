@@ -74,9 +74,16 @@ SHORT_SESSIONS = [
     "--set=group.consumer.heartbeat.interval.ms=300",
 ]
 SHORT_TRANSACTIONS = ["--set=transaction.abort.timed.out.transaction.cleanup.interval.ms=500"]
+# A test whose records are older than its topic's retention then fails each time, and not only when
+# it runs in the moment of the broker's first check.
+EAGER_RETENTION = ["--set=log.retention.check.interval.ms=20"]
 SUITE_SETTINGS = {
+    "librdkafka": EAGER_RETENTION,
+    "java": EAGER_RETENTION,
+    "kcat": EAGER_RETENTION,
     "cleanup": ["--set=log.cleaner.backoff.ms=100", "--set=log.retention.check.interval.ms=500"],
     "python": [
+        *EAGER_RETENTION,
         "--set=group.consumer.min.heartbeat.interval.ms=200",
         "--set=group.consumer.heartbeat.interval.ms=200",
     ],

@@ -2,6 +2,7 @@
 """Client quotas: what can be asked of them, and what those who are beyond them are told."""
 
 import math
+import time
 
 from harness import records, wire
 
@@ -179,7 +180,7 @@ def _limited(talk, name, key, value):
 
 
 def _produce(talk, step, size, version=9, acks=-1):
-    batch = records.batch([b"x" * size])
+    batch = records.batch([b"x" * size], int(time.time() * 1000))
     talk.call(
         step,
         "Produce",

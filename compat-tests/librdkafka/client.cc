@@ -211,14 +211,16 @@ std::vector<std::int64_t> Offsets(const std::vector<StoredRecord>& stored) {
 }
 
 std::vector<Record> Numbered(int count, const std::string& stem) {
-  // A fixed time, so that what comes back compares equal.
-  constexpr std::int64_t kFirstMs = 1'700'000'000'000;
+  // The same in each call, so that what comes back compares equal; too young for retention.
+  static const std::int64_t first_ms =
+      (std::chrono::system_clock::now() - std::chrono::hours(1)).time_since_epoch() /
+      std::chrono::milliseconds(1);
   std::vector<Record> records;
   for (int i = 0; i < count; ++i) {
     records.push_back({.value = stem + "-" + std::to_string(i),
                        .key = std::nullopt,
                        .headers = {},
-                       .timestamp_ms = kFirstMs + i});
+                       .timestamp_ms = first_ms + i});
   }
   return records;
 }

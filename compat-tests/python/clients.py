@@ -19,6 +19,9 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.case import DEADLINE_SECONDS, CompatCase
 
+# Not what a producer would choose, and too young for retention.
+AN_HOUR_AGO_MS = int(time.time() * 1000) - 3_600_000
+
 __all__ = [
     "OFFSET_BEGINNING",
     "OFFSET_END",
@@ -243,7 +246,7 @@ def varied(count, seed=1):
                 value=os.urandom(noise * 3) if i % 3 else f"text {i} ".encode() * (noise + 1),
                 key=None if i % 5 == 0 else f"key-{noise}".encode(),
                 headers=tuple((f"h{n}", bytes([n, noise])) for n in range(i % 4)),
-                timestamp=1_600_000_000_000 + i * 10 + noise,
+                timestamp=AN_HOUR_AGO_MS + i * 10 + noise,
             )
         )
     return records

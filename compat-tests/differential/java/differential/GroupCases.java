@@ -35,7 +35,7 @@ final class GroupCases {
   private GroupCases() {}
 
   static void run(Run run) {
-    run.topic("grouped", 3, Map.of());
+    run.topic("grouped", 3, Map.of("retention.ms", "-1"));
     run.produce(FIRST, 1, 2, 3);
     commit(run);
     read(run);

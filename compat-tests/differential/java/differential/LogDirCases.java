@@ -35,7 +35,7 @@ final class LogDirCases {
   private LogDirCases() {}
 
   static void run(Run run) {
-    run.topic("moved", 1, Map.of());
+    run.topic("moved", 1, Map.of("retention.ms", "-1"));
     run.produce(partition("moved", 0), 1, 2, 3);
     run.call("describeLogDirs/one",
         admin

@@ -25,6 +25,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** Producing, reading to the end, and comparing what came back with what was sent. */
 final class Clients {
   static final Duration POLL = Duration.ofMillis(100);
+  // Not what a producer would choose, and too young for retention.
+  private static final long AN_HOUR_AGO = System.currentTimeMillis() - 3_600_000;
 
   private Clients() {}
 
@@ -72,7 +74,7 @@ final class Clients {
       for (int at = 0; value != null && at < value.length; at++) {
         value[at] = (byte) (at * i);
       }
-      long timestamp = 1_600_000_000_000L + (i * 7919L) % 1000;
+      long timestamp = AN_HOUR_AGO + (i * 7919L) % 1000;
       ProducerRecord<byte[], byte[]> record =
           new ProducerRecord<>(topic, 0, timestamp, key, value);
       for (int header = 0; header < i % 4; header++) {
