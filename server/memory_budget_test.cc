@@ -2,11 +2,14 @@
 // A process with little memory, to which much more is written than it may have.
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <future>
+#include <latch>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -101,7 +104,7 @@ TEST(MemoryBudgetTest, BurstsOfLargeRequestsToTenThousandPartitionsStayWithin512
   const auto produce = [port](int topic) {
     testing::RawClient client(port);
     client.set_timeout(std::chrono::minutes(2));
-    for (const std::size_t bytes : {8'000, 100, 8'000}) {
+    for (const std::size_t bytes : {8'000U, 100U, 8'000U}) {
       EXPECT_EQ(testing::ProduceToEach(client, std::to_string(topic), std::string(bytes, 'x'),
                                        kPartitionsOfTopic),
                 0);
@@ -122,6 +125,55 @@ TEST(MemoryBudgetTest, BurstsOfLargeRequestsToTenThousandPartitionsStayWithin512
   EXPECT_LT(memory, kLimit * 9 / 10);
 }
 
+protocol::FetchRequest PatientFetch(const std::string& name, int partitions, int min_bytes) {
+  protocol::FetchRequest request;
+  request.min_bytes = min_bytes;
+  request.max_wait_ms = 600'000;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = name;
+  topic.partitions.resize(static_cast<std::size_t>(partitions));
+  for (int p = 0; auto& partition : topic.partitions) {
+    partition.partition = p++;
+    partition.partition_max_bytes = 1 << 20;
+  }
+  return request;
+}
+
+TEST(MemoryBudgetTest, FetchesOfMorePartitionsThanThereIsMemoryForTakeTurns) {
+  constexpr std::uint64_t kLimit = 128 * kMegabyte;
+  constexpr std::size_t kReaders = 80;
+  const engine::testing::TempDir dir;
+  const ResidentLimit limit(kLimit);
+  testing::Process broker({"--data_dir=" + (dir / "data").string(), testing::kAnyPort});
+  const std::uint16_t port = testing::PortIn(broker.ReadLine());
+  testing::RawClient writer(port);
+  testing::CreateTopic(writer, "one", 1);
+  // Partitions that are not there take memory all the same.
+  const protocol::FetchRequest request = PatientFetch("one", 10'000, 1);
+  // The first answer of those who are not parked comes before there are records.
+  std::latch half_are_answered(kReaders / 2);
+  std::atomic<std::size_t> answered = 0;
+  const auto read = [&] {
+    testing::RawClient client(port);
+    client.set_timeout(std::chrono::minutes(2));
+    const auto fetch = [&] {
+      return client.Call<protocol::FetchRequest, protocol::FetchResponse>(request, 11);
+    };
+    protocol::FetchResponse response = fetch();
+    if (++answered <= kReaders / 2) half_are_answered.count_down();
+    while (response.responses.empty() || response.responses[0].partitions[0].records->size() == 0) {
+      ASSERT_GT(response.throttle_time_ms, 0);
+      response = fetch();
+    }
+  };
+  std::vector<std::jthread> readers;
+  readers.reserve(kReaders);
+  for (std::size_t i = 0; i < kReaders; ++i) readers.emplace_back(read);
+  half_are_answered.wait();
+  EXPECT_TRUE(kIsSanitized || PrivateBytes(broker.pid()) < kLimit) << PrivateBytes(broker.pid());
+  EXPECT_EQ(testing::ProduceToEach(writer, "one", "each reader gets this"), 0);
+}
+
 TEST(MemoryBudgetTest, AProcessBeyondItsLimitIsSlowAndStillServes) {
   const engine::testing::TempDir dir;
   const ResidentLimit limit(kMegabyte);
@@ -132,16 +184,7 @@ TEST(MemoryBudgetTest, AProcessBeyondItsLimitIsSlowAndStillServes) {
   ASSERT_EQ(testing::ProduceToEach(client, "many", std::string(15'000, 'x'), kPartitions), 0);
 
   // An answer has fewer partitions now, and must not wait for more than these have.
-  protocol::FetchRequest request;
-  request.min_bytes = 2 << 20;
-  request.max_wait_ms = 600'000;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = "many";
-  topic.partitions.resize(kPartitions);
-  for (int p = 0; auto& partition : topic.partitions) {
-    partition.partition = p++;
-    partition.partition_max_bytes = 1 << 20;
-  }
+  const protocol::FetchRequest request = PatientFetch("many", kPartitions, 2 << 20);
   const auto response = client.Call<protocol::FetchRequest, protocol::FetchResponse>(request, 11);
   const auto served = std::ranges::count_if(
       response.responses.at(0).partitions,

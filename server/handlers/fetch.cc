@@ -16,6 +16,7 @@
 #include "server/dispatch/broker.h"
 #include "server/dispatch/charge.h"
 #include "server/fetch/fetch_pass.h"
+#include "server/fetch/fetch_room.h"
 #include "server/fetch/fetch_session_cache.h"
 #include "server/fetch/fetch_waiter.h"
 #include "server/handlers/fetch_messages.h"
@@ -29,7 +30,7 @@
 // One request:
 //
 //  1. The fetch session adds what the client did not repeat: it names only partitions that have
-//     changed.
+//     changed. If memory has no room for so many partitions, the client is told to pause.
 //  2. Gather reads what is in memory at once, and only what lies on the disk on a storage
 //     thread.
 //  3. If that is less than the client wants, the answer waits for more until its time is over, or
@@ -51,6 +52,7 @@ using protocol::FetchRequest;
 
 constexpr std::int32_t kDebuggingReplica = -2;
 constexpr std::int16_t kFirstFetchWithZstd = 10;
+constexpr std::chrono::milliseconds kNoRoomPause{200};
 constexpr std::string_view kRackAwareSelector =
     "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
@@ -278,19 +280,25 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   if (IsOfReplica(request)) co_return co_await AnswerReplica(ctx, std::move(request));
   Broker& broker = ctx.broker();
   Response response;
-  const Terms terms = ReadTerms(ctx, request);
+  Terms terms = ReadTerms(ctx, request);
   const FetchScope scope = broker.fetch_sessions().Begin(ReadFetchSession(request, ctx.version()));
   if (scope.error != ErrorCode::kNone) {
     response.error_code = ToWire(scope.error);
     co_return response;
   }
-  const Access access = AccessOf(ctx);
-  Look look = co_await Gather(ctx, access, terms, scope);
-  if (MustPause(ctx, look)) {
-    // The client gets nothing now and asks again. Its session, if it has one, goes on.
-    response.session_id = scope.session_id;
+  // A client that is to pause gets nothing now and asks again. Its session goes on.
+  response.session_id = scope.session_id;
+  const FetchRoom::Share room(FetchRoom::Own(), scope.targets.size());
+  if (room.grant() == FetchRoom::Grant::kNone) {
+    ctx.Pause(kNoRoomPause);
     co_return response;
   }
+  const bool is_brief = room.grant() == FetchRoom::Grant::kBrief;
+  if (is_brief) terms.bytes_min = 0;
+  const Access access = AccessOf(ctx);
+  Look look = co_await Gather(ctx, access, terms, scope);
+  if (MustPause(ctx, look)) co_return response;
+  if (is_brief) ctx.Pause(kNoRoomPause);  // or it would be back before those who were turned away
 
   const FetchSessionAnswer session = broker.fetch_sessions().End(scope, look.answers);
   response.error_code = ToWire(session.error);

@@ -9,6 +9,7 @@
 #include "engine/api/partition_places.h"
 #include "server/base/limits.h"
 #include "server/coordinator/group_coordinator.h"
+#include "server/fetch/fetch_room.h"
 #include "server/fetch/fetch_session_cache.h"
 #include "server/metrics/group_lag.h"
 #include "server/metrics/group_metrics.h"
@@ -58,6 +59,8 @@ void BrokerMetrics::AddMemory(MetricFamilies& out) const {
       .Add({}, std::uint64_t{memory.used()});
   out.Gauge("gneiss_request_memory_limit_bytes", "What they may take just now.")
       .Add({}, std::uint64_t{memory.limit()});
+  out.Counter("gneiss_fetches_without_memory_total", "Fetches that were told to come again.")
+      .Add({}, FetchRoom::Own().refusals());
 }
 
 void BrokerMetrics::AddFetchSessions(MetricFamilies& out) const {
