@@ -49,6 +49,8 @@ enum class Rule {
   kNone,
   kWatermarkNeedsMinInSync,   // it stands while fewer replicas are in sync
   kSmallerIsrOnceMade,        // it counts when the controller has said so, not when proposed
+  kLargerIsrOnceProposed,     // and this one from then on
+  kProposalNamesLives,        // the broker epochs in which progress was told
   kJoinsAtWatermark,          // who joins the ISR has all below the watermark
   kJoinsAtEpochStart,         // and all below the start of the epoch
   kProgressOfTheSameLog,      // a replica whose log has parted makes none
@@ -60,6 +62,7 @@ enum class Rule {
   kMoreWhenWritten,           // a follower does not ask for it earlier
   kNoFillingOfGaps,           // a log that has lost its tail ends there
   kProofOfCleanStop,          // or the controller must know
+  kOnlyLeadersExpire,         // a follower takes the log start over, whatever its clock says
   kProducersFollowCuts,       // what is known of a producer goes back with the log
 };
 
@@ -178,7 +181,7 @@ class Simulation {
       broker.follows = std::make_unique<FollowerState>(broker.role_epoch, kBackoff);
       return;
     }
-    CheckNewLeader(broker);
+    CheckHasAll("leader ", broker, broker.role_epoch);
     EXPECT_TRUE(broker.log.Lead(broker.role_epoch, engine::Copies::kSeveral).has_value());
     if (Off(Rule::kLeaderKeepsWatermark)) broker.log.ReplicatedTo(broker.role_epoch, kEndless);
     const Offset start = Off(Rule::kJoinsAtEpochStart) ? Offset(0) : EndOf(broker);
@@ -195,9 +198,17 @@ class Simulation {
 
   // ---- The leader ----
 
+  Offset ReplicatedTo(const Broker& broker) const {
+    const LeaderState& state = *broker.leads;
+    const bool isr_alone_has_all = Off(Rule::kLargerIsrOnceProposed) &&
+                                   state.isr().size() >= SimulatedController::kMinInSync &&
+                                   state.HoldersOf(EndOf(broker)).size() + 1 == state.isr().size();
+    return isr_alone_has_all ? EndOf(broker) : state.replicated_to();
+  }
+
   // After each change of its state.
   void Led(Broker& broker) {
-    broker.log.ReplicatedTo(broker.role_epoch, broker.leads->replicated_to());
+    broker.log.ReplicatedTo(broker.role_epoch, ReplicatedTo(broker));
     const Offset watermark = broker.log.offsets().high_watermark;
     std::erase_if(broker.waiting, [&](const auto& append) {
       if (append.first >= watermark) return false;
@@ -215,9 +226,15 @@ class Simulation {
       for (const auto& member : asked.isr) answer.isr.push_back(member.id);
       broker.leads->Answered(asked, answer, now_);
     }
-    Send([this, &broker, asked, life = broker.epoch] {
+    SendAtAnyPace([this, &broker, asked, life = broker.epoch] {
       if (IsCut(broker.id, kController)) return Answered(broker, life, asked, std::nullopt);
-      const IsrAnswer answer = controller_.Alter(broker.id, life, asked);
+      IsrProposal sent = asked;
+      if (Off(Rule::kProposalNamesLives)) {
+        for (auto& member : sent.isr) member.broker_epoch = kNoBrokerEpoch;
+      }
+      const IsrAnswer answer = controller_.Alter(broker.id, life, sent);
+      for (const BrokerId id : answer.isr)
+        CheckInSync(*brokers_.at(static_cast<std::size_t>(id.value())));
       const bool lost = Chance(0.05);
       Send([this, &broker, asked, life, answer, lost] {
         Answered(broker, life, asked, lost ? std::nullopt : std::optional(answer));
@@ -499,13 +516,13 @@ class Simulation {
   }
 
   void DeleteRecords(Broker& broker) {
-    if (broker.leads == nullptr) return;
+    if (broker.leads == nullptr && !Off(Rule::kOnlyLeadersExpire)) return;
     const engine::LogOffsets own = broker.log.offsets();
     // The model knows its producer from the records alone.
     const Offset last = LastOfProducer(broker, own.high_watermark).second;
     if (last <= own.log_start) return;
     const Offset to(Pick(own.log_start.value(), last.value()));
-    deleted_to_ = std::max(deleted_to_, to);
+    if (broker.leads != nullptr) deleted_to_ = std::max(deleted_to_, to);
     broker.log.AdvanceLogStart(to, [](const Result<Offset>&) {});
   }
 
@@ -513,8 +530,21 @@ class Simulation {
 
   void Send(std::function<void()> message) { flying_.push_back(std::move(message)); }
 
+  // Some take so long that a broker can be restarted meanwhile.
+  void SendAtAnyPace(std::function<void()> message) {
+    if (!Chance(0.2)) return Send(std::move(message));
+    late_.emplace(now_ + milliseconds(Pick(0, 1000)), std::move(message));
+  }
+
+  void Pass(milliseconds time) {
+    now_ += time;
+    while (!late_.empty() && late_.begin()->first <= now_) {
+      Send(std::move(late_.extract(late_.begin()).mapped()));
+    }
+  }
+
   void Step() {
-    now_ += milliseconds(Pick(0, 8));
+    Pass(milliseconds(Pick(0, 8)));
     if (!flying_.empty() && Chance(0.35)) {
       const auto next =
           flying_.begin() + Pick(0, std::min<std::int64_t>(2, std::ssize(flying_) - 1));
@@ -602,16 +632,22 @@ class Simulation {
     acknowledged_[offset] = {value, leader.role_epoch};
   }
 
-  void CheckNewLeader(const Broker& broker) {
+  // The broker has all that was acknowledged before that epoch.
+  void CheckHasAll(const char* role, const Broker& broker, LeaderEpoch before) {
     for (const auto& [offset, record] : acknowledged_) {
-      if (offset < deleted_to_ || record.second >= broker.role_epoch) continue;
+      if (offset < deleted_to_ || record.second >= before) continue;
       const Value* const there = Find(broker, offset);
       if (there == nullptr || *there != record.first) {
-        return Blame("leader " + std::to_string(broker.id) + " of epoch " +
-                     std::to_string(broker.role_epoch.value()) + " lacks acknowledged offset " +
+        return Blame(role + std::to_string(broker.id) + " lacks acknowledged offset " +
                      std::to_string(offset.value()));
       }
     }
+  }
+
+  // It may be elected from now on. Of one that is down the controller will hear before that.
+  void CheckInSync(const Broker& broker) {
+    if (!broker.up) return;
+    CheckHasAll("in-sync replica ", broker, controller_.now().partition.leader_epoch + 1);
   }
 
   void Consume(const Broker& broker) {
@@ -660,7 +696,7 @@ class Simulation {
   void Heal() {
     cut_.clear();
     for (int round = 0; round < 1000 && problem_.empty() && !IsHealed(); ++round) {
-      now_ += milliseconds(20);
+      Pass(milliseconds(20));
       for (const auto& broker : brokers_) {
         if (!broker->up) Start(*broker);
         broker->paused = false;
@@ -698,6 +734,7 @@ class Simulation {
   std::vector<std::unique_ptr<Broker>> brokers_;
   TimePoint now_{std::chrono::hours(1)};
   std::deque<std::function<void()>> flying_;
+  std::multimap<TimePoint, std::function<void()>> late_;
   std::set<std::pair<int, int>> cut_;  // links, one way; kController is one end
   std::optional<Stop> unhealed_;       // the last crash, until all are in sync again
   std::uint64_t last_request_ = 0;
@@ -712,7 +749,7 @@ class Simulation {
 
 TEST(ReplicationSimulationTest, NothingIsLostTornOrDoubledWhateverFails) {
   std::size_t acknowledged = 0;
-  for (std::uint64_t seed = 1; seed <= 1500; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
     Simulation simulation(seed, Rule::kNone);
     ASSERT_EQ(simulation.Run(), "") << "seed " << seed;
     acknowledged += simulation.acknowledged();
@@ -728,6 +765,7 @@ TEST_P(BrokenRuleTest, IsNoticed) {
     if (const std::string& problem = simulation.Run(); !problem.empty()) {
       RecordProperty("seed", static_cast<int>(seed));
       RecordProperty("problem", problem);
+      EXPECT_EQ(Simulation(seed, Rule::kNone).Run(), "") << "it is not for the rule";
       return;
     }
   }
@@ -738,6 +776,8 @@ INSTANTIATE_TEST_SUITE_P(
     Each, BrokenRuleTest,
     ::testing::Values(std::pair("WatermarkNeedsMinInSync", Rule::kWatermarkNeedsMinInSync),
                       std::pair("SmallerIsrOnceMade", Rule::kSmallerIsrOnceMade),
+                      std::pair("LargerIsrOnceProposed", Rule::kLargerIsrOnceProposed),
+                      std::pair("ProposalNamesLives", Rule::kProposalNamesLives),
                       std::pair("JoinsAtWatermark", Rule::kJoinsAtWatermark),
                       std::pair("JoinsAtEpochStart", Rule::kJoinsAtEpochStart),
                       std::pair("ProgressOfTheSameLog", Rule::kProgressOfTheSameLog),
@@ -749,6 +789,7 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair("MoreWhenWritten", Rule::kMoreWhenWritten),
                       std::pair("NoFillingOfGaps", Rule::kNoFillingOfGaps),
                       std::pair("ProofOfCleanStop", Rule::kProofOfCleanStop),
+                      std::pair("OnlyLeadersExpire", Rule::kOnlyLeadersExpire),
                       std::pair("ProducersFollowCuts", Rule::kProducersFollowCuts)),
     [](const auto& tested) { return std::string(tested.param.first); });
 
