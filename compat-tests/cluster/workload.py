@@ -5,6 +5,7 @@ import functools
 import time
 from collections.abc import Iterable, Mapping, Sequence
 
+from confluent_kafka import KafkaError
 from confluent_kafka.admin import AdminClient, NewTopic
 
 import load  # of exactly-once/
@@ -108,8 +109,10 @@ class Transactions:
 
     def stop(self) -> list[str]:
         self._writer.stop()
-        # A client believes then that acknowledged records are lost.
-        wrong: list[object] = [one for one in self._writer.fatal if "out of order" in one.str()]
+        # A producer is fenced when trouble has outlasted its transaction. Nothing else may end it.
+        wrong: list[object] = [
+            one for one in self._writer.fatal if one.code() != KafkaError._FENCED
+        ]
         if self._writer.failure:
             wrong.append(self._writer.failure)
         return [f"{self.topic}: {what!r}" for what in wrong]

@@ -68,7 +68,7 @@ class Writer:
                 retried(self._producer.commit_transaction, TIMEOUT_SECONDS)
                 self._forget(unacknowledged)
             else:
-                retried(self._producer.flush, TIMEOUT_SECONDS)  # or they would not be sent
+                self._wait_for_answers()
                 retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
         except KafkaException as error:
             if error.args[0].txn_requires_abort():
@@ -88,6 +88,13 @@ class Writer:
         unacknowledged.append(record)
         value = f"{record.partition}/{record.number}"
         self._producer.produce(self._topic, value, partition=record.partition, on_delivery=answered)
+
+    def _wait_for_answers(self) -> None:
+        """Before an abort, at which librdkafka drops what waits for a retry, and gives its sequence
+        numbers to the next records. Any broker that has stored it refuses these as out of order.
+        And if no partition has joined the transaction, its abort is refused."""
+        while self._producer.flush(TIMEOUT_SECONDS) > 0:
+            pass  # records fail when the time of their transaction is over
 
     def _forget(self, unacknowledged: list[Sent]) -> None:
         """After an abort that has taken long librdkafka may drop a record of the next transaction
