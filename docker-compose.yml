@@ -6,7 +6,7 @@
 
 # Three brokers that keep copies for each other (docs/cluster.md), with Apache Kafka's controllers:
 # docker compose --profile cluster up. Inside the network gneiss-1:9092 and so on, on this machine
-# localhost:19093 to 19095.
+# localhost:19093 to 19095. The single broker runs beside them, unless these three are named.
 x-controller: &controller
   profiles: [cluster]
   image: apache/kafka:4.4.0
@@ -24,6 +24,11 @@ x-member: &member
   profiles: [cluster]
   build: .
   image: gneiss
+  depends_on: [controller-1, controller-2, controller-3]
+  healthcheck:
+    test: [CMD, gneiss, health]
+    interval: 5s
+    start_period: 120s  # three JVMs have to start and elect first
   stop_grace_period: 60s
   restart: unless-stopped
 
@@ -45,6 +50,7 @@ services:
 
   controller-1:
     <<: *controller
+    hostname: controller-1  # which it tells to brokers
     environment:
       <<: *controller-environment
       KAFKA_NODE_ID: 101
@@ -53,6 +59,7 @@ services:
 
   controller-2:
     <<: *controller
+    hostname: controller-2  # which it tells to brokers
     environment:
       <<: *controller-environment
       KAFKA_NODE_ID: 102
@@ -61,6 +68,7 @@ services:
 
   controller-3:
     <<: *controller
+    hostname: controller-3  # which it tells to brokers
     environment:
       <<: *controller-environment
       KAFKA_NODE_ID: 103
