@@ -30,7 +30,7 @@
 // One request:
 //
 //  1. The fetch session adds what the client did not repeat: it names only partitions that have
-//     changed. If memory has no room for so many partitions, the client is told to pause.
+//     changed. If memory has no room for so many partitions, the client gets nothing now.
 //  2. Gather reads what is in memory at once, and only what lies on the disk on a storage
 //     thread.
 //  3. If that is less than the client wants, the answer waits for more until its time is over, or
@@ -52,7 +52,8 @@ using protocol::FetchRequest;
 
 constexpr std::int32_t kDebuggingReplica = -2;
 constexpr std::int16_t kFirstFetchWithZstd = 10;
-constexpr std::chrono::milliseconds kNoRoomPause{200};
+constexpr std::chrono::milliseconds kNoRoomWait{500};  // what clients wait for records by default
+constexpr std::chrono::milliseconds kTurnPause{200};
 constexpr std::string_view kRackAwareSelector =
     "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
@@ -267,6 +268,15 @@ bool MustPause(RequestContext& ctx, const Look& look) {
   return false;
 }
 
+// The answer is held back, and not the next request: that would take the memory that producers
+// need.
+asio::awaitable<void> TurnAway(RequestContext& ctx) {
+  Clock& clock = ctx.broker().clock();
+  FetchWaiter waiter(ctx, clock);
+  co_await waiter.Wait(1, clock.Now() + kNoRoomWait);
+  ctx.Pause(std::chrono::milliseconds(1));  // clients take an answer without partitions only so
+}
+
 void CountFetched(const FetchItem& item, const FetchedPartition& answer) {
   if (answer.view.batches.empty()) return;
   TopicTraffic& traffic = *item.partition->traffic;
@@ -281,7 +291,7 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   Broker& broker = ctx.broker();
   Response response;
   Terms terms = ReadTerms(ctx, request);
-  const FetchScope scope = broker.fetch_sessions().Begin(ReadFetchSession(request, ctx.version()));
+  FetchScope scope = broker.fetch_sessions().Begin(ReadFetchSession(request, ctx.version()));
   if (scope.error != ErrorCode::kNone) {
     response.error_code = ToWire(scope.error);
     co_return response;
@@ -290,7 +300,9 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   response.session_id = scope.session_id;
   const FetchRoom::Share room(FetchRoom::Own(), scope.targets.size());
   if (room.grant() == FetchRoom::Grant::kNone) {
-    ctx.Pause(kNoRoomPause);
+    request = {};  // it waits with none of its partitions
+    scope = {};
+    co_await TurnAway(ctx);
     co_return response;
   }
   const bool is_brief = room.grant() == FetchRoom::Grant::kBrief;
@@ -298,7 +310,7 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   const Access access = AccessOf(ctx);
   Look look = co_await Gather(ctx, access, terms, scope);
   if (MustPause(ctx, look)) co_return response;
-  if (is_brief) ctx.Pause(kNoRoomPause);  // or it would be back before those who were turned away
+  if (is_brief) ctx.Pause(kTurnPause);  // or it would be back before those who were turned away
 
   const FetchSessionAnswer session = broker.fetch_sessions().End(scope, look.answers);
   response.error_code = ToWire(session.error);
