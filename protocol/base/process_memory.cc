@@ -100,6 +100,10 @@ bool ProcessMemory::CanSpare(std::size_t bytes) {
   return Used() + bytes <= ceiling_ + options_.limit / 10;
 }
 
+bool ProcessMemory::CanLend(std::size_t bytes) {
+  return Used() + bytes <= options_.limit - options_.limit / 10;
+}
+
 // Who asks measures, so that an idle broker does not wake for it.
 std::size_t ProcessMemory::Used() {
   const TimePoint now = options_.clock->Now();

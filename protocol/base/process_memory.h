@@ -41,6 +41,9 @@ class ProcessMemory {
   bool IsShort() { return Headroom() == 0; }
   // For the one who cannot do without: it may take a tenth of the limit more.
   bool CanSpare(std::size_t bytes);
+  // For one at a time who gives it back soon: up to nine tenths of the limit. What stays may have
+  // taken all that can be spared.
+  bool CanLend(std::size_t bytes);
 
  private:
   std::size_t Used();

@@ -45,7 +45,7 @@ void MemoryBudget::EndWait(std::size_t held) {
 }
 
 bool MemoryBudget::Fits(std::size_t bytes) const {
-  return bytes <= kBytesLeast || process_.CanSpare(bytes);
+  return bytes <= kBytesLeast || process_.CanLend(bytes);
 }
 
 bool MemoryBudget::IsHopeless(std::size_t bytes, TimePoint since,

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kMegabyte = std::size_t{1} << 20;
 
-// A budget of 100 MB in a process that has no headroom, and can spare 50 MB.
+// A budget of 100 MB in a process that has no headroom, can spare 50 MB, and can lend 75.
 class ShortOfMemoryTest : public ::testing::Test {
  protected:
   void SetUp() override { ASSERT_TRUE(holder_.TryGrowTo(2 * kMegabyte)); }
@@ -34,8 +34,8 @@ TEST_F(ShortOfMemoryTest, OnlySmallReservationsAreGiven) {
 
 TEST_F(ShortOfMemoryTest, OneGoesOnWhenThoseWhoWaitHoldTheMemory) {
   budget_->BeginWait(holder_.bytes());
-  EXPECT_FALSE(holder_.TryOverdrawTo(60 * kMegabyte, not_yet_)) << "more than there is";
-  EXPECT_TRUE(holder_.TryOverdrawTo(40 * kMegabyte, not_yet_));
+  EXPECT_FALSE(holder_.TryOverdrawTo(80 * kMegabyte, not_yet_)) << "more than there is";
+  EXPECT_TRUE(holder_.TryOverdrawTo(70 * kMegabyte, not_yet_));
   EXPECT_FALSE(other_.TryOverdrawTo(kMegabyte, not_yet_));
 }
 
@@ -60,7 +60,7 @@ TEST_F(ShortOfMemoryTest, OthersThatGetThroughGiveHopeOnlyToWhatFits) {
   budget_->BeginWait(0);
   ASSERT_TRUE(Reservation(budget_).TryGrowTo(1));
   EXPECT_FALSE(budget_->IsHopeless(40 * kMegabyte, hours_ago, std::chrono::hours(1)));
-  EXPECT_TRUE(budget_->IsHopeless(60 * kMegabyte, hours_ago, std::chrono::hours(1)));
+  EXPECT_TRUE(budget_->IsHopeless(80 * kMegabyte, hours_ago, std::chrono::hours(1)));
 }
 
 }  // namespace
