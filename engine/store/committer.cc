@@ -15,7 +15,8 @@
 // One turn of the thread:
 //
 //  1. It sleeps until there is a commit, or until an fsync is due that flush.ms asked for. The
-//     fsync goes first, for under a steady load the queue is never empty.
+//     fsync goes first, for under a steady load the queue is never empty. While it sleeps, the
+//     thread of a CommitBurst may take the steps below for a few small commits (WakeUp).
 //  2. TakeGroup takes what has queued up meanwhile, up to a size. One write serves all of it,
 //     and one fsync if any of it asks for one.
 //  3. BuildBatch gives each batch to the segment of its partition or to the memtables, and the
