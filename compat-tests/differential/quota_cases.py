@@ -15,6 +15,8 @@ PRODUCE, FETCH, REQUEST, MUTATION = (
 )
 CONNECTIONS = "connection_creation_rate"
 EXACT, DEFAULT, ANY = 0, 1, 2
+# Of all records: the same for both brokers, and too young for retention.
+BEGAN_MS = int(time.time() * 1000)
 
 
 def _entry(entity, *ops):
@@ -180,7 +182,7 @@ def _limited(talk, name, key, value):
 
 
 def _produce(talk, step, size, version=9, acks=-1):
-    batch = records.batch([b"x" * size], int(time.time() * 1000))
+    batch = records.batch([b"x" * size], BEGAN_MS)
     talk.call(
         step,
         "Produce",
