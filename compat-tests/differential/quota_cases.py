@@ -2,7 +2,6 @@
 """Client quotas: what can be asked of them, and what those who are beyond them are told."""
 
 import math
-import time
 
 from harness import records, wire
 
@@ -15,8 +14,6 @@ PRODUCE, FETCH, REQUEST, MUTATION = (
 )
 CONNECTIONS = "connection_creation_rate"
 EXACT, DEFAULT, ANY = 0, 1, 2
-# Of all records: the same for both brokers, and too young for retention.
-BEGAN_MS = int(time.time() * 1000)
 
 
 def _entry(entity, *ops):
@@ -182,7 +179,7 @@ def _limited(talk, name, key, value):
 
 
 def _produce(talk, step, size, version=9, acks=-1):
-    batch = records.batch([b"x" * size], BEGAN_MS)
+    batch = records.batch([b"x" * size])
     talk.call(
         step,
         "Produce",

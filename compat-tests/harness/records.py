@@ -3,6 +3,7 @@
 
 import dataclasses
 import struct
+import time
 from collections.abc import Iterator, Sequence
 
 TRANSACTIONAL, CONTROL = 0x10, 0x20  # of a batch's attributes
@@ -10,6 +11,8 @@ ABORT, COMMIT = 0, 1  # types of the markers that end a transaction
 HEADER = struct.Struct(">qiibIhiqqqhii")
 
 _CASTAGNOLI = 0x82F63B78  # reflected
+# Of records without a time of their own: the same for all brokers, and too young for retention.
+BEGAN_MS = int(time.time() * 1000)
 
 
 def _table() -> Iterator[int]:
@@ -41,7 +44,7 @@ def _varint(number: int) -> bytes:
 
 def batch(
     values: Sequence[bytes],
-    timestamp: int = 1_700_000_000_000,
+    timestamp: int = BEGAN_MS,
     producer_id: int = -1,
     epoch: int = -1,
     sequence: int = -1,
