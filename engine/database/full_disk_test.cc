@@ -10,9 +10,9 @@
 #include <filesystem>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
 #include "engine/testing/log_fixture.h"
 
@@ -20,6 +20,7 @@ namespace gneiss::engine {
 namespace {
 
 using testing::BatchOf;
+using testing::ComesTrue;
 using testing::FaultFileSystem;
 using testing::Values;
 using On = FaultFileSystem::On;
@@ -29,17 +30,6 @@ rocksdb::IOStatus BadSector() { return rocksdb::IOStatus::IOError("a bad sector"
 // As RocksDB tells EDQUOT.
 rocksdb::IOStatus NoQuota() {
   return rocksdb::IOStatus::IOError("While appending to file", "Disk quota exceeded");
-}
-
-// What never comes true fails the test instead of hanging it.
-template <class Condition>
-bool ComesTrue(Condition condition) {
-  const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > give_up) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
-  return true;
 }
 
 class FullDiskTest : public testing::LogFixture {
@@ -169,6 +159,30 @@ TEST_F(FullDiskTest, PartitionsWhoseFirstRecordsFindTheDiskFullGetThemLater) {
   for (const TopicPartition& tp : MakeOthers()) {
     EXPECT_EQ((*engine_->OpenPartition(tp, topic_id, config_))->offsets().log_end, Offset(1));
   }
+}
+
+// A store that resumes deletes its old logs. The MANIFEST that names the files which have their
+// records now would not be on the disk before the burst ends.
+TEST_F(FullDiskTest, RoomThatComesWhileFamiliesAreMadeAndAPowerCutLoseNothing) {
+  config_.flush_messages = 1;
+  Reopen();
+  Append({"a"});
+  {
+    RocksFileSystem& files = store().state().file_system();
+    const MutexLock turn(files.faults().manifest_turn());  // as for a burst of new partitions
+    ASSERT_TRUE(store().db().DisableFileDeletions().ok());
+    files.DeferManifestSyncs();
+    disk().FailWalWrites(NoSpace());
+    EXPECT_EQ(TryAppend(BatchOf({"refused"})).error().code, Errc::kDiskFull);
+    EndFaults();
+    // A store tries once a second.
+    EXPECT_FALSE(ComesTrue([&] { return !AnyStoreRefuses(); }, std::chrono::seconds(2)));
+    disk().CutPower();
+  }
+  Abandon();
+  disk().DropUnsynced();
+  Open();
+  EXPECT_EQ(ReadAll(), Values{"a"});
 }
 
 // "Until there is room" must not be said of a store that only a restart helps.

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <filesystem>
 #include <string>
-#include <thread>
 
+#include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
 #include "engine/testing/log_fixture.h"
 
@@ -16,6 +16,7 @@ namespace gneiss::engine {
 namespace {
 
 using testing::BatchOf;
+using testing::ComesTrue;
 using testing::Values;
 
 // Is full for RocksDB's log from the moment on in which RocksDB takes a segment over.
@@ -49,15 +50,6 @@ class FullDiskSegmentTest : public testing::LogFixture {
   }
   bool HasSegmentFiles() const {
     return !std::filesystem::is_empty(store().path() / format::kSegmentsDirectory);
-  }
-  template <class Condition>
-  static bool ComesTrue(Condition condition) {
-    const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() > give_up) return false;
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-    return true;
   }
 };
 
