@@ -12,6 +12,7 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/parallel.h"
+#include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
 #include "engine/clone/partition_cloner.h"
 #include "engine/files/passing_errors.h"
@@ -28,6 +29,8 @@ constexpr std::size_t kLogsPerOpener = 200;
 constexpr std::size_t kPreferredMax = 10'000;
 // Closing waits for fsyncs.
 constexpr std::size_t kClosers = 8;
+// On a full disk, in intervals of DiskGuard.
+constexpr int kChecksBetweenOpensMax = 16;
 
 // What makes a data directory unusable without a mistake of the operator: others can be served.
 bool MayBeOffline(Errc code) { return code == Errc::kStorage; }
@@ -80,16 +83,7 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   file_system = std::make_shared<PassingErrors>(std::move(file_system));
   engine->stores_ =
       std::make_unique<StoreSet>(engine->options_, std::move(directories), file_system);
-  // The metadata log opens beside the stores: most of either is waiting for the disk.
-  Result<std::unique_ptr<RocksMetadataLog>> metadata_log;
-  std::thread opener([&] {
-    metadata_log = RocksMetadataLog::Open(
-        engine->options_.metadata_dir / format::kMetadataDirectory, file_system);
-  });
-  engine->stores_->OpenExisting();
-  opener.join();
-  if (!metadata_log) return std::unexpected(std::move(metadata_log.error()));
-  engine->metadata_log_ = std::move(*metadata_log);
+  GNEISS_RETURN_IF_ERROR(engine->OpenDatabases(file_system));
   // Before the first store is made: a start refuses stores without metadata (found_data.h).
   GNEISS_RETURN_IF_ERROR(SyncDirectory(engine->options_.metadata_dir));
   engine->placements_ = std::make_unique<PlacementTable>(*engine->metadata_log_);
@@ -113,6 +107,33 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
                                       [self = engine.get()] { return self->Logs(); });
   }
   return engine;
+}
+
+// RocksDB writes when it opens, and what is offline after the start stays so. Hence the start waits
+// where a full disk leaves nothing to serve. Each attempt reads the logs and leaves empty files, so
+// they get rarer.
+Status RocksEngine::OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& file_system) {
+  for (int checks = 1;; checks = std::min(2 * checks, kChecksBetweenOpensMax)) {
+    // The metadata log opens beside the stores: most of either is waiting for the disk.
+    Result<std::unique_ptr<RocksMetadataLog>> metadata_log = std::move(metadata_log_);
+    std::thread opener([&] {
+      if (*metadata_log != nullptr) return;
+      metadata_log =
+          RocksMetadataLog::Open(options_.metadata_dir / format::kMetadataDirectory, file_system);
+    });
+    Status opened = stores_->OpenExisting();
+    opener.join();
+    if (metadata_log) {
+      metadata_log_ = std::move(*metadata_log);
+    } else {
+      opened = std::unexpected(std::move(metadata_log.error()));
+    }
+    if (opened || !LacksRoom(opened.error())) return opened;
+    if (metadata_log_ == nullptr) stores_->FoundFull(options_.metadata_dir);
+    LOG(ERROR) << "the disk is full, the start waits for room cause=\"" << opened.error().detail
+               << "\"";
+    std::this_thread::sleep_for(checks * options_.disk_check_interval);
+  }
 }
 
 std::vector<std::shared_ptr<RocksPartitionLog>> RocksEngine::Logs() const {

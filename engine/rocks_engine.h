@@ -92,6 +92,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   Status CloseStores(Shutdown how) EXCLUDES(mutex_);
   std::vector<std::shared_ptr<RocksPartitionLog>> Logs() const EXCLUDES(mutex_);
   Result<std::vector<LogDirectory>> ClaimDirectories();
+  Status OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& file_system);
   OpenedPartition OpenLog(const PartitionToOpen& partition, const Result<Place>& place,
                           std::shared_ptr<RocksPartitionLog>& log) const;
 

@@ -118,5 +118,11 @@ class FullDiskTest(ClusterCase):
             self.assertNotEqual(self.cluster.leader(records.topic), broker.id)
         self.cluster.wait_until_complete()
         self.assertRegex(page(broker, "/readyz"), "^ready")
+
+        broker.kill()
+        with disk.being(State.FULL):
+            broker.start()
+            self.cluster.wait_for(lambda: "waits for room" in broker.log_tail(), "it to say so")
+        self.cluster.wait_until_complete()
         wrong = records.stop() + records.check()
         self.assert_nothing_wrong(wrong + differences(self.cluster, [records.topic]))

@@ -55,4 +55,12 @@ bool LacksDescriptors(const rocksdb::Status& status) {
   return Tells(status, EMFILE) || Tells(status, ENFILE);
 }
 
+// By its text: RocksDB hears of a log that cannot be made as of any other error (PassingErrors).
+bool LacksRoom(const Error& error) {
+  const auto tells = [&](int number) {
+    return error.detail.contains(std::generic_category().message(number));
+  };
+  return (tells(ENOSPC) || tells(EDQUOT)) && !LacksDescriptors(ToRocks(error));
+}
+
 }  // namespace gneiss::engine

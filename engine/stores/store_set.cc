@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "engine/base/parallel.h"
+#include "engine/base/rocks_status.h"
 #include "engine/repair/cut_manifest.h"
 #include "engine/repair/repair.h"
 #include "engine/stores/descriptors.h"
@@ -20,7 +21,7 @@
 // What happens at a start:
 //
 //  1. OpenExisting opens the stores of all data directories at the same time. One that does not
-//     open is offline, and the others are served.
+//     open is offline, and the others are served. While all disks are full it is called again.
 //  2. Adopt reads in which store each partition lies. Where that store is missing, the partition
 //     is offline, too: it must never come up empty elsewhere.
 //  3. AdoptFamilies finds partitions that only their store knows of, as the first disk format
@@ -104,16 +105,34 @@ StoreSet::StoreSet(const EngineOptions& options, std::vector<LogDirectory> direc
 
 // ---- Opening ----
 
-void StoreSet::OpenExisting() {
+Status StoreSet::OpenExisting() {
   std::vector<std::unique_ptr<StoreSlot>> found;
+  {
+    MutexLock lock(mutex_);
+    found.swap(slots_);
+  }
+  const bool is_first_call = found.empty();
+  std::set<std::size_t> with_room;
   for (std::size_t i = 0; i < directories_.size(); ++i) {
     if (!IsOnline(i)) continue;
-    const DataDirectory& directory = *directories_[i].claim;
-    for (const int number : directory.stores()) found.push_back(NewSlot(i, number));
+    with_room.insert(i);
+    if (!is_first_call) continue;
+    for (const int number : directories_[i].claim->stores()) found.push_back(NewSlot(i, number));
   }
   OpenSlots(found, BudgetOf(found.size(), 0));
   MutexLock lock(mutex_);
   slots_ = std::move(found);
+  for (const auto& slot : slots_) {
+    if (slot->lacks_room) with_room.erase(slot->directory);
+    if (with_room.empty()) return Fail(Errc::kDiskFull, slot->cause);
+  }
+  return {};
+}
+
+void StoreSet::FoundFull(const std::filesystem::path& directory) {
+  for (std::size_t i = 0; i < directories_.size(); ++i) {
+    if (IsOnline(i) && directories_[i].path == directory) disks_[i]->FoundFull();
+  }
 }
 
 std::unique_ptr<StoreSet::StoreSlot> StoreSet::NewSlot(std::size_t directory, int number) const {
@@ -129,6 +148,8 @@ void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
                          const StoreBudget& budget) {
   RunInParallel(slots.size(), std::max(kOpenersMin, Cores()), [&](std::size_t i) {
     StoreSlot& slot = *slots[i];
+    const bool was_tried = slot.store != nullptr || !slot.cause.empty();
+    if (was_tried && !slot.lacks_room) return;
     StoreOptions options;
     options.path = slot.path;
     options.budget = budget;
@@ -143,8 +164,11 @@ void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
     };
     options.on_erased = [this, id = slot.id](const format::PartitionRef& ref) { Forget(ref, id); };
     Result<std::shared_ptr<Store>> opened = OpenOrRepair(options);
+    slot.lacks_room = !opened && LacksRoom(opened.error());
+    if (slot.lacks_room) disks_[slot.directory]->FoundFull();
     if (opened) {
       slot.store = std::move(*opened);
+      slot.cause.clear();
     } else {
       slot.cause = std::move(opened.error().detail);
     }
@@ -280,8 +304,11 @@ void StoreSet::ReportOffline() const {
   for (const auto& slot : slots_) {
     if (slot->store != nullptr) continue;
     LOG(ERROR) << "store is offline, the others are served store=" << slot->path.string()
-               << " partitions=" << slot->partitions << " cause=\"" << slot->cause
-               << "\" remedy=\"stop the broker, bring the directory back or run gneiss repair\"";
+               << " partitions=" << slot->partitions << " cause=\"" << slot->cause << "\" remedy=\""
+               << (slot->lacks_room
+                       ? "make room, then restart the broker"
+                       : "stop the broker, bring the directory back or run gneiss repair")
+               << "\"";
   }
 }
 

@@ -44,8 +44,11 @@ class StoreSet {
   StoreSet(const EngineOptions& options, std::vector<LogDirectory> directories,
            std::shared_ptr<rocksdb::FileSystem> file_system);
 
-  // Opens the stores that are there, in parallel. What does not open is offline.
-  void OpenExisting() EXCLUDES(mutex_);
+  // Opens the stores that are there, in parallel. What does not open is offline. kDiskFull: in each
+  // directory a store lacked room for it, and another call tries those again.
+  Status OpenExisting() EXCLUDES(mutex_);
+  // Somebody else's write to a data directory failed for want of space: its reserve is given up.
+  void FoundFull(const std::filesystem::path& directory);
 
   // Takes over what is placed where, finds out which stores are missing, opens the first stores if
   // need be, drops what moves have left, and reports what is offline. Called once, after
@@ -122,6 +125,7 @@ class StoreSet {
     std::filesystem::path path;
     std::shared_ptr<Store> store;  // null: offline
     std::string cause;             // why
+    bool lacks_room = false;       // the cause is a full disk
     std::size_t partitions = 0;    // that are placed here, with a family or without one yet
   };
 
