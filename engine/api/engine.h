@@ -69,7 +69,8 @@ class Engine {
   // Opens or creates everything below the data directories. A store that cannot be opened, and a
   // data directory that cannot be used while another one can, are reported and stay offline.
   // Errors are sentences for an operator: locked by another process, a newer format, no directory
-  // that is writable, metadata that is damaged.
+  // that is writable, metadata that is damaged. Waits for room while a full disk leaves nothing to
+  // serve.
   static Result<std::unique_ptr<Engine>> Open(EngineOptions options);
 
   // Waits for what is enqueued, flushes the WAL, writes the clean-shutdown marks, closes.
