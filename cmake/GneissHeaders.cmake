@@ -20,6 +20,20 @@ if(NOT CMAKE_UNITY_BUILD)
   return()
 endif()
 
+# Clang refuses compiled headers when one of them has changed, and an upgraded package may bring
+# files that are older than the build: `make test` upgrades the C library behind `make run`. So all
+# of them include an empty file that is as new as the list of installed packages. Where nothing
+# else has changed, ccache has the results.
+set(packages_stamp ${PROJECT_BINARY_DIR}/installed_packages.h)
+set(installed_packages /var/lib/dpkg/status)
+if(EXISTS ${installed_packages})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${installed_packages})
+endif()
+if(NOT EXISTS ${packages_stamp}
+   OR (EXISTS ${installed_packages} AND ${installed_packages} IS_NEWER_THAN ${packages_stamp}))
+  file(TOUCH ${packages_stamp})
+endif()
+
 # gneiss_compile_headers(NAME <header> ...)
 function(gneiss_compile_headers name)
   set(source ${PROJECT_BINARY_DIR}/${name}.cc)
@@ -27,7 +41,7 @@ function(gneiss_compile_headers name)
   add_library(${name} OBJECT ${source})
   target_link_libraries(${name} PRIVATE glog::glog)
   target_compile_definitions(${name} PRIVATE ${GNEISS_ASIO_DEFINITIONS})
-  target_precompile_headers(${name} PRIVATE ${ARGN})
+  target_precompile_headers(${name} PRIVATE ${packages_stamp} ${ARGN})
   target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # for ccache
 endfunction()
 
