@@ -29,8 +29,9 @@ constexpr std::size_t kLogsPerOpener = 200;
 constexpr std::size_t kPreferredMax = 10'000;
 // Closing waits for fsyncs.
 constexpr std::size_t kClosers = 8;
-// On a full disk, in intervals of DiskGuard.
-constexpr int kChecksBetweenOpensMax = 16;
+// A start on a full disk waits for 1, 2, 4, 8 and 16 looks of DiskGuard, and then for 16 each time.
+constexpr int kDoublingsOfTheWait = 4;
+constexpr int kWaitsBesideOpenStores = 5;
 
 // What makes a data directory unusable without a mistake of the operator: others can be served.
 bool MayBeOffline(Errc code) { return code == Errc::kStorage; }
@@ -110,10 +111,10 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
 }
 
 // RocksDB writes when it opens, and what is offline after the start stays so. Hence the start waits
-// where a full disk leaves nothing to serve. Each attempt reads the logs and leaves empty files, so
-// they get rarer.
+// for room: until it comes where there is nothing to serve without it, and else for a while. Stores
+// that are open must be served in the end, for deleting their topics may be the way to make room.
 Status RocksEngine::OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& file_system) {
-  for (int checks = 1;; checks = std::min(2 * checks, kChecksBetweenOpensMax)) {
+  for (int waits = 0;; ++waits) {
     // The metadata log opens beside the stores: most of either is waiting for the disk.
     Result<std::unique_ptr<RocksMetadataLog>> metadata_log = std::move(metadata_log_);
     std::thread opener([&] {
@@ -128,11 +129,16 @@ Status RocksEngine::OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& fi
     } else {
       opened = std::unexpected(std::move(metadata_log.error()));
     }
-    if (opened || !LacksRoom(opened.error())) return opened;
-    if (metadata_log_ == nullptr) stores_->FoundFull(options_.metadata_dir);
+    if (opened || !IsFullDisk(opened.error())) return opened;
+    const bool has_metadata = metadata_log_ != nullptr;
+    if (!options_.on_wait_for_room) return has_metadata ? Status() : opened;
+    if (has_metadata && !stores().empty() && waits >= kWaitsBesideOpenStores) return {};
+    if (!has_metadata) stores_->FoundFull(options_.metadata_dir);
     LOG(ERROR) << "the disk is full, the start waits for room cause=\"" << opened.error().detail
                << "\"";
-    std::this_thread::sleep_for(checks * options_.disk_check_interval);
+    options_.on_wait_for_room();
+    std::this_thread::sleep_for(options_.disk_check_interval *
+                                (1 << std::min(waits, kDoublingsOfTheWait)));
   }
 }
 

@@ -108,6 +108,7 @@ Result<std::unique_ptr<BrokerImpl>> Start(BrokerOptions options, bool is_copy) {
       std::_Exit(kSignalled + signal);
     };
   }
+  options.waits_for_room = !is_copy;
   const char* const doing = options.config.quorum
                                 ? "starting: waiting for the controllers, or opening the data"
                                 : "starting: the data is being opened";

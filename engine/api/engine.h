@@ -50,6 +50,8 @@ struct EngineOptions {
   std::uint64_t disk_free_bytes_min = std::uint64_t{512} << 20;
   std::uint64_t disk_reserve_bytes = std::uint64_t{64} << 20;
   std::chrono::milliseconds disk_check_interval{1000};
+  // Called each time that Open waits for room on a full disk. Null: it does not wait.
+  std::function<void()> on_wait_for_room = nullptr;
   // How often it is written down where logs end: losses of that age are known by number.
   std::chrono::milliseconds log_end_interval{5000};
   // The costs of one column family grow with the families of its RocksDB.
@@ -69,8 +71,7 @@ class Engine {
   // Opens or creates everything below the data directories. A store that cannot be opened, and a
   // data directory that cannot be used while another one can, are reported and stay offline.
   // Errors are sentences for an operator: locked by another process, a newer format, no directory
-  // that is writable, metadata that is damaged. Waits for room while a full disk leaves nothing to
-  // serve.
+  // that is writable, metadata that is damaged.
   static Result<std::unique_ptr<Engine>> Open(EngineOptions options);
 
   // Waits for what is enqueued, flushes the WAL, writes the clean-shutdown marks, closes.

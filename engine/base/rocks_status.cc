@@ -56,7 +56,7 @@ bool LacksDescriptors(const rocksdb::Status& status) {
 }
 
 // By its text: RocksDB hears of a log that cannot be made as of any other error (PassingErrors).
-bool LacksRoom(const Error& error) {
+bool IsFullDisk(const Error& error) {
   const auto tells = [&](int number) {
     return error.detail.contains(std::generic_category().message(number));
   };

@@ -27,7 +27,7 @@ bool MayPass(const rocksdb::Status& status);
 bool LacksQuota(const rocksdb::Status& status);
 bool LacksDescriptors(const rocksdb::Status& status);
 // Whether something failed for want of blocks, inodes or quota, whatever its code is.
-bool LacksRoom(const Error& error);
+bool IsFullDisk(const Error& error);
 
 // Borrowed views of the same bytes.
 inline rocksdb::Slice ToSlice(std::span<const std::byte> bytes) {

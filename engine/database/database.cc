@@ -4,6 +4,9 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <fstream>
+#include <optional>
+#include <set>
 #include <system_error>
 #include <utility>
 
@@ -25,6 +28,36 @@ Result<std::vector<std::string>> ListFamilies(const rocksdb::DBOptions& options,
   GNEISS_RETURN_IF_ERROR(FromRocks(rocksdb::DB::ListColumnFamilies(options, path, &names),
                                    "list the families of " + path.string()));
   return names;
+}
+
+// What lies in the directory of a database.
+struct Contents {
+  std::string manifest;  // that CURRENT names
+  std::set<std::filesystem::path> files;
+};
+
+std::optional<Contents> ContentsOf(const std::filesystem::path& path) {
+  Contents contents;
+  if (!(std::ifstream(path / "CURRENT") >> contents.manifest)) return std::nullopt;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
+       it.increment(error)) {
+    contents.files.insert(it->path());
+  }
+  return error ? std::nullopt : std::optional(std::move(contents));
+}
+
+// RocksDB cleans up only when it has opened. Until then what each attempt has made would take the
+// room that comes, and an empty log would have the torn end of the one before it look like damage.
+// It opens with a new MANIFEST, so while CURRENT names the old one no new file is needed.
+void RemoveFilesOfFailedOpen(const std::filesystem::path& path, const Contents& before,
+                             rocksdb::FileSystem& files) {
+  const std::optional<Contents> after = ContentsOf(path);
+  if (!after || after->manifest != before.manifest) return;
+  for (const std::filesystem::path& file : after->files) {
+    if (before.files.contains(file)) continue;
+    files.DeleteFile(file, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
+  }
 }
 
 // Tells when RocksDB does not try any more to go on after a failure.
@@ -59,7 +92,8 @@ Result<std::shared_ptr<Database>> Database::Open(
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (error) return Fail(Errc::kStorage, "create " + path.string() + ": " + error.message());
-  RestoreCurrent(path, *base);
+  GNEISS_RETURN_IF_ERROR(
+      FromRocks(RestoreCurrent(path, *base), "write CURRENT of " + path.string()));
   GNEISS_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListFamilies(options, path));
   for (const std::string& name : names) {
     const bool known = std::ranges::any_of(
@@ -68,8 +102,12 @@ Result<std::shared_ptr<Database>> Database::Open(
   }
   GNEISS_ASSIGN_OR_RETURN(const LeftFiles left, PrepareLeftFiles(path, base));
   database->log_was_damaged_ = left.log_was_damaged;
-  GNEISS_RETURN_IF_ERROR(
-      FromRocks(database->OpenPastDamage(path, options, special), "open " + path.string()));
+  const std::optional<Contents> before = ContentsOf(path);
+  const Status opened =
+      FromRocks(database->OpenPastDamage(path, options, special), "open " + path.string());
+  if (!opened && before && IsFullDisk(opened.error()))
+    RemoveFilesOfFailedOpen(path, *before, *base);
+  GNEISS_RETURN_IF_ERROR(opened);
   return database;
 }
 

@@ -185,6 +185,23 @@ TEST_F(FullDiskTest, RoomThatComesWhileFamiliesAreMadeAndAPowerCutLoseNothing) {
   EXPECT_EQ(ReadAll(), Values{"a"});
 }
 
+TEST_F(FullDiskTest, APartitionThatDamageHasPartedFromItsFamilyKeepsItOnAFullDisk) {
+  Append({"a"});
+  Reopen();
+  const std::string binding = format::BindingKey(family()->GetName());
+  ASSERT_TRUE(store().db().Delete(rocksdb::WriteOptions(), store().state().handle(), binding).ok());
+  Abandon();
+  OpenEngine();
+  disk().FailWalWrites(NoSpace());
+  log_ = engine_->OpenPartition(tp_, topic_id_, config_).value_or(nullptr);
+  ASSERT_NE(log_, nullptr);
+  engine_->DropRemoved([](const Uuid&) { return false; });
+  EndFaults();
+  ExpectAppendsGoOn("b");
+  Reopen();
+  EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
+}
+
 // "Until there is room" must not be said of a store that only a restart helps.
 TEST_F(FullDiskTest, AStoreThatMeetsABadSectorWhileItRecoversSaysSo) {
   Append({"a"});

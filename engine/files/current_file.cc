@@ -72,14 +72,13 @@ bool HoldsDatabase(const fs::path& directory) {
   return fs::exists(directory / kCurrent, error) || OnlyManifest(directory).has_value();
 }
 
-void RestoreCurrent(const fs::path& database, rocksdb::FileSystem& files) {
-  if (IsCurrentSound(database)) return;
+rocksdb::IOStatus RestoreCurrent(const fs::path& database, rocksdb::FileSystem& files) {
+  if (IsCurrentSound(database)) return rocksdb::IOStatus::OK();
   const std::optional<std::string> manifest = OnlyManifest(database);
-  if (!manifest) return;  // a new database, or one to be repaired
-  const rocksdb::IOStatus written = WriteCurrent(database, *manifest, files);
+  if (!manifest) return rocksdb::IOStatus::OK();  // a new database, or one to be repaired
   LOG(WARNING) << "the file CURRENT was lost or damaged and is written anew path="
-               << database.string() << " manifest=" << *manifest
-               << (written.ok() ? "" : " error=" + written.ToString());
+               << database.string() << " manifest=" << *manifest;
+  return WriteCurrent(database, *manifest, files);
 }
 
 }  // namespace gneiss::engine

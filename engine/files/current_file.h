@@ -13,7 +13,8 @@ namespace gneiss::engine {
 // Whether a database lies there, with its CURRENT or without.
 bool HoldsDatabase(const std::filesystem::path& directory);
 
-// Writes CURRENT anew if it is gone or damaged and there is no doubt what it has to say.
-void RestoreCurrent(const std::filesystem::path& database, rocksdb::FileSystem& files);
+// Writes CURRENT anew if it is gone or damaged and there is no doubt what it has to say. After an
+// error RocksDB must not open it: it would take it for a new database, and delete its files.
+rocksdb::IOStatus RestoreCurrent(const std::filesystem::path& database, rocksdb::FileSystem& files);
 
 }  // namespace gneiss::engine

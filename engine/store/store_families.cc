@@ -68,10 +68,11 @@ Result<std::shared_ptr<Family>> Store::ClaimFamily(const TopicPartition& tp,
   const format::StateFact binding = BindingFact(*family, ref);
   rocksdb::WriteOptions options;
   options.sync = true;  // the next start finds no damage any more
-  GNEISS_RETURN_IF_ERROR(FromRocks(db().Put(options, state_->handle(), binding.key, *binding.value),
-                                   "bind " + found.key()));
+  // Where that fails the next start finds it by its name again. Without a family the partition
+  // would begin anew.
+  const rocksdb::Status bound = db().Put(options, state_->handle(), binding.key, *binding.value);
   LOG(WARNING) << "family is taken for that of the partition of its name family=" << found.key()
-               << " topic_id=" << ref.topic_id;
+               << " topic_id=" << ref.topic_id << (bound.ok() ? "" : " error=" + bound.ToString());
   families_.emplace(ref, family);
   filters_->SetRules(family->id(), family->rules());
   return family;

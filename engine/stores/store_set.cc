@@ -21,7 +21,7 @@
 // What happens at a start:
 //
 //  1. OpenExisting opens the stores of all data directories at the same time. One that does not
-//     open is offline, and the others are served. While all disks are full it is called again.
+//     open is offline, and the others are served. Those on a full disk get further attempts.
 //  2. Adopt reads in which store each partition lies. Where that store is missing, the partition
 //     is offline, too: it must never come up empty elsewhere.
 //  3. AdoptFamilies finds partitions that only their store knows of, as the first disk format
@@ -111,20 +111,18 @@ Status StoreSet::OpenExisting() {
     MutexLock lock(mutex_);
     found.swap(slots_);
   }
-  const bool is_first_call = found.empty();
-  std::set<std::size_t> with_room;
-  for (std::size_t i = 0; i < directories_.size(); ++i) {
-    if (!IsOnline(i)) continue;
-    with_room.insert(i);
-    if (!is_first_call) continue;
-    for (const int number : directories_[i].claim->stores()) found.push_back(NewSlot(i, number));
+  if (found.empty()) {
+    for (std::size_t i = 0; i < directories_.size(); ++i) {
+      if (!IsOnline(i)) continue;
+      const DataDirectory& directory = *directories_[i].claim;
+      for (const int number : directory.stores()) found.push_back(NewSlot(i, number));
+    }
   }
   OpenSlots(found, BudgetOf(found.size(), 0));
   MutexLock lock(mutex_);
   slots_ = std::move(found);
   for (const auto& slot : slots_) {
-    if (slot->lacks_room) with_room.erase(slot->directory);
-    if (with_room.empty()) return Fail(Errc::kDiskFull, slot->cause);
+    if (slot->lacks_room) return Fail(Errc::kDiskFull, slot->cause);
   }
   return {};
 }
@@ -164,7 +162,7 @@ void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
     };
     options.on_erased = [this, id = slot.id](const format::PartitionRef& ref) { Forget(ref, id); };
     Result<std::shared_ptr<Store>> opened = OpenOrRepair(options);
-    slot.lacks_room = !opened && LacksRoom(opened.error());
+    slot.lacks_room = !opened && IsFullDisk(opened.error());
     if (slot.lacks_room) disks_[slot.directory]->FoundFull();
     if (opened) {
       slot.store = std::move(*opened);

@@ -44,8 +44,8 @@ class StoreSet {
   StoreSet(const EngineOptions& options, std::vector<LogDirectory> directories,
            std::shared_ptr<rocksdb::FileSystem> file_system);
 
-  // Opens the stores that are there, in parallel. What does not open is offline. kDiskFull: in each
-  // directory a store lacked room for it, and another call tries those again.
+  // Opens the stores that are there, in parallel. What does not open is offline. kDiskFull: some
+  // lacked room for it, and another call tries those again.
   Status OpenExisting() EXCLUDES(mutex_);
   // Somebody else's write to a data directory failed for want of space: its reserve is given up.
   void FoundFull(const std::filesystem::path& directory);

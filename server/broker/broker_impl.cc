@@ -99,6 +99,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
       http_address_(std::move(options.http_address)),
       listeners_are_final_(options.listeners_are_final),
       passage_(options.passage),
+      waits_for_room_(options.waits_for_room),
       complaints_(Clock::System()),
       token_logins_(
           config_.delegation_tokens.secret_key,
@@ -191,7 +192,10 @@ Status BrokerImpl::TakePassage() {
 Status BrokerImpl::OpenData() {
   GNEISS_RETURN_IF_ERROR(TakePassage());
   storage_ = std::make_unique<StoragePool>(limits::kStorageThreads);
-  GNEISS_ASSIGN_OR_RETURN(engine_, engine::Engine::Open(EngineOptionsOf(config_, memory_plan_)));
+  engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
+  if (waits_for_room_) options.on_wait_for_room = [this] { lacks_room_ = true; };
+  GNEISS_ASSIGN_OR_RETURN(engine_, engine::Engine::Open(std::move(options)));
+  lacks_room_ = false;
   GNEISS_RETURN_IF_ERROR(OpenMetadata());
   FollowDynamicConfig();
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
@@ -409,6 +413,9 @@ std::string BrokerImpl::MetricsText() const {
 }
 
 Readiness BrokerImpl::CheckReadiness() const {
+  if (lacks_room_) {
+    return {.ready = false, .text = "not ready\nthe disk is full, the start waits for room\n"};
+  }
   if (!listeners_are_open_)
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
   Readiness readiness = ReadinessOf(*engine_, *groups_, *transactions_, connection_counts_);

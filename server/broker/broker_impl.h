@@ -53,6 +53,8 @@ struct BrokerOptions {
   // The command line says what to listen on: what was set while a broker ran is forgotten.
   bool listeners_are_final = false;
   Passage passage = Passage::kNone;
+  // The start waits on a full disk. Only for who can end the process meanwhile.
+  bool waits_for_room = false;
 };
 
 // BrokerImpl is a broker: the engine, the network, and a controller of its own, or a place among
@@ -130,6 +132,8 @@ class BrokerImpl final : public Broker {
   const std::string http_address_;
   const bool listeners_are_final_;
   const Passage passage_;
+  const bool waits_for_room_;
+  std::atomic<bool> lacks_room_ = false;  // for the start
   ComplaintLog complaints_;
   TokenLogins token_logins_;
   mutable RemoteKeys remote_keys_;
