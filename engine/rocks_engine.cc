@@ -114,6 +114,7 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
 // for room: until it comes where there is nothing to serve without it, and else for a while. Stores
 // that are open must be served in the end, for deleting their topics may be the way to make room.
 Status RocksEngine::OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& file_system) {
+  int waits_beside_open_stores = 0;
   for (int waits = 0;; ++waits) {
     // The metadata log opens beside the stores: most of either is waiting for the disk.
     Result<std::unique_ptr<RocksMetadataLog>> metadata_log = std::move(metadata_log_);
@@ -132,7 +133,8 @@ Status RocksEngine::OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& fi
     if (opened || !IsFullDisk(opened.error())) return opened;
     const bool has_metadata = metadata_log_ != nullptr;
     if (!options_.on_wait_for_room) return has_metadata ? Status() : opened;
-    if (has_metadata && !stores().empty() && waits >= kWaitsBesideOpenStores) return {};
+    const bool could_serve = has_metadata && !stores().empty();
+    if (could_serve && waits_beside_open_stores++ == kWaitsBesideOpenStores) return {};
     if (!has_metadata) stores_->FoundFull(options_.metadata_dir);
     LOG(ERROR) << "the disk is full, the start waits for room cause=\"" << opened.error().detail
                << "\"";

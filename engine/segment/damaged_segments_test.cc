@@ -109,6 +109,22 @@ TEST_F(DamagedSegmentsTest, NorDoesALogThatIsGone) {
   EXPECT_EQ(ReadAll().size(), static_cast<std::size_t>(kRecords));
 }
 
+TEST_F(DamagedSegmentsTest, NorDoesAStartThatHadNoRoomToMendIt) {
+  Write(0, kRecords);
+  Abandon();
+  for (const auto& log : testing::FilesWith(dir_ / "store-00", ".log")) {
+    std::filesystem::remove(log);
+  }
+  OpenEngine();
+  disk().FailWalWrites(rocksdb::IOStatus::NoSpace("full"));
+  EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_).has_value());
+  engine_->DropRemoved([](const Uuid&) { return false; });
+  Abandon();
+  disk().FailWalWrites(rocksdb::IOStatus::OK());
+  Open();
+  ExpectHolds({});
+}
+
 // The log that took the place of the damaged one shows no damage.
 TEST_F(DamagedSegmentsTest, NorDoesAStartThatWasKilledHalfway) {
   Write(0, kRecords);

@@ -163,10 +163,14 @@ Status Store::OpenSegments() {
 Status Store::RecoverSegments(const format::PartitionRef& ref,
                               const std::shared_ptr<Family>& family, Copies copies) {
   if (segments_ == nullptr) return {};
-  GNEISS_ASSIGN_OR_RETURN(
-      const bool segmented,
-      engine::RecoverSegments(segments_, *state_, ref, family, options_.clock->WallMs(), copies));
-  if (segmented) sealer_->Add(family);
+  const Result<bool> segmented =
+      engine::RecoverSegments(segments_, *state_, ref, family, options_.clock->WallMs(), copies);
+  if (!segmented) {
+    MutexLock lock(mutex_);
+    lacks_mends_ = true;
+    return std::unexpected(segmented.error());
+  }
+  if (*segmented) sealer_->Add(family);
   return {};
 }
 

@@ -174,6 +174,8 @@ class Store {
   std::set<std::string> names_ GUARDED_BY(mutex_);  // of all families there are or soon will be
   // By name: those that are nobody's, until EndClaims.
   std::map<std::string, std::shared_ptr<Family>> ownerless_ GUARDED_BY(mutex_);
+  // What a damaged log has lost could not all be written down: the next start has to find it again.
+  bool lacks_mends_ GUARDED_BY(mutex_) = false;
   std::vector<std::weak_ptr<Recoverable>> recoverables_ GUARDED_BY(mutex_);
   // To be erased as soon as the store takes writes.
   std::vector<std::pair<format::PartitionRef, std::shared_ptr<Family>>> postponed_

@@ -71,6 +71,7 @@ Result<std::shared_ptr<Family>> Store::ClaimFamily(const TopicPartition& tp,
   // Where that fails the next start finds it by its name again. Without a family the partition
   // would begin anew.
   const rocksdb::Status bound = db().Put(options, state_->handle(), binding.key, *binding.value);
+  if (!bound.ok()) lacks_mends_ = true;
   LOG(WARNING) << "family is taken for that of the partition of its name family=" << found.key()
                << " topic_id=" << ref.topic_id << (bound.ok() ? "" : " error=" + bound.ToString());
   families_.emplace(ref, family);
@@ -83,8 +84,8 @@ void Store::EndClaims() {
   {
     MutexLock lock(mutex_);
     left.swap(ownerless_);
+    if (database_->log_was_damaged() && !lacks_mends_) ForgetDamagedLog(options_.path);
   }
-  if (database_->log_was_damaged()) ForgetDamagedLog(options_.path);
   for (const auto& [name, family] : left) {
     LOG_IF(ERROR, !IsEmpty(*family))
         << "family without an owner stays offline store=" << options_.path.string()

@@ -110,7 +110,7 @@ TEST_F(FullAtStartTest, AnAttemptLeavesNoFiles) {
     ++waits_;
   };
   // The last that it makes, behind a log and a MANIFEST, is what becomes CURRENT.
-  disk().is_refused = [&](const std::string& name) {
+  disk().is_refused = [this, store](const std::string& name) {
     return name.starts_with(store.native()) && name.ends_with(".dbtmp") && waits_ < 3;
   };
   Open();
