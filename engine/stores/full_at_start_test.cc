@@ -50,6 +50,8 @@ class FullAtStartTest : public testing::LogFixture {
     Abandon();
   }
 
+  void TearDown() override { Close(); }  // which asks `is_refused`, and that asks the test
+
   DiskWithoutRoom& disk() { return static_cast<DiskWithoutRoom&>(*file_system_); }
   std::filesystem::path reserve() const { return dir_ / format::kReserveFile; }
 
