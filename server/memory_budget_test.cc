@@ -140,8 +140,9 @@ protocol::FetchRequest PatientFetch(const std::string& name, int partitions, int
 }
 
 TEST(MemoryBudgetTest, FetchesOfMorePartitionsThanThereIsMemoryForTakeTurns) {
-  constexpr std::uint64_t kLimit = 128 * kMegabyte;
-  constexpr std::size_t kReaders = 80;
+  // A sanitized broker is beyond any limit, and takes seconds for each turn.
+  constexpr std::uint64_t kLimit = (kIsSanitized ? 1 : 128) * kMegabyte;
+  constexpr std::size_t kReaders = kIsSanitized ? 4 : 80;
   const engine::testing::TempDir dir;
   const ResidentLimit limit(kLimit);
   testing::Process broker({"--data_dir=" + (dir / "data").string(), testing::kAnyPort});
@@ -150,9 +151,9 @@ TEST(MemoryBudgetTest, FetchesOfMorePartitionsThanThereIsMemoryForTakeTurns) {
   testing::CreateTopic(writer, "one", 1);
   // Partitions that are not there take memory all the same.
   const protocol::FetchRequest request = PatientFetch("one", 10'000, 1);
-  // The first answer of those who are not parked comes before there are records.
-  std::latch half_are_answered(kReaders / 2);
-  std::atomic<std::size_t> answered = 0;
+  // Who is not parked is turned away, or has a look and finds no records yet.
+  std::latch many_are_turned_away(kReaders / 2);
+  std::atomic<std::size_t> turned_away = 0;
   const auto read = [&] {
     testing::RawClient client(port);
     client.set_timeout(std::chrono::minutes(2));
@@ -160,16 +161,17 @@ TEST(MemoryBudgetTest, FetchesOfMorePartitionsThanThereIsMemoryForTakeTurns) {
       return client.Call<protocol::FetchRequest, protocol::FetchResponse>(request, 11);
     };
     protocol::FetchResponse response = fetch();
-    if (++answered <= kReaders / 2) half_are_answered.count_down();
     while (response.responses.empty() || response.responses[0].partitions[0].records->size() == 0) {
-      ASSERT_GT(response.throttle_time_ms, 0);
+      if (response.throttle_time_ms > 0 && ++turned_away <= kReaders / 2) {
+        many_are_turned_away.count_down();
+      }
       response = fetch();
     }
   };
   std::vector<std::jthread> readers;
   readers.reserve(kReaders);
   for (std::size_t i = 0; i < kReaders; ++i) readers.emplace_back(read);
-  half_are_answered.wait();
+  many_are_turned_away.wait();
   EXPECT_TRUE(kIsSanitized || PrivateBytes(broker.pid()) < kLimit) << PrivateBytes(broker.pid());
   EXPECT_EQ(testing::ProduceToEach(writer, "one", "each reader gets this"), 0);
 }
