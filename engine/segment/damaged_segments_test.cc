@@ -36,6 +36,12 @@ class DamagedSegmentsTest : public testing::SegmentedFixture {
   std::vector<std::filesystem::path> OpenSegments() const {
     return testing::FilesWith(SegmentsDir(), ".open");
   }
+  void AbandonAndLoseLogs() {
+    Abandon();
+    for (const auto& log : testing::FilesWith(dir_ / "store-00", ".log")) {
+      std::filesystem::remove(log);
+    }
+  }
   // All but `lost`, and the producer goes on.
   void ExpectHolds(const std::vector<int>& lost) {
     Values expected;
@@ -99,10 +105,7 @@ TEST_F(DamagedSegmentsTest, ADamagedLogDoesNotTakeThemAlong) {
 
 TEST_F(DamagedSegmentsTest, NorDoesALogThatIsGone) {
   Write(0, kRecords);
-  Abandon();
-  for (const auto& log : testing::FilesWith(dir_ / "store-00", ".log")) {
-    std::filesystem::remove(log);
-  }
+  AbandonAndLoseLogs();
   Open();
   ExpectHolds({});
   Reopen();
@@ -111,10 +114,7 @@ TEST_F(DamagedSegmentsTest, NorDoesALogThatIsGone) {
 
 TEST_F(DamagedSegmentsTest, NorDoesAStartThatHadNoRoomToMendIt) {
   Write(0, kRecords);
-  Abandon();
-  for (const auto& log : testing::FilesWith(dir_ / "store-00", ".log")) {
-    std::filesystem::remove(log);
-  }
+  AbandonAndLoseLogs();
   OpenEngine();
   disk().FailWalWrites(rocksdb::IOStatus::NoSpace("full"));
   EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_).has_value());
