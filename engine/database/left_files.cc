@@ -69,8 +69,8 @@ Status NoteDamagedLog(const fs::path& database, rocksdb::FileSystem& files) {
 }
 
 // Every record that can be read, into a new file: where the old one lies the disk may be bad.
-Status WriteLogAnew(const fs::path& log, bool damaged, rocksdb::FileSystem& files) {
-  const std::string anew = log.string() + kUnfinishedLog;
+Status ReplaceLog(const fs::path& log, const std::string& anew, bool damaged,
+                  rocksdb::FileSystem& files) {
   const std::string doing = "write anew " + log.string();
   std::unique_ptr<rocksdb::FSWritableFile> file;
   GNEISS_RETURN_IF_ERROR(
@@ -97,6 +97,14 @@ Status WriteLogAnew(const fs::path& log, bool damaged, rocksdb::FileSystem& file
   GNEISS_RETURN_IF_ERROR(
       FromRocks(files.RenameFile(anew, log, rocksdb::IOOptions(), nullptr), doing));
   return SyncNamesIn(log.parent_path(), files);
+}
+
+// Half a copy would take all the room that a full disk gets.
+Status WriteLogAnew(const fs::path& log, bool damaged, rocksdb::FileSystem& files) {
+  const std::string anew = log.string() + kUnfinishedLog;
+  Status written = ReplaceLog(log, anew, damaged, files);
+  if (!written) files.DeleteFile(anew, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
+  return written;
 }
 
 // What a log that is not the newest ends with was not torn by a crash: more was written later.

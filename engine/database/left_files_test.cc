@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/files/failed_sync.h"
 #include "engine/files/log_frame.h"
 #include "engine/files/wal_scan.h"
 #include "engine/testing/damage.h"
@@ -71,6 +72,16 @@ TEST_F(LeftFilesTest, TheSameHoldsForMetadata) {
   const Offset end = engine_->metadata_log().log_end();
   LosePower();
   EXPECT_EQ(engine_->metadata_log().log_end(), end);
+}
+
+TEST_F(LeftFilesTest, ALogThatFindsNoRoomToBeWrittenAnewLeavesNoCopy) {
+  Write(0, 1);
+  Abandon();
+  NoteFailedSync(StorePath());
+  disk().FailSyncs(testing::FaultFileSystem::On::kOthers, rocksdb::IOStatus::NoSpace("full"));
+  ASSERT_TRUE(PrepareLeftFiles(StorePath(), file_system_).has_value());
+  EXPECT_TRUE(HasFailedSync(StorePath()));
+  EXPECT_TRUE(testing::FilesWith(StorePath(), ".anew").empty());
 }
 
 // RocksDB stops at the damage, and the next flush would delete what lies behind it.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "engine/files/manifest_scan.h"
+#include "engine/segment/segment_rewrite.h"
 #include "engine/testing/damage.h"
 #include "engine/testing/segmented_fixture.h"
 
@@ -183,6 +184,19 @@ TEST_F(DamagedSegmentsTest, AfterAFailedFsyncAndARestartAPowerCutTakesNothingTha
   LosePower();
   EXPECT_EQ(ReadAll(), all);
   EXPECT_EQ(all.back(), "c");
+}
+
+TEST_F(DamagedSegmentsTest, OneThatFindsNoRoomToBeWrittenAnewLeavesNoCopy) {
+  Write(0, kRecords);
+  Abandon();
+  const auto count_files = [this] {
+    return std::ranges::count(std::filesystem::recursive_directory_iterator(SegmentsDir()), ".open",
+                              [](const auto& file) { return file.path().extension(); });
+  };
+  const auto before = count_files();
+  disk().FailSyncs(testing::FaultFileSystem::On::kOthers, rocksdb::IOStatus::NoSpace("full"));
+  ASSERT_FALSE(RewriteOpenSegments(SegmentsDir(), file_system_).has_value());
+  EXPECT_EQ(count_files(), before);
 }
 
 TEST_F(DamagedSegmentsTest, OneThatIsCutShortUnderTheEngineCostsAnAnswer) {

@@ -70,12 +70,9 @@ class SegmentCopy {
   Offset next_;
 };
 
-}  // namespace
-
-Result<SegmentFile> RewriteSegment(SegmentDirectory& directory, const SegmentFile& file,
-                                   BehindLoss behind_loss) {
-  GNEISS_ASSIGN_OR_RETURN(std::shared_ptr<SegmentDirectory> work,
-                          directory.OpenWorkplace(file.family_id));
+Result<SegmentFile> RewriteIn(const std::shared_ptr<SegmentDirectory>& work,
+                              SegmentDirectory& directory, const SegmentFile& file,
+                              BehindLoss behind_loss) {
   GNEISS_ASSIGN_OR_RETURN(const auto copy, Segment::Create(work, file.family_id, file.begin));
   SegmentCopy writer(*copy, behind_loss);
   const std::filesystem::path path = directory.PathOf(file);
@@ -94,6 +91,19 @@ Result<SegmentFile> RewriteSegment(SegmentDirectory& directory, const SegmentFil
   if (file.sealed) directory.Remove(file);
   GNEISS_RETURN_IF_ERROR(directory.SyncNames());
   return copy->file();
+}
+
+}  // namespace
+
+Result<SegmentFile> RewriteSegment(SegmentDirectory& directory, const SegmentFile& file,
+                                   BehindLoss behind_loss) {
+  GNEISS_ASSIGN_OR_RETURN(const std::shared_ptr<SegmentDirectory> work,
+                          directory.OpenWorkplace(file.family_id));
+  Result<SegmentFile> written = RewriteIn(work, directory, file, behind_loss);
+  // Half a copy would take all the room that a full disk gets.
+  std::error_code ignored;  // then the next start removes it
+  if (!written) std::filesystem::remove_all(work->path(), ignored);
+  return written;
 }
 
 Status RewriteOpenSegments(const std::filesystem::path& path,
