@@ -10,13 +10,13 @@
 #include "engine/format/lost_records.h"
 #include "engine/repair/repair.h"
 #include "engine/testing/damage.h"
-#include "engine/testing/log_fixture.h"
+#include "engine/testing/faulty_disk_fixture.h"
 #include "engine/testing/replicated_log.h"
 
 namespace gneiss::engine {
 namespace {
 
-class DamagedCopyTest : public testing::LogFixture {
+class DamagedCopyTest : public testing::FaultyDiskFixture {
  protected:
   static constexpr int kRecords = 200;
   static constexpr LeaderEpoch kEpoch{1};
@@ -37,13 +37,17 @@ class DamagedCopyTest : public testing::LogFixture {
     Close();
   }
 
-  void StartAsFollower() {
-    OpenEngine();
+  Engine::OpenedPartition OpenCopy() {
     const Engine::PartitionToOpen partition{
         .tp = tp_, .topic_id = topic_id_, .config = config_, .copies = Copies::kSeveral};
-    log_ = std::move(engine_->OpenPartitions({&partition, 1}).front()).value();
+    Engine::OpenedPartition opened = std::move(engine_->OpenPartitions({&partition, 1}).front());
     engine_->DropUnclaimed(
         [](const Engine::StoredPartition&) { return false; });  // the start is over
+    return opened;
+  }
+  void StartAsFollower() {
+    OpenEngine();
+    log_ = OpenCopy().value();
     ASSERT_TRUE(log_->Follow(kEpoch));
   }
   // Batch by batch, so that each is a block or a record of its own.
@@ -108,6 +112,16 @@ TEST_F(DamagedCopyTest, TheWriteAheadLogIsDamagedAndTheNextStartStillKnows) {
   DieWithADamagedLog();
   StartAsFollower();
   Close();
+  ExpectToGetAllBack();
+}
+
+TEST_F(DamagedCopyTest, TheSameIfTheFirstHadNoRoomToNoteIt) {
+  DieWithADamagedLog();
+  OpenEngine();
+  disk().FailWalWrites(rocksdb::IOStatus::NoSpace("full"));
+  EXPECT_FALSE(OpenCopy().has_value());
+  Abandon();
+  disk().FailWalWrites(rocksdb::IOStatus::OK());
   ExpectToGetAllBack();
 }
 

@@ -15,7 +15,6 @@
 #include "engine/log/earlier_epochs.h"
 #include "engine/log/time_lookup.h"
 #include "engine/log/truncation.h"
-#include "engine/state/holes.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_iterator.h"
 
@@ -58,8 +57,8 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
     if (log->family_ != nullptr) {
       log->FitSegments();
       GNEISS_RETURN_IF_ERROR(store.RecoverSegments(log->ref_, log->family_, log->copies_));
-      if (log->copies_ == Copies::kSeveral && store.state().log_was_damaged()) {
-        GNEISS_RETURN_IF_ERROR(LookForHole(store.state(), log->family_, log->ref_));
+      if (log->copies_ == Copies::kSeveral) {
+        GNEISS_RETURN_IF_ERROR(store.LookForHole(log->ref_, log->family_));
       }
     }
     GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at));

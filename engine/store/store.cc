@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/wal_scan.h"
+#include "engine/state/holes.h"
 #include "engine/store/segment_recovery.h"
 
 namespace gneiss::engine {
@@ -172,6 +173,16 @@ Status Store::RecoverSegments(const format::PartitionRef& ref,
   }
   if (*segmented) sealer_->Add(family);
   return {};
+}
+
+Status Store::LookForHole(const format::PartitionRef& ref, const std::shared_ptr<Family>& family) {
+  if (!database_->log_was_damaged()) return {};
+  Status looked = engine::LookForHole(*state_, family, ref);
+  if (!looked) {
+    MutexLock lock(mutex_);
+    lacks_mends_ = true;
+  }
+  return looked;
 }
 
 Result<Store::WithoutSegments> Store::TakeSegmentsOver(const std::shared_ptr<Family>& family) {

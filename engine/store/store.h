@@ -96,6 +96,9 @@ class Store {
   // before anything else is asked of it.
   Status RecoverSegments(const format::PartitionRef& ref, const std::shared_ptr<Family>& family,
                          Copies copies);
+  // Of one of several copies, behind that: notes where a damaged log has taken records.
+  Status LookForHole(const format::PartitionRef& ref, const std::shared_ptr<Family>& family)
+      EXCLUDES(mutex_);
 
   // From its return on, and as long as what it returns lives, RocksDB has all of this partition, or
   // of all partitions. Their writes wait for a moment. Blocks.
