@@ -202,6 +202,20 @@ TEST_F(FullDiskTest, APartitionThatDamageHasPartedFromItsFamilyKeepsItOnAFullDis
   EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
 }
 
+TEST_F(FullDiskTest, ANewTopicOfItsNameDoesNotGetThatFamily) {
+  Append({"of the deleted topic"});
+  Reopen();
+  const std::string binding = format::BindingKey(family()->GetName());
+  ASSERT_TRUE(store().db().Delete(rocksdb::WriteOptions(), store().state().handle(), binding).ok());
+  Abandon();
+  topic_id_ = Uuid::Random();
+  Open();
+  EXPECT_EQ(ReadAll(), Values{});
+  Append({"new"});
+  Reopen();
+  EXPECT_EQ(ReadAll(), Values{"new"});
+}
+
 // "Until there is room" must not be said of a store that only a restart helps.
 TEST_F(FullDiskTest, AStoreThatMeetsABadSectorWhileItRecoversSaysSo) {
   Append({"a"});

@@ -47,13 +47,19 @@ RocksPartitionLog::RocksPartitionLog(Options options, const LogConfig& config)
 Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options options,
                                                                    const LogConfig& config) {
   const std::shared_ptr<Store> store_of_log = options.place.store;
+  const bool is_new = options.place.is_new;
   std::shared_ptr<RocksPartitionLog> log(new RocksPartitionLog(std::move(options), config));
   Store& store = *store_of_log;
   // The metadata has it now, whether or not its state can be read.
   store.clones().End(log->ref_, store.committer());
   {
     MutexLock lock(log->mutex_);
-    GNEISS_ASSIGN_OR_RETURN(log->family_, store.ClaimFamily(log->options_.tp, log->ref_));
+    if (is_new) {
+      // One of its name whose owner is not known is that of a deleted topic.
+      log->family_ = store.FindFamily(log->ref_);
+    } else {
+      GNEISS_ASSIGN_OR_RETURN(log->family_, store.ClaimFamily(log->options_.tp, log->ref_));
+    }
     if (log->family_ != nullptr) {
       log->FitSegments();
       GNEISS_RETURN_IF_ERROR(store.RecoverSegments(log->ref_, log->family_, log->copies_));

@@ -12,6 +12,7 @@ class Store;
 struct Place {
   std::size_t directory = 0;  // into EngineOptions::data_dirs
   std::shared_ptr<Store> store;
+  bool is_new = false;  // the partition has had no place before, and so no family
 };
 
 }  // namespace gneiss::engine

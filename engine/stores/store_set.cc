@@ -182,6 +182,9 @@ Status StoreSet::Adopt(PlacementTable& placements, MoveTable& moves) {
         placements.Load([this](const format::PartitionRef& ref, const format::Placement& id)
                             REQUIRES(mutex_) { Assign(ref, SlotOf(id)); }));
     GNEISS_RETURN_IF_ERROR(CheckNamed());
+    lacked_placements_ = std::ranges::any_of(directories_, [](const auto& one) {
+      return one.claim != nullptr && one.claim->format() < format::kFirstFormatWithPlacements;
+    });
   }
   GNEISS_RETURN_IF_ERROR(AdoptFamilies());
   EraseCopies();
@@ -454,8 +457,9 @@ Result<Place> StoreSet::FindOne(const Wanted& wanted) {
   if (slot->store == nullptr) {
     return Fail(Errc::kStorage, slot->path.string() + " is offline: " + slot->cause);
   }
+  const bool is_new = placed == placed_.end() && !lacked_placements_;
   Assign(wanted.ref, *slot);
-  return Place{slot->directory, slot->store};
+  return Place{.directory = slot->directory, .store = slot->store, .is_new = is_new};
 }
 
 void StoreSet::SetCordoned(std::vector<bool> directories) {

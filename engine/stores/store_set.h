@@ -170,6 +170,7 @@ class StoreSet {
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<StoreSlot>> slots_ GUARDED_BY(mutex_);  // never shrinks
   std::map<format::PartitionRef, StoreSlot*> placed_ GUARDED_BY(mutex_);
+  bool lacked_placements_ GUARDED_BY(mutex_) = false;  // a directory was of format 1
   std::vector<bool> cordoned_ GUARDED_BY(mutex_);
 };
 
