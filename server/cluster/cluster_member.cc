@@ -59,7 +59,7 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
   GNEISS_RETURN_IF_ERROR(member->FindQuorum());
   const Parts& own = member->parts_;
   if (!own.admit) {
-    GNEISS_RETURN_IF_ERROR(ClaimForMember(own.log, member->cluster_id_, own.config.node_id));
+    GNEISS_RETURN_IF_ERROR(CheckOwner(own.log, member->cluster_id_, own.config.node_id));
   }
   GNEISS_RETURN_IF_ERROR(member->ReadUpTo(Offset(0)));
   if (const auto why = WhyNotToBeTaken(*member->image())) {
@@ -69,6 +69,10 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
   GNEISS_ASSIGN_OR_RETURN(member->directory_ids_,
                           DirectoryIds(own.log, own.config.log_dirs.size()));
   GNEISS_RETURN_IF_ERROR(member->Register());
+  // No sooner: one that is refused has to be free to take another id, or to join other controllers.
+  if (!own.admit) {
+    GNEISS_RETURN_IF_ERROR(ClaimForMember(own.log, member->cluster_id_, own.config.node_id));
+  }
   GNEISS_RETURN_IF_ERROR(member->ReadUpTo(Offset(member->broker_epoch())));
   return member;
 }

@@ -168,6 +168,14 @@ TEST_F(ClusterMemberTest, ADirectoryBelongsToOneNodeOfOneCluster) {
   EXPECT_THAT(Refusal(), HasSubstr("belongs to cluster another"));
 }
 
+TEST_F(ClusterMemberTest, ANewDirectoryWhoseIdIsInUseMayTakeAnother) {
+  quorum_.AnswerRegistrations(ErrorCode::kDuplicateBrokerRegistration);
+  EXPECT_THAT(Refusal(), HasSubstr("give this one an id of its own"));
+  quorum_.AnswerRegistrations(ErrorCode::kNone);
+  config_.node_id = BrokerId(8);
+  EXPECT_EQ(Refusal(), "joined");
+}
+
 TEST_F(ClusterMemberTest, ADirectoryOfABrokerAloneIsRefusedAndTheOtherWayRound) {
   MemoryMetadataLog alone;
   ASSERT_TRUE(LocalController::Open(alone, config_));

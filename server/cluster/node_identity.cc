@@ -24,7 +24,7 @@ std::unexpected<Error> Foreign(const std::string& whose, const std::string& reme
 
 }  // namespace
 
-Status ClaimForMember(engine::MetadataLog& log, const std::string& cluster_id, BrokerId self) {
+Status CheckOwner(engine::MetadataLog& log, const std::string& cluster_id, BrokerId self) {
   GNEISS_ASSIGN_OR_RETURN(const auto known_cluster, FindProperty(log, kClusterIdProperty));
   GNEISS_ASSIGN_OR_RETURN(const auto known_node, FindProperty(log, kNodeIdProperty));
   if (known_cluster && !known_node) {
@@ -41,10 +41,15 @@ Status ClaimForMember(engine::MetadataLog& log, const std::string& cluster_id, B
     return Foreign("node " + *known_node + ", but node.id is " + node,
                    "set node.id=" + *known_node);
   }
-  // The node first: a crash in between leaves no directory that looks like that of a node alone.
-  if (!known_node) GNEISS_RETURN_IF_ERROR(log.SetProperty(kNodeIdProperty, node));
-  if (!known_cluster) GNEISS_RETURN_IF_ERROR(log.SetProperty(kClusterIdProperty, cluster_id));
   return {};
+}
+
+Status ClaimForMember(engine::MetadataLog& log, const std::string& cluster_id, BrokerId self) {
+  GNEISS_ASSIGN_OR_RETURN(const auto known_cluster, FindProperty(log, kClusterIdProperty));
+  if (known_cluster) return {};
+  // The node first: a crash in between leaves no directory that looks like that of a node alone.
+  GNEISS_RETURN_IF_ERROR(log.SetProperty(kNodeIdProperty, std::to_string(self.value())));
+  return log.SetProperty(kClusterIdProperty, cluster_id);
 }
 
 Result<std::vector<Uuid>> DirectoryIds(engine::MetadataLog& log, std::size_t count) {

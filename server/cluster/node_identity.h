@@ -12,8 +12,10 @@
 
 namespace gneiss::server {
 
-// Whose a data directory is: that of the node `self` in the cluster `cluster_id`, from the first
-// time on. Errors: kInvalidArgument, with a sentence for the operator, when it is another's.
+// Whether a data directory is new, or that of the node `self` in the cluster `cluster_id`.
+// Errors: kInvalidArgument, with a sentence for the operator, when it is another's.
+Status CheckOwner(engine::MetadataLog& log, const std::string& cluster_id, BrokerId self);
+// It is that node's from now on. REQUIRES: CheckOwner has agreed.
 Status ClaimForMember(engine::MetadataLog& log, const std::string& cluster_id, BrokerId self);
 
 // The ids of `count` log directories in the order of log.dirs. They stay for ever, since the
