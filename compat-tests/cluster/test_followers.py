@@ -6,6 +6,7 @@ import re
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 
+from cluster import links
 from cluster_case import ClusterCase
 from control import page
 from nodes import Node
@@ -73,3 +74,12 @@ class FollowersTest(ClusterCase):
         self.cluster.wait_until_complete()
         self.cluster.wait_for(lambda: not under_replicated(self.leader), "the metric to fall")
         self.assertNotIn("out of sync", page(self.leader, "/readyz"))
+
+    def test_a_follower_that_is_cut_off_from_the_leader_is_not_said_to_catch_up(self) -> None:
+        if not has_stores(self.leader):
+            self.skipTest("a Java broker has no such pages")
+        self.cluster.network.cut(links(self.leader.id, [self.follower.id]))
+        self.addCleanup(self.cluster.network.heal)
+        self.write_to(self.topic, b"without it")
+        told = f"broker {self.follower.id} does not fetch"
+        self.cluster.wait_for(lambda: told in page(self.leader, "/readyz"), told)

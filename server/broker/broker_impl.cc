@@ -424,7 +424,8 @@ Readiness BrokerImpl::CheckReadiness() const {
   return AmongOthers(std::move(readiness), *metadata_->image(), config_.node_id,
                      {.is_serving = member.is_serving(),
                       .is_heard = member.is_heard(),
-                      .lacks_most = cluster_->lacks_most()});
+                      .lacks_most = cluster_->lacks_most()},
+                     std::bind_front(&LedPartitions::Fetches, &cluster_->replication().led()));
 }
 
 void BrokerImpl::OpenMetrics() {

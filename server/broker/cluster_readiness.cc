@@ -2,9 +2,11 @@
 #include "server/broker/cluster_readiness.h"
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "server/image/lost_replicas.h"
 
@@ -14,21 +16,34 @@ namespace {
 constexpr std::string_view kReady = "ready\n";
 constexpr std::size_t kNamedMax = 5;
 
-// The partitions led here in which one other broker is out of sync.
+// The partitions led here in which one other broker is out of sync, for one reason.
 struct Missing {
   std::size_t partitions = 0;
   std::string names;  // of the first
 };
+using BrokerAndReason = std::pair<BrokerId, std::string_view>;
 
-std::map<BrokerId, Missing> OutOfSync(const MetadataImage& image, BrokerId self) {
-  std::map<BrokerId, Missing> missing;
+std::string_view Why(const MetadataImage& image, const PartitionImage& partition, BrokerId id,
+                     bool fetches) {
+  const auto broker = image.brokers().find(id);
+  if (broker == image.brokers().end()) return "is not registered";
+  if (broker->second.fenced) return "does not run, or cannot reach the controllers";
+  if (IsLost(partition, id)) return "has a store that takes no records";
+  return fetches ? "is catching up" : "does not fetch, see its log and its /readyz";
+}
+
+std::map<BrokerAndReason, Missing> OutOfSync(const MetadataImage& image, BrokerId self,
+                                             const Fetches& fetches) {
+  std::map<BrokerAndReason, Missing> missing;
   for (const auto& [name, topic] : image.topics()) {
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionImage& partition = topic->partitions[i];
       if (partition.leader != self || partition.isr.size() >= partition.replicas.size()) continue;
+      const PartitionId id(static_cast<std::int32_t>(i));
       for (const BrokerId replica : partition.replicas) {
         if (partition.IsInSync(replica)) continue;
-        Missing& of_broker = missing[replica];
+        const auto why = Why(image, partition, replica, fetches(replica, topic->id, id));
+        Missing& of_broker = missing[{replica, why}];
         if (++of_broker.partitions > kNamedMax) continue;
         of_broker.names += (of_broker.names.empty() ? "" : ", ") + name + "-" + std::to_string(i);
       }
@@ -37,16 +52,10 @@ std::map<BrokerId, Missing> OutOfSync(const MetadataImage& image, BrokerId self)
   return missing;
 }
 
-std::string_view Why(const MetadataImage& image, BrokerId id) {
-  const auto broker = image.brokers().find(id);
-  if (broker == image.brokers().end()) return "is not registered";
-  return broker->second.fenced ? "does not run, or cannot reach the controllers" : "is catching up";
-}
-
 }  // namespace
 
 Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId self,
-                      const Standing& standing) {
+                      const Standing& standing, const Fetches& fetches) {
   if (!standing.is_serving) {
     if (readiness.ready) readiness.text.replace(0, kReady.size(), "not ready\n");
     readiness.ready = false;
@@ -65,9 +74,10 @@ Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId 
                       " left to other brokers until a restart: " + (is_one ? "its" : "their") +
                       " store takes no records\n";
   }
-  for (const auto& [id, missing] : OutOfSync(image, self)) {
+  for (const auto& [whose, missing] : OutOfSync(image, self, fetches)) {
+    const auto& [id, why] = whose;
     const bool is_one = missing.partitions == 1;
-    readiness.text += "broker " + std::to_string(id.value()) + " " + std::string(Why(image, id)) +
+    readiness.text += "broker " + std::to_string(id.value()) + " " + std::string(why) +
                       ": out of sync in " + std::to_string(missing.partitions) +
                       (is_one ? " partition" : " partitions") + " led here: " + missing.names +
                       (missing.partitions > kNamedMax ? ", ...\n" : "\n");

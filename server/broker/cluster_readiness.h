@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
+
 #include "protocol/base/ids.h"
+#include "protocol/base/uuid.h"
 #include "server/http/readiness.h"
 #include "server/image/metadata_image.h"
 
@@ -14,9 +17,12 @@ struct Standing {
   bool lacks_most = false;  // their metadata lack most of what is on the disks
 };
 
+// Whether a replica's requests for a partition that is led here come.
+using Fetches = std::function<bool(BrokerId replica, const Uuid& topic_id, PartitionId partition)>;
+
 // What a member of a cluster adds: it is ready only while the controllers let it serve. Besides it
 // says which replicas of the partitions that it leads are out of sync, and why. Threads: any.
 Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId self,
-                      const Standing& standing);
+                      const Standing& standing, const Fetches& fetches);
 
 }  // namespace gneiss::server

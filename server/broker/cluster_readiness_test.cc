@@ -37,8 +37,23 @@ class ClusterReadinessTest : public ::testing::Test {
     }
     metadata_.Apply(records);
   }
+  void AddLostReplica(std::int32_t leader, std::int32_t lost) {
+    protocol::TopicRecord topic;
+    topic.name = "a";
+    topic.topic_id = Uuid::Random();
+    protocol::PartitionRecord partition;
+    partition.topic_id = topic.topic_id;
+    partition.partition_id = 0;
+    partition.replicas = {leader, lost};
+    partition.isr = {leader};
+    partition.leader = leader;
+    partition.directories = {Uuid::Random(), kLostDirectory};
+    metadata_.Apply({topic, partition});
+  }
+  // Of each topic the first partition alone is fetched.
   Readiness Look(const Standing& standing = {.is_serving = true, .is_heard = true}) {
-    return AmongOthers({.ready = true, .text = "ready\n"}, *metadata_.image(), kSelf, standing);
+    return AmongOthers({.ready = true, .text = "ready\n"}, *metadata_.image(), kSelf, standing,
+                       [](BrokerId, const Uuid&, PartitionId id) { return id == PartitionId(0); });
   }
 
   testing::FakeMetadata metadata_;
@@ -51,32 +66,32 @@ TEST_F(ClusterReadinessTest, WhileAllIsInSyncThereIsNothingToSay) {
 }
 
 TEST_F(ClusterReadinessTest, WhoIsOutOfSyncIsNamedWithTheReason) {
-  AddTopic("a", 1, {1, 3});
+  AddTopic("a", 2, {1, 3});
   AddTopic("b", 7, {1, 2});
   EXPECT_TRUE(Look().ready);
   EXPECT_EQ(Look().text,
             "ready\n"
+            "broker 2 does not fetch, see its log and its /readyz: out of sync in 1 partition "
+            "led here: a-1\n"
             "broker 2 is catching up: out of sync in 1 partition led here: a-0\n"
             "broker 3 is not registered: out of sync in 7 partitions led here: "
             "b-0, b-1, b-2, b-3, b-4, ...\n");
 }
 
 TEST_F(ClusterReadinessTest, WhatAFailedStoreHasLeftToOthersIsCounted) {
-  protocol::TopicRecord topic;
-  topic.name = "a";
-  topic.topic_id = Uuid::Random();
-  protocol::PartitionRecord partition;
-  partition.topic_id = topic.topic_id;
-  partition.partition_id = 0;
-  partition.replicas = {2, 1};
-  partition.isr = {2};
-  partition.leader = 2;
-  partition.directories = {Uuid::Random(), kLostDirectory};
-  metadata_.Apply({topic, partition});
+  AddLostReplica(2, 1);
   EXPECT_TRUE(Look().ready);
   EXPECT_EQ(Look().text,
             "ready\n"
             "1 partition is left to other brokers until a restart: its store takes no records\n");
+}
+
+TEST_F(ClusterReadinessTest, TheFailedStoreOfAFollowerIsNamed) {
+  AddLostReplica(1, 2);
+  EXPECT_EQ(Look().text,
+            "ready\n"
+            "broker 2 has a store that takes no records: out of sync in 1 partition led here: "
+            "a-0\n");
 }
 
 TEST_F(ClusterReadinessTest, WhomTheControllersDoNotLetServeIsNotReady) {

@@ -13,6 +13,8 @@ namespace {
 constexpr std::chrono::seconds kJoinPatience{2};
 // The metadata that explain why the controller has refused an ISR should be here by then.
 constexpr std::chrono::milliseconds kPauseAfterRefusal{500};
+// Between two requests of a replica that catches up, also if each brings much.
+constexpr std::chrono::seconds kSilenceMax{10};
 
 bool Includes(const std::vector<BrokerId>& ids, BrokerId id) {
   return std::ranges::find(ids, id) != ids.end();
@@ -113,6 +115,11 @@ void LeaderState::Propose(const std::vector<BrokerId>& isr) {
 bool LeaderState::IsInSync(BrokerId id) const {
   const Replica* const replica = Find(id);
   return replica != nullptr && replica->end && Counts(id);
+}
+
+bool LeaderState::Fetches(BrokerId id, TimePoint now) const {
+  const Replica* const replica = Find(id);
+  return replica != nullptr && replica->end && now - replica->asked_at <= kSilenceMax;
 }
 
 void LeaderState::Heard(BrokerId id, Offset log_end, TimePoint now) {

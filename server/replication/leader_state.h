@@ -89,6 +89,8 @@ class LeaderState {
   // It has told how far it is, and belongs to the ISR or has been proposed. Who does may be silent
   // as long as it is at the log's end; the others have to ask again and again.
   bool IsInSync(BrokerId id) const;
+  // It has asked for this partition a moment ago, as one that catches up does.
+  bool Fetches(BrokerId id, TimePoint now) const;
   // It has asked, and said nothing of this partition. To be called for all such about once a
   // second: one whose requests do not come any more gets no time to fetch what is written then.
   void Heard(BrokerId id, Offset log_end, TimePoint now);

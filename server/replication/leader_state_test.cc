@@ -347,5 +347,16 @@ TEST_F(LeaderStateTest, TheLowWatermarkIsThatOfTheReplicasInSync) {
   EXPECT_EQ(state_->low_watermark(Offset(7)), Offset(0));
 }
 
+TEST_F(LeaderStateTest, AReplicaFetchesAsLongAsItsRequestsCome) {
+  Lead(Image({kSelf}));
+  EXPECT_FALSE(state_->Fetches(kB, now_));
+  Fetch(kB, 3);
+  Pass(seconds(5));
+  EXPECT_TRUE(state_->Fetches(kB, now_));
+  Pass(seconds(10));
+  EXPECT_FALSE(state_->Fetches(kB, now_));
+  EXPECT_FALSE(state_->Fetches(kStranger, now_));
+}
+
 }  // namespace
 }  // namespace gneiss::server

@@ -84,6 +84,11 @@ LedPartitions::Figures LedPartitions::figures() const {
   return figures;
 }
 
+bool LedPartitions::Fetches(BrokerId replica, const Uuid& topic_id, PartitionId partition) const {
+  const std::shared_ptr<ReplicaSet> set = Find({topic_id, partition});
+  return set != nullptr && set->Fetches(replica, Clock::System().Now());
+}
+
 void LedPartitions::Run() {
   while (true) {
     {

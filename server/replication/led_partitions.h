@@ -48,6 +48,9 @@ class LedPartitions {
     std::size_t under_min_isr = 0;     // too few are for acks=all
   };
   Figures figures() const EXCLUDES(mutex_);
+  // As LeaderState::Fetches; false for a partition that is not led here.
+  bool Fetches(BrokerId replica, const Uuid& topic_id, PartitionId partition) const
+      EXCLUDES(mutex_);
 
   // This broker leads nothing any more: no replica will have what is not safe yet, and whoever
   // waits for that is told so.

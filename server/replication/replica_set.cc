@@ -68,6 +68,11 @@ bool ReplicaSet::IsInSync(BrokerId id) const {
   return !closed_ && state_.IsInSync(id);
 }
 
+bool ReplicaSet::Fetches(BrokerId id, TimePoint now) const {
+  const MutexLock lock(mutex_);
+  return state_.Fetches(id, now);
+}
+
 bool ReplicaSet::Heard(BrokerId id, TimePoint now) {
   const Offset log_end = options_.log->offsets().log_end;
   const MutexLock lock(mutex_);

@@ -56,6 +56,7 @@ class ReplicaSet : public std::enable_shared_from_this<ReplicaSet> {
   void Look(TimePoint now) EXCLUDES(mutex_);
   // As LeaderState::IsInSync; false when the epoch is over.
   bool IsInSync(BrokerId id) const EXCLUDES(mutex_);
+  bool Fetches(BrokerId id, TimePoint now) const EXCLUDES(mutex_);  // as LeaderState::Fetches
   // As LeaderState::Heard; whether it is in sync.
   bool Heard(BrokerId id, TimePoint now) EXCLUDES(mutex_);
 
