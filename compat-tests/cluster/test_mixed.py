@@ -2,14 +2,43 @@
 """A Java broker joins, and leads what the others follow, and the other way round."""
 
 from cluster_case import ClusterCase
-from workload import Records, differences
+from nodes import Node
+from workload import INTERNAL, Groups, Records, Transactions, differences
 
 
 class MixedTest(ClusterCase):
+    java: Node
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.java = cls.cluster.add("java")  # it stays for the tests that follow
+
+    def test_topics_and_their_coordinators_move_there_and_back_under_load(self) -> None:
+        first, second, third, *_ = self.cluster.brokers
+        records = self.run_beside(Records(self.cluster, self.unique("moved")))
+        groups = self.run_beside(Groups(self.cluster, records))
+        transactions = self.run_beside(Transactions(self.cluster, self.unique("moved-whole")))
+        topics = [records.topic, transactions.topic, *INTERNAL]
+        wrong: list[str] = []
+
+        def wait_for_all() -> None:
+            for load in (records, groups, transactions):
+                load.wait_for_progress()
+
+        wait_for_all()
+        for replicas in ([self.java.id, first, second], [third, first, second]):
+            committed = groups.committer.acknowledged()
+            for topic in topics:
+                self.cluster.move_leader(topic, replicas)
+            wait_for_all()
+            wrong += groups.committer.lost(committed)
+        wrong += records.stop() + transactions.stop()
+        wrong += groups.check() + records.check() + transactions.check()
+        self.assert_nothing_wrong(wrong + differences(self.cluster, topics[:2]))
+
     def test_leadership_goes_back_and_forth_between_the_kinds(self) -> None:
-        java = self.cluster.add("java")
-        java.start()
-        self.cluster.wait_until_complete()
+        java = self.java
         first, second, *_ = self.cluster.brokers
         records = self.run_beside(Records(self.cluster, self.unique("mixed")))
         orders = [(java.id, first, second), (first, java.id, second)]
