@@ -21,7 +21,7 @@ FOLDERS = {
     "server/tools": "commands coordinator/protocol net security config image "
                     "<boost/json> <openssl> <librdkafka>",
     "server": "commands broker dispatch config",
-    "server/commands": "broker http net security config image "
+    "server/commands": "broker cluster http net security config image "
                        "engine/stores engine/snapshot engine/repair engine/format <gflags>",
     "server/broker": "cluster_join http telemetry metrics transactions coordinator replication "
                      "cluster peers fetch net "

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Who leads when the last replica in sync is away."""
 
+import os
 import re
 import time
 
@@ -15,6 +16,7 @@ from workload import create_topic, differences
 
 UNCLEAN = 1  # a type of election
 WATCHED_SECONDS = 2
+UNUSED_ID = 99
 
 
 class ElectionsTest(ClusterCase):
@@ -38,6 +40,12 @@ class ElectionsTest(ClusterCase):
 
         self.cluster.wait_for(reached, f"leader {leader} with {in_sync}")
 
+    def await_second(self) -> None:
+        self.cluster.wait_for(
+            lambda: self.second.id in [one["NodeId"] for one in self.cluster.metadata()["Brokers"]],
+            "the second broker to be back",
+        )
+
     def test_a_replica_that_lacks_records_leads_only_where_that_is_allowed(self) -> None:
         self.place(copies=2, min_in_sync=1)
         self.write_to(self.topic, b"both")
@@ -45,10 +53,7 @@ class ElectionsTest(ClusterCase):
         self.write_to(self.topic, b"lost", b"lost as well")
         self.first.stop()
         self.second.start()
-        self.cluster.wait_for(
-            lambda: self.second.id in [one["NodeId"] for one in self.cluster.metadata()["Brokers"]],
-            "the second broker to be back",
-        )
+        self.await_second()
         began = time.monotonic()
         while time.monotonic() - began < WATCHED_SECONDS:
             self.assertEqual(self.cluster.partitions(self.topic, self.third.id)[0]["LeaderId"], -1)
@@ -80,6 +85,12 @@ class ElectionsTest(ClusterCase):
         self.write_to(self.topic, b"on two")
         self.second.stop()
         self.await_state(self.first.id, {self.first.id})
+        if has_stores(self.second):  # a start that is refused takes nothing from that
+            self.second.set_flag("set=node.id", UNUSED_ID)
+            self.second.start()
+            self.second.set_flag("set=node.id", self.second.id)
+            self.cluster.wait_for(lambda: not self.second.running, "the refusal")
+            self.assertIn(f"but node.id is {UNUSED_ID}", self.second.log_tail())
         self.first.kill()
         self.third.start()
         self.second.start()
@@ -88,3 +99,23 @@ class ElectionsTest(ClusterCase):
         self.first.start()
         self.assert_nothing_wrong(differences(self.cluster, [self.topic]))
         self.assertEqual(self.stored(), [b"on two", b"after"])
+
+    def test_one_that_has_lost_records_since_it_was_stopped_does_not(self) -> None:
+        if not has_stores(self.second):
+            self.skipTest("a Java broker does not notice")
+        self.place(copies=3, min_in_sync=2)
+        self.write_to(self.topic, b"on all")
+        self.third.stop()
+        logs = self.second.place.folder.glob("data*/store-*/*.log")
+        sizes = {log: log.stat().st_size for log in logs}
+        self.write_to(self.topic, b"on two")
+        self.second.stop()
+        self.first.stop()
+        for log in filter(os.path.exists, sizes):
+            os.truncate(log, sizes[log])
+        self.third.start()
+        self.second.start()
+        self.await_second()
+        self.first.start()
+        self.cluster.wait_until_complete()
+        self.assertEqual(self.stored(), [b"on all", b"on two"])

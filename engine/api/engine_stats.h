@@ -34,6 +34,7 @@ struct LogDirUsage {
 struct StoreStats {
   std::string path;
   StoreHealth health = StoreHealth::kWritable;
+  bool was_damaged = false;      // when it was opened: records may be missing
   std::uint64_t partitions = 0;  // that are placed there, with a family or without one yet
   std::uint64_t families = 0;
   std::uint64_t memtable_bytes = 0;

@@ -165,6 +165,11 @@ bool RocksFileSystem::ReplaceUnreadableTables(const rocksdb::Status& failure) {
   return is_any_new;
 }
 
+bool RocksFileSystem::HasUnreadableTables() {
+  MutexLock lock(mutex_);
+  return !unreadable_tables_.empty();
+}
+
 void RocksFileSystem::EndOpening() {
   MutexLock lock(mutex_);
   opening_ = false;

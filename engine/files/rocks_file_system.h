@@ -48,6 +48,7 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
   // them that fails when it is read (unreadable_table.h).
   bool ReplaceUnreadableTables(const rocksdb::Status& failure) EXCLUDES(mutex_);
   void EndOpening() EXCLUDES(mutex_);
+  bool HasUnreadableTables() EXCLUDES(mutex_);
 
   // The next WAL is not made, in a way that RocksDB gets over by itself.
   void FailNextWal() { fail_next_wal_ = true; }

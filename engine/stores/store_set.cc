@@ -60,7 +60,7 @@ std::size_t Cores() { return std::max(1u, std::thread::hardware_concurrency()); 
 
 // What a store knows of all its partitions lies in one small family. While that is damaged none of
 // them can be served, so the store is repaired at once. That reads all of it.
-Result<std::shared_ptr<Store>> OpenOrRepair(const StoreOptions& options) {
+Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
   const Status cleared = ClearInterruptedRepair(options.path);
   LOG_IF(WARNING, !cleared) << cleared.error().detail;
   Result<std::shared_ptr<Store>> opened = HasCutManifest(options.path)
@@ -80,7 +80,8 @@ Result<std::shared_ptr<Store>> OpenOrRepair(const StoreOptions& options) {
   }
   LOG(WARNING) << "a store was repaired path=" << options.path.string()
                << " damaged_kept_at=" << report->damaged_kept_at.string();
-  return Store::Open(options);
+  options.was_repaired = true;
+  return Store::Open(std::move(options));
 }
 
 }  // namespace
@@ -161,7 +162,7 @@ void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
       return Announce(partitions, id);
     };
     options.on_erased = [this, id = slot.id](const format::PartitionRef& ref) { Forget(ref, id); };
-    Result<std::shared_ptr<Store>> opened = OpenOrRepair(options);
+    Result<std::shared_ptr<Store>> opened = OpenOrRepair(std::move(options));
     slot.lacks_room = !opened && IsFullDisk(opened.error());
     if (slot.lacks_room) disks_[slot.directory]->FoundFull();
     if (opened) {

@@ -17,6 +17,7 @@
 #include "server/broker/memory_plan.h"
 #include "server/broker/part_options.h"
 #include "server/broker/way_in.h"
+#include "server/cluster/clean_stop.h"
 #include "server/cluster_join/join_cluster.h"
 #include "server/cluster_join/leave_cluster.h"
 #include "server/config/broker_config_parser.h"
@@ -194,9 +195,10 @@ Status BrokerImpl::OpenData() {
   storage_ = std::make_unique<StoragePool>(limits::kStorageThreads);
   engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
   if (waits_for_room_) options.on_wait_for_room = [this] { lacks_room_ = true; };
+  const auto clean_epoch = config_.quorum ? TakeCleanStop(config_.log_dirs) : std::nullopt;
   GNEISS_ASSIGN_OR_RETURN(engine_, engine::Engine::Open(std::move(options)));
   lacks_room_ = false;
-  GNEISS_RETURN_IF_ERROR(OpenMetadata());
+  GNEISS_RETURN_IF_ERROR(config_.quorum ? JoinOthers(clean_epoch) : OpenOwnMetadata());
   FollowDynamicConfig();
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     deleted_names_.Follow(before, after);
@@ -228,7 +230,8 @@ void BrokerImpl::ListenAsIn(const MetadataImage& image) {
 
 // The controllers are told of the listeners, and may want a login: until their metadata are here,
 // those count that were kept when this broker was last among them.
-Status BrokerImpl::JoinOthers() {
+Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
+  clean_epoch = ConfirmCleanStop(config_.log_dirs, clean_epoch, engine_->Stats(0).stores);
   const auto replayed = ReplayLog(engine_->metadata_log());
   LOG_IF(WARNING, !replayed) << "cluster: settings that were made at run time are not known yet: "
                              << replayed.error().detail;
@@ -243,14 +246,14 @@ Status BrokerImpl::JoinOthers() {
                                                        .log = engine_->metadata_log(),
                                                        .listeners = std::move(open),
                                                        .settings = std::move(settings),
-                                                       .standstill = &standstill_}));
+                                                       .standstill = &standstill_,
+                                                       .clean_epoch = clean_epoch}));
   metadata_ = &cluster_->member();
   controller_ = &cluster_->controller();
   return {};
 }
 
-Status BrokerImpl::OpenMetadata() {
-  if (config_.quorum) return JoinOthers();
+Status BrokerImpl::OpenOwnMetadata() {
   GNEISS_ASSIGN_OR_RETURN(local_, LocalController::Open(engine_->metadata_log(), config_));
   metadata_ = local_.get();
   controller_ = local_.get();
@@ -515,11 +518,10 @@ Status BrokerImpl::Stop() {
   if (local_ != nullptr) local_->Stop();
   if (storage_ != nullptr) storage_->Join();
   handshakes_.Join();
-  if (engine_ != nullptr) {
+  // Once: a second Close says nothing of what the first has failed to write.
+  if (engine_ != nullptr && !std::exchange(is_closed_, true)) {
     if (Status closed = engine_->Close(); !closed && stopped) stopped = std::move(closed);
-    if (cluster_ != nullptr && stopped && !std::exchange(is_closed_, true)) {
-      stopped = cluster_->NoteCleanStop();
-    }
+    if (cluster_ != nullptr && stopped) stopped = cluster_->NoteCleanStop();
   }
   work_loops_.Stop();
   for (const auto& loop : loops_) loop->loop.Stop();

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -111,8 +112,8 @@ class BrokerImpl final : public Broker {
   Result<std::vector<ListenerConfig>> OpenListeners() const;
   // Unless the settings of the file have opened some already.
   void ListenAsIn(const MetadataImage& image);
-  Status OpenMetadata();
-  Status JoinOthers();
+  Status OpenOwnMetadata();
+  Status JoinOthers(std::optional<std::int64_t> clean_epoch);
   Status OpenPartitions();
   void OpenCoordinators();
   void FollowDynamicConfig();

@@ -59,8 +59,9 @@ Result<std::unique_ptr<ClusterNode>> ClusterNode::Join(const Parts& parts) {
                            .log = parts.log,
                            .listeners = parts.listeners,
                            .peers = OptionsFor(parts.config, "to-controller", ways.to_controllers),
-                           .clean_epoch = TakeCleanStop(parts.config.log_dirs),
+                           .clean_epoch = parts.clean_epoch,
                            .standstill = parts.standstill}));
+  TakeCleanStop(parts.config.log_dirs);  // the registration has another epoch now
   return std::unique_ptr<ClusterNode>(new ClusterNode(parts, std::move(member), ways));
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -36,6 +37,7 @@ class ClusterNode {
     std::vector<ListenerConfig> listeners;  // those that are open, with their ports
     std::function<ConfigMap()> settings;    // the broker's, as of now; any thread
     Standstill* standstill = nullptr;       // hears when the metadata are new
+    std::optional<std::int64_t> clean_epoch = std::nullopt;  // as in ClusterMember::Parts
   };
 
   // Returns when the metadata say that this broker is registered. It is fenced then. Errors are

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/clean_stop.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <iterator>
 #include <string>
 #include <system_error>
 
 #include <fcntl.h>
+#include <glog/logging.h>
 #include <unistd.h>
 
+#include "engine/api/write_ahead_logs.h"
 #include "server/base/text.h"
 
 namespace gneiss::server {
@@ -29,43 +33,60 @@ Status Sync(const std::filesystem::path& path, int flags) {
   return synced;
 }
 
-std::optional<std::int64_t> Read(const std::filesystem::path& path) {
-  std::ifstream file(path);
+Status Write(const std::filesystem::path& directory, std::int64_t epoch, const std::string& logs) {
+  const std::filesystem::path path = directory / kFileName;
+  std::ofstream file(path, std::ios::trunc);
+  file << epoch << '\n' << logs << std::flush;
+  if (!file) return WriteFailed(path);
+  file.close();
+  GNEISS_RETURN_IF_ERROR(Sync(path, O_RDONLY));
+  return Sync(directory, O_RDONLY | O_DIRECTORY);
+}
+
+std::optional<std::int64_t> Read(const std::filesystem::path& directory) {
+  std::ifstream file(directory / kFileName);
   std::string text;
   if (!std::getline(file, text)) return std::nullopt;
   const auto epoch = ParseNumber<std::int64_t>(text);
+  const std::string logs(std::istreambuf_iterator<char>(file), {});
+  if (!logs.empty() && logs != engine::ListWriteAheadLogs(directory)) return std::nullopt;
   return epoch && *epoch >= 0 ? epoch : std::nullopt;
 }
 
 }  // namespace
 
+Status NoteCleanStop(std::span<const std::filesystem::path> log_dirs, std::int64_t broker_epoch) {
+  for (const std::filesystem::path& directory : log_dirs) {
+    GNEISS_RETURN_IF_ERROR(Write(directory, broker_epoch, engine::ListWriteAheadLogs(directory)));
+  }
+  return {};
+}
+
 std::optional<std::int64_t> TakeCleanStop(std::span<const std::filesystem::path> log_dirs) {
   std::optional<std::int64_t> proved;
   bool is_whole = !log_dirs.empty();
   for (const std::filesystem::path& directory : log_dirs) {
-    const std::filesystem::path path = directory / kFileName;
-    const std::optional<std::int64_t> epoch = Read(path);
+    const std::optional<std::int64_t> epoch = Read(directory);
     is_whole = is_whole && epoch && (!proved || *proved == *epoch);
     if (!proved) proved = epoch;
     std::error_code error;
-    if (!std::filesystem::remove(path, error) && !error) continue;
+    if (!std::filesystem::remove(directory / kFileName, error) && !error) continue;
     // One that stays would prove a later stop that was not clean.
     is_whole = is_whole && !error && Sync(directory, O_RDONLY | O_DIRECTORY);
   }
   return is_whole ? proved : std::nullopt;
 }
 
-Status NoteCleanStop(std::span<const std::filesystem::path> log_dirs, std::int64_t broker_epoch) {
+std::optional<std::int64_t> ConfirmCleanStop(std::span<const std::filesystem::path> log_dirs,
+                                             std::optional<std::int64_t> taken,
+                                             std::span<const engine::StoreStats> stores) {
+  if (!taken || std::ranges::any_of(stores, &engine::StoreStats::was_damaged)) return std::nullopt;
   for (const std::filesystem::path& directory : log_dirs) {
-    const std::filesystem::path path = directory / kFileName;
-    std::ofstream file(path, std::ios::trunc);
-    file << broker_epoch << '\n' << std::flush;
-    if (!file) return WriteFailed(path);
-    file.close();
-    GNEISS_RETURN_IF_ERROR(Sync(path, O_RDONLY));
-    GNEISS_RETURN_IF_ERROR(Sync(directory, O_RDONLY | O_DIRECTORY));
+    const Status written = Write(directory, *taken, "");  // the logs of open stores change
+    LOG_IF(WARNING, !written) << "the last clean stop counts for this start alone error="
+                              << written.error().detail;
   }
-  return {};
+  return taken;
 }
 
 }  // namespace gneiss::server

@@ -11,6 +11,7 @@
 #include "engine/repair/repair.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/stores/data_directory.h"
+#include "server/cluster/clean_stop.h"
 
 namespace gneiss::server {
 namespace {
@@ -58,9 +59,11 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
     for (const auto& path : engine::FindStores(directory)) {
       if (!store.empty() && path.filename() != store) continue;
       found = true;
-      GNEISS_ASSIGN_OR_RETURN(const auto report,
-                              engine::RepairStore({.store = path, .dry_run = dry_run}));
-      Print(path.string(), report, dry_run, out);
+      const auto report = engine::RepairStore({.store = path, .dry_run = dry_run});
+      // A member of a cluster must not be elected as one that has lost nothing.
+      if (!dry_run && (!report || report->damaged)) TakeCleanStop({&directory, 1});
+      if (!report) return std::unexpected(report.error());
+      Print(path.string(), *report, dry_run, out);
     }
   }
   if (!found) {

@@ -11,6 +11,7 @@
 #include "engine/api/engine.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/temp_dir.h"
+#include "server/cluster/clean_stop.h"
 #include "server/testing/captured_log.h"
 
 namespace gneiss::server {
@@ -65,6 +66,18 @@ TEST_F(RepairCommandTest, TellsWhatItFindsAndDoes) {
   EXPECT_THAT(out_.str(), HasSubstr(" damaged_kept_at=" + (dir_ / "store-00.damaged-").string()));
   ASSERT_TRUE(Repair("store-00", false));
   EXPECT_EQ(out_.str(), store + " whole\n");
+}
+
+// A start that was refused leaves a proof which names no files.
+TEST_F(RepairCommandTest, WhatWasRepairedHasNoProofOfACleanStop) {
+  engine_.reset();
+  ASSERT_EQ(ConfirmCleanStop(config_.log_dirs, 42, {}), 42);
+  ASSERT_TRUE(Repair("", false));
+  std::filesystem::remove(dir_ / "store-00" / "CURRENT");
+  ASSERT_TRUE(Repair("", true));
+  EXPECT_TRUE(std::filesystem::exists(dir_ / ".clean-stop"));
+  ASSERT_TRUE(Repair("", false));
+  EXPECT_EQ(TakeCleanStop(config_.log_dirs), std::nullopt);
 }
 
 }  // namespace

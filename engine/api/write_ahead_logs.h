@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+namespace gneiss::engine {
+
+// A line for each write-ahead log of the stores in a data directory: its path there, and its bytes.
+// While no engine has the directory the text stays the same, unless a log was cut or a store was
+// removed, replaced or repaired. RocksDB does not notice a log that ends with an earlier record.
+// What cannot be read is left out.
+std::string ListWriteAheadLogs(const std::filesystem::path& data_dir);
+
+}  // namespace gneiss::engine
