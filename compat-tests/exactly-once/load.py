@@ -64,21 +64,26 @@ class Writer:
             self.sent.append(Sent(partition, number, transaction))
             self._send(self.sent[-1], unacknowledged)
         try:
-            if outcome is Outcome.COMMITTED:
+            self.outcomes[transaction] = self._end(outcome, unacknowledged)
+        except KafkaException as error:
+            self.fatal.append(error.args[0])
+            self._producer = self._new_producer()
+
+    def _end(self, wanted: Outcome, unacknowledged: list[Sent]) -> Outcome:
+        """Raises what the producer does not get over, which the abort after an error may, too."""
+        try:
+            if wanted is Outcome.COMMITTED:
                 retried(self._producer.commit_transaction, TIMEOUT_SECONDS)
                 self._forget(unacknowledged)
             else:
                 self._wait_for_answers()
                 retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
         except KafkaException as error:
-            if error.args[0].txn_requires_abort():
-                retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
-                outcome = Outcome.ABORTED
-            else:
-                self.fatal.append(error.args[0])
-                self._producer = self._new_producer()
-                outcome = Outcome.UNKNOWN
-        self.outcomes[transaction] = outcome
+            if not error.args[0].txn_requires_abort():
+                raise
+            retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
+            return Outcome.ABORTED
+        return wanted
 
     def _send(self, record: Sent, unacknowledged: list[Sent]) -> None:
         def answered(error: KafkaError | None, _: Message) -> None:
