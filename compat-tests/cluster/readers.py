@@ -7,7 +7,7 @@ import enum
 import threading
 from collections.abc import Iterable, Mapping
 
-from confluent_kafka import Consumer, KafkaException, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
 from harness.writers import RECONNECT
 
@@ -54,6 +54,17 @@ def _skipped(read: Mapping[int, set[int]], ends: Mapping[int, int]) -> list[str]
                 f"the first is {min(skipped)}"
             )
     return wrong
+
+
+def _has_given_up(error: KafkaError) -> bool:
+    """librdkafka does not ask for committed offsets again when the coordinator has moved in that
+    moment, with any broker. It says so, and reads nothing until the next rebalance."""
+    has_moved = error.code() in (
+        KafkaError.NOT_COORDINATOR,
+        KafkaError.COORDINATOR_NOT_AVAILABLE,
+        KafkaError._DESTROY_BROKER,
+    )
+    return has_moved and error.str().startswith("Failed to fetch committed offsets")
 
 
 class Members:
@@ -105,7 +116,12 @@ class Members:
             ends = {}
             for message in consumer.consume(200, 0.1):
                 partition, offset = message.partition(), message.offset()
-                if message.error() is not None or partition is None or offset is None:
+                if (error := message.error()) is not None:
+                    print(f"{self.group}: {error}", flush=True)
+                    if _has_given_up(error):
+                        consumer.unsubscribe()
+                        consumer.subscribe([topic], on_assign=assigned)
+                if error is not None or partition is None or offset is None:
                     continue
                 kind = Kind.BEGAN if partition in new else Kind.READ
                 new.discard(partition)
