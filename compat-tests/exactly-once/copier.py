@@ -28,7 +28,7 @@ from harness.committed import RECONNECT
 BATCH = 20
 ABORTED = 0.15  # of all transactions, on purpose
 TIMEOUT_SECONDS = 10  # of one call
-GIVE_UP_SECONDS = 60
+GIVE_UP_SECONDS = 300  # longer than a cluster may take to start on a busy machine
 
 
 def retried(call: Callable[..., Any], *arguments: Any) -> Any:

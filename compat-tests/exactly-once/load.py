@@ -57,7 +57,8 @@ class Writer:
         outcome = Outcome.ABORTED if self._random.random() < ABORTED else Outcome.COMMITTED
         self._producer.begin_transaction()
         unacknowledged: list[Sent] = []
-        for _ in range(self._random.randrange(1, RECORDS_MAX)):
+        records = self._random.randrange(1, RECORDS_MAX)
+        for _ in range(records):
             partition = self._random.randrange(len(self._numbers))
             number = self._numbers[partition]
             self._numbers[partition] += 1
@@ -66,7 +67,11 @@ class Writer:
         try:
             self.outcomes[transaction] = self._end(outcome, unacknowledged)
         except KafkaException as error:
-            self.fatal.append(error.args[0])
+            # An outage that has outlasted all its records: no partition has joined the transaction,
+            # so there is none to abort, and Apache Kafka says so, too.
+            never_began = len(unacknowledged) == records
+            if not never_began or error.args[0].code() != KafkaError.INVALID_TXN_STATE:
+                self.fatal.append(error.args[0])
             self._producer = self._new_producer()
 
     def _end(self, wanted: Outcome, unacknowledged: list[Sent]) -> Outcome:
