@@ -12,6 +12,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/testing/comes_true.h"
 #include "protocol/base/mutex.h"
 #include "protocol/messages/describe_cluster.h"
 #include "server/testing/fake_node.h"
@@ -155,7 +156,8 @@ TEST_F(IsrUpdatesTest, WhatComesWhileACallIsUnderWayGoesTogetherWithTheNext) {
   Hold(false);
   EXPECT_EQ(Request(1).topics.at(0).partitions.size(), 3U);
   for (const auto& set : sets) AwaitInSync(*set, 2);
-  EXPECT_EQ(updates_.figures().expands, 4U);
+  // An answer is counted when its set has taken it.
+  EXPECT_TRUE(engine::testing::ComesTrue([&] { return updates_.figures().expands == 4; }));
 }
 
 TEST_F(IsrUpdatesTest, ALostAnswerIsAskedForAgain) {
