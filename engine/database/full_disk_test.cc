@@ -98,6 +98,15 @@ class FullDiskTest : public testing::LogFixture {
     families.erase(format::kStateFamily);
     return families;
   }
+
+  // As damage would: the family stays, and nothing says whose it is.
+  void AbandonAndLoseBinding() {
+    Reopen();
+    const std::string binding = format::BindingKey(family()->GetName());
+    ASSERT_TRUE(
+        store().db().Delete(rocksdb::WriteOptions(), store().state().handle(), binding).ok());
+    Abandon();
+  }
 };
 
 // RocksDB does not count a family that it cannot drop as a failure: it would end the process when
@@ -187,10 +196,7 @@ TEST_F(FullDiskTest, RoomThatComesWhileFamiliesAreMadeAndAPowerCutLoseNothing) {
 
 TEST_F(FullDiskTest, APartitionThatDamageHasPartedFromItsFamilyKeepsItOnAFullDisk) {
   Append({"a"});
-  Reopen();
-  const std::string binding = format::BindingKey(family()->GetName());
-  ASSERT_TRUE(store().db().Delete(rocksdb::WriteOptions(), store().state().handle(), binding).ok());
-  Abandon();
+  ASSERT_NO_FATAL_FAILURE(AbandonAndLoseBinding());
   OpenEngine();
   disk().FailWalWrites(NoSpace());
   log_ = engine_->OpenPartition(tp_, topic_id_, config_).value_or(nullptr);
@@ -204,10 +210,7 @@ TEST_F(FullDiskTest, APartitionThatDamageHasPartedFromItsFamilyKeepsItOnAFullDis
 
 TEST_F(FullDiskTest, ANewTopicOfItsNameDoesNotGetThatFamily) {
   Append({"of the deleted topic"});
-  Reopen();
-  const std::string binding = format::BindingKey(family()->GetName());
-  ASSERT_TRUE(store().db().Delete(rocksdb::WriteOptions(), store().state().handle(), binding).ok());
-  Abandon();
+  ASSERT_NO_FATAL_FAILURE(AbandonAndLoseBinding());
   topic_id_ = Uuid::Random();
   Open();
   EXPECT_EQ(ReadAll(), Values{});
