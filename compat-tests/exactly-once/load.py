@@ -68,7 +68,7 @@ class Writer:
             self.outcomes[transaction] = self._end(outcome, unacknowledged)
         except KafkaException as error:
             # An outage that has outlasted all its records: no partition has joined the transaction,
-            # so there is none to abort, and Apache Kafka says so, too.
+            # so there is none to abort.
             never_began = len(unacknowledged) == records
             if not never_began or error.args[0].code() != KafkaError.INVALID_TXN_STATE:
                 self.fatal.append(error.args[0])
