@@ -8,9 +8,13 @@ the same load.
 Everything is on this machine: the client, a controller and three brokers share its cores, so rates
 say little by themselves, and what one broker does three times costs three times as much. Producers
 use acks=all and topics have three replicas. CPU time is that of the three brokers.
+
+A load leaves gigabytes in the page cache. They are written before the next one begins, or its
+fsyncs would wait for them.
 """
 
 import argparse
+import os
 import time
 
 from brokers import Command, Figures, load, print_spreads, run_in_turn
@@ -40,6 +44,7 @@ def catch_up(flags: argparse.Namespace, members: Members) -> Figures:
     load(flags.load, members, **(BEHIND | {"records": partitions}))
     members.place(topic, partitions, [1])
     load(flags.load, members, **BEHIND)
+    os.sync()
     leader, follower, _ = members.nodes
     before = [members.cpu_seconds_of(node) for node in (leader, follower)]
     began = time.monotonic()
@@ -80,6 +85,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
         members.wait_until_in_sync()
         for name, workload in PRODUCE.items():
             members.create([str(workload["topic"])], int(str(workload["partitions"])))
+            os.sync()
             before = members.cpu_seconds()
             ran = load(flags.load, members, **workload, **REPLICATED)
             gigabytes = float(str(workload["records"])) / 1e6
@@ -87,6 +93,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
             figures[f"{name}: CPU-s/GB"] = (members.cpu_seconds() - before) / gigabytes
         figures |= catch_up(flags, members)
         members.create([str(LATENCY["topic"])], int(str(LATENCY["partitions"])))
+        os.sync()
         ran = load(flags.load, members, **LATENCY, **REPLICATED)
         for quantile in ("p50_ms", "p99_ms"):
             figures[f"500 records/s: {quantile.removesuffix('_ms')} (ms)"] = ran[quantile]
