@@ -45,7 +45,7 @@ AclTable NewTable(std::int64_t size) {
 }
 
 const AuthorizerConfig& Config() {
-  static const AuthorizerConfig config{.enabled = true};
+  static const AuthorizerConfig config{.enabled = true, .super_users = {}};
   return config;
 }
 const Asker& Alice() {

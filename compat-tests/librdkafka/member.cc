@@ -61,9 +61,9 @@ rd_kafka_resp_err_t Member::Commit(const std::string& topic, std::int64_t offset
 }
 
 void Member::Poll() {
-  constexpr int kPollMs = 50;
+  constexpr int kWaitMs = 50;
   while (!stopping_) {
-    const Message message(rd_kafka_consumer_poll(handle_.get(), kPollMs));
+    const Message message(rd_kafka_consumer_poll(handle_.get(), kWaitMs));
     if (!message || message->err != RD_KAFKA_RESP_ERR_NO_ERROR) continue;
     const std::lock_guard lock(mutex_);
     received_[message->partition].push_back(message->offset);

@@ -230,8 +230,9 @@ class Code:
                 form = "const wire::Form form = wire::FormOf(version, %d);" % first
             lines = [form, *lines]
             text += form
+        code = re.sub(r'"[^"]*"', "", text)  # a field may be called "version"
         for name in ("version", "in", "out", "value", "random"):
-            if not re.search(r"(?<![.\w])%s\b" % name, text):
+            if not re.search(r"(?<![.\w])%s\b" % name, code):
                 head = re.sub(r" %s\b(?=[,)])" % name, "", head)
         if len(head) + 2 > LINE:
             head = ",\n          ".join(head.rsplit(", ", 1))

@@ -16,7 +16,7 @@ using ::testing::HasSubstr;
 class WayInTest : public ::testing::Test {
  protected:
   WayInTest() {
-    config_.listeners = {{.name = "A", .protocol = SecurityProtocol::kSaslPlaintext}};
+    config_.listeners = {{.name = "A", .protocol = SecurityProtocol::kSaslPlaintext, .host = ""}};
     settings_["sasl.enabled.mechanisms"] = "SCRAM-SHA-256,SCRAM-SHA-512";
   }
   std::string Refusal() const {
@@ -46,7 +46,7 @@ TEST_F(WayInTest, AnotherListenerOrMechanismIsAWayIn) {
   settings_["listener.name.a.sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256";
   EXPECT_EQ(Refusal(), "");
   settings_.erase("listener.name.a.sasl.enabled.mechanisms");
-  config_.listeners.push_back({.name = "B", .protocol = SecurityProtocol::kPlaintext});
+  config_.listeners.push_back({.name = "B", .protocol = SecurityProtocol::kPlaintext, .host = ""});
   EXPECT_EQ(Refusal(), "");
 }
 

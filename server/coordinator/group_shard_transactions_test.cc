@@ -37,7 +37,9 @@ class GroupShardTransactionsTest : public GroupShardHarness {
                  });
   }
   bool IsUnstable(const std::string& group, const TopicPartition& tp) {
-    return shard_->Fetch(group, {tp}, {.wants_stable = true}).offsets.at(0).is_unstable;
+    return shard_->Fetch(group, {tp}, {.member_id = {}, .wants_stable = true})
+        .offsets.at(0)
+        .is_unstable;
   }
 };
 

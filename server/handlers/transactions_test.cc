@@ -163,11 +163,17 @@ TEST_F(TransactionsTest, TransactionsAreListedByStateProducerAgeAndName) {
   InitTransactions(client_, "idle");
   ASSERT_EQ(AddToTransaction(client_, "open", open, "orders"), kNone);
   EXPECT_THAT(List({}), ElementsAre("idle", "open"));
-  EXPECT_THAT(List({.state_filters = {"Ongoing"}}), ElementsAre("open"));
-  EXPECT_THAT(List({.producer_id_filters = {open.producer_id}}), ElementsAre("open"));
-  EXPECT_THAT(List({.state_filters = {"Ongoing"}, .duration_filter = 3'600'000}), IsEmpty());
-  EXPECT_THAT(List({.transactional_id_pattern = "i.*"}), ElementsAre("idle"));
-  protocol::ListTransactionsRequest request{.state_filters = {"Sleeping", "Dead"}};
+  protocol::ListTransactionsRequest ongoing, of_producer, by_name;
+  ongoing.state_filters = {"Ongoing"};
+  EXPECT_THAT(List(ongoing), ElementsAre("open"));
+  of_producer.producer_id_filters = {open.producer_id};
+  EXPECT_THAT(List(of_producer), ElementsAre("open"));
+  ongoing.duration_filter = 3'600'000;
+  EXPECT_THAT(List(ongoing), IsEmpty());
+  by_name.transactional_id_pattern = "i.*";
+  EXPECT_THAT(List(by_name), ElementsAre("idle"));
+  protocol::ListTransactionsRequest request;
+  request.state_filters = {"Sleeping", "Dead"};
   const auto response =
       client_.Call<protocol::ListTransactionsRequest, protocol::ListTransactionsResponse>(request,
                                                                                           0);
