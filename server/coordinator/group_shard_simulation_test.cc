@@ -11,12 +11,12 @@
 // GNEISS_SHARD_SEEDS sets the number of runs, GNEISS_SHARD_SEED the first one's seed.
 
 #include <array>
-#include <cstdlib>
 #include <random>
 
 #include <gtest/gtest.h>
 
 #include "server/coordinator/testing/consumer_shard_harness.h"
+#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -327,19 +327,8 @@ class Simulation final : public ConsumerShardHarness {
   std::size_t seen_ = 0;  // batches
 };
 
-std::uint32_t FromEnvironment(const char* name, std::uint32_t otherwise) {
-  const char* text = std::getenv(name);
-  return text != nullptr ? static_cast<std::uint32_t>(std::strtoul(text, nullptr, 10)) : otherwise;
-}
-
 TEST(GroupShardSimulationTest, TheLogSaysWhatTheMembersWereTold) {
-  const std::uint32_t first = FromEnvironment("GNEISS_SHARD_SEED", 1);
-  const std::uint32_t runs = FromEnvironment("GNEISS_SHARD_SEEDS", 300);
-  for (std::uint32_t seed = first; seed < first + runs; ++seed) {
-    SCOPED_TRACE("GNEISS_SHARD_SEED=" + std::to_string(seed));
-    Simulation(seed).Run();
-    if (::testing::Test::HasFailure()) return;  // the first seed that fails is the one to look at
-  }
+  testing::ForEachSeed("GNEISS_SHARD", 300, [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

@@ -21,6 +21,7 @@
 #include "server/replication/leader_state.h"
 #include "server/testing/memory_partition_log.h"
 #include "server/testing/simulated_controller.h"
+#include "server/testing/simulation_seeds.h"
 
 // Random runs of one partition on three brokers, in simulated time. LeaderState and FollowerState
 // are the real ones; log, controller and network are models. Brokers are killed, paused, cut off
@@ -749,12 +750,14 @@ class Simulation {
 
 TEST(ReplicationSimulationTest, NothingIsLostTornOrDoubledWhateverFails) {
   std::size_t acknowledged = 0;
-  for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
+  std::size_t runs = 0;
+  testing::ForEachSeed("GNEISS_REPLICATION", 3000, [&](std::uint32_t seed) {
     Simulation simulation(seed, Rule::kNone);
-    ASSERT_EQ(simulation.Run(), "") << "seed " << seed;
+    EXPECT_EQ(simulation.Run(), "");
     acknowledged += simulation.acknowledged();
-  }
-  EXPECT_GT(acknowledged, 10'000U);  // else it has tried nothing
+    ++runs;
+  });
+  EXPECT_GT(acknowledged, runs * 10 / 3);  // else it has tried nothing
 }
 
 class BrokenRuleTest : public ::testing::TestWithParam<std::pair<const char*, Rule>> {};

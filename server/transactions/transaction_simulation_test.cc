@@ -11,7 +11,6 @@
 // GNEISS_TRANSACTION_SEEDS sets the number of runs, GNEISS_TRANSACTION_SEED the first one's seed.
 
 #include <array>
-#include <cstdlib>
 #include <functional>
 #include <iostream>
 #include <map>
@@ -19,6 +18,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/testing/simulation_seeds.h"
 #include "server/transactions/testing/simulated_partition.h"
 #include "server/transactions/testing/transaction_shard_harness.h"
 
@@ -332,19 +332,9 @@ class Simulation final : public TransactionShardHarness {
   int writes_ = 0;
 };
 
-std::uint32_t Setting(const char* name, std::uint32_t otherwise) {
-  const char* value = std::getenv(name);
-  return value != nullptr ? static_cast<std::uint32_t>(std::strtoul(value, nullptr, 10))
-                          : otherwise;
-}
-
 TEST(TransactionSimulationTest, TransactionsAreWholeWhateverHappens) {
-  const std::uint32_t first = Setting("GNEISS_TRANSACTION_SEED", 1);
-  const std::uint32_t seeds = Setting("GNEISS_TRANSACTION_SEEDS", 500);
-  for (std::uint32_t seed = first; seed < first + seeds && !::testing::Test::HasFailure(); ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
-    Simulation(seed).Run();
-  }
+  testing::ForEachSeed("GNEISS_TRANSACTION", 500,
+                       [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 
 #include "server/coordinator/classic/classic_group.h"
 #include "server/coordinator/testing/timeline.h"
+#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -407,11 +408,7 @@ class Simulation {
 };
 
 TEST(GroupSimulationTest, HoldsItsPromisesForEverySeed) {
-  for (std::uint32_t seed = 1; seed <= 400; ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
-    Simulation(seed).Run();
-    if (::testing::Test::HasFailure()) return;  // the first seed that fails is the one to look at
-  }
+  testing::ForEachSeed("GNEISS_CLASSIC", 400, [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

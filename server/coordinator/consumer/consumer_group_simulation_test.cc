@@ -13,7 +13,6 @@
 // GNEISS_SIMULATION_SEEDS sets the number of runs, GNEISS_SIMULATION_SEED the first one's seed.
 
 #include <array>
-#include <cstdlib>
 #include <map>
 #include <memory>
 #include <random>
@@ -30,6 +29,7 @@
 #include "server/coordinator/testing/consumer_group_watch.h"
 #include "server/coordinator/testing/simulated_consumer.h"
 #include "server/coordinator/testing/timeline.h"
+#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -418,19 +418,9 @@ class Simulation {
   std::uint8_t topic_ids_ = 0;
 };
 
-std::uint32_t FromEnvironment(const char* name, std::uint32_t otherwise) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? otherwise : static_cast<std::uint32_t>(std::stoul(value));
-}
-
 TEST(ConsumerGroupSimulationTest, HoldsItsPromisesForEverySeed) {
-  const std::uint32_t first = FromEnvironment("GNEISS_SIMULATION_SEED", 1);
-  const std::uint32_t runs = FromEnvironment("GNEISS_SIMULATION_SEEDS", kRuns);
-  for (std::uint32_t seed = first; seed - first < runs; ++seed) {
-    SCOPED_TRACE("GNEISS_SIMULATION_SEED=" + std::to_string(seed));
-    Simulation(seed).Run();
-    if (::testing::Test::HasFailure()) return;  // the first seed that fails is the one to look at
-  }
+  testing::ForEachSeed("GNEISS_SIMULATION", kRuns,
+                       [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

@@ -10,7 +10,6 @@
 //     partition has an owner, every client holds what the group says, and the group then stays so.
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <memory>
 #include <random>
@@ -23,6 +22,7 @@
 #include "server/coordinator/group_backlog.h"
 #include "server/coordinator/testing/consumer_group_harness.h"
 #include "server/coordinator/testing/timeline.h"
+#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -424,13 +424,8 @@ class MixedSimulation {
 };
 
 TEST(MixedGroupSimulationTest, HoldsItsPromisesForEverySeed) {
-  const char* seeds = std::getenv("GNEISS_GROUP_SEEDS");
-  const unsigned long last = seeds != nullptr ? std::strtoul(seeds, nullptr, 10) : 500;
-  for (std::uint32_t seed = 1; seed <= last; ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
-    MixedSimulation(seed).Run();
-    if (::testing::Test::HasFailure()) return;  // the first seed that fails is the one to look at
-  }
+  testing::ForEachSeed("GNEISS_GROUP", 500,
+                       [](std::uint32_t seed) { MixedSimulation(seed).Run(); });
 }
 
 }  // namespace
