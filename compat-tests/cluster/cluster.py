@@ -8,6 +8,7 @@ Brokers have the ids 1, 2..., controllers 3001, 3002... Nothing outlives the pro
 """
 
 import itertools
+import os
 import pathlib
 import random
 import socket
@@ -40,8 +41,10 @@ class Cluster:
         kinds: Sequence[str],
         controllers: int = 3,
         settings: Mapping[str, object] = nodes.USUAL,
+        controller_settings: Mapping[str, object] = nodes.USUAL,
     ) -> None:
-        """`settings`: of the brokers, besides those of all tests."""
+        """`settings`: of the brokers, besides those of all tests. Nodes start on the data that
+        `folder` has in node-ID/data."""
         self.folder = folder
         self._settings = settings
         self.network = Network()
@@ -52,7 +55,10 @@ class Cluster:
         self._numbers = itertools.count(1)
         places = [self.place(FIRST_CONTROLLER + i) for i in range(controllers)]
         self._quorum = ",".join(place.relay for place in places)
-        self.controllers = {place.node: nodes.controller(place, self._quorum) for place in places}
+        self.controllers = {
+            place.node: nodes.controller(place, self._quorum, controller_settings)
+            for place in places
+        }
         nodes.format_controllers(places, CLUSTER_ID)
         for kind in kinds:
             self.add(kind)
@@ -248,12 +254,17 @@ class Cluster:
     def place(self, node: int) -> Place:
         """For a further node, which the caller starts."""
         folder = self.folder / f"node-{node}"
-        folder.mkdir(parents=True)
+        folder.mkdir(parents=True, exist_ok=True)
         host = self._hosts + str(next(self._numbers))
         with socket.socket() as probe:
             probe.bind((host, 0))
             port = int(probe.getsockname()[1])
             return Place(node, folder, host, port, self.network.add(node, host, port))
+
+
+def broker_kinds() -> list[str]:
+    """Of the cluster under test; see run_cluster.py."""
+    return os.environ.get("COMPAT_CLUSTER", "gneiss gneiss gneiss").split()
 
 
 def links(one: int, others: Iterable[int]) -> list[tuple[int, int]]:

@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The base of the tests, which share one cluster."""
 
-from collections.abc import Sequence
+import os
+import pathlib
+import tempfile
+from collections.abc import Mapping, Sequence
 from typing import Protocol, TypeVar
 
 from confluent_kafka import Producer
 
-from cluster import SETTLE_SECONDS, Cluster
+from cluster import SETTLE_SECONDS, Cluster, broker_kinds
 from tools import ToolCase  # of console-tools/
 
 SHOWN = 20
@@ -23,6 +26,14 @@ AnyLoad = TypeVar("AnyLoad", bound=Load)
 
 class ClusterCase(ToolCase):
     cluster: Cluster  # run_cluster.py sets it
+
+    @classmethod
+    def start_own_cluster(cls, controller_settings: Mapping[str, object]) -> None:
+        """With one controller, in place of the shared one; for setUpClass."""
+        scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
+        folder = pathlib.Path(cls.enterClassContext(scratch))
+        cluster = Cluster(folder, broker_kinds(), 1, controller_settings=controller_settings)
+        cls.cluster = cls.enterClassContext(cluster)
 
     def setUp(self) -> None:
         """Whatever an earlier test has left behind."""

@@ -40,6 +40,7 @@ class Network:
         self._open: dict[Link, asyncio.Event] = collections.defaultdict(_open_event)
         self._servers: list[asyncio.Server] = []
         self._tasks: set[asyncio.Task[None]] = set()
+        self._openers: dict[asyncio.Task[None], int] = {}  # of those, as far as they are known
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._thread.start()
@@ -54,6 +55,10 @@ class Network:
     def heal(self) -> None:
         """All links."""
         self._run(self._set([], is_open=True))
+
+    def drop_connections_of(self, peer: int) -> None:
+        """Closes those that it has opened. What waits for a link is lost."""
+        self._run(self._drop(peer))
 
     def close(self) -> None:
         self._run(self._cancel())
@@ -70,6 +75,12 @@ class Network:
                 self._open[link].set()
             else:
                 self._open[link].clear()
+
+    async def _drop(self, peer: int) -> None:
+        tasks = [task for task, opener in self._openers.items() if opener == peer]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _cancel(self) -> None:
         for server in self._servers:
@@ -88,6 +99,7 @@ class Network:
                     await self._relay(node, (host, port), reader, writer)
             finally:
                 self._tasks.discard(task)
+                self._openers.pop(task, None)
                 writer.close()
 
         server = await asyncio.start_server(accepted, host, 0, limit=CHUNK)
@@ -105,6 +117,9 @@ class Network:
         client_id = await reader.readexactly(max(0, HEAD.unpack(head)[-1]))
         self.callers.add(client_id.decode())
         peer = peer_of(client_id.decode())
+        task = asyncio.current_task()
+        assert task is not None
+        self._openers[task] = peer
         await self._open[peer, node].wait()
         other_reader, other_writer = await asyncio.open_connection(*target, limit=CHUNK)
         try:

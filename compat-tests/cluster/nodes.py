@@ -153,11 +153,12 @@ class Node:
         self._process.send_signal(number)
 
 
-def controller(place: Place, bootstrap: str) -> Node:
+def controller(place: Place, bootstrap: str, settings: Mapping[str, object] = USUAL) -> Node:
     """`bootstrap`: the controllers' addresses."""
     settings = {
         **COMMON,
         **CONTROLLER,
+        **settings,
         "process.roles": "controller",
         "node.id": place.node,
         "controller.quorum.bootstrap.servers": bootstrap,
@@ -224,7 +225,9 @@ BROKERS = {"gneiss": gneiss_broker, "other": other_broker, "java": java_broker}
 
 def format_controllers(places: Sequence[Place], cluster_id: str) -> None:
     """What `kafka-storage format` does to each. It runs once, since a JVM is slow to start: but for
-    the ids of the node, what it writes is the same."""
+    the ids of the node, what it writes is the same. Data that are there already stay."""
+    if _data(places[0]).exists():
+        return
     directories = {place.node: new_uuid() for place in places}
     voters = ",".join(f"{one.node}@{one.relay}:{directories[one.node]}" for one in places)
     first, *others = places

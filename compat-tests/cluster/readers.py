@@ -5,10 +5,12 @@ import collections
 import dataclasses
 import enum
 import threading
+import time
 from collections.abc import Iterable, Mapping
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
+from harness.excuses import Excuse, Excuses
 from harness.writers import RECONNECT
 
 
@@ -56,7 +58,7 @@ def _skipped(read: Mapping[int, set[int]], ends: Mapping[int, int]) -> list[str]
     return wrong
 
 
-def _has_given_up(error: KafkaError) -> bool:
+def has_given_up(error: KafkaError) -> bool:
     """librdkafka does not ask for committed offsets again when the coordinator has moved in that
     moment, with any broker. It says so, and reads nothing until the next rebalance."""
     has_moved = error.code() in (
@@ -70,9 +72,13 @@ def _has_given_up(error: KafkaError) -> bool:
 class Members:
     """Members of one group, each on a thread of its own. Threads: the test's."""
 
-    def __init__(self, group: str, bootstrap: str, topic: str, protocol: str, count: int) -> None:
+    def __init__(
+        self, group: str, bootstrap: str, topic: str, protocol: str, count: int, excuses: Excuses
+    ) -> None:
         self.group = group
         self.history: list[Event] = []  # appended to by all members
+        self.errors: list[str] = []  # likewise; those for which there is no excuse
+        self._excuses = excuses
         self._stopping = threading.Event()
         settings: dict[str, str | int | bool] = {
             "bootstrap.servers": bootstrap,
@@ -85,8 +91,10 @@ class Members:
         if protocol == "classic":
             settings |= {"session.timeout.ms": 3000, "heartbeat.interval.ms": 300}
         self._threads = [
-            threading.Thread(target=self._run, args=[Consumer(settings), topic])
-            for _ in range(count)
+            threading.Thread(
+                target=self._run, args=[f"{group}/{number}", Consumer(settings), topic]
+            )
+            for number in range(count)
         ]
 
     def start(self) -> None:
@@ -105,10 +113,13 @@ class Members:
                 read[event.partition].add(event.offset)
         return not _skipped(read, ends)
 
-    def _run(self, consumer: Consumer, topic: str) -> None:
+    def _run(self, name: str, consumer: Consumer, topic: str) -> None:
         new: set[int] = set()
+        assigned_at = time.monotonic()
 
         def assigned(_: Consumer, partitions: list[TopicPartition]) -> None:
+            nonlocal assigned_at
+            assigned_at = time.monotonic()
             new.update(one.partition for one in partitions)
 
         consumer.subscribe([topic], on_assign=assigned)
@@ -117,10 +128,12 @@ class Members:
             for message in consumer.consume(200, 0.1):
                 partition, offset = message.partition(), message.offset()
                 if (error := message.error()) is not None:
-                    print(f"{self.group}: {error}", flush=True)
-                    if _has_given_up(error):
+                    if has_given_up(error):
+                        self._excuses.claim(Excuse.OFFSET_FETCH, name, assigned_at, error)
                         consumer.unsubscribe()
                         consumer.subscribe([topic], on_assign=assigned)
+                    else:
+                        self.errors.append(str(error))
                 if error is not None or partition is None or offset is None:
                     continue
                 kind = Kind.BEGAN if partition in new else Kind.READ

@@ -11,5 +11,7 @@ export COMPAT_RECOVERY=rebootstrap # harness/committed.py says why
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-"$python" -m unittest disks_test network_test readers_test replicas_test harness.stored_test
+# This one starts a cluster of its own.
+[ "$*" != test_fast_failover ] || exec "$python" -m harness.unit -v test_fast_failover
+"$python" -m harness.unit disks_test network_test readers_test replicas_test harness.stored_test
 exec "$python" run_cluster.py "$@"

@@ -13,9 +13,9 @@ import tempfile
 import time
 import unittest
 
-from cluster import Cluster
+from cluster import Cluster, broker_kinds
 from cluster_case import ClusterCase
-from harness import java_programs
+from harness import java_programs, unit
 
 ALL = [
     "test_join",
@@ -25,26 +25,26 @@ ALL = [
     "test_failover",
     "test_elections",
     "test_coordinators",
+    "test_excuses",
     "test_absence",
     "test_disks",
     "test_mixed",
     "test_trouble",
 ]
-KINDS = "gneiss gneiss gneiss"
 SKIPPED = 77
 
 
 def main() -> int:
     if not java_programs.is_installed():
         return SKIPPED
-    kinds = os.environ.get("COMPAT_CLUSTER", KINDS).split()
+    kinds = broker_kinds()
     folder = pathlib.Path(tempfile.mkdtemp(prefix="cluster-", dir=os.environ["COMPAT_WORK_DIR"]))
     began = time.monotonic()
     with Cluster(folder, kinds) as cluster:
         print(f"{kinds} serve after {time.monotonic() - began:.1f} s; logs in {folder}", flush=True)
         ClusterCase.cluster = cluster
         tests = unittest.defaultTestLoader.loadTestsFromNames(sys.argv[1:] or ALL)
-        passed = unittest.TextTestRunner(verbosity=2).run(tests).wasSuccessful()
+        passed = unit.Runner(verbosity=2).run(tests).wasSuccessful()
         if not passed:
             for node in cluster.everyone():
                 print(f"--- the end of what node {node.id} says:\n{node.log_tail()}")

@@ -5,7 +5,7 @@ from cluster_case import ClusterCase
 from workload import Records, differences
 
 
-class FailoverTest(ClusterCase):
+class FailoverCase(ClusterCase):
     def setUp(self) -> None:
         super().setUp()
         self.records = self.run_beside(Records(self.cluster, self.unique("failover")))
@@ -20,6 +20,33 @@ class FailoverTest(ClusterCase):
         wrong += self.records.check()
         self.assert_nothing_wrong(wrong + differences(self.cluster, [self.records.topic]))
 
+    def restart_leader_then_all(self) -> None:
+        leader = self.cluster.leader(self.records.topic)
+        for killed in ([leader], list(self.cluster.brokers)):
+            for broker in killed:
+                self.cluster.brokers[broker].kill()
+            for broker in killed:
+                self.cluster.brokers[broker].start()
+            seconds = self.records.wait_for_progress()
+            self.say(f"brokers {killed} killed and started again, went on in {seconds:.1f} s")
+            self.cluster.wait_until_complete()
+        self.finish()
+
+    def stop_leader(self) -> None:
+        leader = self.cluster.leader(self.records.topic)
+        led = self.led_by(leader)
+        self.cluster.brokers[leader].stop()
+        self.assertEqual(self.led_by(leader), [])
+        seconds = self.records.wait_for_progress(led)
+        self.say(f"{len(led)} partitions went on {seconds:.1f} s after broker {leader} had stopped")
+        self.cluster.brokers[leader].start()
+        self.cluster.wait_until_complete()
+        self.finish()
+
+
+class FailoverTest(FailoverCase):
+    """Sessions end meanwhile. test_fast_failover.py shows what does not wait for that."""
+
     def test_what_killed_leaders_have_acknowledged_is_kept(self) -> None:
         for _ in range(3):
             leader = self.cluster.leader(self.records.topic)
@@ -33,25 +60,8 @@ class FailoverTest(ClusterCase):
             self.cluster.wait_until_complete()
         self.finish()
 
-    def test_leaders_that_are_started_again_at_once_hold_nobody_up(self) -> None:
-        leader = self.cluster.leader(self.records.topic)
-        for killed in ([leader], list(self.cluster.brokers)):
-            for broker in killed:
-                self.cluster.brokers[broker].kill()
-            for broker in killed:
-                self.cluster.brokers[broker].start()
-            seconds = self.records.wait_for_progress()
-            self.say(f"brokers {killed} killed and started again, went on in {seconds:.1f} s")
-            self.cluster.wait_until_complete()
-        self.finish()
+    def test_leaders_that_are_restarted_at_once_lose_nothing(self) -> None:
+        self.restart_leader_then_all()
 
-    def test_a_leader_that_stops_in_order_hands_over_at_once(self) -> None:
-        leader = self.cluster.leader(self.records.topic)
-        led = self.led_by(leader)
-        self.cluster.brokers[leader].stop()
-        self.assertEqual(self.led_by(leader), [])
-        seconds = self.records.wait_for_progress(led)
-        self.say(f"{len(led)} partitions went on {seconds:.1f} s after broker {leader} had stopped")
-        self.cluster.brokers[leader].start()
-        self.cluster.wait_until_complete()
-        self.finish()
+    def test_a_controlled_shutdown_loses_nothing(self) -> None:
+        self.stop_leader()

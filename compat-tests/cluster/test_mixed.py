@@ -2,6 +2,7 @@
 """A Java broker joins, and leads what the others follow, and the other way round."""
 
 from cluster_case import ClusterCase
+from harness.excuses import Excuses
 from nodes import Node
 from workload import INTERNAL, Groups, Records, Transactions, differences
 
@@ -16,9 +17,12 @@ class MixedTest(ClusterCase):
 
     def test_topics_and_their_coordinators_move_there_and_back_under_load(self) -> None:
         first, second, third, *_ = self.cluster.brokers
+        excuses = Excuses()
         records = self.run_beside(Records(self.cluster, self.unique("moved")))
-        groups = self.run_beside(Groups(self.cluster, records))
-        transactions = self.run_beside(Transactions(self.cluster, self.unique("moved-whole")))
+        groups = self.run_beside(Groups(self.cluster, records, excuses))
+        transactions = self.run_beside(
+            Transactions(self.cluster, self.unique("moved-whole"), excuses)
+        )
         topics = [records.topic, transactions.topic, *INTERNAL]
         wrong: list[str] = []
 
@@ -29,12 +33,13 @@ class MixedTest(ClusterCase):
         wait_for_all()
         for replicas in ([self.java.id, first, second], [third, first, second]):
             committed = groups.committer.acknowledged()
-            for topic in topics:
-                self.cluster.move_leader(topic, replicas)
-            wait_for_all()
+            with excuses.fault():
+                for topic in topics:
+                    self.cluster.move_leader(topic, replicas)
+                wait_for_all()
             wrong += groups.committer.lost(committed)
         wrong += records.stop() + transactions.stop()
-        wrong += groups.check() + records.check() + transactions.check()
+        wrong += groups.check() + records.check() + transactions.check() + excuses.check()
         self.assert_nothing_wrong(wrong + differences(self.cluster, topics[:2]))
 
     def test_leadership_goes_back_and_forth_between_the_kinds(self) -> None:

@@ -11,6 +11,7 @@ import time
 
 from cluster_case import ClusterCase
 from compacted import Keys
+from harness.excuses import Excuses
 from test_absence import has_stores
 from trouble import Trouble
 from workload import Groups, Records, Transactions, create_topic, differences
@@ -38,23 +39,29 @@ class TroubleTest(ClusterCase):
             self.say(f"nothing is wrong after round {number + 1} of {rounds}")
 
     def run_round(self, trouble: Trouble, length: float) -> None:
+        excuses = Excuses()
         records = self.run_beside(Records(self.cluster, self.unique("records")))
-        groups = self.run_beside(Groups(self.cluster, records))
-        transactions = self.run_beside(Transactions(self.cluster, self.unique("transactions")))
+        groups = self.run_beside(Groups(self.cluster, records, excuses))
+        transactions = self.run_beside(
+            Transactions(self.cluster, self.unique("transactions"), excuses)
+        )
         keys = self.run_beside(Keys(self.cluster, self.unique("keys")))
         records.wait_for_progress()
         wrong: list[str] = []
         began = time.monotonic()
         while time.monotonic() - began < length and not wrong:
             committed = groups.committer.acknowledged()
-            what = trouble.make()
-            seconds = records.wait_for_progress()
-            self.say(f"{time.monotonic() - began:5.0f} s: {what}; went on after {seconds:.1f} s")
-            groups.wait_for_progress()
-            transactions.wait_for_progress()
+            with excuses.fault():
+                what = trouble.make()
+                seconds = records.wait_for_progress()
+                self.say(
+                    f"{time.monotonic() - began:5.0f} s: {what}; went on after {seconds:.1f} s"
+                )
+                groups.wait_for_progress()
+                transactions.wait_for_progress()
             wrong += groups.committer.lost(committed)
         wrong += records.stop() + transactions.stop() + keys.stop()
         self.cluster.wait_until_complete()
         wrong += groups.check() + records.check() + transactions.check() + keys.check()
         wrong += differences(self.cluster, [records.topic, transactions.topic])
-        self.assert_nothing_wrong(wrong)
+        self.assert_nothing_wrong(wrong + excuses.check())

@@ -5,7 +5,6 @@ import functools
 import time
 from collections.abc import Iterable, Mapping, Sequence
 
-from confluent_kafka import KafkaError
 from confluent_kafka.admin import AdminClient, NewTopic
 
 import load  # of exactly-once/
@@ -14,6 +13,7 @@ import replicas
 from checker import check as check_transactions  # likewise
 from cluster import ASK_SECONDS, SETTLE_SECONDS, Cluster
 from harness import committed
+from harness.excuses import Excuses
 from harness.stored import check_partition, read_partitions
 from harness.wire import WireClient
 from harness.writers import Committer, Writer
@@ -92,11 +92,11 @@ class Records:
 class Transactions:
     """A producer of transactions, and a reader that follows. Threads: the test's."""
 
-    def __init__(self, cluster: Cluster, topic: str) -> None:
+    def __init__(self, cluster: Cluster, topic: str, excuses: Excuses) -> None:
         self.topic = topic
         self._cluster = cluster
         create_topic(cluster.bootstrap, topic)
-        self._writer = load.Writer(cluster.bootstrap, topic, PARTITIONS, seed=0)
+        self._writer = load.Writer(cluster.bootstrap, topic, PARTITIONS, seed=0, excuses=excuses)
         self._reader = committed.Follower(cluster.bootstrap, [topic], PARTITIONS)
 
     def wait_for_progress(self) -> None:
@@ -108,14 +108,7 @@ class Transactions:
         )
 
     def stop(self) -> list[str]:
-        self._writer.stop()
-        # A producer is fenced when trouble has outlasted its transaction. Nothing else may end it.
-        wrong: list[object] = [
-            one for one in self._writer.fatal if one.code() != KafkaError._FENCED
-        ]
-        if self._writer.failure:
-            wrong.append(self._writer.failure)
-        return [f"{self.topic}: {what!r}" for what in wrong]
+        return [f"{self.topic}: {what}" for what in self._writer.stop()]
 
     def check(self) -> list[str]:
         """Once it has stopped."""
@@ -147,13 +140,13 @@ class Groups:
     Threads: the test's.
     """
 
-    def __init__(self, cluster: Cluster, records: Records) -> None:
+    def __init__(self, cluster: Cluster, records: Records, excuses: Excuses) -> None:
         self._cluster = cluster
         self._records = records
         bootstrap, topic = cluster.bootstrap, records.topic
         self.committer = Committer(f"{topic}-committer", bootstrap, topic, PARTITIONS)
         self._members = [
-            readers.Members(f"{topic}-{protocol}", bootstrap, topic, protocol, 2)
+            readers.Members(f"{topic}-{protocol}", bootstrap, topic, protocol, 2, excuses)
             for protocol in ("classic", "consumer")
         ]
         self.committer.start()
@@ -186,7 +179,8 @@ class Groups:
             while not members.has_read(ends) and time.monotonic() < deadline:
                 time.sleep(0.2)
             members.stop()
-            wrong += [f"{members.group}: {what}" for what in readers.check(members.history, ends)]
+            found = members.errors + readers.check(members.history, ends)
+            wrong += [f"{members.group}: {what}" for what in found]
         return wrong
 
 

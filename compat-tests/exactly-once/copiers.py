@@ -23,6 +23,7 @@ class Client(Protocol):
     """Who copies. Two processes do it, which share the partitions."""
 
     name: str
+    finishes: bool  # a process ends when it has copied what there is
 
     def command(self, bootstrap: str, number: int) -> list[str]: ...
 
@@ -31,6 +32,7 @@ class Librdkafka:
     """By confluent-kafka. The group has the classic protocol; transactions have the first one."""
 
     name = "librdkafka"
+    finishes = False
 
     def command(self, bootstrap: str, number: int) -> list[str]:
         return [
@@ -48,6 +50,7 @@ class Java:
     """By kafka-clients, with the new protocols of groups and transactions."""
 
     name = "java"
+    finishes = False
 
     def __init__(self, work_dir: str) -> None:
         archives = packages.classpath(work_dir, HERE.parent / "kafka" / "pom.xml")
@@ -72,6 +75,7 @@ class MessageCopier:
     partition, copies what that has when it starts, and ends."""
 
     name = "message-copier"
+    finishes = True
 
     def __init__(self, work_dir: str) -> None:
         archives = packages.classpath(work_dir, HERE.parent / "kafka" / "pom.xml")
@@ -105,6 +109,7 @@ class Copier(child.Child):
     """One process of a client."""
 
     def __init__(self, client: Client, bootstrap: str, number: int, folder: pathlib.Path) -> None:
-        super().__init__(client.command(bootstrap, number), folder / f"{client.name}-{number}.log")
+        log = folder / f"{client.name}-{number}.log"
+        super().__init__(client.command(bootstrap, number), log, client.finishes)
         self.topic = client.name
         self.start()

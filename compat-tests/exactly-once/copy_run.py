@@ -25,6 +25,7 @@ from checker import Outcome, check
 from copiers import SOURCE, Client, Copier, Java, Librdkafka, MessageCopier
 from harness import committed
 from harness.broker_process import BrokerProcess
+from harness.excuses import Excuses
 from load import Writer, to_seen
 
 PARTITIONS = 2
@@ -50,7 +51,8 @@ class Run:
         )
         for future in made.values():
             future.result(60)
-        self._writer = Writer(broker.bootstrap, SOURCE, PARTITIONS, seed)
+        self._excuses = Excuses()
+        self._writer = Writer(broker.bootstrap, SOURCE, PARTITIONS, seed, self._excuses)
         self._reader = committed.Follower(broker.bootstrap, [SOURCE, *self._topics], PARTITIONS)
         self._copiers = [
             Copier(client, broker.bootstrap, number, folder)
@@ -67,9 +69,10 @@ class Run:
             self._writer.stop()
             self._wait_for_the_rest()
         finally:
-            self._writer.stop()
+            self.wrong += self._writer.stop() + self._excuses.check()
             for copier in self._copiers:
                 copier.kill()
+                self.wrong += copier.deaths
         try:
             self._check()
         finally:
@@ -77,9 +80,10 @@ class Run:
 
     def _kill(self) -> None:
         if self._random.random() < BROKER_SHARE:
-            self._broker.kill()
-            self._broker.start()
-            self._wait_for_progress(self._topics)
+            with self._excuses.fault():
+                self._broker.kill()
+                self._broker.start()
+                self._wait_for_progress(self._topics)
         else:
             copier = self._random.choice(self._copiers)
             copier.kill()

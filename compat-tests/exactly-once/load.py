@@ -2,18 +2,23 @@
 """What is copied."""
 
 import random
-import sys
 import threading
+import time
 
 from confluent_kafka import KafkaError, KafkaException, Message, Producer
 
 from checker import Outcome, Seen, Sent
 from copier import TIMEOUT_SECONDS, retried
 from harness.committed import RECONNECT
+from harness.excuses import Excuse, Excuses
 
 PAUSE_SECONDS = 0.02
 ABORTED = 0.2
 RECORDS_MAX = 8
+TRANSACTION_SECONDS = 60  # librdkafka's default
+# How a transaction fails when its time is over: its records have expired in the client, the
+# coordinator has aborted it, or it is aborted before any partition has joined it.
+AFTER_TIMEOUT = (KafkaError._TIMED_OUT, KafkaError._FENCED, KafkaError.INVALID_TXN_STATE)
 
 
 class Writer:
@@ -22,18 +27,29 @@ class Writer:
     Threads: stop() and the results on the test's thread; the rest on its own.
     """
 
-    def __init__(self, bootstrap: str, topic: str, partitions: int, seed: int) -> None:
+    def __init__(
+        self,
+        bootstrap: str,
+        topic: str,
+        partitions: int,
+        seed: int,
+        excuses: Excuses,
+        transaction_seconds: int = TRANSACTION_SECONDS,
+    ) -> None:
         self.sent: list[Sent] = []
         self.outcomes: dict[str, Outcome] = {}
-        self.failure: Exception | None = None
-        self.fatal: list[KafkaError] = []  # after each of them it went on with a new producer
+        self.failure: Exception | None = None  # it has ended for this
+        self._wrong: list[str] = []
         self._topic = topic
+        self._excuses = excuses
+        self._transaction_seconds = transaction_seconds
         self._random = random.Random(seed)
         self._numbers = [0] * partitions
         self._stopping = threading.Event()
         self._settings = {
             "bootstrap.servers": bootstrap,
             "transactional.id": "writer",
+            "transaction.timeout.ms": transaction_seconds * 1000,
             "linger.ms": 0,
             **RECONNECT,
         }
@@ -41,9 +57,11 @@ class Writer:
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
 
-    def stop(self) -> None:
+    def stop(self) -> list[str]:
+        """Returns the errors for which there is no excuse."""
         self._stopping.set()
         self._thread.join()
+        return self._wrong + ([f"the writer ended: {self.failure!r}"] if self.failure else [])
 
     def _run(self) -> None:
         try:
@@ -55,49 +73,48 @@ class Writer:
     def _write(self, transaction: str) -> None:
         self.outcomes[transaction] = Outcome.UNKNOWN
         outcome = Outcome.ABORTED if self._random.random() < ABORTED else Outcome.COMMITTED
+        began = time.monotonic()
         self._producer.begin_transaction()
-        unacknowledged: list[Sent] = []
-        records = self._random.randrange(1, RECORDS_MAX)
-        for _ in range(records):
+        for _ in range(self._random.randrange(1, RECORDS_MAX)):
             partition = self._random.randrange(len(self._numbers))
             number = self._numbers[partition]
             self._numbers[partition] += 1
             self.sent.append(Sent(partition, number, transaction))
-            self._send(self.sent[-1], unacknowledged)
+            self._producer.produce(self._topic, f"{partition}/{number}", partition=partition)
+        errors: list[KafkaError] = []
         try:
-            self.outcomes[transaction] = self._end(outcome, unacknowledged)
+            self.outcomes[transaction] = self._end(outcome, errors)
         except KafkaException as error:
-            # An outage that has outlasted all its records: no partition has joined the transaction,
-            # so there is none to abort.
-            never_began = len(unacknowledged) == records
-            if not never_began or error.args[0].code() != KafkaError.INVALID_TXN_STATE:
-                self.fatal.append(error.args[0])
+            errors.append(error.args[0])
+        if errors:
+            self._judge(transaction, began, errors)
+        if self.outcomes[transaction] is Outcome.UNKNOWN:
             self._producer = self._new_producer()
 
-    def _end(self, wanted: Outcome, unacknowledged: list[Sent]) -> Outcome:
-        """Raises what the producer does not get over, which the abort after an error may, too."""
+    def _end(self, wanted: Outcome, errors: list[KafkaError]) -> Outcome:
+        """Adds to `errors` what forces an abort. Raises what the producer does not get over."""
         try:
             if wanted is Outcome.COMMITTED:
                 retried(self._producer.commit_transaction, TIMEOUT_SECONDS)
-                self._forget(unacknowledged)
             else:
                 self._wait_for_answers()
                 retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
         except KafkaException as error:
             if not error.args[0].txn_requires_abort():
                 raise
+            errors.append(error.args[0])
             retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
             return Outcome.ABORTED
         return wanted
 
-    def _send(self, record: Sent, unacknowledged: list[Sent]) -> None:
-        def answered(error: KafkaError | None, _: Message) -> None:
-            if error is None:
-                unacknowledged.remove(record)
-
-        unacknowledged.append(record)
-        value = f"{record.partition}/{record.number}"
-        self._producer.produce(self._topic, value, partition=record.partition, on_delivery=answered)
+    def _judge(self, transaction: str, began: float, errors: list[KafkaError]) -> None:
+        seconds = time.monotonic() - began
+        what = f"{transaction} failed after {seconds:.1f} s with {errors}"
+        timed_out = seconds >= self._transaction_seconds
+        if timed_out and all(error.code() in AFTER_TIMEOUT for error in errors):
+            self._excuses.claim(Excuse.TRANSACTION_TIMEOUT, "writer", began, what)
+        else:
+            self._wrong.append(what)
 
     def _wait_for_answers(self) -> None:
         """Before an abort, at which librdkafka drops what waits for a retry, and gives its sequence
@@ -105,14 +122,6 @@ class Writer:
         And if no partition has joined the transaction, its abort is refused."""
         while self._producer.flush(TIMEOUT_SECONDS) > 0:
             pass  # records fail when the time of their transaction is over
-
-    def _forget(self, unacknowledged: list[Sent]) -> None:
-        """After an abort that has taken long librdkafka may drop a record of the next transaction
-        unsent, and commit without it. If it is in the log after all, the checker says so."""
-        self._producer.poll(0)
-        for record in unacknowledged:
-            print(f"committed without an acknowledgement of {record}", file=sys.stderr, flush=True)
-            self.sent.remove(record)
 
     def _new_producer(self) -> Producer:
         producer = Producer(self._settings)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Client programs as child processes that are killed, and started again whenever they end."""
+"""Client programs as child processes that are killed. One that ends by itself is a finding."""
 
 import pathlib
 import subprocess
@@ -9,13 +9,17 @@ from collections.abc import Sequence
 # The program does not outlive who started it.
 WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]
 PAUSE_SECONDS = 0.5  # before a program that has ended by itself is started again
+LOG_TAIL_BYTES = 1500
 
 
 class Child:
     """One program. What it says goes to a log. Threads: one, which has to outlive it."""
 
-    def __init__(self, command: Sequence[str], log: pathlib.Path) -> None:
+    def __init__(self, command: Sequence[str], log: pathlib.Path, finishes: bool = False) -> None:
+        """`finishes`: it ends with exit code 0 whenever its work is done."""
         self.log = log
+        self.deaths: list[str] = []  # each end that nobody has asked for, with its last output
+        self._finishes = finishes
         self._command = [*WITH_PARENT, *command]
         self._ended = 0.0
         self._process: subprocess.Popen[bytes] | None = None
@@ -29,16 +33,23 @@ class Child:
 
     def mend(self) -> None:
         """Starts it again a while after it has ended."""
-        if self._process is None or self._process.poll() is None:
-            return
-        if not self._ended:
-            self._ended = time.monotonic()
-        elif time.monotonic() - self._ended > PAUSE_SECONDS:
+        if self._has_ended() and time.monotonic() - self._ended > PAUSE_SECONDS:
             self.start()
 
     def kill(self) -> None:
         """kill -9. It is not started again until start()."""
-        if self._process is not None:
+        if self._process is not None and not self._has_ended():
             self._process.kill()
             self._process.wait()
-            self._process = None
+        self._process = None
+
+    def _has_ended(self) -> bool:
+        """By itself. Notes that once."""
+        if self._process is None or (code := self._process.poll()) is None:
+            return False
+        if not self._ended:
+            self._ended = time.monotonic()
+            if code != 0 or not self._finishes:
+                tail = self.log.read_bytes()[-LOG_TAIL_BYTES:].decode(errors="replace")
+                self.deaths.append(f"{self.log.stem} ended with exit code {code}:\n{tail}")
+        return True

@@ -83,6 +83,7 @@ class Trouble:
         finally:
             for worker in self._workers:
                 worker.kill()
+                self.wrong += worker.deaths
             follower.stop()
         self.wait(
             lambda: committed.is_settled(self.admin, self.result, self.partitions),

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Failover that does not wait for the end of a broker's session.
+
+It has a cluster of its own, whose session is longer than any wait of the tests.
+"""
+
+import unittest
+
+from cluster import SETTLE_SECONDS, broker_kinds
+from test_failover import FailoverCase
+
+SESSION_MS = 10 * SETTLE_SECONDS * 1000
+
+
+class FastFailoverTest(FailoverCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        if "java" in broker_kinds():
+            raise unittest.SkipTest("a Java broker waits for the session of its last run")
+        cls.start_own_cluster({"broker.session.timeout.ms": SESSION_MS})
+
+    def test_leaders_that_are_restarted_at_once_hold_nobody_up(self) -> None:
+        self.restart_leader_then_all()
+
+    def test_a_controlled_shutdown_hands_leadership_over(self) -> None:
+        self.stop_leader()
