@@ -4,6 +4,7 @@ and after an upgrade of the metadata's version.
 """
 
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -16,7 +17,9 @@ from confluent_kafka import Producer
 
 from harness.broker_process import BrokerProcess
 from harness.wire import WireClient
-from what_is_read import SECONDS, what_is_read
+from store import stored_cluster
+from what_is_read import AUTHORIZER_FLAGS, SECONDS, what_is_read
+from workload import differences  # of cluster/
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -24,31 +27,44 @@ HERE = pathlib.Path(__file__).resolve().parent
 class ReleasedTest(unittest.TestCase):
     maxDiff = 4000
 
+    def unpack(self, archive, name):
+        """Returns the folder, and what a client read from the data `name`."""
+        scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
+        folder = pathlib.Path(self.enterContext(scratch))
+        with tarfile.open(archive) as stored:
+            stored.extractall(folder)
+        return folder, json.loads((folder / f"{name}.json").read_text(encoding="utf-8"))
+
     def check(self, archive, name):
-        with tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]) as scratch:
-            folder = pathlib.Path(scratch)
-            with tarfile.open(archive) as stored:
-                stored.extractall(folder)
-            expected = json.loads((folder / f"{name}.json").read_text(encoding="utf-8"))
-            broker = BrokerProcess(
-                shlex.split(os.environ["COMPAT_BROKER"]), folder / name, folder / "broker.log"
-            )
-            try:
+        folder, expected = self.unpack(archive, name)
+        secured = "acls" in expected
+        command = shlex.split(os.environ["COMPAT_BROKER"]) + (AUTHORIZER_FLAGS if secured else [])
+        broker = BrokerProcess(command, folder / name, folder / "broker.log")
+        try:
+            for when in ("at the first start", "at the second start", "after the upgrade"):
                 broker.start()
-                self.assertEqual(what_is_read(broker.bootstrap), expected, "at the first start")
+                self.assertEqual(what_is_read(broker.bootstrap, secured), expected, when)
+                if when == "at the second start":
+                    self.upgrade(broker.bootstrap)
+                elif when == "after the upgrade":
+                    self.assertEqual(*self.metadata_versions(broker.bootstrap))
+                    self.assertEqual(self.append(broker.bootstrap), expected["plain-0"]["end"])
                 self.assertEqual(broker.stop(), 0)
+        finally:
+            if broker.running:
+                broker.kill()
+
+    def check_cluster(self, archive):
+        folder, expected = self.unpack(archive, "cluster")
+        with stored_cluster(folder / "cluster") as cluster:
+            self.assertEqual(what_is_read(cluster.bootstrap), expected, "at the first start")
+            for broker in cluster.brokers.values():
+                broker.stop()
                 broker.start()
-                self.assertEqual(what_is_read(broker.bootstrap), expected, "at the second start")
-                self.upgrade(broker.bootstrap)
-                self.assertEqual(broker.stop(), 0)
-                broker.start()
-                self.assertEqual(what_is_read(broker.bootstrap), expected, "after the upgrade")
-                self.assertEqual(*self.metadata_versions(broker.bootstrap))
-                self.assertEqual(self.append(broker.bootstrap), expected["plain-0"]["end"])
-                self.assertEqual(broker.stop(), 0)
-            finally:
-                if broker.running:
-                    broker.kill()
+                cluster.wait_until_complete()
+            self.assertEqual(what_is_read(cluster.bootstrap), expected, "after a rolling restart")
+            self.assertEqual(self.append(cluster.bootstrap), expected["plain-0"]["end"])
+            self.assertEqual(differences(cluster, ["busy", "cut", "ledger", "plain"]), [])
 
     def upgrade(self, bootstrap):
         """As `kafka-features upgrade` does it. A start alone leaves the version as it was."""
@@ -98,12 +114,13 @@ class ReleasedTest(unittest.TestCase):
 
 def add_tests():
     for archive in sorted(HERE.glob("*.tar.xz")):
-        commit = archive.name.removesuffix(".tar.xz")
+        commit = archive.name.removesuffix(".tar.xz").replace("-", "_")
+        if commit.endswith("_cluster"):
+            test = functools.partialmethod(ReleasedTest.check_cluster, archive)
+            setattr(ReleasedTest, f"test_{commit}", test)
+            continue
         for name in ("clean", "killed"):
-
-            def test(self, archive=archive, name=name):
-                self.check(archive, name)
-
+            test = functools.partialmethod(ReleasedTest.check, archive, name)
             setattr(ReleasedTest, f"test_{commit}_{name}", test)
 
 

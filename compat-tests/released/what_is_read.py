@@ -7,6 +7,9 @@
                  of a compacted topic a hash of the newest value of each key,
                  of others the number of records and one hash of all there is to them
 GROUP            [topic, partition, committed offset]...
+"acls", "users"  all ACLs, and each user's SCRAM mechanisms with their iterations
+
+Records are read as read_committed.
 """
 
 import hashlib
@@ -19,12 +22,27 @@ from confluent_kafka import (
     KafkaException,
     TopicPartition,
 )
-from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource
+from confluent_kafka.admin import (
+    AclBindingFilter,
+    AclOperation,
+    AclPermissionType,
+    AdminClient,
+    ConfigResource,
+    ConfigSource,
+    ResourcePatternType,
+    ResourceType,
+)
 
 SECONDS = 60
+# Of the brokers and controllers whose data have ACLs.
+AUTHORIZER = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+}
+AUTHORIZER_FLAGS = [f"--set={name}={value}" for name, value in AUTHORIZER.items()]
 
 
-def what_is_read(bootstrap):
+def what_is_read(bootstrap, with_security=True):
     admin = AdminClient({"bootstrap.servers": bootstrap})
     cluster = admin.list_topics(timeout=SECONDS)
     found = {"cluster": cluster.cluster_id}
@@ -32,6 +50,7 @@ def what_is_read(bootstrap):
         {
             "bootstrap.servers": bootstrap,
             "group.id": "reader",
+            "isolation.level": "read_committed",
             "enable.auto.commit": False,
             "enable.partition.eof": True,
             "auto.offset.reset": "error",
@@ -47,7 +66,29 @@ def what_is_read(bootstrap):
     reader.close()
     for group in admin.list_consumer_groups().result(SECONDS).valid:
         found[group.group_id] = committed_offsets(admin, group.group_id)
+    if with_security:
+        found |= {"acls": acls(admin), "users": users(admin)}
     return found
+
+
+def acls(admin):
+    every = AclBindingFilter(
+        ResourceType.ANY,
+        None,
+        ResourcePatternType.ANY,
+        None,
+        None,
+        AclOperation.ANY,
+        AclPermissionType.ANY,
+    )
+    return sorted(map(repr, admin.describe_acls(every).result(SECONDS)))
+
+
+def users(admin):
+    return {
+        name: [[one.mechanism.name, one.iterations] for one in user.scram_credential_infos]
+        for name, user in admin.describe_user_scram_credentials().result(SECONDS).items()
+    }
 
 
 def topic_config(admin, topic):
