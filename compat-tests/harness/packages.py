@@ -11,6 +11,7 @@ import fcntl
 import hashlib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -79,22 +80,30 @@ def node_modules(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.
 
 
 def go_program(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.Path:
-    """The program of the module in `source`, compiled."""
+    """The program of the module in `source`, compiled. A compiler that is too old for go.mod takes
+    the pins of another *.mod there, if there is one for it."""
     with _locked(work_dir, "go"):
         program = pathlib.Path(work_dir).resolve() / f"go-{_digest(str(source).encode())}"
-        done = subprocess.run(
-            ["go", "build", "-o", program, "."],
-            cwd=source,
-            env={**os.environ, "GOTOOLCHAIN": "local"},  # or it would fetch another compiler
-            check=False,
-            stderr=subprocess.PIPE,
-            text=True,
-        )
-        sys.stderr.write(done.stderr)
-        if done.returncode != 0 and "requires go >= " in done.stderr:
-            raise TooOldError(done.stderr.strip().partition(": ")[2])
-        done.check_returncode()
+        environment = {**os.environ, "GOTOOLCHAIN": "local"}  # or it would fetch another compiler
+        version = subprocess.check_output(["go", "version"], env=environment, text=True)
+        needs = {pins: _go_version(pins.read_text()) for pins in source.glob("*.mod")}
+        usable = [pins for pins in needs if needs[pins] <= _go_version(version)]
+        if not usable:
+            raise TooOldError("needs Go %d.%d" % min(needs.values()))
+        chosen = max(usable, key=needs.__getitem__)
+        if chosen.name != "go.mod":
+            wanted = "%d.%d" % needs[source / "go.mod"]
+            print(f"\nskipped: the pins of go.mod need Go {wanted}; those of {chosen.name} run")
+        build = ["go", "build", f"-modfile={chosen.name}", "-o", str(program), "."]
+        subprocess.run(build, cwd=source, env=environment, check=True, stdout=sys.stderr)
         return program
+
+
+def _go_version(text: str) -> tuple[int, int]:
+    """Of a go.mod, or of what `go version` prints."""
+    found = re.search(r"\bgo ?(\d+)\.(\d+)", text)
+    assert found is not None, text
+    return int(found[1]), int(found[2])
 
 
 def _install(python: pathlib.Path, requirements: pathlib.Path) -> None:

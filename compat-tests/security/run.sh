@@ -13,4 +13,4 @@ if [ $# -eq 0 ]; then
   # The others have flags of Gneiss.
   case $COMPAT_BROKER in *run_kafka.py*) ;; *) set -- "$@" test_security test_page ;; esac
 fi
-exec "$python" -m unittest "$@"
+exec "$python" -m harness.unit "$@"

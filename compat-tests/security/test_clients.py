@@ -44,8 +44,7 @@ class Cases:
         @classmethod
         def setUpClass(cls):
             if missing := [tool for tool in cls.needs if shutil.which(tool) is None]:
-                print(f"{cls.__name__} skipped: needs {', '.join(missing)}", flush=True)
-                raise unittest.SkipTest(f"needs {missing}")
+                raise unittest.SkipTest(f"needs {', '.join(missing)}")
             cls.prepare()
 
         @classmethod
@@ -160,7 +159,6 @@ class GoTest(Cases.Case):
         try:
             cls.command = (str(packages.go_program(WORK_DIR, CLIENTS / "go")),)
         except packages.TooOldError as error:
-            print(f"{cls.__name__} skipped: {error}", flush=True)
             raise unittest.SkipTest(str(error)) from None
 
 
