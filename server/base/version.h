@@ -3,6 +3,6 @@
 
 namespace gneiss::server {
 
-extern const char kVersion[];  // "0.1.0"
+extern const char kVersion[];  // such as "0.3.0"
 
 }  // namespace gneiss::server
