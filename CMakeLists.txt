@@ -15,6 +15,9 @@ include(GneissDependencies)
 include(GneissHeaders)
 
 enable_testing()
+if(GNEISS_TESTS)
+  add_custom_target(long_test_programs)
+endif()
 
 add_subdirectory(protocol)
 add_subdirectory(engine)
@@ -29,6 +32,11 @@ if(GNEISS_TESTS)
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_layering.py ${PROJECT_SOURCE_DIR})
   add_test(NAME layering_test
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_layering_test.py)
+  add_test(NAME run_tests_test
+    COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/run_tests_test.py)
+  add_test(NAME changelog_has_this_version
+    COMMAND sh -c "grep -E \"^## $($<TARGET_FILE:gneiss> version | cut -d' ' -f3)(:|$)\" docs/changelog.md"
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   if(NOT GNEISS_SANITIZE)
     foreach(task lint types)
       add_test(NAME ${task}_python
@@ -46,7 +54,8 @@ if(GNEISS_TESTS)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
               --build_dir=${PROJECT_BINARY_DIR} --jobs=${processors} tidy)
-    set_tests_properties(tidy_cpp PROPERTIES TIMEOUT 7200 COST 10000)
+    set_tests_properties(tidy_cpp PROPERTIES TIMEOUT 7200)
+    gneiss_long_test(tidy_cpp 10000)
   endif()
   add_test(NAME protocol_support_is_current
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/protocol_support.py

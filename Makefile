@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # A thin front door; CMakePresets.json holds the settings.
-#   make run     install what the build needs, build, start a broker on 127.0.0.1:9092
-#   make test    install what the tests need, build, run every test
+#   make run        install what the build needs, build, start a broker on 127.0.0.1:9092
+#   make test       install what the tests need, build, run the tests that follow every change
+#   make test-long  the others: clang-tidy, and the long suites with real clients and with Kafka
 # Others: build, package, compat, soak, bench, format, lint, asan, tsan, fuzz, clean.
 
 SHELL := /bin/bash
@@ -9,11 +10,19 @@ JOBS ?= $(shell nproc)
 RUN_FLAGS ?=
 BENCH_FLAGS ?=
 SOAK_SECONDS ?= 3600
+# Warnings are errors on the system that CI runs; another one may have warnings of its own. All
+# targets agree on this, or `make test` would compile the broker again after `make run`.
+WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debian 12 x86_64" ] \
+  && echo ON || echo OFF)
+CONFIGURE = cmake --preset release -DGNEISS_WERROR=$(WERROR)
 # Huge pages for the compiler, and no run of the preprocessor for ccache: a seventh of a first build.
 BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1 cmake --build
+# Tests wait about half of their time, so two run on each processor.
+RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $$((2 * $(JOBS)))
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
-.PHONY: run build package test compat soak bench format lint asan tsan fuzz docs clean deps-build deps-test
+.PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
+  deps-build deps-test deps-long
 
 run: build
 	exec build/bin/gneiss $(RUN_FLAGS)
@@ -24,8 +33,11 @@ deps-build:
 deps-test:
 	@packaging/install_deps.sh build package test
 
+deps-long:
+	@packaging/install_deps.sh build package test long
+
 build: deps-build
-	cmake --preset release -DGNEISS_TESTS=OFF
+	$(CONFIGURE) -DGNEISS_TESTS=OFF
 	$(BUILD) build -j $(JOBS) --target gneiss gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin
 
 # build/packages: a .deb and a tar.gz
@@ -33,35 +45,43 @@ package: build
 	@packaging/install_deps.sh package
 	cpack --config build/CPackConfig.cmake -B build/packages
 
-# One test more than there are processors: clang-tidy, which gives way to all others.
 test: deps-test
-	cmake --preset release -DGNEISS_TESTS=ON
+	$(CONFIGURE) -DGNEISS_TESTS=ON
 	$(BUILD) build -j $(JOBS)
-	ctest --test-dir build --output-on-failure -j $$(($(JOBS) + 1))
+	$(RUN_TESTS) -LE long
+	@echo "not run: the $$(ctest --test-dir build -N -L long | sed -n 's/^Total Tests: //p') entries of make test-long"
+
+test-long: deps-long
+	$(CONFIGURE) -DGNEISS_TESTS=ON
+	$(BUILD) build -j $(JOBS) --target all long_test_programs
+	$(RUN_TESTS) -L long
 
 # The suite with real clients against any broker: BOOTSTRAP=host:port make compat
-compat: deps-test
-	cmake --preset release -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS)
-	ctest --test-dir build --output-on-failure -L compat
+compat: deps-long
+	$(CONFIGURE) -DGNEISS_TESTS=ON
+	$(BUILD) build -j $(JOBS) --target all long_test_programs
+	$(RUN_TESTS) -L compat -j 1
 
-# Random trouble for a cluster of this build: make soak SOAK_SECONDS=600; COMPAT_SEED repeats it.
+# The simulations from fresh seeds, then fault injection in a cluster of this build:
+# make soak SOAK_SECONDS=600. Each prints the variables that repeat it.
 soak: deps-test
-	cmake --preset release -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target gneiss compat_faulty_disk
+	$(CONFIGURE) -DGNEISS_TESTS=ON
+	$(BUILD) build -j $(JOBS)
+	GNEISS_FRESH_SEEDS=10 GTEST_FILTER='*SimulationTest.*' \
+	  ctest --test-dir build -j $(JOBS) --verbose --no-tests=error -L simulation
 	COMPAT_SECONDS=$(SOAK_SECONDS) COMPAT_WORK_DIR=$(CURDIR)/build/compat \
 	  COMPAT_BROKER=$(CURDIR)/build/bin/gneiss compat-tests/cluster/run.sh test_trouble
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test
-	cmake --preset release -DGNEISS_TESTS=ON
+	$(CONFIGURE) -DGNEISS_TESTS=ON
 	$(BUILD) build -j $(JOBS) --target gneiss broker_bench
 	@bench/compare.py $(BENCH_FLAGS)
 
 # Sanitizer runs: unit, engine, protocol and in-process broker tests (not the real clients).
 asan tsan: deps-test
 	cmake --preset $@ -DGNEISS_TESTS=ON
-	$(BUILD) build-$@ -j $(JOBS)
+	$(BUILD) build-$@ -j $(JOBS) --target all long_test_programs
 	ctest --test-dir build-$@ --output-on-failure -j $(JOBS) -LE compat
 
 fuzz: deps-test
@@ -75,9 +95,9 @@ format:
 	clang-format-19 -i $(SOURCES)
 	cmake/check_python.py format
 
-lint: deps-test
-	cmake --preset release -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS)
+lint: deps-long
+	$(CONFIGURE) -DGNEISS_TESTS=ON
+	$(BUILD) build -j $(JOBS) --target all long_test_programs
 	cmake/check_python.py lint types
 	cmake/check_cpp.py --jobs $(JOBS) lint tidy
 

@@ -23,5 +23,15 @@ target_link_libraries(micro_groups PRIVATE gneiss_server benchmark::benchmark be
 add_executable(micro_access micro_access.cc)
 target_link_libraries(micro_access PRIVATE gneiss_server benchmark::benchmark benchmark::benchmark_main)
 
+# `make test-long` compiles them, so that they do not rot.
+get_directory_property(programs BUILDSYSTEM_TARGETS)
+foreach(program ${programs})
+  get_target_property(deps ${program} LINK_LIBRARIES)
+  if(deps MATCHES "gneiss_")
+    gneiss_use_headers(${program} libraries "${deps}")
+  endif()
+  gneiss_build_for_long_tests(${program})
+endforeach()
+
 add_test(NAME benchmarks_table
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/table_test.py)

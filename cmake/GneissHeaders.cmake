@@ -1,17 +1,32 @@
-# Headers of other libraries that most sources include, compiled once: for libraries and for tests,
-# whose options differ, each with and without Asio, which whoever includes it has to link. Only where
-# sources are joined, so that other builds find an include that a source lacks.
+# Headers that most sources include, compiled once. Libraries and tests have different options, so
+# each has its own: for what uses the server, whose Asio has to be linked, for what uses the engine,
+# and for the rest. Only where sources are joined, so that other builds find an include that a source
+# lacks.
 
 # Lets the sources of `target` have the headers of its `kind`: libraries or tests. `deps`: what it links.
 function(gneiss_use_headers target kind deps)
   set(owner gneiss_headers_of_${kind})
-  if("${deps}" MATCHES "gneiss_server")
-    string(APPEND owner _with_asio)
+  if("${target};${deps}" MATCHES "gneiss_server")
+    string(APPEND owner _with_server)
+  elseif("${target};${deps}" MATCHES "gneiss_engine")
+    string(APPEND owner _with_engine)
   endif()
-  if(TARGET ${owner})
-    target_precompile_headers(${target} REUSE_FROM ${owner})
-    # Clang forgets there that a header has silenced this for itself.
-    target_compile_options(${target} PRIVATE -Wno-deprecated-declarations)
+  if(NOT TARGET ${owner})
+    return()
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ${owner})
+  # Clang forgets there that a header has silenced this for itself.
+  target_compile_options(${target} PRIVATE -Wno-deprecated-declarations)
+  gneiss_compile_as(${target} ${kind})
+endfunction()
+
+# The options in which a target has to agree with its compiled headers, be it a library or a program.
+# In a release build code that only tests have is compiled for speed of compilation.
+function(gneiss_compile_as target kind)
+  set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
+  target_compile_options(${target} PRIVATE -fPIC)
+  if(kind STREQUAL "tests" AND CMAKE_BUILD_TYPE STREQUAL "Release")
+    target_compile_options(${target} PRIVATE -O0)
   endif()
 endfunction()
 
@@ -34,36 +49,50 @@ if(NOT EXISTS ${packages_stamp}
   file(TOUCH ${packages_stamp})
 endif()
 
-# gneiss_compile_headers(NAME <header> ...)
-function(gneiss_compile_headers name)
+# gneiss_compile_headers(NAME KIND <header> ...)
+function(gneiss_compile_headers name kind)
   set(source ${PROJECT_BINARY_DIR}/${name}.cc)
   file(CONFIGURE OUTPUT ${source} CONTENT "")
-  add_library(${name} OBJECT ${source})
-  target_link_libraries(${name} PRIVATE glog::glog)
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
+  target_link_libraries(${name} PRIVATE glog::glog $<$<STREQUAL:${kind},tests>:GTest::gmock>)
   target_compile_definitions(${name} PRIVATE ${GNEISS_ASIO_DEFINITIONS})
   target_precompile_headers(${name} PRIVATE ${packages_stamp} ${ARGN})
   target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # for ccache
+  gneiss_compile_as(${name} ${kind})
+  if(name MATCHES "_with_server$")
+    target_include_directories(${name} PRIVATE ${PROJECT_BINARY_DIR}/gen)
+    add_dependencies(${name} gneiss_message_headers)
+  endif()
 endfunction()
 
+# Our own ones are those that about half of the compilations read anyway.
 set(common_headers
-  <algorithm> <array> <atomic> <chrono> <deque> <expected> <filesystem> <fstream> <functional>
-  <map> <memory> <optional> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map>
-  <unordered_set> <utility> <variant> <vector> <glog/logging.h>)
-set(asio_headers
+  <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <expected>
+  <filesystem> <fstream> <functional> <list> <map> <memory> <optional> <set> <span> <sstream>
+  <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector>
+  <glog/logging.h>
+  <protocol/base/clock.h> <protocol/base/ids.h> <protocol/base/mutex.h> <protocol/base/result.h>
+  <protocol/base/shared_bytes.h> <protocol/base/uuid.h>)
+set(engine_headers <engine/log/rocks_partition_log.h> <engine/store/store.h>)
+set(server_headers
   <boost/asio/as_tuple.hpp> <boost/asio/awaitable.hpp> <boost/asio/co_spawn.hpp>
   <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/post.hpp>
-  <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>)
-gneiss_compile_headers(gneiss_headers_of_libraries ${common_headers})
-gneiss_compile_headers(gneiss_headers_of_libraries_with_asio ${common_headers} ${asio_headers})
+  <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
+  <engine/api/engine.h> <protocol/frame.h> <protocol/messages/fetch.h>
+  <protocol/messages/metadata.h> <server/config/broker_config.h> <server/dispatch/request_context.h>
+  <server/image/metadata_records.h> <server/metadata/controller.h>
+  <server/partitions/partition_table.h>)
+set(kinds libraries)
 if(GNEISS_TESTS)
-  list(APPEND common_headers <gmock/gmock.h> <gtest/gtest.h>)
-  gneiss_compile_headers(gneiss_headers_of_tests ${common_headers})
-  gneiss_compile_headers(gneiss_headers_of_tests_with_asio ${common_headers} ${asio_headers})
-  foreach(name gneiss_headers_of_tests gneiss_headers_of_tests_with_asio)
-    gneiss_only_for_tests(${name})
-    set_target_properties(${name} PROPERTIES
-      DISABLE_PRECOMPILE_HEADERS OFF POSITION_INDEPENDENT_CODE OFF)
-    target_link_libraries(${name} PRIVATE GTest::gmock)
-    target_compile_options(${name} PRIVATE -fPIE)  # as programs
-  endforeach()
+  list(APPEND kinds tests)
 endif()
+foreach(kind ${kinds})
+  if(kind STREQUAL "tests")
+    list(APPEND common_headers <future> <random> <gmock/gmock.h> <gtest/gtest.h>)
+    list(APPEND engine_headers <engine/rocks_engine.h>)
+  endif()
+  set(name gneiss_headers_of_${kind})
+  gneiss_compile_headers(${name} ${kind} ${common_headers})
+  gneiss_compile_headers(${name}_with_engine ${kind} ${common_headers} ${engine_headers})
+  gneiss_compile_headers(${name}_with_server ${kind} ${common_headers} ${server_headers})
+endforeach()

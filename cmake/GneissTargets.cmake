@@ -26,13 +26,37 @@ function(gneiss_sanitized_test name)
   endif()
 endfunction()
 
-# Code that only tests have. In a release build it is compiled for speed of compilation: most of it
-# runs once.
-function(gneiss_only_for_tests name)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    target_compile_options(${name} PRIVATE -O0)
-    set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+# gneiss_test_library(NAME SOURCES a.cc ... DEPS target ...): code that only tests have.
+function(gneiss_test_library name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  add_library(${name} STATIC ${ARG_SOURCES})
+  target_link_libraries(${name} PUBLIC ${ARG_DEPS})
+  gneiss_use_headers(${name} tests "${ARG_DEPS}")
+endfunction()
+
+# gneiss_test_program(NAME [LONG] SOURCES a.cc ... DEPS target ...): a program that tests start, in
+# the folder `tests` of the build. LONG ones are built for `make test-long` only.
+function(gneiss_test_program name)
+  cmake_parse_arguments(ARG "LONG" "" "SOURCES;DEPS" ${ARGN})
+  add_executable(${name} ${ARG_SOURCES})
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS})
+  gneiss_use_headers(${name} tests "${ARG_DEPS}")
+  if(ARG_LONG)
+    gneiss_build_for_long_tests(${name})
   endif()
+endfunction()
+
+function(gneiss_build_for_long_tests name)
+  set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+  add_dependencies(long_test_programs ${name})
+endfunction()
+
+# gneiss_long_test(NAME SECONDS): the ctest entry is one of `make test-long`. SECONDS is about how
+# long it takes: the longest ones start first.
+function(gneiss_long_test name seconds)
+  set_property(TEST ${name} APPEND PROPERTY LABELS long)
+  set_tests_properties(${name} PROPERTIES COST ${seconds})
 endfunction()
 
 # gneiss_test(NAME SOURCES a_test.cc ... DEPS target ...): a GoogleTest binary, one ctest entry.
@@ -44,14 +68,13 @@ function(gneiss_test name)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
-  add_executable(${name} ${ARG_SOURCES})
-  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest GTest::gtest_main)
-  gneiss_only_for_tests(${name})
-  set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS OFF)
-  gneiss_use_headers(${name} tests "${ARG_DEPS}")
+  gneiss_test_program(${name} SOURCES ${ARG_SOURCES}
+    DEPS ${ARG_DEPS} GTest::gmock GTest::gtest GTest::gtest_main)
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT})
+  if("${ARG_SOURCES}" MATCHES "simulation_test[.]cc")  # `make soak` runs them from fresh seeds
+    set_tests_properties(${name} PROPERTIES LABELS simulation)
+  endif()
   gneiss_sanitized_test(${name})
 endfunction()
 
@@ -70,6 +93,7 @@ function(gneiss_fuzzer name)
   else()
     add_executable(${name} ${ARG_SOURCES} ${PROJECT_SOURCE_DIR}/protocol/fuzz/replay_main.cc)
     target_link_libraries(${name} PRIVATE ${ARG_DEPS})
+    gneiss_use_headers(${name} libraries "${ARG_DEPS}")
     add_test(NAME ${name} COMMAND ${name} ${ARG_CORPUS} ${ARG_RUNS})
     set_tests_properties(${name} PROPERTIES TIMEOUT 300)
     gneiss_sanitized_test(${name})

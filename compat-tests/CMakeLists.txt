@@ -9,37 +9,49 @@ add_subdirectory(groups)
 add_subdirectory(librdkafka)
 add_subdirectory(settings)
 
-# compat_suite(NAME TIMEOUT seconds [BUSY]): the folder NAME as one ctest entry. The first run
-# fetches the pinned clients, so the time limits leave room for a slow network. BUSY ones need a
-# machine's two cores; the others wait most of the time.
-function(compat_suite name)
-  cmake_parse_arguments(ARG "BUSY" "TIMEOUT" "" ${ARGN})
-  set(processors 1)
-  if(ARG_BUSY)
-    set(processors 2)
-  endif()
-  string(REPLACE "-" "_" entry compat_${name})
+# compat_suite(NAME SECONDS [LONG] [PART name] [ARGUMENTS word...] [ENVIRONMENT name=value...]):
+# the folder NAME, or a part of it, as one ctest entry. SECONDS is about how long it takes beside
+# others: the longest ones start first. Its time limit leaves room for a slow machine, and for
+# fetching the pinned clients. LONG ones are those of `make test-long`.
+function(compat_suite name seconds)
+  cmake_parse_arguments(ARG "LONG" "PART" "ARGUMENTS;ENVIRONMENT" ${ARGN})
+  string(JOIN "_" entry compat ${name} ${ARG_PART})
+  string(REPLACE "-" "_" entry ${entry})
   add_test(NAME ${entry}
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_compat.py
-      --build_dir=${PROJECT_BINARY_DIR} ${name})
+      --build_dir=${PROJECT_BINARY_DIR} ${name} -- ${ARG_ARGUMENTS})
+  math(EXPR limit "600 + 3 * ${seconds}")
   set_tests_properties(${entry} PROPERTIES
-    LABELS compat TIMEOUT ${ARG_TIMEOUT} SKIP_RETURN_CODE 77 PROCESSORS ${processors})
+    LABELS compat COST ${seconds} TIMEOUT ${limit} SKIP_RETURN_CODE 77
+    ENVIRONMENT "${ARG_ENVIRONMENT}")
+  if(ARG_LONG)
+    gneiss_long_test(${entry} ${seconds})
+  endif()
 endfunction()
 
-compat_suite(librdkafka TIMEOUT 300)
-compat_suite(java TIMEOUT 900 BUSY)
-compat_suite(console-tools TIMEOUT 900 BUSY)
-compat_suite(kcat TIMEOUT 300)
-compat_suite(python TIMEOUT 600)
-compat_suite(community-tools TIMEOUT 600)
-compat_suite(cleanup TIMEOUT 600)
-compat_suite(groups TIMEOUT 600 BUSY)
-compat_suite(exactly-once TIMEOUT 900 BUSY)
-compat_suite(streams TIMEOUT 900 BUSY)
-compat_suite(crash TIMEOUT 600 BUSY)
-compat_suite(cluster TIMEOUT 1500 BUSY)
-compat_suite(migrate TIMEOUT 900 BUSY)
-compat_suite(released TIMEOUT 300)
-compat_suite(security TIMEOUT 600 BUSY)
-compat_suite(containers TIMEOUT 1800 BUSY)
-compat_suite(differential TIMEOUT 1800 BUSY)
+# Each feature once, end to end.
+compat_suite(librdkafka 60)
+compat_suite(kcat 30)
+compat_suite(python 90)
+compat_suite(java 60 PART newest ARGUMENTS 4.4.0)
+compat_suite(console-tools 40 PART native ENVIRONMENT COMPAT_TOOLS=native)
+compat_suite(cleanup 30 PART topics ARGUMENTS test_compaction test_retention)
+compat_suite(exactly-once 30 PART librdkafka ARGUMENTS librdkafka)
+compat_suite(crash 20 PART short ENVIRONMENT COMPAT_KILLS=8)
+compat_suite(cluster 40 PART fast_failover ARGUMENTS test_fast_failover)
+compat_suite(released 60)
+compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
+
+compat_suite(java 120 LONG PART older ARGUMENTS 2.8.2 3.9.1)
+compat_suite(console-tools 100 LONG PART kafka ENVIRONMENT COMPAT_TOOLS=kafka)
+compat_suite(community-tools 60 LONG)
+compat_suite(cleanup 60 LONG)
+compat_suite(groups 120 LONG)
+compat_suite(exactly-once 100 LONG)
+compat_suite(streams 150 LONG)
+compat_suite(crash 40 LONG)
+compat_suite(cluster 700 LONG)
+compat_suite(migrate 250 LONG)
+compat_suite(security 150 LONG)
+compat_suite(containers 400 LONG)
+compat_suite(differential 400 LONG)

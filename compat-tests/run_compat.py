@@ -4,6 +4,7 @@
 
     run_compat.py --build_dir=build                      every suite against build/bin/gneiss
     run_compat.py --build_dir=build kcat python          these suites
+    run_compat.py --build_dir=build java -- 4.4.0        a part of one: arguments of its run.sh
     run_compat.py --build_dir=build --broker=kafka       against the pinned Apache Kafka
     BOOTSTRAP=host:port run_compat.py --build_dir=build  against any running broker
 
@@ -122,7 +123,10 @@ def parse_flags():
         help="gneiss, kafka, or the path of a program with Gneiss's flags",
     )
     parser.add_argument("suites", nargs="*", metavar="suite", help=", ".join(SUITES))
-    flags = parser.parse_args()
+    words = sys.argv[1:]
+    end = words.index("--") if "--" in words else len(words)
+    flags = parser.parse_args(words[:end])
+    flags.arguments = words[end + 1 :]
     unknown = set(flags.suites) - set(SUITES)
     if unknown:
         parser.error(f"unknown suite {sorted(unknown)}; there are {SUITES}")
@@ -142,33 +146,33 @@ def run_suite(suite, flags, work_dir):
     environment.setdefault("KAFKA_JVM_PERFORMANCE_OPTS", FRUGAL_JVM)
     external = os.environ.get("BOOTSTRAP")
     if suite in {"containers", "migrate", "released"} and flags.broker == "kafka":
-        print(f"{suite}: skipped, its data or settings are Gneiss's")
+        print(f"skipped: {suite}: its data or settings are Gneiss's")
         return SKIPPED
     command = broker_command(flags, work_dir) + SUITE_SETTINGS.get(suite, [])
     if suite == "cluster" and flags.broker == "kafka":
         environment.setdefault("COMPAT_CLUSTER", "java java java")
     if suite in STARTS_ITS_OWN_BROKER:
         if external:
-            print(f"{suite}: skipped, it starts brokers itself")
+            print(f"skipped: {suite}: it starts brokers itself")
             return SKIPPED
         environment["COMPAT_BROKER"] = shlex.join(command)
-        code = run_script(suite, environment)
+        code = run_script(suite, flags.arguments, environment)
     elif external:
-        code = run_script(suite, environment)
+        code = run_script(suite, flags.arguments, environment)
     else:
-        code = run_with_broker(suite, environment, command, work_dir)
+        code = run_with_broker(suite, flags.arguments, environment, command, work_dir)
     print(f"{suite}: {describe(code)} after {time.monotonic() - started:.1f} s", flush=True)
     return code
 
 
-def run_with_broker(suite, environment, command, work_dir):
+def run_with_broker(suite, arguments, environment, command, work_dir):
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"{suite}-", dir=work_dir))
     data_dirs = [f"{folder}/data-{i}" for i in range(LOG_DIRS.get(suite, 1))]
     broker = BrokerProcess(command, ",".join(data_dirs), folder / "broker.log")
     code = 1
     try:
         broker.start()
-        code = run_script(suite, dict(environment, BOOTSTRAP=broker.bootstrap))
+        code = run_script(suite, arguments, dict(environment, BOOTSTRAP=broker.bootstrap))
         if not broker.running:
             print(f"{suite}: the broker died during the suite")
             code = 1
@@ -201,10 +205,10 @@ def broker_command(flags, work_dir):
     return [flags.broker, *BROKER_SETTINGS]
 
 
-def run_script(suite, environment):
+def run_script(suite, arguments, environment):
     sys.stdout.flush()
     return subprocess.run(
-        ["sh", str(ROOT / suite / "run.sh")], env=environment, check=False
+        ["sh", str(ROOT / suite / "run.sh"), *arguments], env=environment, check=False
     ).returncode
 
 

@@ -150,10 +150,10 @@ set_tests_properties(engine_segmented_cleaner_test
 gneiss_sanitized_test(engine_segmented_cleaner_test)
 
 # Killing needs a process of its own to kill.
-add_executable(crash_writer testing/crash_writer.cc)
-target_link_libraries(crash_writer PRIVATE gneiss_engine_testing)
-add_executable(transaction_writer testing/transaction_writer.cc)
-target_link_libraries(transaction_writer PRIVATE gneiss_engine_testing)
+gneiss_test_program(crash_writer SOURCES testing/crash_writer.cc DEPS gneiss_engine_testing)
+gneiss_test_program(transaction_writer
+  SOURCES testing/transaction_writer.cc
+  DEPS gneiss_engine_testing)
 gneiss_test(engine_crash_test
   SOURCES crash_test.cc transaction_crash_test.cc
   DEPS gneiss_engine_testing)
@@ -165,14 +165,15 @@ add_dependencies(engine_crash_test crash_writer transaction_writer)
 # The engine once more, with the fault points in it (fault_point.h), for a program that dies at them.
 get_target_property(engine_sources gneiss_engine SOURCES)
 get_target_property(engine_deps gneiss_engine LINK_LIBRARIES)
-gneiss_library(gneiss_engine_fault_injection SOURCES ${engine_sources} DEPS ${engine_deps})
+gneiss_test_library(gneiss_engine_fault_injection SOURCES ${engine_sources} DEPS ${engine_deps})
 target_compile_definitions(gneiss_engine_fault_injection PUBLIC GNEISS_FAULT_INJECTION)
 target_sources(gneiss_engine_fault_injection
   INTERFACE $<TARGET_OBJECTS:gneiss_rocksdb_crc32c>)
-add_executable(fault_scenario
-  testing/batches.cc testing/fault_points.cc testing/fault_scenario.cc testing/fault_topics.cc
-  testing/killing_file_system.cc)
-target_link_libraries(fault_scenario PRIVATE gneiss_engine_fault_injection)
+gneiss_test_program(fault_scenario
+  SOURCES
+    testing/batches.cc testing/fault_points.cc testing/fault_scenario.cc testing/fault_topics.cc
+    testing/killing_file_system.cc
+  DEPS gneiss_engine_fault_injection)
 gneiss_test(engine_fault_injection_test
   SOURCES fault_injection_test.cc testing/fault_topics.cc
   DEPS gneiss_engine_testing)

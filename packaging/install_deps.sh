@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# install_deps.sh build [package] [test]: installs what these need from the packages of
+# install_deps.sh build [package] [test] [long]: installs what these need from the packages of
 # Debian 12 or 13. Does nothing, and needs no root, when all are there.
 set -euo pipefail
 
@@ -20,6 +20,11 @@ test=(
   clang-format-19 clang-tidy-19 kcat libbenchmark-dev libclang-rt-19-dev libgmock-dev libgtest-dev
   llvm-19 maven "$jdk" procps python3-venv rocksdb-tools
 )
+# For KafkaJS and franz-go. Node and Go from elsewhere serve as well, and Debian's npm conflicts
+# with some of those.
+long=()
+command -v npm >/dev/null || long+=(nodejs npm)
+command -v go >/dev/null || long+=(golang-go)
 
 wanted=()
 for group in "$@"; do

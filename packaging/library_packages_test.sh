@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # library_packages_test.sh PROGRAM...: the image gets a package for each library that the programs load.
 set -euo pipefail
-command -v dpkg-query >/dev/null || exit 77
+command -v dpkg-query >/dev/null || { echo "skipped: needs dpkg-query"; exit 77; }
 packages=$("$(dirname "$0")/library_packages.sh" "$@")
 files=$(dpkg-query -L $packages | xargs realpath -qs | sort -u)
 ldd "$@" | sed -nE 's/^\s*(\S+) => (\/\S+|not found).*/\1 \2/p' | sort -u | while read -r library path; do

@@ -3,7 +3,7 @@
 # package_test.sh BUILD_DIR: the packages can be made, and have what a system needs. Exit code 77
 # (skipped) where the tools for a .deb are missing.
 set -euo pipefail
-command -v dpkg-shlibdeps dpkg-deb >/dev/null || exit 77
+command -v dpkg-shlibdeps dpkg-deb >/dev/null || { echo "skipped: needs dpkg-dev"; exit 77; }
 made=$(mktemp -d)
 trap 'rm -rf "$made"' EXIT
 cpack --config "$1/CPackConfig.cmake" -B "$made" >/dev/null

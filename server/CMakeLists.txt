@@ -43,6 +43,7 @@ gneiss_test(deleted_topics_test
 # gflags belong to the executable alone: what the library needs comes in its Config.
 add_executable(gneiss main.cc commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc)
 target_link_libraries(gneiss PRIVATE gneiss_server gflags)
+gneiss_use_headers(gneiss libraries gneiss_server)
 
 gneiss_test(process_test
   SOURCES process_test.cc

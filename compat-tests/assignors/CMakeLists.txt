@@ -4,13 +4,11 @@ if(NOT GNEISS_TESTS)
   return()
 endif()
 
-add_executable(gneiss_assignors gneiss_assignors.cc)
-target_link_libraries(gneiss_assignors PRIVATE gneiss_groups)
-set_target_properties(gneiss_assignors PROPERTIES
-  RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+gneiss_test_program(gneiss_assignors LONG SOURCES gneiss_assignors.cc DEPS gneiss_groups)
 
 add_test(NAME compat_assignors
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_assignors.py
+  COMMAND nice ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_assignors.py
     --build_dir ${PROJECT_BINARY_DIR})
 set_tests_properties(compat_assignors PROPERTIES
-  LABELS compat TIMEOUT 600 SKIP_RETURN_CODE 77)
+  LABELS compat TIMEOUT 1800 SKIP_RETURN_CODE 77)
+gneiss_long_test(compat_assignors 30)

@@ -4,6 +4,4 @@ if(NOT GNEISS_TESTS)
   return()
 endif()
 
-add_executable(clean_log clean_log.cc)
-target_link_libraries(clean_log PRIVATE gneiss_engine_testing)
-set_target_properties(clean_log PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+gneiss_test_program(clean_log LONG SOURCES clean_log.cc DEPS gneiss_engine_testing)

@@ -8,4 +8,4 @@ export PYTHONPATH="$here/..:$here/../python" PYTHONDONTWRITEBYTECODE=1
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-exec "$python" -m unittest "${@:-discover}"
+exec "$python" -m harness.unit "${@:-discover}"

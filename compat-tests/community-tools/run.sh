@@ -6,10 +6,12 @@ here=$(cd "$(dirname "$0")" && pwd)
 : "${BOOTSTRAP:?host:port of a broker}" "${COMPAT_WORK_DIR:?a folder for fetched packages}"
 export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 # kaskade asks for Python 3.11 or newer.
-python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || exit 77
+python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo "skipped: needs Python 3.11"; exit 77; }
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/requirements.txt")
 cd "$here"
-# test_exporter runs when it is named: it fetches 282 MB of packages.
-[ $# -gt 0 ] || set -- test_kafka_python_cli test_kaskade
-exec "$python" -m unittest "$@"
+if [ $# -eq 0 ]; then
+  echo "skipped: test_exporter: it fetches 282 MB, and runs only when it is named"
+  set -- test_kafka_python_cli test_kaskade
+fi
+exec "$python" -m harness.unit "$@"

@@ -10,5 +10,5 @@ cd "$here"
 [ $# -gt 0 ] || set -- test_tools test_consumer_groups test_cluster_tools
 for tools in ${COMPAT_TOOLS:-${COMPAT_BUILD_DIR:+native} kafka}; do
   echo "$tools tools:" >&2
-  COMPAT_TOOLS=$tools python3 -m unittest "$@"
+  COMPAT_TOOLS=$tools python3 -m harness.unit "$@"
 done

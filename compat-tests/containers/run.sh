@@ -11,4 +11,4 @@ python=$(python3 -c 'import sys; from harness import packages; print(packages.py
   "$COMPAT_WORK_DIR" "$here/requirements.txt")
 cd "$here"
 # Docker's client leaves its sockets to Python.
-exec "$python" -W ignore::ResourceWarning -m unittest "${@:-discover}"
+exec "$python" -W ignore::ResourceWarning -m harness.unit "${@:-discover}"

@@ -4,12 +4,10 @@ if(NOT GNEISS_TESTS)
   return()
 endif()
 
-add_executable(golden_messages golden_messages.cc)
-target_link_libraries(golden_messages PRIVATE gneiss_message_cases)
-set_target_properties(golden_messages PROPERTIES
-  RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+gneiss_test_program(golden_messages LONG SOURCES golden_messages.cc DEPS gneiss_message_cases)
 
 add_test(NAME golden_messages
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_golden.py
+  COMMAND nice ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_golden.py
     --build_dir ${PROJECT_BINARY_DIR})
-set_tests_properties(golden_messages PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+set_tests_properties(golden_messages PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77)
+gneiss_long_test(golden_messages 30)

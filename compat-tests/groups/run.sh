@@ -9,7 +9,7 @@ export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-"$python" -m unittest ledger_test
+"$python" -m harness.unit ledger_test
 if [ -n "${COMPAT_MEMBERS:-}" ]; then
   exec "$python" chaos.py $COMPAT_MEMBERS
 fi

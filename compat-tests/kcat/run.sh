@@ -6,4 +6,4 @@ here=$(cd "$(dirname "$0")" && pwd)
 : "${BOOTSTRAP:?host:port of a broker}"
 export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 cd "$here"
-exec python3 -m unittest "${@:-test_kcat}"
+exec python3 -m harness.unit "${@:-test_kcat}"

@@ -10,4 +10,4 @@ python=$(python3 -c 'import sys; from harness import packages; print(packages.py
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
 [ $# -gt 0 ] || set -- test_page
-exec "$python" -m unittest -v "$@"
+exec "$python" -m harness.unit -v "$@"

@@ -4,14 +4,11 @@ if(NOT GNEISS_TESTS)
   return()
 endif()
 
-add_executable(gneiss_settings gneiss_settings.cc)
-target_link_libraries(gneiss_settings PRIVATE gneiss_server)
-set_target_properties(gneiss_settings PROPERTIES
-  RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-gneiss_only_for_tests(gneiss_settings)
+gneiss_test_program(gneiss_settings LONG SOURCES gneiss_settings.cc DEPS gneiss_server)
 
 add_test(NAME compat_settings
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_settings.py
+  COMMAND nice ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_settings.py
     --build_dir ${PROJECT_BINARY_DIR})
 set_tests_properties(compat_settings PROPERTIES
-  LABELS compat TIMEOUT 600 SKIP_RETURN_CODE 77)
+  LABELS compat TIMEOUT 1800 SKIP_RETURN_CODE 77)
+gneiss_long_test(compat_settings 30)

@@ -17,6 +17,7 @@ foreach(tool ldb sst-dump)
   string(REPLACE "-" "_" source gneiss_${tool}.cc)
   add_executable(gneiss-${tool} ${source})
   target_link_libraries(gneiss-${tool} PRIVATE gneiss_tools)
+  gneiss_use_headers(gneiss-${tool} libraries gneiss_engine)
 endforeach()
 
 gneiss_test(engine_plugin_test

@@ -41,10 +41,9 @@ target_include_directories(gneiss_messages PUBLIC ${PROJECT_BINARY_DIR}/gen)
 if(GNEISS_TESTS)
   # For tests that go through all messages; never part of the broker.
   gneiss_generate(generate_cases.py ${PROJECT_BINARY_DIR}/gen/protocol/message_cases)
-  gneiss_library(gneiss_message_cases
+  gneiss_test_library(gneiss_message_cases
     SOURCES ${generated_sources} ${not_served} testing/random_fill.cc
     DEPS gneiss_messages)
-  gneiss_only_for_tests(gneiss_message_cases)
 
   gneiss_test(messages_test
     SOURCES messages_test.cc

@@ -14,11 +14,10 @@ gneiss_test(records_test
   DEPS gneiss_records)
 
 if(GNEISS_TESTS)
-  add_executable(dump_batches testing/dump_batches.cc)
-  set_target_properties(dump_batches PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  target_link_libraries(dump_batches PRIVATE gneiss_records)
+  gneiss_test_program(dump_batches LONG SOURCES testing/dump_batches.cc DEPS gneiss_records)
   add_test(NAME java_batches
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/testing/java_batches_test.py
+    COMMAND nice ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/testing/java_batches_test.py
       $<TARGET_FILE:dump_batches> ${PROJECT_BINARY_DIR})
-  set_tests_properties(java_batches PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+  set_tests_properties(java_batches PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77)
+  gneiss_long_test(java_batches 40)
 endif()

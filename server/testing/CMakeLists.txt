@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What tests of several folders stand on.
-gneiss_library(gneiss_server_testing
+gneiss_test_library(gneiss_server_testing
   SOURCES certificates.cc fake_leader.cc fake_node.cc fake_quorum.cc in_process_broker.cc
           memory_partition_log.cc scripted_server.cc tls_client.cc
   DEPS gneiss_server gneiss_engine_testing gneiss_message_cases OpenSSL::SSL OpenSSL::Crypto)

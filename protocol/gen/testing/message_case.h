@@ -58,18 +58,24 @@ class Holder final : public AnyMessage {
   Message message_;
 };
 
+// std::make_unique would instantiate a std::unique_ptr for each of some hundred messages.
+template <class Message>
+std::unique_ptr<AnyMessage> Hold(Message message) {
+  return std::unique_ptr<AnyMessage>(new Holder<Message>(std::move(message)));
+}
+
 // `fill` is the generated function that fills a Message for one version.
 template <class Message, void (*fill)(RandomFill&, std::int16_t, Message&)>
 MessageCase CaseOf() {
   const auto decode = [](wire::Reader& in,
                          std::int16_t version) -> Result<std::unique_ptr<AnyMessage>> {
     GNEISS_ASSIGN_OR_RETURN(Message message, Message::Decode(in, version));
-    return std::make_unique<Holder<Message>>(std::move(message));
+    return Hold(std::move(message));
   };
   const auto random = [](RandomFill& filler, std::int16_t version) -> std::unique_ptr<AnyMessage> {
     Message message;
     fill(filler, version, message);
-    return std::make_unique<Holder<Message>>(std::move(message));
+    return Hold(std::move(message));
   };
   std::int16_t api_key = -1;
   if constexpr (requires { Message::kApiKey; }) api_key = Message::kApiKey;

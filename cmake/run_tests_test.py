@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""run_tests.py with the real ctest, on entries that are shell scripts."""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+GOOGLETEST = """\
+[ RUN      ] NetTest.Ipv6
+net_test.cc:42: Skipped
+no IPv6
+[  SKIPPED ] NetTest.Ipv6 (0 ms)
+[  SKIPPED ] 1 test, listed below:
+[  SKIPPED ] NetTest.Ipv6
+"""
+UNITTEST = """\
+import unittest
+class GoTest(unittest.TestCase):
+    def test_login(self):
+        self.skipTest("needs go")
+"""
+
+
+class RunTestsTest(unittest.TestCase):
+    def run_entries(self, **scripts: str) -> tuple[int, list[str]]:
+        """The exit code, and the lines after those of ctest."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "clients.py").write_text(UNITTEST)
+        with open(folder / "CTestTestfile.cmake", "w", encoding="utf-8") as entries:
+            for name, script in scripts.items():
+                (folder / name).write_text(script)
+                entries.write(f"add_test({name} sh {name})\n")
+                entries.write(f"set_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77)\n")
+        command = [ROOT / "cmake" / "run_tests.py", folder / "report.xml", "--test-dir", folder]
+        done = subprocess.run(command, capture_output=True, errors="replace", check=False)
+        return done.returncode, done.stdout.rpartition("\n\n")[2].splitlines()
+
+    def test_each_kind_of_skip_is_named_with_its_reason(self) -> None:
+        code, lines = self.run_entries(
+            containers="echo 'skipped: no engine'; exit 77",
+            net=f"seq 10000; cat <<'END'\n{GOOGLETEST}END\n",
+            security=f"PYTHONPATH={ROOT}/compat-tests {sys.executable} -m harness.unit clients",
+            silent="exit 77",
+            soak="echo 'excused: 2 times'",
+        )
+        self.assertEqual(code, 0)
+        self.assertEqual(
+            lines,
+            [
+                "excused: soak: 2 times",
+                "skipped: containers: no engine",
+                "skipped: net: NetTest.Ipv6: no IPv6",
+                "skipped: security: clients.GoTest.test_login: needs go",
+                "skipped: silent: SKIP_RETURN_CODE=77",
+            ],
+        )
+
+    def test_a_failed_entry_fails_the_run(self) -> None:
+        code, lines = self.run_entries(good="true", bad="printf '\\377\\001'; false")
+        self.assertNotEqual(code, 0)
+        self.assertEqual(lines, ["Nothing was skipped or excused."])
+
+    def test_no_entry_fails_the_run(self) -> None:
+        self.assertNotEqual(self.run_entries()[0], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
