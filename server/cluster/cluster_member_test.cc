@@ -260,6 +260,7 @@ TEST_F(ClusterMemberTest, TheControllersHearWhichDirectoriesFailAndWherePartitio
   partition.topic_id = topic.topic_id;
   partition.partition_id = 0;
   partition.replicas = partition.isr = {7};
+  partition.leader = 7;  // without a leader its directory is reported before the move, too
   partition.directories = {ids[0]};
   (*member)->Watch({.replica_of =
                         [&moves](const auto&, auto) {
