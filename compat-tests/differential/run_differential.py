@@ -37,6 +37,7 @@ import tools_run
 import transactions_run
 from harness import comparison, java_programs, packages
 from harness.broker_process import BrokerProcess
+from kafka_documents import KafkaDocuments
 
 HERE = pathlib.Path(__file__).resolve().parent
 PROGRAM_SECONDS = 300
@@ -236,8 +237,9 @@ def commands(name, work_dir):
     return {"gneiss": broker, "kafka": broker if name == "native-tools" else kafka}
 
 
-def run_program(name, folder, work_dir):
-    """Runs one program on both sides at once, and returns the two documents."""
+def run_program(name, folder, work_dir, kept):
+    """Runs one program on both sides at once, and returns the paths of the two documents. Kafka
+    is not started if its document is `kept`."""
     program = PROGRAMS[name](work_dir)
     sides = [
         Side(
@@ -249,6 +251,7 @@ def run_program(name, folder, work_dir):
             LISTENERS.get(name, "PLAINTEXT"),
         )
         for broker, command in commands(name, work_dir).items()
+        if broker == "gneiss" or not kept
     ]
     threads = [threading.Thread(target=side.run, args=(program,)) for side in sides]
     for thread in threads:
@@ -258,7 +261,7 @@ def run_program(name, folder, work_dir):
     for side in sides:
         if side.failure:
             sys.exit(f"{name} on {side.name}: {side.failure}\nsee {side.folder}")
-    return [comparison.read(side.folder / f"{name}.txt") for side in sides]
+    return sides[0].folder / f"{name}.txt", kept or sides[1].folder / f"{name}.txt"
 
 
 def main():
@@ -266,12 +269,16 @@ def main():
     work_dir = os.environ["COMPAT_WORK_DIR"]
     folder = pathlib.Path(tempfile.mkdtemp(prefix="differential-", dir=work_dir))
     allowed = comparison.Allowed(HERE / "differences.txt")
+    documents = KafkaDocuments(work_dir)
     for name in chosen:
         began = time.monotonic()
-        gneiss, kafka = run_program(name, folder, work_dir)
+        ours, theirs = run_program(name, folder, work_dir, documents.find(name))
+        gneiss, kafka = comparison.read(ours), comparison.read(theirs)
         seconds = time.monotonic() - began
         print(f"{name}: {len(kafka)} answers of Kafka compared in {seconds:.0f} s", flush=True)
         allowed.compare(name, gneiss, kafka)
+        if not allowed.failed and name != "native-tools":  # both of its sides are our broker
+            documents.keep(name, theirs)
     print(allowed.report(chosen))
     if allowed.failed:
         print(f"the documents are in {folder}")
