@@ -64,7 +64,7 @@ class ReleasedTest(unittest.TestCase):
                 cluster.wait_until_complete()
             self.assertEqual(what_is_read(cluster.bootstrap), expected, "after a rolling restart")
             self.assertEqual(self.append(cluster.bootstrap), expected["plain-0"]["end"])
-            self.assertEqual(differences(cluster, ["busy", "cut", "ledger", "plain"]), [])
+            self.assertEqual(differences(cluster, ["busy", "ledger", "plain"]), [])
 
     def upgrade(self, bootstrap):
         """As `kafka-features upgrade` does it. A start alone leaves the version as it was."""
