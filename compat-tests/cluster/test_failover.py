@@ -30,18 +30,15 @@ class FailoverCase(ClusterCase):
             seconds = self.records.wait_for_progress()
             self.say(f"brokers {killed} killed and started again, went on in {seconds:.1f} s")
             self.cluster.wait_until_complete()
-        self.finish()
 
-    def stop_leader(self) -> None:
+    def stop_leader(self) -> int:
         leader = self.cluster.leader(self.records.topic)
         led = self.led_by(leader)
         self.cluster.brokers[leader].stop()
         self.assertEqual(self.led_by(leader), [])
         seconds = self.records.wait_for_progress(led)
         self.say(f"{len(led)} partitions went on {seconds:.1f} s after broker {leader} had stopped")
-        self.cluster.brokers[leader].start()
-        self.cluster.wait_until_complete()
-        self.finish()
+        return leader
 
 
 class FailoverTest(FailoverCase):
@@ -62,6 +59,9 @@ class FailoverTest(FailoverCase):
 
     def test_leaders_that_are_restarted_at_once_lose_nothing(self) -> None:
         self.restart_leader_then_all()
+        self.finish()
 
     def test_a_controlled_shutdown_loses_nothing(self) -> None:
-        self.stop_leader()
+        self.cluster.brokers[self.stop_leader()].start()
+        self.cluster.wait_until_complete()
+        self.finish()

@@ -19,8 +19,8 @@ class FastFailoverTest(FailoverCase):
             raise unittest.SkipTest("a Java broker waits for the session of its last run")
         cls.start_own_cluster({"broker.session.timeout.ms": SESSION_MS})
 
-    def test_leaders_that_are_restarted_at_once_hold_nobody_up(self) -> None:
+    def test_neither_a_restart_nor_a_controlled_shutdown_holds_producers_up(self) -> None:
         self.restart_leader_then_all()
-
-    def test_a_controlled_shutdown_hands_leadership_over(self) -> None:
+        # It stays away: the controller takes no registration before the end of that session.
         self.stop_leader()
+        self.assert_nothing_wrong(self.records.stop() + self.records.check())
