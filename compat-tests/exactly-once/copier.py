@@ -3,8 +3,8 @@
 
     copier.py BOOTSTRAP GROUP SOURCE TARGET TRANSACTIONAL_ID
 
-It ends when it does not know how to go on; whoever started it starts it again. Each record says in
-a header which transaction it is of, and how many records that has.
+It ends when it does not know how to go on; that fails the run. Each record says in a header
+which transaction it is of, and how many records that has.
 """
 
 import random
@@ -111,6 +111,8 @@ class Copier:
             if random.random() >= ABORTED:
                 retried(self._producer.commit_transaction, TIMEOUT_SECONDS)
                 return
+            # librdkafka may end a producer that aborts while its records wait for a retry.
+            self._producer.flush(GIVE_UP_SECONDS)
         except KafkaException as error:
             if not error.args[0].txn_requires_abort():
                 raise
