@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """A broker under test as a child process: started on a port of its own choosing, stopped by pid."""
 
+import contextlib
+import functools
 import os
 import re
 import selectors
 import signal
+import socket
 import subprocess
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 READY = re.compile(r"^ready listeners=(\S+)")
 LISTENER = re.compile(r"([A-Z_]+)://[^,]+:(\d+)")
@@ -16,6 +19,24 @@ HTTP = re.compile(r" http=\S+:(\d+)")
 # JVM brokers need a minute on a very busy machine; Gneiss needs milliseconds.
 READY_SECONDS = 180
 STOP_SECONDS = 30
+
+
+def reserve_port(host: str, port: int = 0) -> int:
+    """The system gives this port, or a free one, to nobody else while this process lives: suites
+    run side by side. A server with SO_REUSEADDR can still listen on it."""
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    with holder:
+        holder.bind((host, port))
+        reserved = int(holder.getsockname()[1])
+        holder.detach()
+    return reserved
+
+
+@functools.cache
+def _keep_for_restart(port: int) -> None:
+    with contextlib.suppress(OSError):  # it has been taken already, which the restart reports
+        reserve_port("127.0.0.1", port)
 
 
 class BrokerProcess:
@@ -102,11 +123,15 @@ class BrokerProcess:
             log.seek(max(0, os.fstat(log.fileno()).st_size - bytes_max))
             return log.read().decode(errors="replace")
 
-    def _started(self) -> subprocess.Popen[bytes]:
+    @contextlib.contextmanager
+    def _started(self) -> Iterator[subprocess.Popen[bytes]]:
         """The process, whose pipe is closed and whose end is awaited by `with`."""
         if self._process is None:
             raise RuntimeError("the broker was never started")
-        return self._process
+        with self._process:
+            yield self._process
+        for port in filter(None, self.ports.values()):
+            _keep_for_restart(port)
 
 
 def _read_line(process: subprocess.Popen[bytes]) -> str:

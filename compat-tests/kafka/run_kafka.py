@@ -23,6 +23,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
 from harness import packages
+from harness.broker_process import reserve_port
 
 CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMQ"
 START_SECONDS = 180
@@ -95,12 +96,12 @@ def with_port(listener):
     """With a free port for port 0."""
     name, _, address = listener.partition("://")
     host, port = address.rsplit(":", 1)
-    return f"{name}://{host}:{int(port) or free_port(host)}"
+    return f"{name}://{host}:{int(port) or reserve_port(host)}"
 
 
 def write_properties(data_dirs, listeners, overrides):
     settings = dict(SETTINGS)
-    controller = f"127.0.0.1:{free_port('127.0.0.1')}"
+    controller = f"127.0.0.1:{reserve_port('127.0.0.1')}"
     settings["controller.quorum.voters"] = f"1@{controller}"
     settings["listeners"] = ",".join([*listeners, f"CONTROLLER://{controller}"])
     settings["advertised.listeners"] = ",".join(listeners)
@@ -111,12 +112,6 @@ def write_properties(data_dirs, listeners, overrides):
         "".join(f"{key}={value}\n" for key, value in settings.items()), encoding="utf-8"
     )
     return path
-
-
-def free_port(host):
-    with socket.socket() as probe:
-        probe.bind((host, 0))
-        return probe.getsockname()[1]
 
 
 def wait_until_served(broker, host, port):
