@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
 from harness.excuses import Excuse, Excuses
+from harness.retries import Commits
 from harness.writers import RECONNECT
 
 
@@ -78,6 +79,7 @@ class Members:
         self.group = group
         self.history: list[Event] = []  # appended to by all members
         self.errors: list[str] = []  # likewise; those for which there is no excuse
+        self.commits = Commits(group)
         self._excuses = excuses
         self._stopping = threading.Event()
         settings: dict[str, str | int | bool] = {
@@ -148,8 +150,10 @@ class Members:
         offsets = [TopicPartition(topic, partition, offset) for partition, offset in ends.items()]
         try:
             done = consumer.commit(offsets=offsets, asynchronous=False)
-        except KafkaException:
-            return  # the coordinator is away, or the partitions are another's by now
+        except KafkaException as error:
+            self.commits.note(error.args[0])
+            return
+        self.commits.note(next((one.error for one in done or [] if one.error is not None), None))
         self.history += [
             Event(Kind.COMMITTED, one.partition, one.offset)
             for one in done or []

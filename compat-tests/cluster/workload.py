@@ -172,14 +172,14 @@ class Groups:
     def check(self) -> list[str]:
         """When no more records come: all are read, and no commit is forgotten. Stops."""
         self.committer.stop()
-        wrong = self.committer.lost(self.committer.acknowledged())
+        wrong = self.committer.lost(self.committer.acknowledged()) + self.committer.commits.check()
         ends = self._records.ends()
         deadline = time.monotonic() + SETTLE_SECONDS
         for members in self._members:
             while not members.has_read(ends) and time.monotonic() < deadline:
                 time.sleep(0.2)
             members.stop()
-            found = members.errors + readers.check(members.history, ends)
+            found = members.errors + members.commits.check() + readers.check(members.history, ends)
             wrong += [f"{members.group}: {what}" for what in found]
         return wrong
 

@@ -57,9 +57,9 @@ class CrashRun:
         self._check_end(writers, unanswered)
         self._restart_in_order()
         self._check_log(writers)
-        self.wrong += committer.lost(committer.acknowledged())
+        self.wrong += committer.lost(committer.acknowledged()) + committer.commits.check()
         if not committer.acknowledged():
-            self.wrong.append(f"no commit was ever acknowledged: {committer.last_error}")
+            self.wrong.append("no commit was ever acknowledged")
 
     def _one_life(self, life, writers, committer):
         """Load, a kill at a random moment, a restart on the same data, and a first look."""

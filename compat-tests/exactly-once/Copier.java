@@ -95,7 +95,7 @@ public final class Copier {
         } catch (ProducerFencedException fatal) {
             throw fatal;
         } catch (KafkaException refused) {
-            System.err.println("aborted after " + refused);
+            System.err.println("retrying after " + refused);
         }
         producer.abortTransaction();
         rewind();

@@ -24,6 +24,7 @@ from confluent_kafka import (
 )
 
 from harness.committed import RECONNECT
+from harness.retries import RETRY_LINE
 
 BATCH = 20
 ABORTED = 0.15  # of all transactions, on purpose
@@ -80,7 +81,12 @@ class Copier:
         )
         while True:
             self._moved = False
-            messages = [one for one in self._consumer.consume(BATCH, 0.1) if one.error() is None]
+            messages = []
+            for one in self._consumer.consume(BATCH, 0.1):
+                if one.error() is None:
+                    messages.append(one)
+                else:
+                    print(RETRY_LINE + str(one.error()), flush=True)
             if self._moved:
                 # Some of these may be of partitions that are another's by now.
                 self._rewind()
@@ -116,6 +122,7 @@ class Copier:
         except KafkaException as error:
             if not error.args[0].txn_requires_abort():
                 raise
+            print(RETRY_LINE + str(error), flush=True)
         retried(self._producer.abort_transaction, TIMEOUT_SECONDS)
         self._rewind()
 

@@ -23,7 +23,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from checker import Outcome, check
 from copiers import SOURCE, Client, Copier, Java, Librdkafka, MessageCopier
-from harness import committed
+from harness import committed, retries
 from harness.broker_process import BrokerProcess
 from harness.excuses import Excuses
 from load import Writer, to_seen
@@ -72,7 +72,7 @@ class Run:
             self.wrong += self._writer.stop() + self._excuses.check()
             for copier in self._copiers:
                 copier.kill()
-                self.wrong += copier.deaths
+                self.wrong += copier.deaths + retries.check_worker(copier.log, KILLS)
         try:
             self._check()
         finally:

@@ -4,6 +4,7 @@
 import collections
 import os
 import threading
+import time
 from collections.abc import Sequence
 
 from confluent_kafka import (
@@ -28,6 +29,7 @@ RECONNECT = {
     "log_level": 0,
 }
 ANSWER_SECONDS = 60
+READ_SECONDS = 300
 
 
 class Follower:
@@ -50,13 +52,15 @@ class Follower:
     def stop(self) -> None:
         self._stopping.set()
         self._thread.join()
+        if self.failure is not None:
+            raise self.failure
 
     def _run(self) -> None:
         try:
             while not self._stopping.is_set():
                 for message in self._consumer.consume(100, 0.1):
                     topic = message.topic()
-                    if topic is not None and message.error() is None:
+                    if topic is not None and _is_record(message):
                         self.got[topic].append(message)
             self._consumer.close()
         except KafkaException as error:
@@ -68,17 +72,27 @@ def read_all(bootstrap: str, topic: str, partitions: int) -> list[Message]:
     found: dict[int, list[Message]] = collections.defaultdict(list)
     ended: set[int] = set()
     consumer = _reader(bootstrap, [topic], partitions)
+    deadline = time.monotonic() + READ_SECONDS
     while len(ended) < partitions:
+        if time.monotonic() > deadline:
+            raise AssertionError(f"only partitions {ended} of {topic} were read to their end")
         for message in consumer.consume(1000, 1.0):
-            error, partition = message.error(), message.partition()
-            if partition is None:
-                continue  # an error of no partition, which the client gets over
-            if error is None:
+            is_record, partition = _is_record(message), message.partition()
+            assert partition is not None
+            if is_record:
                 found[partition].append(message)
-            elif error.code() == KafkaError._PARTITION_EOF:
+            else:
                 ended.add(partition)
     consumer.close()
     return [message for partition in sorted(found) for message in found[partition]]
+
+
+def _is_record(message: Message) -> bool:
+    """Else it is the end of a partition. librdkafka retries what it can, so any error fails."""
+    error = message.error()
+    if error is not None and error.code() != KafkaError._PARTITION_EOF:
+        raise KafkaException(error)
+    return error is None
 
 
 def is_settled(admin: AdminClient, topic: str, partitions: int) -> bool:

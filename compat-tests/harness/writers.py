@@ -18,6 +18,8 @@ from confluent_kafka import (
     TopicPartition,
 )
 
+from harness.retries import Commits
+
 # Short, so that clients are back soon after a restart and each life of a broker sees load.
 RECONNECT = {
     "reconnect.backoff.ms": 20,
@@ -152,7 +154,7 @@ class Committer:
 
     def __init__(self, group: str, bootstrap: str, topic: str, partitions: int) -> None:
         self.group = group
-        self.last_error: KafkaException | None = None
+        self.commits = Commits(group)
         self._lock = threading.Lock()
         self._acknowledged = 0
         self._partitions = [TopicPartition(topic, p) for p in range(partitions)]
@@ -215,8 +217,9 @@ class Committer:
             try:
                 done = self._consumer.commit(offsets=wanted, asynchronous=False)
             except KafkaException as error:
-                self.last_error = error  # the broker was away; the next commit asks again
+                self.commits.note(error.args[0])
                 continue
+            self.commits.note(next((p.error for p in done if p.error is not None), None))
             if all(p.error is None for p in done):
                 with self._lock:
                     self._acknowledged = offset

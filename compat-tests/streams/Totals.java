@@ -41,6 +41,7 @@ public final class Totals {
                 .to("totals");
         KafkaStreams streams = new KafkaStreams(builder.build(), settings);
         streams.setUncaughtExceptionHandler(error -> {
+            System.err.println("retrying after " + error);
             error.printStackTrace();
             return StreamThreadExceptionResponse.REPLACE_THREAD;
         });

@@ -17,7 +17,7 @@ from collections.abc import Callable, Sequence
 from confluent_kafka import KafkaException, Message
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from harness import child, committed
+from harness import child, committed, retries
 from harness.broker_process import BrokerProcess
 
 KILLS = int(os.environ.get("COMPAT_KILLS", "4"))
@@ -83,7 +83,7 @@ class Trouble:
         finally:
             for worker in self._workers:
                 worker.kill()
-                self.wrong += worker.deaths
+                self.wrong += worker.deaths + retries.check_worker(worker.log, KILLS)
             follower.stop()
         self.wait(
             lambda: committed.is_settled(self.admin, self.result, self.partitions),
