@@ -8,13 +8,17 @@
 #include <glog/logging.h>
 
 #include "protocol/base/mutex.h"
+#include "server/base/burst_log.h"
 
 namespace gneiss::server::testing {
 
-// CapturedLog collects the warnings and errors that are logged while it lives, from any thread.
+// CapturedLog collects what is logged while it lives, from any thread, from severity `least` on.
 class CapturedLog : private google::LogSink {
  public:
-  CapturedLog() { google::AddLogSink(this); }
+  explicit CapturedLog(google::LogSeverity least = google::GLOG_WARNING) : least_(least) {
+    BurstLog::FlushAll();  // the bursts of earlier tests hide nothing
+    google::AddLogSink(this);
+  }
   ~CapturedLog() override { google::RemoveLogSink(this); }
 
   std::vector<std::string> Lines() const {
@@ -30,11 +34,12 @@ class CapturedLog : private google::LogSink {
  private:
   void send(google::LogSeverity severity, const char*, const char*, int,
             const google::LogMessageTime&, const char* message, std::size_t size) override {
-    if (severity < google::GLOG_WARNING) return;
+    if (severity < least_) return;
     MutexLock lock(mutex_);
     lines_.emplace_back(message, size);
   }
 
+  const google::LogSeverity least_;
   mutable Mutex mutex_;
   std::vector<std::string> lines_ GUARDED_BY(mutex_);
 };
