@@ -199,6 +199,7 @@ Status QuorumFollower::LoadSnapshot(const FetchResponse::SnapshotId& id) {
     if (bytes.empty()) return Fail(Errc::kCorrupt, "a controller's snapshot ends early");
   }
   if (!rest.empty()) return Fail(Errc::kCorrupt, "a controller's snapshot ends within a record");
+  GNEISS_RETURN_IF_ERROR(fold.CheckComplete());
   fold_ = std::move(fold);
   image_ = fold_.Publish();
   next_ = Offset(id.end_offset);

@@ -11,7 +11,8 @@
 //  1. Apply takes one record after the other and changes the image that is being made. The first
 //     change of a topic copies it, for readers may hold the one that was published.
 //  2. A record that does not fit to those before it is an error and not skipped: the log would
-//     mean something else on the next reader.
+//     mean something else on the next reader. But whatever Kafka's brokers replay is no error:
+//     controllers do write the same removal twice, and every broker would stop at it.
 //  3. Publish hands out the image, which never changes from then on. Whoever holds it sees all
 //     of a change or nothing.
 //
@@ -44,6 +45,16 @@ Status MetadataFold::Apply(Offset offset, const MetadataRecord& record) {
   GNEISS_RETURN_IF_ERROR(
       std::visit([&](const auto& message) { return Fold(offset, message); }, record));
   image_.offset_ = offset;
+  return {};
+}
+
+Status MetadataFold::CheckComplete() const {
+  for (const auto& [key, partition] : early_partitions_) {
+    if (const auto topic = image_.FindTopic(key.first)) {
+      return Contradiction("topic " + topic->name + " lacks partition " +
+                           std::to_string(topic->partitions.size()));
+    }
+  }
   return {};
 }
 
@@ -122,13 +133,10 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionRecord& record) {
     return Contradiction("topic " + topic->name + " has a partition with a negative number");
   }
   const auto index = static_cast<std::size_t>(record.partition_id);
-  // Kafka writes the partitions of a topic in order, and so do we: a gap means a lost record.
-  if (index > topic->partitions.size()) {
-    return Contradiction("topic " + topic->name + " lacks a partition before " +
-                         std::to_string(record.partition_id));
-  }
-  if (index == topic->partitions.size()) topic->partitions.emplace_back();
-  PartitionImage& partition = topic->partitions[index];
+  // Kafka's snapshots have the partitions of a topic in the order of a hash table.
+  PartitionImage& partition = index < topic->partitions.size()
+                                  ? topic->partitions[index]
+                                  : early_partitions_[{topic->id, index}];
   partition.replicas = BrokerIds(record.replicas);
   partition.isr = BrokerIds(record.isr);
   partition.leader = BrokerId(record.leader);
@@ -140,6 +148,9 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionRecord& record) {
   partition.eligible_leader_replicas = BrokerIds(record.eligible_leader_replicas.value_or(kNone));
   partition.last_known_elr = BrokerIds(record.last_known_elr.value_or(kNone));
   partition.is_recovering = record.leader_recovery_state == kRecovering;
+  while (auto next = early_partitions_.extract({topic->id, topic->partitions.size()})) {
+    topic->partitions.push_back(std::move(next.mapped()));
+  }
   return {};
 }
 
@@ -252,8 +263,8 @@ Status MetadataFold::Fold(Offset, const protocol::AccessControlEntryRecord& reco
 }
 
 Status MetadataFold::Fold(Offset, const protocol::RemoveAccessControlEntryRecord& record) {
-  if (MutableAcls().Remove(record.id)) return {};
-  return Contradiction("the removal of an ACL that is not there: " + record.id.ToString());
+  MutableAcls().Remove(record.id);
+  return {};
 }
 
 Status MetadataFold::Fold(Offset, const protocol::UserScramCredentialRecord& record) {
@@ -267,8 +278,8 @@ Status MetadataFold::Fold(Offset, const protocol::UserScramCredentialRecord& rec
 
 Status MetadataFold::Fold(Offset, const protocol::RemoveUserScramCredentialRecord& record) {
   const auto mechanism = static_cast<ScramMechanism>(record.mechanism);
-  if (MutableScramCredentials().erase({record.name, mechanism}) != 0) return {};
-  return Contradiction("the removal of a credential that " + record.name + " does not have");
+  MutableScramCredentials().erase({record.name, mechanism});
+  return {};
 }
 
 Status MetadataFold::Fold(Offset, const protocol::DelegationTokenRecord& record) {
@@ -283,8 +294,8 @@ Status MetadataFold::Fold(Offset, const protocol::DelegationTokenRecord& record)
 }
 
 Status MetadataFold::Fold(Offset, const protocol::RemoveDelegationTokenRecord& record) {
-  if (MutableDelegationTokens().erase(record.token_id) != 0) return {};
-  return Contradiction("the removal of a delegation token that is not there: " + record.token_id);
+  MutableDelegationTokens().erase(record.token_id);
+  return {};
 }
 
 Status MetadataFold::Fold(Offset, const protocol::FeatureLevelRecord& record) {
@@ -302,10 +313,7 @@ Status MetadataFold::Fold(Offset, const protocol::FeatureLevelRecord& record) {
 }
 
 Status MetadataFold::Fold(Offset, const protocol::ProducerIdsRecord& record) {
-  if (record.next_producer_id < image_.next_producer_id_) {
-    return Contradiction("producer ids go back to " + std::to_string(record.next_producer_id));
-  }
-  image_.next_producer_id_ = record.next_producer_id;
+  image_.next_producer_id_ = std::max(image_.next_producer_id_, record.next_producer_id);
   return {};
 }
 
@@ -326,8 +334,7 @@ Status MetadataFold::Fold(Offset, const protocol::RegisterBrokerRecord& record) 
 }
 
 Status MetadataFold::Fold(Offset, const protocol::UnregisterBrokerRecord& record) {
-  GNEISS_ASSIGN_OR_RETURN(const BrokerImage* broker, FindBroker(BrokerId(record.broker_id)));
-  image_.brokers_.erase(broker->id);
+  image_.brokers_.erase(BrokerId(record.broker_id));
   return {};
 }
 

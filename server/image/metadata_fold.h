@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "protocol/base/ids.h"
@@ -27,6 +29,9 @@ class MetadataFold {
   // Applies the record at `offset`. Errors: kCorrupt for one that contradicts what is there, such
   // as a partition of an unknown topic; the fold is then useless.
   Status Apply(Offset offset, const MetadataRecord& record);
+
+  // At the end of a snapshot or a log. Errors: kCorrupt if a topic lacks a partition below another.
+  Status CheckComplete() const;
 
   // Partitions that are led in an older epoch than this are led in it from now on.
   void RaiseLeaderEpochs(LeaderEpoch to);
@@ -100,6 +105,8 @@ class MetadataFold {
   MetadataImagePtr before_group_;  // null: no group is open
   std::vector<Uuid> removed_topics_;
   std::size_t removed_before_group_ = 0;
+  // Partitions that wait for one with a lower index, by topic id and index.
+  std::map<std::pair<Uuid, std::size_t>, PartitionImage> early_partitions_;
   // The parts of image_ that were copied since the last ForgetCopies; null when still shared.
   std::shared_ptr<MetadataImage::Topics> topics_;
   std::shared_ptr<MetadataImage::TopicsById> topics_by_id_;

@@ -324,7 +324,6 @@ TEST_F(MetadataFoldTest, RecordsThatContradictWhatIsThereAreCorrupt) {
   ASSERT_TRUE(CreateTopic("orders", Id(2)));
   EXPECT_EQ(CreateTopic("orders", Id(3)).error().code, Errc::kCorrupt);
   EXPECT_EQ(CreateTopic("bills", Id(2)).error().code, Errc::kCorrupt);
-  EXPECT_EQ(AddPartition(Id(2), 1).error().code, Errc::kCorrupt);
   EXPECT_EQ(AddPartition(Id(2), -1).error().code, Errc::kCorrupt);
   protocol::PartitionChangeRecord change;
   change.topic_id = Id(2);
@@ -333,9 +332,33 @@ TEST_F(MetadataFoldTest, RecordsThatContradictWhatIsThereAreCorrupt) {
   protocol::FenceBrokerRecord fence;
   fence.id = 7;
   EXPECT_THAT(Apply(fence).error().detail, HasSubstr("broker 7"));
+}
+
+// Two clients that expire one token at the same time make the controller write two removals.
+TEST_F(MetadataFoldTest, RemovingWhatIsNotThereDoesNothing) {
+  EXPECT_TRUE(Apply(protocol::RemoveDelegationTokenRecord()));
+  EXPECT_TRUE(Apply(protocol::RemoveUserScramCredentialRecord()));
+  EXPECT_TRUE(Apply(protocol::RemoveAccessControlEntryRecord()));
+  EXPECT_TRUE(Apply(protocol::UnregisterBrokerRecord()));
+}
+
+TEST_F(MetadataFoldTest, ProducerIdsNeverGoBack) {
   protocol::ProducerIdsRecord ids;
-  ids.next_producer_id = -1000;
-  EXPECT_EQ(Apply(ids).error().code, Errc::kCorrupt);
+  for (const std::int64_t next : {2000, 1000}) {
+    ids.next_producer_id = next;
+    EXPECT_TRUE(Apply(ids));
+  }
+  EXPECT_EQ(fold_.image().next_producer_id(), 2000);
+}
+
+TEST_F(MetadataFoldTest, PartitionsMayComeInAnyOrderButNoneMayBeMissing) {
+  ASSERT_TRUE(CreateTopic("orders", Id(2)));
+  for (const int index : {3, 1, 0}) ASSERT_TRUE(AddPartition(Id(2), index));
+  ASSERT_FALSE(fold_.CheckComplete());
+  EXPECT_THAT(fold_.CheckComplete().error().detail, HasSubstr("orders lacks partition 2"));
+  ASSERT_TRUE(AddPartition(Id(2), 2));
+  EXPECT_TRUE(fold_.CheckComplete());
+  EXPECT_EQ(fold_.Publish()->FindTopic("orders")->partitions.size(), 4U);
 }
 
 TEST_F(MetadataFoldTest, ChangesListWhatIsNewGoneAndDifferent) {

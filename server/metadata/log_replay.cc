@@ -29,6 +29,7 @@ Result<MetadataSnapshots::Replayed> ReplayLog(engine::MetadataLog& log, LeaderEp
     return Fail(applied.error().code, "offset " + std::to_string(offset.value()) +
                                           " of the metadata log: " + applied.error().detail);
   }));
+  GNEISS_RETURN_IF_ERROR(fold.CheckComplete());
   fold.RaiseLeaderEpochs(leader_epoch);
   replayed.image = fold.Publish();
   return replayed;
