@@ -51,7 +51,7 @@ ClusterMember::ClusterMember(Parts parts)
     : parts_(std::move(parts)),
       config_(*parts_.config.quorum),
       quorum_(config_.servers, parts_.peers),
-      follower_(quorum_, parts_.peers, parts_.config.node_id),
+      follower_(quorum_, parts_.peers, parts_.config),
       kept_(parts_.log) {}
 
 Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {

@@ -9,16 +9,19 @@
 #include "protocol/records/record_batch.h"
 #include "protocol/records/record_iterator.h"
 #include "protocol/wire/reader.h"
+#include "server/config/config_records.h"
 #include "server/image/metadata_records.h"
 #include "server/metadata/features.h"
 
 namespace gneiss::server {
 namespace {
 
-Status ApplyRecord(Offset offset, const records::RecordView& record, MetadataFold& fold) {
+Status ApplyRecord(Offset offset, const records::RecordView& record, MetadataFold& fold,
+                   const BrokerConfig* broker) {
   const std::span<const std::byte> bytes = AsBytes(record.value.value_or(""));
   if (IsForOthers(bytes)) return fold.Apply(offset, protocol::NoOpRecord());
-  GNEISS_ASSIGN_OR_RETURN(const MetadataRecord decoded, DecodeMetadataRecord(bytes));
+  GNEISS_ASSIGN_OR_RETURN(MetadataRecord decoded, DecodeMetadataRecord(bytes));
+  IgnoreInvalidConfig(decoded, broker);
   return fold.Apply(offset, decoded);
 }
 
@@ -39,7 +42,7 @@ std::optional<protocol::FeatureLevelRecord> KraftVersionIn(const records::Record
 }
 
 Status ApplyBatch(const records::RecordBatchView& batch, MetadataFold& fold,
-                  std::optional<Offset> all_at) {
+                  const BrokerConfig* broker, std::optional<Offset> all_at) {
   GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
   const bool is_control = batch.header().is_control();
   GNEISS_ASSIGN_OR_RETURN(auto iterator, records::RecordIterator::Open(batch));
@@ -50,7 +53,7 @@ Status ApplyBatch(const records::RecordBatchView& batch, MetadataFold& fold,
     const auto kraft_version = is_control ? KraftVersionIn(*record) : std::nullopt;
     const Status applied = kraft_version ? fold.Apply(offset, *kraft_version)
                            : is_control  ? fold.Apply(offset, protocol::NoOpRecord())
-                                         : ApplyRecord(offset, *record, fold);
+                                         : ApplyRecord(offset, *record, fold, broker);
     if (!applied) {
       return Fail(applied.error().code, "offset " + std::to_string(offset.value()) +
                                             " of the metadata log: " + applied.error().detail);
@@ -61,7 +64,7 @@ Status ApplyBatch(const records::RecordBatchView& batch, MetadataFold& fold,
 }  // namespace
 
 Result<ReadBatches> ApplyBatches(std::span<const std::byte> bytes, Offset end, MetadataFold& fold,
-                                 std::optional<Offset> all_at) {
+                                 const BrokerConfig* broker, std::optional<Offset> all_at) {
   records::BatchScanner scanner(bytes);
   ReadBatches read;
   while (true) {
@@ -72,7 +75,7 @@ Result<ReadBatches> ApplyBatches(std::span<const std::byte> bytes, Offset end, M
     } else if (!*batch || (*batch)->header().last_offset() >= end) {
       return read;
     } else {
-      applied = ApplyBatch(**batch, fold, all_at);
+      applied = ApplyBatch(**batch, fold, broker, all_at);
     }
     if (!applied) {
       // Whatever is wrong with the bytes, they do not lead to an image.

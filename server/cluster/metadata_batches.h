@@ -7,6 +7,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "server/config/broker_config.h"
 #include "server/image/metadata_fold.h"
 
 namespace gneiss::server {
@@ -20,8 +21,10 @@ struct ReadBatches {
 
 // Applies the records of all whole batches that end below `end`, which controllers have sent, to
 // `fold`. Records of a snapshot have no offsets of their own: each counts as being at `all_at`.
+// `broker`: as for IgnoreInvalidConfig.
 // Errors: kUnsupportedVersion for what only a newer build can read, kCorrupt; both are sentences.
 Result<ReadBatches> ApplyBatches(std::span<const std::byte> bytes, Offset end, MetadataFold& fold,
+                                 const BrokerConfig* broker,
                                  std::optional<Offset> all_at = std::nullopt);
 
 }  // namespace gneiss::server

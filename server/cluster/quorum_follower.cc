@@ -64,9 +64,10 @@ PeerOptions Bounded(PeerOptions options) {
 
 }  // namespace
 
-QuorumFollower::QuorumFollower(ActiveController& quorum, PeerOptions options, BrokerId self)
+QuorumFollower::QuorumFollower(ActiveController& quorum, PeerOptions options,
+                               const BrokerConfig& broker)
     : quorum_(quorum),
-      self_(self),
+      broker_(broker),
       channel_(quorum, Bounded(std::move(options))),
       image_(fold_.Publish()) {}
 
@@ -86,7 +87,7 @@ Result<MetadataImagePtr> QuorumFollower::Poll(milliseconds time_max) {
 FetchRequest QuorumFollower::MakeRequest() const {
   FetchRequest request;
   if (std::string id = quorum_.cluster_id(); !id.empty()) request.cluster_id = std::move(id);
-  request.replica_state.replica_id = self_.value();
+  request.replica_state.replica_id = broker_.node_id.value();
   request.max_wait_ms = static_cast<std::int32_t>(kWaitMax.count());
   request.max_bytes = kAnswerBytesMax;
   auto& topic = request.topics.emplace_back();
@@ -169,7 +170,7 @@ Status QuorumFollower::TakeRecords(const FetchResponse::PartitionData& log) {
   high_watermark_ = Offset(log.high_watermark);
   const SharedBytes bytes = log.records ? log.records->Contiguous() : SharedBytes();
   GNEISS_ASSIGN_OR_RETURN(const ReadBatches read,
-                          ApplyBatches(bytes.view(), high_watermark_, fold_));
+                          ApplyBatches(bytes.view(), high_watermark_, fold_, &broker_));
   if (read.next) {
     next_ = *read.next;
     last_epoch_ = read.epoch;
@@ -193,7 +194,8 @@ Status QuorumFollower::LoadSnapshot(const FetchResponse::SnapshotId& id) {
     rest += bytes.text();
     position += static_cast<std::int64_t>(bytes.size());
     constexpr Offset kAll(std::numeric_limits<std::int64_t>::max());
-    GNEISS_ASSIGN_OR_RETURN(const ReadBatches read, ApplyBatches(AsBytes(rest), kAll, fold, last));
+    GNEISS_ASSIGN_OR_RETURN(const ReadBatches read,
+                            ApplyBatches(AsBytes(rest), kAll, fold, &broker_, last));
     rest.erase(0, read.bytes);
     if (position >= piece->size) break;
     if (bytes.empty()) return Fail(Errc::kCorrupt, "a controller's snapshot ends early");
@@ -212,7 +214,7 @@ Result<std::optional<FetchSnapshotResponse::PartitionSnapshot>> QuorumFollower::
     const FetchResponse::SnapshotId& id, std::int64_t position) {
   FetchSnapshotRequest request;
   request.cluster_id = quorum_.cluster_id();
-  request.replica_id = self_.value();
+  request.replica_id = broker_.node_id.value();
   request.max_bytes = kAnswerBytesMax;
   auto& topic = request.topics.emplace_back();
   topic.name = kMetadataTopic;

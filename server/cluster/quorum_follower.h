@@ -12,6 +12,7 @@
 #include "protocol/base/uuid.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/fetch_snapshot.h"
+#include "server/config/broker_config.h"
 #include "server/image/metadata_fold.h"
 #include "server/image/metadata_image.h"
 #include "server/peers/active_controller.h"
@@ -29,8 +30,8 @@ namespace gneiss::server {
 // Threads: one at a time, but for Stop.
 class QuorumFollower {
  public:
-  // `quorum` outlives it.
-  QuorumFollower(ActiveController& quorum, PeerOptions options, BrokerId self);
+  // `quorum` and `broker` outlive it.
+  QuorumFollower(ActiveController& quorum, PeerOptions options, const BrokerConfig& broker);
 
   // Asks the controllers once for what is new. The present image; the one of before when there was
   // nothing. Blocks, for as long as `time_max` when no controller answers.
@@ -67,7 +68,7 @@ class QuorumFollower {
   void Pause(std::chrono::milliseconds time) EXCLUDES(mutex_);
 
   ActiveController& quorum_;
-  const BrokerId self_;
+  const BrokerConfig& broker_;
   ControllerChannel channel_;
 
   MetadataFold fold_;

@@ -7,6 +7,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/config/config_schema.h"
+#include "server/config/effective_config.h"
+#include "server/testing/captured_log.h"
 #include "server/testing/fake_quorum.h"
 
 namespace gneiss::server {
@@ -32,9 +35,20 @@ class QuorumFollowerTest : public ::testing::Test {
     return names;
   }
 
+  void SetConfig(ConfigResourceType type, const std::string& entity, std::string_view name,
+                 const std::string& value) {
+    protocol::ConfigRecord record;
+    record.resource_type = static_cast<std::int8_t>(type);
+    record.resource_name = entity;
+    record.name = name;
+    record.value = value;
+    quorum_.Write({record});
+  }
+
+  const BrokerConfig config_{};
   FakeQuorum quorum_;
   ActiveController controller_{{quorum_.address()}, {}};
-  QuorumFollower follower_{controller_, {}, BrokerId(1)};
+  QuorumFollower follower_{controller_, {}, config_};
   MetadataImagePtr image_;
 };
 
@@ -45,6 +59,36 @@ TEST_F(QuorumFollowerTest, TheLogLeadsToAnImageThatFollowsIt) {
   const Offset last = quorum_.Write({Topic("c"), protocol::NoOpRecord()});
   EXPECT_THAT(Follow(), ElementsAre("a", "b", "c"));
   EXPECT_EQ(image_->offset(), last);
+}
+
+// Controllers take any value for a broker. Read as 0, this one deleted all records.
+TEST_F(QuorumFollowerTest, ARetentionWithAUnitIsIgnoredAndLoggedOnce) {
+  const testing::CapturedLog log;
+  SetConfig(ConfigResourceType::kBroker, "", "log.retention.ms", "7d");
+  SetConfig(ConfigResourceType::kBroker, "", "log.retention.bytes", "5000");
+  Follow();
+  const TopicConfig topic = ResolveTopicConfig(config_, *image_, {});
+  EXPECT_EQ(topic.retention_ms, TopicConfig().retention_ms);
+  EXPECT_EQ(topic.retention_bytes, 5000);
+  EXPECT_EQ(log.Count("Invalid value 7d for configuration log.retention.ms"), 1);
+}
+
+TEST_F(QuorumFollowerTest, NoInvalidOrReadOnlyBrokerConfigReachesTheImageFromASnapshot) {
+  for (const char* const entity : {"", "1"}) {
+    for (const ConfigKey& key : BrokerKeys()) {
+      if (!key.dynamic) {
+        SetConfig(ConfigResourceType::kBroker, entity, key.name, "1");
+      } else if (!CheckConfigValue(key, "7d")) {
+        SetConfig(ConfigResourceType::kBroker, entity, key.name, "7d");
+      }
+    }
+  }
+  SetConfig(ConfigResourceType::kBroker, "", "min.insync.replicas", "0");
+  SetConfig(ConfigResourceType::kBroker, "", "ssl.client.auth", "none");
+  SetConfig(ConfigResourceType::kTopic, "a", "retention.ms", "7d");
+  quorum_.TakeSnapshot();
+  Follow();
+  EXPECT_EQ(image_->all_configs().size(), 0U);
 }
 
 // What a controller has alone may be replaced by what its successor has.

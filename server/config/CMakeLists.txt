@@ -9,6 +9,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/client_metrics_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_change.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_providers.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/config_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_schema.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/effective_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_config.cc

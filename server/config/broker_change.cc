@@ -216,4 +216,11 @@ ConfigResult<void> CheckBrokerChange(const ChangedResource& resource, const Conf
   return {};
 }
 
+ConfigResult<void> CheckBrokerConfig(const std::string& resource, std::string_view name,
+                                     std::string_view value, const BrokerConfig& broker) {
+  const ConfigMap none;
+  return CheckOne({.type = ConfigResourceType::kBroker, .name = resource, .current = none}, name,
+                  value, broker);
+}
+
 }  // namespace gneiss::server

@@ -13,4 +13,8 @@ namespace gneiss::server {
 ConfigResult<void> CheckBrokerChange(const ChangedResource& resource, const ConfigMap& after,
                                      const BrokerConfig& broker);
 
+// The part of that which needs only the one config. `resource`: a node id, or "" for all brokers.
+ConfigResult<void> CheckBrokerConfig(const std::string& resource, std::string_view name,
+                                     std::string_view value, const BrokerConfig& broker);
+
 }  // namespace gneiss::server

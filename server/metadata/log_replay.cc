@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "server/config/config_records.h"
 #include "server/image/metadata_fold.h"
 #include "server/image/metadata_records.h"
 
@@ -15,7 +16,8 @@ Result<MetadataSnapshots::Replayed> ReplayLog(engine::MetadataLog& log, LeaderEp
   MetadataFold fold;
   MetadataSnapshots::Replayed replayed;
   const auto apply = [&](Offset offset, std::span<const std::byte> bytes) -> Status {
-    GNEISS_ASSIGN_OR_RETURN(const MetadataRecord record, DecodeMetadataRecord(bytes));
+    GNEISS_ASSIGN_OR_RETURN(MetadataRecord record, DecodeMetadataRecord(bytes));
+    IgnoreInvalidConfig(record, nullptr);  // 0.2.0 stored what the controllers had
     const auto* removal = std::get_if<protocol::RemoveTopicRecord>(&record);
     if (removal != nullptr) replayed.removed.push_back(removal->topic_id);
     const bool of_snapshot = offset < log.snapshot_end();
