@@ -9,6 +9,7 @@
 
 #include "engine/api/partition_log.h"
 #include "server/dispatch/request_context.h"
+#include "server/loops/once_callback.h"
 
 namespace gneiss::server {
 
@@ -29,7 +30,7 @@ class ReplicaWait {
   void Begin(std::chrono::milliseconds time);
 
  private:
-  struct Append;
+  using Append = OnceCallback<Result<engine::AppendResult>>;
   using Appends = std::vector<std::shared_ptr<Append>>;
   static void End(const Appends& appends);
 

@@ -6,10 +6,12 @@
 #include <memory>
 
 #include <glog/logging.h>
+#include <boost/asio/this_coro.hpp>
 
 #include "engine/api/commit_burst.h"
 #include "protocol/records/control_record.h"
 #include "server/image/topic_config.h"
+#include "server/partitions/marker_wait.h"
 #include "server/partitions/partition_lookup.h"
 
 namespace gneiss::server {
@@ -119,9 +121,13 @@ asio::awaitable<void> TransactionMarkers::WriteAlone(const TransactionMarker& ma
                                                      std::span<const Target> targets,
                                                      Codes& codes) const {
   const auto appends = Completions<Appended>::Create(targets.size());
+  MarkerWait wait(co_await asio::this_coro::executor, parts_.replica_timeout,
+                  parts_.lacks_replicas);
   {
     const engine::CommitBurst burst;
-    for (std::size_t i = 0; i < targets.size(); ++i) Append(marker, targets[i], appends->Slot(i));
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+      Append(marker, targets[i], wait.Guard(targets[i].partition, appends->Slot(i)));
+    }
   }
   const std::vector<Appended> results = co_await All(appends);
   for (std::size_t i = 0; i < targets.size(); ++i) codes[targets[i].index] = CodeOf(results[i]);
@@ -215,12 +221,14 @@ asio::awaitable<std::vector<std::vector<ErrorCode>>> TransactionMarkers::WriteOr
     count += targets.back().alone.size();
   }
   const auto appends = Completions<Appended>::Create(count);
+  MarkerWait wait(co_await asio::this_coro::executor, parts_.replica_timeout,
+                  parts_.lacks_replicas);
   {
     const engine::CommitBurst burst;
     std::size_t slot = 0;
     for (std::size_t i = 0; i < orders.size(); ++i) {
       for (const Target& target : targets[i].alone) {
-        Append(orders[i].marker, target, appends->Slot(slot++));
+        Append(orders[i].marker, target, wait.Guard(target.partition, appends->Slot(slot++)));
       }
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -68,6 +69,7 @@ class TransactionMarkers {
     // Whether so few replicas are in sync that a marker could not become safe now. It would hold up
     // those of the other partitions. Empty: never.
     std::function<bool(const Partition&)> lacks_replicas{};
+    std::chrono::milliseconds replica_timeout{5000};  // for a marker to reach the ISR
   };
   TransactionMarkers(const Parts& parts, GroupMarker on_group_marker)
       : parts_(parts), on_group_marker_(std::move(on_group_marker)) {}
@@ -81,7 +83,8 @@ class TransactionMarkers {
   // marker elsewhere fails, they are not written and answer kNotEnoughReplicas, and so does
   // `completion`. To try again is harmless: a marker without an open transaction changes nothing.
   //
-  // A partition with too few replicas in sync gets no marker and answers kNotEnoughReplicas.
+  // A partition with too few replicas in sync gets no marker and answers kNotEnoughReplicas. One
+  // whose marker does not reach the ISR answers kRequestTimedOut (MarkerWait).
   //
   // Codes: kInvalidProducerEpoch and kTransactionCoordinatorFenced are final, and so is
   // kUnknownTopicOrPartition if the topic was deleted; after all others it is to be tried again.

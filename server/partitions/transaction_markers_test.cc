@@ -215,6 +215,32 @@ TEST_F(TransactionMarkersTest, AnEndThatWaitsForReplicasHoldsUpNoOthers) {
   EXPECT_EQ(codes.get(), std::vector(2, std::vector{ErrorCode::kNone}));
 }
 
+// Until the wait ends, the coordinator cannot retry partitions that have a new leader.
+TEST_F(TransactionMarkersTest, TheWaitForAMarkerEndsWithItsTimeoutOrWhenTheIsrIsTooSmall) {
+  const PartitionPtr slow = Find("orders", 0);
+  ASSERT_TRUE(slow->log->Lead(slow->leader_epoch, engine::Copies::kSeveral));
+  ASSERT_TRUE(slow->log->HoldAt(slow->leader_epoch, Offset(0)));
+  for (const bool isr_shrinks : {false, true}) {
+    int checks = 0;  // the first one comes before the append
+    TransactionMarkers markers(
+        {.metadata = broker_.broker().metadata(),
+         .partitions = broker_.broker().partitions(),
+         .clock = Clock::System(),
+         .self = BrokerId(1),
+         .lacks_replicas = [&](const Partition&) { return ++checks > 1 && isr_shrinks; },
+         .replica_timeout = std::chrono::hours(isr_shrinks ? 1 : 0)},
+        [](PartitionId, const TransactionMarker&) {});
+    EXPECT_EQ(Write(kCommit, {orders0_}, true, &markers),
+              (std::vector{ErrorCode::kRequestTimedOut, ErrorCode::kNotEnoughReplicas}));
+    checks = 0;
+    boost::asio::io_context loop;
+    auto codes = boost::asio::co_spawn(loop, markers.WriteOrders({{kCommit, {orders0_}}}),
+                                       boost::asio::use_future);
+    loop.run();
+    EXPECT_EQ(codes.get().at(0), std::vector{ErrorCode::kRequestTimedOut});
+  }
+}
+
 TEST_F(TransactionMarkersTest, MarkersAloneNeedNoCompletion) {
   Append("orders", 0, kProducer);
   EXPECT_EQ(Write(kCommit, {orders0_}, false), std::vector{ErrorCode::kNone});

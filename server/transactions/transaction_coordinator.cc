@@ -155,8 +155,11 @@ void TransactionCoordinator::FollowTopic(const TopicImage* topic) {
 
 TransactionCoordinator::ShardPtr TransactionCoordinator::MakeShard(PartitionId partition,
                                                                    LeaderEpoch epoch) {
-  const TransactionShard::Settings settings{.wait_max = parts_.config.transaction_wait_max,
-                                            .idle_max = parts_.config.transactional_id_expiration};
+  // Longer than the failover of a follower, shorter than a client's request.timeout.ms.
+  constexpr std::chrono::seconds kWriteTimeout{15};
+  TransactionShard::Settings settings{.wait_max = parts_.config.transaction_wait_max,
+                                      .idle_max = parts_.config.transactional_id_expiration};
+  if (parts_.config.quorum) settings.write_timeout = kWriteTimeout;
   auto shard = std::make_shared<TransactionShard>(settings, PartsOfShard(partition, epoch));
   shard->set_alarm(
       std::make_unique<LoopAlarm>(parts_.loop, [weak = std::weak_ptr<TransactionShard>(shard)] {

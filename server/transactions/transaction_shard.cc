@@ -180,7 +180,8 @@ void TransactionShard::MakeLocked(Call call, Deliveries& out) {
     case TransactionStep::Next::kWrite:
       Store(
           {entry->first},
-          [answer = std::move(call.answer), result = step.answer](ErrorCode failure) mutable {
+          [answer = WithWriteTimeout(entry, std::move(call.answer)),
+           result = step.answer](ErrorCode failure) mutable {
             answer(failure == ErrorCode::kNone ? result : ProducerAnswer{.error = failure});
           },
           out);
@@ -201,6 +202,16 @@ void TransactionShard::MakeLocked(Call call, Deliveries& out) {
       }
       break;
   }
+}
+
+TransactionShard::Answer<ProducerAnswer> TransactionShard::WithWriteTimeout(
+    Entries::iterator entry, Answer<ProducerAnswer> answer) {
+  if (!settings_.write_timeout) return answer;
+  auto once = std::make_shared<OnceCallback<ProducerAnswer>>(std::move(answer));
+  entry->second.writer = once;
+  entry->second.writer_waits_until = parts_.clock.Now() + *settings_.write_timeout;
+  SetWake(entry, entry->second.writer_waits_until);
+  return [once](const ProducerAnswer& result) { once->Call(result); };
 }
 
 void TransactionShard::GetProducerId(Call call) {
@@ -338,6 +349,13 @@ void TransactionShard::Tick() {
 // Who came first gives up first.
 void TransactionShard::TickOne(Entries::iterator entry, TimePoint now, Deliveries& out) {
   entry->second.wake.reset();
+  if (const auto writer = entry->second.writer.lock()) {
+    if (entry->second.writer_waits_until <= now) {
+      out.push_back([writer] { writer->Call({.error = ErrorCode::kCoordinatorNotAvailable}); });
+    } else {
+      SetWake(entry, entry->second.writer_waits_until);
+    }
+  }
   std::deque<Call>& waiting = entry->second.waiting;
   while (!waiting.empty() && waiting.front().waits_until <= now) {
     out.push_back([answer = std::move(waiting.front().answer)]() mutable {

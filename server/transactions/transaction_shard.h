@@ -19,6 +19,7 @@
 #include "protocol/base/result.h"
 #include "server/coordinator/common/alarm.h"
 #include "server/coordinator/records/coordinator_record.h"
+#include "server/loops/once_callback.h"
 #include "server/partitions/partition_table.h"
 #include "server/partitions/transaction_markers.h"
 #include "server/replication/replica_set.h"
@@ -74,6 +75,9 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   struct Settings {
     std::chrono::milliseconds wait_max{100};
     std::chrono::milliseconds idle_max{std::chrono::hours(24 * 7)};
+    // After this a call whose write waits for the ISR gets kCoordinatorNotAvailable. The write
+    // stays pending. None: writes wait for no replica.
+    std::optional<std::chrono::milliseconds> write_timeout{};
   };
 
   TransactionShard(const Settings& settings, Parts parts)
@@ -134,6 +138,8 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   struct Entry {
     Transaction transaction;
     std::deque<Call> waiting{};
+    std::weak_ptr<OnceCallback<ProducerAnswer>> writer{};  // the call whose write is pending
+    TimePoint writer_waits_until{};
     std::optional<TimePoint> markers_again{};  // some partition could not be told
     std::optional<TimePoint> apart_from{};     // then the others do not wait for it any more
     std::optional<TimePoint> wake{};           // its entry in deadlines_
@@ -151,6 +157,8 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
 
   void Make(Call call) EXCLUDES(mutex_);
   void MakeLocked(Call call, Deliveries& out) REQUIRES(mutex_);
+  Answer<ProducerAnswer> WithWriteTimeout(Entries::iterator entry, Answer<ProducerAnswer> answer)
+      REQUIRES(mutex_);
   void GetProducerId(Call call) EXCLUDES(mutex_);
 
   // Writes what is pending of these ids, as one batch.

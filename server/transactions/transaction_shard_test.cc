@@ -52,6 +52,23 @@ TEST_F(TransactionShardTest, ATransitionShowsWhenItIsDurable) {
   EXPECT_EQ(PhaseOf("t"), kOngoing);
 }
 
+TEST_F(TransactionShardTest, ACallWhoseWriteWaitsForTheIsrTimesOutAndTheWriteStillCounts) {
+  settings_.write_timeout = milliseconds(5000);
+  Restart();
+  const ProducerIdentity producer = (**Init("t")).producer;
+  clock_.Advance(milliseconds(1000));
+  SetAppends(Appends::kHeld);
+  const Answered added = Add("t", producer, {kOrders0});
+  clock_.Advance(milliseconds(4000));
+  shard_->Tick();
+  EXPECT_FALSE(added->has_value());
+  clock_.Advance(milliseconds(1000));
+  shard_->Tick();
+  log_->FinishAppend();
+  EXPECT_EQ((**added).error, ErrorCode::kCoordinatorNotAvailable);
+  EXPECT_EQ(PhaseOf("t"), kOngoing);
+}
+
 TEST_F(TransactionShardTest, AnEndIsAnsweredBeforeThePartitionsKnow) {
   const ProducerIdentity producer = Begin("t");
   const Answered ended = End("t", producer, kCommit);
