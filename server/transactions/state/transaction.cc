@@ -167,6 +167,12 @@ TransactionStep Transaction::End(const ProducerIdentity& caller, TransactionResu
   if (who == Caller::kFenced) return Answer(ErrorCode::kProducerFenced);
   if (state_.phase == TransactionPhase::kOngoing) return Prepare(result, version, context);
 
+  // A commit that comes after the coordinator's own abort. Clients recover from PRODUCER_FENCED,
+  // but not from INVALID_TXN_STATE (KAFKA-20785).
+  if (result == TransactionResult::kCommit && state_.phase == TransactionPhase::kCompleteAbort &&
+      caller != state_.producer) {
+    return Answer(ErrorCode::kProducerFenced);
+  }
   const bool is_repeated = version < kTransactionV2 || who == Caller::kRetries;
   if (is_repeated) {
     return IsCompleted(state_.phase, result) ? Answer(ErrorCode::kNone, state_.producer)

@@ -117,7 +117,7 @@ TEST_F(TransactionTest, WhoWasLateInTheLastGivenEpochGoesOnWithAnotherId) {
   EXPECT_EQ(Init(late).producer, Id(100, 0));  // it did not get the answer
 
   abort_late();
-  EXPECT_EQ(End(late, kCommit).error, ErrorCode::kInvalidTxnState);
+  EXPECT_EQ(End(late, kCommit).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(End(late, kAbort).producer, Id(101, 0));
   Complete();
   EXPECT_EQ(End(late, kAbort).producer, Id(101, 0));
@@ -222,7 +222,7 @@ TEST_F(TransactionTest, AnEndThatIsRepeatedIsKnownByTheEpochBefore) {
   ASSERT_EQ(Add(Id(100, 1), {kOrders0}), ErrorCode::kNone);
   Commit(kAbort);
   EXPECT_EQ(End(Id(100, 1), kAbort).producer, Id(100, 2));
-  EXPECT_EQ(End(Id(100, 1), kCommit).error, ErrorCode::kInvalidTxnState);
+  EXPECT_EQ(End(Id(100, 1), kCommit).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(End(Id(100, 0), kAbort).error, ErrorCode::kProducerFenced);
 }
 
@@ -289,8 +289,7 @@ TEST_F(TransactionTest, ATransactionThatIsOpenForTooLongIsAborted) {
   EXPECT_EQ(phase(), kPrepareAbort);
   Complete();
   EXPECT_EQ(Add(Id(100, 0), {kOrders0}), ErrorCode::kProducerFenced);
-  // Its commit looks like a repeated one.
-  EXPECT_EQ(End(Id(100, 0), kCommit).error, ErrorCode::kInvalidTxnState);
+  EXPECT_EQ(End(Id(100, 0), kCommit).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(End(Id(100, 0), kAbort).producer, Id(100, 1));
 }
 
