@@ -199,7 +199,11 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
                                           const engine::LogOffsets& offsets,
                                           FetchedPartition& answer) {
   const std::size_t left = limits_.bytes_max - std::min(bytes_, limits_.bytes_max);
-  const std::size_t wanted = std::min(NotNegative(item.target->partition_max_bytes), left);
+  std::size_t wanted = std::min(NotNegative(item.target->partition_max_bytes), left);
+  if (limits_.follower >= BrokerId(0)) {
+    // A Java follower appends a response to one segment, and refuses a larger one.
+    wanted = std::min(wanted, NotNegative(item.partition->config->segment_bytes));
+  }
   // The first partition with records always gives a batch, however small the limits are.
   if (wanted == 0 && bytes_ > 0) return Outcome::kRead;
   if (views_ == views_max_) {
