@@ -19,8 +19,10 @@ target_link_libraries(gneiss_server PUBLIC gneiss_groups)
 
 # The shells: storage, timers, metadata.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_coordinator.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/coordinator_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/loop_alarm.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_journal.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_shard.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_consumer.cc
@@ -29,8 +31,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_writes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_writer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/image_topics.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/coordinator_log.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/loop_alarm.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/rebalance_log.cc)
 
 gneiss_test(classic_group_test
   SOURCES

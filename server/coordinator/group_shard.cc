@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/group_shard.h"
+#include "server/coordinator/rebalance_log.h"
 
 #include <algorithm>
 #include <iterator>
@@ -351,6 +352,7 @@ void GroupShard::SetWake(const std::string& name, Group& group, std::optional<Ti
 // --- what state machines ask for ---
 
 void GroupShard::Apply(const std::string& name, Group& group, Actions actions, Deliveries& out) {
+  if (const ClassicGroup* classic = group.classic()) LogRebalance(name, *classic, actions);
   for (GroupReply& reply : actions.replies) {
     if (auto* join = std::get_if<JoinResult>(&reply.result)) {
       auto waiter = joins_.extract(reply.to);

@@ -6,6 +6,7 @@
 
 #include "protocol/messages/data/consumer_protocol_assignment.h"
 #include "server/coordinator/testing/consumer_shard_harness.h"
+#include "server/testing/captured_log.h"
 
 namespace gneiss::server {
 namespace {
@@ -25,6 +26,16 @@ TEST_F(GroupShardConsumerTest, AMemberIsAnsweredWhenItIsOnRecord) {
   EXPECT_EQ((**joined).member_epoch, 2);
   EXPECT_EQ((**beat).member_epoch, 2);
   EXPECT_EQ(BeatMember("g", "m1", 2).error, ErrorCode::kNone);  // nothing to write: at once
+}
+
+TEST_F(GroupShardConsumerTest, RebalancesAreLoggedWithTheirReason) {
+  const testing::CapturedLog log(google::GLOG_INFO);
+  Enter("g", "m1");
+  BeatMember("g", "m1", 2);
+  BeatMember("g", "m1", kLeaveEpoch);
+  EXPECT_EQ(log.Count("rebalancing group=g"), 2);
+  EXPECT_EQ(log.Count("reason=\"member m1 joined\""), 1);
+  EXPECT_EQ(log.Count("reason=\"member m1 left\""), 1);
 }
 
 TEST_F(GroupShardConsumerTest, AGroupComesBackAsItWas) {

@@ -6,6 +6,7 @@
 
 #include "server/coordinator/testing/group_shard_harness.h"
 #include "server/coordinator/testing/in_sync.h"
+#include "server/testing/captured_log.h"
 
 namespace gneiss::server {
 namespace {
@@ -84,6 +85,16 @@ TEST_F(GroupShardTest, SilentMembersGoWhenTheAlarmRings) {
   clock_.Advance(milliseconds(9'000));
   shard_->Tick();
   EXPECT_EQ(shard_->Describe("g").state, "Empty");
+}
+
+TEST_F(GroupShardTest, RebalancesAreLoggedWithTheirReason) {
+  const testing::CapturedLog log(google::GLOG_INFO);
+  const std::string member = MakeStable("g").member_id;
+  clock_.Advance(milliseconds(60'000));
+  shard_->Tick();
+  EXPECT_EQ(log.Count("reason=\"member " + member + " joined\""), 1);
+  EXPECT_EQ(log.Count("group is stable group=g generation=1 members=1"), 1);
+  EXPECT_EQ(log.Count("reason=\"the session of member " + member + " expired\""), 1);
 }
 
 TEST_F(GroupShardTest, HeartbeatsDoNotTouchTheAlarm) {

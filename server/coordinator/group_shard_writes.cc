@@ -8,6 +8,7 @@
 
 #include "server/coordinator/common/coordinator_log.h"
 #include "server/coordinator/group_shard.h"
+#include "server/coordinator/rebalance_log.h"
 
 namespace gneiss::server {
 
@@ -15,6 +16,7 @@ namespace gneiss::server {
 // durable or refused.
 void GroupShard::WriteChanges(const std::string& name, Group& group, ConsumerGroupActions actions,
                               Answer<ErrorCode> done, Deliveries& out) {
+  if (const ConsumerGroup* consumer = group.consumer()) LogRebalance(name, *consumer, actions);
   SetWake(name, group, actions.next_deadline);
   if (!actions.resolve.empty()) {
     Resolve(name, group.incarnation, std::move(actions.resolve), std::move(actions.sees));

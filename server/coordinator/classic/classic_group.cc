@@ -51,7 +51,7 @@ ClassicGroup ClassicGroup::Restore(const GroupSettings& settings, const GroupSna
   }
   group.NoteSubscriptions();
   if (group.membership_.size() > static_cast<std::size_t>(settings.size_max)) {
-    group.PrepareRebalance(now);  // the limit was lowered: it decides who may come back
+    group.PrepareRebalance(now, "group.max.size was lowered");  // it decides who may come back
   }
   return group;
 }
@@ -120,10 +120,11 @@ void ClassicGroup::FinishAssignment(const PersistReason& reason, ErrorCode error
   if (!is_current) return;  // a rebalance has begun meanwhile
   if (error != ErrorCode::kNone) {
     FailSyncs(error, now);
-    PrepareRebalance(now);
+    PrepareRebalance(now, "the assignment could not be stored");
     return;
   }
   SetPhase(GroupPhase::kStable, now);
+  actions_.has_stabilized = true;
   for (GroupMember& member : membership_.members()) {
     const auto assigned = storing_->find(member.id());
     member.assignment = assigned == storing_->end() ? SharedBytes() : assigned->second;
@@ -170,14 +171,16 @@ ErrorCode ClassicGroup::Heartbeat(const GenerationIdentity& caller, Instant now)
 
 LeaveOutcome ClassicGroup::Leave(const std::vector<MemberIdentity>& leaving, Instant now) {
   LeaveOutcome outcome;
-  bool anybody_left = false;
+  const MemberIdentity* left = nullptr;
   for (const MemberIdentity& identity : leaving) {
     const ErrorCode error = LeaveOne(identity);
-    anybody_left |= error == ErrorCode::kNone;
+    if (error == ErrorCode::kNone) left = &identity;
     outcome.result.members.push_back({identity, error});
   }
   // From Empty only ids can have left that nobody had joined with yet.
-  if (anybody_left && phase_ != GroupPhase::kEmpty) MaybeRebalance(now);
+  if (left != nullptr && phase_ != GroupPhase::kEmpty) {
+    MaybeRebalance(now, "member " + left->instance_id.value_or(left->member_id) + " left");
+  }
   outcome.actions = TakeActions();
   return outcome;
 }
@@ -245,7 +248,7 @@ Actions ClassicGroup::GoOn() {
 
 Actions ClassicGroup::BeginAnew(Instant now) {
   Persist(Snapshot(), {});
-  PrepareRebalance(now);
+  PrepareRebalance(now, "the group was downgraded to the classic protocol");
   return TakeActions();
 }
 

@@ -70,6 +70,10 @@ struct Actions {
   std::vector<GroupReply> replies;
   std::vector<GroupPersist> persists;
   std::optional<TimePoint> next_deadline;
+  // For the log.
+  std::string rebalance_reason{};             // empty: none has begun
+  std::vector<std::string> absent_members{};  // removed, since they did not rejoin in time
+  bool has_stabilized = false;
 };
 
 struct LeaveOutcome {
@@ -158,8 +162,8 @@ class ClassicGroup {
   void FinishStaticReturn(const PersistReason& reason, ErrorCode error, Instant now);
 
   // group_rebalance.cc
-  void MaybeRebalance(Instant now);
-  void PrepareRebalance(Instant now);
+  void MaybeRebalance(Instant now, std::string reason);
+  void PrepareRebalance(Instant now, std::string reason);
   void CompleteJoinIfAllJoined(Instant now);
   void CompleteJoin(Instant now);
   void RemoveAbsentMembers();

@@ -120,7 +120,8 @@ void ClassicGroup::JoinKnownMember(JoinRequest request, WaiterId waiter, Instant
     return;
   }
   ParkJoin(member, std::move(request), waiter);
-  MaybeRebalance(now);
+  MaybeRebalance(now, "member " + member.id() +
+                          (unchanged ? ", the leader, rejoined" : " rejoined with other metadata"));
 }
 
 void ClassicGroup::AddMember(const std::string& member_id, JoinRequest request, WaiterId waiter,
@@ -133,7 +134,7 @@ void ClassicGroup::AddMember(const std::string& member_id, JoinRequest request, 
   });
   ParkJoin(member, std::move(request), waiter);
   timers_.SetSession(member_id, now.steady + kNewMemberJoinTimeout);
-  MaybeRebalance(now);
+  MaybeRebalance(now, "member " + member.id() + " joined");
 }
 
 // A static member that was restarted: it knows its instance id but no longer its member id. The
@@ -164,7 +165,7 @@ void ClassicGroup::ReplaceStaticMember(GroupMember& member, const std::string& m
     return;
   }
   // While the leader assigns (CompletingRebalance) it does so for the old id: hence a rebalance.
-  MaybeRebalance(now);
+  MaybeRebalance(now, "static member " + member.id() + " rejoined");
 }
 
 // Stores what the request says and lets it wait. An older request of the same member has been given

@@ -18,16 +18,17 @@ constexpr std::chrono::milliseconds kLeaderWaitMin{1000};
 
 }  // namespace
 
-void ClassicGroup::MaybeRebalance(Instant now) {
+void ClassicGroup::MaybeRebalance(Instant now, std::string reason) {
   if (phase_ == GroupPhase::kPreparingRebalance) {
     CompleteJoinIfAllJoined(now);
   } else {
-    PrepareRebalance(now);
+    PrepareRebalance(now, std::move(reason));
   }
 }
 
 // REQUIRES: not in PreparingRebalance already.
-void ClassicGroup::PrepareRebalance(Instant now) {
+void ClassicGroup::PrepareRebalance(Instant now, std::string reason) {
+  actions_.rebalance_reason = std::move(reason);
   if (phase_ == GroupPhase::kCompletingRebalance) FailSyncs(ErrorCode::kRebalanceInProgress, now);
   storing_.reset();
   timers_.CancelSyncPhase();
@@ -78,6 +79,7 @@ void ClassicGroup::RemoveAbsentMembers() {
     if (!member.join_waiter && !member.is_static()) absent.push_back(member.id());
   }
   for (const std::string& member_id : absent) RemoveMember(*membership_.Find(member_id));
+  actions_.absent_members = std::move(absent);
 }
 
 void ClassicGroup::BeginGeneration(Instant now) {
@@ -117,7 +119,7 @@ void ClassicGroup::SyncPhaseEnded(Instant now) {
   }
   if (silent.empty()) return;
   for (const std::string& member_id : silent) RemoveMember(*membership_.Find(member_id));
-  PrepareRebalance(now);
+  PrepareRebalance(now, "member " + silent.front() + " sent no SyncGroup in time");
 }
 
 void ClassicGroup::SessionEnded(const std::string& member_id, Instant now) {
@@ -131,7 +133,7 @@ void ClassicGroup::SessionEnded(const std::string& member_id, Instant now) {
   // Who waits for our answer cannot send heartbeats; its session starts again with the answer.
   if (!member->is_new && (member->join_waiter || member->sync_waiter)) return;
   RemoveMember(*member);
-  MaybeRebalance(now);
+  MaybeRebalance(now, "the session of member " + member_id + " expired");
 }
 
 // Whatever the member has parked is answered, so that a client that still runs joins anew.

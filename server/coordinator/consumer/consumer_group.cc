@@ -74,10 +74,10 @@ ConsumerHeartbeatResult ConsumerGroup::Advance(const ConsumerHeartbeatRequest& r
   const SubscriptionChange change = Update(member, request);
   MaybeResolve(context);
   const std::int32_t epoch = epoch_.epoch;
-  NoteChanges(change, context);
+  NoteChanges(member, change, context);
   const bool has_other_assignor =
       assignor != nullptr && assignor != &PreferredAssignor(context.settings);
-  if (has_other_assignor && epoch_.epoch == epoch) BumpEpoch(context);
+  if (has_other_assignor && epoch_.epoch == epoch) BumpEpoch(context, "the assignor changed");
   MaybeAssign(context);
   const PartitionsByTopic before = WithoutEpochs(member.current.assigned);
   ReconcileMember(member, request.owned, change, context);
@@ -223,7 +223,7 @@ ConsumerHeartbeatResult ConsumerGroup::Leave(const ConsumerHeartbeatRequest& req
     LeaveForNow(member);
   } else {
     RemoveMember(std::string(member.id));
-    MembersLeft(context);
+    MembersLeft(context, "member " + member_id + " left");
   }
   ConsumerHeartbeatResult result;
   result.member_id = member_id;
@@ -259,9 +259,9 @@ void ConsumerGroup::StopTimers(const std::string& member_id) {
   }
 }
 
-void ConsumerGroup::MembersLeft(const ConsumerGroupContext& context) {
+void ConsumerGroup::MembersLeft(const ConsumerGroupContext& context, std::string reason) {
   DropUnusedRegexes();
-  BumpEpoch(context);
+  BumpEpoch(context, std::move(reason));
   if (!members_.empty()) return;
   // Nobody has to be assigned anything, and who comes next does not wait for the interval.
   target_epoch_ = {.epoch = epoch_.epoch, .assigned_at = 0};
@@ -277,19 +277,22 @@ void ConsumerGroup::RestartSession(const ConsumerGroupMember& member,
 }
 
 ConsumerGroupActions ConsumerGroup::Tick(const ConsumerGroupContext& context) {
-  bool anybody_left = false;
+  std::string reason;
   while (const std::optional<GroupTimer> timer = timers_.PopDue(context.now.steady)) {
     RemoveMember(timer->member);
-    anybody_left = true;
+    const std::string member = "member " + timer->member;
+    reason = timer->kind == GroupTimer::Kind::kSession ? "the session of " + member + " expired"
+                                                       : member + " exceeded its rebalance timeout";
   }
-  if (anybody_left) MembersLeft(context);
+  if (!reason.empty()) MembersLeft(context, std::move(reason));
   return TakeActions();
 }
 
 ConsumerGroupActions ConsumerGroup::TakeActions() {
   return {.changes = std::exchange(changes_, {}),
           .next_deadline = timers_.next(),
-          .resolve = std::exchange(resolve_, {})};
+          .resolve = std::exchange(resolve_, {}),
+          .rebalance_reason = std::exchange(rebalance_reason_, {})};
 }
 
 // --- offsets ---

@@ -52,6 +52,7 @@ struct ConsumerGroupActions {
   // the member sees whose heartbeat this is, whichever members use them.
   std::vector<std::string> resolve;
   TopicSight sees{};
+  std::string rebalance_reason{};  // for the log; empty: the group epoch has not changed
 };
 
 struct ConsumerHeartbeatOutcome {
@@ -170,7 +171,7 @@ class ConsumerGroup {
   void RestartSession(const ConsumerGroupMember& member, const ConsumerGroupContext& context);
   void LeaveForNow(ConsumerGroupMember& member);
   void RemoveMember(const std::string& member_id);
-  void MembersLeft(const ConsumerGroupContext& context);
+  void MembersLeft(const ConsumerGroupContext& context, std::string reason);
   ConsumerGroupActions TakeActions();
 
   // consumer_group_classic.cc
@@ -190,8 +191,9 @@ class ConsumerGroup {
   void MaybeResolve(const ConsumerGroupContext& context);
 
   // consumer_group_target.cc
-  void NoteChanges(SubscriptionChange change, const ConsumerGroupContext& context);
-  void BumpEpoch(const ConsumerGroupContext& context);
+  void NoteChanges(const ConsumerGroupMember& member, SubscriptionChange change,
+                   const ConsumerGroupContext& context);
+  void BumpEpoch(const ConsumerGroupContext& context, std::string reason);
   void MaybeAssign(const ConsumerGroupContext& context);
   void Assign(const ConsumerGroupContext& context);
   const Assignor& PreferredAssignor(const ConsumerGroupSettings& settings) const;
@@ -203,6 +205,7 @@ class ConsumerGroup {
                                     const GroupTopics& topics) const;
 
   ConsumerGroupMembers members_;
+  std::string rebalance_reason_;  // until TakeActions
   ConsumerGroupEpoch epoch_ = ConsumerGroupSnapshot().epoch;
   ConsumerTargetEpoch target_epoch_ = ConsumerGroupSnapshot().target_epoch;
   bool resolving_ = false;                      // the shell is at it

@@ -52,7 +52,7 @@ JoinResult ConsumerGroup::AnswerClassicJoin(const JoinRequest& request,
 
   ConsumerGroupMember& member = FindOrAddClassic(request);
   const SubscriptionChange change = UpdateClassic(member, request, *subscription);
-  NoteChanges(change, context);
+  NoteChanges(member, change, context);
   MaybeAssign(context);
   ReconcileMember(member, OwnedPartitions(*subscription, context.topics), change, context);
   RestartSession(member, context);
@@ -166,7 +166,7 @@ ClassicBeatOutcome ConsumerGroup::BeatClassic(const GenerationIdentity& caller,
     if (IsAllClassic()) {
       // No heartbeat of the consumer protocol has the group assigned anew. Kafka leaves it at that,
       // and what a member had that is gone is read by nobody.
-      NoteChanges(SubscriptionChange::kNone, context);
+      NoteChanges(member, SubscriptionChange::kNone, context);
       MaybeAssign(context);
     }
     if (HasNewsFor(member)) {
@@ -227,7 +227,7 @@ ClassicLeaveOutcome ConsumerGroup::LeaveClassic(const std::vector<MemberIdentity
     outcome.result.members.push_back({identity, error});
   }
   for (const std::string& member_id : left) RemoveMember(member_id);
-  if (!left.empty()) MembersLeft(context);
+  if (!left.empty()) MembersLeft(context, "member " + left.front() + " left");
   outcome.actions = TakeActions();
   return outcome;
 }

@@ -72,7 +72,7 @@ ConsumerGroupActions ConsumerGroup::Resolved(ResolvedRegexes resolved,
     // the names of all topics would be written every ten seconds.
     if (is_new || stands_for_others) changes_.insert({Key::Kind::kRegex, regex});
   }
-  if (has_changed) BumpEpoch(context);
+  if (has_changed) BumpEpoch(context, "a subscribed pattern matches other topics");
   return TakeActions();
 }
 

@@ -47,16 +47,23 @@ SharedList<Uuid> ConsumerGroup::SubscribedTopics(const ConsumerGroupMember& memb
   return ids;
 }
 
-void ConsumerGroup::NoteChanges(SubscriptionChange change, const ConsumerGroupContext& context) {
+void ConsumerGroup::NoteChanges(const ConsumerGroupMember& member, SubscriptionChange change,
+                                const ConsumerGroupContext& context) {
   const auto has_new_topics = [&] {
     return topics_version_ != context.topics.version() &&
            members_.subscriptions().MetadataHash(context.topics) != epoch_.metadata_hash;
   };
-  if (change == SubscriptionChange::kChanged || has_new_topics()) BumpEpoch(context);
+  if (change == SubscriptionChange::kChanged) {
+    const bool is_new = member.current.member_epoch == kJoinEpoch;
+    BumpEpoch(context, "member " + member.id + (is_new ? " joined" : " changed its subscription"));
+  } else if (has_new_topics()) {
+    BumpEpoch(context, "the subscribed topics changed");
+  }
   topics_version_ = context.topics.version();
 }
 
-void ConsumerGroup::BumpEpoch(const ConsumerGroupContext& context) {
+void ConsumerGroup::BumpEpoch(const ConsumerGroupContext& context, std::string reason) {
+  rebalance_reason_ = std::move(reason);
   ++epoch_.epoch;
   epoch_.metadata_hash = members_.subscriptions().MetadataHash(context.topics);
   topics_version_ = context.topics.version();
