@@ -57,7 +57,7 @@ FOLDERS = {
     "server/fetch": "replication partitions counters dispatch <boost/asio>",
     "server/replication": "peers partitions quota config loops image <boost/asio>",
     "server/cluster": "peers metadata security quota config loops image <boost/asio>",
-    "server/peers": "net security config <boost/asio>",
+    "server/peers": "net security config image <boost/asio>",
     "server/net": "counters dispatch security quota config loops <boost/asio> <openssl>",
     "server/partitions": "counters authorizer config loops image <boost/asio>",
     "server/counters": "dispatch",

@@ -25,9 +25,10 @@ constexpr std::chrono::seconds kServingMax{30};
 // Names of connections begin as those of Java brokers do: logs and metrics of either kind show who
 // speaks.
 PeerOptions OptionsFor(const BrokerConfig& config, const std::string& purpose,
-                       const SecureConnection& secure) {
+                       const SecureConnection& secure, const std::string& cluster_id = "") {
   return {.client_id = "broker-" + std::to_string(config.node_id.value()) + "-" + purpose,
-          .secure = secure};
+          .secure = secure,
+          .cluster_id = cluster_id};
 }
 
 // Key stores and logins are replaced at run time: each connection begins by the settings of then.
@@ -60,7 +61,8 @@ Result<std::unique_ptr<ClusterNode>> ClusterNode::Join(const Parts& parts) {
                            .listeners = parts.listeners,
                            .peers = OptionsFor(parts.config, "to-controller", ways.to_controllers),
                            .clean_epoch = parts.clean_epoch,
-                           .standstill = parts.standstill}));
+                           .standstill = parts.standstill,
+                           .to_brokers = OptionsFor(parts.config, "cluster-id", ways.to_brokers)}));
   TakeCleanStop(parts.config.log_dirs);  // the registration has another epoch now
   return std::unique_ptr<ClusterNode>(new ClusterNode(parts, std::move(member), ways));
 }
@@ -96,19 +98,22 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
                    .metadata = *member_,
                    .self = config_.node_id,
                    .broker_epoch = [this] { return member_->broker_epoch(); }}),
-      peers_({.metadata = *member_,
-              .listener = config_.inter_broker_listener,
-              .options = OptionsFor(config_, "transactions", ways.to_brokers)}),
+      peers_(
+          {.metadata = *member_,
+           .listener = config_.inter_broker_listener,
+           .options = OptionsFor(config_, "transactions", ways.to_brokers, member_->cluster_id())}),
       marker_peers_({.metadata = *member_,
                      .listener = config_.inter_broker_listener,
-                     .options = OptionsFor(config_, "transaction-markers", ways.to_brokers)}),
+                     .options = OptionsFor(config_, "transaction-markers", ways.to_brokers,
+                                           member_->cluster_id())}),
       transaction_calls_(peers_, marker_peers_, config_.transaction_wait_max),
-      replication_({.config = config_,
-                    .metadata = *member_,
-                    .quorum = member_->quorum(),
-                    .broker_epoch = [this] { return member_->broker_epoch(); },
-                    .to_controllers = OptionsFor(config_, "in-sync-replicas", ways.to_controllers),
-                    .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers)}) {}
+      replication_(
+          {.config = config_,
+           .metadata = *member_,
+           .quorum = member_->quorum(),
+           .broker_epoch = [this] { return member_->broker_epoch(); },
+           .to_controllers = OptionsFor(config_, "in-sync-replicas", ways.to_controllers),
+           .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers, member_->cluster_id())}) {}
 
 void ClusterNode::DropLeft(engine::Engine& engine) {
   const std::set<Uuid> left_behind = TopicsLeftBehind(engine.metadata_log());

@@ -7,9 +7,12 @@
 #include <glog/logging.h>
 #include <pthread.h>
 
+#include "protocol/messages/metadata.h"
 #include "server/cluster/node_identity.h"
 #include "server/cluster/registration_request.h"
 #include "server/config/log_dirs.h"
+#include "server/image/broker_address.h"
+#include "server/metadata/node_properties.h"
 
 // A broker's way into a cluster:
 //
@@ -50,13 +53,14 @@ bool MayPass(const Error& error) {
 ClusterMember::ClusterMember(Parts parts)
     : parts_(std::move(parts)),
       config_(*parts_.config.quorum),
-      quorum_(config_.servers, parts_.peers),
+      quorum_(config_.servers, parts_.peers, config_.voters),
       follower_(quorum_, parts_.peers, parts_.config),
       kept_(parts_.log) {}
 
 Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
   std::unique_ptr<ClusterMember> member(new ClusterMember(std::move(parts)));
   GNEISS_RETURN_IF_ERROR(member->FindQuorum());
+  if (member->cluster_id_.empty()) GNEISS_RETURN_IF_ERROR(member->AskBrokersForClusterId());
   const Parts& own = member->parts_;
   if (!own.admit) {
     GNEISS_RETURN_IF_ERROR(CheckOwner(own.log, member->cluster_id_, own.config.node_id));
@@ -81,7 +85,11 @@ ClusterMember::~ClusterMember() { Stop(); }
 
 Status ClusterMember::FindQuorum() {
   const TimePoint deadline = Clock::System().Now() + config_.registration_timeout;
+  const Result<std::string> stored = parts_.log.GetProperty(kClusterIdProperty);
+  const bool is_member = !parts_.admit && stored && parts_.log.GetProperty(kNodeIdProperty);
+  quorum_.set_cluster_id(is_member ? *stored : parts_.config.first_cluster_id);
   auto found = quorum_.Find(std::min(deadline, Clock::System().Now() + kSilentSearch));
+  if (const auto theirs = quorum_.foreign_cluster()) return RefuseForeignCluster(*theirs);
   if (!found && found.error().code == Errc::kTimedOut) {
     LOG(INFO) << "cluster: waiting for the controllers: " << found.error().detail;
     found = quorum_.Find(deadline);
@@ -99,6 +107,41 @@ Status ClusterMember::FindQuorum() {
   }
   cluster_id_ = quorum_.cluster_id();
   return {};
+}
+
+Status ClusterMember::RefuseForeignCluster(const std::string& theirs) const {
+  const std::string name = theirs.empty() ? "another cluster" : theirs;
+  if (!parts_.admit) GNEISS_RETURN_IF_ERROR(CheckOwner(parts_.log, name, parts_.config.node_id));
+  return Fail(Errc::kInvalidArgument, "the given cluster id is " + quorum_.cluster_id() +
+                                          ", but the controllers are those of " + name +
+                                          ": correct it, or controller.quorum.bootstrap.servers");
+}
+
+// The controllers check the id with the next fetch, and with the registration.
+Status ClusterMember::AskBrokersForClusterId() {
+  GNEISS_RETURN_IF_ERROR(ReadUpTo(Offset(0)));
+  const MetadataImagePtr present = image();
+  PeerOptions options = parts_.to_brokers;
+  options.timeout = kPollMax;
+  protocol::MetadataRequest request;
+  request.topics.emplace();  // none
+  for (const auto& [id, broker] : present->brokers()) {
+    const auto address = FindBrokerAddress(*present, id, parts_.config.inter_broker_listener);
+    if (broker.fenced || !address) continue;
+    const auto connection = PeerConnection::Open(*address, options);
+    if (!connection) continue;
+    const auto response = (*connection)->Call<protocol::MetadataResponse>(request);
+    if (!response || !response->cluster_id) continue;
+    cluster_id_ = *response->cluster_id;
+    quorum_.set_cluster_id(cluster_id_);
+    return {};
+  }
+  return Fail(
+      Errc::kInvalidArgument,
+      "the cluster id is not known: no other broker responds, and the controllers report it only "
+      "to "
+      "a user with Alter on the cluster. Add --cluster_id=ID to this first start, with the id "
+      "that the controllers were formatted with");
 }
 
 Status ClusterMember::ReadUpTo(Offset offset) {

@@ -49,6 +49,7 @@ class ClusterMember final : public MetadataSource {
     // are sentences for an operator.
     std::function<Status(const std::string& cluster_id, const MetadataImage& image)> admit =
         nullptr;
+    PeerOptions to_brokers{};  // for the cluster id, where the controllers do not report it
   };
 
   // Finds the quorum, registers this broker and reads the metadata up to its registration. Blocks,
@@ -99,6 +100,8 @@ class ClusterMember final : public MetadataSource {
   explicit ClusterMember(Parts parts);
 
   Status FindQuorum();
+  Status RefuseForeignCluster(const std::string& theirs) const;
+  Status AskBrokersForClusterId();
   // Polls until the image has all that is committed, and what is at `offset`.
   Status ReadUpTo(Offset offset);
   Status Register();

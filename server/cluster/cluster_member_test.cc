@@ -13,6 +13,8 @@
 #include <gtest/gtest.h>
 
 #include "protocol/messages/assign_replicas_to_dirs.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/metadata.h"
 #include "protocol/messages/unregister_broker.h"
 #include "server/metadata/local_controller.h"
 #include "server/testing/fake_quorum.h"
@@ -79,6 +81,20 @@ class ClusterMemberTest : public ::testing::Test {
                                 .log = log_,
                                 .listeners = {{"PLAINTEXT", {}, "127.0.0.1", 4711}},
                                 .clean_epoch = clean_epoch});
+  }
+  // The controller advertises this port, or refuses DescribeCluster.
+  void Advertise(std::uint16_t port, ErrorCode error = ErrorCode::kNone) {
+    quorum_.node().On<protocol::DescribeClusterRequest, protocol::DescribeClusterResponse>(
+        [port, error](const auto&, auto) {
+          protocol::DescribeClusterResponse response;
+          response.error_code = ToWire(error);
+          response.cluster_id = FakeQuorum::kClusterId;
+          auto& self = response.brokers.emplace_back();
+          response.controller_id = self.broker_id = FakeQuorum::kNodeId;
+          self.host = "127.0.0.1";
+          self.port = port;
+          return response;
+        });
   }
   std::string Refusal() {
     const auto joined = Join();
@@ -210,6 +226,49 @@ TEST_F(ClusterMemberTest, ALastRunThatHasDiedIsReported) {
   EXPECT_EQ(reports, 0);
   EXPECT_TRUE(Join().has_value());
   EXPECT_EQ(reports, 1);
+}
+
+TEST_F(ClusterMemberTest, AVotersAddressWinsOverTheAdvertisedOne) {
+  const testing::FakeNode advertised;
+  Advertise(advertised.port());
+  config_.quorum->voters[BrokerId(FakeQuorum::kNodeId)] = quorum_.address();
+  EXPECT_EQ(Refusal(), "joined");
+  EXPECT_EQ(advertised.calls(protocol::ApiVersionsRequest::kApiKey), 0U);
+}
+
+TEST_F(ClusterMemberTest, AControllerWhoseAdvertisedAddressFailsIsReachedByTheBootstrapOne) {
+  const testing::FakeNode advertised;  // closes every connection
+  Advertise(advertised.port());
+  config_.quorum->registration_timeout = FakeQuorum::kPatience;
+  EXPECT_EQ(Refusal(), "joined");
+}
+
+TEST_F(ClusterMemberTest, WithClusterActionAloneTheFirstBrokerNeedsTheClusterIdOnce) {
+  Advertise(0, ErrorCode::kClusterAuthorizationFailed);
+  EXPECT_THAT(Refusal(), HasSubstr("--cluster_id"));
+  config_.first_cluster_id = "mistyped";
+  EXPECT_THAT(Refusal(), HasSubstr("the given cluster id is mistyped"));
+  config_.first_cluster_id = FakeQuorum::kClusterId;
+  EXPECT_EQ(Refusal(), "joined");
+  config_.first_cluster_id.clear();
+  EXPECT_EQ(Refusal(), "joined");
+}
+
+TEST_F(ClusterMemberTest, WithClusterActionAloneTheClusterIdComesFromAnotherBroker) {
+  Advertise(0, ErrorCode::kClusterAuthorizationFailed);
+  testing::FakeNode other;
+  other.On<protocol::MetadataRequest, protocol::MetadataResponse>([](const auto&, auto) {
+    protocol::MetadataResponse response;
+    response.cluster_id = FakeQuorum::kClusterId;
+    return response;
+  });
+  config_.inter_broker_listener = "PLAINTEXT";
+  protocol::RegisterBrokerRecord registered;
+  registered.fenced = false;
+  registered.end_points.push_back({"PLAINTEXT", "127.0.0.1", other.port(), 0});
+  quorum_.Write({registered});
+  ASSERT_EQ(Refusal(), "joined");
+  EXPECT_EQ(quorum_.registrations().at(0).cluster_id, FakeQuorum::kClusterId);
 }
 
 TEST_F(ClusterMemberTest, AControllersIdIsRefused) {

@@ -121,6 +121,7 @@ Result<PeerConnection*> PeerCalls::Peer::Connect() {
   address_ = address;
   PeerOptions options = parts_.options;
   options.timeout = std::min<std::chrono::milliseconds>(options.timeout, limits::kPeerConnectMax);
+  options.node_id = id_;
   options.is_in_vain = [this] { return IsGone(); };
   GNEISS_ASSIGN_OR_RETURN(std::unique_ptr<PeerConnection> connection,
                           PeerConnection::Open(address, options));

@@ -11,6 +11,7 @@
 #include "protocol/error_codes.h"
 #include "server/cluster/metadata_batches.h"
 #include "server/image/metadata_records.h"
+#include "server/peers/quorum_calls.h"
 
 namespace gneiss::server {
 namespace {
@@ -29,13 +30,6 @@ constexpr milliseconds kSilenceMax{3000};
 // Until records are committed, which takes a round among the controllers; until one of them leads.
 constexpr milliseconds kCommitPause{2};
 constexpr milliseconds kElectionPause{50};
-
-// The id of the one topic that has no record of its own.
-Uuid TopicId() {
-  Uuid id;
-  id.bytes.back() = 1;
-  return id;
-}
 
 // Somebody has to permit it; other codes may be of the moment.
 std::unexpected<Error> RefusedWith(std::int16_t error_code) {
@@ -85,25 +79,21 @@ Result<MetadataImagePtr> QuorumFollower::Poll(milliseconds time_max) {
 }
 
 FetchRequest QuorumFollower::MakeRequest() const {
-  FetchRequest request;
-  if (std::string id = quorum_.cluster_id(); !id.empty()) request.cluster_id = std::move(id);
+  FetchRequest request = MetadataFetch(quorum_.cluster_id());
   request.replica_state.replica_id = broker_.node_id.value();
   request.max_wait_ms = static_cast<std::int32_t>(kWaitMax.count());
   request.max_bytes = kAnswerBytesMax;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = kMetadataTopic;
-  topic.topic_id = TopicId();
-  auto& log = topic.partitions.emplace_back();
+  auto& log = request.topics.front().partitions.front();
   log.current_leader_epoch = leader_epoch_.value();
   log.fetch_offset = next_.value();
   log.last_fetched_epoch = last_epoch_.value();
-  log.log_start_offset = 0;
   log.high_watermark = high_watermark_.value();
   return request;
 }
 
 Status QuorumFollower::Take(const FetchResponse& response) {
   caught_up_ = false;  // until an answer says so
+  if (response.error_code == ToWire(ErrorCode::kInconsistentClusterId)) channel_.Disconnect();
   if (response.error_code != 0) return RefusedWith(response.error_code);
   if (response.responses.empty() || response.responses.front().partitions.empty()) {
     return Fail(Errc::kMalformed, "a controller's answer lacks the metadata log");
@@ -213,7 +203,8 @@ Status QuorumFollower::LoadSnapshot(const FetchResponse::SnapshotId& id) {
 Result<std::optional<FetchSnapshotResponse::PartitionSnapshot>> QuorumFollower::FetchPiece(
     const FetchResponse::SnapshotId& id, std::int64_t position) {
   FetchSnapshotRequest request;
-  request.cluster_id = quorum_.cluster_id();
+  if (std::string known = quorum_.cluster_id(); !known.empty())
+    request.cluster_id = std::move(known);
   request.replica_id = broker_.node_id.value();
   request.max_bytes = kAnswerBytesMax;
   auto& topic = request.topics.emplace_back();

@@ -41,6 +41,8 @@ DEFINE_string(
     "run on a throw-away copy of this snapshot or stopped broker's directory, made by hard "
     "links and removed at the end");
 DEFINE_string(scratch_dir, "", "with --from: where the copy is made; default: beside the original");
+DEFINE_string(cluster_id, "",
+              "the cluster id of a new data directory; default: the controllers', or a random one");
 DEFINE_bool(join, false,
             "take the data of a broker that ran alone into the cluster of --config, and go on as "
             "its member");
@@ -75,7 +77,7 @@ const std::vector<CommandInfo>& Commands() {
        kRun,
        "[run] [FILE.properties]  start a broker",
        {"data_dir", "listeners", "config", "set", "add_scram", "http_address", "event_loops",
-        "from", "scratch_dir", "join", "standalone", "as_kafka", "print_api_table"}},
+        "from", "scratch_dir", "cluster_id", "join", "standalone", "as_kafka", "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
@@ -324,6 +326,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
                             ContainerUsers(variables, line.properties));
     std::ranges::move(users, std::back_inserter(line.scram_users));
   }
+  if (!FLAGS_cluster_id.empty()) line.first_cluster_id = FLAGS_cluster_id;
   OverrideListeners(settings, line);
   for (const auto& [name, value] : settings) line.properties[name] = value;
   if (line.command == CommandLine::Command::kRun) TellWhereDataIs(line.properties);

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -45,8 +46,9 @@ enum class GroupMigrationPolicy { kDisabled, kUpgrade, kDowngrade, kBidirectiona
 
 // How a member of a cluster works with the controllers, who decide for it.
 struct QuorumConfig {
-  std::vector<HostPort> servers;  // at least one
-  std::string listener_name;      // theirs; its settings are those of our connections
+  std::vector<HostPort> servers;        // at least one
+  std::map<BrokerId, HostPort> voters;  // of a static quorum
+  std::string listener_name;            // theirs; its settings are those of our connections
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;
   std::chrono::milliseconds heartbeat_interval{2000};
   std::chrono::milliseconds session_timeout{9000};  // the controllers' own counts

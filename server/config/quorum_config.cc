@@ -48,6 +48,7 @@ Status ReadServers(const Properties& properties, BrokerId self, QuorumConfig& qu
                           "node " + std::to_string(self.value()) +
                               " is a controller there, so this broker needs another node.id");
     }
+    quorum.voters[BrokerId(*id)] = *server;
     // As in Kafka the voters count only when no server is named.
     if (servers.empty()) quorum.servers.push_back(std::move(*server));
   }

@@ -4,13 +4,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "protocol/error_codes.h"
+#include <glog/logging.h>
+
+#include "server/base/text.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr std::chrono::milliseconds kPause{50};  // an election takes some hundred
-constexpr std::int8_t kControllers = 2;          // DescribeCluster's EndpointType
+constexpr std::size_t kUnreachableMax = 16;
 
 // A server that does not answer must not keep us from the others.
 constexpr std::chrono::milliseconds kPatience{2000};
@@ -20,18 +22,16 @@ PeerOptions Impatient(PeerOptions options) {
   return options;
 }
 
-Result<protocol::DescribeClusterResponse> AskForControllers(const HostPort& server,
-                                                            const PeerOptions& options) {
-  GNEISS_ASSIGN_OR_RETURN(const auto connection, PeerConnection::Open(server, Impatient(options)));
-  protocol::DescribeClusterRequest request;
-  request.endpoint_type = kControllers;
-  return connection->Call<protocol::DescribeClusterResponse>(request);
+bool HasAddress(const std::vector<HostPort>& addresses, const HostPort& address) {
+  return std::ranges::find(addresses, address) != addresses.end();
 }
 
-auto FindServer(std::vector<HostPort>& servers, const HostPort& server) {
-  return std::ranges::find_if(servers, [&server](const HostPort& known) {
-    return known.host == server.host && known.port == server.port;
-  });
+Status CheckView(const QuorumView& view) {
+  if (view.is_foreign) return Fail(Errc::kInvalidArgument, "it belongs to another cluster");
+  if (!view.is_denied) return {};
+  return Fail(
+      Errc::kInvalidArgument,
+      "CLUSTER_AUTHORIZATION_FAILED: this broker's user needs ClusterAction on the cluster");
 }
 
 }  // namespace
@@ -43,7 +43,9 @@ Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
       if (const std::optional<Found> present = known()) return *present;
       answer = Ask(server);
       if (answer) {
-        Note(*answer);
+        const MutexLock lock(mutex_);
+        found_ = *answer;
+        changed_.NotifyAll();
         return answer;
       }
       answer.error().detail =
@@ -59,30 +61,62 @@ Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
 }
 
 Result<ActiveController::Found> ActiveController::Ask(const HostPort& server) {
-  Result<protocol::DescribeClusterResponse> answer = AskForControllers(server, options_);
-  if (answer) return TakeIn(*answer);
+  const auto connection = PeerConnection::Open(server, Impatient(options_));
+  Result<QuorumView> view = std::unexpected(connection ? Error() : connection.error());
+  if (connection) view = View(**connection);
+  {
+    const std::string address = HostAndPort(server.host, server.port);
+    const MutexLock lock(mutex_);
+    if (!view || !view->is_foreign) {
+      foreign_.erase(address);
+    } else if (foreign_.emplace(address, view->cluster_id).second) {
+      LOG(WARNING) << "ignoring a controller of another cluster address=" << address
+                   << " cluster_id=" << Quotable(view->cluster_id);
+    }
+    if (!view || view->is_foreign) PutLast(server);  // whoever asks next need not wait for it, too
+  }
+  GNEISS_RETURN_IF_ERROR(view);
+  GNEISS_RETURN_IF_ERROR(CheckView(*view));
+  GNEISS_ASSIGN_OR_RETURN(const Found found, TakeIn(std::move(*view)));
+  if (found.address == server || !IsUnreachable(found.address)) return found;
+  // Behind a port mapping a controller may advertise an address that brokers cannot reach.
+  if (IsQuorumLeader(**connection, cluster_id())) return Found{found.id, server};
   const MutexLock lock(mutex_);
-  PutLast(server);  // whoever asks next need not wait for it, too
-  return std::unexpected(std::move(answer.error()));
+  PutLast(server);  // the next search asks another
+  return found;
 }
 
-Result<ActiveController::Found> ActiveController::TakeIn(
-    const protocol::DescribeClusterResponse& answer) {
-  const auto error = protocol::ErrorCodeFromWire(answer.error_code);
-  if (error != protocol::ErrorCode::kNone) {
-    return Fail(Errc::kInvalidArgument,
-                std::string(ToString(error)) + " " + answer.error_message.value_or(""));
+Result<QuorumView> ActiveController::View(PeerConnection& connection) {
+  if (may_describe_) {
+    Result<QuorumView> view = DescribeControllers(connection, cluster_id());
+    if (!view || !view->is_denied) return view;
   }
+  Result<QuorumView> view = FetchQuorumLeader(connection, cluster_id());
+  if (view && CheckView(*view)) may_describe_ = false;  // or the controllers log each denial
+  return view;
+}
+
+Status ActiveController::Verify(PeerConnection& connection) {
+  GNEISS_ASSIGN_OR_RETURN(const QuorumView view, View(connection));
+  return CheckView(view);
+}
+
+Result<ActiveController::Found> ActiveController::TakeIn(QuorumView view) {
+  for (const auto& [id, address] : voters_) view.addresses[id] = address;
   const MutexLock lock(mutex_);
-  if (cluster_id_.empty()) cluster_id_ = answer.cluster_id;
+  if (cluster_id_.empty()) cluster_id_ = view.cluster_id;
   std::optional<Found> found;
-  for (const auto& node : answer.brokers) {
-    const HostPort address{node.host, static_cast<std::uint16_t>(node.port)};
-    if (FindServer(servers_, address) == servers_.end()) servers_.push_back(address);
-    ids_.insert(BrokerId(node.broker_id));
-    if (node.broker_id == answer.controller_id) found = {BrokerId(node.broker_id), address};
+  std::vector<HostPort> named = bootstrap_;
+  for (const auto& [id, address] : view.addresses) {
+    if (!HasAddress(servers_, address)) servers_.push_back(address);
+    named.push_back(address);
+    ids_.insert(id);
+    if (id == view.leader) found = {id, address};
   }
   if (!found) return Fail(Errc::kNotFound, "it knows of no active controller");
+  if (may_describe_) {
+    std::erase_if(servers_, [&named](const HostPort& known) { return !HasAddress(named, known); });
+  }
   // The others name one that has died until they have missed it for a while.
   if (found->id == forgotten_ && Clock::System().Now() < forgotten_at_ + kPause) {
     return Fail(Errc::kNotFound, "the active controller that it names has not answered");
@@ -91,7 +125,7 @@ Result<ActiveController::Found> ActiveController::TakeIn(
 }
 
 void ActiveController::PutLast(const HostPort& server) {
-  const auto place = FindServer(servers_, server);
+  const auto place = std::ranges::find(servers_, server);
   if (place != servers_.end()) std::rotate(place, place + 1, servers_.end());
 }
 
@@ -118,7 +152,8 @@ std::optional<ActiveController::Found> ActiveController::known() const {
 
 void ActiveController::Note(const Found& found) {
   const MutexLock lock(mutex_);
-  found_ = found;
+  const auto voter = voters_.find(found.id);
+  found_ = {found.id, voter == voters_.end() ? found.address : voter->second};
   changed_.NotifyAll();
 }
 
@@ -129,6 +164,24 @@ void ActiveController::Forget(BrokerId id) {
   found_.reset();
   forgotten_ = id;
   forgotten_at_ = Clock::System().Now();
+}
+
+void ActiveController::NoteUnreachable(const Found& found) {
+  Forget(found.id);
+  const MutexLock lock(mutex_);
+  if (HasAddress(unreachable_, found.address)) return;
+  if (unreachable_.size() == kUnreachableMax) unreachable_.erase(unreachable_.begin());
+  unreachable_.push_back(found.address);
+}
+
+void ActiveController::NoteReachable(const Found& found) {
+  const MutexLock lock(mutex_);
+  std::erase(unreachable_, found.address);
+}
+
+bool ActiveController::IsUnreachable(const HostPort& address) const {
+  const MutexLock lock(mutex_);
+  return HasAddress(unreachable_, address);
 }
 
 bool ActiveController::LeadsAnother(BrokerId id) const {
@@ -144,6 +197,17 @@ bool ActiveController::IsController(BrokerId id) const {
 std::string ActiveController::cluster_id() const {
   const MutexLock lock(mutex_);
   return cluster_id_;
+}
+
+void ActiveController::set_cluster_id(std::string id) {
+  const MutexLock lock(mutex_);
+  cluster_id_ = std::move(id);
+}
+
+std::optional<std::string> ActiveController::foreign_cluster() const {
+  const MutexLock lock(mutex_);
+  if (foreign_.size() < servers_.size()) return std::nullopt;
+  return foreign_.begin()->second;
 }
 
 std::vector<HostPort> ActiveController::servers() const {

@@ -26,11 +26,15 @@ Result<PeerConnection*> ControllerChannel::Connect(TimePoint deadline) {
     options.is_in_vain = [&quorum = quorum_, id = found.id] { return quorum.LeadsAnother(id); };
     Result<std::unique_ptr<PeerConnection>> opened = PeerConnection::Open(found.address, options);
     if (opened) {
+      if (Status ours = quorum_.Verify(**opened); !ours) opened = std::unexpected(ours.error());
+    }
+    if (opened) {
+      quorum_.NoteReachable(found);
       (*opened)->set_timeout(options_.timeout);
       const MutexLock lock(mutex_);
       connection_ = std::move(*opened);
     } else {
-      quorum_.Forget(found.id);
+      quorum_.NoteUnreachable(found);
       if (Clock::System().Now() >= deadline) return std::unexpected(std::move(opened.error()));
     }
   }

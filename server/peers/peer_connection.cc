@@ -16,6 +16,7 @@ namespace {
 
 // Every node of a cluster that has a KRaft quorum serves it.
 constexpr std::int16_t kApiVersionsVersion = 3;
+constexpr std::int16_t kApiVersionsWithIdentity = 5;
 // So long a call waits before it is asked whether it is in vain, and between two times.
 constexpr std::chrono::milliseconds kDoubtAfter{1000};
 constexpr std::chrono::milliseconds kDoubtInterval{100};
@@ -39,7 +40,20 @@ Result<std::unique_ptr<PeerConnection>> PeerConnection::Open(const HostPort& add
   GNEISS_ASSIGN_OR_RETURN(
       connection->versions_,
       connection->Exchange<protocol::ApiVersionsResponse>(request, kApiVersionsVersion));
-  const auto error = protocol::ErrorCodeFromWire(connection->versions_.error_code);
+  auto error = protocol::ErrorCodeFromWire(connection->versions_.error_code);
+  if (!options.cluster_id.empty() && options.node_id >= BrokerId(0) &&
+      connection->VersionOf<protocol::ApiVersionsRequest>().value_or(0) >=
+          kApiVersionsWithIdentity) {
+    request.cluster_id = options.cluster_id;
+    request.node_id = options.node_id.value();
+    GNEISS_ASSIGN_OR_RETURN(const auto checked,
+                            connection->Call<protocol::ApiVersionsResponse>(request));
+    error = protocol::ErrorCodeFromWire(checked.error_code);
+  }
+  if (error == protocol::ErrorCode::kRebootstrapRequired) {
+    return Fail(Errc::kNotFound, HostAndPort(address.host, address.port) + " is not broker " +
+                                     std::to_string(options.node_id.value()) + " of this cluster");
+  }
   if (error != protocol::ErrorCode::kNone) {
     return Fail(Errc::kUnsupportedVersion,
                 HostAndPort(address.host, address.port) +

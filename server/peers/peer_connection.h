@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "protocol/base/clock.h"
+#include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/messages/api_versions.h"
 #include "server/base/address_text.h"
@@ -35,6 +36,10 @@ struct PeerOptions {
   // Asked again and again while an answer takes longer than a second. True ends the call: the other
   // side will not answer, or has nothing to say any more.
   std::function<bool()> is_in_vain{};
+  // The broker that is meant, if both are set. One that serves ApiVersions 5 (Kafka 4.4) refuses
+  // the connection if it is another (KIP-1242).
+  std::string cluster_id{};
+  BrokerId node_id{-1};
 };
 
 // PeerConnection is a connection to another node of the cluster: one call at a time, each in the

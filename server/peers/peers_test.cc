@@ -11,11 +11,13 @@
 
 #include "protocol/messages/allocate_producer_ids.h"
 #include "protocol/messages/describe_cluster.h"
+#include "server/dispatch/broker.h"
 #include "server/peers/active_controller.h"
 #include "server/peers/controller_channel.h"
 #include "server/peers/peer_connection.h"
 #include "server/testing/fake_node.h"
 #include "server/testing/gate.h"
+#include "server/testing/in_process_broker.h"
 
 namespace gneiss::server {
 namespace {
@@ -41,11 +43,11 @@ class QuorumTest : public ::testing::Test {
   QuorumTest() {
     for (int id = 0; id < 2; ++id) {
       nodes_[id].On<DescribeClusterRequest, DescribeClusterResponse>(
-          [this](const DescribeClusterRequest& request, std::int16_t) {
+          [this, id](const DescribeClusterRequest& request, std::int16_t) {
             EXPECT_EQ(request.endpoint_type, 2);
             DescribeClusterResponse response;
-            response.cluster_id = "c";
-            response.controller_id = active_;
+            response.cluster_id = id == foreign_ ? "another" : "c";
+            response.controller_id = id == foreign_ ? id : active_.load();
             for (int node = 0; node < 2; ++node) {
               auto& described = response.brokers.emplace_back();
               described.broker_id = node;
@@ -58,7 +60,8 @@ class QuorumTest : public ::testing::Test {
           [this, id](const auto&, std::int16_t) -> std::optional<AllocateProducerIdsResponse> {
             if (breaks_.exchange(false)) return std::nullopt;
             AllocateProducerIdsResponse response;
-            if (id != active_) response.error_code = ToWire(protocol::ErrorCode::kNotController);
+            if (id != active_ && id != foreign_)
+              response.error_code = ToWire(protocol::ErrorCode::kNotController);
             response.producer_id_start = id;
             return response;
           });
@@ -74,6 +77,7 @@ class QuorumTest : public ::testing::Test {
   }
 
   std::atomic<int> active_ = 1;
+  std::atomic<int> foreign_ = -1;     // the active controller of another cluster has its address
   std::atomic<bool> breaks_ = false;  // the next call, after it was received
   FakeNode nodes_[2];
   ActiveController quorum_{{nodes_[0].address()}, {}};
@@ -112,6 +116,21 @@ TEST_F(QuorumTest, ACallIsRepeatedAfterALostConnectionUnlessItMustNotBe) {
   breaks_ = true;
   EXPECT_FALSE(Allocate(ControllerChannel::Repeat::kNo).has_value());
   EXPECT_EQ(Allocate(ControllerChannel::Repeat::kNo).value(), 1);
+}
+
+TEST_F(QuorumTest, NoCallGoesToAControllerOfAnotherClusterAtAKnownAddress) {
+  EXPECT_EQ(Allocate().value(), 1);
+  foreign_ = 0;
+  channel_.Disconnect();
+  EXPECT_EQ(Allocate().value(), 1);
+}
+
+TEST_F(QuorumTest, NoCallGoesToAControllerOfAnotherClusterAtTheActiveOnesAddress) {
+  EXPECT_EQ(Allocate().value(), 1);
+  foreign_ = 1;
+  active_ = 0;
+  nodes_[1].CloseConnections();
+  EXPECT_EQ(Allocate().value(), 0);
 }
 
 // The bootstrap server alone may be gone: the others were named before.
@@ -225,6 +244,19 @@ TEST(PeerConnectionTest, ALoginThatEndsIsRenewedBeforeTheNextCall) {
   while (answer) answer = call();
   EXPECT_EQ(answer.error().detail, "another password");
   EXPECT_EQ(renewals, 2);
+}
+
+// Transaction markers name topics, not their ids: another cluster would write them.
+TEST(PeerConnectionTest, AnotherBrokerAtTheAddressIsRefused) {
+  testing::InProcessBroker broker;
+  const auto opens = [&](const std::string& cluster, int node) {
+    return PeerConnection::Open({"127.0.0.1", broker.port()},
+                                {.cluster_id = cluster, .node_id = BrokerId(node)})
+        .has_value();
+  };
+  EXPECT_TRUE(opens(broker.broker().cluster_id(), 1));
+  EXPECT_FALSE(opens(broker.broker().cluster_id(), 2));
+  EXPECT_FALSE(opens("another", 1));
 }
 
 TEST(PeerConnectionTest, TheHighestCommonVersionIsUsed) {

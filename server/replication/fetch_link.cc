@@ -174,6 +174,7 @@ bool FetchLink::Connect() {
   const Result<HostPort> address = options_.address();
   if (!address) return Lose(address.error()), false;
   PeerOptions peer = options_.peer;
+  peer.node_id = options_.leader;
   peer.timeout = std::min(peer.timeout, kConnectMax);
   Result<std::unique_ptr<PeerConnection>> opened = PeerConnection::Open(*address, peer);
   if (!opened) return Lose(opened.error()), false;

@@ -133,6 +133,11 @@ void FakeQuorum::TakeSnapshot() {
 
 FetchResponse FakeQuorum::Answer(const FetchRequest& request) {
   const FetchRequest::FetchPartition& wanted = request.topics.at(0).partitions.at(0);
+  if (request.cluster_id.value_or(kClusterId) != kClusterId) {
+    FetchResponse refused;
+    refused.error_code = ToWire(ErrorCode::kInconsistentClusterId);
+    return refused;
+  }
   const Offset from(wanted.fetch_offset);
   const TimePoint deadline = Clock::System().Now() + std::chrono::milliseconds(request.max_wait_ms);
   const MutexLock lock(mutex_);
@@ -150,6 +155,7 @@ FetchResponse FakeQuorum::Answer(const FetchRequest& request) {
   log.records.emplace();
   if (wanted.current_leader_epoch != epoch_) {
     log.error_code = ToWire(ErrorCode::kFencedLeaderEpoch);
+    response.node_endpoints.push_back({kNodeId, address().host, address().port, std::nullopt});
   } else if (from < log_start_) {
     log.snapshot_id = {log_start_.value(), epoch_};
   } else if (from > end_) {
