@@ -74,7 +74,7 @@ Status BrokerLifecycle::Register(LastRun last_run) {
     if (!std::exchange(waits, true)) {
       LOG(INFO) << "cluster: waiting to be registered"
                 << (code == ErrorCode::kDuplicateBrokerRegistration
-                        ? ": the session of this node's last run has not ended"
+                        ? ": this node.id has a session, of its last run or of another broker"
                         : "")
                 << " answer=" << ToString(code);
     }

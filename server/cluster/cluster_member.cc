@@ -8,6 +8,7 @@
 #include <pthread.h>
 
 #include "protocol/messages/metadata.h"
+#include "server/cluster/last_run.h"
 #include "server/cluster/node_identity.h"
 #include "server/cluster/registration_request.h"
 #include "server/config/log_dirs.h"
@@ -168,27 +169,26 @@ Status ClusterMember::ReadUpTo(Offset offset) {
 Status ClusterMember::Register() {
   protocol::BrokerRegistrationRequest request = DescribeSelf(parts_.config, parts_.listeners);
   request.cluster_id = cluster_id_;
-  request.incarnation_id = Uuid::Random();
+  const Uuid incarnation = Uuid::Random();
+  request.incarnation_id = incarnation;
   request.log_dirs = directory_ids_;
   request.previous_broker_epoch = parts_.clean_epoch.value_or(-1);
   lifecycle_ = std::make_unique<BrokerLifecycle>(quorum_, parts_.peers, config_, std::move(request),
                                                  [this] { return ReportForHeartbeat(); });
   GNEISS_RETURN_IF_ERROR(lifecycle_->Register(FindLastRun()));
   lifecycle_->Start();
+  RecordRun(parts_.log, parts_.config, incarnation);
   return {};
 }
 
-// Nobody but this process has the data directory by now, so who has registered with its ids is
-// dead: another broker of the same node.id has others. One that has stopped in order has left its
-// proof to the registration that the controllers have, and its leaderships to others.
+// After a controlled shutdown the registration must stay: the clean-shutdown marker refers to it.
 BrokerLifecycle::LastRun ClusterMember::FindLastRun() const {
   const MetadataImagePtr present = image();
   const auto known = present->brokers().find(parts_.config.node_id);
   if (parts_.clean_epoch || known == present->brokers().end()) return LastRun::kMayLive;
-  const std::vector<Uuid>& directories = known->second.log_dirs;
-  const bool was_here =
-      std::ranges::find_first_of(directories, directory_ids_) != directories.end();
-  return was_here ? LastRun::kHasDied : LastRun::kMayLive;
+  return IsProvablyDead(parts_.log, parts_.config, known->second.incarnation_id)
+             ? LastRun::kHasDied
+             : LastRun::kMayLive;
 }
 
 BrokerLifecycle::Report ClusterMember::ReportForHeartbeat() const {

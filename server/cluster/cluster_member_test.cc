@@ -12,6 +12,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "engine/testing/temp_dir.h"
 #include "protocol/messages/assign_replicas_to_dirs.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/metadata.h"
@@ -209,6 +210,8 @@ TEST_F(ClusterMemberTest, ADirectoryOfABrokerAloneIsRefusedAndTheOtherWayRound) 
 // Who has the directory of the last run knows that it has died. Of any other broker nobody may say
 // so, nor of one that has left a proof to its registration.
 TEST_F(ClusterMemberTest, ALastRunThatHasDiedIsReported) {
+  const engine::testing::TempDir original, backup;
+  config_.log_dirs = {original.path()};
   ASSERT_TRUE(Join());
   std::atomic<int> reports = 0;
   quorum_.node().On<protocol::UnregisterBrokerRequest, protocol::UnregisterBrokerResponse>(
@@ -223,6 +226,9 @@ TEST_F(ClusterMemberTest, ALastRunThatHasDiedIsReported) {
   ASSERT_FALSE(refused.has_value());
   EXPECT_THAT(refused.error().detail, HasSubstr("another broker of this id is running"));
   EXPECT_FALSE(Join(41).has_value());
+  config_.log_dirs = {backup.path()};  // with the same metadata database, so the same ids
+  EXPECT_THAT(Refusal(), HasSubstr("another broker of this id is running"));
+  config_.log_dirs = {original.path()};
   EXPECT_EQ(reports, 0);
   EXPECT_TRUE(Join().has_value());
   EXPECT_EQ(reports, 1);

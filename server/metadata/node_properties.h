@@ -14,5 +14,7 @@ inline constexpr const char* kDirectoryIdsProperty = "directory.ids";
 // Likewise: what is on the disks and not this node's by the cluster's metadata
 // (server/cluster/stray_partitions.h).
 inline constexpr const char* kStrayTopicsProperty = "stray.topics";
+// Likewise: where the last registered incarnation ran (server/cluster/last_run.h).
+inline constexpr const char* kLastRunProperty = "last.run";
 
 }  // namespace gneiss::server
