@@ -113,7 +113,13 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
            .quorum = member_->quorum(),
            .broker_epoch = [this] { return member_->broker_epoch(); },
            .to_controllers = OptionsFor(config_, "in-sync-replicas", ways.to_controllers),
-           .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers, member_->cluster_id())}) {}
+           .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers, member_->cluster_id())}),
+      recovery_({.config = config_,
+                 .metadata = *member_,
+                 .quorum = member_->quorum(),
+                 .to_controllers = OptionsFor(config_, "recovery", ways.to_controllers),
+                 .to_brokers =
+                     OptionsFor(config_, "recovery", ways.to_brokers, member_->cluster_id())}) {}
 
 void ClusterNode::DropLeft(engine::Engine& engine) {
   const std::set<Uuid> left_behind = TopicsLeftBehind(engine.metadata_log());
@@ -138,7 +144,8 @@ void ClusterNode::Watch(engine::Engine& engine, const PartitionTable& partitions
                   .changes =
                       [this, &engine] {
                         stores_.Look(engine.StoreHealths(), Clock::System().Now());
-                        return stores_.changes() + engine.places().move_stats().finished;
+                        return stores_.changes() + recovery_.changes() +
+                               engine.places().move_stats().finished;
                       },
                   .fail = [&engine] { return engine.FailedLogDirs(); }});
 }
@@ -146,6 +153,7 @@ void ClusterNode::Watch(engine::Engine& engine, const PartitionTable& partitions
 std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
     const engine::Engine& engine, const PartitionTable& partitions, const TopicImage& topic,
     PartitionId id) const {
+  if (recovery_.WithholdsDirectory(topic, id)) return DirectoryReports::LocalReplica();
   const PartitionPtr replica = partitions.FindReplica(topic.name, id);
   if (replica == nullptr) {
     if (!partitions.IsOffline(topic.name, id)) return std::nullopt;
@@ -159,6 +167,7 @@ std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
 
 void ClusterNode::Start() {
   controller_.Start();  // the last to follow the metadata: its answers say that all others know
+  recovery_.Start();
   member_->Start();
   if (!member_->WaitUntilServing(kServingMax)) {
     LOG(WARNING) << "the controllers do not let this broker serve yet";
@@ -168,6 +177,7 @@ void ClusterNode::Start() {
 void ClusterNode::Stop() {
   if (std::exchange(stopped_, true)) return;
   member_->Stop();  // first: whoever looks for a controller gives up
+  recovery_.Stop();
   replication_.Stop();
   peers_.Stop();
   marker_peers_.Stop();

@@ -17,6 +17,7 @@
 #include "server/cluster/forwarding_controller.h"
 #include "server/cluster/peer_calls.h"
 #include "server/cluster/store_watch.h"
+#include "server/cluster/unclean_recovery.h"
 #include "server/config/broker_config.h"
 #include "server/loops/standstill.h"
 #include "server/partitions/partition_table.h"
@@ -95,6 +96,7 @@ class ClusterNode {
   PeerCalls marker_peers_;  // of transaction_calls_
   TransactionCalls transaction_calls_;
   Replication replication_;
+  UncleanRecovery recovery_;
   bool stopped_ = false;
   bool lacks_most_ = false;  // set before Start
 };

@@ -297,6 +297,13 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   return config;
 }
 
+bool AllowsUncleanElection(const BrokerConfig& broker, const MetadataImage& image,
+                           const std::string& topic) {
+  const Layers layers(broker, image);
+  const TopicValues values(layers, image.Configs(ConfigResourceType::kTopic, topic));
+  return ConfigBoolean(values.Text("unclean.leader.election.enable"));
+}
+
 std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
                                               const MetadataImage& image,
                                               const ConfigMap& overrides) {

@@ -63,6 +63,10 @@ std::optional<std::string> BrokerSettingIfGiven(const BrokerConfig& broker,
 TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& image,
                                const ConfigMap& overrides);
 
+// The topic's unclean.leader.election.enable. A value in the controllers' own files is not known.
+bool AllowsUncleanElection(const BrokerConfig& broker, const MetadataImage& image,
+                           const std::string& topic);
+
 // Every topic key, sorted by name, as DescribeConfigs answers them.
 std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
                                               const MetadataImage& image,

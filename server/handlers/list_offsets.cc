@@ -39,7 +39,8 @@ constexpr std::int64_t kEarliestPendingUpload = -6;
 
 constexpr std::int16_t kFirstVersionWithLeaderEpochs = 4;
 constexpr std::int16_t kFirstVersionWithOffsetNotAvailable = 5;
-constexpr std::int32_t kConsumer = -1;  // ReplicaId; others see the whole log
+constexpr std::int32_t kConsumer = -1;    // ReplicaId; others see the whole log
+constexpr std::int32_t kAnyReplica = -2;  // Kafka's debugging ReplicaId, which followers serve too
 
 bool IsTimestampKnown(std::int64_t timestamp, std::int16_t version) {
   if (timestamp >= kEarliest) return true;
@@ -113,6 +114,13 @@ void AnswerMark(Offset offset, LeaderEpoch epoch, OffsetAnswer& answer) {
   answer.leader_epoch = epoch.value();
 }
 
+// Unlike Kafka's, a follower reports the epoch of its last record: UncleanRecovery compares logs by
+// it.
+LeaderEpoch EpochOfLatest(const Partition& partition, Offset end) {
+  if (partition.leads) return partition.leader_epoch;
+  return end > Offset(0) ? partition.log->EpochAt(end - 1) : kNoLeaderEpoch;
+}
+
 // PartitionQuery answers one partition, or leaves a Search behind.
 class PartitionQuery {
  public:
@@ -128,8 +136,10 @@ class PartitionQuery {
       answer.error_code = ToWire(error);
       return std::nullopt;
     }
-    const PartitionLookup found =
-        finder_.FindInEpoch(topic, id, LeaderEpoch(asked.current_leader_epoch));
+    PartitionLookup found = finder_.FindInEpoch(topic, id, LeaderEpoch(asked.current_leader_epoch));
+    if (found.error == ErrorCode::kNotLeaderOrFollower && request_.replica_id == kAnyReplica) {
+      found = finder_.FindReplica(topic, id);
+    }
     if (found.error != ErrorCode::kNone) {
       answer.error_code = ToWire(found.error);
       return std::nullopt;
@@ -156,7 +166,7 @@ class PartitionQuery {
           answer.error_code = ToWire(error_if_late);
           return std::nullopt;
         }
-        AnswerMark(upper_bound, partition->leader_epoch, answer);
+        AnswerMark(upper_bound, EpochOfLatest(*partition, upper_bound), answer);
         return std::nullopt;
       case kEarliest:
       case kEarliestLocal:

@@ -13,6 +13,9 @@ namespace gneiss::server {
 // let such a replica lead (KIP-858).
 inline constexpr Uuid kLostDirectory{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}};
 
+// Whether this id stands for a state (migrating, unassigned, lost), and not for a directory.
+inline bool IsReservedDirectory(const Uuid& directory) { return directory <= kLostDirectory; }
+
 // Where the controllers have a replica; zero: they were not told, or there is none.
 Uuid DirectoryOf(const PartitionImage& partition, BrokerId replica);
 inline bool IsLost(const PartitionImage& partition, BrokerId replica) {

@@ -57,6 +57,17 @@ class FakeMetadata final : public MetadataSource {
     Apply({broker});
   }
 
+  // An unfenced broker with one log directory, whose new id is returned.
+  Uuid RegisterWithNewDisk(std::int32_t id) {
+    protocol::RegisterBrokerRecord broker;
+    broker.broker_id = id;
+    broker.broker_epoch = next_.value();
+    broker.fenced = false;
+    broker.log_dirs = {Uuid::Random()};
+    Apply({broker});
+    return broker.log_dirs.front();
+  }
+
   // `leaders`: of its partitions, which have no other replica.
   void AddTopic(const std::string& name, const std::vector<std::int32_t>& leaders) {
     protocol::TopicRecord topic;

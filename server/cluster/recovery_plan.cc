@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/recovery_plan.h"
+
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "server/image/lost_replicas.h"
+
+namespace gneiss::server {
+
+bool HasReplacedDirectory(const MetadataImage& image, const PartitionImage& partition,
+                          BrokerId replica) {
+  const Uuid directory = DirectoryOf(partition, replica);
+  const auto broker = image.brokers().find(replica);
+  if (IsReservedDirectory(directory) || broker == image.brokers().end()) return false;
+  const std::vector<Uuid>& registered = broker->second.log_dirs;
+  return std::ranges::find(registered, directory) == registered.end();
+}
+
+bool IsUnfenced(const MetadataImage& image, BrokerId broker) {
+  const auto found = image.brokers().find(broker);
+  return found != image.brokers().end() && !found->second.fenced &&
+         !found->second.in_controlled_shutdown;
+}
+
+std::optional<BrokerId> AwaitedInVain(const MetadataImage& image, const PartitionImage& partition) {
+  if (partition.leader >= BrokerId(0)) return std::nullopt;
+  const std::vector<BrokerId>& awaited = !partition.isr.empty() ? partition.isr
+                                         : !partition.eligible_leader_replicas.empty()
+                                             ? partition.eligible_leader_replicas
+                                             : partition.last_known_elr;
+  const auto is_replaced = [&](BrokerId id) { return HasReplacedDirectory(image, partition, id); };
+  if (awaited.empty() || !std::ranges::all_of(awaited, is_replaced)) return std::nullopt;
+  return awaited.front();
+}
+
+bool IsElectable(const MetadataImage& image, const PartitionImage& partition, BrokerId replica) {
+  return IsUnfenced(image, replica) && !IsLost(partition, replica) &&
+         !HasReplacedDirectory(image, partition, replica);
+}
+
+BrokerId LongestLog(const MetadataImage& image, const PartitionImage& partition,
+                    std::span<const ReplicaLogEnd> logs) {
+  const bool has_epochs = std::ranges::all_of(logs, [](const ReplicaLogEnd& log) {
+    return log.last_epoch.has_value() || log.end == Offset(0);
+  });
+  const auto rank = [&](const ReplicaLogEnd& log) {
+    return std::tuple(has_epochs ? log.last_epoch.value_or(kNoLeaderEpoch) : kNoLeaderEpoch,
+                      log.end, IsElectable(image, partition, log.replica));
+  };
+  return std::ranges::max_element(logs, {}, rank)->replica;
+}
+
+}  // namespace gneiss::server
