@@ -112,6 +112,7 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
            .metadata = *member_,
            .quorum = member_->quorum(),
            .broker_epoch = [this] { return member_->broker_epoch(); },
+           .distrusts_leader = std::bind_front(&ClusterMember::DistrustsLeader, member_.get()),
            .to_controllers = OptionsFor(config_, "in-sync-replicas", ways.to_controllers),
            .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers, member_->cluster_id())}),
       recovery_({.config = config_,

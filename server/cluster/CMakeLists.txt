@@ -12,6 +12,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/node_identity.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_calls.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/peer_directories.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_follower.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/recovery_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/registration_request.cc
@@ -21,7 +22,7 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(cluster_test
   SOURCES broker_lifecycle_test.cc clean_stop_test.cc cluster_member_test.cc directory_reports_test.cc
-          kept_image_test.cc quorum_follower_test.cc recovery_plan_test.cc
+          kept_image_test.cc peer_directories_test.cc quorum_follower_test.cc recovery_plan_test.cc
           store_watch_test.cc stray_partitions_test.cc
   DEPS gneiss_server_testing)
 

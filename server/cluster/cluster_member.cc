@@ -11,6 +11,7 @@
 #include "server/cluster/last_run.h"
 #include "server/cluster/node_identity.h"
 #include "server/cluster/registration_request.h"
+#include "server/config/effective_config.h"
 #include "server/config/log_dirs.h"
 #include "server/image/broker_address.h"
 #include "server/metadata/node_properties.h"
@@ -56,6 +57,7 @@ ClusterMember::ClusterMember(Parts parts)
       config_(*parts_.config.quorum),
       quorum_(config_.servers, parts_.peers, config_.voters),
       follower_(quorum_, parts_.peers, parts_.config),
+      peer_directories_(parts_.log, parts_.config.node_id),
       kept_(parts_.log) {}
 
 Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
@@ -214,6 +216,15 @@ std::vector<Uuid> ClusterMember::IdsOf(const std::vector<bool>& marked) const {
   return ids;
 }
 
+bool ClusterMember::DistrustsLeader(const TopicPartition& tp, BrokerId leader) const {
+  const MetadataImagePtr present = image();
+  const auto topic = present->FindTopic(tp.topic);
+  const auto index = static_cast<std::size_t>(tp.partition.value());
+  if (topic == nullptr || index >= topic->partitions.size()) return false;
+  return peer_directories_.IsInNewDirectory(topic->partitions[index], leader) &&
+         !AllowsUncleanElection(parts_.config, *present, tp.topic);
+}
+
 void ClusterMember::Watch(Directories directories) {
   const MutexLock lock(image_mutex_);
   directories_ = std::make_shared<const Directories>(std::move(directories));
@@ -259,6 +270,7 @@ void ClusterMember::Run() {
 void ClusterMember::KeepImages() {
   ::pthread_setname_np(::pthread_self(), "kept-metadata");
   while (true) {
+    peer_directories_.Update(*image());
     kept_.Note(image(), Clock::System().Now());
     const MutexLock lock(stop_mutex_);
     if (!stopping_) stop_.WaitFor(stop_mutex_, kKeepInterval);

@@ -18,6 +18,7 @@
 #include "server/cluster/broker_lifecycle.h"
 #include "server/cluster/directory_reports.h"
 #include "server/cluster/kept_image.h"
+#include "server/cluster/peer_directories.h"
 #include "server/cluster/quorum_follower.h"
 #include "server/config/broker_config.h"
 #include "server/image/metadata_source.h"
@@ -64,6 +65,10 @@ class ClusterMember final : public MetadataSource {
   std::int64_t broker_epoch() const { return lifecycle_->epoch(); }          // of the registration
   const std::vector<Uuid>& directory_ids() const { return directory_ids_; }  // as log.dirs
   ActiveController& quorum() { return quorum_; }
+
+  // Whether this follower must keep committed records that its leader lacks: the leader has come
+  // back with another disk, and nobody has accepted a loss.
+  bool DistrustsLeader(const TopicPartition& tp, BrokerId leader) const;
 
   // Whether the metadata that were read before Start tell of the removal of this topic.
   bool IsRemoved(const Uuid& topic_id) const { return removed_topics_.contains(topic_id); }
@@ -126,6 +131,7 @@ class ClusterMember final : public MetadataSource {
   std::unique_ptr<DirectoryReports> directory_reports_;
   std::unordered_set<Uuid> removed_topics_;  // complete before Start, as are the subscribers
   std::vector<Subscriber> subscribers_;
+  PeerDirectories peer_directories_;
   KeptImage kept_;                      // of the keeping thread
   Trouble trouble_ = Trouble::kNone;    // of the applying thread
   std::string why_unreadable_;          // likewise

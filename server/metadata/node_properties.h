@@ -16,5 +16,7 @@ inline constexpr const char* kDirectoryIdsProperty = "directory.ids";
 inline constexpr const char* kStrayTopicsProperty = "stray.topics";
 // Likewise: where the last registered incarnation ran (server/cluster/last_run.h).
 inline constexpr const char* kLastRunProperty = "last.run";
+// Likewise: the log directories of other brokers (server/cluster/peer_directories.h).
+inline constexpr const char* kPeerDirectoriesProperty = "peer.directories";
 
 }  // namespace gneiss::server

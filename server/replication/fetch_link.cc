@@ -353,6 +353,10 @@ void FetchLink::TakeAnswer(const PartitionKey& key, const LeaderAnswer& answer) 
 void FetchLink::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
   engine::PartitionLog& log = *slot.partition->log;
   const LeaderEpoch epoch = slot.state.epoch();
+  if (RefusesTruncation(slot, work)) {
+    slot.state.Worked(Fail(Errc::kInvalidArgument, "the truncation is refused"), Now());
+    return GoOn(key, slot);
+  }
   if (!work.problem.empty()) {
     LOG_EVERY_T(WARNING, 10) << "cannot follow for the moment partition=" << slot.partition->tp
                              << " leader=" << options_.leader << " why=\"" << work.problem << '"';
@@ -384,6 +388,25 @@ void FetchLink::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
       break;
   }
   GoOn(key, slot);
+}
+
+bool FetchLink::RefusesTruncation(const Slot& slot, const LogWork& work) const {
+  if (work.kind != LogWork::Kind::kTruncate && work.kind != LogWork::Kind::kRestart) return false;
+  const engine::LogOffsets own = slot.partition->log->offsets();
+  // After a crash the high watermark is some seconds old, and that of a new partition still 0.
+  const bool loses_committed = work.to < own.high_watermark || work.to == Offset(0);
+  if (!loses_committed || !options_.distrusts_leader ||
+      !options_.distrusts_leader(slot.partition->tp, options_.leader)) {
+    return false;
+  }
+  LOG_EVERY_T(ERROR, 10)
+      << "refusing to truncate committed records for a leader that has lost its log directory "
+         "partition="
+      << slot.partition->tp << " leader=" << options_.leader << " to=" << work.to
+      << " log_end=" << own.log_end
+      << ". To keep them, stop that broker and run kafka-leader-election --election-type unclean. "
+         "To give them up, set the topic's unclean.leader.election.enable=true";
+  return true;
 }
 
 void FetchLink::ReportCut(const Slot& slot, const LogWork& work) {

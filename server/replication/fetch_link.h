@@ -39,6 +39,9 @@ namespace gneiss::server {
 // Threads: Follow, Forget, LetGo and BeginStop any; the rest is done on a thread of the link's own.
 class FetchLink {
  public:
+  // Asked before committed records are truncated; true keeps them. Empty: never.
+  using DistrustsLeader = std::function<bool(const TopicPartition&, BrokerId leader)>;
+
   struct Options {
     BrokerId leader{-1};
     BrokerId own_id{-1};
@@ -49,6 +52,7 @@ class FetchLink {
     // A leader that has nothing to wait for is silent for so long at most, as far as we know.
     std::chrono::milliseconds patience{};
     ReplicationThrottle* throttle = nullptr;  // outlives the link; null: there is none
+    DistrustsLeader distrusts_leader{};
     // A partition that was to go is at rest. On the link's thread.
     std::function<void(const PartitionKey&, const FollowProgress*)> has_let_go{};
   };
@@ -113,6 +117,7 @@ class FetchLink {
 
   // Has the log do what the state has said.
   void Perform(const PartitionKey& key, Slot& slot, LogWork work);
+  bool RefusesTruncation(const Slot& slot, const LogWork& work) const;
   void ReportCut(const Slot& slot, const LogWork& work);
   // Sees to it that the partition is asked for again, or why not.
   void GoOn(const PartitionKey& key, Slot& slot);

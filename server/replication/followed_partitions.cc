@@ -98,6 +98,7 @@ std::unique_ptr<FetchLink> FollowedPartitions::MakeLink(BrokerId leader, int num
       .peer = std::move(peer),
       .patience = options_.patience,
       .throttle = options_.throttle,
+      .distrusts_leader = options_.distrusts_leader,
       .has_let_go = [this](const PartitionKey& key,
                            const FollowProgress* progress) { GoOn(key, progress); }});
 }

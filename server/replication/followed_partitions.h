@@ -47,6 +47,7 @@ class FollowedPartitions {
     PeerOptions peer{};
     std::chrono::milliseconds patience{4000};  // as that of each link
     ReplicationThrottle* throttle = nullptr;   // outlives the links; null: there is none
+    FetchLink::DistrustsLeader distrusts_leader{};
   };
 
   explicit FollowedPartitions(Options options) : options_(std::move(options)) {}

@@ -32,7 +32,8 @@ Replication::Replication(const Parts& parts)
                    BrokerId id) { return FindBrokerAddress(*metadata.image(), id, listener); },
            .settings = parts.config.replica_fetch,
            .peer = parts.to_brokers,
-           .throttle = &fetched_}) {}
+           .throttle = &fetched_,
+           .distrusts_leader = parts.distrusts_leader}) {}
 
 std::shared_ptr<ReplicaSet> Replication::Lead(const Partition& partition,
                                               const PartitionImage& image) {

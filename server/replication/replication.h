@@ -29,6 +29,7 @@ class Replication final : public ReplicaRoles {
     MetadataSource& metadata;
     ActiveController& quorum;
     std::function<std::int64_t()> broker_epoch;  // of our registration
+    FetchLink::DistrustsLeader distrusts_leader{};
     PeerOptions to_controllers{};
     PeerOptions to_brokers{};
   };
