@@ -27,6 +27,7 @@
 #include "server/config/replication_limits.h"
 #include "server/dispatch/api_table.h"
 #include "server/metadata/log_replay.h"
+#include "server/metrics/cluster_metrics.h"
 #include "server/metrics/process_metrics.h"
 #include "server/replication/replica_set.h"
 
@@ -409,7 +410,15 @@ PageSources BrokerImpl::Sources() {
 std::string BrokerImpl::MetricsText() const {
   MetricFamilies families;
   AddProcessMetrics(families);
-  if (data_is_open_) metrics_->AddTo(families);
+  if (data_is_open_) {
+    metrics_->AddTo(families);
+    ControllerContact contact;
+    if (cluster_ != nullptr) {
+      contact = {.is_fenced = !cluster_->member().is_serving(),
+                 .is_connected = cluster_->member().is_heard()};
+    }
+    AddClusterMetrics(*metadata_->image(), config_.node_id, contact, families);
+  }
   std::string text = families.Text();
   if (data_is_open_) text += telemetry_->MetricsText();
   return text;

@@ -16,6 +16,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_follower.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/recovery_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/registration_request.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/state_change_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/store_watch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/stray_partitions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unclean_recovery.cc)

@@ -11,6 +11,7 @@
 #include "server/cluster/last_run.h"
 #include "server/cluster/node_identity.h"
 #include "server/cluster/registration_request.h"
+#include "server/cluster/state_change_log.h"
 #include "server/config/effective_config.h"
 #include "server/config/log_dirs.h"
 #include "server/image/broker_address.h"
@@ -285,6 +286,7 @@ void ClusterMember::Publish(const MetadataImagePtr& after) {
     const MutexLock lock(image_mutex_);
     image_ = after;
   }
+  LogStateChanges(*before, *after, parts_.config.node_id);
   for (const Subscriber& subscriber : subscribers_) subscriber(*before, *after);
   {
     const MutexLock lock(image_mutex_);

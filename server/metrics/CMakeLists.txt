@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/cluster_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_lag.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/loop_lag.cc

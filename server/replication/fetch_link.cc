@@ -10,6 +10,7 @@
 #include "protocol/base/process_memory.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/gneiss/fetch_write_batches.h"
+#include "server/base/burst_log.h"
 #include "server/replication/log_ends.h"
 
 namespace gneiss::server {
@@ -415,15 +416,15 @@ void FetchLink::ReportCut(const Slot& slot, const LogWork& work) {
     cut_records_.fetch_add(static_cast<std::uint64_t>(own.high_watermark.value() - work.to.value()),
                            std::memory_order_relaxed);
     // After an unclean election, as the operator has allowed it.
-    LOG(ERROR) << "committed records are cut, the new leader does not have them partition="
-               << slot.partition->tp << " leader=" << options_.leader << " from=" << work.to
-               << " high_watermark=" << own.high_watermark << " log_end=" << own.log_end;
+    LOG_BURST(ERROR, "truncating committed records that the leader does not have")
+        << " partition=" << slot.partition->tp << " leader=" << options_.leader
+        << " from=" << work.to << " high_watermark=" << own.high_watermark
+        << " log_end=" << own.log_end;
     return;
   }
-  const bool anew = work.kind == LogWork::Kind::kRestart;
-  LOG(INFO) << (anew ? "log begins anew" : "log is cut")
-            << " to go on with its leader partition=" << slot.partition->tp
-            << " leader=" << options_.leader << " to=" << work.to << " log_end=" << own.log_end;
+  LOG_BURST(INFO, "truncating log to match leader")
+      << " partition=" << slot.partition->tp << " leader=" << options_.leader << " to=" << work.to
+      << " log_end=" << own.log_end;
 }
 
 void FetchLink::GoOn(const PartitionKey& key, Slot& slot) {

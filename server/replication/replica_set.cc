@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replication/replica_set.h"
+#include "server/base/burst_log.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gneiss::server {
@@ -60,6 +62,14 @@ void ReplicaSet::Look(TimePoint now) {
   const Offset log_end = options_.log->offsets().log_end;
   const MutexLock lock(mutex_);
   state_.Look(log_end, now);
+  if (const IsrProposal* proposal = state_.proposal();
+      proposal != nullptr && !proposed_ && !closed_) {
+    for (const BrokerId id : state_.isr()) {
+      if (std::ranges::count(proposal->isr, id, &IsrProposal::Member::id) > 0) continue;
+      LOG_BURST(INFO, "shrinking ISR: a follower lags by more than replica.lag.time.max.ms")
+          << " partition=" << options_.tp << " follower=" << id << " log_end=" << log_end;
+    }
+  }
   Tell();
 }
 

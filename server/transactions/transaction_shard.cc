@@ -6,6 +6,8 @@
 
 #include <glog/logging.h>
 
+#include "server/base/burst_log.h"
+#include "server/base/text.h"
 #include "server/coordinator/common/coordinator_log.h"
 #include "server/transactions/state/transaction_records.h"
 
@@ -197,6 +199,11 @@ void TransactionShard::MakeLocked(Call call, Deliveries& out) {
           LOG_EVERY_T(WARNING, 10)
               << "a producer ends a transaction that is not open id=" << entry->first
               << " state=" << ToString(transaction.state().phase);
+        }
+        if (step.answer.error == ErrorCode::kProducerFenced) {
+          LOG_BURST(INFO, "producer fenced")
+              << " transactional_id=" << Quotable(entry->first)
+              << " current_epoch=" << transaction.state().producer.epoch;
         }
         tell(step.answer);
       }
