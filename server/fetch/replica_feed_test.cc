@@ -245,6 +245,7 @@ TEST_F(ReplicaFeedTest, AReplicaThatIsNotInSyncIsLookedAtAgain) {
   PartitionImage image;
   image.replicas = {BrokerId(1), kFollower};
   image.isr = {BrokerId(1)};
+  image.leader_epoch = epoch_;
   image.partition_epoch = 1;
   partitions_[1]->replicas->Changed(image, 1, now_);
   now_ += std::chrono::seconds(1);

@@ -128,6 +128,7 @@ void FetchLink::TakeIn(LinkMailbox::Mail mail) {
 void FetchLink::TakeInWork(const LinkMailbox::Ticket& ticket, const Status& status) {
   Slot* const slot = Find(ticket);
   if (slot == nullptr) return;
+  CHECK_GT(writing_, 0U);
   --writing_;
   if (slot->round == round_) --awaited_;
   if (!status.has_value()) {
@@ -362,6 +363,9 @@ void FetchLink::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
     LOG_EVERY_T(WARNING, 10) << "cannot follow for the moment partition=" << slot.partition->tp
                              << " leader=" << options_.leader << " why=\"" << work.problem << '"';
   }
+  // A diverged log must not take the leader's high watermark for its own records.
+  CHECK(!work.replicated_to || work.kind == LogWork::Kind::kNone ||
+        work.kind == LogWork::Kind::kAppend);
   if (work.refused) refused_.fetch_add(1, std::memory_order_relaxed);
   if (work.replicated_to) log.ReplicatedTo(epoch, *work.replicated_to);
   if (work.kind != LogWork::Kind::kNone) {

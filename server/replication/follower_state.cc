@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <glog/logging.h>
+
 #include "server/replication/fetched_batches.h"
 
 namespace gneiss::server {
@@ -102,6 +104,8 @@ LogWork FollowerState::CutWhereEpochsPart(const engine::EpochEnd& leader,
 }
 
 LogWork FollowerState::Cut(Offset to, const engine::LogOffsets& own) {
+  CHECK_GE(to, Offset(0));
+  CHECK_LT(to, own.log_end);
   phase_ = Phase::kWriting;
   const bool nothing_stays = to < own.log_start;
   return {.kind = nothing_stays ? LogWork::Kind::kRestart : LogWork::Kind::kTruncate, .to = to};
@@ -110,6 +114,10 @@ LogWork FollowerState::Cut(Offset to, const engine::LogOffsets& own) {
 LogWork FollowerState::EndsTold(Offset log_start, Offset log_end, const engine::PartitionLog& log,
                                 TimePoint now) {
   const engine::LogOffsets own = log.offsets();
+  if (log_start < Offset(0) || log_end < log_start) {
+    return Pause("the leader reports offsets " + Numeral(log_start) + " to " + Numeral(log_end),
+                 now);
+  }
   if (own.log_end > log_end) return Cut(log_end, own);
   if (own.log_end < log_start) {
     phase_ = Phase::kWriting;

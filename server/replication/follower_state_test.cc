@@ -95,6 +95,12 @@ TEST_F(FollowerStateTest, AfterARequestThatCameTooEarlyItAsksAgainSoon) {
   EXPECT_EQ(state_.phase(), Phase::kFetching);
 }
 
+// ListOffsets reports "unknown" as -1, without an error.
+TEST_F(FollowerStateTest, UnknownLeaderOffsetsTruncateNothing) {
+  EXPECT_EQ(state_.EndsTold(Offset(0), kNoOffset, log_, now_).kind, Kind::kNone);
+  EXPECT_EQ(state_.phase(), Phase::kPausing);
+}
+
 TEST_F(FollowerStateTest, CutsWhereTheLeadersEpochEnds) {
   const LogWork work = Diverging(2, 12);
   EXPECT_EQ(work.kind, Kind::kTruncate);

@@ -5,6 +5,8 @@
 #include <functional>
 #include <utility>
 
+#include <glog/logging.h>
+
 namespace gneiss::server {
 namespace {
 
@@ -30,6 +32,7 @@ LeaderState::LeaderState(const Terms& terms, const PartitionImage& image,
 
 void LeaderState::Changed(const PartitionImage& image, std::int32_t min_insync_replicas,
                           TimePoint now) {
+  CHECK_EQ(image.leader_epoch, leader_epoch_) << "progress must not outlive its leader epoch";
   min_insync_replicas_ = min_insync_replicas;
   if (image.partition_epoch < partition_epoch_) return;  // an answer was faster
   Assign(image, now);
@@ -103,6 +106,8 @@ void LeaderState::Join(BrokerId id) {
 }
 
 void LeaderState::Propose(const std::vector<BrokerId>& isr) {
+  // The high watermark would stop waiting for a replica that the first one may have added.
+  CHECK(!proposal_) << "one AlterPartition at a time";
   proposal_ = {.leader_epoch = leader_epoch_, .partition_epoch = partition_epoch_, .isr = {}};
   for (const BrokerId id : isr) {
     const Replica* const replica = Find(id);

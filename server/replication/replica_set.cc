@@ -51,7 +51,9 @@ ErrorCode ReplicaSet::Fetched(const Fetcher& who, const Position& at, TimePoint 
   const ErrorCode error = state_.Fetched(who, at, log_end, now);
   if (error != ErrorCode::kNone) return error;
   if (state_.MayJoin(who.id) && options_.log->HoldAt(leader_epoch_, at.end)) {
+    CHECK_GE(at.end, epoch_start_) << "a replica joins the ISR without all earlier epochs";
     state_.Join(who.id);
+    CHECK_LE(state_.replicated_to(), at.end) << "the high watermark may pass a joining replica";
     told_ = kNoOffset;  // the log has another bound
   }
   Tell();
