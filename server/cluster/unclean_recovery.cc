@@ -103,7 +103,9 @@ void UncleanRecovery::Run() {
 bool UncleanRecovery::HasReplacedReplicas(const MetadataImage& image) const {
   for (const auto& [name, topic] : image.topics()) {
     for (const PartitionImage& partition : topic->partitions) {
-      if (HasReplacedDirectory(image, partition, self_)) return true;
+      if (partition.replicas.size() > 1 && HasReplacedDirectory(image, partition, self_)) {
+        return true;
+      }
     }
   }
   return false;
@@ -151,8 +153,8 @@ void UncleanRecovery::Recover(const MetadataImage& image) {
     offline.longest = LongestLog(image, state, offline.logs);
     if (offline.longest == self_) {
       const MutexLock lock(mutex_);
-      longest_here_[{offline.topic_id, offline.tp.partition}] = state.leader_epoch;
-      ++changes_;
+      LeaderEpoch& found_in = longest_here_[{offline.topic_id, offline.tp.partition}];
+      if (std::exchange(found_in, state.leader_epoch) != state.leader_epoch) ++changes_;
     } else if (AwaitedInVain(image, state) == self_ && IsElectable(image, state, offline.longest) &&
                elections.size() < kElectionsPerRequestMax) {
       elections.push_back(offline);
@@ -195,8 +197,14 @@ Status UncleanRecovery::AddLogEnds(const MetadataImage& image, BrokerId broker,
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
       const auto found = asked.extract({topic.name, PartitionId(partition.partition_index)});
-      if (found.empty() || partition.error_code != 0 || partition.offset < 0) continue;
+      if (found.empty()) continue;
       Offline& offline = *found.mapped();
+      // With several log directories, a lost replica has no log until it can be fetched again.
+      if (broker == self_ &&
+          partition.error_code == ToWire(protocol::ErrorCode::kNotLeaderOrFollower)) {
+        offline.logs.push_back({broker, Offset(0), std::nullopt});
+      }
+      if (partition.error_code != 0 || partition.offset < 0) continue;
       // A Java broker reports the current epoch, in which nobody has led.
       const LeaderEpoch epoch(partition.leader_epoch);
       const bool is_of_a_record = epoch >= LeaderEpoch(0) && epoch < offline.state->leader_epoch;
