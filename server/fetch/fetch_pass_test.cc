@@ -46,6 +46,7 @@ class FetchPassTest : public ::testing::Test {
     auto partition = std::make_shared<Partition>();
     partition->leader_epoch = LeaderEpoch(3);
     partition->log = logs_[i];
+    partition->config = config_;
     if (i < replicas_.size()) partition->replicas = replicas_[i];
     return {&targets_[i], std::move(partition), ErrorCode::kNone};
   }
@@ -73,6 +74,7 @@ class FetchPassTest : public ::testing::Test {
   std::vector<FetchTarget> targets_;
   std::vector<FetchItem> items_;
   ErrorCode error_ = ErrorCode::kNone;  // of the first item
+  const std::shared_ptr<TopicConfig> config_ = std::make_shared<TopicConfig>();
   bool needed_thread_ = false;
   bool must_answer_ = false;
   std::size_t readable_ = 0;
@@ -92,6 +94,13 @@ TEST_F(FetchPassTest, EveryPartitionIsReadUpToItsHighWatermark) {
   EXPECT_EQ(answers[2].view.batches.size(), 1u);
   EXPECT_EQ(readable_, answers[0].view.bytes + answers[2].view.bytes);
   EXPECT_FALSE(must_answer_);
+}
+
+TEST_F(FetchPassTest, AFollowerGetsAtMostSegmentBytesButAlwaysOneBatch) {
+  for (int i = 0; i < 3; ++i) logs_[0]->Put();
+  config_->segment_bytes = 1;
+  EXPECT_EQ(Read()[0].view.batches.size(), 3U);
+  EXPECT_EQ(Read({.bytes_max = kMegabyte, .follower = BrokerId(2)})[0].view.batches.size(), 1U);
 }
 
 // A fetch inside a batch must return the whole batch: returning the next one loses records.

@@ -41,6 +41,7 @@ class ReplicaFeedTest : public ::testing::Test {
     partition->tp = tp;
     partition->leader_epoch = epoch_;
     partition->log = logs_[index];
+    partition->config = std::make_shared<const TopicConfig>();
     partition->replicas = ReplicaSet::Create({.tp = tp,
                                               .topic_id = {},
                                               .log = logs_[index],
