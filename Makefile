@@ -69,7 +69,7 @@ soak: deps-test
 	$(BUILD) build -j $(JOBS)
 	GNEISS_FRESH_SEEDS=10 GTEST_FILTER='*SimulationTest.*' \
 	  ctest --test-dir build -j $(JOBS) --verbose --no-tests=error -L simulation
-	COMPAT_SECONDS=$(SOAK_SECONDS) COMPAT_WORK_DIR=$(CURDIR)/build/compat \
+	COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_SECONDS=$(SOAK_SECONDS) COMPAT_WORK_DIR=$(CURDIR)/build/compat \
 	  COMPAT_BROKER=$(CURDIR)/build/bin/gneiss compat-tests/cluster/run.sh test_trouble
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"

@@ -51,6 +51,8 @@ compat_suite(exactly-once 100 LONG)
 compat_suite(streams 150 LONG)
 compat_suite(crash 40 LONG)
 compat_suite(cluster 700 LONG)
+compat_suite(cluster 350 LONG PART operations ARGUMENTS test_operations test_secured
+  ENVIRONMENT COMPAT_IPV6=1)
 compat_suite(migrate 250 LONG)
 compat_suite(security 150 LONG)
 compat_suite(containers 400 LONG)

@@ -7,10 +7,12 @@
 Brokers have the ids 1, 2..., controllers 3001, 3002... Nothing outlives the process that made it.
 """
 
+import functools
 import itertools
 import os
 import pathlib
 import random
+import shutil
 import socket
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -42,9 +44,12 @@ class Cluster:
         controllers: int = 3,
         settings: Mapping[str, object] = nodes.USUAL,
         controller_settings: Mapping[str, object] = nodes.USUAL,
+        cluster_id: str = CLUSTER_ID,
     ) -> None:
         """`settings`: of the brokers, besides those of all tests. Nodes start on the data that
-        `folder` has in node-ID/data."""
+        `folder` has in node-ID/data. With COMPAT_IPV6=1 those with odd ids are on [::1]."""
+        self._cluster_id = cluster_id
+        self._held_ports: list[socket.socket] = []
         self.folder = folder
         self._settings = settings
         self.network = Network()
@@ -54,12 +59,12 @@ class Cluster:
         self._hosts = "127.%d.%d." % tuple(random.SystemRandom().choices(range(1, 255), k=2))
         self._numbers = itertools.count(1)
         places = [self.place(FIRST_CONTROLLER + i) for i in range(controllers)]
-        self._quorum = ",".join(place.relay for place in places)
+        self.quorum = ",".join(place.relay for place in places)
         self.controllers = {
-            place.node: nodes.controller(place, self._quorum, controller_settings)
+            place.node: nodes.controller(place, self.quorum, controller_settings)
             for place in places
         }
-        nodes.format_controllers(places, CLUSTER_ID)
+        nodes.format_controllers(places, cluster_id)
         for kind in kinds:
             self.add(kind)
 
@@ -89,15 +94,34 @@ class Cluster:
         for node in self.everyone():
             node.kill()
         self.network.close()
+        for held in self._held_ports:
+            held.close()
 
-    def add(self, kind: str) -> Node:
+    def add(self, kind: str, settings: Mapping[str, object] = nodes.USUAL) -> Node:
         """A further broker, which is not started yet."""
         place = self.place(len(self.brokers) + 1)
         if kind == "java":
-            nodes.format_broker(place, CLUSTER_ID)
-        broker = nodes.BROKERS[kind](place, self._quorum, self._settings)
+            nodes.format_broker(place, self._cluster_id)
+        broker = nodes.BROKERS[kind](place, self.quorum, {**self._settings, **settings})
         self.brokers[place.node] = broker
         return broker
+
+    def replace_disk(self, broker: Node) -> None:
+        """By an empty one. REQUIRES: the broker is down."""
+        data = broker.place.folder / "data"
+        is_java = not any(data.glob("store-*")) and (data / "meta.properties").exists()
+        shutil.rmtree(data)
+        if is_java:
+            nodes.format_broker(broker.place, self._cluster_id)
+
+    def start_and_wait(self, broker: Node) -> None:
+        """Until it is unfenced."""
+        broker.start()
+        self.wait_for(
+            lambda: broker.id in [one["NodeId"] for one in self.metadata(broker.id)["Brokers"]],
+            f"broker {broker.id} to be unfenced",
+            START_SECONDS,
+        )
 
     def fit_disk(self, broker: Node) -> Disk:
         """Restarts one of our brokers on a disk that can be in trouble."""
@@ -177,18 +201,21 @@ class Cluster:
 
     def move_leader(self, topic: str, replicas: Sequence[int]) -> None:
         """The first of these brokers leads the topic, and they hold it."""
+        self.reassign(topic, replicas)
+        self.wait_for(lambda: self._elected(topic, replicas), f"{replicas[0]} to lead {topic}")
+
+    def reassign(self, topic: str, replicas: Sequence[int] | None) -> None:
+        """Begins it, for all partitions; None cancels it."""
         # Another broker may have made it a moment ago.
         known = self.wait_for(lambda: self.partitions(topic), f"{topic} to be known")
-        partitions = [
-            {"PartitionIndex": partition, "Replicas": list(replicas)} for partition in known
-        ]
+        target = None if replicas is None else list(replicas)
+        partitions = [{"PartitionIndex": partition, "Replicas": target} for partition in known]
         wanted = [{"Name": topic, "Partitions": partitions}]
         answer = self.ask("AlterPartitionReassignments", 0, Topics=wanted)
         errors = [answer["ErrorCode"]]
         errors += [one["ErrorCode"] for topic in answer["Responses"] for one in topic["Partitions"]]
         if any(errors):
             raise AssertionError(f"the reassignment was refused: {answer}")
-        self.wait_for(lambda: self._elected(topic, replicas), f"{replicas[0]} to lead {topic}")
 
     def wait_for(
         self,
@@ -255,11 +282,31 @@ class Cluster:
         """For a further node, which the caller starts."""
         folder = self.folder / f"node-{node}"
         folder.mkdir(parents=True, exist_ok=True)
+        if node % 2 == 1 and _uses_ipv6():
+            # There is one such address, so the port is held while the node is down.
+            held = socket.socket(socket.AF_INET6)
+            held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            held.bind(("::1", 0))
+            self._held_ports.append(held)
+            port = int(held.getsockname()[1])
+            return Place(node, folder, "::1", port, self.network.add(node, "::1", port))
         host = self._hosts + str(next(self._numbers))
         with socket.socket() as probe:
             probe.bind((host, 0))
             port = int(probe.getsockname()[1])
             return Place(node, folder, host, port, self.network.add(node, host, port))
+
+
+@functools.cache
+def _uses_ipv6() -> bool:
+    if os.environ.get("COMPAT_IPV6") != "1":
+        return False
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError as error:
+        print(f"\nskipped: IPv6: {error}", flush=True)
+        return False
+    return True
 
 
 def broker_kinds() -> list[str]:

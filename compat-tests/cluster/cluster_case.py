@@ -28,11 +28,15 @@ class ClusterCase(ToolCase):
     cluster: Cluster  # run_cluster.py sets it
 
     @classmethod
-    def start_own_cluster(cls, controller_settings: Mapping[str, object]) -> None:
-        """With one controller, in place of the shared one; for setUpClass."""
+    def start_own_cluster(
+        cls, controller_settings: Mapping[str, object], controllers: int = 1
+    ) -> None:
+        """In place of the shared one; for setUpClass."""
         scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
         folder = pathlib.Path(cls.enterClassContext(scratch))
-        cluster = Cluster(folder, broker_kinds(), 1, controller_settings=controller_settings)
+        cluster = Cluster(
+            folder, broker_kinds(), controllers, controller_settings=controller_settings
+        )
         cls.cluster = cls.enterClassContext(cluster)
 
     def setUp(self) -> None:

@@ -6,7 +6,7 @@ import random
 import threading
 import time
 
-from confluent_kafka import KafkaError, Message, Producer
+from confluent_kafka import KafkaError, KafkaException, Message, Producer
 
 import replicas
 from cluster import ASK_SECONDS, Cluster
@@ -26,6 +26,10 @@ RECORDS_AT_ONCE = 10
 # Now and then so much at once that a partition writes into a file of its own.
 BURST_SHARE = 0.003
 BURST = [500_000] * 8
+# A second producer writes so seldom that compaction removes its last batch meanwhile, though not
+# its first. A new replica that leads must still know its sequence number.
+SELDOM_SECONDS = 40
+KEPT, OVERWRITTEN = b"kept", b"overwritten"
 
 
 class Keys:
@@ -39,8 +43,11 @@ class Keys:
         self._numbers = itertools.count()
         self._errors: set[str] = set()
         self._random = random.Random(0)
-        self._producer = Producer(
-            {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, **RECONNECT}
+        self._producer, self._seldom = (
+            Producer(
+                {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, **RECONNECT}
+            )
+            for _ in range(2)
         )
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run, name=topic)
@@ -50,7 +57,7 @@ class Keys:
         """Returns what went wrong, as sentences."""
         self._stopping.set()
         self._thread.join()
-        if unanswered := self._producer.flush(DRAIN_SECONDS):
+        if unanswered := self._producer.flush(DRAIN_SECONDS) + self._seldom.flush(DRAIN_SECONDS):
             self._errors.add(f"{unanswered} records without an answer")
         return [f"{self.topic}: {error}" for error in sorted(self._errors)]
 
@@ -74,12 +81,26 @@ class Keys:
         return wrong
 
     def _run(self) -> None:
+        key, due = KEPT, 0.0
         while not self._stopping.wait(PAUSE_SECONDS):
+            if time.monotonic() > due:
+                for partition in range(PARTITIONS):
+                    self._send_same(self._seldom, partition, key)
+                key, due = OVERWRITTEN, time.monotonic() + SELDOM_SECONDS
             partition = self._random.randrange(PARTITIONS)
+            self._send_same(self._producer, partition, OVERWRITTEN)
             is_burst = self._random.random() < BURST_SHARE
             for size in BURST if is_burst else [500] * RECORDS_AT_ONCE:
                 self._send(partition, size)
             self._producer.poll(0)
+
+    def _send_same(self, producer: Producer, partition: int, key: bytes) -> None:
+        """The key is the value, so the order between the producers does not matter."""
+        self._newest[partition][key] = key
+        try:
+            producer.produce(self.topic, key, key, partition, on_delivery=self._answered)
+        except (KafkaException, SystemError) as error:  # after a fatal error
+            self._errors.add(str(error))
 
     def _send(self, partition: int, size: int) -> None:
         key = b"%d" % self._random.randrange(KEYS // PARTITIONS)

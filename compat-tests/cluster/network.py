@@ -12,7 +12,7 @@ import contextlib
 import re
 import struct
 import threading
-from collections.abc import Coroutine, Iterable
+from collections.abc import Coroutine, Iterable, Iterator
 from typing import Any, TypeAlias
 
 CHUNK = 1 << 16
@@ -41,6 +41,7 @@ class Network:
         self._servers: list[asyncio.Server] = []
         self._tasks: set[asyncio.Task[None]] = set()
         self._openers: dict[asyncio.Task[None], int] = {}  # of those, as far as they are known
+        self._redirects: dict[int, tuple[tuple[str, int], bool]] = {}
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._thread.start()
@@ -59,6 +60,15 @@ class Network:
     def drop_connections_of(self, peer: int) -> None:
         """Closes those that it has opened. What waits for a link is lost."""
         self._run(self._drop(peer))
+
+    @contextlib.contextmanager
+    def redirect(self, node: int, target: tuple[str, int], for_clients: bool) -> Iterator[None]:
+        """Meanwhile new connections to the node's relay lead to another process."""
+        self._redirects[node] = target, for_clients
+        try:
+            yield
+        finally:
+            del self._redirects[node]
 
     def close(self) -> None:
         self._run(self._cancel())
@@ -121,6 +131,9 @@ class Network:
         assert task is not None
         self._openers[task] = peer
         await self._open[peer, node].wait()
+        other, for_clients = self._redirects.get(node, (target, True))
+        if for_clients or peer != CLIENTS:
+            target = other
         other_reader, other_writer = await asyncio.open_connection(*target, limit=CHUNK)
         try:
             other_writer.write(head + client_id)

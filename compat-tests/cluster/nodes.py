@@ -72,7 +72,7 @@ class Place:
 
     @property
     def address(self) -> str:
-        return f"{self.host}:{self.port}"
+        return self._with_port(self.port)
 
     @property
     def rack(self) -> str:
@@ -80,7 +80,10 @@ class Place:
 
     @property
     def relay(self) -> str:
-        return f"{self.host}:{self.relay_port}"
+        return self._with_port(self.relay_port)
+
+    def _with_port(self, port: int) -> str:
+        return f"[{self.host}]:{port}" if ":" in self.host else f"{self.host}:{port}"
 
 
 class Node:
@@ -99,11 +102,11 @@ class Node:
     def running(self) -> bool:
         return self._process is not None and self._process.poll() is None
 
-    def start(self) -> None:
+    def start(self, *more_flags: str) -> None:
         """Does not wait until it serves."""
         with open(self.log, "ab") as log:
             self._process = subprocess.Popen(
-                self._command,
+                [*self._command, *more_flags],
                 env={**os.environ, **self.environment},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
@@ -265,9 +268,9 @@ def _data(place: Place) -> pathlib.Path:
 
 def _kafka(place: Place, settings: Mapping[str, object], jvm: Sequence[str]) -> list[str]:
     settings = {
-        **settings,
         "controller.listener.names": "CONTROLLER",
         "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
+        **settings,
         "log.dirs": _data(place),
     }
     path = place.folder / "server.properties"

@@ -11,7 +11,8 @@ export COMPAT_RECOVERY=rebootstrap # harness/committed.py says why
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-# This one starts a cluster of its own.
-[ "$*" != test_fast_failover ] || exec "$python" -m harness.unit -v test_fast_failover
+case "${1:-}" in # these start clusters of their own
+  test_fast_failover* | test_operations* | test_secured*) exec "$python" -m harness.unit -v "$@" ;;
+esac
 "$python" -m harness.unit disks_test network_test readers_test replicas_test harness.stored_test
 exec "$python" run_cluster.py "$@"

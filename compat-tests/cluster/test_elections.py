@@ -74,7 +74,9 @@ class ElectionsTest(ClusterCase):
         self.assertEqual(self.stored(), [b"both", b"new"])
         if has_stores(self.first):
             log = self.first.log.read_text(errors="replace")
-            self.assertEqual(len(re.findall(f"truncating committed records.*{self.topic}-0", log)), 1)
+            self.assertEqual(
+                len(re.findall(f"truncating committed records.*{self.topic}-0", log)), 1
+            )
             counted = f'gneiss_replica_cut_records_total{{leader="{self.second.id}"}} 2\n'
             self.assertIn(counted, page(self.first, "/metrics"))
 

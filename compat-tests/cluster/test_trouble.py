@@ -8,6 +8,7 @@ import math
 import os
 import random
 import time
+from collections.abc import Callable, Iterable, Iterator
 
 from cluster_case import ClusterCase
 from compacted import Keys
@@ -21,24 +22,17 @@ SECONDS = float(os.environ.get("COMPAT_SECONDS", "180"))
 ROUND_SECONDS_MAX = 1200
 
 
-class TroubleTest(ClusterCase):
-    def test_nothing_acknowledged_is_lost_in_random_trouble(self) -> None:
+class TroubleCase(ClusterCase):
+    def prepare(self) -> Trouble:
         seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
-        self.say(f"{SECONDS:.0f} s, COMPAT_SEED={seed}")
+        self.say(f"COMPAT_SEED={seed}")
         first = self.unique("first")
         create_topic(self.bootstrap, first)
         self.write_to(first, b"record")  # each broker has a store now
         ours = filter(has_stores, self.cluster.brokers.values())
-        trouble = Trouble(self.cluster, {one.id: self.cluster.fit_disk(one) for one in ours}, seed)
-        if kinds := os.environ.get("COMPAT_TROUBLE"):
-            trouble.keep_to(kinds.split(","))
-        rounds = math.ceil(SECONDS / ROUND_SECONDS_MAX)
-        for number in range(rounds):
-            self.run_round(trouble, SECONDS / rounds)
-            self.doCleanups()
-            self.say(f"nothing is wrong after round {number + 1} of {rounds}")
+        return Trouble(self.cluster, {one.id: self.cluster.fit_disk(one) for one in ours}, seed)
 
-    def run_round(self, trouble: Trouble, length: float) -> None:
+    def run_round(self, trouble: Trouble, faults: Iterable[Callable[[], str]]) -> None:
         excuses = Excuses()
         records = self.run_beside(Records(self.cluster, self.unique("records")))
         groups = self.run_beside(Groups(self.cluster, records, excuses))
@@ -49,10 +43,11 @@ class TroubleTest(ClusterCase):
         records.wait_for_progress()
         wrong: list[str] = []
         began = time.monotonic()
-        while time.monotonic() - began < length and not wrong:
+        trouble.operations.topics = [records.topic, transactions.topic, keys.topic]
+        for fault in faults:
             committed = groups.committer.acknowledged()
             with excuses.fault():
-                what = trouble.make()
+                what = fault()
                 seconds = records.wait_for_progress()
                 self.say(
                     f"{time.monotonic() - began:5.0f} s: {what}; went on after {seconds:.1f} s"
@@ -60,8 +55,28 @@ class TroubleTest(ClusterCase):
                 groups.wait_for_progress()
                 transactions.wait_for_progress()
             wrong += groups.committer.lost(committed)
+            if wrong:
+                break
         wrong += records.stop() + transactions.stop() + keys.stop()
         self.cluster.wait_until_complete()
         wrong += groups.check() + records.check() + transactions.check() + keys.check()
         wrong += differences(self.cluster, [records.topic, transactions.topic])
         self.assert_nothing_wrong(wrong + excuses.check())
+
+
+class TroubleTest(TroubleCase):
+    def test_nothing_acknowledged_is_lost_in_random_trouble(self) -> None:
+        trouble = self.prepare()
+        if kinds := os.environ.get("COMPAT_TROUBLE"):
+            trouble.keep_to(kinds.split(","))
+        rounds = math.ceil(SECONDS / ROUND_SECONDS_MAX)
+
+        def faults() -> Iterator[Callable[[], str]]:
+            end = time.monotonic() + SECONDS / rounds
+            while time.monotonic() < end:
+                yield trouble.make
+
+        for number in range(rounds):
+            self.run_round(trouble, faults())
+            self.doCleanups()
+            self.say(f"nothing is wrong after round {number + 1} of {rounds}")

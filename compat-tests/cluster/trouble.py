@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Mapping
 
 from cluster import START_SECONDS, Cluster, links
 from disks import Disk, State
+from operations import Operations
 
 # Around the session of a broker, which is 3 s: some are missed, others are not.
 LENGTHS = (0.2, 6.0)
@@ -23,6 +24,7 @@ class Trouble:
         self._cluster = cluster
         self._disks = disks
         self._random = random.Random(seed)
+        self.operations = Operations(cluster, sorted(disks), self._random)
         self._kinds: dict[Callable[[], str], int] = {
             self.kill_broker: 4,
             self.kill_all_brokers: 1,
@@ -41,6 +43,7 @@ class Trouble:
                 self.fill_disk: 2,
                 self.slow_disk_down: 2,
                 self.break_disk: 1,
+                **dict.fromkeys(self.operations.kinds(), 1),
             }
 
     def keep_to(self, names: Collection[str]) -> None:

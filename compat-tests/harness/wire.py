@@ -75,7 +75,7 @@ class WireClient:
         self, address: str, client_id: str, answer_seconds: float = ANSWER_SECONDS
     ) -> None:
         host, port = address.rsplit(":", 1)
-        self._socket = socket.create_connection((host, int(port)), timeout=answer_seconds)
+        self._socket = socket.create_connection((host.strip("[]"), int(port)), answer_seconds)
         self._client_id = client_id.encode()
         self._correlation_id = 0
 

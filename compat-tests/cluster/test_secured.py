@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A cluster with SASL and ACLs, whose brokers have ClusterAction and nothing else."""
+
+import os
+import pathlib
+import tempfile
+import unittest
+from typing import Any
+
+from cluster import CLUSTER_ID, START_SECONDS, Cluster
+from harness.wire import WireClient
+from nodes import Node
+
+JAAS = (
+    "org.apache.kafka.common.security.plain.PlainLoginModule required "
+    'username="{}" password="secret" user_admin="secret" user_broker="secret";'
+)
+CLUSTER_ACTION = {
+    "ResourceType": 4,
+    "ResourceName": "kafka-cluster",
+    "ResourcePatternType": 3,
+    "Principal": "User:broker",
+    "Host": "*",
+    "Operation": 9,
+    "PermissionType": 3,
+}
+
+
+def settings_of(user: str) -> dict[str, str]:
+    return {
+        "controller.listener.names": "CONTROLLER",
+        "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms": "PLAIN",
+        "sasl.mechanism.controller.protocol": "PLAIN",
+        "sasl.mechanism.inter.broker.protocol": "PLAIN",
+        "inter.broker.listener.name": "PLAINTEXT",
+        "listener.name.controller.plain.sasl.jaas.config": JAAS.format(user),
+        "listener.name.plaintext.plain.sasl.jaas.config": JAAS.format(user),
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users": "User:admin",
+        "delegation.token.secret.key": "key",
+    }
+
+
+class SecuredTest(unittest.TestCase):
+    def setUp(self) -> None:
+        scratch = self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]))
+        self.cluster = Cluster(
+            pathlib.Path(scratch), ["gneiss"] * 2, 1, settings_of("broker"), settings_of("admin")
+        )
+        self.addCleanup(self.cluster.end)
+        (self.controller,) = self.cluster.controllers.values()
+        self.controller.start()
+        admin = self.connect(self.controller)
+        self.cluster.wait_for(
+            lambda: (
+                not admin.call("CreateAcls", 3, Creations=[CLUSTER_ACTION])["Results"][0][
+                    "ErrorCode"
+                ]
+            ),
+            "the ACL",
+        )
+
+    def connect(self, node: Node) -> WireClient:
+        def connected() -> WireClient:
+            self.assertTrue(node.running, node.log_tail())
+            return WireClient(node.place.address, "test")
+
+        client: WireClient = self.cluster.wait_for(connected, f"node {node.id}", START_SECONDS)
+        self.addCleanup(client.close)
+        client.call("SaslHandshake", 1, Mechanism="PLAIN")
+        self.assertEqual(
+            client.call("SaslAuthenticate", 2, AuthBytes=b"\0admin\0secret")["ErrorCode"], 0
+        )
+        return client
+
+    def await_brokers(self, client: WireClient, count: int) -> None:
+        self.cluster.wait_for(
+            lambda: len(client.call("Metadata", 12, Topics=[])["Brokers"]) == count, "the brokers"
+        )
+
+    def test_brokers_join_and_survive_a_token_that_is_expired_twice(self) -> None:
+        first, second = self.cluster.brokers.values()
+        first.start(f"--cluster_id={CLUSTER_ID}")
+        client = self.connect(first)
+        self.await_brokers(client, 1)
+        second.start()  # it learns the id from the first
+        self.await_brokers(client, 2)
+
+        racers = [self.connect(broker) for broker in (first, second) * 2]
+        codes: list[Any] = []
+
+        def is_expired_twice() -> bool:
+            token: Any = client.call(
+                "CreateDelegationToken",
+                3,
+                Renewers=[],
+                MaxLifetimeMs=-1,
+                OwnerPrincipalType=None,
+                OwnerPrincipalName=None,
+            )
+            self.assertEqual(token["ErrorCode"], 0)
+            for racer in racers:
+                racer.send(
+                    "ExpireDelegationToken", 2, {"Hmac": token["Hmac"], "ExpiryTimePeriodMs": -1}
+                )
+            codes[:] = [racer.receive("ExpireDelegationToken", 2)["ErrorCode"] for racer in racers]
+            return codes.count(0) > 1
+
+        self.cluster.wait_for(is_expired_twice, lambda: f"two removals of one token, not {codes}")
+        first.kill()
+        first.start()
+        client = self.connect(first)
+        self.await_brokers(client, 2)
+        topic = {"Name": "after", "NumPartitions": 1, "ReplicationFactor": 2}
+        self.assertEqual(
+            client.call("CreateTopics", 7, Topics=[topic])["Topics"][0]["ErrorCode"], 0
+        )
+        self.cluster.wait_for(
+            lambda: client.call("Metadata", 12, Topics=None)["Topics"], "the topic"
+        )
