@@ -111,9 +111,8 @@ engine::CleanerOptions CleanerOptionsOf(const BrokerConfig& config, double load)
   auto buffer = static_cast<std::size_t>(config.log_cleaner_dedupe_buffer_bytes);
   // Kafka's default is half of a small container. Less memory only makes for more rounds.
   if (buffer == engine::CleanerOptions().key_map_bytes) buffer = PlanOf(config).key_map;
-  constexpr int kCleanerThreadsMax = 64;  // a controller stores any number
   return {.enabled = config.log_cleaner_enable,
-          .threads = std::min<int>(config.log_cleaner_threads, kCleanerThreadsMax),
+          .threads = config.log_cleaner_threads,
           .key_map_bytes = KeyMapBytesAt(buffer, load),
           .io_bytes_per_second = config.log_cleaner_io_max_bytes_per_second,
           .backoff = config.log_cleaner_backoff};

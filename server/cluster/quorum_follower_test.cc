@@ -83,12 +83,24 @@ TEST_F(QuorumFollowerTest, NoInvalidOrReadOnlyBrokerConfigReachesTheImageFromASn
       }
     }
   }
+  SetConfig(ConfigResourceType::kBroker, "", "log.retention.ms", "0");
   SetConfig(ConfigResourceType::kBroker, "", "min.insync.replicas", "0");
   SetConfig(ConfigResourceType::kBroker, "", "ssl.client.auth", "none");
   SetConfig(ConfigResourceType::kTopic, "a", "retention.ms", "7d");
   quorum_.TakeSnapshot();
   Follow();
   EXPECT_EQ(image_->all_configs().size(), 0U);
+}
+
+TEST_F(QuorumFollowerTest, AConnectionLimitThatLocksEverybodyOutIsIgnored) {
+  BrokerConfig member;
+  member.quorum.emplace();
+  for (const int limit : {5, 0}) {
+    SetConfig(ConfigResourceType::kBroker, "", "max.connections.per.ip", std::to_string(limit));
+    Follow();
+    EXPECT_EQ(ResolveBrokerConfig(member, *image_).max_connections_per_ip,
+              limit > 0 ? limit : member.max_connections_per_ip);
+  }
 }
 
 // What a controller has alone may be replaced by what its successor has.

@@ -34,6 +34,9 @@ std::optional<std::string> WhyConfigIsInvalid(const protocol::ConfigRecord& reco
   if (resource == ConfigResourceType::kBroker && broker != nullptr &&
       (record.resource_name.empty() ||
        record.resource_name == std::to_string(broker->node_id.value()))) {
+    if (record.name == "log.retention.ms" && ParseJavaNumber<int>(Trim(*record.value)) == 0) {
+      return "log.retention.ms=0 would delete every record at once";  // Kafka refuses it, too
+    }
     const auto valid = CheckBrokerConfig(record.resource_name, record.name, *record.value, *broker);
     return valid ? std::nullopt : std::optional(valid.error().message);
   }

@@ -5,8 +5,10 @@
 #include <set>
 #include <utility>
 
+#include "server/base/burst_log.h"
 #include "server/base/text.h"
 #include "server/config/broker_config_parser.h"
+#include "server/config/broker_rules.h"
 #include "server/config/client_metrics_config.h"
 #include "server/config/log_levels.h"
 
@@ -235,6 +237,16 @@ class TopicValues {
 
 BrokerConfig ResolveBrokerConfig(const BrokerConfig& broker, const MetadataImage& image) {
   BrokerConfig config = broker;
+  // Values that were set at a controller have been checked only one by one.
+  const auto in_force = [&](std::string_view name) {
+    return BrokerSettingIfGiven(broker, image, name)
+        .value_or(std::string(FindBrokerKey(name)->default_value.value_or("")));
+  };
+  if (const Status valid = broker.quorum ? CheckBrokerRules(in_force) : Status(); !valid) {
+    LOG_BURST(ERROR, "ignoring the dynamic configs of connections and log cleaner")
+        << " error=\"" << valid.error().detail << '"';
+    return config;
+  }
   ReadDynamicSettings(image.Configs(ConfigResourceType::kBroker, ""), config);
   const ConfigMap& own =
       image.Configs(ConfigResourceType::kBroker, std::to_string(broker.node_id.value()));

@@ -26,7 +26,7 @@ constexpr std::int32_t kLeaderUnchanged = -2;
 constexpr std::int8_t kRecoveryUnchanged = -1;
 
 constexpr std::int8_t kRecovering = 1;  // LeaderRecoveryState
-const std::vector<std::int32_t> kNone;
+const std::vector<std::int32_t> kNoBrokers;
 
 std::vector<BrokerId> BrokerIds(const std::vector<std::int32_t>& ids) {
   std::vector<BrokerId> brokers;
@@ -145,8 +145,9 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionRecord& record) {
   partition.directories = record.directories;
   partition.adding_replicas = BrokerIds(record.adding_replicas);
   partition.removing_replicas = BrokerIds(record.removing_replicas);
-  partition.eligible_leader_replicas = BrokerIds(record.eligible_leader_replicas.value_or(kNone));
-  partition.last_known_elr = BrokerIds(record.last_known_elr.value_or(kNone));
+  partition.eligible_leader_replicas =
+      BrokerIds(record.eligible_leader_replicas.value_or(kNoBrokers));
+  partition.last_known_elr = BrokerIds(record.last_known_elr.value_or(kNoBrokers));
   partition.is_recovering = record.leader_recovery_state == kRecovering;
   while (auto next = early_partitions_.extract({topic->id, topic->partitions.size()})) {
     topic->partitions.push_back(std::move(next.mapped()));
