@@ -217,12 +217,16 @@ std::vector<Uuid> ClusterMember::IdsOf(const std::vector<bool>& marked) const {
   return ids;
 }
 
-bool ClusterMember::DistrustsLeader(const TopicPartition& tp, BrokerId leader) const {
+bool ClusterMember::DistrustsLeader(const TopicPartition& tp) const {
   const MetadataImagePtr present = image();
   const auto topic = present->FindTopic(tp.topic);
   const auto index = static_cast<std::size_t>(tp.partition.value());
   if (topic == nullptr || index >= topic->partitions.size()) return false;
-  return peer_directories_.IsInNewDirectory(topic->partitions[index], leader) &&
+  const PartitionImage& partition = topic->partitions[index];
+  const auto is_new = [&](BrokerId id) {
+    return peer_directories_.IsInNewDirectory(partition, id);
+  };
+  return std::ranges::any_of(partition.replicas, is_new) &&
          !AllowsUncleanElection(parts_.config, *present, tp.topic);
 }
 

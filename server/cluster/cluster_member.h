@@ -66,9 +66,10 @@ class ClusterMember final : public MetadataSource {
   const std::vector<Uuid>& directory_ids() const { return directory_ids_; }  // as log.dirs
   ActiveController& quorum() { return quorum_; }
 
-  // Whether this follower must keep committed records that its leader lacks: the leader has come
-  // back with another disk, and nobody has accepted a loss.
-  bool DistrustsLeader(const TopicPartition& tp, BrokerId leader) const;
+  // Whether this follower must keep committed records that its leader lacks: a replica has come
+  // back with another disk, and nobody has accepted a loss. That need not be the present leader,
+  // which may have truncated its own log for it.
+  bool DistrustsLeader(const TopicPartition& tp) const;
 
   // Whether the metadata that were read before Start tell of the removal of this topic.
   bool IsRemoved(const Uuid& topic_id) const { return removed_topics_.contains(topic_id); }

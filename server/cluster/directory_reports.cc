@@ -95,8 +95,11 @@ void DirectoryReports::Judge(const TopicImage& topic, PartitionId id, const Loca
   const Uuid& lies_in = directories_[*local.log_dir];
   // All who are in sync may have given it up at once. The controllers elect by what they knew
   // before a report, so one that tells them nothing new may bring the leader.
-  const bool has_leader = partition.leader >= BrokerId(0);
-  if (has_leader && DirectoryOf(partition, self_) == lies_in) {
+  // Not while they wait for another replica: older controllers clear the ELR with any report.
+  const std::vector<BrokerId>& eligible = partition.eligible_leader_replicas;
+  const bool may_be_elected = partition.leader < BrokerId(0) &&
+                              (eligible.empty() || std::ranges::count(eligible, self_) > 0);
+  if (!may_be_elected && DirectoryOf(partition, self_) == lies_in) {
     found.right.push_back(replica);
   } else {
     found.differing[replica] = lies_in;

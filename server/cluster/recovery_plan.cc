@@ -31,7 +31,12 @@ std::optional<BrokerId> AwaitedInVain(const MetadataImage& image, const Partitio
                                              ? partition.eligible_leader_replicas
                                              : partition.last_known_elr;
   const auto is_replaced = [&](BrokerId id) { return HasReplacedDirectory(image, partition, id); };
-  if (awaited.empty() || !std::ranges::all_of(awaited, is_replaced)) return std::nullopt;
+  // The last known leader is cleared when min.insync.replicas changes, and may be -1.
+  if (awaited.empty() || !partition.HasReplica(awaited.front())) {
+    const auto replaced = std::ranges::find_if(partition.replicas, is_replaced);
+    return replaced == partition.replicas.end() ? std::nullopt : std::optional(*replaced);
+  }
+  if (!std::ranges::all_of(awaited, is_replaced)) return std::nullopt;
   return awaited.front();
 }
 
@@ -42,12 +47,10 @@ bool IsElectable(const MetadataImage& image, const PartitionImage& partition, Br
 
 BrokerId LongestLog(const MetadataImage& image, const PartitionImage& partition,
                     std::span<const ReplicaLogEnd> logs) {
-  const bool has_epochs = std::ranges::all_of(logs, [](const ReplicaLogEnd& log) {
-    return log.last_epoch.has_value() || log.end == Offset(0);
-  });
+  const auto highest = std::ranges::max_element(logs, {}, &ReplicaLogEnd::last_epoch)->last_epoch;
   const auto rank = [&](const ReplicaLogEnd& log) {
-    return std::tuple(has_epochs ? log.last_epoch.value_or(kNoLeaderEpoch) : kNoLeaderEpoch,
-                      log.end, IsElectable(image, partition, log.replica));
+    return std::tuple(log.last_epoch ? log.last_epoch : highest, log.end,
+                      IsElectable(image, partition, log.replica));
   };
   return std::ranges::max_element(logs, {}, rank)->replica;
 }

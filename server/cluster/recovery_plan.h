@@ -18,7 +18,7 @@ bool HasReplacedDirectory(const MetadataImage& image, const PartitionImage& part
 bool IsUnfenced(const MetadataImage& image, BrokerId broker);
 
 // If the partition is offline, and the controllers would elect only replicas whose directories were
-// replaced: the first of these.
+// replaced, or none at all: the first replaced one.
 std::optional<BrokerId> AwaitedInVain(const MetadataImage& image, const PartitionImage& partition);
 
 // Whether an unclean election could choose this replica. It chooses the first such.
@@ -30,8 +30,8 @@ struct ReplicaLogEnd {
   std::optional<LeaderEpoch> last_epoch;  // none: the broker does not report it
 };
 
-// The replica with the highest last epoch, and then the highest log end offset; by offsets alone if
-// an epoch is not known. Of equal ones, one that can be elected as it is.
+// The replica with the highest last epoch, and then the highest log end offset. An epoch that is
+// not known counts as the highest known one. Of equal logs, one that can be elected as it is.
 // REQUIRES: `logs` is not empty, and in the order of the replicas.
 BrokerId LongestLog(const MetadataImage& image, const PartitionImage& partition,
                     std::span<const ReplicaLogEnd> logs);

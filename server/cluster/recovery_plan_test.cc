@@ -58,6 +58,14 @@ TEST_F(RecoveryPlanTest, ALaterEpochWinsOverADivergedLogWithMoreRecords) {
 
 TEST_F(RecoveryPlanTest, OffsetsDecideWhereABrokerReportsNoEpoch) {
   EXPECT_EQ(Longest({{-1, 0}, {5, 499}, {-1, 500}}), 3);
+  EXPECT_EQ(Longest({{-1, 100}, {4, 900}, {5, 500}}), 3) << "known epochs still count";
+}
+
+TEST_F(RecoveryPlanTest, TheReplacedReplicaActsWhereNoLastLeaderIsKnown) {
+  partition_.last_known_elr = {BrokerId(-1)};
+  EXPECT_EQ(Awaited(), BrokerId(1));
+  partition_.last_known_elr.clear();
+  EXPECT_EQ(Awaited(), BrokerId(1));
 }
 
 TEST_F(RecoveryPlanTest, ARestoredSnapshotLeadsOnlyIfItIsLongerThanAllOthers) {

@@ -33,7 +33,9 @@ Status FirstErrorOf(const Result<Response>& response) {
   protocol::ErrorCodesOf<Response>::ForEach(*response, [&status](std::int16_t code) {
     const protocol::ErrorCode error = protocol::ErrorCodeFromWire(code);
     if (!status || code == 0 || error == protocol::ErrorCode::kElectionNotNeeded) return;
-    status = Fail(Errc::kInternal, std::string(ToString(error)));
+    status = Fail(
+        error == protocol::ErrorCode::kRequestTimedOut ? Errc::kTimedOut : Errc::kInvalidArgument,
+        std::string(ToString(error)));
   });
   return status;
 }
@@ -119,8 +121,16 @@ UncleanRecovery::Offlines UncleanRecovery::FindOffline(const MetadataImage& imag
       if (state.leader >= BrokerId(0) || !HasReplacedDirectory(image, state, self_)) continue;
       const bool allows_unclean = AllowsUncleanElection(parts_.config, image, name);
       if (!allows_unclean && !AwaitedInVain(image, state)) continue;
+      const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, name);
+      const auto replicas = static_cast<std::int32_t>(state.replicas.size());
+      const std::int32_t min_isr =
+          ResolveTopicConfig(parts_.config, image, configs).min_insync_replicas;
       offlines.push_back(
-          {{name, PartitionId(static_cast<std::int32_t>(i))}, topic->id, &state, allows_unclean});
+          {.tp = {name, PartitionId(static_cast<std::int32_t>(i))},
+           .topic_id = topic->id,
+           .state = &state,
+           .allows_unclean = allows_unclean,
+           .dispensable = allows_unclean ? replicas : std::min(min_isr, replicas) - 1});
     }
   }
   return offlines;
@@ -144,7 +154,7 @@ void UncleanRecovery::Recover(const MetadataImage& image) {
           << "partition is offline: its last leader has lost its log directory, and a replica that "
              "may have the longest log does not respond partition="
           << offline.tp << " broker=" << *missing << " offline=" << offlines.size()
-          << ". Start that broker. " << kManualRecovery;
+          << ". Start that broker, with all its disks. " << kManualRecovery;
       continue;
     }
     std::ranges::sort(offline.logs, {}, [&state](const ReplicaLogEnd& log) {
@@ -160,7 +170,7 @@ void UncleanRecovery::Recover(const MetadataImage& image) {
       elections.push_back(offline);
     }
   }
-  if (const Status elected = Elect(image, elections); !elected) {
+  if (const Status elected = Elect(elections); !elected) {
     LOG_EVERY_T(ERROR, 30) << "cannot elect the replica with the longest log, which needs Alter on "
                               "the cluster partition="
                            << elections.front().tp << " replica=" << elections.front().longest
@@ -200,8 +210,9 @@ Status UncleanRecovery::AddLogEnds(const MetadataImage& image, BrokerId broker,
       if (found.empty()) continue;
       Offline& offline = *found.mapped();
       // With several log directories, a lost replica has no log until it can be fetched again.
-      if (broker == self_ &&
-          partition.error_code == ToWire(protocol::ErrorCode::kNotLeaderOrFollower)) {
+      // Its disk may only be unmounted.
+      if (partition.error_code == ToWire(protocol::ErrorCode::kNotLeaderOrFollower) &&
+          HasReplacedDirectory(image, *offline.state, broker) && offline.dispensable-- > 0) {
         offline.logs.push_back({broker, Offset(0), std::nullopt});
       }
       if (partition.error_code != 0 || partition.offset < 0) continue;
@@ -216,11 +227,18 @@ Status UncleanRecovery::AddLogEnds(const MetadataImage& image, BrokerId broker,
 }
 
 // An unclean election takes the first electable replica, so the longest log is put there for it.
-Status UncleanRecovery::Elect(const MetadataImage& image, const Offlines& offlines) {
+Status UncleanRecovery::Elect(const Offlines& offlines) {
+  const MetadataImagePtr image = parts_.metadata.image();  // asking the brokers may have taken long
   Offlines in_place, to_reorder;
   for (const Offline& offline : offlines) {
     const PartitionImage& state = *offline.state;
-    if (IsFirstElectable(image, state, offline.longest)) {
+    const auto topic = image->FindTopic(offline.topic_id);
+    const auto index = static_cast<std::size_t>(offline.tp.partition.value());
+    if (topic == nullptr || topic->partitions[index] != state ||
+        !IsElectable(*image, state, offline.longest)) {
+      continue;
+    }
+    if (IsFirstElectable(*image, state, offline.longest)) {
       in_place.push_back(offline);
     } else if (state.adding_replicas.empty() && state.removing_replicas.empty()) {
       to_reorder.push_back(offline);
@@ -236,7 +254,9 @@ Status UncleanRecovery::Elect(const MetadataImage& image, const Offlines& offlin
   Status elected = Reorder(to_reorder, Order::kLongestFirst);
   if (elected) elected = ElectFirstReplicas(to_reorder);
   // An election that has timed out may still happen, and must find the same order.
-  return elected ? Reorder(to_reorder, Order::kOriginal) : elected;
+  if (!elected && elected.error().code != Errc::kInvalidArgument) return elected;
+  GNEISS_RETURN_IF_ERROR(Reorder(to_reorder, Order::kOriginal));
+  return elected;
 }
 
 Status UncleanRecovery::ElectFirstReplicas(const Offlines& offlines) {

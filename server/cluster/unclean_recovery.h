@@ -52,6 +52,8 @@ class UncleanRecovery {
     Uuid topic_id;
     const PartitionImage* state = nullptr;
     bool allows_unclean = false;
+    // So many replicas may be without a log, and another one still has all committed records.
+    std::int32_t dispensable = 0;
     std::vector<ReplicaLogEnd> logs{};
     BrokerId longest{-1};
   };
@@ -63,7 +65,7 @@ class UncleanRecovery {
   Offlines FindOffline(const MetadataImage& image) const;
   void Recover(const MetadataImage& image) EXCLUDES(mutex_);
   Status AddLogEnds(const MetadataImage& image, BrokerId broker, Offlines& offlines) const;
-  Status Elect(const MetadataImage& image, const Offlines& offlines);
+  Status Elect(const Offlines& offlines);
   Status ElectFirstReplicas(const Offlines& offlines);
   Status Reorder(const Offlines& offlines, Order order);
 

@@ -401,16 +401,16 @@ bool FetchLink::RefusesTruncation(const Slot& slot, const LogWork& work) const {
   // After a crash the high watermark is some seconds old, and that of a new partition still 0.
   const bool loses_committed = work.to < own.high_watermark || work.to == Offset(0);
   if (!loses_committed || !options_.distrusts_leader ||
-      !options_.distrusts_leader(slot.partition->tp, options_.leader)) {
+      !options_.distrusts_leader(slot.partition->tp)) {
     return false;
   }
-  LOG_EVERY_T(ERROR, 10)
-      << "refusing to truncate committed records for a leader that has lost its log directory "
-         "partition="
-      << slot.partition->tp << " leader=" << options_.leader << " to=" << work.to
-      << " log_end=" << own.log_end
-      << ". To keep them, stop that broker and run kafka-leader-election --election-type unclean. "
-         "To give them up, set the topic's unclean.leader.election.enable=true";
+  LOG_EVERY_T(ERROR, 10) << "refusing to truncate committed records: a replica with a new log "
+                            "directory may have been elected partition="
+                         << slot.partition->tp << " leader=" << options_.leader << " to=" << work.to
+                         << " log_end=" << own.log_end
+                         << ". To keep them, stop the brokers in the ISR and run "
+                            "kafka-leader-election --election-type unclean. To give them up, set "
+                            "the topic's unclean.leader.election.enable=true";
   return true;
 }
 

@@ -40,7 +40,7 @@ namespace gneiss::server {
 class FetchLink {
  public:
   // Asked before committed records are truncated; true keeps them. Empty: never.
-  using DistrustsLeader = std::function<bool(const TopicPartition&, BrokerId leader)>;
+  using DistrustsLeader = std::function<bool(const TopicPartition&)>;
 
   struct Options {
     BrokerId leader{-1};
