@@ -69,7 +69,7 @@ class TransactionMarkers {
     // Whether so few replicas are in sync that a marker could not become safe now. It would hold up
     // those of the other partitions. Empty: never.
     std::function<bool(const Partition&)> lacks_replicas{};
-    std::chrono::milliseconds replica_timeout{5000};  // for a marker to reach the ISR
+    std::chrono::milliseconds replica_timeout{25'000};  // to reach the ISR; below a peer's timeout
   };
   TransactionMarkers(const Parts& parts, GroupMarker on_group_marker)
       : parts_(parts), on_group_marker_(std::move(on_group_marker)) {}
