@@ -185,10 +185,12 @@ Status BrokerImpl::TakePassage() {
   }
   GNEISS_ASSIGN_OR_RETURN(std::vector<ListenerConfig> open, OpenListeners());
   GNEISS_ASSIGN_OR_RETURN(PeerOptions controllers, ClusterNode::ToControllers(config_));
+  GNEISS_ASSIGN_OR_RETURN(PeerOptions brokers, ClusterNode::ToBrokers(config_));
   return JoinCluster({.config = config_,
                       .engine = engine,
                       .listeners = std::move(open),
-                      .controllers = std::move(controllers)});
+                      .controllers = std::move(controllers),
+                      .brokers = std::move(brokers)});
 }
 
 Status BrokerImpl::OpenData() {

@@ -73,6 +73,12 @@ Result<PeerOptions> ClusterNode::ToControllers(const BrokerConfig& config) {
   return OptionsFor(config, "to-controller", ways.to_controllers);
 }
 
+Result<PeerOptions> ClusterNode::ToBrokers(const BrokerConfig& config) {
+  GNEISS_ASSIGN_OR_RETURN(const Ways ways,
+                          ReadWays(config, [values = config.static_values] { return values; }));
+  return OptionsFor(config, "cluster-id", ways.to_brokers);
+}
+
 Result<ClusterNode::Ways> ClusterNode::ReadWays(const BrokerConfig& config,
                                                 const std::function<ConfigMap()>& settings) {
   Ways ways;

@@ -46,6 +46,7 @@ class ClusterNode {
   static Result<std::unique_ptr<ClusterNode>> Join(const Parts& parts);
   // How it speaks to the controllers.
   static Result<PeerOptions> ToControllers(const BrokerConfig& config);
+  static Result<PeerOptions> ToBrokers(const BrokerConfig& config);
   ~ClusterNode() { Stop(); }
 
   ClusterMember& member() { return *member_; }

@@ -92,6 +92,7 @@ Status ClusterMember::FindQuorum() {
   const Result<std::string> stored = parts_.log.GetProperty(kClusterIdProperty);
   const bool is_member = !parts_.admit && stored && parts_.log.GetProperty(kNodeIdProperty);
   quorum_.set_cluster_id(is_member ? *stored : parts_.config.first_cluster_id);
+  const bool knows_cluster = !quorum_.cluster_id().empty();
   auto found = quorum_.Find(std::min(deadline, Clock::System().Now() + kSilentSearch));
   if (const auto theirs = quorum_.foreign_cluster()) return RefuseForeignCluster(*theirs);
   if (!found && found.error().code == Errc::kTimedOut) {
@@ -102,6 +103,13 @@ Status ClusterMember::FindQuorum() {
     return Fail(found.error().code, found.error().detail +
                                         ": check controller.quorum.bootstrap.servers, and that the "
                                         "controllers run");
+  }
+  if (const auto foreign = knows_cluster ? std::nullopt : quorum_.FindForeignServer()) {
+    return Fail(Errc::kInvalidArgument,
+                "the controllers at " + *foreign + " and " +
+                    HostAndPort(found->address.host, found->address.port) +
+                    " belong to different clusters: correct controller.quorum.bootstrap.servers, "
+                    "or add --cluster_id");
   }
   const BrokerId self = parts_.config.node_id;
   if (quorum_.IsController(self)) {

@@ -277,6 +277,20 @@ TEST_F(ClusterMemberTest, WithClusterActionAloneTheClusterIdComesFromAnotherBrok
   EXPECT_EQ(quorum_.registrations().at(0).cluster_id, FakeQuorum::kClusterId);
 }
 
+TEST_F(ClusterMemberTest, AnEmptyDirectoryDoesNotChooseBetweenTwoClusters) {
+  testing::FakeNode foreign;
+  foreign.On<protocol::DescribeClusterRequest, protocol::DescribeClusterResponse>(
+      [](const auto&, auto) {
+        protocol::DescribeClusterResponse response;
+        response.cluster_id = "another";
+        return response;
+      });
+  config_.quorum->servers.push_back(foreign.address());
+  EXPECT_THAT(Refusal(), HasSubstr("belong to different clusters"));
+  config_.first_cluster_id = FakeQuorum::kClusterId;
+  EXPECT_EQ(Refusal(), "joined");
+}
+
 TEST_F(ClusterMemberTest, AControllersIdIsRefused) {
   config_.node_id = BrokerId(FakeQuorum::kNodeId);
   EXPECT_THAT(Refusal(), HasSubstr("is that of a controller"));

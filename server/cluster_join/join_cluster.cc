@@ -78,7 +78,7 @@ class Joining {
   explicit Joining(const JoinOptions& options)
       : options_(options),
         self_(options.config.node_id),
-        quorum_(options.config.quorum->servers, options.controllers),
+        quorum_(options.config.quorum->servers, options.controllers, options.config.quorum->voters),
         channel_(quorum_, options.controllers) {}
 
   Status Run();
@@ -131,9 +131,12 @@ Status Joining::MakeTopics() {
                            .log = log,
                            .listeners = options_.listeners,
                            .peers = options_.controllers,
-                           .admit = [this](const std::string& id, const MetadataImage& cluster) {
-                             return CheckCluster(id, cluster);
-                           }}));
+                           .admit =
+                               [this](const std::string& id, const MetadataImage& cluster) {
+                                 quorum_.set_cluster_id(id);
+                                 return CheckCluster(id, cluster);
+                               },
+                           .to_brokers = options_.brokers}));
   member->Start();
   if (!member->WaitUntilServing(kUnfencedMax)) {
     return Fail(Errc::kTimedOut,

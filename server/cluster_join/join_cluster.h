@@ -15,6 +15,7 @@ struct JoinOptions {
   engine::EngineOptions engine;           // of the data
   std::vector<ListenerConfig> listeners;  // those that are open, with their ports
   PeerOptions controllers;                // how they are spoken to
+  PeerOptions brokers{};
 };
 
 // Takes the data of a broker that ran alone into a cluster, before the engine opens them for good:

@@ -96,6 +96,12 @@ Result<QuorumView> ActiveController::View(PeerConnection& connection) {
   return view;
 }
 
+std::optional<std::string> ActiveController::FindForeignServer() {
+  for (const HostPort& server : bootstrap_) static_cast<void>(Ask(server));
+  const MutexLock lock(mutex_);
+  return foreign_.empty() ? std::nullopt : std::optional(foreign_.begin()->first);
+}
+
 Status ActiveController::Verify(PeerConnection& connection) {
   GNEISS_ASSIGN_OR_RETURN(const QuorumView view, View(connection));
   return CheckView(view);

@@ -43,6 +43,9 @@ class ActiveController {
   // that says what the last server answered. Blocks.
   Result<Found> Find(TimePoint deadline) EXCLUDES(mutex_);
 
+  // Asks every bootstrap server once. The address of one that belongs to another cluster, if any.
+  std::optional<std::string> FindForeignServer() EXCLUDES(mutex_);
+
   // Whether a new connection leads to a controller of this cluster. Blocks.
   Status Verify(PeerConnection& connection) EXCLUDES(mutex_);
   // As Forget; besides, other addresses of this controller are tried until NoteReachable.
