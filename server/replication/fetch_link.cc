@@ -349,6 +349,7 @@ void FetchLink::TakeAnswer(const PartitionKey& key, const LeaderAnswer& answer) 
       slot.progress->throttle() != FollowProgress::Throttle::kNone) {
     options_.throttle->Count(answer.bytes(), now);
   }
+  slot.leader_high_watermark = answer.high_watermark;
   Perform(key, slot, slot.state.Answered(answer, log, now));
 }
 
@@ -356,6 +357,7 @@ void FetchLink::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
   engine::PartitionLog& log = *slot.partition->log;
   const LeaderEpoch epoch = slot.state.epoch();
   if (RefusesTruncation(slot, work)) {
+    slot.has_refused_truncation = true;
     slot.state.Worked(Fail(Errc::kInvalidArgument, "the truncation is refused"), Now());
     return GoOn(key, slot);
   }
@@ -398,6 +400,12 @@ void FetchLink::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
 bool FetchLink::RefusesTruncation(const Slot& slot, const LogWork& work) const {
   if (work.kind != LogWork::Kind::kTruncate && work.kind != LogWork::Kind::kRestart) return false;
   const engine::LogOffsets own = slot.partition->log->offsets();
+  // A new replica of a compacted log does not know the epochs that compaction has removed, so it
+  // reports a divergence although it lacks nothing.
+  if (slot.partition->config->cleanup_compact && !slot.has_refused_truncation &&
+      slot.leader_high_watermark >= std::max(own.high_watermark, Offset(1))) {
+    return false;
+  }
   // After a crash the high watermark is some seconds old, and that of a new partition still 0.
   const bool loses_committed = work.to < own.high_watermark || work.to == Offset(0);
   if (!loses_committed || !options_.distrusts_leader ||

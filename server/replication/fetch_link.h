@@ -89,8 +89,10 @@ class FetchLink {
     PartitionPtr partition;
     std::shared_ptr<FollowProgress> progress;
     FollowerState state;
-    std::uint64_t round = 0;      // in which its log got the last work
-    bool goes_elsewhere = false;  // when that is done
+    std::uint64_t round = 0;                   // in which its log got the last work
+    bool goes_elsewhere = false;               // when that is done
+    Offset leader_high_watermark = kNoOffset;  // of the last response
+    bool has_refused_truncation = false;
   };
 
   void Run();

@@ -36,6 +36,7 @@ constexpr std::chrono::seconds kPatience{20};
 constexpr std::chrono::minutes kForEver{10};
 constexpr LeaderEpoch kEpoch{1};
 constexpr int kPartitions = 3;
+constexpr std::size_t kCompacted = 2;  // of these
 constexpr BrokerId kSelf{9};
 
 Uuid TopicId() {
@@ -82,6 +83,7 @@ class FetchLinkTest : public ::testing::TestWithParam<Serves> {
   PartitionPtr PartitionOf(std::size_t index, LeaderEpoch epoch = kEpoch) {
     TopicConfig config;
     config.follower_throttled = throttled_;
+    config.cleanup_compact = index == kCompacted;
     return std::make_shared<const Partition>(
         Partition{.tp = logs_.at(index)->topic_partition(),
                   .topic_id = TopicId(),
@@ -104,6 +106,8 @@ class FetchLinkTest : public ::testing::TestWithParam<Serves> {
   std::vector<std::shared_ptr<MemoryPartitionLog>> logs_;
   ThrottledPartitions throttled_;
   std::vector<BrokerId> isr_;
+  std::atomic<bool> distrusts_ = false;
+  std::atomic<int> trust_checks_ = 0;
   ReplicationThrottle throttle_{{.samples = 10'000, .sample = milliseconds(20)}};
   FollowedPartitions followed_{{.own_id = kSelf,
                                 .broker_epoch = [] { return 42; },
@@ -111,7 +115,13 @@ class FetchLinkTest : public ::testing::TestWithParam<Serves> {
                                   return leaders_[id == BrokerId(0) ? 0 : 1].node().address();
                                 },
                                 .settings = {.wait_max = kForEver, .backoff = milliseconds(32)},
-                                .throttle = &throttle_}};
+                                .throttle = &throttle_,
+                                .distrusts_leader =
+                                    [this](const TopicPartition&) {
+                                      ++trust_checks_;
+                                      trust_checks_.notify_all();
+                                      return distrusts_.load();
+                                    }}};
 };
 
 TEST_P(FetchLinkTest, RecordsArriveAsTheLeaderHasThem) {
@@ -234,6 +244,22 @@ TEST_P(FetchLinkTest, WhatTheLeaderDoesNotHaveIsCut) {
   Follow(0, 0, LeaderEpoch(2));
   AwaitWatermark(log(0), 3);
   EXPECT_EQ(log(0).batches(), leader_.log(0).batches());
+}
+
+TEST_P(FetchLinkTest, NothingIsTruncatedForADistrustedLeaderUnlessCompactionExplainsIt) {
+  distrusts_ = true;
+  for (const std::size_t index : {std::size_t{0}, kCompacted}) {
+    EXPECT_TRUE(log(index).Lead(LeaderEpoch(0), engine::Copies::kSeveral).has_value());
+    log(index).Put(10);
+    EXPECT_TRUE(log(index).Follow(kEpoch).has_value());
+    leader_.Put(static_cast<int>(index), 12);
+    Follow(index);
+  }
+  AwaitEnd(log(kCompacted), 12);
+  for (int checks = 0; checks < 2; checks = trust_checks_) trust_checks_.wait(checks);
+  EXPECT_EQ(log(0).offsets().log_end, Offset(10));
+  distrusts_ = false;
+  AwaitEnd(log(0), 12);
 }
 
 TEST_P(FetchLinkTest, ALogThatEndsBeforeTheLeadersBeginsAnew) {
