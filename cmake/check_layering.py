@@ -75,7 +75,7 @@ FOLDERS = {
               "<rocksdb>",
     "engine/plugin": "repair segment files rocks format <rocksdb>",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
-    "engine/cleaner": "housekeeping log database rocks format",
+    "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database files rocks format <rocksdb>",
     "engine/snapshot": "store metadata segment format <rocksdb>",
     "engine/clone": "store database <rocksdb>",

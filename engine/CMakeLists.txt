@@ -135,7 +135,7 @@ gneiss_test(engine_cleaner_test
     cleaner/formerly_compacted_test.cc
     cleaner/key_map_test.cc
     cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc testing/cleaner_fixture.cc
-    cleaner/cut_log_cleaner_test.cc
+    cleaner/cut_log_cleaner_test.cc cleaner/replica_cleaner_test.cc
   DEPS gneiss_engine_testing)
 
 # The same over segments. Left out are tests that count files, or need a batch to stay in memory.

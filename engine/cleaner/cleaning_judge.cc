@@ -80,6 +80,14 @@ bool CleaningRules::IsAborted(const BatchHeader& batch) const {
   return at != transactions.end() && at->first <= batch.base_offset;
 }
 
+bool CleaningRules::IsLastOfProducer(const BatchHeader& batch) const {
+  const auto producer = producers.find(batch.producer_id);
+  if (producer == producers.end()) return false;
+  const ProducerState::LastRecord& last = producer->second;
+  if (last.data_offset != kNoOffset) return batch.last_offset() == last.data_offset;
+  return batch.is_control() && batch.producer_epoch == last.epoch;
+}
+
 Verdict CleaningJudge::Judge(std::span<const std::byte> bytes, std::string* rewritten) const {
   const Result<Verdict> verdict = TryJudge(bytes, rewritten);
   if (verdict) return *verdict;
@@ -136,7 +144,8 @@ Result<Verdict> CleaningJudge::JudgeRecords(const RecordBatchView& batch,
 }
 
 Verdict CleaningJudge::WithoutRecords(const BatchHeader& header, std::string* rewritten) const {
-  if (header.last_offset() != rules_->last_batch) return Verdict::kRemove;
+  const bool stays = header.last_offset() == rules_->last_batch || rules_->IsLastOfProducer(header);
+  if (!stays) return Verdict::kRemove;
   if (header.record_count == 0) return Verdict::kKeep;
   *rewritten = records::BuildEmptiedBatch(header);
   return Verdict::kRewrite;

@@ -14,6 +14,7 @@
 #include "engine/cleaner/key_map.h"
 #include "engine/format/format.h"
 #include "engine/rocks/log_filter.h"
+#include "engine/state/producer_state.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/records/record_batch.h"
@@ -30,8 +31,12 @@ struct CleaningRules {
 
   // Transactions that were aborted, by producer, as pairs of first and marker offset in order.
   std::unordered_map<ProducerId, std::vector<std::pair<Offset, Offset>>> aborted = {};
+  ProducerState::LastRecords producers = {};  // the active ones
 
   bool IsAborted(const records::BatchHeader& batch) const;
+  // Whether this is an active producer's last data batch or, if it has none in its present epoch, a
+  // marker of that epoch.
+  bool IsLastOfProducer(const records::BatchHeader& batch) const;
 };
 
 // The offsets [from, to) of a log, and which of its markers are spent (TransactionScan). A batch
@@ -47,6 +52,8 @@ struct CleaningPiece {
 //   - a tombstone, and a spent marker, stays until the delete horizon that the first clean which
 //     meets it writes into its batch (attribute bit 6, base timestamp);
 //   - records of aborted transactions go;
+//   - the last batch of an active producer stays, if only empty: new replicas derive the
+//     producer's sequence number and epoch from it;
 //   - a batch that loses records keeps offsets, timestamps, headers, producer and codec.
 // It remembers nothing from batch to batch, so any compaction may ask it, in any order.
 // Threads: any, several at a time.

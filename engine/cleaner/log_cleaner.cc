@@ -154,6 +154,7 @@ Result<LogCleaner::Stats> LogCleaner::Clean(RocksPartitionLog& log, const Cleana
                                     .end = range.from});
   run.rules->now = clock_.WallMs();
   run.rules->delete_retention_ms = view.config.delete_retention_ms;
+  run.rules->producers = log.LastRecordsOfProducers();
   for (const format::AbortedTxn& txn : aborted) {
     run.rules->aborted[txn.producer_id].emplace_back(txn.first_offset, txn.last_offset);
   }

@@ -146,6 +146,8 @@ class RocksPartitionLog final : public PartitionLog,
   };
   CleaningView cleaning_view() const EXCLUDES(mutex_);
   std::vector<format::AbortedTxn> AbortedBelow(Offset end) const EXCLUDES(mutex_);
+  // Of the producers that have not expired.
+  ProducerState::LastRecords LastRecordsOfProducers() const EXCLUDES(mutex_);
   // How often its end was cut off since Open.
   std::uint64_t cuts() const EXCLUDES(mutex_);
   // As PartitionState::RecordClean. Blocks until it is committed. kWouldBlock: the log was cut

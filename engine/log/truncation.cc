@@ -249,7 +249,9 @@ Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) co
       GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
       if (marker) {
         producers.EndTransaction(header, marker->coordinator_epoch, now);
-      } else if (!header.is_control()) {
+      } else if (header.is_control()) {
+        producers.TakeEmptiedMarker(header, now);
+      } else {
         producers.Append(header, now);
       }
     }

@@ -84,6 +84,9 @@ StateFacts PartitionState::Take(const records::BatchHeader& header,
     EndTransaction(header, *marker, now, facts);
   } else if (header.has_producer_id() && !header.is_control()) {
     AppendOfProducer(header, now, facts);
+  } else if (header.has_producer_id()) {
+    facts.push_back(Put(format::ProducerKey(ref_, header.producer_id),
+                        format::EncodeProducer(producers_.TakeEmptiedMarker(header, now))));
   }
   return facts;
 }

@@ -126,6 +126,27 @@ const ProducerState::Entry& ProducerState::EndTransaction(const BatchHeader& mar
   return entry;
 }
 
+const ProducerState::Entry& ProducerState::TakeEmptiedMarker(const BatchHeader& marker,
+                                                             TimestampMs now) {
+  Entry& entry = entries_[marker.producer_id];
+  EnterEpoch(entry, marker.producer_epoch);
+  entry.last_timestamp = marker.max_timestamp;
+  entry.last_update = now;
+  return entry;
+}
+
+ProducerState::LastRecords ProducerState::LastRecordsOfActive(TimestampMs deadline,
+                                                              Offset high_watermark) const {
+  LastRecords last;
+  for (const auto& [id, entry] : entries_) {
+    if (IsIdleSince(entry, deadline)) continue;
+    const auto committed = std::ranges::find_if(
+        entry.batches, [&](const KeptBatch& batch) { return batch.last_offset < high_watermark; });
+    last[id] = {entry.epoch, committed == entry.batches.end() ? kNoOffset : committed->last_offset};
+  }
+  return last;
+}
+
 std::vector<ProducerId> ProducerState::ForgetIdleSince(TimestampMs deadline) {
   std::vector<ProducerId> forgotten;
   for (auto at = entries_.begin(); at != entries_.end();) {

@@ -48,6 +48,9 @@ class ProducerState {
   const Entry& EndTransaction(const records::BatchHeader& marker, std::int32_t coordinator_epoch,
                               TimestampMs now);
 
+  // Takes a marker that log compaction has emptied: only the producer epoch is left of it.
+  const Entry& TakeEmptiedMarker(const records::BatchHeader& marker, TimestampMs now);
+
   // As read from the state family.
   void Restore(ProducerId id, Entry entry) { entries_[id] = std::move(entry); }
 
@@ -57,6 +60,16 @@ class ProducerState {
   }
   // Forgets the producers that are idle since then; returns their ids.
   std::vector<ProducerId> ForgetIdleSince(TimestampMs deadline);
+
+  // What a replica has to find in the log to derive a producer's state.
+  struct LastRecord {
+    std::int16_t epoch = -1;
+    Offset data_offset = kNoOffset;  // end of its last data batch in that epoch, if it has one
+  };
+  using LastRecords = std::unordered_map<ProducerId, LastRecord>;
+  // Of the producers that are not idle since `deadline`. Batches at or above the high watermark do
+  // not count, because they may still be truncated.
+  LastRecords LastRecordsOfActive(TimestampMs deadline, Offset high_watermark) const;
 
   const Entry* Find(ProducerId id) const;
   const std::unordered_map<ProducerId, Entry>& entries() const { return entries_; }

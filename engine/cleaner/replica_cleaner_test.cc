@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What log compaction has to leave for other replicas.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+
+#include "engine/testing/cleaner_fixture.h"
+#include "engine/testing/replicated_log.h"
+
+namespace gneiss::engine {
+namespace {
+
+using ::testing::ElementsAre;
+
+class ReplicaCleanerTest : public testing::CleanerFixture {
+ protected:
+  static records::ValidatedBatch Keyed(const std::string& key, std::int32_t sequence) {
+    return testing::BatchOf({key}, {.producer_id = 7, .sequence = sequence, .keyed = true});
+  }
+
+  // A new replica that has fetched the whole log and was elected.
+  std::shared_ptr<PartitionLog> ElectNewReplica() {
+    tp_.partition = PartitionId(tp_.partition.value() + 1);
+    auto replica = engine_->OpenPartition(tp_, topic_id_, config_).value();
+    EXPECT_TRUE(replica->Follow(LeaderEpoch(8)));
+    EXPECT_TRUE(testing::CatchUp(*replica, *log_, LeaderEpoch(8), log_->offsets().log_end));
+    EXPECT_TRUE(replica->Lead(LeaderEpoch(9)));
+    return replica;
+  }
+
+  // Often enough for a marker to lose its data, get its delete horizon, and pass it.
+  void CleanPastDeleteRetention() {
+    config_.delete_retention_ms = 10;
+    log_->SetConfig(config_);
+    for (int i = 0; i < 3; ++i) {
+      Put({{"z", "1"}});
+      ASSERT_TRUE(Clean());
+      clock_.Advance(20);
+    }
+  }
+};
+
+TEST_F(ReplicaCleanerTest, NewReplicaKnowsTheSequenceOfAProducerWhoseLastRecordWasRemoved) {
+  Append(Keyed("a", 0));
+  Append(Keyed("b", 1));
+  Put({{"b", "newer"}});
+  ASSERT_TRUE(Clean());
+  log_ = ElectNewReplica();
+  EXPECT_EQ(Append(Keyed("b", 1)), Offset(1));
+  EXPECT_EQ(Append(Keyed("c", 2)), Offset(3));
+  EXPECT_THAT(Contents(), ElementsAre("0 a=a", "2 b=newer", "3 c=c"));
+}
+
+TEST_F(ReplicaCleanerTest, EmptyBatchIsRemovedWhenItsProducerHasExpired) {
+  Append(Keyed("a", 0));
+  Put({{"a", "1"}});
+  ASSERT_TRUE(Clean());
+  EXPECT_THAT(Batches(), ElementsAre("0-0", "1-1"));
+  clock_.Advance(config_.producer_id_expiration_ms);
+  Put({{"a", "2"}});
+  ASSERT_TRUE(Clean());
+  EXPECT_THAT(Batches(), ElementsAre("2-2"));
+}
+
+TEST_F(ReplicaCleanerTest, LastCommittedBatchStaysWhileTheNextOneMayBeTruncated) {
+  Append(Keyed("a", 0));
+  Put({{"a", "1"}});
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(1), Copies::kSeveral));
+  Append(Keyed("b", 1));
+  ASSERT_TRUE(Clean());
+  EXPECT_THAT(Batches(), ElementsAre("0-0", "1-1", "2-2"));
+}
+
+TEST_F(ReplicaCleanerTest, NewReplicaFencesAProducerByItsEmptiedMarker) {
+  Append({"a"}, {.producer_id = 7, .transactional = true, .keyed = true});
+  PutMarker(records::ControlType::kAbort, {.producer_id = 7, .epoch = 1});
+  CleanPastDeleteRetention();
+  EXPECT_THAT(Contents(), ElementsAre("4 z=1"));
+  log_ = ElectNewReplica();
+  const auto zombie = TryAppend(Keyed("b", 1));
+  ASSERT_FALSE(zombie);
+  EXPECT_EQ(zombie.error().code, Errc::kFencedProducer);
+}
+
+}  // namespace
+}  // namespace gneiss::engine
