@@ -144,7 +144,9 @@ Result<Verdict> CleaningJudge::JudgeRecords(const RecordBatchView& batch,
 }
 
 Verdict CleaningJudge::WithoutRecords(const BatchHeader& header, std::string* rewritten) const {
-  const bool stays = header.last_offset() == rules_->last_batch || rules_->IsLastOfProducer(header);
+  const bool stays = header.last_offset() == rules_->last_batch ||
+                     rules_->IsLastOfProducer(header) ||
+                     std::ranges::binary_search(piece_.epoch_gaps, header.last_offset());
   if (!stays) return Verdict::kRemove;
   if (header.record_count == 0) return Verdict::kKeep;
   *rewritten = records::BuildEmptiedBatch(header);

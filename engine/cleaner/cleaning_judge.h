@@ -45,6 +45,8 @@ struct CleaningPiece {
   Offset from{};
   Offset to{};
   std::vector<Offset> spent_markers = {};  // ascending
+  // Last offsets of the gap batches with which a leader epoch starts (log_gaps.h), ascending.
+  std::vector<Offset> epoch_gaps = {};
 };
 
 // CleaningJudge decides over the batches of one piece of a log, by the rules of Kafka's cleaner:

@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "engine/api/log_gaps.h"
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
@@ -111,6 +112,15 @@ Result<bool> PutKeys(const RecordBatchView& batch, Offset from, KeyMap& keys) {
   }
 }
 
+std::set<Offset> EpochStartsBelow(const PartitionLog& log, Offset end) {
+  std::set<Offset> starts;
+  Offset start = log.EndOffsetForEpoch(LeaderEpoch(0)).end_offset;
+  while (start != kNoOffset && start < end && starts.insert(start).second) {
+    start = log.EndOffsetForEpoch(log.EpochAt(start)).end_offset;
+  }
+  return starts;
+}
+
 std::uint64_t BytesOf(const LogFiles& files) {
   std::int64_t bytes = 0;
   for (const LogFile& file : files.files()) bytes += file.file_bytes;
@@ -129,6 +139,8 @@ struct LogCleaner::Run {
   std::shared_ptr<CleaningRules> rules = nullptr;
   TransactionScan transactions = {};
   std::set<Offset> needed_markers = {};  // of aborted transactions that still have batches
+  // Where leader epochs start, and the offsets behind gap batches that begin at one of these.
+  std::set<Offset> epoch_starts = {};
   Stats stats = {};
 };
 
@@ -147,6 +159,7 @@ Result<LogCleaner::Stats> LogCleaner::Clean(RocksPartitionLog& log, const Cleana
   const std::vector<format::AbortedTxn> aborted = log.AbortedBelow(range.to);
 
   Run run{.family = view.family, .log_start = view.offsets.log_start, .cuts = view.cuts};
+  run.epoch_starts = EpochStartsBelow(log, range.to);
   run.piece_bytes_max =
       std::min(kPieceBytes, static_cast<std::uint64_t>(std::max<std::int64_t>(
                                 view.config.segment_bytes, std::int64_t{1} << 20)));
@@ -276,6 +289,10 @@ Status LogCleaner::ScanPiece(Run& run, CleaningPiece& piece, TransactionScan& tr
                         run.stats.bytes_read += batch.bytes().size();
                         throttle_.Spend(batch.bytes().size());
                         GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
+                        if (IsGapBatch(header) && run.epoch_starts.contains(header.base_offset)) {
+                          piece.epoch_gaps.push_back(header.last_offset());
+                          run.epoch_starts.insert(header.next_offset());
+                        }
                         std::optional<records::ControlType> type;
                         if (header.is_control()) {
                           GNEISS_ASSIGN_OR_RETURN(type, ControlTypeOf(batch));

@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include "engine/api/log_gaps.h"
 #include "engine/testing/cleaner_fixture.h"
 #include "engine/testing/replicated_log.h"
 
@@ -82,6 +83,30 @@ TEST_F(ReplicaCleanerTest, NewReplicaFencesAProducerByItsEmptiedMarker) {
   const auto zombie = TryAppend(Keyed("b", 1));
   ASSERT_FALSE(zombie);
   EXPECT_EQ(zombie.error().code, Errc::kFencedProducer);
+}
+
+TEST_F(ReplicaCleanerTest, ForConsumersAnEpochStartsWithItsFirstRealBatch) {
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(0)));
+  Put({{"a", "1"}});
+  for (int i = 1; i < 10; ++i) Put({{"b", "old"}});
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(1)));
+  Put({{"b", "new"}});
+  ASSERT_TRUE(Clean());
+  log_ = ElectNewReplica();
+  const auto end = [&] {
+    return EndOfEpochForConsumer(*log_, LeaderEpoch(0), ReadTier::kAll)->end_offset;
+  };
+  EXPECT_EQ(end(), Offset(10));
+  EXPECT_EQ(log_->EndOffsetForEpoch(LeaderEpoch(0)).end_offset, Offset(1));
+
+  ReadView view = Read(Offset(0), {.bytes_max = 1 << 20, .upper_bound = Offset(11)}).value();
+  RemoveGapBatches(view);
+  EXPECT_THAT(testing::BaseOffsetsOf(view), ElementsAre(Offset(0), Offset(10)));
+
+  Put({{"b", "newest"}});
+  ASSERT_TRUE(Clean());
+  ReopenAll();
+  EXPECT_EQ(end(), Offset(10)) << "after the replica's own compaction and a restart";
 }
 
 }  // namespace

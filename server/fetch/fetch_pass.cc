@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/api/joint_append.h"
+#include "engine/api/log_gaps.h"
 #include "protocol/base/big_endian.h"
 #include "protocol/base/process_memory.h"
 #include "server/base/error_mapping.h"
@@ -93,7 +94,14 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
   }
   // Taken before the read: what the answer says of the ends is never more than it could read.
   engine::LogOffsets offsets = OffsetsOf(item);
-  if (!CheckEpochs(item, offsets, answer)) return Outcome::kRead;
+  if (const LeaderEpoch last = item.target->last_fetched_epoch; last >= LeaderEpoch(0)) {
+    const engine::PartitionLog& log = *item.partition->log;
+    const std::optional<engine::EpochEnd> end =
+        limits_.bound == FetchBound::kLogEnd ? log.EndOffsetForEpoch(last)
+                                             : engine::EndOfEpochForConsumer(log, last, tier);
+    if (!end) return Outcome::kWouldBlock;
+    if (!CheckEpochs(item, *end, offsets, answer)) return Outcome::kRead;
+  }
   const Offset from = item.target->fetch_offset;
   if (!answer.diverging_epoch && (from < offsets.log_start || from > offsets.log_end)) {
     Refuse(ErrorCode::kOffsetOutOfRange, answer);
@@ -131,6 +139,7 @@ FetchPass::Outcome FetchPass::ReadForFollower(const FetchItem& item, engine::Rea
   if (answer.pause.count() > 0) return Outcome::kRead;
   const Outcome outcome = ReadBatches(item, tier, offsets, answer);
   if (outcome == Outcome::kRead) replicas.CountSent(answer.view.bytes, now);
+  if (item.partition->config->cleanup_compact) engine::RemoveGapBatches(answer.view);
   return outcome;
 }
 
@@ -170,11 +179,9 @@ ErrorCode FetchPass::TellProgress(const FetchItem& item) const {
 
 // KIP-595: a reader that knows the epoch of the record before its offset learns here that its log
 // went another way. False: the answer is refused.
-bool FetchPass::CheckEpochs(const FetchItem& item, const engine::LogOffsets& offsets,
-                            FetchedPartition& answer) {
+bool FetchPass::CheckEpochs(const FetchItem& item, const engine::EpochEnd& end,
+                            const engine::LogOffsets& offsets, FetchedPartition& answer) {
   const LeaderEpoch last_fetched = item.target->last_fetched_epoch;
-  if (last_fetched < LeaderEpoch(0)) return true;
-  const engine::EpochEnd end = item.partition->log->EndOffsetForEpoch(last_fetched);
   if (end.leader_epoch == kNoLeaderEpoch || end.end_offset == kNoOffset ||
       item.target->fetch_offset < offsets.log_start) {
     Refuse(ErrorCode::kOffsetOutOfRange, answer);

@@ -78,8 +78,8 @@ class FetchPass {
                           FetchedPartition& answer);
   engine::LogOffsets OffsetsOf(const FetchItem& item) const;
   Offset UpperBound(const engine::LogOffsets& offsets) const;
-  bool CheckEpochs(const FetchItem& item, const engine::LogOffsets& offsets,
-                   FetchedPartition& answer);
+  bool CheckEpochs(const FetchItem& item, const engine::EpochEnd& end,
+                   const engine::LogOffsets& offsets, FetchedPartition& answer);
   ErrorCode TellProgress(const FetchItem& item) const;
   void Refuse(ErrorCode error, FetchedPartition& answer);
   static std::size_t ViewsMax();

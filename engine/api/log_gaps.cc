@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/api/log_gaps.h"
+
+#include <algorithm>
+
+namespace gneiss::engine {
+namespace {
+
+// The offset behind the batch, if it stands for a gap.
+std::optional<Offset> EndOfGap(const SharedBytes& batch) {
+  if (batch.size() != records::kHeaderBytes) return std::nullopt;
+  const auto header = records::BatchHeader::Parse(batch.view());
+  return header && IsGapBatch(*header) ? std::optional(header->next_offset()) : std::nullopt;
+}
+
+}  // namespace
+
+bool IsGapBatch(const records::BatchHeader& batch) {
+  return batch.record_count == 0 && !batch.has_producer_id() && batch.max_timestamp == kNoTimestamp;
+}
+
+std::optional<EpochEnd> EndOfEpochForConsumer(const PartitionLog& log, LeaderEpoch epoch,
+                                              ReadTier tier) {
+  const Offset log_end = log.offsets().log_end;
+  EpochEnd end = log.EndOffsetForEpoch(epoch);
+  while (end.end_offset != kNoOffset && end.end_offset < log_end) {
+    const Result<ReadView> next =
+        log.Read(end.end_offset, {.bytes_max = 1, .upper_bound = end.end_offset + 1, .tier = tier});
+    if (!next && next.error().code == Errc::kWouldBlock && tier == ReadTier::kMemory) {
+      return std::nullopt;
+    }
+    if (!next || next->batches.empty()) break;  // a fetch reports what cannot be read
+    const std::optional<Offset> behind = EndOfGap(next->batches.front());
+    if (!behind) break;
+    end.end_offset = *behind;
+  }
+  return end;
+}
+
+void RemoveGapBatches(ReadView& view) {
+  const auto is_gap = [](const SharedBytes& batch) { return EndOfGap(batch).has_value(); };
+  if (std::ranges::all_of(view.batches, is_gap)) return;
+  view.bytes -= std::erase_if(view.batches, is_gap) * records::kHeaderBytes;
+}
+
+}  // namespace gneiss::engine
