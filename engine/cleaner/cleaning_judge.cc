@@ -5,6 +5,7 @@
 #include <limits>
 #include <optional>
 
+#include "engine/log/earlier_epochs.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_iterator.h"
 
@@ -71,7 +72,8 @@ Result<std::vector<RecordView>> Keep(RecordIterator& records, Stays stays) {
 
 bool CleaningRules::IsAborted(const BatchHeader& batch) const {
   if (!batch.is_transactional()) return false;
-  const auto of_producer = aborted.find(batch.producer_id);
+  const auto of_producer =
+      aborted.find(ServedProducerId(earlier, batch.producer_id, batch.base_offset));
   if (of_producer == aborted.end()) return false;
   // The first marker behind the batch ended its transaction, if that began before the batch.
   const auto& transactions = of_producer->second;
@@ -81,7 +83,8 @@ bool CleaningRules::IsAborted(const BatchHeader& batch) const {
 }
 
 bool CleaningRules::IsLastOfProducer(const BatchHeader& batch) const {
-  const auto producer = producers.find(batch.producer_id);
+  const auto producer =
+      producers.find(ServedProducerId(earlier, batch.producer_id, batch.base_offset));
   if (producer == producers.end()) return false;
   const ProducerState::LastRecord& last = producer->second;
   if (last.data_offset != kNoOffset) return batch.last_offset() == last.data_offset;

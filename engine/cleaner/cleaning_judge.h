@@ -32,6 +32,7 @@ struct CleaningRules {
   // Transactions that were aborted, by producer, as pairs of first and marker offset in order.
   std::unordered_map<ProducerId, std::vector<std::pair<Offset, Offset>>> aborted = {};
   ProducerState::LastRecords producers = {};  // the active ones
+  format::EarlierEpochs earlier = {};         // the ids above are those of ServedProducerId
 
   bool IsAborted(const records::BatchHeader& batch) const;
   // Whether this is an active producer's last data batch or, if it has none in its present epoch, a

@@ -13,6 +13,7 @@
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
+#include "engine/log/earlier_epochs.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_iterator.h"
 
@@ -167,9 +168,11 @@ Result<LogCleaner::Stats> LogCleaner::Clean(RocksPartitionLog& log, const Cleana
                                     .end = range.from});
   run.rules->now = clock_.WallMs();
   run.rules->delete_retention_ms = view.config.delete_retention_ms;
+  run.rules->earlier = log.earlier_epochs();
   run.rules->producers = log.LastRecordsOfProducers();
   for (const format::AbortedTxn& txn : aborted) {
-    run.rules->aborted[txn.producer_id].emplace_back(txn.first_offset, txn.last_offset);
+    const ProducerId id = ServedProducerId(run.rules->earlier, txn.producer_id, txn.first_offset);
+    run.rules->aborted[id].emplace_back(txn.first_offset, txn.last_offset);
   }
   for (auto& [id, transactions] : run.rules->aborted) {
     std::ranges::sort(transactions, {}, &std::pair<Offset, Offset>::second);
@@ -282,28 +285,30 @@ Status LogCleaner::CleanPiece(Run& run, const RocksPartitionLog& log, const Piec
 // Reads all of the piece, with all checksums.
 Status LogCleaner::ScanPiece(Run& run, CleaningPiece& piece, TransactionScan& transactions,
                              std::vector<Offset>& needed_markers) {
-  return VisitBatches(run.family, piece.from, piece.to,
-                      [&](const RecordBatchView& batch) -> Result<bool> {
-                        GNEISS_RETURN_IF_ERROR(CheckGoingOn());
-                        const BatchHeader& header = batch.header();
-                        run.stats.bytes_read += batch.bytes().size();
-                        throttle_.Spend(batch.bytes().size());
-                        GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
-                        if (IsGapBatch(header) && run.epoch_starts.contains(header.base_offset)) {
-                          piece.epoch_gaps.push_back(header.last_offset());
-                          run.epoch_starts.insert(header.next_offset());
-                        }
-                        std::optional<records::ControlType> type;
-                        if (header.is_control()) {
-                          GNEISS_ASSIGN_OR_RETURN(type, ControlTypeOf(batch));
-                        }
-                        if (transactions.Pass(header, type)) {
-                          piece.spent_markers.push_back(header.last_offset());
-                        } else if (type == records::ControlType::kAbort) {
-                          needed_markers.push_back(header.last_offset());
-                        }
-                        return true;
-                      });
+  return VisitBatches(
+      run.family, piece.from, piece.to, [&](const RecordBatchView& batch) -> Result<bool> {
+        GNEISS_RETURN_IF_ERROR(CheckGoingOn());
+        BatchHeader header = batch.header();
+        header.producer_id =
+            ServedProducerId(run.rules->earlier, header.producer_id, header.base_offset);
+        run.stats.bytes_read += batch.bytes().size();
+        throttle_.Spend(batch.bytes().size());
+        GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
+        if (IsGapBatch(header) && run.epoch_starts.contains(header.base_offset)) {
+          piece.epoch_gaps.push_back(header.last_offset());
+          run.epoch_starts.insert(header.next_offset());
+        }
+        std::optional<records::ControlType> type;
+        if (header.is_control()) {
+          GNEISS_ASSIGN_OR_RETURN(type, ControlTypeOf(batch));
+        }
+        if (transactions.Pass(header, type)) {
+          piece.spent_markers.push_back(header.last_offset());
+        } else if (type == records::ControlType::kAbort) {
+          needed_markers.push_back(header.last_offset());
+        }
+        return true;
+      });
 }
 
 Result<bool> LogCleaner::WouldChange(const Run& run, const CleaningPiece& piece,

@@ -367,8 +367,15 @@ Result<Segmented> DecodeSegmented(std::string_view value) {
   return segmented;
 }
 
-std::string EarlierEpochsKey(const PartitionRef& ref) {
-  return FactKeyOf(ref, FactKind::kEarlierEpochs);
+std::string EarlierEpochsKey(const PartitionRef& ref, ProducerId producers_from) {
+  std::string key = FactKeyOf(ref, FactKind::kEarlierEpochs);
+  if (producers_from > ProducerId(0)) Put(key, producers_from.value());
+  return key;
+}
+
+Result<ProducerId> DecodeEarlierEpochsKey(std::string_view key_rest) {
+  if (key_rest.empty()) return ProducerId(0);
+  return DecodeProducerKey(key_rest);
 }
 
 std::string EncodeEarlierEpochs(const EarlierEpochs& earlier) {

@@ -253,11 +253,14 @@ Result<Producers> DecodeProducers(std::string_view value);
 // earlier epochs: what lies below `end` was written before the partition's topic was made, when
 // leader epochs were those of another time. It counts as written in epoch 0, whatever it says.
 struct EarlierEpochs {
-  Offset end;
+  Offset end{0};
   LeaderEpoch last{0};  // clients may still know epochs up to this one
+  // The cluster may have given lower ids to other producers. In the key, where 0.2.0 ignores it.
+  ProducerId producers_from{0};
   bool operator==(const EarlierEpochs&) const = default;
 };
-std::string EarlierEpochsKey(const PartitionRef& ref);
+std::string EarlierEpochsKey(const PartitionRef& ref, ProducerId producers_from = ProducerId(0));
+Result<ProducerId> DecodeEarlierEpochsKey(std::string_view key_rest);
 std::string EncodeEarlierEpochs(const EarlierEpochs& earlier);
 Result<EarlierEpochs> DecodeEarlierEpochs(std::string_view value);
 

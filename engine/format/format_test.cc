@@ -270,6 +270,8 @@ TEST(FormatTest, MovesAndCopiesNameWhereTo) {
 TEST(FormatTest, EarlierEpochsEndSomewhere) {
   const EarlierEpochs earlier{.end = Offset(5), .last = LeaderEpoch(9)};
   EXPECT_EQ(Hex(EarlierEpochsKey(Ref())), std::string(kRefHex) + "0a");
+  EXPECT_EQ(Hex(EarlierEpochsKey(Ref(), ProducerId(7))),
+            std::string(kRefHex) + "0a0000000000000007");
   EXPECT_EQ(Hex(EncodeEarlierEpochs(earlier)),
             "01"
             "0000000000000005"

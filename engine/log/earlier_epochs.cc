@@ -12,22 +12,36 @@ namespace gneiss::engine {
 namespace {
 
 constexpr LeaderEpoch kFirst{0};
+constexpr std::int64_t kEarlierProducerBit = std::int64_t{1} << 62;
 
-SharedBytes InFirstEpoch(const SharedBytes& batch) {
-  records::StampedHeader header(batch.view());
-  header.SetLeaderEpoch(kFirst);
-  std::string copy(batch.text());
-  std::ranges::copy(AsText(header.bytes()), copy.begin());
+SharedBytes Restamped(const records::RecordBatchView& batch, ProducerId producer_id) {
+  records::BatchHeader header = batch.header();
+  header.leader_epoch = kFirst;
+  // The CRC covers the producer id, and a new one must not hide damage.
+  const bool renames = producer_id != header.producer_id && batch.VerifyCrc();
+  if (renames) header.producer_id = producer_id;
+  records::StampedHeader stamped(header);
+  if (renames) stamped.Seal(batch.records());
+  std::string copy(AsText(batch.bytes()));
+  std::ranges::copy(AsText(stamped.bytes()), copy.begin());
   return SharedBytes::Own(std::move(copy));
 }
 
 }  // namespace
 
-void CountAsFirstEpoch(ReadView& view, Offset end) {
-  for (SharedBytes& batch : view.batches) {
-    const Result<records::BatchHeader> header = records::BatchHeader::Parse(batch.view());
-    if (!header || header->base_offset >= end) return;  // readers find out what is wrong
-    if (header->leader_epoch != kFirst) batch = InFirstEpoch(batch);
+ProducerId ServedProducerId(const format::EarlierEpochs& earlier, ProducerId id, Offset offset) {
+  if (offset >= earlier.end || id < ProducerId(0) || id >= earlier.producers_from) return id;
+  return ProducerId(id.value() | kEarlierProducerBit);
+}
+
+void RestampEarlierBatches(ReadView& view, const format::EarlierEpochs& earlier) {
+  for (SharedBytes& bytes : view.batches) {
+    const auto batch = records::RecordBatchView::Parse(bytes.view());
+    if (!batch) return;  // readers find out what is wrong
+    const records::BatchHeader& header = batch->header();
+    if (header.base_offset >= earlier.end) return;
+    const ProducerId id = ServedProducerId(earlier, header.producer_id, header.base_offset);
+    if (header.leader_epoch != kFirst || id != header.producer_id) bytes = Restamped(*batch, id);
   }
 }
 

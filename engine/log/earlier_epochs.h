@@ -2,12 +2,18 @@
 #pragma once
 
 #include "engine/api/partition_log.h"
+#include "engine/format/format.h"
 #include "protocol/base/ids.h"
 
 namespace gneiss::engine {
 
-// Batches of a view that begin below `end` say that they were written in leader epoch 0, whatever
-// they say on the disk: copies of them do, since what is stored never changes.
-void CountAsFirstEpoch(ReadView& view, Offset end);
+// The producer id under which a batch at `offset` is served. One from before the broker joined a
+// cluster, which may have given it to another producer, gets 2^62 added. No controller allocates
+// such an id, so no replica of any kind or version confuses the two producers.
+ProducerId ServedProducerId(const format::EarlierEpochs& earlier, ProducerId id, Offset offset);
+
+// Replaces the batches below `earlier.end` by copies with leader epoch 0 and that producer id. What
+// is stored never changes.
+void RestampEarlierBatches(ReadView& view, const format::EarlierEpochs& earlier);
 
 }  // namespace gneiss::engine

@@ -229,7 +229,7 @@ Result<RocksPartitionLog::ReadBounds> RocksPartitionLog::BoundsForRead() const {
   return ReadBounds{.family = family_,
                     .log_start = state_.log_start(),
                     .log_end = log_end_,
-                    .earlier_end = earlier ? earlier->end : Offset(0)};
+                    .earlier = earlier.value_or(format::EarlierEpochs())};
 }
 
 Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) const {
@@ -250,7 +250,7 @@ Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) 
   }
   if (found->failure) read_failures_.Report(options_.tp, found->end, *found->failure);
   if (!found->view.batches.empty()) BeginGapAt(from, found->view.batches.front());
-  if (from < bounds.earlier_end) CountAsFirstEpoch(found->view, bounds.earlier_end);
+  if (from < bounds.earlier.end) RestampEarlierBatches(found->view, bounds.earlier);
   return std::move(found->view);
 }
 
@@ -272,7 +272,7 @@ RocksPartitionLog::FoundTime RocksPartitionLog::LookUpTime(
                         std::min(upper_bound, bounds.log_end), files_are_right_below);
   FoundTime found = lookup ? ask(*lookup, target) : std::unexpected(lookup.error());
   if (!found) read_failures_.Report(options_.tp, kNoOffset, found.error());
-  if (found && *found && (*found)->offset < bounds.earlier_end) {
+  if (found && *found && (*found)->offset < bounds.earlier.end) {
     (*found)->leader_epoch = LeaderEpoch(0);
   }
   if (!lookup) return found;
@@ -341,6 +341,11 @@ EpochEnd RocksPartitionLog::EndOffsetForEpoch(LeaderEpoch epoch) const {
   return state_.epochs().EndOf(epoch, log_end_);
 }
 
+format::EarlierEpochs RocksPartitionLog::earlier_epochs() const {
+  MutexLock lock(mutex_);
+  return state_.earlier_epochs().value_or(format::EarlierEpochs());
+}
+
 LeaderEpoch RocksPartitionLog::EpochAt(Offset offset) const {
   MutexLock lock(mutex_);
   return state_.epochs().At(offset);
@@ -350,8 +355,10 @@ std::vector<AbortedTransaction> RocksPartitionLog::AbortedTransactions(Offset fr
                                                                        Offset to) const {
   std::vector<AbortedTransaction> aborted;
   MutexLock lock(mutex_);
+  const auto earlier = state_.earlier_epochs().value_or(format::EarlierEpochs());
   for (const format::AbortedTxn& txn : state_.transactions().AbortedIn(from, to)) {
-    aborted.push_back({txn.producer_id, txn.first_offset});
+    aborted.push_back(
+        {ServedProducerId(earlier, txn.producer_id, txn.first_offset), txn.first_offset});
   }
   return aborted;
 }

@@ -148,6 +148,8 @@ class RocksPartitionLog final : public PartitionLog,
   std::vector<format::AbortedTxn> AbortedBelow(Offset end) const EXCLUDES(mutex_);
   // Of the producers that have not expired.
   ProducerState::LastRecords LastRecordsOfProducers() const EXCLUDES(mutex_);
+  // What was written before the broker joined its cluster; ends at 0 if nothing was.
+  format::EarlierEpochs earlier_epochs() const EXCLUDES(mutex_);
   // How often its end was cut off since Open.
   std::uint64_t cuts() const EXCLUDES(mutex_);
   // As PartitionState::RecordClean. Blocks until it is committed. kWouldBlock: the log was cut
@@ -177,7 +179,7 @@ class RocksPartitionLog final : public PartitionLog,
     std::shared_ptr<const Family> family;
     Offset log_start;
     Offset log_end;
-    Offset earlier_end{0};  // below it batches were written in epochs of another time
+    format::EarlierEpochs earlier{};
   };
 
   RocksPartitionLog(Options options, const LogConfig& config);

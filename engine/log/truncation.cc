@@ -14,6 +14,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
 #include "engine/database/file_cut.h"
+#include "engine/log/earlier_epochs.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_batch.h"
 
@@ -224,12 +225,15 @@ Status Truncation::CutOff() {
 Result<Truncation::End> Truncation::ReadEnd() const {
   const auto cursor = BatchCursor::Open(family_, ReadTier::kAll, Pinning::kPass);
   GNEISS_RETURN_IF_ERROR(cursor->Seek(aim_.offset));
+  const format::EarlierEpochs earlier = log_->earlier_epochs();
   End end{.begin = aim_.offset};
   if (cursor->valid()) end.begin = std::min(end.begin, cursor->base_offset());
   while (cursor->valid()) {
     GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(cursor->bytes()));
     end.batches.push_back(format::EncodeBatchKey(cursor->last_offset()));
-    if (header.has_producer_id()) end.producers.insert(header.producer_id);
+    if (header.has_producer_id()) {
+      end.producers.insert(ServedProducerId(earlier, header.producer_id, header.base_offset));
+    }
     GNEISS_RETURN_IF_ERROR(cursor->Next());
   }
   return end;
@@ -239,12 +243,14 @@ Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) co
   if (end.producers.empty()) return PartitionState::ProducersThen();
   GNEISS_ASSIGN_OR_RETURN(auto known, ProducersBefore(end.begin));
   auto& [producers, known_at] = known;
+  const format::EarlierEpochs earlier = log_->earlier_epochs();
   const TimestampMs now = log_->options_.clock->WallMs();
   const auto cursor = BatchCursor::Open(family_, ReadTier::kAll, Pinning::kPass);
   GNEISS_RETURN_IF_ERROR(cursor->Seek(known_at));
   while (cursor->valid() && cursor->base_offset() < end.begin) {
     GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(cursor->bytes()));
-    const records::BatchHeader& header = batch.header();
+    records::BatchHeader header = batch.header();
+    header.producer_id = ServedProducerId(earlier, header.producer_id, header.base_offset);
     if (end.producers.contains(header.producer_id)) {
       GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
       if (marker) {

@@ -55,7 +55,10 @@ std::string FactKeyText(const FactKey& key) {
     case FactKind::kCut:
       return partition + " cut";
     case FactKind::kEarlierEpochs:
-      return partition + " earlier-epochs";
+      if (key.rest.empty()) return partition + " earlier-epochs";
+      return partition + " earlier-epochs producers_from=" +
+             Words<ProducerId>(format::DecodeEarlierEpochsKey(key.rest),
+                               [](const ProducerId& id) { return std::to_string(id.value()); });
     case FactKind::kProducersAt:
       return partition +
              " producers-at=" + Words<Offset>(format::DecodeProducersAtKey(key.rest), OffsetText);

@@ -76,10 +76,14 @@ class StoreRebinding {
     if (latest == kNoLeaderEpoch) return {};  // nothing was written
     Put(batch_, facts_, format::LeaderEpochKey(to, kFirstEpoch),
         format::EncodeEpochStart(state.log_start()));
-    format::EarlierEpochs earlier{.end = state.next_offset(), .last = latest};
-    if (state.earlier_epochs()) earlier.last = std::max(latest, state.earlier_epochs()->last);
-    if (earlier.last > kFirstEpoch) {
-      Put(batch_, facts_, format::EarlierEpochsKey(to), format::EncodeEarlierEpochs(earlier));
+    const auto before = state.earlier_epochs().value_or(format::EarlierEpochs());
+    const format::EarlierEpochs earlier{
+        .end = state.next_offset(),
+        .last = std::max(latest, before.last),
+        .producers_from = std::max(options_.producers_from, before.producers_from)};
+    if (earlier.last > kFirstEpoch || earlier.producers_from > ProducerId(0)) {
+      Put(batch_, facts_, format::EarlierEpochsKey(to, earlier.producers_from),
+          format::EncodeEarlierEpochs(earlier));
     }
     return {};
   }

@@ -18,6 +18,7 @@ struct RebindOptions {
   std::filesystem::path metadata_dir;  // as in EngineOptions
   std::map<Uuid, Uuid> topics;         // the ids that topics have, and those that they get
   // What partitions know of producers with lower ids is forgotten: others may have these ids, too.
+  // Their batches are served under other ids (engine/log/earlier_epochs.h).
   ProducerId producers_from{0};
   // Of the metadata log, set with the last write; those without a value are erased.
   std::map<std::string, std::optional<std::string>> properties;

@@ -13,6 +13,7 @@
 
 #include "engine/api/engine.h"
 #include "engine/testing/batches.h"
+#include "engine/testing/replicated_log.h"
 #include "engine/testing/temp_dir.h"
 #include "protocol/records/record_batch.h"
 
@@ -155,6 +156,50 @@ TEST_F(RebindTest, TheSameCallGoesOnWhereItWas) {
     EXPECT_EQ(ReadAll(*Partition(new_, i)), Values{std::to_string(i)});
     EXPECT_EQ(ReadAll(*Partition(old_, i)), Values{});
   }
+}
+
+TEST_F(RebindTest, NewReplicaDoesNotConfuseEarlierProducersWithThoseOfTheCluster) {
+  const auto before = Partition(old_);
+  ASSERT_TRUE(before->Lead(LeaderEpoch(0)));
+  Append(*before, {"alone"}, {.producer_id = 0});
+  const testing::From aborting{.producer_id = 1, .epoch = 5, .transactional = true};
+  Append(*before, {"aborted"}, aborting);
+  ASSERT_TRUE(
+      testing::AppendAndWait(*before, testing::MarkerOf(records::ControlType::kAbort, aborting)));
+  Append(*before, {"own id"}, {.producer_id = 100});
+  Close();
+  ASSERT_TRUE(GiveAway());
+  Open();
+  const auto joined = Partition(new_), replica = Partition(other_);
+  ASSERT_TRUE(replica->Follow(LeaderEpoch(0)));
+  ASSERT_TRUE(testing::CatchUp(*replica, *joined, LeaderEpoch(0), Offset(4)));
+  for (const auto& log : {joined, replica}) {
+    ASSERT_TRUE(log->Lead(LeaderEpoch(1)));
+    EXPECT_EQ(Append(*log, {"cluster"}, {.producer_id = 0}).base_offset, Offset(4));
+    EXPECT_TRUE(Append(*log, {"own id"}, {.producer_id = 100}).duplicate);
+    EXPECT_EQ(ReadAll(*log).back(), "cluster");  // verifies all CRCs
+    EXPECT_TRUE(testing::AppendAndWait(
+        *log, testing::MarkerOf(records::ControlType::kCommit, {.producer_id = 1})));
+    const auto aborted = log->AbortedTransactions(Offset(0), kAnyEnd);
+    ASSERT_EQ(aborted.size(), 1U);
+    EXPECT_EQ(aborted[0].producer_id,
+              records::BatchHeader::Parse(Read(*log).batches[1].view())->producer_id);
+  }
+}
+
+// A truncation rebuilds producer state from the log.
+TEST_F(RebindTest, TruncationDoesNotBringEarlierProducersBack) {
+  ASSERT_TRUE(Partition(old_)->Lead(LeaderEpoch(0)));
+  Append(*Partition(old_), {"alone"}, {.producer_id = 0});
+  Close();
+  ASSERT_TRUE(GiveAway());
+  Open();
+  const auto log = Partition(new_);
+  Append(*log, {"cluster"}, {.producer_id = 0});
+  ASSERT_TRUE(log->Follow(LeaderEpoch(1)));
+  ASSERT_TRUE(testing::TruncateAndWait(*log, LeaderEpoch(1), Offset(1)));
+  ASSERT_TRUE(log->Lead(LeaderEpoch(2)));
+  EXPECT_FALSE(Append(*log, {"cluster"}, {.producer_id = 0}).duplicate);
 }
 
 }  // namespace

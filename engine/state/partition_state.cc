@@ -191,7 +191,7 @@ StateFacts PartitionState::CutAt(Offset end, const ProducersThen& producers) con
     facts.push_back(Put(format::FirstDirtyKey(ref_), format::EncodeFirstDirty(end)));
   }
   if (earlier_epochs_ && earlier_epochs_->end > end) {
-    facts.push_back(Put(format::EarlierEpochsKey(ref_),
+    facts.push_back(Put(format::EarlierEpochsKey(ref_, earlier_epochs_->producers_from),
                         format::EncodeEarlierEpochs({.end = end, .last = earlier_epochs_->last})));
   }
   if (checkpoint_ && checkpoint_->log_end > end) {
@@ -378,7 +378,11 @@ Status PartitionState::TakeFact(std::string_view key_text, std::string_view valu
       return {};
     }
     case FactKind::kEarlierEpochs: {
-      GNEISS_ASSIGN_OR_RETURN(earlier_epochs_, format::DecodeEarlierEpochs(value));
+      GNEISS_ASSIGN_OR_RETURN(auto earlier, format::DecodeEarlierEpochs(value));
+      GNEISS_ASSIGN_OR_RETURN(earlier.producers_from, format::DecodeEarlierEpochsKey(key.rest));
+      // After a truncation 0.2.0 writes the lower end under the key without a producer id.
+      if (earlier_epochs_) earlier.end = std::min(earlier.end, earlier_epochs_->end);
+      earlier_epochs_ = earlier;
       return {};
     }
     case FactKind::kHole: {
