@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What RocksPartitionLog does for an append, until it is answered.
+#include <algorithm>
 #include <chrono>
 #include <limits>
 #include <string>
@@ -32,6 +33,9 @@ namespace {
 
 // How often a partition that is written to looks for producers that have gone (as Kafka does).
 constexpr std::int64_t kProducerCheckIntervalMs = 600'000;
+// A follower that catches up meets the producers of days within seconds. It also checks whenever
+// their number has doubled, from this many on.
+constexpr std::size_t kProducersBeforeEarlyCheck = 10'000;
 
 }  // namespace
 
@@ -160,9 +164,13 @@ Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker
 }
 
 void RocksPartitionLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
-  if (now - producers_checked_ < kProducerCheckIntervalMs) return;
+  const bool has_doubled =
+      follows_ && state_.producers().entries().size() >
+                      std::max(2 * producers_left_, kProducersBeforeEarlyCheck);
+  if (!has_doubled && now - producers_checked_ < kProducerCheckIntervalMs) return;
   producers_checked_ = now;
   state_.ForgetIdleProducers(now - config_.producer_id_expiration_ms, facts);
+  producers_left_ = state_.producers().entries().size();
   pending_transactions_.ForgetOlderThan(now - config_.producer_id_expiration_ms);
 }
 

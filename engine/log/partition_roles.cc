@@ -250,6 +250,15 @@ Status RocksPartitionLog::FillGapBefore(const records::BatchHeader& next,
   return {};
 }
 
+// When the producer of a fetched batch counts as last active. A batch above the leader's high
+// watermark was appended just now, whatever its timestamps say. Of an older one only they tell.
+TimestampMs RocksPartitionLog::ProducerTimeOf(const records::BatchHeader& fetched,
+                                              TimestampMs now) const {
+  if (fetched.last_offset() >= replicated_to_ || fetched.max_timestamp < 0) return now;
+  const ProducerState::Entry* const known = state_.producers().Find(fetched.producer_id);
+  return std::min(now, std::max(fetched.max_timestamp, known != nullptr ? known->last_update : 0));
+}
+
 Status RocksPartitionLog::WriteFetched(const records::BatchHeader& header, const Marker& marker,
                                        const records::StampedHeader& stamped, SharedBytes records,
                                        const std::shared_ptr<FetchedWrite>& write) {
@@ -257,7 +266,7 @@ Status RocksPartitionLog::WriteFetched(const records::BatchHeader& header, const
   GNEISS_ASSIGN_OR_RETURN(const Admission admission, committer().Admit(bytes));
   const TimestampMs now = options_.clock->WallMs();
   Commit commit;
-  commit.facts = state_.Take(header, marker, now);
+  commit.facts = state_.Take(header, marker, ProducerTimeOf(header, now));
   if (header.has_producer_id()) ForgetIdleProducers(now, commit.facts);
   commit.admission = admission;
   commit.batch = Commit::Batch{.family = family_,

@@ -256,6 +256,8 @@ class RocksPartitionLog final : public PartitionLog,
       EXCLUDES(mutex_);
   Status FillGapBefore(const records::BatchHeader& next, const std::shared_ptr<FetchedWrite>& write)
       REQUIRES(mutex_);
+  TimestampMs ProducerTimeOf(const records::BatchHeader& fetched, TimestampMs now) const
+      REQUIRES(mutex_);
   Status WriteFetched(const records::BatchHeader& header, const Marker& marker,
                       const records::StampedHeader& stamped, SharedBytes records,
                       const std::shared_ptr<FetchedWrite>& write) REQUIRES(mutex_);
@@ -301,6 +303,7 @@ class RocksPartitionLog final : public PartitionLog,
   PendingTransactions pending_transactions_ GUARDED_BY(mutex_);
   std::int64_t unsynced_records_ GUARDED_BY(mutex_) = 0;
   TimestampMs producers_checked_ GUARDED_BY(mutex_) = 0;  // when idle ones were last looked for
+  std::size_t producers_left_ GUARDED_BY(mutex_) = 0;     // by that check
   mutable LogSize size_ GUARDED_BY(mutex_);               // counted on first use
   mutable RecentTimes recent_times_ GUARDED_BY(mutex_);
   mutable TimeLookup::Cost lookup_cost_ GUARDED_BY(mutex_);

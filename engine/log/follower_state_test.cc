@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The state that a follower derives from the batches of its leader.
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "engine/testing/comes_true.h"
+#include "engine/testing/log_fixture.h"
+#include "engine/testing/replicated_log.h"
+
+namespace gneiss::engine {
+namespace {
+
+// The fixture's log is the leader. Its records are of 1970.
+class FollowerLogTest : public testing::LogFixture {
+ protected:
+  static constexpr LeaderEpoch kEpoch{1};
+
+  FollowerLogTest() {
+    EXPECT_TRUE(log_->Lead(kEpoch));
+    EXPECT_TRUE(OpenFollower());
+  }
+  Status OpenFollower() {
+    const Engine::PartitionToOpen wanted{replica_, topic_id_, config_, Copies::kSeveral};
+    GNEISS_ASSIGN_OR_RETURN(follower_, std::move(engine_->OpenPartitions({&wanted, 1}).front()));
+    return follower_->Follow(kEpoch);
+  }
+  void CatchUp() {
+    ASSERT_TRUE(testing::CatchUp(*follower_, *log_, kEpoch, log_->offsets().log_end));
+  }
+  void AppendOfProducers(std::int64_t first, std::int64_t count) {
+    for (std::int64_t i = 1; i < count; ++i) {
+      StartAppend(testing::BatchOf({"a"}, {.producer_id = first + i}));
+    }
+    Append({"a"}, {.producer_id = first});
+  }
+  std::shared_ptr<Store> FollowerStore() const {
+    return static_cast<RocksPartitionLog&>(*follower_).store().lock();
+  }
+
+  const TopicPartition replica_{"orders", PartitionId(1)};
+  std::shared_ptr<PartitionLog> follower_;
+};
+
+TEST_F(FollowerLogTest, ProducersOfOldBatchesExpireWhileAFollowerCatchesUp) {
+  AppendOfProducers(0, 12'000);
+  follower_->ReplicatedTo(kEpoch, log_->offsets().high_watermark);
+  CatchUp();
+  EXPECT_EQ(follower_->ActiveProducers().size(), 0U);
+  config_.producer_id_expiration_ms = Clock::System().WallMs();  // shows all that are in memory
+  follower_->SetConfig(config_);
+  EXPECT_LT(follower_->ActiveProducers().size(), 10'000U);
+}
+
+TEST_F(FollowerLogTest, InSyncFollowerKeepsAProducerThatWritesOldTimestamps) {
+  AppendOfProducers(0, 1);
+  CatchUp();
+  EXPECT_EQ(follower_->ActiveProducers().size(), 1U);
+}
+
+}  // namespace
+}  // namespace gneiss::engine
