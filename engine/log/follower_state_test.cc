@@ -60,5 +60,29 @@ TEST_F(FollowerLogTest, InSyncFollowerKeepsAProducerThatWritesOldTimestamps) {
   EXPECT_EQ(follower_->ActiveProducers().size(), 1U);
 }
 
+TEST_F(FollowerLogTest, LongTruncationIsOneRangeDeletion) {
+  Append({"kept"}, {.producer_id = 0});
+  AppendOfProducers(1, 1);
+  for (int i = 1; i < 11'000; ++i) {
+    StartAppend(testing::BatchOf({"a"}, {.producer_id = 0, .sequence = i}));
+  }
+  AppendOfProducers(2, 1);
+  CatchUp();
+  const rocksdb::DB& db = FollowerStore()->db();
+  const std::uint64_t writes = db.GetLatestSequenceNumber();
+  ASSERT_TRUE(testing::TruncateAndWait(*follower_, kEpoch, Offset(2)));
+  EXPECT_LT(db.GetLatestSequenceNumber() - writes, 100U);
+  EXPECT_EQ(follower_->ActiveProducers().size(), 2U);
+
+  log_ = std::move(follower_);
+  tp_ = replica_;
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(2)));
+  EXPECT_EQ(Append({"b", "c"}, {.producer_id = 0, .sequence = 1}), Offset(2));
+  EXPECT_EQ(ReadAll(), (testing::Values{"kept", "a", "b", "c"}));
+  Abandon();
+  Open();
+  EXPECT_EQ(ReadAll(), (testing::Values{"kept", "a", "b", "c"}));
+}
+
 }  // namespace
 }  // namespace gneiss::engine

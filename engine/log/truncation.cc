@@ -38,7 +38,8 @@
 //     become. If the process dies before that, the next start does it.
 //
 // A log that begins anew is emptied by a deleted range, for which readers do not look: there 7
-// comes before the log goes on. Whole files are dropped, so that takes no time.
+// comes before the log goes on. Whole files are dropped, so that takes no time. A long end is
+// deleted in the same way.
 
 namespace gneiss::engine {
 namespace {
@@ -51,6 +52,8 @@ constexpr milliseconds kHoldPause{1}, kStoreRetry{1000};
 constexpr milliseconds kStartDelayMax{10'000};
 // So many deleted keys in memory are no burden to readers.
 constexpr std::size_t kDeletedKeysMax = 1000;
+// More batches than this are deleted as a range, without reading them.
+constexpr std::size_t kSingleDeletionsMax = 10'000;
 
 }  // namespace
 
@@ -202,6 +205,9 @@ Status Truncation::CutOff() {
   GNEISS_ASSIGN_OR_RETURN(const auto producers, ProducersAt(end));
   Commit commit;
   commit.removed = end.batches;
+  if (end.is_range) {
+    commit.cut = Commit::Cut{.family = family_, .from = format::EncodeBatchKey(end.begin)};
+  }
   format::Cut cut;
   bool were_right = false;
   {
@@ -209,15 +215,17 @@ Status Truncation::CutOff() {
     GNEISS_RETURN_IF_ERROR(BeginWrite());
     were_right = !log_->state_.has_cut_files();
     commit.facts = log_->state_.CutAt(end.begin, producers);
-    cut = log_->state_.NextCut(end.begin, format::LeftInFiles::kDeletedBatches);
+    cut = log_->state_.NextCut(end.begin, end.is_range ? format::LeftInFiles::kDeletedRange
+                                                       : format::LeftInFiles::kDeletedBatches);
   }
   GNEISS_FAULT_POINT("cut.before_write");
   GNEISS_RETURN_IF_ERROR(WriteCut(std::move(commit), cut));
   GNEISS_FAULT_POINT("cut.written");
   const bool is_in_no_file =
-      end.batches.size() <= kDeletedKeysMax && IsInNoFile(*family_, end.begin);
+      !end.is_range && end.batches.size() <= kDeletedKeysMax && IsInNoFile(*family_, end.begin);
   if (!is_in_no_file) DropFilesFrom(end.begin);
   GNEISS_RETURN_IF_ERROR(TakeUpState(end.begin));
+  if (end.is_range) return CutFiles();
   if (is_in_no_file && were_right) std::ignore = NoteFilesAreCut();  // or CutFiles does it
   return {};
 }
@@ -229,12 +237,24 @@ Result<Truncation::End> Truncation::ReadEnd() const {
   End end{.begin = aim_.offset};
   if (cursor->valid()) end.begin = std::min(end.begin, cursor->base_offset());
   while (cursor->valid()) {
+    if (end.batches.size() == kSingleDeletionsMax) return RangeFrom(end.begin);
     GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(cursor->bytes()));
     end.batches.push_back(format::EncodeBatchKey(cursor->last_offset()));
     if (header.has_producer_id()) {
       end.producers.insert(ServedProducerId(earlier, header.producer_id, header.base_offset));
     }
     GNEISS_RETURN_IF_ERROR(cursor->Next());
+  }
+  return end;
+}
+
+Truncation::End Truncation::RangeFrom(Offset begin) const {
+  End end{.begin = begin, .is_range = true};
+  const MutexLock lock(log_->mutex_);
+  for (const auto& [id, entry] : log_->state_.producers().entries()) {
+    // The offset of a producer's last marker is not known.
+    const bool has_markers = entry.coordinator_epoch >= 0 || entry.batches.empty();
+    if (has_markers || entry.batches.front().last_offset >= begin) end.producers.insert(id);
   }
   return end;
 }

@@ -46,6 +46,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
     Offset begin;  // the log's new end
     std::vector<format::BatchKey> batches{};
     std::set<ProducerId> producers{};  // that have something there
+    bool is_range = false;  // too many batches to name: `producers` may then have others, too
   };
 
   struct KnownProducers {
@@ -67,6 +68,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
 
   Status CutOff();
   Result<End> ReadEnd() const;
+  End RangeFrom(Offset begin) const;
   Result<PartitionState::ProducersThen> ProducersAt(const End& end) const;
   Result<KnownProducers> ProducersBefore(Offset end) const;
   Status BeginAnew();

@@ -213,7 +213,7 @@ StateFacts PartitionState::ForgetHole() {
 }
 
 format::Cut PartitionState::NextCut(Offset end, format::LeftInFiles left) const {
-  format::Cut cut{.end = end, .ended_at = next_offset_, .left = left};
+  format::Cut cut{.end = end, .ended_at = next_offset_, .left = std::max(left, left_in_files())};
   if (cut_) cut.ended_at = std::max(cut.ended_at, cut_->ended_at);
   if (has_cut_files()) cut.end = std::min(end, cut_->end);
   return cut;
