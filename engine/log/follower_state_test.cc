@@ -84,5 +84,18 @@ TEST_F(FollowerLogTest, LongTruncationIsOneRangeDeletion) {
   EXPECT_EQ(ReadAll(), (testing::Values{"kept", "a", "b", "c"}));
 }
 
+TEST_F(FollowerLogTest, TruncationDoesNotReopenATransactionWhoseMarkerWasDeleted) {
+  Append({"a"}, {.producer_id = 7, .transactional = true});
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(2), Copies::kSeveral));  // takes a snapshot of producers next
+  Append(testing::MarkerOf(records::ControlType::kCommit, {.producer_id = 7}));
+  Append({"b"});
+  log_->ReplicatedTo(LeaderEpoch(2), Offset(3));
+  ASSERT_TRUE(AdvanceLogStart(Offset(2)));
+  Append({"c"}, {.producer_id = 7, .sequence = 1, .transactional = true});
+  ASSERT_TRUE(log_->Follow(LeaderEpoch(3)));
+  ASSERT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(3), Offset(3)));
+  EXPECT_EQ(log_->offsets().last_stable, Offset(3));
+}
+
 }  // namespace
 }  // namespace gneiss::engine

@@ -299,11 +299,12 @@ Result<Truncation::KnownProducers> Truncation::ProducersBefore(Offset end) const
     const MutexLock lock(log_->mutex_);
     known.at = log_->state_.log_start();
     for (const Offset at : log_->state_.remembered()) {
-      if (at <= end) remembered = at;
+      // One from below the log start cannot be brought up to date: batches behind it are deleted.
+      if (at >= known.at && at <= end) remembered = at;
     }
   }
   if (!remembered) return known;
-  known.at = std::max(known.at, *remembered);
+  known.at = *remembered;
   GNEISS_ASSIGN_OR_RETURN(auto facts,
                           PartitionState::ProducersAt(store_->state(), log_->ref(), *remembered));
   for (auto& [id, fact] : facts) known.producers.Restore(id, std::move(fact));
