@@ -290,15 +290,21 @@ Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
 void RocksEngine::DropPartition(const TopicPartition& tp, const Uuid& topic_id) {
   const format::PartitionRef ref{topic_id, tp.partition};
   std::shared_ptr<RocksPartitionLog> log;
+  std::shared_ptr<Store> store;
   {
     MutexLock lock(mutex_);
     if (const auto known = logs_.find(ref); known != logs_.end()) {
       log = std::move(known->second);
       logs_.erase(known);
     }
+    if (!closed_) store = stores_->BeginErasure(ref);
   }
   // What was not open, its store being offline, is erased when the store is back (DropUnclaimed).
-  if (log != nullptr) log->Drop();
+  if (log != nullptr) {
+    log->Drop();
+  } else if (store != nullptr) {
+    store->Erase(ref);
+  }
   mover_->Forget(ref);
   log_ends_->Forget(ref);
 }
@@ -369,8 +375,8 @@ std::set<format::PartitionRef> RocksEngine::DropInterruptedClones() {
   std::set<format::PartitionRef> dropped;
   for (const std::shared_ptr<Store>& store : stores_->stores()) {
     for (const format::PartitionRef& ref : store->clones().List()) {
-      LOG(INFO) << "dropping a clone that was interrupted topic_id=" << ref.topic_id
-                << " partition=" << ref.partition;
+      LOG(INFO) << "dropping what an interrupted clone or deletion has left topic_id="
+                << ref.topic_id << " partition=" << ref.partition;
       GNEISS_FAULT_POINT("clone.before_drop");
       store->Erase(ref);
       dropped.insert(ref);
@@ -403,7 +409,8 @@ void RocksEngine::DropUnclaimed(const std::function<bool(const StoredPartition&)
     // Without a family nothing is left of it but where it was: a clone's removal was interrupted at
     // its very end.
     if (is_gone({ref.topic_id, ref.partition}) || placed.store->FindFamily(ref) == nullptr) {
-      placed.store->Erase(ref);
+      if (stores_->BeginErasure(ref) != nullptr) placed.store->Erase(ref);
+      if (is_gone({ref.topic_id, ref.partition})) log_ends_->Forget(ref);
     } else {
       LOG(WARNING) << "partition is not in the metadata and stays offline topic_id=" << ref.topic_id
                    << " partition=" << ref.partition;

@@ -81,7 +81,8 @@ class Engine {
 
   // The logs of partitions that metadata says exist, in the order given; created (their families
   // are made when the first batches come) when they are not there yet. The same object for the same
-  // topic id. kStorage: the partition's store is offline. Blocks: may open further stores.
+  // topic id. kStorage: the partition's store is offline. kWouldBlock: it was dropped and is still
+  // being erased; ask again later. Blocks: may open further stores.
   struct PartitionToOpen {
     TopicPartition tp;
     Uuid topic_id;

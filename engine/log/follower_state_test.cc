@@ -97,5 +97,53 @@ TEST_F(FollowerLogTest, TruncationDoesNotReopenATransactionWhoseMarkerWasDeleted
   EXPECT_EQ(log_->offsets().last_stable, Offset(3));
 }
 
+TEST_F(FollowerLogTest, ReplicaThatIsAssignedAgainAtOnceInheritsNoState) {
+  Append({"aborted"}, {.producer_id = 7, .transactional = true});
+  Append(testing::MarkerOf(records::ControlType::kAbort, {.producer_id = 7}));
+  Append({"open"}, {.producer_id = 7, .sequence = 1, .transactional = true});
+  CatchUp();
+  Committer& committer = FollowerStore()->committer();
+  committer.Park();
+  engine_->DropPartition(replica_, topic_id_);
+  EXPECT_FALSE(OpenFollower());
+  committer.Unpark();
+  ASSERT_TRUE(testing::ComesTrue([&] { return OpenFollower().has_value(); }));
+  EXPECT_TRUE(follower_->ActiveProducers().empty());
+  CatchUp();
+  const auto aborted = follower_->AbortedTransactions(Offset(0), Offset(3));
+  ASSERT_EQ(aborted.size(), 1U);
+  EXPECT_EQ(aborted[0].first_offset, Offset(0));
+  EXPECT_TRUE(engine_->StoreOf(topic_id_, replica_.partition));
+  EXPECT_TRUE(testing::TruncateAndWait(*follower_, kEpoch, Offset(2)));
+}
+
+TEST_F(FollowerLogTest, KillDuringAnErasureLeavesNoBatchesWithoutTheirState) {
+  Append({"a"}, {.producer_id = 7, .transactional = true});
+  CatchUp();
+  const testing::TempDir killed;
+  {
+    // Completions run in order, so this one sees the erasure written and the family not dropped.
+    Committer& committer = FollowerStore()->committer();
+    committer.Park();
+    Commit commit;
+    commit.admission = committer.AdmitAlways();
+    commit.done = [&](const Status&) {
+      std::filesystem::copy(FollowerStore()->path(), killed.path(),
+                            std::filesystem::copy_options::recursive);
+    };
+    committer.Enqueue(std::move(commit));
+    engine_->DropPartition(replica_, topic_id_);
+    committer.Unpark();
+  }
+  const std::filesystem::path store = FollowerStore()->path();
+  Close();
+  follower_.reset();
+  std::filesystem::remove_all(store);
+  std::filesystem::copy(killed.path(), store, std::filesystem::copy_options::recursive);
+  Open();
+  ASSERT_TRUE(OpenFollower());
+  EXPECT_EQ(follower_->offsets().log_end, Offset(0));
+}
+
 }  // namespace
 }  // namespace gneiss::engine

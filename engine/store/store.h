@@ -158,7 +158,7 @@ class Store {
       EXCLUDES(mutex_);
   void ErasePostponed() EXCLUDES(mutex_);
   void DropFamily(const format::PartitionRef& ref, std::shared_ptr<Family> family);
-  void EraseBinding(const std::string& family_name);
+  void EraseBinding(const format::PartitionRef& ref, const std::string& family_name);
   void ReadBackAll() EXCLUDES(mutex_);
   void FlushWhenIdle() EXCLUDES(mutex_);
   Status Flush(const rocksdb::FlushOptions& options) EXCLUDES(mutex_);

@@ -201,7 +201,9 @@ void Store::Erase(const format::PartitionRef& ref) {
 }
 
 // Behind everything that is queued: a write to a family that is gone would fail its whole group.
-// The facts go first. Until the family is gone as well its binding tells whose it was.
+// A reassignment may bring the partition back, so no crash may leave its batches without their
+// state, or the state without the batches. Hence one fsynced write erases the state and turns the
+// column family into an unbound pending clone, which every start drops.
 void Store::EraseFamily(const format::PartitionRef& ref, std::shared_ptr<Family> family) {
   Result<Admission> admission = committer_->Admit(0);
   if (!admission) return EraseWhenWritable(ref, std::move(family));
@@ -209,6 +211,9 @@ void Store::EraseFamily(const format::PartitionRef& ref, std::shared_ptr<Family>
   commit.admission = *admission;
   commit.family = family;
   commit.erase_prefix = format::PartitionPrefix(ref);
+  commit.facts = {{format::BindingKey(family->name()), std::nullopt},
+                  {format::PendingCloneKey(ref), format::EncodePendingClone(family->name())}};
+  commit.sync = true;
   commit.done = [this, ref, family](const Status& status) {
     status ? DropFamily(ref, family) : EraseWhenWritable(ref, family);
   };
@@ -238,12 +243,14 @@ void Store::DropFamily(const format::PartitionRef& ref, std::shared_ptr<Family> 
   if (sealer_ != nullptr) sealer_->Add(family);  // it may not have heard of it yet
   maker_->Drop(family, [this, ref, name, family](const Status& dropped) {
     if (dropped) {
-      EraseBinding(name);
+      EraseBinding(ref, name);
       clones_.End(ref, *committer_);  // not before: it tells the next start to drop the family
       GNEISS_FAULT_POINT("family.before_forget");
+      {
+        MutexLock lock(mutex_);
+        names_.erase(name);
+      }
       if (options_.on_erased) options_.on_erased(ref);
-      MutexLock lock(mutex_);
-      names_.erase(name);
     } else if (dropped.error().code == Errc::kDiskFull) {
       EraseWhenWritable(ref, family);
     } else {
@@ -253,12 +260,13 @@ void Store::DropFamily(const format::PartitionRef& ref, std::shared_ptr<Family> 
   });
 }
 
-void Store::EraseBinding(const std::string& family_name) {
+void Store::EraseBinding(const format::PartitionRef& ref, const std::string& family_name) {
   Result<Admission> admission = committer_->Admit(0);
   if (!admission) return;  // a binding of no family does no harm
   Commit commit;
   commit.admission = *admission;
   commit.facts.push_back({format::BindingKey(family_name), std::nullopt});
+  commit.facts.push_back({format::PendingCloneKey(ref), std::nullopt});
   commit.done = [](const Status&) {};
   committer_->Enqueue(std::move(commit));
 }

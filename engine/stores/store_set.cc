@@ -458,9 +458,21 @@ Result<Place> StoreSet::FindOne(const Wanted& wanted) {
   if (slot->store == nullptr) {
     return Fail(Errc::kStorage, slot->path.string() + " is offline: " + slot->cause);
   }
+  if (erasing_.contains(wanted.ref) ||
+      (placed == placed_.end() && moves_->HasCopy({.partition = wanted.ref, .place = slot->id}))) {
+    return Fail(HealthOf(*slot) == StoreHealth::kFailed ? Errc::kStorage : Errc::kWouldBlock,
+                "an earlier replica is not yet erased from " + slot->path.string());
+  }
   const bool is_new = placed == placed_.end() && !lacked_placements_;
   Assign(wanted.ref, *slot);
   return Place{.directory = slot->directory, .store = slot->store, .is_new = is_new};
+}
+
+std::shared_ptr<Store> StoreSet::BeginErasure(const format::PartitionRef& ref) {
+  MutexLock lock(mutex_);
+  const auto placed = placed_.find(ref);
+  if (placed == placed_.end() || placed->second->store == nullptr) return nullptr;
+  return erasing_.insert(ref).second ? placed->second->store : nullptr;
 }
 
 void StoreSet::SetCordoned(std::vector<bool> directories) {
@@ -506,14 +518,18 @@ Status StoreSet::Announce(std::span<const format::PartitionRef> partitions,
 void StoreSet::Forget(const format::PartitionRef& ref, const format::Placement& id) {
   const format::Copy copy{.partition = ref, .place = id};
   if (moves_->HasCopy(copy)) return moves_->ForgetCopy(copy);
-  if (const Status erased = placements_->Erase(ref); !erased) {
-    LOG(WARNING) << "placement stays until the next start topic_id=" << ref.topic_id
-                 << " partition=" << ref.partition << " error=" << erased.error().detail;
-    return;
+  {
+    MutexLock lock(mutex_);
+    const auto placed = placed_.find(ref);
+    if (placed != placed_.end() && placed->second->id != id) return;  // that is a later replica
   }
+  const Status erased = placements_->Erase(ref);
+  LOG_IF(WARNING, !erased) << "placement stays until the next start topic_id=" << ref.topic_id
+                           << " partition=" << ref.partition << " error=" << erased.error().detail;
   MutexLock lock(mutex_);
+  erasing_.erase(ref);
   const auto placed = placed_.find(ref);
-  if (placed == placed_.end()) return;
+  if (!erased || placed == placed_.end()) return;
   --placed->second->partitions;
   placed_.erase(placed);
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -61,9 +62,14 @@ class StoreSet {
     std::optional<std::size_t> directory = std::nullopt;  // where it is to lie if it is new
   };
   // Where each partition lies; a new one goes to the store with the fewest in the directory with
-  // the fewest. Opens stores when there are many new ones. kStorage: offline.
+  // the fewest. Opens stores when there are many new ones. kStorage: offline. kWouldBlock:
+  // an earlier replica of the partition is still being erased.
   std::vector<Result<Place>> Find(std::span<const Wanted> partitions)
       EXCLUDES(mutex_, growth_mutex_);
+
+  // The caller is about to have the partition erased: Find refuses it until that is complete.
+  // Returns its store; null if it has none that is online, or is being erased already.
+  std::shared_ptr<Store> BeginErasure(const format::PartitionRef& ref) EXCLUDES(mutex_);
 
   // New partitions go elsewhere than to these directories, if there is an elsewhere.
   void SetCordoned(std::vector<bool> directories) EXCLUDES(mutex_);
@@ -170,7 +176,8 @@ class StoreSet {
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<StoreSlot>> slots_ GUARDED_BY(mutex_);  // never shrinks
   std::map<format::PartitionRef, StoreSlot*> placed_ GUARDED_BY(mutex_);
-  bool lacked_placements_ GUARDED_BY(mutex_) = false;  // a directory was of format 1
+  std::set<format::PartitionRef> erasing_ GUARDED_BY(mutex_);  // all are placed
+  bool lacked_placements_ GUARDED_BY(mutex_) = false;          // a directory was of format 1
   std::vector<bool> cordoned_ GUARDED_BY(mutex_);
 };
 

@@ -143,16 +143,16 @@ void ClusterNode::DropLeft(engine::Engine& engine) {
   engine.DropUnclaimed([&](const auto& partition) { return strays.IsGone(partition); });
 }
 
-void ClusterNode::Watch(engine::Engine& engine, const PartitionTable& partitions) {
+void ClusterNode::Watch(engine::Engine& engine, PartitionTable& partitions) {
   member_->Watch({.replica_of =
                       [this, &engine, &partitions](const TopicImage& topic, PartitionId id) {
                         return ReplicaOf(engine, partitions, topic, id);
                       },
                   .changes =
-                      [this, &engine] {
+                      [this, &engine, &partitions] {
                         stores_.Look(engine.StoreHealths(), Clock::System().Now());
                         return stores_.changes() + recovery_.changes() +
-                               engine.places().move_stats().finished;
+                               engine.places().move_stats().finished + partitions.OpenDeferred();
                       },
                   .fail = [&engine] { return engine.FailedLogDirs(); }});
 }

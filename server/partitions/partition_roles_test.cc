@@ -13,6 +13,7 @@
 #include "engine/api/engine.h"
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
+#include "engine/testing/comes_true.h"
 #include "engine/testing/temp_dir.h"
 #include "server/config/broker_config.h"
 #include "server/partitions/partition_table.h"
@@ -188,6 +189,26 @@ TEST_F(PartitionRolesTest, PartitionsOfOtherBrokersAreNotOpened) {
   metadata_.AddTopic("bills", {2, 3});
   EXPECT_THAT(roles_.Take(), IsEmpty());
   EXPECT_EQ(table_->FindReplica("bills", PartitionId(0)), nullptr);
+}
+
+TEST_F(PartitionRolesTest, ReplicaThatComesBackIsFollowedOnceTheEarlierOneIsErased) {
+  MakeTopic({1});
+  ASSERT_TRUE(engine::testing::AppendAndWait(*Find(0)->log, engine::testing::BatchOf({"a"})));
+  const auto store = static_cast<engine::RocksPartitionLog&>(*Find(0)->log).store().lock();
+  Elect(0, 2);
+  roles_.Take();
+  store->committer().Park();
+  protocol::PartitionChangeRecord change = ChangeOf(0);
+  change.replicas = change.isr = {2, 3};
+  metadata_.Apply({change});
+  change.replicas = {1, 2, 3};
+  metadata_.Apply({change});
+  EXPECT_THAT(roles_.Take(), ElementsAre("forget orders-0"));
+  EXPECT_FALSE(table_->IsOffline("orders", PartitionId(0)));
+  store->committer().Unpark();
+  ASSERT_TRUE(engine::testing::ComesTrue([&] { return table_->OpenDeferred() > 0; }));
+  EXPECT_THAT(roles_.Take(), ElementsAre("follow orders-0 by 2"));
+  EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
 }
 
 }  // namespace

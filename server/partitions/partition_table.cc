@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -69,7 +70,8 @@ class OwnPartitions {
   bool HasNoLog(std::string_view topic, PartitionId partition) const {
     const MutexLock lock(mutex_);
     const PartitionPtr* const entry = FindEntry(topic, partition);
-    return entry != nullptr && *entry == nullptr;
+    return entry != nullptr && *entry == nullptr &&
+           !deferred_.contains({std::string(topic), partition});
   }
 
   ServedTopics Topics(std::size_t shown_max) const {
@@ -103,7 +105,18 @@ class OwnPartitions {
       // A broker-wide default may show through in any topic.
       for (const auto& [topic, image] : after.topics()) touched[topic].settings = true;
     }
+    {
+      const MutexLock lock(mutex_);
+      for (const TopicPartition& tp : deferred_) {
+        touched.try_emplace(tp.topic, Touched{.before = after.FindTopic(tp.topic)});
+      }
+    }
     Refresh(after, touched);
+  }
+
+  std::uint64_t OpenDeferred(const MetadataImage& image) {
+    if (HasDeferred()) Follow(image, image);
+    return deferrals_ended_;
   }
 
  private:
@@ -163,6 +176,10 @@ class OwnPartitions {
     }
     const std::vector<engine::Engine::OpenedPartition> opened = engine_.OpenPartitions(missing);
     Report(missing, opened);
+    std::set<TopicPartition> deferred;
+    for (std::size_t i = 0; i < opened.size(); ++i) {
+      if (IsDeferred(opened[i])) deferred.insert(missing[i].tp);
+    }
     auto next = opened.begin();
     for (const Draft& draft : drafts) {
       Partitions fresh(draft.topic->partitions.size());
@@ -176,11 +193,24 @@ class OwnPartitions {
           // Producers that wait are to hear who leads, not that the partition was deleted.
           static_cast<void>(log->Follow(draft.topic->partitions[i].leader_epoch));
           gone.push_back(i);
+        } else if (WasHere(draft, i)) {  // and offline
+          gone.push_back(i);
         }
       }
       Replace(draft, std::move(fresh));
       for (const std::size_t i : gone) Drop(*draft.topic, i);
     }
+    const MutexLock lock(mutex_);
+    if (!std::ranges::includes(deferred, deferred_)) ++deferrals_ended_;
+    deferred_ = std::move(deferred);
+  }
+
+  static bool IsDeferred(const engine::Engine::OpenedPartition& opened) {
+    return !opened && opened.error().code == Errc::kWouldBlock;
+  }
+  bool HasDeferred() const {
+    const MutexLock lock(mutex_);
+    return !deferred_.empty();
   }
 
   // Who waits for records of a partition that is led elsewhere now looks for it again, and must not
@@ -212,6 +242,11 @@ class OwnPartitions {
 
   bool IsHere(const PartitionImage& partition) const {
     return partition.leader == config_.node_id || partition.HasReplica(config_.node_id);
+  }
+  bool WasHere(const Draft& draft, std::size_t index) const {
+    const auto& before = draft.touched.before;
+    return before != nullptr && index < before->partitions.size() &&
+           IsHere(before->partitions[index]);
   }
   static engine::Copies CopiesOf(const PartitionImage& partition) {
     return partition.replicas.size() > 1 ? engine::Copies::kSeveral : engine::Copies::kOne;
@@ -264,7 +299,7 @@ class OwnPartitions {
   // One line for all: a store that is offline has hundreds, and the engine has told of it.
   static void Report(const std::vector<engine::Engine::PartitionToOpen>& asked,
                      const std::vector<engine::Engine::OpenedPartition>& opened) {
-    const auto failed = [](const auto& result) { return !result.has_value(); };
+    const auto failed = [](const auto& result) { return !result && !IsDeferred(result); };
     const auto first = std::ranges::find_if(opened, failed);
     if (first == opened.end()) return;
     LOG(ERROR) << "partitions are not served count=" << std::ranges::count_if(opened, failed)
@@ -307,13 +342,15 @@ class OwnPartitions {
   ReplicaRoles* const roles_;  // null: no partition has other replicas
   mutable Mutex mutex_;
   std::unordered_map<std::string, Partitions, TextHash, std::equal_to<>> topics_ GUARDED_BY(mutex_);
+  std::set<TopicPartition> deferred_ GUARDED_BY(mutex_);  // see PartitionTable::OpenDeferred
+  std::uint64_t deferrals_ended_ = 0;
 };
 
 // The table shares its contents with its subscription, so either may go first.
 class MetadataPartitionTable final : public PartitionTable {
  public:
-  explicit MetadataPartitionTable(std::shared_ptr<OwnPartitions> partitions)
-      : partitions_(std::move(partitions)) {}
+  MetadataPartitionTable(std::shared_ptr<OwnPartitions> partitions, const MetadataSource& metadata)
+      : partitions_(std::move(partitions)), metadata_(metadata) {}
 
   PartitionPtr Find(std::string_view topic, PartitionId partition) const override {
     PartitionPtr found = partitions_->Find(topic, partition);
@@ -325,12 +362,14 @@ class MetadataPartitionTable final : public PartitionTable {
   bool IsOffline(std::string_view topic, PartitionId partition) const override {
     return partitions_->HasNoLog(topic, partition);
   }
+  std::uint64_t OpenDeferred() override { return partitions_->OpenDeferred(*metadata_.image()); }
   ServedTopics Topics(std::size_t shown_max) const override {
     return partitions_->Topics(shown_max);
   }
 
  private:
   std::shared_ptr<OwnPartitions> partitions_;
+  const MetadataSource& metadata_;
 };
 
 }  // namespace
@@ -344,7 +383,7 @@ std::unique_ptr<PartitionTable> PartitionTable::Open(engine::Engine& engine,
   metadata.Subscribe([partitions](const MetadataImage& before, const MetadataImage& after) {
     partitions->Follow(before, after);
   });
-  return std::make_unique<MetadataPartitionTable>(std::move(partitions));
+  return std::make_unique<MetadataPartitionTable>(std::move(partitions), metadata);
 }
 
 }  // namespace gneiss::server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -72,6 +73,11 @@ class PartitionTable {
   // Of a partition that this broker leads: true when its log did not open, false as long as the
   // table has not come to it (the metadata are known to all a moment earlier).
   virtual bool IsOffline(std::string_view topic, PartitionId partition) const = 0;
+
+  // A replica that is assigned again while the earlier one is still being erased is opened later:
+  // at a change of the metadata, or by this call on the thread that applies them. The result rises
+  // whenever such a replica has stopped waiting.
+  virtual std::uint64_t OpenDeferred() { return 0; }
 
   // Goes through all names: not for event loops.
   virtual ServedTopics Topics(std::size_t shown_max) const = 0;
