@@ -45,6 +45,9 @@ struct LogConfig {
   std::int64_t flush_messages = std::numeric_limits<std::int64_t>::max();
   std::int64_t flush_ms = std::numeric_limits<std::int64_t>::max();
   std::int64_t producer_id_expiration_ms = 86'400'000;
+  // An assigned replica is out of the ISR, and has yet to see tombstones and transaction markers:
+  // log compaction keeps them beyond delete_retention_ms.
+  bool keeps_tombstones = false;
   bool operator==(const LogConfig&) const = default;
 };
 

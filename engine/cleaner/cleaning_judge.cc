@@ -157,6 +157,7 @@ Verdict CleaningJudge::WithoutRecords(const BatchHeader& header, std::string* re
 }
 
 bool CleaningJudge::HorizonHasPassed(const BatchHeader& header) const {
+  if (rules_->keeps_tombstones) return false;
   return header.has_delete_horizon() && header.base_timestamp <= rules_->now;
 }
 

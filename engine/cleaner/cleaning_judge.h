@@ -28,6 +28,7 @@ struct CleaningRules {
   Offset last_batch = kNoOffset;         // the batch that ends here stays, empty if it must be
   TimestampMs now = 0;                   // the broker's clock when the clean began
   std::int64_t delete_retention_ms = 0;  // how long tombstones and spent markers stay
+  bool keeps_tombstones = false;         // and markers, beyond that time
 
   // Transactions that were aborted, by producer, as pairs of first and marker offset in order.
   std::unordered_map<ProducerId, std::vector<std::pair<Offset, Offset>>> aborted = {};

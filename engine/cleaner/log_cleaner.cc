@@ -168,6 +168,7 @@ Result<LogCleaner::Stats> LogCleaner::Clean(RocksPartitionLog& log, const Cleana
                                     .end = range.from});
   run.rules->now = clock_.WallMs();
   run.rules->delete_retention_ms = view.config.delete_retention_ms;
+  run.rules->keeps_tombstones = view.config.keeps_tombstones;
   run.rules->earlier = log.earlier_epochs();
   run.rules->producers = log.LastRecordsOfProducers();
   for (const format::AbortedTxn& txn : aborted) {

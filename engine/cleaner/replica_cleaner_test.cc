@@ -109,5 +109,18 @@ TEST_F(ReplicaCleanerTest, ForConsumersAnEpochStartsWithItsFirstRealBatch) {
   EXPECT_EQ(end(), Offset(10)) << "after the replica's own compaction and a restart";
 }
 
+TEST_F(ReplicaCleanerTest, MarkersAndTombstonesStayWhileAReplicaIsOutOfTheIsr) {
+  config_.keeps_tombstones = true;
+  Append({"a"}, {.producer_id = 7, .transactional = true, .keyed = true});
+  PutMarker(records::ControlType::kAbort, {.producer_id = 7, .epoch = 1});
+  Put({{"b", "1"}});
+  Put({{"b", std::nullopt}});
+  CleanPastDeleteRetention();
+  EXPECT_THAT(Contents(), ElementsAre("1 abort", "3 b=null", "6 z=1"));
+  config_.keeps_tombstones = false;
+  CleanPastDeleteRetention();
+  EXPECT_THAT(Contents(), ElementsAre("9 z=1"));
+}
+
 }  // namespace
 }  // namespace gneiss::engine

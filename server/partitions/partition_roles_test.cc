@@ -211,5 +211,38 @@ TEST_F(PartitionRolesTest, ReplicaThatComesBackIsFollowedOnceTheEarlierOneIsEras
   EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
 }
 
+TEST_F(PartitionRolesTest, LeadersAndFollowersKeepTombstonesWhileTheIsrIsIncomplete) {
+  config_.static_values["log.cleanup.policy"] = "compact";
+  MakeTopic({1, 2});
+  for (const std::int32_t partition : {0, 1}) {
+    const auto& log = static_cast<engine::RocksPartitionLog&>(*FindReplica(partition)->log);
+    protocol::PartitionChangeRecord change = ChangeOf(partition);
+    change.isr = {1, 2};
+    metadata_.Apply({change});
+    EXPECT_TRUE(log.cleaning_view().config.keeps_tombstones);
+    change.isr = {1, 2, 3};
+    metadata_.Apply({change});
+    EXPECT_FALSE(log.cleaning_view().config.keeps_tombstones);
+  }
+}
+
+TEST_F(PartitionRolesTest, StrayOfACompactedPartitionIsNotReusedByAReassignment) {
+  config_.static_values["log.cleanup.policy"] = "compact";
+  MakeTopic({2});
+  protocol::PartitionChangeRecord change = ChangeOf(0);
+  change.replicas = change.isr = {2, 3};
+  metadata_.Apply({change});
+  const auto stray = engine_->OpenPartition({"orders", PartitionId(0)}, topic_id_, {}).value();
+  ASSERT_TRUE(engine::testing::AppendAndWait(*stray, engine::testing::BatchOf({"old"})));
+  change.replicas = {1, 2, 3};
+  change.adding_replicas = {1};
+  metadata_.Apply({change});
+  ASSERT_TRUE(engine::testing::ComesTrue([&] {
+    table_->OpenDeferred();
+    return FindReplica(0) != nullptr;
+  }));
+  EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
+}
+
 }  // namespace
 }  // namespace gneiss::server

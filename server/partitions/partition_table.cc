@@ -34,7 +34,8 @@ struct TextHash {
   }
 };
 
-engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic) {
+engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
+                              const PartitionImage& partition) {
   engine::LogConfig config;
   config.cleanup_delete = topic.cleanup_delete;
   config.cleanup_compact = topic.cleanup_compact;
@@ -51,6 +52,9 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic)
   config.flush_messages = topic.flush_messages;
   config.flush_ms = topic.flush_ms;
   config.producer_id_expiration_ms = topic.producer_id_expiration_ms;
+  // On followers too: any of them may be the leader when the replica returns.
+  config.keeps_tombstones =
+      topic.cleanup_compact && partition.isr.size() < partition.replicas.size();
   return config;
 }
 
@@ -230,14 +234,29 @@ class OwnPartitions {
 
   void AddMissing(const Draft& draft, std::vector<engine::Engine::PartitionToOpen>& missing) const {
     const TopicImage& topic = *draft.topic;
-    const engine::LogConfig log_config = LogConfigOf(topic.name, *draft.config);
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
       if (!IsHere(topic.partitions[i]) || draft.KnownLog(i) != nullptr) continue;
       missing.push_back({.tp = {topic.name, PartitionId(static_cast<std::int32_t>(i))},
                          .topic_id = topic.id,
-                         .config = log_config,
+                         .config = LogConfigOf(topic.name, *draft.config, topic.partitions[i]),
                          .copies = CopiesOf(topic.partitions[i])});
+      if (IsOutdatedStray(draft, i)) engine_.DropPartition(missing.back().tp, topic.id);
     }
+  }
+
+  // Whether another broker leads, and nobody relies on this one to have the committed records.
+  bool CanRefetch(const PartitionImage& partition) const {
+    return partition.leader >= BrokerId(0) && !partition.IsInSync(config_.node_id) &&
+           std::ranges::count(partition.eligible_leader_replicas, config_.node_id) == 0;
+  }
+
+  // What is left here of a compacted partition that a reassignment adds: no tombstones or markers
+  // were kept for this broker while it was not a replica.
+  bool IsOutdatedStray(const Draft& draft, std::size_t index) const {
+    const PartitionImage& partition = draft.topic->partitions[index];
+    return draft.config->cleanup_compact && CanRefetch(partition) && !WasHere(draft, index) &&
+           std::ranges::count(partition.adding_replicas, config_.node_id) > 0 &&
+           engine_.StoreOf(draft.topic->id, PartitionId(static_cast<std::int32_t>(index)));
   }
 
   bool IsHere(const PartitionImage& partition) const {
@@ -265,7 +284,7 @@ class OwnPartitions {
     partition->traffic = draft.traffic;
     partition->log = draft.KnownLog(index);
     if (partition->log != nullptr) {
-      partition->log->SetConfig(LogConfigOf(draft.topic->name, *draft.config));
+      partition->log->SetConfig(LogConfigOf(draft.topic->name, *draft.config, image));
     } else {
       const auto& opened = *next++;
       if (!opened) return nullptr;
