@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "engine/log/log_invariants.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/log_fixture.h"
 #include "engine/testing/replicated_log.h"
@@ -142,6 +143,21 @@ TEST_F(FollowerLogTest, KillDuringAnErasureLeavesNoBatchesWithoutTheirState) {
   std::filesystem::copy(killed.path(), store, std::filesystem::copy_options::recursive);
   Open();
   ASSERT_TRUE(OpenFollower());
+  EXPECT_EQ(follower_->offsets().log_end, Offset(0));
+}
+
+TEST(LogInvariantsDeathTest, DisorderedOffsetsEndTheProcess) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const TopicPartition tp{"orders", PartitionId(0)};
+  const LogOffsets watermark_beyond_end{Offset(0), Offset(0), Offset(2), Offset(1)};
+  EXPECT_DEATH(CheckOffsetOrder(tp, watermark_beyond_end, Offset(1)), "high_watermark.*orders-0");
+  const AppendResult batch{Offset(5), Offset(6), Offset(0)};
+  EXPECT_DEATH(CheckContinuesLog(tp, batch, Offset(4)), "base_offset");
+  EXPECT_DEATH(CheckContinuesLog(tp, batch, Offset(7)), "last_offset");
+}
+
+TEST_F(FollowerLogTest, ImpossibleLogStartOfALeaderIsRefused) {
+  EXPECT_FALSE(testing::RestartAndWait(*follower_, kEpoch, Offset(INT64_MAX)));
   EXPECT_EQ(follower_->offsets().log_end, Offset(0));
 }
 

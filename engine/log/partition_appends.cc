@@ -9,6 +9,7 @@
 #include <glog/logging.h>
 
 #include "engine/api/commit_burst.h"
+#include "engine/log/log_invariants.h"
 #include "engine/log/rocks_partition_log.h"
 #include "protocol/records/control_record.h"
 
@@ -150,6 +151,8 @@ Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker
   records::BatchHeader& header = batch.header;
   Commit commit;
   commit.facts = state_.Append(header, marker, now);
+  CHECK(!follows_) << "a follower assigns offsets partition=" << options_.tp;
+  CHECK_GE(header.leader_epoch, role_epoch_) << "partition=" << options_.tp;
   if (header.has_producer_id()) ForgetIdleProducers(now, commit.facts);
   if (header.is_transactional()) pending_transactions_.End(header.producer_id);
   batch.stamped.SetBaseOffset(header.base_offset);
@@ -286,6 +289,7 @@ RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& 
   Aftermath aftermath;
   const AppendResult& result = batch.result;
   if (status) {
+    CheckContinuesLog(options_.tp, result, log_end_);
     log_end_ = result.last_offset + 1;
     RaiseHighWatermark();
     if (copies_ == Copies::kSeveral) aftermath.log_end = log_end_;
@@ -338,6 +342,7 @@ std::vector<RocksPartitionLog::PendingDuplicate> RocksPartitionLog::TakeDuplicat
 void RocksPartitionLog::RaiseHighWatermark() {
   high_watermark_ = std::max(high_watermark_, std::min(log_end_, replicated_to_));
   last_stable_ = state_.transactions().LastStable(high_watermark_);
+  CheckOffsetOrder(options_.tp, OffsetsLocked(), state_.next_offset());
   state_.RememberProducers(copies_ == Copies::kSeveral ? std::optional(high_watermark_)
                                                        : std::nullopt);
 }

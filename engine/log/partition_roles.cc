@@ -215,6 +215,7 @@ Status RocksPartitionLog::TakeFetched(LeaderEpoch as, SharedBytes bytes,
   GNEISS_ASSIGN_OR_RETURN(const auto view, records::RecordBatchView::Parse(bytes.view()));
   GNEISS_ASSIGN_OR_RETURN(const Marker marker, records::ReadMarker(view));
   const records::BatchHeader& header = view.header();
+  if (header.last_offset_delta < 0) return Fail(Errc::kCorrupt, "a batch ends before it begins");
   const MutexLock lock(mutex_);
   GNEISS_RETURN_IF_ERROR(CheckOpen());
   if (!follows_ || as != role_epoch_) {
@@ -295,6 +296,10 @@ void RocksPartitionLog::Truncate(LeaderEpoch as, Offset to, FetchedDone done) {
 }
 
 void RocksPartitionLog::RestartAt(LeaderEpoch as, Offset log_start, FetchedDone done) {
+  // Appends from there on must not overflow.
+  if (log_start < Offset(0) || log_start.value() > kEndless.value() / 2) {
+    return done(Fail(Errc::kOutOfRange, "the leader's log start offset is not between 0 and 2^62"));
+  }
   Truncation::Begin(shared_from_this(), {Truncation::Kind::kRestart, log_start, as},
                     std::move(done));
 }

@@ -89,6 +89,8 @@ Status RocksPartitionLog::ReadBackLocked(Offset ended_at) {
   if (!follows_) state_.BeginEpoch(role_epoch_);
   if (family_ != nullptr) family_->rules()->DropBelow(state_.log_start());
   log_end_ = state_.next_offset();
+  // A damaged disk may have lost either end of the log.
+  high_watermark_ = std::clamp(high_watermark_, state_.log_start(), log_end_);
   recent_times_ = RecentTimes(log_end_);
   if (copies_ == Copies::kSeveral && role_epoch_ == kNoLeaderEpoch) {
     replicated_to_ = KnownHighWatermark();

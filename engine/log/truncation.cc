@@ -138,6 +138,7 @@ Status Truncation::CheckFollows() const {
 
 // From here on nothing can stop it: the next epoch waits for it (RocksPartitionLog::AwaitCut).
 Status Truncation::BeginWrite() {
+  CHECK(log_->is_being_cut_) << "truncation beside appends partition=" << log_->topic_partition();
   GNEISS_RETURN_IF_ERROR(CheckFollows());
   log_->cut_is_final_ = true;
   return {};
