@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <future>
 #include <iterator>
 #include <limits>
 #include <utility>
@@ -39,28 +40,9 @@ constexpr milliseconds kTendBudget{1'000};
 constexpr milliseconds kAttentionPause{100};
 // More log starts than this that move at once are summed up in one line.
 constexpr std::size_t kLinesMax = 20;
-
-// Waits for the answers to all moves that were started.
-class Answers {
- public:
-  void Expect() {
-    MutexLock lock(mutex_);
-    ++missing_;
-  }
-  void Take() {
-    MutexLock lock(mutex_);
-    if (--missing_ == 0) all_.NotifyAll();
-  }
-  void Wait() {
-    MutexLock lock(mutex_);
-    while (missing_ > 0) all_.Wait(mutex_);
-  }
-
- private:
-  Mutex mutex_;
-  CondVar all_;
-  int missing_ GUARDED_BY(mutex_) = 0;
-};
+// For the fsync of new log start offsets: a disk that hangs must not stop retention on the others.
+// A move that completes later is found by the next round.
+constexpr milliseconds kLogStartWaitMax{5'000};
 
 }  // namespace
 
@@ -181,10 +163,8 @@ std::vector<Housekeeper::Moved> Housekeeper::MoveLogStarts(
     const std::vector<PartitionHousekeeper*>& keepers) {
   const TimestampMs now = clock_.Now();
   std::vector<Moved> moves;
-  // One per keeper at most: completions write into it from other threads.
-  std::vector<Result<Offset>> answers(keepers.size(), Result<Offset>(kNoOffset));
+  std::vector<std::future<Result<Offset>>> answers(keepers.size());
   std::vector<std::pair<std::size_t, RocksPartitionLog::Move>> started;
-  Answers pending;
   for (std::size_t i = 0; i < keepers.size() && !attention_->stopped(); ++i) {
     PartitionHousekeeper& keeper = *keepers[i];
     const auto move = keeper.Decide(now, options_.check_interval, counting_);
@@ -192,16 +172,17 @@ std::vector<Housekeeper::Moved> Housekeeper::MoveLogStarts(
     if (log == nullptr) continue;
     GNEISS_FAULT_POINT("retention.before_move");
     started.emplace_back(i, *move);
-    pending.Expect();
-    log->MoveLogStart(*move, [&pending, &answer = answers[i]](Result<Offset> moved) {
-      answer = std::move(moved);
-      pending.Take();
+    std::promise<Result<Offset>> promise;
+    answers[i] = promise.get_future();
+    log->MoveLogStart(*move, [promise = std::move(promise)](Result<Offset> moved) mutable {
+      promise.set_value(std::move(moved));
     });
   }
-  pending.Wait();
+  const auto deadline = std::chrono::steady_clock::now() + kLogStartWaitMax;
   for (const auto& [i, move] : started) {
-    if (!answers[i] || *answers[i] != move.to)
-      continue;  // the store refuses, or a client was ahead
+    if (answers[i].wait_until(deadline) != std::future_status::ready) continue;
+    const Result<Offset> moved = answers[i].get();
+    if (!moved || *moved != move.to) continue;  // the store refuses, or a client was ahead
     keepers[i]->NoteMove(move.to);
     ++counting_.log_starts_moved;
     counting_.bytes_expired += static_cast<std::uint64_t>(move.bytes);

@@ -104,7 +104,7 @@ TEST_F(FollowerLogTest, ReplicaThatIsAssignedAgainAtOnceInheritsNoState) {
   Append({"open"}, {.producer_id = 7, .sequence = 1, .transactional = true});
   CatchUp();
   Committer& committer = FollowerStore()->committer();
-  committer.Park();
+  ASSERT_TRUE(committer.Park());
   engine_->DropPartition(replica_, topic_id_);
   EXPECT_FALSE(OpenFollower());
   committer.Unpark();
@@ -125,7 +125,7 @@ TEST_F(FollowerLogTest, KillDuringAnErasureLeavesNoBatchesWithoutTheirState) {
   {
     // Completions run in order, so this one sees the erasure written and the family not dropped.
     Committer& committer = FollowerStore()->committer();
-    committer.Park();
+    ASSERT_TRUE(committer.Park());
     Commit commit;
     commit.admission = committer.AdmitAlways();
     commit.done = [&](const Status&) {

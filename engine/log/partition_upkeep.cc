@@ -146,6 +146,10 @@ Status RocksPartitionLog::RecordClean(Offset first_dirty,
     };
     Enqueue(std::move(commit));
   }
+  constexpr std::chrono::seconds kWriteMax{30};  // the cleaner serves other disks, too
+  if (written.wait_for(kWriteMax) != std::future_status::ready) {
+    return Fail(Errc::kTimedOut, "the store has not recorded the compaction in time");
+  }
   return written.get();
 }
 

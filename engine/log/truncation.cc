@@ -48,6 +48,9 @@ using std::chrono::milliseconds;
 
 // What holds a log for other reasons is over in milliseconds; what is wrong with a disk is not.
 constexpr milliseconds kHoldPause{1}, kStoreRetry{1000};
+// Other truncations of the store queue behind one that waits, for a throttled compaction, say. So
+// it fails after this time, and its follower tries again.
+constexpr milliseconds kHoldWaitMax{5'000};
 // A start goes on without a log whose files cannot be cut, for the disk is full.
 constexpr milliseconds kStartDelayMax{10'000};
 // So many deleted keys in memory are no burden to readers.
@@ -71,7 +74,7 @@ void Truncation::Begin(const std::shared_ptr<RocksPartitionLog>& log, const Aim&
   const std::shared_ptr<Truncation> truncation(new Truncation(log, store, aim));
   store->work_thread().Add([truncation, done = std::move(done)]() mutable {
     Status cut = truncation->Run();
-    truncation->store_->work_thread().Add([truncation] { std::ignore = truncation->CutFiles(); });
+    truncation->CutFilesLater();
     done(std::move(cut));
   });
 }
@@ -92,13 +95,14 @@ void Truncation::GoOn(const std::shared_ptr<RocksPartitionLog>& log) {
   std::promise<void> promise;
   const std::future<void> done = promise.get_future();
   store->work_thread().Add([truncation, promise = std::move(promise)]() mutable {
-    std::ignore = truncation->CutFiles();
+    if (!truncation->TryCutFiles().value_or(true)) truncation->CutFilesLater();
     promise.set_value();
   });
   if (is_awaited) done.wait_for(kStartDelayMax);
 }
 
 Status Truncation::Run() {
+  others_deadline_ = Clock::System().Now() + kHoldWaitMax;
   Status done = Wait({});
   if (done) done = Hold();
   if (done) done = RunHeld();
@@ -125,7 +129,7 @@ Status Truncation::Hold() {
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(const bool is_begun, TryHold(tell));
     if (is_begun) return held.get();
-    GNEISS_RETURN_IF_ERROR(Wait(kHoldPause));
+    GNEISS_RETURN_IF_ERROR(WaitForOthers());
   }
 }
 
@@ -189,7 +193,7 @@ Status Truncation::RunHeld() {
 Result<FamilyClaim> Truncation::ClaimFiles() {
   while (true) {
     if (auto claim = FamilyClaim::Try(family_)) return std::move(*claim);
-    GNEISS_RETURN_IF_ERROR(Wait(kHoldPause));
+    GNEISS_RETURN_IF_ERROR(WaitForOthers());
     const MutexLock lock(log_->mutex_);
     GNEISS_RETURN_IF_ERROR(CheckFollows());  // if it leads now, its producers wait
   }
@@ -412,24 +416,38 @@ void Truncation::DropFilesFrom(Offset end) {
 
 Status Truncation::CutFiles() {
   while (true) {
-    GNEISS_RETURN_IF_ERROR(Wait({}));
-    Offset end;
-    {
-      const MutexLock lock(log_->mutex_);
-      if (!log_->state_.has_cut_files()) return {};
-      end = log_->state_.cut()->end;
-      family_ = log_->family_;  // the partition may have moved
-      store_ = log_->place_.store;
-    }
-    if (const Status cut = family_ ? RewriteAtCut(*family_, end) : Status(); !cut) {
-      GNEISS_RETURN_IF_ERROR(AwaitBetterTimes(cut.error()));
-      continue;
-    }
-    GNEISS_FAULT_POINT("cut.files_cut");
-    if (NoteFilesAreCut()) return {};
-    GNEISS_RETURN_IF_ERROR(AwaitStore());
-    GNEISS_RETURN_IF_ERROR(Wait(kStoreRetry));
+    GNEISS_ASSIGN_OR_RETURN(const bool is_done, TryCutFiles());
+    if (is_done) return {};
   }
+}
+
+// Each attempt queues behind the other truncations of the store, for it may fail for ever.
+void Truncation::CutFilesLater() {
+  store_->work_thread().Add([self = shared_from_this()] {
+    if (!self->TryCutFiles().value_or(true)) self->CutFilesLater();
+  });
+}
+
+// False, after a pause: another attempt may succeed.
+Result<bool> Truncation::TryCutFiles() {
+  GNEISS_RETURN_IF_ERROR(Wait({}));
+  Offset end;
+  {
+    const MutexLock lock(log_->mutex_);
+    if (!log_->state_.has_cut_files()) return true;
+    end = log_->state_.cut()->end;
+    family_ = log_->family_;  // the partition may have moved
+    store_ = log_->place_.store;
+  }
+  if (const Status cut = family_ ? RewriteAtCut(*family_, end) : Status(); !cut) {
+    GNEISS_RETURN_IF_ERROR(AwaitBetterTimes(cut.error()));
+    return false;
+  }
+  GNEISS_FAULT_POINT("cut.files_cut");
+  if (NoteFilesAreCut()) return true;
+  GNEISS_RETURN_IF_ERROR(AwaitStore());
+  GNEISS_RETURN_IF_ERROR(Wait(kStoreRetry));
+  return false;
 }
 
 Status Truncation::NoteFilesAreCut() {
@@ -456,6 +474,11 @@ Status Truncation::Wait(std::chrono::nanoseconds time) {
   if (!store_->work_thread().Pause(time)) return Fail(Errc::kShuttingDown, "the engine closes");
   const MutexLock lock(log_->mutex_);
   return log_->CheckThere();
+}
+
+Status Truncation::WaitForOthers() {
+  if (Clock::System().Now() < others_deadline_) return Wait(kHoldPause);
+  return Fail(Errc::kTimedOut, "a compaction or a move still uses the log");
 }
 
 // After files could not be cut. Where one is damaged only BeginAnew helps, which drops it unread.

@@ -78,9 +78,12 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
   Status TakeUpState(Offset end);
   void DropFilesFrom(Offset end);
   Status CutFiles();
+  void CutFilesLater();
+  Result<bool> TryCutFiles();
   Status NoteFilesAreCut();
 
   Status Wait(std::chrono::nanoseconds time);
+  Status WaitForOthers();
   Status AwaitStore();
   Status AwaitBetterTimes(const Error& failure);
 
@@ -89,6 +92,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
   const Aim aim_;
   std::shared_ptr<Family> family_;  // null: nothing was ever written
   Store::WithoutSegments without_segments_;
+  TimePoint others_deadline_{};  // of WaitForOthers
   bool asked_for_family_ = false;
   bool is_held_ = false;
   bool begins_anew_ = false;

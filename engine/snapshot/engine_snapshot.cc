@@ -56,17 +56,25 @@ std::vector<FamilyKind> KindsOf(const Store& store) {
 // Nobody writes as long as it lives.
 class WritersParked {
  public:
-  explicit WritersParked(const Stores& stores) : stores_(stores) {
-    for (const auto& store : stores_) store->committer().Park();
-  }
+  WritersParked() = default;
   ~WritersParked() {
     for (const auto& store : stores_) store->committer().Unpark();
   }
   WritersParked(const WritersParked&) = delete;
   WritersParked& operator=(const WritersParked&) = delete;
 
+  // A disk that hangs must not stop the writers of the other disks, and of the metadata, for long.
+  Status Park(const Stores& stores) {
+    constexpr std::chrono::seconds kParkMax{5};
+    for (const auto& store : stores) {
+      GNEISS_RETURN_IF_ERROR(store->committer().Park(kParkMax));
+      stores_.push_back(store);
+    }
+    return {};
+  }
+
  private:
-  const Stores& stores_;
+  Stores stores_;
 };
 
 class EngineCut {
@@ -95,7 +103,8 @@ class EngineCut {
   Result<bool> Take(std::chrono::microseconds& pause) {
     MutexLock no_metadata(sources_.metadata.write_mutex());
     const auto start = steady_clock::now();
-    const WritersParked parked(stores_);
+    WritersParked parked;
+    GNEISS_RETURN_IF_ERROR(parked.Park(stores_));
     GNEISS_ASSIGN_OR_RETURN(const Stores now, sources_.stores());
     if (now != stores_) return false;
     GNEISS_RETURN_IF_ERROR(metadata_->Take());

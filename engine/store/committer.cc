@@ -184,11 +184,18 @@ void Committer::WakeThread() {
   if (std::exchange(waiting_, false)) work_.NotifyOne();
 }
 
-void Committer::Park() {
+Status Committer::Park(std::chrono::milliseconds timeout) {
+  const TimePoint deadline = Clock::System().Now() + timeout;
   MutexLock lock(mutex_);
   ++parks_;
   work_.NotifyOne();
-  while (!resting_) rested_.Wait(mutex_);
+  while (!resting_) {
+    if (rested_.WaitFor(mutex_, deadline - Clock::System().Now()) || resting_) continue;
+    --parks_;
+    return Fail(Errc::kTimedOut, "A write to " + state_->db().GetName() + " has not ended within " +
+                                     std::to_string(timeout.count()) + " ms.");
+  }
+  return {};
 }
 
 void Committer::Unpark() {

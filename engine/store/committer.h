@@ -87,8 +87,9 @@ class Committer final : private CommitBurst::Sleeper {
   void EnqueueTogether(std::vector<Commit> commits) EXCLUDES(mutex_);
 
   // From the return of Park until Unpark nothing is written: what is enqueued meanwhile waits. For
-  // a cut over several stores; keep it to milliseconds. Calls nest.
-  void Park() EXCLUDES(mutex_);
+  // a cut over several stores; keep it to milliseconds. Calls nest. kTimedOut: the write
+  // under way has not ended in time, as on a disk that hangs; then there is nothing to Unpark.
+  Status Park(std::chrono::milliseconds timeout = std::chrono::seconds(30)) EXCLUDES(mutex_);
   void Unpark() EXCLUDES(mutex_);
 
   // What was set aside for a partition while it was held (SegmentList::Hold) comes before all that

@@ -58,9 +58,10 @@ Errc CodeOfFailedOpen(const Error& error, const std::filesystem::path& path) {
 }
 
 // What the committer had begun before it could know that a partition is kept back is over then.
-void WaitForGroup(Committer& committer) {
-  committer.Park();
+Status WaitForGroup(Committer& committer) {
+  GNEISS_RETURN_IF_ERROR(committer.Park());
   committer.Unpark();
+  return {};
 }
 
 // From the directory: RocksDB 7.8 may wait for ever when it is asked (mended in 10.9).
@@ -189,7 +190,7 @@ Result<Store::WithoutSegments> Store::TakeSegmentsOver(const std::shared_ptr<Fam
   family->segments().KeepBack();
   WithoutSegments kept(nullptr, [family](void*) { family->segments().LetGo(); });
   if (sealer_ == nullptr) return kept;
-  WaitForGroup(*committer_);
+  GNEISS_RETURN_IF_ERROR(WaitForGroup(*committer_));
   GNEISS_RETURN_IF_ERROR(sealer_->BringBack({family}));
   return kept;
 }
@@ -198,7 +199,7 @@ Result<Store::WithoutSegments> Store::TakeAllSegmentsOver() {
   if (segments_ == nullptr) return nullptr;
   segments_->KeepBack();
   WithoutSegments kept(nullptr, [directory = segments_](void*) { directory->LetGo(); });
-  WaitForGroup(*committer_);
+  GNEISS_RETURN_IF_ERROR(WaitForGroup(*committer_));
   GNEISS_RETURN_IF_ERROR(sealer_->BringBack(PartitionFamilies()));
   return kept;
 }

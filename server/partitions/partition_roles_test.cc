@@ -197,7 +197,7 @@ TEST_F(PartitionRolesTest, ReplicaThatComesBackIsFollowedOnceTheEarlierOneIsEras
   const auto store = static_cast<engine::RocksPartitionLog&>(*Find(0)->log).store().lock();
   Elect(0, 2);
   roles_.Take();
-  store->committer().Park();
+  ASSERT_TRUE(store->committer().Park());
   protocol::PartitionChangeRecord change = ChangeOf(0);
   change.replicas = change.isr = {2, 3};
   metadata_.Apply({change});
