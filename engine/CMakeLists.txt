@@ -47,7 +47,7 @@ gneiss_library(gneiss_engine
     store/segment_recovery.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
     store/store_counters.cc store/store_families.cc store/store_stats.cc
     stores/data_directory.cc stores/descriptors.cc stores/found_data.cc stores/store_set.cc
-    stores/write_ahead_logs.cc
+    stores/membership.cc stores/small_files.cc stores/write_ahead_logs.cc
     repair/wal_cuts.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
 target_sources(gneiss_engine INTERFACE $<TARGET_OBJECTS:gneiss_rocksdb_crc32c>)

@@ -35,6 +35,7 @@ inline constexpr int kFirstFormatWithPlacements = 2;
 inline constexpr char kFormatFile[] = "FORMAT";
 inline constexpr char kReserveFile[] = "reserve";  // space kept for a full disk (disk_guard.h)
 inline constexpr char kDirectoryIdFile[] = "DIRECTORY_ID";
+inline constexpr char kMembershipFile[] = "MEMBERSHIP";  // engine/api/membership.h
 inline constexpr char kMetadataDirectory[] = "metadata";
 inline constexpr char kStateFamily[] = "state";
 inline constexpr char kSegmentsDirectory[] = "segments";  // in a store's

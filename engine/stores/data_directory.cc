@@ -8,42 +8,19 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
 
-#include "engine/base/sync_directory.h"
 #include "engine/files/current_file.h"
 #include "engine/format/format.h"
+#include "engine/stores/small_files.h"
 
 namespace gneiss::engine {
 namespace {
 
 std::string Reason(int error) { return std::generic_category().message(error); }
-
-// Leaves the reason in errno.
-bool WriteDurably(const std::filesystem::path& path, const std::string& text) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-  if (file < 0) return false;
-  const bool done = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                    ::fsync(file) == 0;
-  ::close(file);
-  return done;
-}
-
-// Nothing if there is no such file. One that cannot be read is an error: it may say something.
-Result<std::optional<std::string>> BeginningOf(const std::filesystem::path& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0 && errno == ENOENT) return std::nullopt;
-  std::array<char, 256> text;
-  const ssize_t size = file < 0 ? -1 : ::read(file, text.data(), text.size());
-  const std::string reason = Reason(errno);
-  if (file >= 0) ::close(file);
-  if (size < 0) return Fail(Errc::kStorage, path.string() + " is not readable: " + reason + ".");
-  return std::string(text.data(), static_cast<std::size_t>(size));
-}
 
 }  // namespace
 
@@ -120,13 +97,7 @@ Status DataDirectory::TakeId() {
     return {};
   }
   id_ = Uuid::Random();
-  const std::filesystem::path aside = path_ / (std::string(format::kDirectoryIdFile) + ".new");
-  if (!WriteDurably(aside, format::DirectoryIdText(id_)) ||
-      ::rename(aside.c_str(), name.c_str()) != 0) {
-    return Fail(Errc::kStorage, "The data directory " + path_.string() +
-                                    " cannot be written to: " + Reason(errno) + ".");
-  }
-  return SyncDirectory(path_);
+  return ReplaceSmallFile(name, format::DirectoryIdText(id_));
 }
 
 Status DataDirectory::FindStores() {

@@ -67,19 +67,20 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
   if (member->cluster_id_.empty()) GNEISS_RETURN_IF_ERROR(member->AskBrokersForClusterId());
   const Parts& own = member->parts_;
   if (!own.admit) {
-    GNEISS_RETURN_IF_ERROR(CheckOwner(own.log, member->cluster_id_, own.config.node_id));
+    GNEISS_RETURN_IF_ERROR(
+        CheckOwner(own.log, own.config.log_dirs, member->cluster_id_, own.config.node_id));
   }
   GNEISS_RETURN_IF_ERROR(member->ReadUpTo(Offset(0)));
   if (const auto why = WhyNotToBeTaken(*member->image())) {
     return Fail(Errc::kUnsupportedVersion, *why);
   }
   if (own.admit) GNEISS_RETURN_IF_ERROR(own.admit(member->cluster_id_, *member->image()));
-  GNEISS_ASSIGN_OR_RETURN(member->directory_ids_,
-                          DirectoryIds(own.log, own.config.log_dirs.size()));
+  GNEISS_ASSIGN_OR_RETURN(member->directory_ids_, DirectoryIds(own.log, own.config.log_dirs));
   GNEISS_RETURN_IF_ERROR(member->Register());
   // No sooner: one that is refused has to be free to take another id, or to join other controllers.
   if (!own.admit) {
-    GNEISS_RETURN_IF_ERROR(ClaimForMember(own.log, member->cluster_id_, own.config.node_id));
+    GNEISS_RETURN_IF_ERROR(
+        ClaimForMember(own.log, own.config.log_dirs, member->cluster_id_, own.config.node_id));
   }
   GNEISS_RETURN_IF_ERROR(member->ReadUpTo(Offset(member->broker_epoch())));
   return member;
@@ -123,7 +124,10 @@ Status ClusterMember::FindQuorum() {
 
 Status ClusterMember::RefuseForeignCluster(const std::string& theirs) const {
   const std::string name = theirs.empty() ? "another cluster" : theirs;
-  if (!parts_.admit) GNEISS_RETURN_IF_ERROR(CheckOwner(parts_.log, name, parts_.config.node_id));
+  if (!parts_.admit) {
+    GNEISS_RETURN_IF_ERROR(
+        CheckOwner(parts_.log, parts_.config.log_dirs, name, parts_.config.node_id));
+  }
   return Fail(Errc::kInvalidArgument, "the given cluster id is " + quorum_.cluster_id() +
                                           ", but the controllers are those of " + name +
                                           ": correct it, or controller.quorum.bootstrap.servers");

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <cstddef>
+#include <filesystem>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,14 +13,19 @@
 
 namespace gneiss::server {
 
-// Whether a data directory is new, or that of the node `self` in the cluster `cluster_id`.
-// Errors: kInvalidArgument, with a sentence for the operator, when it is another's.
-Status CheckOwner(engine::MetadataLog& log, const std::string& cluster_id, BrokerId self);
-// It is that node's from now on. REQUIRES: CheckOwner has agreed.
-Status ClaimForMember(engine::MetadataLog& log, const std::string& cluster_id, BrokerId self);
+using LogDirPaths = std::span<const std::filesystem::path>;
 
-// The ids of `count` log directories in the order of log.dirs. They stay for ever, since the
-// controllers know by them where replicas lie; new ones come behind. Errors are those of the log.
-Result<std::vector<Uuid>> DirectoryIds(engine::MetadataLog& log, std::size_t count);
+// Whether the metadata store and each log directory are new, or those of the node `self` in the
+// cluster `cluster_id`. Errors: kInvalidArgument, with a sentence for the operator, if not.
+Status CheckOwner(engine::MetadataLog& log, LogDirPaths log_dirs, const std::string& cluster_id,
+                  BrokerId self);
+// They are that node's from now on. REQUIRES: CheckOwner has agreed, DirectoryIds was called.
+Status ClaimForMember(engine::MetadataLog& log, LogDirPaths log_dirs, const std::string& cluster_id,
+                      BrokerId self);
+
+// The ids by which the controllers know the log directories, in the order given. Each directory
+// carries its own, so an empty disk and a snapshot get new ones. A directory that has failed stands
+// for an id that no other one has shown. Errors are those of the log.
+Result<std::vector<Uuid>> DirectoryIds(engine::MetadataLog& log, LogDirPaths log_dirs);
 
 }  // namespace gneiss::server

@@ -11,6 +11,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/membership.h"
 #include "engine/rebind/rebind.h"
 #include "server/cluster/clean_stop.h"
 #include "server/cluster/kept_image.h"
@@ -172,6 +173,9 @@ Status LeaveCluster(const LeaveOptions& options) {
   GNEISS_RETURN_IF_ERROR(closed);
   if (!is_member) return {};
   TakeCleanStop(options.config.log_dirs);  // it would prove nothing to the cluster any more
+  for (const auto& log_dir : options.config.log_dirs) {
+    GNEISS_RETURN_IF_ERROR(engine::RemoveMembership(log_dir));
+  }
   return engine::Rebind({.data_dirs = options.engine.data_dirs,
                          .metadata_dir = options.engine.metadata_dir,
                          .topics = {},

@@ -11,6 +11,8 @@ inline constexpr const char* kClusterIdProperty = "cluster.id";
 inline constexpr const char* kNodeIdProperty = "node.id";
 // Of members alone, too: the ids of the log directories in the order of log.dirs, with commas.
 inline constexpr const char* kDirectoryIdsProperty = "directory.ids";
+// Set once the log directories carry their ids themselves; 0.2.0 went by the order above.
+inline constexpr const char* kDirectoryIdsStoredProperty = "directory.ids.stored";
 // Likewise: what is on the disks and not this node's by the cluster's metadata
 // (server/cluster/stray_partitions.h).
 inline constexpr const char* kStrayTopicsProperty = "stray.topics";
