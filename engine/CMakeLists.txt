@@ -104,7 +104,9 @@ gneiss_test(engine_full_disk_test
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_cut_test
-  SOURCES deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
+  SOURCES
+    deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
+    stores/lost_directory_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_move_test SOURCES move/partition_mover_test.cc DEPS gneiss_engine_testing)

@@ -232,8 +232,29 @@ Status RocksEngine::CloseStores(Shutdown how) {
   return {};
 }
 
+void RocksEngine::ForgetLostReplicas(std::span<const PartitionToOpen> partitions) {
+  std::vector<TopicPartition> lost;
+  for (const PartitionToOpen& partition : partitions) {
+    const format::PartitionRef ref{partition.topic_id, partition.tp.partition};
+    if (!partition.can_refetch || !stores_->IsLost(ref)) continue;
+    log_ends_->Forget(ref);
+    stores_->ForgetIfOffline(ref);
+    lost.push_back(partition.tp);
+  }
+  LOG_IF(WARNING, !lost.empty())
+      << "replicas of a lost log directory are fetched again from their leaders partitions="
+      << lost.size() << " first=" << lost.front();
+}
+
+Status RocksEngine::PlaceInLostDirectory(std::span<const Partition> partitions) {
+  std::vector<format::PartitionRef> refs;
+  for (const auto& [topic_id, partition] : partitions) refs.push_back({topic_id, partition});
+  return stores_->PlaceInLostDirectory(refs);
+}
+
 std::vector<Engine::OpenedPartition> RocksEngine::OpenPartitions(
     std::span<const PartitionToOpen> partitions) {
+  ForgetLostReplicas(partitions);
   std::vector<OpenedPartition> opened(partitions.size());
   MutexLock lock(mutex_);
   std::vector<std::size_t> fresh;
@@ -304,6 +325,8 @@ void RocksEngine::DropPartition(const TopicPartition& tp, const Uuid& topic_id) 
     log->Drop();
   } else if (store != nullptr) {
     store->Erase(ref);
+  } else if (options_.is_in_cluster) {
+    stores_->ForgetIfOffline(ref);
   }
   mover_->Forget(ref);
   log_ends_->Forget(ref);
@@ -401,6 +424,11 @@ void RocksEngine::DropUnclaimed(const std::function<bool(const StoredPartition&)
   for (const std::shared_ptr<Store>& store : stores_->stores()) store->EndClaims();
   for (const StoreSet::PartitionInStore& placed : stores_->Partitions()) {
     const format::PartitionRef& ref = placed.partition;
+    if (placed.store == nullptr && options_.is_in_cluster &&
+        is_gone({ref.topic_id, ref.partition})) {
+      log_ends_->Forget(ref);
+      stores_->ForgetIfOffline(ref);
+    }
     if (placed.store == nullptr || clones.contains(ref)) continue;
     {
       MutexLock lock(mutex_);

@@ -65,6 +65,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
 
   std::vector<Status> MovePartitions(std::span<const PartitionToMove> partitions) override
       EXCLUDES(mutex_);
+  Status PlaceInLostDirectory(std::span<const Partition> partitions) override;
   std::vector<PartitionMove> Moves() const override { return mover_->List(); }
   MoveStats move_stats() const override { return mover_->stats(); }
   void SetMovePace(const MovePace& pace) override { mover_->SetPace(pace); }
@@ -87,6 +88,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
 
   std::shared_ptr<RocksPartitionLog> FindLog(const format::PartitionRef& ref) const
       EXCLUDES(mutex_);
+  void ForgetLostReplicas(std::span<const PartitionToOpen> partitions);
   std::set<format::PartitionRef> DropInterruptedClones();
 
   Status CloseStores(Shutdown how) EXCLUDES(mutex_);

@@ -59,6 +59,9 @@ struct EngineOptions {
   // How often every partition is looked at for what has expired (log.retention.check.interval.ms).
   std::chrono::milliseconds retention_check_interval{300'000};
   CleanerOptions cleaner;
+  // A dropped partition may be assigned to this broker again, so one that is offline is forgotten
+  // at once. If its store returns, it is among Unclaimed.
+  bool is_in_cluster = false;
 };
 
 // Engine is the facade that server/ talks to: the partitions' logs and the metadata log of one
@@ -90,6 +93,9 @@ class Engine {
     // Where others have copies, the watermark begins where it was known to be, and what a power cut
     // has taken is fetched again.
     Copies copies = Copies::kOne;
+    // Another broker has all committed records, and nobody counts on this replica. If its store is
+    // gone, as with a replaced disk, it begins empty in another one.
+    bool can_refetch = false;
   };
   using OpenedPartition = Result<std::shared_ptr<PartitionLog>>;
   virtual std::vector<OpenedPartition> OpenPartitions(

@@ -26,6 +26,8 @@ Result<std::optional<Membership>> ReadMembership(const std::filesystem::path& lo
 Status WriteMembership(const std::filesystem::path& log_dir, const Membership& membership);
 Status RemoveMembership(const std::filesystem::path& log_dir);
 
+// Whether the directory names a cluster and a node as its owner.
+bool HasOwner(const std::filesystem::path& log_dir);
 // Whether the directory was made as a snapshot.
 bool IsSnapshot(const std::filesystem::path& log_dir);
 

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "engine/api/partition_move.h"
@@ -28,6 +29,11 @@ class PartitionPlaces {
     std::size_t directory = 0;
   };
   virtual std::vector<Status> MovePartitions(std::span<const PartitionToMove> partitions) = 0;
+
+  // These partitions were in a directory that is gone, together with the record of that. They are
+  // offline from now on, as if the record were there. Durable. REQUIRES: no store has them.
+  using Partition = std::pair<Uuid, PartitionId>;  // with the id of its topic
+  virtual Status PlaceInLostDirectory(std::span<const Partition> partitions) = 0;
 
   // What is under way, by topic and partition.
   virtual std::vector<PartitionMove> Moves() const = 0;

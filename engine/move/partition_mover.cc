@@ -202,6 +202,13 @@ Status PartitionMover::Begin(Move& move) {
   GNEISS_RETURN_IF_ERROR(stores_.CheckRoom(move.directory, move.log->size_bytes()));
   GNEISS_ASSIGN_OR_RETURN(move.target, stores_.FindStoreIn(move.directory));
   const format::Copy copy{.partition = move.log->ref(), .place = move.target.id};
+  Store& target = *move.target.place.store;
+  if (!table_.HasCopy(copy) && &target != move.log->store().lock().get() &&
+      target.FindFamily(copy.partition) != nullptr) {
+    // An earlier replica, which was fetched again while this directory was missing.
+    GNEISS_RETURN_IF_ERROR(table_.AddCopy(copy));
+    target.Erase(copy.partition);
+  }
   if (table_.HasCopy(copy)) return Fail(Errc::kWouldBlock, "an earlier copy is being dropped");
   move.copy =
       std::make_unique<PartitionCopy>(move.log, move.target.place, throttle_, move.progress);

@@ -84,6 +84,9 @@ class Store {
   // The partitions that have a family here.
   std::vector<format::PartitionRef> Partitions() const EXCLUDES(mutex_);
 
+  // Whether it is certain that the state column family has no entry of the partition.
+  bool LacksState(const format::PartitionRef& ref) const;
+
   // The partition's family, if it has one already.
   std::shared_ptr<Family> FindFamily(const format::PartitionRef& ref) const EXCLUDES(mutex_);
 

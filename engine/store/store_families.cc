@@ -79,6 +79,15 @@ Result<std::shared_ptr<Family>> Store::ClaimFamily(const TopicPartition& tp,
   return family;
 }
 
+bool Store::LacksState(const format::PartitionRef& ref) const {
+  const std::string prefix = format::PartitionPrefix(ref);
+  const std::unique_ptr<rocksdb::Iterator> it(
+      db().NewIterator(rocksdb::ReadOptions(), state_->handle()));
+  it->Seek(prefix);
+  if (!it->status().ok() || database_->log_was_damaged() || options_.was_repaired) return false;
+  return !it->Valid() || !it->key().starts_with(prefix);
+}
+
 void Store::EndClaims() {
   std::map<std::string, std::shared_ptr<Family>> left;
   {

@@ -14,6 +14,7 @@
 #include <system_error>
 #include <utility>
 
+#include "engine/api/membership.h"
 #include "engine/files/current_file.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_scan.h"
@@ -36,6 +37,7 @@ struct Contents {
   std::error_code unreadable{};
   bool has_metadata = false;
   bool has_stores = false;
+  bool needs_metadata = true;  // to tell whose its stores are
 
   bool IsOurs() const { return has_metadata || has_stores || names.contains(format::kFormatFile); }
 };
@@ -94,6 +96,7 @@ bool WasWrittenTo(const fs::path& database) {
 Status CheckNotEmptied(const fs::path& metadata, const std::vector<Contents>& directories) {
   if (WasWrittenTo(metadata)) return {};
   for (const Contents& directory : directories) {
+    if (!directory.needs_metadata) continue;
     for (const std::string& name : directory.names) {
       const fs::path store = directory.path / name;
       if (!format::ParseStoreDirectory(name)) continue;
@@ -161,7 +164,8 @@ Status CheckNothingIsLost(const std::vector<Contents>& directories) {
     return Fail(Errc::kStorage, "The data directory " + unreadable->path.string() +
                                     " is not readable: " + unreadable->unreadable.message() + ".");
   }
-  const auto with_stores = std::ranges::find_if(directories, &Contents::has_stores);
+  const auto with_stores = std::ranges::find_if(
+      directories, [](const Contents& one) { return one.has_stores && one.needs_metadata; });
   if (with_stores == directories.end()) return {};
   return Fail(Errc::kStorage,
               "The data directory " + with_stores->path.string() +
@@ -211,7 +215,7 @@ TimestampMs BegunMs(const fs::path& database) {
 }  // namespace
 
 Result<FoundData> FindData(const std::vector<fs::path>& data_dirs,
-                           const std::optional<fs::path>& metadata_dir) {
+                           const std::optional<fs::path>& metadata_dir, MetadataOwner owner) {
   const auto has_metadata_by_settings = [&](const fs::path& path) {
     return metadata_dir && IsSamePlace(path, *metadata_dir);
   };
@@ -219,6 +223,7 @@ Result<FoundData> FindData(const std::vector<fs::path>& data_dirs,
   std::vector<Contents> directories;
   for (const fs::path& path : data_dirs) {
     GNEISS_ASSIGN_OR_RETURN(Contents contents, LookInto(path));
+    contents.needs_metadata = owner == MetadataOwner::kThisBroker || !HasOwner(path);
     if (!contents.IsOurs() && !contents.unreadable) found.new_dirs.push_back(path);
     directories.insert(has_metadata_by_settings(path) ? directories.begin() : directories.end(),
                        std::move(contents));
@@ -231,8 +236,8 @@ Result<FoundData> FindData(const std::vector<fs::path>& data_dirs,
   GNEISS_ASSIGN_OR_RETURN(const Contents* const chosen,
                           ChooseMetadata(directories, metadata_dir.has_value()));
   found.metadata_dir = chosen->path;
-  found.is_new = !chosen->has_metadata;
-  if (found.is_new) return found;
+  found.is_new = !chosen->has_metadata && std::ranges::none_of(directories, &Contents::has_stores);
+  if (!chosen->has_metadata) return found;
   const fs::path metadata = chosen->path / format::kMetadataDirectory;
   GNEISS_RETURN_IF_ERROR(CheckNotEmptied(metadata, directories));
   found.begun_ms = BegunMs(metadata);

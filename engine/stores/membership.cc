@@ -44,6 +44,11 @@ Status RemoveMembership(const std::filesystem::path& log_dir) {
   return Fail(Errc::kStorage, path.string() + " cannot be removed: " + error.message());
 }
 
+bool HasOwner(const std::filesystem::path& log_dir) {
+  const auto found = ReadMembership(log_dir);
+  return found && *found && !(*found)->cluster_id.empty();
+}
+
 bool IsSnapshot(const std::filesystem::path& log_dir) {
   std::error_code ignored;
   return std::filesystem::exists(log_dir / format::kSnapshotFile, ignored);

@@ -187,6 +187,7 @@ Status StoreSet::Adopt(PlacementTable& placements, MoveTable& moves) {
       return one.claim != nullptr && one.claim->format() < format::kFirstFormatWithPlacements;
     });
   }
+  if (options_.is_in_cluster) GNEISS_RETURN_IF_ERROR(FindUnrecordedCopies());
   GNEISS_RETURN_IF_ERROR(AdoptFamilies());
   EraseCopies();
   for (const LogDirectory& directory : directories_) {
@@ -211,11 +212,16 @@ StoreSet::StoreSlot& StoreSet::SlotOf(const format::Placement& id) {
   missing->directory = kNoDirectory;
   missing->path = format::StoreDirectory(id.store);
   missing->cause = "its data directory, of id " + id.directory_id.ToString() + ", is not there";
+  // Else it may be one of those that cannot be read.
+  missing->is_lost = std::ranges::all_of(
+      directories_, [](const LogDirectory& one) { return one.claim != nullptr; });
   for (std::size_t i = 0; i < directories_.size(); ++i) {
     if (!IsOnline(i) || directories_[i].claim->id() != id.directory_id) continue;
     missing->directory = i;
     missing->path = directories_[i].claim->StorePath(id.store);
     missing->cause = "it is not there, or its CURRENT file is missing";
+    std::error_code error;
+    missing->is_lost = !std::filesystem::exists(missing->path, error) && !error;
   }
   return *slots_.emplace_back(std::move(missing));
 }
@@ -237,7 +243,23 @@ Status StoreSet::CheckNamed() const {
   return {};
 }
 
-// Families without a placement are of a directory of format 1, or of one that lost its id.
+// The record of an unfinished move is lost with the metadata store. Its copy must not pass for the
+// replica: it has batches, but gets the partition's state only at the end.
+Status StoreSet::FindUnrecordedCopies() {
+  MutexLock lock(mutex_);
+  if (lacked_placements_) return {};
+  for (const auto& slot : slots_) {
+    if (slot->store == nullptr) continue;
+    for (const format::PartitionRef& ref : slot->store->Partitions()) {
+      if (placed_.contains(ref) || !slot->store->LacksState(ref)) continue;
+      GNEISS_RETURN_IF_ERROR(moves_->AddCopy({.partition = ref, .place = slot->id}));
+    }
+  }
+  return {};
+}
+
+// Families without a placement are of a directory of format 1, of one that lost its id, or of a
+// broker that lost its metadata store.
 Status StoreSet::AdoptFamilies() {
   std::vector<std::pair<format::Placement, std::vector<format::PartitionRef>>> found;
   {
@@ -304,13 +326,17 @@ void StoreSet::Assign(const format::PartitionRef& ref, StoreSlot& slot) {
 void StoreSet::ReportOffline() const {
   MutexLock lock(mutex_);
   for (const auto& slot : slots_) {
-    if (slot->store != nullptr) continue;
+    if (slot->store != nullptr || slot->is_forgotten()) continue;
+    const char* remedy = "stop the broker, bring the directory back or run gneiss repair";
+    if (slot->lacks_room) remedy = "make room, then restart the broker";
+    if (slot->is_lost && options_.is_in_cluster) {
+      remedy =
+          "partitions that another broker leads are fetched again; for the others bring the "
+          "directory back, or delete their topics";
+    }
     LOG(ERROR) << "store is offline, the others are served store=" << slot->path.string()
                << " partitions=" << slot->partitions << " cause=\"" << slot->cause << "\" remedy=\""
-               << (slot->lacks_room
-                       ? "make room, then restart the broker"
-                       : "stop the broker, bring the directory back or run gneiss repair")
-               << "\"";
+               << remedy << "\"";
   }
 }
 
@@ -475,6 +501,34 @@ std::shared_ptr<Store> StoreSet::BeginErasure(const format::PartitionRef& ref) {
   return erasing_.insert(ref).second ? placed->second->store : nullptr;
 }
 
+bool StoreSet::IsLost(const format::PartitionRef& ref) const {
+  MutexLock lock(mutex_);
+  const auto placed = placed_.find(ref);
+  return placed != placed_.end() && placed->second->is_lost;
+}
+
+void StoreSet::ForgetIfOffline(const format::PartitionRef& ref) {
+  format::Placement id;
+  {
+    MutexLock lock(mutex_);
+    const auto placed = placed_.find(ref);
+    if (placed == placed_.end() || placed->second->store != nullptr) return;
+    id = placed->second->id;
+  }
+  Forget(ref, id);
+}
+
+Status StoreSet::PlaceInLostDirectory(std::span<const format::PartitionRef> partitions) {
+  const format::Placement nowhere{.directory_id = Uuid::Random()};
+  GNEISS_RETURN_IF_ERROR(placements_->Record(partitions, nowhere));
+  {
+    MutexLock lock(mutex_);
+    for (const format::PartitionRef& ref : partitions) Assign(ref, SlotOf(nowhere));
+  }
+  ReportOffline();
+  return {};
+}
+
 void StoreSet::SetCordoned(std::vector<bool> directories) {
   MutexLock lock(mutex_);
   cordoned_ = std::move(directories);
@@ -620,11 +674,13 @@ std::vector<std::shared_ptr<Store>> StoreSet::stores() const {
 Result<std::vector<std::shared_ptr<Store>>> StoreSet::AllOnline() const {
   MutexLock lock(mutex_);
   for (const auto& slot : slots_) {
-    if (slot->store != nullptr) continue;
+    if (slot->store != nullptr || slot->is_forgotten()) continue;
     return Fail(Errc::kStorage, "The store " + slot->path.string() + " is offline.");
   }
   std::vector<std::shared_ptr<Store>> all;
-  for (const auto& slot : slots_) all.push_back(slot->store);
+  for (const auto& slot : slots_) {
+    if (slot->store != nullptr) all.push_back(slot->store);
+  }
   return all;
 }
 
@@ -647,9 +703,11 @@ std::vector<StoreStats> StoreSet::Stats() const {
   {
     MutexLock lock(mutex_);
     for (const auto& slot : slots_) {
+      if (slot->is_forgotten()) continue;
       stats.push_back({.path = slot->path.string(),
                        .health = StoreHealth::kOffline,
                        .partitions = slot->partitions});
+      stats.back().was_damaged = slot->is_lost;
       stores.push_back(slot->store);
     }
   }

@@ -37,7 +37,7 @@ struct LogDirectory {
 // the partitions need.
 //
 // A partition that was placed stays where it is, until it is moved. When its store or its directory
-// is offline, so is the partition: it never comes up empty elsewhere.
+// is offline, so is the partition: it never comes up empty elsewhere, unless it is forgotten.
 // Threads: any, except OpenExisting, Adopt and Close. Lock order: growth_mutex_, mutex_.
 class StoreSet {
  public:
@@ -70,6 +70,13 @@ class StoreSet {
   // The caller is about to have the partition erased: Find refuses it until that is complete.
   // Returns its store; null if it has none that is online, or is being erased already.
   std::shared_ptr<Store> BeginErasure(const format::PartitionRef& ref) EXCLUDES(mutex_);
+
+  // Whether the partition's store is gone, rather than damaged or on a disk that has failed.
+  bool IsLost(const format::PartitionRef& ref) const EXCLUDES(mutex_);
+  // Gives up its placement in a store that is offline. What that store has of it is not touched.
+  void ForgetIfOffline(const format::PartitionRef& ref) EXCLUDES(mutex_);
+  // As PartitionPlaces::PlaceInLostDirectory.
+  Status PlaceInLostDirectory(std::span<const format::PartitionRef> partitions) EXCLUDES(mutex_);
 
   // New partitions go elsewhere than to these directories, if there is an elsewhere.
   void SetCordoned(std::vector<bool> directories) EXCLUDES(mutex_);
@@ -133,6 +140,10 @@ class StoreSet {
     std::string cause;             // why
     bool lacks_room = false;       // the cause is a full disk
     std::size_t partitions = 0;    // that are placed here, with a family or without one yet
+    bool is_lost = false;          // see IsLost
+
+    // Nothing is left of it to report or to wait for.
+    bool is_forgotten() const { return is_lost && partitions == 0; }
   };
 
   static StoreHealth HealthOf(const StoreSlot& slot) {
@@ -142,6 +153,7 @@ class StoreSet {
   void OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots, const StoreBudget& budget);
   StoreSlot& SlotOf(const format::Placement& id) REQUIRES(mutex_);
   Status CheckNamed() const REQUIRES(mutex_);
+  Status FindUnrecordedCopies() EXCLUDES(mutex_);
   Status AdoptFamilies() EXCLUDES(mutex_);
   bool AdoptFamily(const format::PartitionRef& ref, StoreSlot& slot) REQUIRES(mutex_);
   void Assign(const format::PartitionRef& ref, StoreSlot& slot) REQUIRES(mutex_);

@@ -18,6 +18,7 @@
 #include "server/broker/part_options.h"
 #include "server/broker/way_in.h"
 #include "server/cluster/clean_stop.h"
+#include "server/cluster/lost_placements.h"
 #include "server/cluster_join/join_cluster.h"
 #include "server/cluster_join/leave_cluster.h"
 #include "server/config/broker_config_parser.h"
@@ -270,6 +271,8 @@ Status BrokerImpl::OpenOwnMetadata() {
 
 Status BrokerImpl::OpenPartitions() {
   if (cluster_ != nullptr) {
+    GNEISS_RETURN_IF_ERROR(RestorePlacements(*engine_, *metadata_->image(), config_.node_id,
+                                             cluster_->member().directory_ids()));
     partitions_ = PartitionTable::Open(*engine_, *metadata_, config_, &cluster_->replication());
     GNEISS_ASSIGN_OR_RETURN(group_move_, GroupMove::Begin(*engine_));
     cluster_->DropLeft(*engine_);

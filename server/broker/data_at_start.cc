@@ -44,8 +44,10 @@ std::string UtcText(TimestampMs timestamp) {
 
 Result<engine::FoundData> FindDataOf(BrokerConfig& config) {
   config.log_dirs = engine::WithSnapshotDataDirs(config.log_dirs);
+  const auto owner =
+      config.quorum ? engine::MetadataOwner::kControllers : engine::MetadataOwner::kThisBroker;
   GNEISS_ASSIGN_OR_RETURN(engine::FoundData found,
-                          engine::FindData(config.log_dirs, config.metadata_log_dir));
+                          engine::FindData(config.log_dirs, config.metadata_log_dir, owner));
   config.metadata_log_dir = found.metadata_dir;
   return found;
 }

@@ -102,6 +102,7 @@ engine::EngineOptions EngineOptionsOf(const BrokerConfig& config, const MemoryPl
   options.metadata_dir = config.metadata_log_dir.value_or(config.log_dirs.front());
   options.retention_check_interval = config.log_retention_check_interval;
   options.cleaner = CleanerOptionsOf(config);
+  options.is_in_cluster = config.quorum.has_value();
   options.memtable_bytes_total = memory.memtables;
   options.wal_bytes_total = memory.memtables_max;
   return options;

@@ -9,6 +9,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/forwarding_controller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/kept_image.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/last_run.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/lost_placements.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/node_identity.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_calls.cc

@@ -82,6 +82,9 @@ Status ClaimForMember(engine::MetadataLog& log, LogDirPaths log_dirs, const std:
   GNEISS_ASSIGN_OR_RETURN(const auto known_cluster, FindProperty(log, kClusterIdProperty));
   const std::string node = std::to_string(self.value());
   if (!known_cluster) {
+    if (std::ranges::any_of(log_dirs, engine::HasOwner)) {
+      GNEISS_RETURN_IF_ERROR(log.SetProperty(kPlacementsLostProperty, "true"));
+    }
     // The node first: a crash in between leaves no directory that looks like that of a node alone.
     GNEISS_RETURN_IF_ERROR(log.SetProperty(kNodeIdProperty, node));
     GNEISS_RETURN_IF_ERROR(log.SetProperty(kClusterIdProperty, cluster_id));

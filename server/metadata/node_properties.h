@@ -13,6 +13,8 @@ inline constexpr const char* kNodeIdProperty = "node.id";
 inline constexpr const char* kDirectoryIdsProperty = "directory.ids";
 // Set once the log directories carry their ids themselves; 0.2.0 went by the order above.
 inline constexpr const char* kDirectoryIdsStoredProperty = "directory.ids.stored";
+// "true" from a start without the metadata store until RestorePlacements is done.
+inline constexpr const char* kPlacementsLostProperty = "placements.lost";
 // Likewise: what is on the disks and not this node's by the cluster's metadata
 // (server/cluster/stray_partitions.h).
 inline constexpr const char* kStrayTopicsProperty = "stray.topics";

@@ -239,7 +239,8 @@ class OwnPartitions {
       missing.push_back({.tp = {topic.name, PartitionId(static_cast<std::int32_t>(i))},
                          .topic_id = topic.id,
                          .config = LogConfigOf(topic.name, *draft.config, topic.partitions[i]),
-                         .copies = CopiesOf(topic.partitions[i])});
+                         .copies = CopiesOf(topic.partitions[i]),
+                         .can_refetch = CanRefetch(topic.partitions[i])});
       if (IsOutdatedStray(draft, i)) engine_.DropPartition(missing.back().tp, topic.id);
     }
   }
