@@ -483,6 +483,18 @@ EngineStats RocksEngine::Stats(std::size_t partitions_max) const {
   return stats;
 }
 
+Status RocksEngine::FlushSegments() {
+  Status flushed;
+  for (const std::shared_ptr<Store>& store : stores()) {
+    const auto taken = store->TakeAllSegmentsOver();
+    if (taken || !flushed) continue;
+    flushed = Fail(taken.error().code, store->path().string() + ": " + taken.error().detail);
+  }
+  GNEISS_RETURN_IF_ERROR(flushed);
+  GNEISS_RETURN_IF_ERROR(stores_->AllOnline());
+  return {};
+}
+
 Result<SnapshotReport> RocksEngine::Snapshot(const std::filesystem::path& to) {
   if (snapshot_running_.exchange(true)) {
     return Fail(Errc::kAlreadyExists, "A snapshot is being taken already.");

@@ -60,6 +60,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
     return stores_->StoreOf({topic_id, partition});
   }
   EngineStats Stats(std::size_t partitions_max) const override EXCLUDES(mutex_);
+  Status FlushSegments() override;
   Result<SnapshotReport> Snapshot(const std::filesystem::path& to) override;
   void EndSnapshots() override { snapshots_have_ended_ = true; }
 

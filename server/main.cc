@@ -26,6 +26,7 @@
 #include "server/broker/broker_impl.h"
 #include "server/broker/data_at_start.h"
 #include "server/commands/flags.h"
+#include "server/commands/flush_command.h"
 #include "server/commands/health_check.h"
 #include "server/commands/host_gateway.h"
 #include "server/commands/one_line_log.h"
@@ -170,6 +171,10 @@ int Main(int argc, char** argv) {
     if (!taken) return Refuse(taken.error());
     std::cout << *taken;
     return EXIT_SUCCESS;
+  }
+  if (line->command == CommandLine::Command::kFlush) {
+    const Status flushed = FlushBroker(parsed->config);
+    return flushed ? EXIT_SUCCESS : Refuse(flushed.error());
   }
   if (line->command == CommandLine::Command::kRepair) {
     const SlowWork slow(DoingWith("all files are being read", parsed->config.log_dirs));

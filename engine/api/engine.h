@@ -163,6 +163,10 @@ class Engine {
   // and may count a log's bytes: not for event loops.
   virtual EngineStats Stats(std::size_t partitions_max) const = 0;
 
+  // Has RocksDB ingest all segments, so that its own tools see every record that was written before
+  // the call. Blocks. Errors: that of the first store that fails; the others are flushed.
+  virtual Status FlushSegments() = 0;
+
   // A consistent cut of this broker, everything in it, in a directory of its own from which a
   // broker can start: by hard links, or by copying when `to` is on another volume. Writers wait for
   // milliseconds. `to` is absolute and does not exist or is empty. One at a time. Blocks; errors

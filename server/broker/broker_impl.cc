@@ -409,6 +409,10 @@ PageSources BrokerImpl::Sources() {
           .snapshot = [this](const std::filesystem::path& to) -> Result<engine::SnapshotReport> {
             if (!data_is_open_) return Fail(Errc::kShuttingDown, "The broker is starting.");
             return engine_->Snapshot(to);
+          },
+          .flush = [this]() -> Status {
+            if (!data_is_open_) return Fail(Errc::kShuttingDown, "The broker is starting.");
+            return engine_->FlushSegments();
           }};
 }
 

@@ -1,6 +1,7 @@
 # The command line, and what the program does besides serving: health, snapshots, repair.
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/container_settings.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/flush_command.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/health_check.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/host_gateway.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/image_secrets.cc

@@ -90,6 +90,10 @@ const std::vector<CommandInfo>& Commands() {
        kSnapshot,
        "snapshot --to=DIR        make a consistent copy of a broker's data, running or not",
        {"to", "data_dir", "config", "set"}},
+      {"flush",
+       kFlush,
+       "flush                    let RocksDB's own tools see all records of a running broker",
+       {"data_dir", "config", "set"}},
       {"repair",
        kRepair,
        "repair                   salvage damaged stores of a stopped broker",
@@ -163,10 +167,11 @@ std::unexpected<Error> UnknownCommand(const std::string& word, std::string_view 
   std::vector<std::string_view> names(std::begin(kToolNames), std::end(kToolNames));
   for (const CommandInfo& one : Commands()) names.push_back(one.name);
   const std::string_view nearest = NearestName(word, names);
-  return Fail(Errc::kInvalidArgument,
-              "unknown command " + quoted + "; " +
-                  (nearest.empty() ? "" : "did you mean " + std::string(nearest) + "? ") +
-                  "There are run, container, health, snapshot and repair, see gneiss --help");
+  return Fail(
+      Errc::kInvalidArgument,
+      "unknown command " + quoted + "; " +
+          (nearest.empty() ? "" : "did you mean " + std::string(nearest) + "? ") +
+          "There are run, container, health, snapshot, flush and repair, see gneiss --help");
 }
 
 // `gneiss [COMMAND] [server.properties]`, the file as Kafka's start script takes it. Help and the

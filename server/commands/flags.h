@@ -12,7 +12,7 @@ namespace gneiss::server {
 
 // What `gneiss` was asked to do. The flags themselves stay in flags.cc.
 struct CommandLine {
-  enum class Command { kRun, kContainer, kHealth, kSnapshot, kRepair, kPrintApiTable };
+  enum class Command { kRun, kContainer, kHealth, kSnapshot, kFlush, kRepair, kPrintApiTable };
 
   Command command = Command::kRun;
   // Kafka's property names: the file of --config, overridden by --set, overridden by the flags.

@@ -17,6 +17,7 @@ struct HttpRequest {
   std::string path;    // decoded, without the query
   std::map<std::string, std::string> query;
   HttpTrust trust = HttpTrust::kVisitor;
+  bool is_from_control_socket = false;
   // Of whoever asks over TCP.
   std::string host{};           // his address
   std::string authorization{};  // the header by which he logs in; may be empty

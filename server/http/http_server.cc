@@ -72,6 +72,7 @@ void DescribePeer(const beast::basic_stream<tcp>& stream, const Parser& parser,
 
 void DescribePeer(const beast::basic_stream<Local>&, const Parser&, HttpRequest& request) {
   request.trust = HttpTrust::kOperator;
+  request.is_from_control_socket = true;
 }
 
 // Whom the certificate is for that the peer has shown; "" if there is none.

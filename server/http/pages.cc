@@ -63,6 +63,9 @@ HttpResponse Pages::Answer(const HttpRequest& request) const {
   if (request.path == "/snapshot") {
     return request.method == "POST" ? Snapshot(request) : OnlyBy("POST");
   }
+  if (request.path == "/flush" && request.is_from_control_socket) {
+    return request.method == "POST" ? Flush() : OnlyBy("POST");
+  }
   const bool known =
       request.path == "/metrics" || request.path == "/healthz" || request.path == "/readyz";
   if (!known) return {.status = 404, .body = "there are /metrics, /healthz, /readyz, /snapshot\n"};
@@ -77,6 +80,12 @@ HttpResponse Pages::Answer(const HttpRequest& request) const {
 std::optional<HttpResponse> Pages::AnswerAtOnce(const HttpRequest& request) {
   if (request.path != "/healthz" || request.method != "GET") return std::nullopt;
   return HttpResponse{.body = "ok\n"};  // it answers, so it lives
+}
+
+HttpResponse Pages::Flush() const {
+  const Status flushed = sources_.flush();
+  if (flushed) return {.body = "flushed\n"};
+  return {.status = HttpStatusOf(flushed.error().code), .body = flushed.error().detail + "\n"};
 }
 
 HttpResponse Pages::Metrics() const {

@@ -20,6 +20,7 @@ struct PageSources {
   std::function<std::string()> metrics;  // in Prometheus' text format
   std::function<Readiness()> readiness;
   std::function<Result<engine::SnapshotReport>(const std::filesystem::path& to)> snapshot;
+  std::function<Status()> flush = nullptr;  // for POST /flush, which only the control socket has
 };
 
 // Pages is what the HTTP port shows: /metrics, /healthz, /readyz and POST /snapshot?to=DIR.
@@ -33,6 +34,7 @@ class Pages {
   static std::optional<HttpResponse> AnswerAtOnce(const HttpRequest& request);
 
  private:
+  HttpResponse Flush() const;
   HttpResponse Metrics() const;
   HttpResponse Ready(const HttpRequest& request) const;
   HttpResponse Snapshot(const HttpRequest& request) const;

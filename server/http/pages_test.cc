@@ -92,5 +92,21 @@ TEST_F(PagesTest, SnapshotIsForTheOperatorWhoSaysWhere) {
   EXPECT_EQ(Ask("POST", target, HttpTrust::kOperator).status, 409);
 }
 
+TEST(FlushPageTest, OnlyTheControlSocketHasIt) {
+  int flushes = 0;
+  PageSources sources;
+  sources.flush = [&] {
+    ++flushes;
+    return Status();
+  };
+  const Pages pages(sources);
+  HttpRequest request{
+      .method = "POST", .path = "/flush", .query = {}, .trust = HttpTrust::kOperator};
+  EXPECT_EQ(pages.Answer(request).status, 404);
+  request.is_from_control_socket = true;
+  EXPECT_EQ(pages.Answer(request).status, 200);
+  EXPECT_EQ(flushes, 1);
+}
+
 }  // namespace
 }  // namespace gneiss::server

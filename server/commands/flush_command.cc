@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/commands/flush_command.h"
+
+#include "server/broker/data_at_start.h"
+#include "server/http/control_client.h"
+#include "server/http/pages.h"
+
+namespace gneiss::server {
+
+Status FlushBroker(BrokerConfig config) {
+  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, FindDataOf(config));
+  const Result<HttpResponse> response = AskBroker(found.metadata_dir, "POST", "/flush");
+  if (!response && response.error().code == Errc::kNotFound) {
+    return Fail(Errc::kNotFound, "No broker runs on " + found.metadata_dir.string() +
+                                     ": a controlled shutdown leaves nothing to flush; after a "
+                                     "kill start the broker first, or use gneiss-ldb.");
+  }
+  if (!response) return std::unexpected(response.error());
+  if (response->status == 200) return {};
+  return Fail(Errc::kStorage, "The broker has not flushed: " + ErrorIn(response->body));
+}
+
+}  // namespace gneiss::server
