@@ -73,7 +73,7 @@ FOLDERS = {
 
     "engine": "move snapshot clone cleaner housekeeping log stores store metadata files format "
               "<rocksdb>",
-    "engine/plugin": "repair segment files rocks format <rocksdb>",
+    "engine/plugin": "repair state segment files rocks format <rocksdb>",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database files rocks format <rocksdb>",

@@ -26,11 +26,6 @@ constexpr char kXxh3Checksum = 4;
 constexpr std::uint32_t kIndexOfLastKeys = 0;
 constexpr std::uint32_t kIndexWithFirstKey = 3;
 
-void PutVarint(std::string& out, std::uint64_t value) {
-  for (; value >= 0x80; value >>= 7) out.push_back(static_cast<char>(value | 0x80));
-  out.push_back(static_cast<char>(value));
-}
-
 // x86 and ARM are little-endian, as the format is.
 template <class T>
 void PutFixed(std::string& out, T value) {
@@ -203,6 +198,11 @@ std::map<std::string, std::string> PropertiesOf(std::span<const DataBlock> block
 }
 
 }  // namespace
+
+void PutVarint(std::string& out, std::uint64_t value) {
+  for (; value >= 0x80; value >>= 7) out.push_back(static_cast<char>(value | 0x80));
+  out.push_back(static_cast<char>(value));
+}
 
 EntryHead::EntryHead(const format::BatchKey& key, std::size_t value_bytes) {
   char* at = bytes_.data();

@@ -106,4 +106,7 @@ enum class Checksum { kVerify, kTrust };
 // index begins.
 std::optional<ReadBlock> ReadDataBlock(std::string_view rest, Checksum checksum);
 
+// Appends a varint of RocksDB's, which has no zigzag.
+void PutVarint(std::string& out, std::uint64_t value);
+
 }  // namespace gneiss::engine::sst

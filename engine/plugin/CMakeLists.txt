@@ -3,7 +3,7 @@
 gneiss_library(gneiss_tools
   SOURCES
     batch_text.cc decoded_run.cc fact_text.cc family_commands.cc output_decoder.cc property_text.cc
-    registration.cc segment_dump.cc tool_arguments.cc tool_store.cc
+    registration.cc segment_dump.cc segment_view.cc tool_arguments.cc tool_store.cc virtual_wal.cc
   DEPS gneiss_engine)
 
 # Only its constructor is for others to see.
@@ -21,5 +21,9 @@ foreach(tool ldb sst-dump)
 endforeach()
 
 gneiss_test(engine_plugin_test
-  SOURCES output_decoder_test.cc plugin_test.cc
+  SOURCES gneiss_ldb_test.cc output_decoder_test.cc plugin_test.cc
   DEPS gneiss_tools gneiss_engine_testing)
+if(GNEISS_TESTS)
+  target_compile_definitions(engine_plugin_test PRIVATE GNEISS_LDB="$<TARGET_FILE:gneiss-ldb>")
+  add_dependencies(engine_plugin_test gneiss-ldb)
+endif()

@@ -3,6 +3,8 @@
 // RocksDB's ldb with our plugin inside, which prints batches and facts in words.
 #include <rocksdb/utilities/ldb_cmd.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <string>
 #include <utility>
@@ -12,8 +14,10 @@
 #include "engine/plugin/family_commands.h"
 #include "engine/plugin/registration.h"
 #include "engine/plugin/segment_dump.h"
+#include "engine/plugin/segment_view.h"
 #include "engine/plugin/tool_arguments.h"
 #include "engine/plugin/tool_store.h"
+#include "engine/segment/segment_scan.h"
 
 namespace gneiss::engine {
 namespace {
@@ -24,6 +28,7 @@ constexpr char kHelp[] =
     "Besides what is below:\n"
     "  --db=DATA_DIR finds the store of --column_family\n"
     "  scan, get, dump, idump, dump_wal and manifest_dump print batches and facts in words\n"
+    "  scan, get, dump and idump include the batches that are still in segments\n"
     "  --decode : print the records of batches, too\n"
     "  --raw : print what RocksDB's ldb prints; so do --hex, --key_hex and --value_hex\n"
     "  --partition=NAME scan : what is known of a partition: producers, transactions, log start\n"
@@ -36,6 +41,45 @@ int Fail(const std::string& why) {
   return 1;
 }
 
+// Commands that read keys from a database that they open read-only.
+bool ReadsKeys(std::string_view command) {
+  constexpr std::array<std::string_view, 7> kCommands{
+      "dump", "get", "get_entity", "idump", "multi_get", "multi_get_entity", "scan"};
+  return std::ranges::count(kCommands, command) > 0;
+}
+
+// What the command would miss, because it is in segments.
+Result<std::vector<VirtualWrite>> WritesInSegments(const ToolCall& call,
+                                                   const std::filesystem::path& database) {
+  const std::vector<std::string>& arguments = call.arguments;
+  const std::string_view family = FamilyIn(arguments);
+  if (database.empty() || family.empty() || !ReadsKeys(CommandIn(arguments))) {
+    return std::vector<VirtualWrite>();
+  }
+  if (family == format::kStateFamily) return StateInSegments(database, call.partition);
+  return BatchesInSegments(database, family,
+                           {.from = KeyIn(arguments, "--from"),
+                            .to = KeyIn(arguments, "--to"),
+                            .count = CountIn(arguments, "--max_keys")});
+}
+
+// For commands about the files of a whole store, of which RocksDB knows only its own.
+int AddSegmentFiles(std::string_view command, const std::filesystem::path& database) {
+  const std::vector<SegmentFile> files = SegmentsOf(database);
+  if (!files.empty() && (command == "checkpoint" || command == "backup")) {
+    std::fprintf(stderr, "%s: the copy lacks the records in segments/; gneiss snapshot has all\n",
+                 kProgram);
+  }
+  if (command != "dump_live_files") return 0;
+  int code = 0;
+  for (const SegmentFile& file : files) {
+    const std::string path = database / format::kSegmentsDirectory / file.Name();
+    std::printf("\nSegment %s\n------------------------------\n", path.c_str());
+    code |= DumpOpenSegment({"--command=scan", "--file=" + path});
+  }
+  return code;
+}
+
 int RunLdb(const ToolCall& call, const std::filesystem::path& database) {
   std::vector<std::string> arguments = call.arguments;
   if (!call.partition.empty()) {
@@ -45,13 +89,23 @@ int RunLdb(const ToolCall& call, const std::filesystem::path& database) {
       arguments.push_back(std::move(bound));
     }
   }
-  const ToolOptions tool = OptionsFor(database);
+  auto writes = WritesInSegments(call, database);
+  if (!writes) return Fail(writes.error().detail);
+  std::unique_ptr<rocksdb::Env> env;
+  ToolOptions tool = OptionsFor(database);
+  if (!writes->empty()) {
+    env = EnvWithVirtualWal(database, std::move(*writes));
+    tool.options.env = env.get();
+    // Else the torn end of a real write-ahead log would end the replay before the virtual one.
+    tool.options.wal_recovery_mode = rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
+  }
   rocksdb::LDBOptions ldb_options;
   ldb_options.print_help_header = kHelp;
   std::vector<const char*> argv{kProgram};
   for (const std::string& argument : arguments) argv.push_back(argument.c_str());
-  return rocksdb::LDBCommandRunner::RunCommand(static_cast<int>(argv.size()), argv.data(),
-                                               tool.options, ldb_options, &tool.families);
+  const int code = rocksdb::LDBCommandRunner::RunCommand(static_cast<int>(argv.size()), argv.data(),
+                                                         tool.options, ldb_options, &tool.families);
+  return code != 0 ? code : AddSegmentFiles(CommandIn(arguments), database);
 }
 
 int RunCommand(const ToolCall& call, const std::filesystem::path& database) {
@@ -89,8 +143,9 @@ int Main(std::vector<std::string> arguments) {
   }
   const std::string family(FamilyIn(arguments));
   // Before it is opened: what is taken over meanwhile is then named here as well.
-  const auto segments =
-      database.empty() ? std::vector<std::filesystem::path>() : SegmentsOfFamily(database, family);
+  const auto segments = database.empty() || ReadsKeys(CommandIn(arguments))
+                            ? std::vector<std::filesystem::path>()
+                            : SegmentsOfFamily(database, family);
   const int code = RunCommand(LdbCall(std::move(arguments)), database);
   std::fputs(SegmentsNote(segments, family).c_str(), stderr);
   return code;

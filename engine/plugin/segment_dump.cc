@@ -3,10 +3,8 @@
 
 #include <rocksdb/slice.h>
 
-#include <charconv>
 #include <cstdint>
 #include <cstdio>
-#include <limits>
 #include <optional>
 
 #include "engine/files/manifest_scan.h"
@@ -18,22 +16,6 @@ namespace gneiss::engine {
 namespace {
 
 namespace fs = std::filesystem;
-
-// As RocksDB's tools take it: 0x and hex, or the key itself.
-std::string KeyIn(const std::vector<std::string>& arguments, std::string_view option) {
-  const std::string_view typed = OptionIn(arguments, option);
-  if (!typed.starts_with("0x")) return std::string(typed);
-  std::string key;
-  rocksdb::Slice(typed.data() + 2, typed.size() - 2).DecodeHex(&key);
-  return key;
-}
-
-std::int64_t CountIn(const std::vector<std::string>& arguments, std::string_view option) {
-  const std::string_view typed = OptionIn(arguments, option);
-  std::int64_t count = 0;
-  std::from_chars(typed.data(), typed.data() + typed.size(), count);
-  return count > 0 ? count : std::numeric_limits<std::int64_t>::max();
-}
 
 std::string InHex(std::string_view bytes) {
   return rocksdb::Slice(bytes.data(), bytes.size()).ToString(/*hex=*/true);

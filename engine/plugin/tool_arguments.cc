@@ -7,6 +7,7 @@
 #include <array>
 #include <charconv>
 #include <filesystem>
+#include <limits>
 #include <optional>
 
 #include "engine/format/format.h"
@@ -122,6 +123,21 @@ std::string_view OptionIn(const Arguments& arguments, std::string_view name) {
     }
   }
   return {};
+}
+
+std::string KeyIn(const std::vector<std::string>& arguments, std::string_view option) {
+  const std::string_view typed = OptionIn(arguments, option);
+  if (!typed.starts_with("0x")) return std::string(typed);
+  std::string key;
+  rocksdb::Slice(typed.data() + 2, typed.size() - 2).DecodeHex(&key);
+  return key;
+}
+
+std::int64_t CountIn(const std::vector<std::string>& arguments, std::string_view option) {
+  const std::string_view typed = OptionIn(arguments, option);
+  std::int64_t count = 0;
+  std::from_chars(typed.data(), typed.data() + typed.size(), count);
+  return count > 0 ? count : std::numeric_limits<std::int64_t>::max();
 }
 
 std::string_view CommandIn(const Arguments& arguments) { return WordIn(arguments, 0); }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,10 @@ struct ToolCall {
 
 // The value of --name=value in `arguments`, or "".
 std::string_view OptionIn(const std::vector<std::string>& arguments, std::string_view name);
+// The same as a key, which RocksDB's tools take as 0x and hex, or as it is.
+std::string KeyIn(const std::vector<std::string>& arguments, std::string_view option);
+// The same as a limit; the largest number if there is none.
+std::int64_t CountIn(const std::vector<std::string>& arguments, std::string_view option);
 // The first argument that is no option: ldb's command. "" without one.
 std::string_view CommandIn(const std::vector<std::string>& arguments);
 // The second one: what the command is about. "" without one.

@@ -68,23 +68,44 @@ Result<fs::path> FindStore(const fs::path& path, std::string_view family) {
   return Fail(Errc::kNotFound, "no column family " + std::string(family) + " in" + names);
 }
 
-Result<format::PartitionRef> FindPartition(const fs::path& store, std::string_view name) {
-  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+Result<std::unique_ptr<StateReader>> StateReader::Open(const fs::path& store) {
+  std::unique_ptr<StateReader> reader(new StateReader());
   rocksdb::DB* opened = nullptr;
   GNEISS_RETURN_IF_ERROR(FromRocks(
       rocksdb::DB::OpenForReadOnly(
           rocksdb::DBOptions(), store.string(),
           {{rocksdb::kDefaultColumnFamilyName, {}}, {format::kStateFamily, StateFamilyOptions()}},
-          &handles, &opened),
+          &reader->handles_, &opened),
       "open " + store.string()));
+  reader->db_.reset(opened);
+  return reader;
+}
+
+StateReader::~StateReader() {
+  for (rocksdb::ColumnFamilyHandle* handle : handles_) db_->DestroyColumnFamilyHandle(handle);
+}
+
+Status StateReader::Visit(const std::string& prefix, const Visitor& visit) const {
+  const std::unique_ptr<rocksdb::Iterator> it(
+      db_->NewIterator(rocksdb::ReadOptions(), handles_.back()));
+  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next()) {
+    GNEISS_RETURN_IF_ERROR(visit(ToText(it->key()), ToText(it->value())));
+  }
+  return FromRocks(it->status(), "read the state column family");
+}
+
+Result<format::PartitionRef> StateReader::FindPartition(std::string_view name) const {
   std::string value;
   const rocksdb::Status status =
-      opened->Get(rocksdb::ReadOptions(), handles.back(), format::BindingKey(name), &value);
-  for (rocksdb::ColumnFamilyHandle* handle : handles) opened->DestroyColumnFamilyHandle(handle);
-  delete opened;
+      db_->Get(rocksdb::ReadOptions(), handles_.back(), format::BindingKey(name), &value);
   GNEISS_RETURN_IF_ERROR(FromRocks(status, "find the binding of " + std::string(name)));
   GNEISS_ASSIGN_OR_RETURN(const format::Binding binding, format::DecodeBinding(value));
   return binding.partition;
+}
+
+Result<format::PartitionRef> FindPartition(const fs::path& store, std::string_view name) {
+  GNEISS_ASSIGN_OR_RETURN(const auto reader, StateReader::Open(store));
+  return reader->FindPartition(name);
 }
 
 Status CheckCommand(const fs::path& database, std::string_view command) {

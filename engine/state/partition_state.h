@@ -122,8 +122,10 @@ class PartitionState {
   // Forgets producers that have not written since `deadline`.
   void ForgetIdleProducers(TimestampMs deadline, StateFacts& facts);
 
- private:
+  // Takes one entry of the state column family, for who reads that without Load.
   Status TakeFact(std::string_view key, std::string_view value);
+
+ private:
   Status LoadFacts(const Family& state, const SegmentList::Facts& told);
   void AppendOfProducer(const records::BatchHeader& header, TimestampMs now, StateFacts& facts);
   Status StartAtFirstBatch(const Family& family);
