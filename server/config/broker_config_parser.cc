@@ -35,6 +35,21 @@ bool IsForeignLogin(std::string_view setting, std::string_view java_class) {
 }
 
 // The rules between several settings are in broker_rules.h.
+// A limit of 0 closes a listener. That is a mistake only if it leaves none open.
+Status CheckSomeListenerIsOpen(const ConfigMap& values, const BrokerConfig& config) {
+  std::string closed_by;
+  for (const ListenerConfig& listener : config.listeners) {
+    const std::string prefix = "listener.name." + LowerCase(listener.name) + ".";
+    const auto zero = std::ranges::find_if(values, [&](const auto& setting) {
+      return setting.first.starts_with(prefix) && IsListenerLimit(ListenerKeyBase(setting.first)) &&
+             ParseJavaNumber<std::int64_t>(Trim(setting.second)) == 0;
+    });
+    if (zero == values.end()) return {};
+    closed_by = zero->first;
+  }
+  return WrongSetting(closed_by, "0", "it must not be 0 for every listener, or nobody can connect");
+}
+
 Status CheckValues(const ConfigMap& values) {
   for (const auto& [name, value] : values) {
     if (const std::string why = WhyRefused(BrokerKeyOf(name), value); !why.empty()) {
@@ -44,9 +59,6 @@ Status CheckValues(const ConfigMap& values) {
       return WrongSetting(
           name, value,
           "this broker runs no Java classes, so it cannot check logins as this one does");
-    }
-    if (IsListenerLimit(ListenerKeyBase(name)) && ConfigInteger(value) == 0) {
-      return WrongSetting(name, value, "it must not be 0, or nobody can connect there");
     }
   }
   return {};
@@ -292,6 +304,7 @@ Result<ParsedBrokerConfig> ParseBrokerConfig(const ConfigMap& given) {
   ReadQuotaWindows(values, parsed.config);
   ReadReplicaFetch(values, parsed.config.replica_fetch);
   ReadDelegationTokens(values, parsed.config.delegation_tokens);
+  GNEISS_RETURN_IF_ERROR(CheckSomeListenerIsOpen(properties, parsed.config));
   if (parsed.config.group_min_session_timeout > parsed.config.group_max_session_timeout) {
     return WrongSetting("group.min.session.timeout.ms",
                         values.Text("group.min.session.timeout.ms", ""),

@@ -183,8 +183,7 @@ TEST(BrokerConfigParserTest, SettingsThatNameAListenerNeedOneOfThisName) {
 
 // With a retention of 0 the broker would delete what it has just acknowledged.
 TEST(BrokerConfigParserTest, ARetentionOfNothingDoesNotStart) {
-  for (const char* name : {"log.retention.hours", "log.retention.minutes", "log.retention.ms",
-                           "log.retention.bytes"}) {
+  for (const char* name : {"log.retention.hours", "log.retention.minutes", "log.retention.ms"}) {
     const std::string refusal = Refusal({{name, "0"}});
     EXPECT_THAT(refusal, HasSubstr(std::string(name) + "=0"));
     EXPECT_THAT(refusal, HasSubstr("allowed"));
@@ -204,6 +203,16 @@ TEST(BrokerConfigParserTest, ABrokerThatNobodyCouldConnectToDoesNotStart) {
   EXPECT_EQ(Refusal({{"max.connections.per.ip", "0"},
                      {"max.connections.per.ip.overrides", "127.0.0.1:5"}}),
             "accepted");
+}
+
+TEST(BrokerConfigParserTest, ZeroesThatKafkaAndTheFirstReleaseServeWithAreAccepted) {
+  EXPECT_EQ(Refusal({{"log.retention.bytes", "0"}}), "accepted");
+  for (const std::string limit : {"max.connections", "max.connection.creation.rate"}) {
+    EXPECT_EQ(Refusal({{"listeners", "PLAINTEXT://:9092,OLD://:9094"},
+                       {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,OLD:PLAINTEXT"},
+                       {"listener.name.old." + limit, "0"}}),
+              "accepted");
+  }
 }
 
 TEST(BrokerConfigParserTest, TwoNumbersForOneNodeAreRefused) {

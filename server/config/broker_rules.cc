@@ -25,7 +25,6 @@ class Rules {
   Status CheckRetention() const {
     constexpr std::string_view kWhy =
         "every record would be deleted at once (allowed: 1 and more, or -1 to keep all)";
-    if (Integer("log.retention.bytes") == 0) return Wrong("log.retention.bytes", kWhy);
     // The finest unit counts; the others may be anything.
     for (const std::string_view name :
          {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
