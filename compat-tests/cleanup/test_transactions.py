@@ -88,8 +88,6 @@ class TransactionsTest(ClientCase):
         before = clean_log("show", path, end)
         expected = clean_log("clean", path, end, delete_retention_ms)
         self.assertLess(len(expected), len(before))
-        needed = without_spent_markers if delete_retention_ms == 0 else list
-        self.assertEqual(needed(expected), expected, "Gneiss leaves no marker that nobody needs")
         self.set_policy(topic, "compact")
 
         left = []
@@ -98,7 +96,7 @@ class TransactionsTest(ClientCase):
             nonlocal left
             self.produce(topic, [Record(b"", f"filler-{self.random.random()}".encode())])
             path.write_bytes(fetch_all(self.kafka.port, topic))
-            left = needed(clean_log("show", path, end))
+            left = clean_log("show", path, end)
             return left == expected
 
         try:
@@ -179,22 +177,6 @@ class TransactionsTest(ClientCase):
             ],
         )
         self.admin.incremental_alter_configs([resource])[resource].result(30)
-
-
-def without_spent_markers(lines):
-    """Kafka keeps the last batch of each producer, empty, and with it the marker behind it; Gneiss
-    keeps what it has to know of producers elsewhere."""
-    needed, writing = [], set()
-    for line in lines:
-        producer = line.split()[1]
-        if line.endswith(("commit", "abort")):
-            if producer not in writing:
-                continue
-            writing.remove(producer)
-        else:
-            writing.add(producer)
-        needed.append(line)
-    return needed
 
 
 def clean_log(*arguments):

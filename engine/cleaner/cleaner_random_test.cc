@@ -194,6 +194,7 @@ class CleanerRandomTest : public testing::CleanerFixture {
   void CheckTheEnd() {
     for (std::uint32_t writer = 0; writer < kProducers; ++writer) EndTransaction(writer);
     SetCleanerOptions({});
+    clock_.Advance(config_.producer_id_expiration_ms);  // or their last batches would stay, empty
     for (int i = 0; i < 4; ++i) {
       clock_.Advance(1'000);
       Put({{"last", std::to_string(i)}});

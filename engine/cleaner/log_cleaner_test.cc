@@ -274,6 +274,7 @@ TEST_F(LogCleanerTest, AbortedRecordsGoThenTheirMarkerThenTheirIndexEntry) {
   const auto aborted = [&] {
     return log_->AbortedTransactions(Offset(0), log_->offsets().log_end).size();
   };
+  clock_.Advance(config_.producer_id_expiration_ms);  // or its last batch would stay, empty
   ASSERT_TRUE(Clean());
   EXPECT_EQ(Contents(), (Texts{"0 a=1", "3 abort", "4 c=1"}))
       << "an aborted record does not replace one that was committed";
@@ -286,6 +287,7 @@ TEST_F(LogCleanerTest, AbortedRecordsGoThenTheirMarkerThenTheirIndexEntry) {
   Put({{"c", "3"}});
   ASSERT_TRUE(Clean());
   EXPECT_EQ(Contents(), (Texts{"0 a=1", "6 c=3"}));
+  config_.producer_id_expiration_ms *= 2;
   ReopenAll();
   EXPECT_EQ(aborted(), 0U);
   EXPECT_EQ(log_->ActiveProducers().size(), 1U) << "producers are not forgotten with their records";
@@ -304,7 +306,8 @@ TEST_F(LogCleanerTest, ACommitMarkerStaysAsLongAsARecordOfItsTransaction) {
     EXPECT_EQ(Contents(), (Texts{"0 a=1", "1 commit", std::to_string(2 + i) + " x=1"}));
   }
   Put({{"a", "2"}});
-  ASSERT_TRUE(Clean());  // the record goes
+  clock_.Advance(config_.producer_id_expiration_ms);  // or its last batch would stay, empty
+  ASSERT_TRUE(Clean());                               // the record goes
   Put({{"x", "1"}});
   ASSERT_TRUE(Clean());  // the marker gets its horizon
   Put({{"x", "1"}});

@@ -102,6 +102,7 @@ TEST_F(ReplicaCleanerTest, ForConsumersAnEpochStartsWithItsFirstRealBatch) {
   ReadView view = Read(Offset(0), {.bytes_max = 1 << 20, .upper_bound = Offset(11)}).value();
   RemoveGapBatches(view);
   EXPECT_THAT(testing::BaseOffsetsOf(view), ElementsAre(Offset(0), Offset(10)));
+  view = {};  // it keeps the store open
 
   Put({{"b", "newest"}});
   ASSERT_TRUE(Clean());

@@ -87,6 +87,7 @@ TEST_F(SegmentedCleanerTest, AnAbortedTransactionThatWasForgottenStaysSo) {
   SetCleanerOptions({});
   const auto aborted = [&] { return log_->AbortedTransactions(Offset(0), Offset(100)).size(); };
   ASSERT_EQ(aborted(), 1U);
+  clock_.Advance(config_.producer_id_expiration_ms);  // or its last batch would stay, empty
   for (int i = 0; i < 3; ++i) {
     Put({{"x", std::to_string(i)}});
     ASSERT_TRUE(Clean());
