@@ -217,6 +217,24 @@ class Commands(unittest.TestCase):
         self.assertIn("# gneiss.min.offset", shown)
 
 
+class Flush(unittest.TestCase):
+    def test_stock_ldb_sees_every_record_after_a_flush(self) -> None:
+        def run(*command: str, given: bytes = b"") -> bytes:
+            return subprocess.check_output(command, input=given, timeout=COMMAND_SECONDS)
+
+        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        gneiss, data = str(BUILD_DIR / "bin" / "gneiss"), scratch / "data"
+        broker = BrokerProcess([gneiss], data, scratch / "broker.log")
+        broker.start()
+        self.addCleanup(broker.kill)
+        lines = (b"record" + b"x" * 1000 + b"\n") * 1000
+        run("kcat", "-b", broker.bootstrap, "-P", "-t", "busy", "-Xbatch.size=20000", given=lines)
+        store = next(data.glob("store-*/segments/*.open")).parents[1]
+        run(gneiss, "flush", f"--data_dir={data}")
+        shown = run("ldb", f"--db={store}", "--column_family=busy-0", "--hex", "scan")
+        self.assertEqual(shown.count(b"record".hex().upper().encode()), 1000)
+
+
 class Kinds(unittest.TestCase):
     def test_every_name_of_ours_is_in_the_page(self):
         page = FORMAT_PAGE.read_text()
