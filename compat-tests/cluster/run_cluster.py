@@ -28,6 +28,7 @@ ALL = [
     "test_excuses",
     "test_absence",
     "test_disks",
+    "test_replica_state",
     "test_mixed",
     "test_trouble",
 ]

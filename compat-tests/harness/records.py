@@ -49,15 +49,16 @@ def batch(
     epoch: int = -1,
     sequence: int = -1,
     attributes: int = 0,
+    key: bytes | None = None,
 ) -> bytes:
-    """A batch of records without keys."""
+    """A batch of records that all have this key."""
     records = b""
     for delta, value in enumerate(values):
         body = (
             b"\0"
             + _varint(0)
             + _varint(delta)
-            + _varint(-1)
+            + (_varint(-1) if key is None else _varint(len(key)) + key)
             + _varint(len(value))
             + value
             + _varint(0)
