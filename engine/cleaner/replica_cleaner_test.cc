@@ -26,6 +26,7 @@ class ReplicaCleanerTest : public testing::CleanerFixture {
     tp_.partition = PartitionId(tp_.partition.value() + 1);
     auto replica = engine_->OpenPartition(tp_, topic_id_, config_).value();
     EXPECT_TRUE(replica->Follow(LeaderEpoch(8)));
+    if (is_catching_up_) replica->ReplicatedTo(LeaderEpoch(8), log_->offsets().high_watermark);
     EXPECT_TRUE(testing::CatchUp(*replica, *log_, LeaderEpoch(8), log_->offsets().log_end));
     EXPECT_TRUE(replica->Lead(LeaderEpoch(9)));
     return replica;
@@ -41,6 +42,8 @@ class ReplicaCleanerTest : public testing::CleanerFixture {
       clock_.Advance(20);
     }
   }
+
+  bool is_catching_up_ = false;  // the new replica goes by the timestamps of batches
 };
 
 TEST_F(ReplicaCleanerTest, NewReplicaKnowsTheSequenceOfAProducerWhoseLastRecordWasRemoved) {
@@ -121,6 +124,30 @@ TEST_F(ReplicaCleanerTest, MarkersAndTombstonesStayWhileAReplicaIsOutOfTheIsr) {
   config_.keeps_tombstones = false;
   CleanPastDeleteRetention();
   EXPECT_THAT(Contents(), ElementsAre("9 z=1"));
+}
+
+TEST_F(ReplicaCleanerTest, NewReplicaAcceptsAnExpiredProducerWhoseLastBatchWasRemoved) {
+  Append(Keyed("a", 0));
+  Append(Keyed("b", 1));
+  clock_.Advance(config_.producer_id_expiration_ms);
+  Put({{"b", "newer"}});
+  ASSERT_TRUE(Clean());
+  is_catching_up_ = true;
+  log_ = ElectNewReplica();
+  EXPECT_EQ(Append(Keyed("c", 2)), Offset(3));
+  EXPECT_FALSE(TryAppend(Keyed("d", 4))) << "it is active again";
+}
+
+TEST_F(ReplicaCleanerTest, TruncationDoesNotReopenATransactionWhoseMarkerWasCompactedAway) {
+  Append({"a"}, {.producer_id = 7, .transactional = true, .keyed = true});
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(1), Copies::kSeveral));  // takes a snapshot of producers next
+  log_->ReplicatedTo(LeaderEpoch(1), Offset(5));
+  PutMarker(records::ControlType::kAbort, {.producer_id = 7, .epoch = 1});
+  CleanPastDeleteRetention();
+  Append({"b"}, {.producer_id = 7, .epoch = 1, .transactional = true, .keyed = true});
+  ASSERT_TRUE(log_->Follow(LeaderEpoch(2)));
+  ASSERT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(2), Offset(5)));
+  EXPECT_EQ(log_->offsets().last_stable, Offset(5));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <rocksdb/convenience.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 
 #include "engine/base/rocks_status.h"
@@ -30,6 +31,25 @@ bool IsInNoFile(const Family& family, Offset end) {
       return rocksdb::Slice(file.largestkey).compare(SliceOf(from)) >= 0;
     });
   });
+}
+
+bool CanRewriteAtCut(const Family& family, Offset end) {
+  const format::BatchKey from = format::EncodeBatchKey(end);
+  rocksdb::ColumnFamilyMetaData listing;
+  family.db().GetColumnFamilyMetaData(family.handle(), &listing);
+  rocksdb::ReadOptions options;
+  options.ignore_range_deletions = true;  // or files that do not open are passed over
+  const std::unique_ptr<rocksdb::Iterator> it(family.db().NewIterator(options, family.handle()));
+  for (const rocksdb::LevelMetaData& level : listing.levels) {
+    for (const rocksdb::SstFileMetaData& file : level.files) {
+      const bool is_dropped = level.level > 0 && SliceOf(from).compare(file.smallestkey) <= 0;
+      if (is_dropped || SliceOf(from).compare(file.largestkey) > 0) continue;
+      it->Seek(file.smallestkey);
+      while (it->Valid() && it->key().compare(file.largestkey) < 0) it->Next();
+      if (!it->status().ok()) return false;
+    }
+  }
+  return true;
 }
 
 Status RewriteAtCut(const Family& family, Offset end) {

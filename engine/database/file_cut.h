@@ -16,6 +16,9 @@ namespace gneiss::engine {
 // ever tell of it. REQUIRES: nothing is written to the family meanwhile.
 bool IsInNoFile(const Family& family, Offset end);
 
+// Whether all files can be read that RewriteAtCut would rewrite after DropFiles from `end` on.
+bool CanRewriteAtCut(const Family& family, Offset end);
+
 // Has the files written anew that hold some of what was deleted from `end` on. No deleted range is
 // left, for which readers would not look. Blocks; others may go on writing. Errors: kDiskFull,
 // kCorrupt when a file is damaged, kWouldBlock; the files are as good as before then.

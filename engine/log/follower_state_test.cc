@@ -8,6 +8,7 @@
 
 #include "engine/log/log_invariants.h"
 #include "engine/testing/comes_true.h"
+#include "engine/testing/damage.h"
 #include "engine/testing/log_fixture.h"
 #include "engine/testing/replicated_log.h"
 
@@ -159,6 +160,28 @@ TEST(LogInvariantsDeathTest, DisorderedOffsetsEndTheProcess) {
 TEST_F(FollowerLogTest, ImpossibleLogStartOfALeaderIsRefused) {
   EXPECT_FALSE(testing::RestartAndWait(*follower_, kEpoch, Offset(INT64_MAX)));
   EXPECT_EQ(follower_->offsets().log_end, Offset(0));
+}
+
+TEST_F(FollowerLogTest, LongTruncationReopensTheTransactionOfAnExpiredProducer) {
+  Append({"a"}, {.producer_id = 7, .transactional = true});
+  Append(testing::MarkerOf(records::ControlType::kAbort, {.producer_id = 7}));
+  AppendOfProducers(100, 11'000);
+  follower_->ReplicatedTo(kEpoch, log_->offsets().high_watermark);
+  CatchUp();
+  ASSERT_TRUE(testing::TruncateAndWait(*follower_, kEpoch, Offset(1)));
+  EXPECT_EQ(follower_->offsets().last_stable, Offset(0));
+}
+
+TEST_F(FollowerLogTest, LongTruncationInADamagedFileLeavesTheLogWritable) {
+  Append({std::string(100'000, 'x')});
+  for (int i = 0; i < 11'000; ++i) StartAppend(testing::BatchOf({"a"}));
+  Append({"a"});
+  Flush();
+  testing::FlipByteAt(testing::FilesWith(store().path(), ".sst").back(), 50'000);
+  ASSERT_TRUE(log_->Follow(LeaderEpoch(2)));
+  EXPECT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(2), Offset(500)));
+  ASSERT_TRUE(log_->Lead(LeaderEpoch(3)));
+  EXPECT_EQ(Append({"b"}), Offset(500));
 }
 
 }  // namespace

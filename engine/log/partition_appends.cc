@@ -105,7 +105,15 @@ Result<std::optional<ProducerState::Duplicate>> RocksPartitionLog::CheckProducer
     GNEISS_RETURN_IF_ERROR(producers.CheckMarker(batch, *marker, terms.transaction_version));
     return std::nullopt;
   }
-  GNEISS_ASSIGN_OR_RETURN(const auto duplicate, producers.Check(batch));
+  auto checked = producers.Check(batch);
+  // Compaction removes the last batch of an expired producer, so a new replica may know an older
+  // one.
+  if (!checked && checked.error().code == Errc::kOutOfOrderSequence && config_.cleanup_compact &&
+      ProducerState::IsIdleSince(*producers.Find(batch.producer_id),
+                                 options_.clock->WallMs() - config_.producer_id_expiration_ms)) {
+    checked = std::optional<ProducerState::Duplicate>();
+  }
+  GNEISS_ASSIGN_OR_RETURN(const auto duplicate, std::move(checked));
   if (duplicate || !terms.ticket || !batch.is_transactional()) return duplicate;
   if (!producers.HasOpenTransaction(batch.producer_id, batch.producer_epoch)) {
     const bool known = producers.Find(batch.producer_id) != nullptr;

@@ -230,7 +230,7 @@ Status Truncation::CutOff() {
       !end.is_range && end.batches.size() <= kDeletedKeysMax && IsInNoFile(*family_, end.begin);
   if (!is_in_no_file) DropFilesFrom(end.begin);
   GNEISS_RETURN_IF_ERROR(TakeUpState(end.begin));
-  if (end.is_range) return CutFiles();
+  if (end.is_range) GNEISS_RETURN_IF_ERROR(TryCutFiles());  // appends are refused until it succeeds
   if (is_in_no_file && were_right) std::ignore = NoteFilesAreCut();  // or CutFiles does it
   return {};
 }
@@ -242,7 +242,10 @@ Result<Truncation::End> Truncation::ReadEnd() const {
   End end{.begin = aim_.offset};
   if (cursor->valid()) end.begin = std::min(end.begin, cursor->base_offset());
   while (cursor->valid()) {
-    if (end.batches.size() == kSingleDeletionsMax) return RangeFrom(end.begin);
+    // A range over a damaged file would stay for ever, and nothing could be appended.
+    if (end.batches.size() == kSingleDeletionsMax && CanRewriteAtCut(*family_, end.begin)) {
+      return RangeFrom(end.begin);
+    }
     GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(cursor->bytes()));
     end.batches.push_back(format::EncodeBatchKey(cursor->last_offset()));
     if (header.has_producer_id()) {
@@ -265,7 +268,7 @@ Truncation::End Truncation::RangeFrom(Offset begin) const {
 }
 
 Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) const {
-  if (end.producers.empty()) return PartitionState::ProducersThen();
+  if (end.producers.empty() && !end.is_range) return PartitionState::ProducersThen();
   GNEISS_ASSIGN_OR_RETURN(auto known, ProducersBefore(end.begin));
   auto& [producers, known_at] = known;
   const format::EarlierEpochs earlier = log_->earlier_epochs();
@@ -276,7 +279,7 @@ Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) co
     GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(cursor->bytes()));
     records::BatchHeader header = batch.header();
     header.producer_id = ServedProducerId(earlier, header.producer_id, header.base_offset);
-    if (end.producers.contains(header.producer_id)) {
+    if (end.producers.contains(header.producer_id) || (end.is_range && header.is_transactional())) {
       GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
       if (marker) {
         producers.EndTransaction(header, marker->coordinator_epoch, now);
@@ -293,6 +296,10 @@ Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) co
     const ProducerState::Entry* const entry = producers.Find(id);
     then[id] = entry == nullptr ? std::nullopt : std::optional(*entry);
   }
+  for (const auto& [id, entry] : producers.entries()) {
+    // Its marker may be in the range, though the producer has expired since.
+    if (end.is_range && entry.txn_first_offset != kNoOffset) then[id] = entry;
+  }
   return then;
 }
 
@@ -304,8 +311,8 @@ Result<Truncation::KnownProducers> Truncation::ProducersBefore(Offset end) const
     const MutexLock lock(log_->mutex_);
     known.at = log_->state_.log_start();
     for (const Offset at : log_->state_.remembered()) {
-      // One from below the log start cannot be brought up to date: batches behind it are deleted.
-      if (at >= known.at && at <= end) remembered = at;
+      // One cannot be brought up to date if batches behind it are deleted or compacted.
+      if (at >= std::max(known.at, log_->state_.first_dirty()) && at <= end) remembered = at;
     }
   }
   if (!remembered) return known;

@@ -138,6 +138,7 @@ const ProducerState::Entry& ProducerState::TakeEmptiedMarker(const BatchHeader& 
 ProducerState::LastRecords ProducerState::LastRecordsOfActive(TimestampMs deadline,
                                                               Offset high_watermark) const {
   LastRecords last;
+  last.reserve(entries_.size());
   for (const auto& [id, entry] : entries_) {
     if (IsIdleSince(entry, deadline)) continue;
     const auto committed = std::ranges::find_if(
