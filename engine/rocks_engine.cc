@@ -239,6 +239,11 @@ void RocksEngine::ForgetLostReplicas(std::span<const PartitionToOpen> partitions
     if (!partition.can_refetch || !stores_->IsLost(ref)) continue;
     log_ends_->Forget(ref);
     stores_->ForgetIfOffline(ref);
+    // If the old disk was only not mounted, it takes the place of this directory again. The
+    // controllers then have the replica in a directory that is gone, which marks the old one stale.
+    if (const std::vector<std::size_t> fresh = stores_->NewDirectories(); !fresh.empty()) {
+      PreferDirectory(partition.tp, fresh[lost.size() % fresh.size()]);
+    }
     lost.push_back(partition.tp);
   }
   LOG_IF(WARNING, !lost.empty())
@@ -295,7 +300,13 @@ Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
                                              const Result<Place>& place,
                                              std::shared_ptr<RocksPartitionLog>& log) const {
   if (!place) return std::unexpected(place.error());
-  const auto ended_at = log_ends_->EndOf({partition.topic_id, partition.tp.partition});
+  const format::PartitionRef ref{partition.topic_id, partition.tp.partition};
+  if (place->is_new && partition.can_refetch && place->store->FindFamily(ref) != nullptr) {
+    if (stores_->BeginErasure(ref) != nullptr) place->store->Erase(ref);
+    return Fail(Errc::kWouldBlock,
+                "a replica from before its directory was missing is being erased");
+  }
+  const auto ended_at = log_ends_->EndOf(ref);
   GNEISS_ASSIGN_OR_RETURN(log, RocksPartitionLog::Open({.tp = partition.tp,
                                                         .topic_id = partition.topic_id,
                                                         .place = *place,

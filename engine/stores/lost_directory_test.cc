@@ -129,5 +129,27 @@ TEST_F(LostDirectoryTest, MoveReplacesTheOldReplicaInADirectoryThatHasReturned) 
   EXPECT_EQ(EndOf(1), 2);
 }
 
+TEST_F(LostDirectoryTest, ReplicaIsFetchedOntoTheDiskThatReplacesItsOwn) {
+  std::filesystem::remove_all(dir_ / "b");
+  Restart();
+  for (const int partition : {2, 3}) {
+    engine_->PreferDirectory({"orders", PartitionId(partition)}, 1);
+    ASSERT_TRUE(Open(partition));
+  }
+  EXPECT_EQ(Open(1, Leader::kOther).value()->log_dir_index(), 1);
+}
+
+TEST_F(LostDirectoryTest, ReassignmentDoesNotReviveTheOldReplicaInADirectoryThatHasReturned) {
+  options_.data_dirs.pop_back();
+  Restart();
+  ASSERT_EQ(EndOf(1, Leader::kOther), 0);
+  Append(1);
+  options_.data_dirs.push_back(dir_ / "b");
+  Restart();
+  engine_->DropPartition({"orders", PartitionId(1)}, topic_id_);
+  ASSERT_TRUE(testing::ComesTrue([&] { return Open(1, Leader::kOther).has_value(); }));
+  EXPECT_EQ(EndOf(1), 0);
+}
+
 }  // namespace
 }  // namespace gneiss::engine

@@ -507,6 +507,14 @@ bool StoreSet::IsLost(const format::PartitionRef& ref) const {
   return placed != placed_.end() && placed->second->is_lost;
 }
 
+std::vector<std::size_t> StoreSet::NewDirectories() const {
+  std::vector<std::size_t> fresh;
+  for (std::size_t i = 0; i < directories_.size(); ++i) {
+    if (IsOnline(i) && directories_[i].claim->stores().empty()) fresh.push_back(i);
+  }
+  return fresh;
+}
+
 void StoreSet::ForgetIfOffline(const format::PartitionRef& ref) {
   format::Placement id;
   {
@@ -707,7 +715,6 @@ std::vector<StoreStats> StoreSet::Stats() const {
       stats.push_back({.path = slot->path.string(),
                        .health = StoreHealth::kOffline,
                        .partitions = slot->partitions});
-      stats.back().was_damaged = slot->is_lost;
       stores.push_back(slot->store);
     }
   }

@@ -73,6 +73,8 @@ class StoreSet {
 
   // Whether the partition's store is gone, rather than damaged or on a disk that has failed.
   bool IsLost(const format::PartitionRef& ref) const EXCLUDES(mutex_);
+  // The directories that had no store at the start, as a disk that was replaced.
+  std::vector<std::size_t> NewDirectories() const;
   // Gives up its placement in a store that is offline. What that store has of it is not touched.
   void ForgetIfOffline(const format::PartitionRef& ref) EXCLUDES(mutex_);
   // As PartitionPlaces::PlaceInLostDirectory.

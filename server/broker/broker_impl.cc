@@ -19,6 +19,7 @@
 #include "server/broker/way_in.h"
 #include "server/cluster/clean_stop.h"
 #include "server/cluster/lost_placements.h"
+#include "server/cluster/node_identity.h"
 #include "server/cluster_join/join_cluster.h"
 #include "server/cluster_join/leave_cluster.h"
 #include "server/config/broker_config_parser.h"
@@ -235,6 +236,7 @@ void BrokerImpl::ListenAsIn(const MetadataImage& image) {
 // The controllers are told of the listeners, and may want a login: until their metadata are here,
 // those count that were kept when this broker was last among them.
 Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
+  if (LacksDirectories(engine_->metadata_log(), config_.log_dirs)) clean_epoch.reset();
   clean_epoch = ConfirmCleanStop(config_.log_dirs, clean_epoch, engine_->Stats(0).stores);
   const auto replayed = ReplayLog(engine_->metadata_log());
   LOG_IF(WARNING, !replayed) << "cluster: settings that were made at run time are not known yet: "

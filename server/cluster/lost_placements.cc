@@ -15,6 +15,9 @@ Status RestorePlacements(engine::Engine& engine, const MetadataImage& image, Bro
   const Result<std::string> is_lost = engine.metadata_log().GetProperty(kPlacementsLostProperty);
   if (!is_lost && is_lost.error().code != Errc::kNotFound) return std::unexpected(is_lost.error());
   if (!is_lost || *is_lost != "true") return {};
+  // Nobody knows which replicas a store has that is offline.
+  if (std::ranges::count(engine.StoreHealths(), engine::StoreHealth::kOffline) > 0)
+    directories = {};
   std::vector<engine::PartitionPlaces::Partition> lost;
   for (const auto& [name, topic] : image.topics()) {
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {

@@ -100,6 +100,11 @@ Status ClaimForMember(engine::MetadataLog& log, LogDirPaths log_dirs, const std:
   return {};
 }
 
+bool LacksDirectories(engine::MetadataLog& log, LogDirPaths log_dirs) {
+  const Result<std::string> listed = log.GetProperty(kDirectoryIdsProperty);
+  return !listed || SplitList(*listed).size() > log_dirs.size();
+}
+
 Result<std::vector<Uuid>> DirectoryIds(engine::MetadataLog& log, LogDirPaths log_dirs) {
   GNEISS_ASSIGN_OR_RETURN(const auto stored, FindProperty(log, kDirectoryIdsStoredProperty));
   GNEISS_ASSIGN_OR_RETURN(const auto listed, FindProperty(log, kDirectoryIdsProperty));

@@ -23,6 +23,10 @@ Status CheckOwner(engine::MetadataLog& log, LogDirPaths log_dirs, const std::str
 Status ClaimForMember(engine::MetadataLog& log, LogDirPaths log_dirs, const std::string& cluster_id,
                       BrokerId self);
 
+// Whether log.dirs has fewer directories than at the last start, or the metadata store is gone.
+// Then the clean-shutdown markers of the others do not prove that nothing was lost.
+bool LacksDirectories(engine::MetadataLog& log, LogDirPaths log_dirs);
+
 // The ids by which the controllers know the log directories, in the order given. Each directory
 // carries its own, so an empty disk and a snapshot get new ones. A directory that has failed stands
 // for an id that no other one has shown. Errors are those of the log.

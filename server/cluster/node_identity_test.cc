@@ -11,7 +11,9 @@
 
 #include "engine/api/engine.h"
 #include "engine/testing/temp_dir.h"
+#include "server/cluster/lost_placements.h"
 #include "server/metadata/node_properties.h"
+#include "server/testing/fake_metadata.h"
 
 namespace gneiss::server {
 namespace {
@@ -75,6 +77,36 @@ TEST_F(NodeIdentityTest, LogDirectoryOfAnotherBrokerIsRefused) {
   EXPECT_TRUE(CheckOwner(engine_->metadata_log(), log_dirs_, "one", BrokerId(1)));
   EXPECT_FALSE(CheckOwner(engine_->metadata_log(), log_dirs_, "one", BrokerId(2)));
   EXPECT_FALSE(CheckOwner(engine_->metadata_log(), log_dirs_, "two", BrokerId(1)));
+}
+
+TEST_F(NodeIdentityTest, RemovedDirectoryVoidsOneCleanShutdown) {
+  EXPECT_TRUE(LacksDirectories(engine_->metadata_log(), log_dirs_)) << "a new metadata store";
+  Ids();
+  EXPECT_FALSE(LacksDirectories(engine_->metadata_log(), log_dirs_));
+  Open({dir_ / "a"}, dir_ / "meta");
+  EXPECT_TRUE(LacksDirectories(engine_->metadata_log(), log_dirs_));
+  Ids();
+  EXPECT_FALSE(LacksDirectories(engine_->metadata_log(), log_dirs_));
+}
+
+TEST_F(NodeIdentityTest, WithoutTheMetadataStoreReplicasOfAnOfflineStoreDoNotComeUpEmpty) {
+  const std::vector<Uuid> ids = Ids();
+  ASSERT_TRUE(ClaimForMember(engine_->metadata_log(), log_dirs_, "one", BrokerId(1)));
+  engine_.reset();
+  const auto lock = dir_ / "b" / "store-00" / "LOCK";
+  std::filesystem::remove(lock);
+  std::filesystem::create_directory(lock);  // the store does not open
+  Open({dir_ / "a", dir_ / "b"}, dir_ / "new");
+  ASSERT_TRUE(ClaimForMember(engine_->metadata_log(), log_dirs_, "one", BrokerId(1)));
+  testing::FakeMetadata metadata;
+  metadata.AddTopic("orders", {1});
+  protocol::PartitionChangeRecord change;
+  change.topic_id = metadata.image()->FindTopic("orders")->id;
+  change.partition_id = 0;
+  change.directories = std::vector{ids[1]};
+  metadata.Apply({change});
+  ASSERT_TRUE(RestorePlacements(*engine_, *metadata.image(), BrokerId(1), ids));
+  EXPECT_FALSE(engine_->OpenPartition({"orders", PartitionId(0)}, change.topic_id, {}));
 }
 
 }  // namespace

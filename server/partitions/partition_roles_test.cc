@@ -244,5 +244,30 @@ TEST_F(PartitionRolesTest, StrayOfACompactedPartitionIsNotReusedByAReassignment)
   EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
 }
 
+// As on a restored snapshot, or on a disk that was not mounted for a while.
+TEST_F(PartitionRolesTest, OutdatedCompactedReplicaIsDiscardedOnceThereIsALeader) {
+  config_.static_values["log.cleanup.policy"] = "compact";
+  protocol::RegisterBrokerRecord self;
+  self.broker_id = kOwnId;
+  self.log_dirs = {Uuid::Random()};
+  metadata_.Apply({self});
+  MakeTopic({-1});
+  protocol::PartitionChangeRecord change = ChangeOf(0);
+  change.replicas = change.isr = {2, 3};
+  metadata_.Apply({change});
+  const auto old = engine_->OpenPartition({"orders", PartitionId(0)}, topic_id_, {}).value();
+  ASSERT_TRUE(engine::testing::AppendAndWait(*old, engine::testing::BatchOf({"old"})));
+  change.replicas = {1, 2, 3};
+  change.directories = std::vector(3, Uuid::Random());
+  metadata_.Apply({change});
+  EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(1)) << "it may be the last one";
+  Elect(0, 2);
+  ASSERT_TRUE(engine::testing::ComesTrue([&] {
+    table_->OpenDeferred();
+    return FindReplica(0) != nullptr;
+  }));
+  EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
+}
+
 }  // namespace
 }  // namespace gneiss::server

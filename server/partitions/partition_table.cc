@@ -16,6 +16,7 @@
 #include "protocol/base/mutex.h"
 #include "server/config/broker_config.h"
 #include "server/config/effective_config.h"
+#include "server/image/lost_replicas.h"
 #include "server/image/metadata_image.h"
 #include "server/image/metadata_source.h"
 #include "server/partitions/replica_roles.h"
@@ -174,8 +175,9 @@ class OwnPartitions {
       if (topic == nullptr) continue;  // deleted together with its configs
       auto config = std::make_shared<const TopicConfig>(
           ResolveTopicConfig(config_, image, image.Configs(ConfigResourceType::kTopic, name)));
-      const Draft& draft =
+      Draft& draft =
           drafts.emplace_back(std::move(topic), touched, std::move(config), Snapshot(name));
+      if (draft.config->cleanup_compact) DiscardOutdated(image, draft);
       AddMissing(draft, missing);
     }
     const std::vector<engine::Engine::OpenedPartition> opened = engine_.OpenPartitions(missing);
@@ -241,7 +243,6 @@ class OwnPartitions {
                          .config = LogConfigOf(topic.name, *draft.config, topic.partitions[i]),
                          .copies = CopiesOf(topic.partitions[i]),
                          .can_refetch = CanRefetch(topic.partitions[i])});
-      if (IsOutdatedStray(draft, i)) engine_.DropPartition(missing.back().tp, topic.id);
     }
   }
 
@@ -251,13 +252,35 @@ class OwnPartitions {
            std::ranges::count(partition.eligible_leader_replicas, config_.node_id) == 0;
   }
 
-  // What is left here of a compacted partition that a reassignment adds: no tombstones or markers
-  // were kept for this broker while it was not a replica.
-  bool IsOutdatedStray(const Draft& draft, std::size_t index) const {
+  // Whether what is stored of a partition that is about to be opened is not the replica for which
+  // the others have kept tombstones and markers: it is from before a reassignment, or the
+  // controllers know of a later one in a directory that is gone.
+  bool IsOutdated(const MetadataImage& image, const Draft& draft, std::size_t index) const {
     const PartitionImage& partition = draft.topic->partitions[index];
-    return draft.config->cleanup_compact && CanRefetch(partition) && !WasHere(draft, index) &&
-           std::ranges::count(partition.adding_replicas, config_.node_id) > 0 &&
-           engine_.StoreOf(draft.topic->id, PartitionId(static_cast<std::int32_t>(index)));
+    if (!IsHere(partition) || draft.KnownLog(index) != nullptr || WasHere(draft, index)) {
+      return false;
+    }
+    const auto store =
+        engine_.StoreOf(draft.topic->id, PartitionId(static_cast<std::int32_t>(index)));
+    if (!store || store->health == engine::StoreHealth::kOffline) return false;
+    if (std::ranges::count(partition.adding_replicas, config_.node_id) > 0) return true;
+    const Uuid directory = DirectoryOf(partition, config_.node_id);
+    const auto self = image.brokers().find(config_.node_id);
+    // The ids up to that of the lost directory are reserved, and name no real one.
+    return directory > kLostDirectory && self != image.brokers().end() &&
+           std::ranges::count(self->second.log_dirs, directory) == 0;
+  }
+
+  // Of a compacted topic. Until another broker leads, an outdated replica may be the last one.
+  void DiscardOutdated(const MetadataImage& image, Draft& draft) {
+    const TopicImage& topic = *draft.topic;
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+      if (IsOutdated(image, draft, i)) outdated_.emplace(topic.id, i);
+      if (topic.partitions[i].leader < BrokerId(0) || outdated_.erase({topic.id, i}) == 0) continue;
+      if (!CanRefetch(topic.partitions[i])) continue;
+      Drop(topic, i);
+      if (i < draft.old.size()) draft.old[i] = nullptr;
+    }
   }
 
   bool IsHere(const PartitionImage& partition) const {
@@ -335,7 +358,8 @@ class OwnPartitions {
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) Drop(topic, i);
   }
 
-  void Drop(const TopicImage& topic, std::size_t index) const {
+  void Drop(const TopicImage& topic, std::size_t index) {
+    outdated_.erase({topic.id, index});
     const TopicPartition tp{topic.name, PartitionId(static_cast<std::int32_t>(index))};
     if (roles_ != nullptr) roles_->Forget(tp, topic.id);
     engine_.DropPartition(tp, topic.id);
@@ -363,6 +387,7 @@ class OwnPartitions {
   mutable Mutex mutex_;
   std::unordered_map<std::string, Partitions, TextHash, std::equal_to<>> topics_ GUARDED_BY(mutex_);
   std::set<TopicPartition> deferred_ GUARDED_BY(mutex_);  // see PartitionTable::OpenDeferred
+  std::set<std::pair<Uuid, std::size_t>> outdated_;  // by topic id and index; see DiscardOutdated
   std::uint64_t deferrals_ended_ = 0;
 };
 
