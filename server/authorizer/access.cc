@@ -1,15 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/authorizer/access.h"
 
+#include <array>
+#include <atomic>
 #include <initializer_list>
 #include <utility>
 
 #include <glog/logging.h>
 
+#include "server/base/burst_log.h"
+#include "server/base/text.h"
+#include "server/image/acl_names.h"
+
 namespace gneiss::server {
 namespace {
 
 using enum AclOperation;
+
+std::atomic<std::uint64_t>& DenialCounter(AclResourceType type) {
+  static std::array<std::atomic<std::uint64_t>, std::size(kAclResourceTypeNames)> counters{};
+  return counters.at(static_cast<std::size_t>(type));
+}
 
 // What there is to do with a resource of each type, as Kafka's AclEntry has it.
 std::initializer_list<AclOperation> OperationsOf(AclResourceType type) {
@@ -41,12 +52,14 @@ Access::Access(const AuthorizerConfig& config, const Principal& client, std::str
                             : Asker()) {}
 
 bool Access::May(AclOperation operation, AclResourceType type, std::string_view name) const {
-  const bool may = rules_.May(operation, type, name);
-  VLOG_IF(1, !may) << "denied principal=" << rules_.asker().principal
-                   << " host=" << rules_.asker().host
-                   << " operation=" << static_cast<int>(operation)
-                   << " resource_type=" << static_cast<int>(type) << " resource=" << name;
-  return may;
+  if (Allows(operation, type, name)) return true;
+  DenialCounter(type).fetch_add(1, std::memory_order_relaxed);
+  LOG_BURST(INFO, "authorization denied")
+      << " principal=" << Quotable(rules_.asker().principal) << " host=" << rules_.asker().host
+      << " operation=" << AclName(kAclOperationNames, operation)
+      << " resource_type=" << AclName(kAclResourceTypeNames, type)
+      << " resource=" << Quotable(name);
+  return false;
 }
 
 bool Access::MayWithAny(AclOperation operation, AclResourceType type) const {
@@ -56,9 +69,13 @@ bool Access::MayWithAny(AclOperation operation, AclResourceType type) const {
 std::int32_t Access::Operations(AclResourceType type, std::string_view name) const {
   std::int32_t operations = 0;
   for (const AclOperation operation : OperationsOf(type)) {
-    if (May(operation, type, name)) operations |= 1 << static_cast<int>(operation);
+    if (Allows(operation, type, name)) operations |= 1 << static_cast<int>(operation);
   }
   return operations;
+}
+
+std::uint64_t AuthorizationDenials(AclResourceType type) {
+  return DenialCounter(type).load(std::memory_order_relaxed);
 }
 
 }  // namespace gneiss::server

@@ -19,6 +19,7 @@ class Access {
   Access(const AuthorizerConfig& config, const Principal& client, std::string host,
          const MetadataImagePtr& image);
 
+  // For what the client has asked for: a denial is logged and counted.
   bool May(AclOperation operation, AclResourceType type, std::string_view name) const;
   bool MayTopic(AclOperation operation, std::string_view name) const {
     return May(operation, AclResourceType::kTopic, name);
@@ -31,6 +32,17 @@ class Access {
   }
   bool MayCluster(AclOperation operation) const {
     return May(operation, AclResourceType::kCluster, kClusterResource);
+  }
+  // The same decision, neither logged nor counted: to filter a listing, or where another permission
+  // would do as well (Kafka's logIfDenied=false).
+  bool Allows(AclOperation operation, AclResourceType type, std::string_view name) const {
+    return rules_.May(operation, type, name);
+  }
+  bool AllowsTopic(AclOperation operation, std::string_view name) const {
+    return Allows(operation, AclResourceType::kTopic, name);
+  }
+  bool AllowsCluster(AclOperation operation) const {
+    return Allows(operation, AclResourceType::kCluster, kClusterResource);
   }
   // Whether there is a resource of the type with which the client may do it, or could be one.
   bool MayWithAny(AclOperation operation, AclResourceType type) const;
@@ -45,5 +57,8 @@ class Access {
   MetadataImagePtr image_;  // that the rules are of; null without an authorizer
   AccessRules rules_;
 };
+
+// How often Access::May has denied something in this process. Threads: any.
+std::uint64_t AuthorizationDenials(AclResourceType type);
 
 }  // namespace gneiss::server

@@ -32,23 +32,19 @@ inline protocol::ErrorCode CheckConfigAccess(const Access& access, AclOperation 
 // Takes the resources out of a request whose settings the client may not change, and answers them.
 template <class Request, class Response>
 void TakeUnalterable(const Access& access, Request& request, Response& response) {
-  const auto check = [&access](const auto& resource) {
-    return CheckConfigAccess(access, AclOperation::kAlterConfigs, resource.resource_type,
-                             resource.resource_name);
-  };
-  const auto may = [&check](const auto& resource) {
-    return check(resource) == protocol::ErrorCode::kNone;
-  };
-  for (const auto& resource : TakeRefused(request.resources, may)) {
+  std::erase_if(request.resources, [&](const auto& resource) {
+    const protocol::ErrorCode error = CheckConfigAccess(
+        access, AclOperation::kAlterConfigs, resource.resource_type, resource.resource_name);
+    if (error == protocol::ErrorCode::kNone) return false;
     auto& answer = response.responses.emplace_back();
     answer.resource_type = resource.resource_type;
     answer.resource_name = resource.resource_name;
-    answer.error_code = ToWire(check(resource));
+    answer.error_code = ToWire(error);
     const bool is_broker =
         resource.resource_type == static_cast<std::int8_t>(ConfigResourceType::kBroker);
-    answer.error_message =
-        is_broker ? std::nullopt : std::optional(UnauthorizedText(check(resource)));
-  }
+    answer.error_message = is_broker ? std::nullopt : std::optional(UnauthorizedText(error));
+    return true;
+  });
 }
 
 }  // namespace gneiss::server

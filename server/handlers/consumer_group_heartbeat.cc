@@ -117,7 +117,7 @@ ConsumerGroupHeartbeatHandler::Handle(RequestContext& ctx, Request request) {
     co_return response;
   }
   const Access access = AccessOf(ctx);
-  const auto may_describe = [access](const std::string& topic) {
+  const auto may_describe = [&access](const std::string& topic) {
     return access.MayTopic(AclOperation::kDescribe, topic);
   };
   if (!access.MayGroup(AclOperation::kRead, request.group_id)) {
@@ -131,7 +131,11 @@ ConsumerGroupHeartbeatHandler::Handle(RequestContext& ctx, Request request) {
   if (invalid != nullptr) co_return Refused(ErrorCode::kInvalidRequest, invalid);
   std::string group = std::move(request.group_id);
   ConsumerHeartbeatRequest heartbeat = ToHeartbeat(ctx, std::move(request));
-  if (!access.has_all()) heartbeat.sees = may_describe;
+  if (!access.has_all()) {
+    heartbeat.sees = [access](const std::string& topic) {
+      return access.AllowsTopic(AclOperation::kDescribe, topic);
+    };
+  }
   auto start = [&groups = ctx.broker().groups(), group = std::move(group),
                 heartbeat = std::move(heartbeat)](auto done) mutable {
     groups.ConsumerHeartbeat(group, heartbeat, std::move(done));

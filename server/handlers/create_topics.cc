@@ -19,7 +19,8 @@ constexpr std::int16_t kFirstVersionWithCreationQuota = 6;  // THROTTLING_QUOTA_
 // Who may create a topic need not be allowed to see how it is set up.
 void HideConfigs(const Access& access,
                  protocol::CreateTopicsResponse::CreatableTopicResult& topic) {
-  if (topic.error_code != 0 || access.MayTopic(AclOperation::kDescribeConfigs, topic.name)) return;
+  if (topic.error_code != 0 || access.AllowsTopic(AclOperation::kDescribeConfigs, topic.name))
+    return;
   topic.topic_config_error_code = ToWire(ErrorCode::kTopicAuthorizationFailed);
   topic.num_partitions = -1;
   topic.replication_factor = -1;
@@ -34,7 +35,7 @@ boost::asio::awaitable<CreateTopicsHandler::Response> CreateTopicsHandler::Handl
   const auto name = [](const auto& topic, auto& answer) { answer.name = topic.name; };
   if (RefuseTooManyChanges(request.topics, refused.topics, name)) co_return refused;
   const Access access = AccessOf(ctx);
-  const bool may_all = access.MayCluster(AclOperation::kCreate);
+  const bool may_all = access.AllowsCluster(AclOperation::kCreate);
   const auto hidden = TakeRefused(request.topics, [&](const auto& topic) {
     return may_all || access.MayTopic(AclOperation::kCreate, topic.name);
   });

@@ -52,7 +52,7 @@ DeletionRights CheckDeletion(const Access& access, const MetadataImage& image,
 protocol::DeleteTopicsResponse TakeHidden(const Access& access, const MetadataImage& image,
                                           protocol::DeleteTopicsRequest& request) {
   protocol::DeleteTopicsResponse response;
-  if (access.has_all() || access.MayCluster(AclOperation::kDelete)) return response;
+  if (access.has_all() || access.AllowsCluster(AclOperation::kDelete)) return response;
   const auto refuse = [&response](std::optional<std::string> name, const Uuid& id) {
     auto& answer = response.responses.emplace_back();
     answer.name = std::move(name);

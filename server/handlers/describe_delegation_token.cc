@@ -74,8 +74,8 @@ DescribeDelegationTokenHandler::Handle(RequestContext& ctx, Request request) {
   const std::string requester = ctx.principal().ToString();
   const auto may_see = [&](const DelegationToken& token) {
     return token.IsOf(requester) ||
-           access.May(AclOperation::kDescribe, AclResourceType::kDelegationToken, token.id) ||
-           access.May(AclOperation::kDescribeTokens, AclResourceType::kUser, token.owner);
+           access.Allows(AclOperation::kDescribe, AclResourceType::kDelegationToken, token.id) ||
+           access.Allows(AclOperation::kDescribeTokens, AclResourceType::kUser, token.owner);
   };
   const MetadataImagePtr image = ctx.broker().metadata().image();
   const TimestampMs now = ctx.broker().clock().WallMs();

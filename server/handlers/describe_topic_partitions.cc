@@ -41,7 +41,7 @@ std::set<std::string> NamesFromCursor(const MetadataImage& image, const Access& 
   std::set<std::string> names;
   if (request.topics.empty()) {
     for (auto at = image.topics().lower_bound(first); at != image.topics().end(); ++at) {
-      if (!access.MayTopic(AclOperation::kDescribe, at->first)) continue;
+      if (!access.AllowsTopic(AclOperation::kDescribe, at->first)) continue;
       names.insert(names.end(), at->first);
     }
     return names;

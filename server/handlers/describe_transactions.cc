@@ -23,7 +23,7 @@ void Fill(const TransactionSnapshot& state, const Access& access,
   out.producer_id = state.producer.id.value();
   out.producer_epoch = state.producer.epoch;
   for (const TopicPartition& tp : state.partitions) {
-    if (!access.MayTopic(AclOperation::kDescribe, tp.topic)) continue;
+    if (!access.AllowsTopic(AclOperation::kDescribe, tp.topic)) continue;
     if (out.topics.empty() || out.topics.back().topic != tp.topic) {
       out.topics.emplace_back().topic = tp.topic;
     }

@@ -58,8 +58,8 @@ ErrorCode CheckAccess(const Access& access, const InitProducerIdRequest& request
                ? ErrorCode::kNone
                : ErrorCode::kTransactionalIdAuthorizationFailed;
   }
-  const bool may = access.MayCluster(AclOperation::kIdempotentWrite) ||
-                   access.MayWithAny(AclOperation::kWrite, AclResourceType::kTopic);
+  const bool may = access.MayWithAny(AclOperation::kWrite, AclResourceType::kTopic) ||
+                   access.MayCluster(AclOperation::kIdempotentWrite);
   return may ? ErrorCode::kNone : ErrorCode::kClusterAuthorizationFailed;
 }
 

@@ -44,11 +44,12 @@ asio::awaitable<ListGroupsHandler::Response> ListGroupsHandler::Handle(RequestCo
   const Filter types(request.types_filter);
   const Filter states(request.states_filter);
   const Access access = AccessOf(ctx);
-  const bool sees_all = access.MayCluster(AclOperation::kDescribe);
+  const bool sees_all = access.AllowsCluster(AclOperation::kDescribe);
   GroupList list = ctx.broker().groups().List();
   response.error_code = ToWire(list.error);
   for (ListedGroup& group : list.groups) {
-    if (!sees_all && !access.MayGroup(AclOperation::kDescribe, group.group)) continue;
+    if (!sees_all && !access.Allows(AclOperation::kDescribe, AclResourceType::kGroup, group.group))
+      continue;
     if (!types.Passes(group.type)) continue;
     if (!states.Passes(group.state)) continue;
     response.groups.push_back({.group_id = std::move(group.group),

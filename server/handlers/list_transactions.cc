@@ -63,7 +63,10 @@ boost::asio::awaitable<ListTransactionsHandler::Response> ListTransactionsHandle
   const Access access = AccessOf(ctx);
   const TimestampMs now = ctx.broker().clock().WallMs();
   for (ListedTransaction& one : list.transactions) {
-    if (!access.MayTransact(AclOperation::kDescribe, one.transactional_id)) continue;
+    if (!access.Allows(AclOperation::kDescribe, AclResourceType::kTransactionalId,
+                       one.transactional_id)) {
+      continue;
+    }
     if (!Passes(request, one, now)) continue;
     if (pattern && !pattern->Matches(one.transactional_id)) continue;
     response.transaction_states.push_back({.transactional_id = std::move(one.transactional_id),

@@ -110,7 +110,7 @@ class MetadataAnswer {
     if (!share_.Take(image_.topics().size())) return;
     response_.topics.reserve(image_.topics().size());
     for (const auto& [name, topic] : image_.topics()) {
-      if (MayDescribe(name) && !Add(*topic)) return;
+      if (access_.AllowsTopic(AclOperation::kDescribe, name) && !Add(*topic)) return;
     }
   }
 
@@ -161,7 +161,7 @@ class MetadataAnswer {
 
   // Leaves those that the client may create; it is told of the others.
   void KeepCreatable(std::vector<std::string>& unknown) {
-    if (access_.MayCluster(AclOperation::kCreate)) return;
+    if (access_.AllowsCluster(AclOperation::kCreate)) return;
     const auto may_create = [this](const std::string& name) {
       return access_.MayTopic(AclOperation::kCreate, name);
     };

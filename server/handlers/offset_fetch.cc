@@ -162,7 +162,7 @@ class GroupOffsetQuery {
     answer.error_code = ToWire(fetched.error);
     std::string name;                             // of the topic that answer.topics.back() is about
     for (FetchedOffset& one : fetched.offsets) {  // by topic
-      if (!MayDescribe(one.tp.topic)) continue;
+      if (!access_.AllowsTopic(AclOperation::kDescribe, one.tp.topic)) continue;
       const std::shared_ptr<const TopicImage> topic = image_.FindTopic(one.tp.topic);
       if (!BelongsTo(*one.offset, topic.get()) || (by_id_ && topic == nullptr)) continue;
       if (!bound_.Add(AnswerBound::kElementBytes + one.offset->metadata.size())) return;

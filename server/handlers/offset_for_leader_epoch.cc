@@ -60,7 +60,7 @@ boost::asio::awaitable<OffsetForLeaderEpochHandler::Response> OffsetForLeaderEpo
   const BrokerId self = broker.config().node_id;
   // Followers ask as well, who need no rights in topics.
   const PartitionFinder finder =
-      access.MayCluster(AclOperation::kClusterAction)
+      access.AllowsCluster(AclOperation::kClusterAction)
           ? PartitionFinder(broker.partitions(), image, self)
           : PartitionFinder(broker.partitions(), image, self, access, AclOperation::kDescribe);
   Response response;

@@ -48,7 +48,7 @@ Response UnauthorizedForCluster() {
 // What the client may do with the cluster; nothing is told to who may not describe it.
 inline std::int32_t ClusterOperations(const RequestContext& ctx) {
   const Access access = AccessOf(ctx);
-  if (!access.MayCluster(AclOperation::kDescribe)) return 0;
+  if (!access.AllowsCluster(AclOperation::kDescribe)) return 0;
   return access.Operations(AclResourceType::kCluster, kClusterResource);
 }
 

@@ -56,7 +56,7 @@ boost::asio::awaitable<WriteTxnMarkersHandler::Response> WriteTxnMarkersHandler:
     }
   }
   const Access access = AccessOf(ctx);
-  if (!access.MayCluster(AclOperation::kClusterAction) &&
+  if (!access.AllowsCluster(AclOperation::kClusterAction) &&
       !access.MayCluster(AclOperation::kAlter)) {
     for (const Request::WritableTxnMarker& marker : request.markers) {
       const std::vector<ErrorCode> refused(PartitionsOf(marker).size(),

@@ -8,6 +8,7 @@
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/delete_acls.h"
 #include "protocol/messages/describe_acls.h"
+#include "server/image/acl_names.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {
@@ -20,27 +21,6 @@ using protocol::DeleteAclsResponse;
 using protocol::DescribeAclsRequest;
 using protocol::DescribeAclsResponse;
 
-// The place is the number on the wire.
-constexpr std::string_view kOperations[] = {"UNKNOWN",
-                                            "ANY",
-                                            "ALL",
-                                            "READ",
-                                            "WRITE",
-                                            "CREATE",
-                                            "DELETE",
-                                            "ALTER",
-                                            "DESCRIBE",
-                                            "CLUSTER_ACTION",
-                                            "DESCRIBE_CONFIGS",
-                                            "ALTER_CONFIGS",
-                                            "IDEMPOTENT_WRITE",
-                                            "CREATE_TOKENS",
-                                            "DESCRIBE_TOKENS",
-                                            "TWO_PHASE_COMMIT"};
-constexpr std::string_view kResourceTypes[] = {
-    "UNKNOWN", "ANY", "TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", "DELEGATION_TOKEN", "USER"};
-constexpr std::string_view kPatterns[] = {"UNKNOWN", "ANY", "MATCH", "LITERAL", "PREFIXED"};
-
 constexpr std::int8_t kAnything = 1;  // of every kind, in filters
 
 template <class Kind>
@@ -48,16 +28,14 @@ std::int8_t NumberOf(Kind kind) {
   return static_cast<std::int8_t>(kind);
 }
 
-template <std::size_t kCount, class Kind>
-std::string_view NameIn(const std::string_view (&names)[kCount], Kind kind) {
-  const std::size_t at = static_cast<std::uint8_t>(kind);
-  return at < kCount ? names[at] : names[0];
-}
-
 }  // namespace
 
-std::string_view OperationName(AclOperation operation) { return NameIn(kOperations, operation); }
-std::string_view TypeName(AclResourceType type) { return NameIn(kResourceTypes, type); }
+std::string_view OperationName(AclOperation operation) {
+  return server::AclName(server::kAclOperationNames, operation);
+}
+std::string_view TypeName(AclResourceType type) {
+  return server::AclName(server::kAclResourceTypeNames, type);
+}
 
 std::optional<AclOperation> ParseOperation(std::string_view name) {
   const auto plain = [](std::string_view text) {
@@ -65,15 +43,16 @@ std::optional<AclOperation> ParseOperation(std::string_view name) {
     std::erase(letters, '_');
     return letters;
   };
-  for (std::size_t number = 2; number < std::size(kOperations); ++number) {
-    if (plain(kOperations[number]) == plain(name)) return static_cast<AclOperation>(number);
+  for (std::size_t number = 2; number < std::size(server::kAclOperationNames); ++number) {
+    if (plain(server::kAclOperationNames[number]) == plain(name))
+      return static_cast<AclOperation>(number);
   }
   return std::nullopt;
 }
 
 std::string AclResource::ToString() const {
   return "ResourcePattern(resourceType=" + std::string(TypeName(type)) + ", name=" + name +
-         ", patternType=" + std::string(NameIn(kPatterns, pattern)) + ")";
+         ", patternType=" + std::string(server::AclName(server::kAclPatternNames, pattern)) + ")";
 }
 
 std::string AclEntry::ToString() const {
