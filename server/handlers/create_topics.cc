@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/create_topics.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -10,11 +11,22 @@
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/controller.h"
+#include "server/metadata/topic_clone.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr std::int16_t kFirstVersionWithCreationQuota = 6;  // THROTTLING_QUOTA_EXCEEDED
+
+// A clone reads the records of its source and writes them to the new topic. Whether the source
+// exists plays no part here, so a denial does not reveal it.
+bool MayClone(const Access& access, const protocol::CreateTopicsRequest::CreatableTopic& topic) {
+  return std::ranges::all_of(topic.configs, [&](const auto& config) {
+    if (config.name != kCloneSourceConfig || !config.value) return true;
+    return access.MayTopic(AclOperation::kRead, *config.value) &&
+           access.MayTopic(AclOperation::kWrite, topic.name);
+  });
+}
 
 // Who may create a topic need not be allowed to see how it is set up.
 void HideConfigs(const Access& access,
@@ -37,7 +49,8 @@ boost::asio::awaitable<CreateTopicsHandler::Response> CreateTopicsHandler::Handl
   const Access access = AccessOf(ctx);
   const bool may_all = access.AllowsCluster(AclOperation::kCreate);
   const auto hidden = TakeRefused(request.topics, [&](const auto& topic) {
-    return may_all || access.MayTopic(AclOperation::kCreate, topic.name);
+    return (may_all || access.MayTopic(AclOperation::kCreate, topic.name)) &&
+           MayClone(access, topic);
   });
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithCreationQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
