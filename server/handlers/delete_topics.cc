@@ -29,53 +29,55 @@ bool NamesATopic(const protocol::DeleteTopicsRequest& request, const MetadataIma
          });
 }
 
-// Whether the client may delete a topic, and whether it may be told the name of one that it names
-// by its id.
-struct DeletionRights {
-  bool may = true;
-  bool shows_name = true;
-};
-
-DeletionRights CheckDeletion(const Access& access, const MetadataImage& image,
-                             const std::optional<std::string>& name, const Uuid& id) {
-  std::string found = name.value_or("");
-  if (!name) {
-    const std::shared_ptr<const TopicImage> topic = image.FindTopic(id);
-    if (topic == nullptr) return {};  // there is no such id, which is no secret
-    found = topic->name;
-  }
-  const bool shows = name || access.MayTopic(AclOperation::kDescribe, found);
-  return {.may = access.MayTopic(AclOperation::kDelete, found), .shows_name = shows};
+// The response to a request that deletes nothing in `image`, without asking the controller.
+protocol::DeleteTopicsResponse RespondLocally(const RequestContext& ctx, const MetadataImage& image,
+                                              const protocol::DeleteTopicsRequest& request) {
+  const PlanContext context{.config = ctx.broker().config(), .directory_id = {}};
+  return PlanDeleteTopics(image, context, ctx.version(), request).response;
 }
 
-// Takes out what the client may not delete, and answers it.
-protocol::DeleteTopicsResponse TakeHidden(const Access& access, const MetadataImage& image,
-                                          protocol::DeleteTopicsRequest& request) {
+// Leaves in `request` only what has passed DELETE, and responds to the rest. A topic that `image`
+// lacks may exist by the time the controller sees the request, so it is no exception.
+protocol::DeleteTopicsResponse TakeUndeletable(const RequestContext& ctx,
+                                               const MetadataImage& image,
+                                               protocol::DeleteTopicsRequest& request) {
+  const Access access = AccessOf(ctx);
   protocol::DeleteTopicsResponse response;
-  if (access.has_all() || access.AllowsCluster(AclOperation::kDelete)) return response;
-  const auto refuse = [&response](std::optional<std::string> name, const Uuid& id) {
+  if (access.AllowsCluster(AclOperation::kDelete)) return response;
+  protocol::DeleteTopicsRequest unknown;  // or malformed
+  unknown.timeout_ms = request.timeout_ms;
+  const auto deny = [&response](std::optional<std::string> name, const Uuid& id) {
     auto& answer = response.responses.emplace_back();
     answer.name = std::move(name);
     answer.topic_id = id;
     answer.error_code = ToWire(ErrorCode::kTopicAuthorizationFailed);
     answer.error_message = UnauthorizedText(ErrorCode::kTopicAuthorizationFailed);
   };
-  // Who could see the topic is told that there is none.
-  const auto may_name = [&](const std::string& name) {
-    const bool is_missing = image.FindTopic(name) == nullptr;
-    return access.MayTopic(is_missing ? AclOperation::kDescribe : AclOperation::kDelete, name);
-  };
-  const auto may = [&](const auto& topic) {
-    if (topic.name) return may_name(*topic.name);
-    return CheckDeletion(access, image, topic.name, topic.topic_id).may;
-  };
-  for (std::string& name : TakeRefused(request.topic_names, may_name)) refuse(std::move(name), {});
-  for (auto& topic : TakeRefused(request.topics, may)) {
-    if (!topic.name && CheckDeletion(access, image, topic.name, topic.topic_id).shows_name) {
-      topic.name = image.FindTopic(topic.topic_id)->name;
+  const auto take_name = [&](const std::string& name) {
+    const bool may_delete = access.MayTopic(AclOperation::kDelete, name);
+    if (may_delete && access.MayTopic(AclOperation::kDescribe, name)) return false;
+    if (access.AllowsTopic(AclOperation::kDescribe, name) && image.FindTopic(name) == nullptr) {
+      unknown.topic_names.push_back(name);
+    } else {
+      deny(name, {});
     }
-    refuse(std::move(topic.name), topic.topic_id);
-  }
+    return true;
+  };
+  std::erase_if(request.topic_names, take_name);
+  std::erase_if(request.topics, [&](const auto& topic) {
+    if (topic.name && topic.topic_id.IsZero()) return take_name(*topic.name);
+    const std::shared_ptr<const TopicImage> found = image.FindTopic(topic.topic_id);
+    if (topic.name || found == nullptr) {
+      unknown.topics.push_back(topic);
+      return true;
+    }
+    if (access.MayTopic(AclOperation::kDelete, found->name)) return false;
+    const bool shows_name = access.AllowsTopic(AclOperation::kDescribe, found->name);
+    deny(shows_name ? std::optional(found->name) : std::nullopt, topic.topic_id);
+    return true;
+  });
+  std::ranges::move(RespondLocally(ctx, image, unknown).responses,
+                    std::back_inserter(response.responses));
   return response;
 }
 
@@ -83,20 +85,20 @@ protocol::DeleteTopicsResponse TakeHidden(const Access& access, const MetadataIm
 
 boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handle(
     RequestContext& ctx, Request request) {
+  const MetadataImagePtr image = ctx.broker().metadata().image();
+  Response hidden = TakeUndeletable(ctx, *image, request);
+  Response response;
   // Everybody who changes metadata waits for the controller: it need not go through a long list of
   // what does not exist.
-  if (request.topics.size() + request.topic_names.size() > kRecordsPerRequestMax) {
-    const MetadataImagePtr image = ctx.broker().metadata().image();
-    const PlanContext context{.config = ctx.broker().config(), .directory_id = {}};
-    if (!NamesATopic(request, *image)) {
-      co_return PlanDeleteTopics(*image, context, ctx.version(), request).response;
-    }
+  if (request.topics.size() + request.topic_names.size() > kRecordsPerRequestMax &&
+      !NamesATopic(request, *image)) {
+    response = RespondLocally(ctx, *image, request);
+  } else {
+    MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithDeletionQuota);
+    const ControllerRequest who = FromClient(ctx, &quota);
+    response = co_await ctx.broker().controller().DeleteTopics(who, std::move(request));
+    ctx.Pause(quota.pause());
   }
-  Response hidden = TakeHidden(AccessOf(ctx), *ctx.broker().metadata().image(), request);
-  MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithDeletionQuota);
-  const ControllerRequest who = FromClient(ctx, &quota);
-  Response response = co_await ctx.broker().controller().DeleteTopics(who, std::move(request));
-  ctx.Pause(quota.pause());
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   co_return response;
 }
