@@ -9,6 +9,7 @@
 #include "server/handlers/from_client.h"
 #include "server/handlers/token_rights.h"
 #include "server/metadata/controller.h"
+#include "server/security/token_logins.h"
 
 namespace gneiss::server {
 
@@ -54,8 +55,11 @@ boost::asio::awaitable<CreateDelegationTokenHandler::Response> CreateDelegationT
     co_return ForVersion(ctx.version(),
                          Refused(ErrorCode::kDelegationTokenRequestNotAllowed, owner, requester));
   }
-  if (owner != requester &&
-      !AccessOf(ctx).May(AclOperation::kCreateTokens, AclResourceType::kUser, owner.ToString())) {
+  const auto may_act_as = [&requester, access = AccessOf(ctx)](const Principal& other) {
+    return other == requester ||
+           access.May(AclOperation::kCreateTokens, AclResourceType::kUser, other.ToString());
+  };
+  if (!may_act_as(owner) || !may_act_as(Principal{.name = UserOfTokenOwner(owner.ToString())})) {
     co_return ForVersion(ctx.version(),
                          Refused(ErrorCode::kDelegationTokenAuthorizationFailed, owner, requester));
   }

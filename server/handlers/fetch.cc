@@ -217,11 +217,12 @@ bool IsOfNow(const PartitionTable& partitions, const Look& look) {
 }
 
 // Reads until there is enough, or something that cannot wait, or the time is over.
-asio::awaitable<Look> Gather(RequestContext& ctx, const Access& access, const Terms& terms,
+// `access` is renewed after a wait, whose length the client chooses: READ may have been revoked.
+asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, const Terms& terms,
                              const FetchScope& scope) {
   bool last = false;
   while (true) {
-    Look look = LookUp(ctx.broker(), access, scope, terms);
+    Look look = LookUp(ctx.broker(), *access, scope, terms);
     FetchPass pass(look.items, terms.limits);
     if (pass.Run(engine::ReadTier::kMemory) == FetchPass::Progress::kNeedsThread) {
       // The pass lives in this frame, which stays until the work is done.
@@ -242,6 +243,7 @@ asio::awaitable<Look> Gather(RequestContext& ctx, const Access& access, const Te
     const FetchWaiter::Wake wake =
         co_await waiter.Wait(terms.bytes_min - pass.readable_bytes(), terms.deadline);
     last = wake == FetchWaiter::Wake::kLost;
+    if (!access->has_all()) access.emplace(AccessOf(ctx));
   }
 }
 
@@ -307,7 +309,7 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   }
   const bool is_brief = room.grant() == FetchRoom::Grant::kBrief;
   if (is_brief) terms.bytes_min = 0;
-  const Access access = AccessOf(ctx);
+  std::optional<Access> access = AccessOf(ctx);
   Look look = co_await Gather(ctx, access, terms, scope);
   if (MustPause(ctx, look)) co_return response;
   if (is_brief) ctx.Pause(kTurnPause);  // or it would be back before those who were turned away

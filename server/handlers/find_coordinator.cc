@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/find_coordinator.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -105,6 +106,18 @@ Coordinator Find(const RequestContext& ctx, const Places& places, std::int8_t ke
   }
 }
 
+bool AllowsAnyKey(const RequestContext& ctx, const protocol::FindCoordinatorRequest& request) {
+  const Access access = AccessOf(ctx);
+  const AclResourceType type =
+      request.key_type == kGroupKey ? AclResourceType::kGroup : AclResourceType::kTransactionalId;
+  const auto allows = [&](const std::string& key) {
+    return access.Allows(AclOperation::kDescribe, type, key);
+  };
+  return ctx.version() < kFirstVersionWithList
+             ? allows(request.key)
+             : std::ranges::any_of(request.coordinator_keys, allows);
+}
+
 asio::awaitable<void> EnsureTopic(Broker& broker, std::string topic) {
   if (broker.metadata().image()->FindTopic(topic) != nullptr) co_return;
   const Status made =
@@ -118,8 +131,10 @@ asio::awaitable<void> EnsureTopic(Broker& broker, std::string topic) {
 
 asio::awaitable<FindCoordinatorHandler::Response> FindCoordinatorHandler::Handle(
     RequestContext& ctx, Request request) {
-  if (request.key_type == kGroupKey) co_await EnsureTopic(ctx.broker(), kOffsetsTopic);
-  if (request.key_type == kTransactionKey) co_await EnsureTopic(ctx.broker(), kTransactionTopic);
+  if (AllowsAnyKey(ctx, request)) {
+    if (request.key_type == kGroupKey) co_await EnsureTopic(ctx.broker(), kOffsetsTopic);
+    if (request.key_type == kTransactionKey) co_await EnsureTopic(ctx.broker(), kTransactionTopic);
+  }
   const Broker& broker = ctx.broker();
   const MetadataImagePtr image = broker.metadata().image();
   const Places places{

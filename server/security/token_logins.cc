@@ -20,8 +20,7 @@ std::optional<ScramToken> TokenLogins::Find(const std::string& id, ScramMechanis
   if (secret_key_.empty()) return std::nullopt;  // what is secret of them would be known to all
   const std::optional<DelegationToken> token = find_(id);
   if (!token) return std::nullopt;
-  // What stands behind the colon: whoever logs in is a user, whatever the owner was called.
-  ScramToken login{.owner = token->owner.substr(token->owner.find(':') + 1),
+  ScramToken login{.owner = UserOfTokenOwner(token->owner),
                    .expires = std::min(token->expires, token->expires_at_last)};
   const std::pair key(id, mechanism);
   {

@@ -19,6 +19,11 @@ namespace gneiss::server {
 // password.
 std::string SecretOfToken(std::string_view secret_key, std::string_view token_id);
 
+// As whom a token authenticates. As in Kafka that is a User, whatever the type of its owner.
+inline std::string UserOfTokenOwner(const std::string& owner) {
+  return owner.substr(owner.find(':') + 1);
+}
+
 // TokenLogins makes credentials for SCRAM of delegation tokens, as ScramTokens. A password is
 // stretched once for each token and mechanism, not at each login.
 // Threads: any.
