@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include <openssl/pkcs12.h>
 #include <openssl/sha.h>
 
 #include "server/security/hashes.h"
@@ -34,10 +35,14 @@ std::string Sha1(std::string_view a, std::string_view b, std::string_view c = {}
   return sum;
 }
 
-// Java takes two bytes for each character. Passwords beyond Latin-1 are not read.
+// From UTF-8 to Java's UTF-16, big-endian.
 std::string TwoBytesEach(std::string_view password) {
-  std::string wide;
-  for (const char c : password) wide.append({'\0', c});
+  int size = 0;  // with two zero bytes at the end
+  unsigned char* const bytes =
+      OPENSSL_utf82uni(password.data(), static_cast<int>(password.size()), nullptr, &size);
+  if (bytes == nullptr) return "";
+  std::string wide(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size - 2));
+  OPENSSL_free(bytes);
   return wide;
 }
 
@@ -105,7 +110,8 @@ Result<PrivateKey> Decrypt(std::string_view block, std::string_view password) {
   return result;
 }
 
-Status ReadEntry(JavaReader& in, std::string_view password, KeyStore& store) {
+// Without `key_password` a key entry counts as a trusted entry of its first certificate.
+Status ReadEntry(JavaReader& in, const std::optional<std::string>& key_password, KeyStore& store) {
   const std::uint64_t type = in.Number(4);
   in.Text();     // alias
   in.Number(8);  // time of creation
@@ -122,17 +128,14 @@ Status ReadEntry(JavaReader& in, std::string_view password, KeyStore& store) {
     if (chain.back() == nullptr) return Damaged();
   }
   if (in.failed()) return Damaged();
-  if (store.key != nullptr) return {};
-  GNEISS_ASSIGN_OR_RETURN(store.key, Decrypt(key, password));
+  if (!key_password && !chain.empty()) store.others.push_back(std::move(chain.front()));
+  if (!key_password || store.key != nullptr) return {};
+  GNEISS_ASSIGN_OR_RETURN(store.key, Decrypt(key, TwoBytesEach(*key_password)));
   store.chain = std::move(chain);
   return {};
 }
 
-}  // namespace
-
-bool IsJavaKeyStore(std::string_view bytes) { return bytes.starts_with(kMagic); }
-
-Result<KeyStore> ReadJavaKeyStore(std::string_view bytes, const StorePasswords& passwords) {
+Result<KeyStore> ReadEntries(std::string_view bytes, const StorePasswords& passwords) {
   constexpr std::size_t kSum = SHA_DIGEST_LENGTH;
   if (bytes.size() < kMagic.size() + kSum) return Damaged();
   const std::string_view content = bytes.substr(0, bytes.size() - kSum);
@@ -145,11 +148,26 @@ Result<KeyStore> ReadJavaKeyStore(std::string_view bytes, const StorePasswords& 
   const std::uint64_t count = in.Number(4);
   if (in.failed()) return Damaged();
   KeyStore store;
-  const std::string key_password = passwords.key ? TwoBytesEach(*passwords.key) : password;
+
   for (std::uint64_t i = 0; i < count; ++i) {
-    GNEISS_RETURN_IF_ERROR(ReadEntry(in, key_password, store));
+    GNEISS_RETURN_IF_ERROR(ReadEntry(in, passwords.key, store));
   }
   return store;
+}
+
+}  // namespace
+
+bool IsJavaKeyStore(std::string_view bytes) { return bytes.starts_with(kMagic); }
+
+Result<KeyStore> ReadJavaKeyStore(std::string_view bytes, const StorePasswords& passwords) {
+  return ReadEntries(bytes, {.store = passwords.store,
+                             .key = passwords.key.value_or(passwords.store.value_or(""))});
+}
+
+Result<std::vector<Certificate>> ReadJavaTrustStore(std::string_view bytes,
+                                                    const std::optional<std::string>& password) {
+  GNEISS_ASSIGN_OR_RETURN(KeyStore store, ReadEntries(bytes, {.store = password, .key = {}}));
+  return std::move(store.others);
 }
 
 }  // namespace gneiss::server

@@ -14,4 +14,7 @@ bool IsJavaKeyStore(std::string_view bytes);
 
 Result<KeyStore> ReadJavaKeyStore(std::string_view bytes, const StorePasswords& passwords);
 
+Result<std::vector<Certificate>> ReadJavaTrustStore(std::string_view bytes,
+                                                    const std::optional<std::string>& password);
+
 }  // namespace gneiss::server

@@ -38,6 +38,12 @@ struct StorePasswords {
 // operator, and say how to convert what cannot be read. Threads: any.
 Result<KeyStore> ReadKeyStore(std::string_view bytes, const StorePasswords& passwords);
 
+// The certificates that Java trusts in such a store: the trusted entries, and of each key entry the
+// key's own certificate but not its issuers. In PEM, and in a store without keys, all of them. No
+// key is decrypted. A store without a certificate is an error. Threads: any.
+Result<std::vector<Certificate>> ReadTrustStore(std::string_view bytes,
+                                                const std::optional<std::string>& password);
+
 // The certificate's bytes in DER.
 std::string AsDer(const X509& certificate);
 

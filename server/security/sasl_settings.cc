@@ -137,14 +137,11 @@ Result<std::vector<std::string>> ReadTrustedForKeys(const ListenerSettings& sett
   const Result<std::string> bytes = files.Read(path->second);
   if (!bytes) return settings.Wrong(name, path->second + ": " + bytes.error().detail);
   const auto password = options.find("ssl.truststore.password");
-  auto store = ReadKeyStore(
-      *bytes, {.store = password == options.end() ? std::nullopt : std::optional(password->second),
-               .key = {}});
+  const auto store = ReadTrustStore(
+      *bytes, password == options.end() ? std::nullopt : std::optional(password->second));
   if (!store) return settings.Wrong(name, path->second + ": " + store.error().detail);
-  for (Certificate& one : store->chain) store->others.push_back(std::move(one));
   std::vector<std::string> trusted;
-  for (const Certificate& one : store->others) trusted.push_back(AsDer(*one));
-  if (trusted.empty()) return settings.Wrong(name, path->second + " holds no certificate");
+  for (const Certificate& one : *store) trusted.push_back(AsDer(*one));
   return trusted;
 }
 

@@ -18,20 +18,6 @@ std::optional<std::string> Text(std::optional<std::string_view> view) {
   return view ? std::optional<std::string>(*view) : std::nullopt;
 }
 
-// In a properties file the text of a PEM may have its line ends as blanks.
-std::string WithLineEnds(std::string text) {
-  for (const std::string_view mark : {"-----BEGIN ", "-----END "}) {
-    for (std::size_t at = 0; (at = text.find(mark, at)) != std::string::npos;) {
-      const std::size_t end = text.find("-----", at + mark.size());
-      if (end == std::string::npos) return text;
-      if (at > 0) text[at - 1] = text[at - 1] == ' ' ? '\n' : text[at - 1];
-      at = end + 5;
-      if (at < text.size() && text[at] == ' ') text[at] = '\n';
-    }
-  }
-  return text;
-}
-
 int VersionNamed(std::string_view name) {
   if (name == "TLSv1.3") return TLS1_3_VERSION;
   if (name == "TLSv1.2") return TLS1_2_VERSION;
@@ -53,22 +39,27 @@ class TlsContext::Reader {
       : settings_(settings), files_(files), ssl_(ssl) {}
 
   Status ReadKey() {
-    KeyStore store;
-    if (settings_.Find("ssl.keystore.key")) {
-      GNEISS_ASSIGN_OR_RETURN(store, ReadPemTexts());
-    } else if (settings_.Find("ssl.keystore.location")) {
-      GNEISS_ASSIGN_OR_RETURN(store, ReadFile("ssl.keystore.location", "ssl.keystore.password"));
-    } else {
+    GNEISS_ASSIGN_OR_RETURN(const std::string_view key,
+                            StoreSetting("ssl.keystore.key", "ssl.keystore.location"));
+    if (key.empty()) {
       return Fail(Errc::kInvalidArgument, settings_.OwnName("ssl.keystore.location") +
                                               ": TLS needs a key store with a key and its "
                                               "certificate");
     }
-    const char* const key =
-        settings_.Find("ssl.keystore.key") ? "ssl.keystore.key" : "ssl.keystore.location";
+    GNEISS_ASSIGN_OR_RETURN(std::string bytes, StoreBytes(key));
+    if (key == "ssl.keystore.key") {
+      bytes.append("\n").append(settings_.Text("ssl.keystore.certificate.chain"));
+    }
+    const auto read = ReadKeyStore(bytes, {.store = Text(settings_.Find("ssl.keystore.password")),
+                                           .key = Text(settings_.Find("ssl.key.password"))});
+    if (!read) return settings_.Wrong(key, read.error().detail);
+    const KeyStore& store = *read;
     if (store.key == nullptr || store.chain.empty()) {
       return settings_.Wrong(key, "it must hold a key and its certificate");
     }
-    if (SSL_CTX_use_certificate(ssl_, store.chain.front().get()) != 1 ||
+    // OpenSSL has a slot for each type of key, and compares only within one.
+    if (X509_check_private_key(store.chain.front().get(), store.key.get()) != 1 ||
+        SSL_CTX_use_certificate(ssl_, store.chain.front().get()) != 1 ||
         SSL_CTX_use_PrivateKey(ssl_, store.key.get()) != 1) {
       return settings_.Wrong(key, "key and certificate cannot be used: " + OpenSslError());
     }
@@ -87,22 +78,16 @@ class TlsContext::Reader {
   Status ReadTrust() {
     X509_STORE* const trusted = SSL_CTX_get_cert_store(ssl_);
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl_), X509_V_FLAG_PARTIAL_CHAIN);
-    KeyStore store;
-    const char* key = "ssl.truststore.location";
-    if (const auto text = settings_.Find("ssl.truststore.certificates")) {
-      key = "ssl.truststore.certificates";
-      auto read = ReadKeyStore(WithLineEnds(std::string(*text)), {});
-      if (!read) return settings_.Wrong(key, read.error().detail);
-      store = std::move(*read);
-    } else if (settings_.Find(key)) {
-      GNEISS_ASSIGN_OR_RETURN(store, ReadFile(key, "ssl.truststore.password"));
-    } else {
+    GNEISS_ASSIGN_OR_RETURN(const std::string_view key,
+                            StoreSetting("ssl.truststore.certificates", "ssl.truststore.location"));
+    if (key.empty()) {
       SSL_CTX_set_default_verify_paths(ssl_);
       return {};
     }
-    for (Certificate& one : store.chain) store.others.push_back(std::move(one));
-    if (store.others.empty()) return settings_.Wrong(key, "it holds no certificate");
-    for (const Certificate& one : store.others) {
+    GNEISS_ASSIGN_OR_RETURN(const std::string bytes, StoreBytes(key));
+    const auto store = ReadTrustStore(bytes, Text(settings_.Find("ssl.truststore.password")));
+    if (!store) return settings_.Wrong(key, store.error().detail);
+    for (const Certificate& one : *store) {
       X509_STORE_add_cert(trusted, one.get());
       SSL_CTX_add_client_CA(ssl_, one.get());
     }
@@ -115,8 +100,18 @@ class TlsContext::Reader {
     const std::string_view wanted = UsesSasl(protocol)
                                         ? settings_.FindOwn("ssl.client.auth").value_or("none")
                                         : settings_.Text("ssl.client.auth");
-    if (wanted == "none") return {};
-    const bool is_required = wanted == "required";
+    if (EqualsIgnoringCase(wanted, "none")) return {};
+    const bool is_required = EqualsIgnoringCase(wanted, "required");
+    // A controller stores a broker's settings without validating them.
+    if (!is_required && !EqualsIgnoringCase(wanted, "requested")) {
+      return settings_.Wrong("ssl.client.auth", "it must be required, requested or none");
+    }
+    if (!settings_.Find("ssl.truststore.location") &&
+        !settings_.Find("ssl.truststore.certificates")) {
+      LOG(WARNING)
+          << settings_.OwnName("ssl.truststore.location")
+          << " is not set: client certificates of all the system's authorities are accepted";
+    }
     SSL_CTX_set_verify(ssl_, SSL_VERIFY_PEER | (is_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                        nullptr);
     // Or a client could come back for hours after its certificate has expired.
@@ -148,6 +143,7 @@ class TlsContext::Reader {
     constexpr const char* kKey = "ssl.cipher.suites";
     std::string old, modern;
     for (const std::string_view name : SplitList(settings_.Text(kKey))) {
+      if (name.ends_with("_SCSV")) continue;  // a signal that Java lists among the suites
       const bool is_old = name.find("_WITH_") != std::string_view::npos;
       const std::string known =
           is_old ? OPENSSL_cipher_name(std::string(name).c_str()) : std::string(name);
@@ -165,27 +161,32 @@ class TlsContext::Reader {
     // What is not listed is not meant.
     if (old.empty()) SSL_CTX_set_min_proto_version(ssl_, TLS1_3_VERSION);
     if (modern.empty()) SSL_CTX_set_max_proto_version(ssl_, TLS1_2_VERSION);
+    if (SSL_CTX_get_min_proto_version(ssl_) > SSL_CTX_get_max_proto_version(ssl_)) {
+      return settings_.Wrong(kKey, "none of these is for a version in ssl.enabled.protocols");
+    }
     return {};
   }
 
  private:
-  Result<KeyStore> ReadFile(const char* location, const char* password) {
-    const Result<std::string> bytes = files_.Read(std::string(*settings_.Find(location)));
-    if (!bytes) return settings_.Wrong(location, bytes.error().detail);
-    auto store = ReadKeyStore(*bytes, {.store = Text(settings_.Find(password)),
-                                       .key = Text(settings_.Find("ssl.key.password"))});
-    if (!store) return settings_.Wrong(location, store.error().detail);
-    return store;
+  // Which of two settings gives a store: the listener's own before the general one. "": neither.
+  Result<std::string_view> StoreSetting(std::string_view text, std::string_view location) const {
+    for (const auto find : {&ListenerSettings::FindOwn, &ListenerSettings::Find}) {
+      const bool has_text = (settings_.*find)(text).has_value();
+      const bool has_location = (settings_.*find)(location).has_value();
+      if (has_text && has_location) {
+        return settings_.Wrong(location, "give either this or " + std::string(text));
+      }
+      if (has_text || has_location) return has_text ? text : location;
+    }
+    return std::string_view();
   }
 
-  Result<KeyStore> ReadPemTexts() {
-    const std::string text =
-        std::string(*settings_.Find("ssl.keystore.key")) + "\n" +
-        std::string(settings_.Find("ssl.keystore.certificate.chain").value_or(""));
-    auto store = ReadKeyStore(WithLineEnds(text),
-                              {.store = {}, .key = Text(settings_.Find("ssl.key.password"))});
-    if (!store) return settings_.Wrong("ssl.keystore.key", store.error().detail);
-    return store;
+  Result<std::string> StoreBytes(std::string_view key) {
+    std::string value(*settings_.Find(key));
+    if (!key.ends_with(".location")) return value;
+    Result<std::string> bytes = files_.Read(value);
+    if (!bytes) return settings_.Wrong(key, bytes.error().detail);
+    return bytes;
   }
 
   const ListenerSettings& settings_;

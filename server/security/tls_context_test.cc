@@ -49,6 +49,7 @@ TEST_F(TlsContextTest, SettingsAsPeopleHaveThemAreTaken) {
   std::ranges::replace(key, '\n', ' ');
   std::ranges::replace(certificate, '\n', ' ');
   EXPECT_EQ(Refusal({{"ssl.keystore.type", "PEM"},
+                     {"ssl.keystore.location", ""},
                      {"ssl.keystore.key", key},
                      {"ssl.keystore.certificate.chain", certificate}}),
             "");
@@ -79,6 +80,10 @@ TEST_F(TlsContextTest, ARenewedFileIsNoticed) {
   EXPECT_FALSE(files.HaveChanged());
   Write("own.pem", own_.Both() + "\n");
   EXPECT_TRUE(files.HaveChanged());
+}
+
+TEST_F(TlsContextTest, AnUnknownClientAuthIsNotTakenForRequested) {
+  EXPECT_THAT(Refusal({{"ssl.client.auth", "require"}}), HasSubstr("ssl.client.auth=require:"));
 }
 
 }  // namespace

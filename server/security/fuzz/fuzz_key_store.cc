@@ -17,6 +17,8 @@ void Require(bool holds) {
 }
 
 void Read(std::string_view bytes, const StorePasswords& passwords) {
+  const auto trusted = ReadTrustStore(bytes, passwords.store);
+  Require(trusted ? !trusted->empty() : !trusted.error().detail.empty());
   const Result<KeyStore> store = ReadKeyStore(bytes, passwords);
   if (!store) return Require(!store.error().detail.empty());
   for (const auto* certificates : {&store->chain, &store->others}) {
