@@ -158,7 +158,7 @@ class SecurityTest(ToolCase):
 
     def bearer(self, audience):
         expires = time.time() + 60
-        token = self.issuer.token(sub="robot", aud=audience, exp=expires)
+        token = self.issuer.token(sub="robot", aud=audience, iat=time.time(), exp=expires)
         return self.settings("SASL_SSL", sasl_mechanism="OAUTHBEARER") | {
             "oauth_cb": lambda _: (token, expires)
         }

@@ -234,8 +234,9 @@ TEST_F(HttpSecurityTest, KeysOfTokensAreFetchedAndRenewed) {
                             .refresh_interval = std::chrono::milliseconds(5),
                             .retry_min = std::chrono::milliseconds(5),
                             .retry_max = std::chrono::milliseconds(5)};
-  const auto tokens =
-      remote.Fetch(address, {.audiences = {}, .issuer = "joe", .user_claim = "iss"});
+  const auto tokens = remote.Fetch(
+      address,
+      {.audiences = {}, .issuer = "joe", .user_claim = "iss", .requires_issued_at = false});
   ASSERT_TRUE(tokens) << tokens.error().detail;
   constexpr TimestampMs kNow = 1'300'819'379'000;
   EXPECT_FALSE((*tokens)->Check(kToken, kNow));

@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include <glog/logging.h>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
 #include <openssl/err.h>
@@ -13,6 +14,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
+#include "server/base/burst_log.h"
 #include "server/base/text.h"
 #include "server/security/hashes.h"
 
@@ -39,6 +41,30 @@ std::optional<json::object> ParseObject(std::string_view text) {
   json::value value = json::parse(json::string_view(text.data(), text.size()), error);
   if (error || !value.is_object()) return std::nullopt;
   return std::move(value.get_object());
+}
+
+// The members of a valid JSON object as written, duplicates included.
+std::size_t CountMembers(std::string_view text) {
+  std::size_t members = 0;
+  int depth = 0;
+  bool is_quoted = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') is_quoted = !is_quoted;
+    if (text[i] == '\\') ++i;
+    if (is_quoted) continue;
+    if (text[i] == '{') ++depth;
+    if (text[i] == '}') --depth;
+    if (text[i] == ':' && depth == 1) ++members;
+  }
+  return members;
+}
+
+// Header or claims. Duplicate names are refused (RFC 7515 4, RFC 7519 4).
+std::optional<json::object> ParseTokenPart(std::string_view part) {
+  const std::optional<std::string> text = FromBase64Url(part);
+  std::optional<json::object> object = text ? ParseObject(*text) : std::nullopt;
+  if (object && object->size() != CountMembers(*text)) return std::nullopt;
+  return object;
 }
 
 std::string TextOf(const json::object& object, std::string_view name) {
@@ -81,8 +107,14 @@ PrivateKey KeyWith(const char* type, OSSL_PARAM_BLD* builder) {
   return PrivateKey(key);
 }
 
+// Some issuers pad the numbers of their keys.
+std::optional<std::string> KeyNumber(const json::object& jwk, std::string_view name) {
+  const std::string text = TextOf(jwk, name);
+  return FromBase64Url(text.substr(0, text.find_last_not_of('=') + 1));
+}
+
 PrivateKey RsaKey(const json::object& jwk) {
-  const auto n = FromBase64Url(TextOf(jwk, "n")), e = FromBase64Url(TextOf(jwk, "e"));
+  const auto n = KeyNumber(jwk, "n"), e = KeyNumber(jwk, "e");
   if (!n || !e || n->empty() || e->empty()) return nullptr;
   const Own<BIGNUM> modulus = NumberIn(*n), exponent = NumberIn(*e);
   const Own<OSSL_PARAM_BLD> builder(OSSL_PARAM_BLD_new());
@@ -92,8 +124,9 @@ PrivateKey RsaKey(const json::object& jwk) {
 }
 
 PrivateKey EcKey(const json::object& jwk) {
-  const auto x = FromBase64Url(TextOf(jwk, "x")), y = FromBase64Url(TextOf(jwk, "y"));
+  const auto x = KeyNumber(jwk, "x"), y = KeyNumber(jwk, "y");
   const std::string curve = TextOf(jwk, "crv");
+  if (curve != "P-256" && curve != "P-384" && curve != "P-521") return nullptr;
   if (!x || !y || x->empty() || x->size() != y->size()) return nullptr;
   const std::string point = '\x04' + *x + *y;
   const Own<OSSL_PARAM_BLD> builder(OSSL_PARAM_BLD_new());
@@ -104,12 +137,33 @@ PrivateKey EcKey(const json::object& jwk) {
   return KeyWith("EC", builder.get());
 }
 
+// An error says why the key verifies no signatures.
+Result<PrivateKey> VerificationKey(const json::object& jwk) {
+  constexpr int kRsaBitsMin = 2048;  // RFC 7518 3.3, 3.5
+  // RFC 7517 4.2, 4.3
+  if (jwk.contains("use") && TextOf(jwk, "use") != "sig") return BadToken("its use is not sig");
+  if (const json::value* const operations = jwk.if_contains("key_ops")) {
+    const auto is_verify = [](const json::value& one) { return one == json::value("verify"); };
+    if (!operations->is_array() || std::ranges::none_of(operations->get_array(), is_verify)) {
+      return BadToken("its key_ops lack verify");
+    }
+  }
+  const std::string type = TextOf(jwk, "kty");
+  PrivateKey key = type == "RSA" ? RsaKey(jwk) : type == "EC" ? EcKey(jwk) : nullptr;
+  if (key == nullptr) return BadToken("it is no valid key of RSA, P-256, P-384 or P-521");
+  if (type == "RSA" && EVP_PKEY_get_bits(key.get()) < kRsaBitsMin) {
+    return BadToken("it has fewer than 2048 bits");
+  }
+  return key;
+}
+
 // "RS256" and the like: a kind of key, a way to pad, and a hash.
 struct Algorithm {
   std::string_view name;
   int key;
   int padding;  // of RSA
   const EVP_MD* (*hash)();
+  int curve_bits = 0;
 };
 constexpr std::array<Algorithm, 9> kAlgorithms = {
     {{"RS256", EVP_PKEY_RSA, RSA_PKCS1_PADDING, &EVP_sha256},
@@ -118,9 +172,9 @@ constexpr std::array<Algorithm, 9> kAlgorithms = {
      {"PS256", EVP_PKEY_RSA, RSA_PKCS1_PSS_PADDING, &EVP_sha256},
      {"PS384", EVP_PKEY_RSA, RSA_PKCS1_PSS_PADDING, &EVP_sha384},
      {"PS512", EVP_PKEY_RSA, RSA_PKCS1_PSS_PADDING, &EVP_sha512},
-     {"ES256", EVP_PKEY_EC, 0, &EVP_sha256},
-     {"ES384", EVP_PKEY_EC, 0, &EVP_sha384},
-     {"ES512", EVP_PKEY_EC, 0, &EVP_sha512}}};
+     {"ES256", EVP_PKEY_EC, 0, &EVP_sha256, 256},
+     {"ES384", EVP_PKEY_EC, 0, &EVP_sha384, 384},
+     {"ES512", EVP_PKEY_EC, 0, &EVP_sha512, 521}}};
 
 // Tokens have the two numbers of such a signature one behind the other; OpenSSL wants them in DER.
 std::string SignatureAsDer(std::string_view signature) {
@@ -139,14 +193,20 @@ std::string SignatureAsDer(std::string_view signature) {
 bool IsSignedBy(EVP_PKEY* key, const Algorithm& algorithm, std::string_view text,
                 std::string_view signature) {
   if (EVP_PKEY_get_base_id(key) != algorithm.key) return false;
-  const std::string own =
-      algorithm.key == EVP_PKEY_EC ? SignatureAsDer(signature) : std::string(signature);
+  // RFC 7518 3.4: each algorithm has one curve, and R and S have its full length.
+  const bool is_curve = algorithm.key == EVP_PKEY_EC;
+  const int bits = EVP_PKEY_get_bits(key);
+  if (is_curve && bits != algorithm.curve_bits) return false;
+  if (std::cmp_not_equal(signature.size(), (bits + 7) / 8 * (is_curve ? 2 : 1))) return false;
+  const std::string own = is_curve ? SignatureAsDer(signature) : std::string(signature);
   const Own<EVP_MD_CTX> context(EVP_MD_CTX_new());
   EVP_PKEY_CTX* parameters = nullptr;
   const bool is_right =
       EVP_DigestVerifyInit(context.get(), &parameters, algorithm.hash(), nullptr, key) == 1 &&
       (algorithm.padding == 0 ||
        EVP_PKEY_CTX_set_rsa_padding(parameters, algorithm.padding) == 1) &&
+      (algorithm.padding != RSA_PKCS1_PSS_PADDING ||
+       EVP_PKEY_CTX_set_rsa_pss_saltlen(parameters, RSA_PSS_SALTLEN_DIGEST) == 1) &&
       EVP_DigestVerify(context.get(), reinterpret_cast<const unsigned char*>(own.data()),
                        own.size(), reinterpret_cast<const unsigned char*>(text.data()),
                        text.size()) == 1;
@@ -167,11 +227,41 @@ bool IsFor(const json::object& claims, const std::vector<std::string>& audiences
   return named->is_array() ? std::ranges::any_of(named->get_array(), is_one) : is_one(*named);
 }
 
+Result<BearerToken> CheckClaims(const json::object& claims, const TokenRules& rules,
+                                TimestampMs now) {
+  for (const char* const name : {"nbf", "iat"}) {  // RFC 7519 4.1.5, 4.1.6
+    if (claims.contains(name) && NumberOf(claims, name).value_or(-1) < 0) {
+      return BadToken("its " + std::string(name) + " is no time in seconds");
+    }
+  }
+  if (rules.requires_issued_at && !claims.contains("iat")) return BadToken("it has no iat");
+  const double seconds = static_cast<double>(now) / 1000;
+  const auto skew = static_cast<double>(rules.clock_skew.count());
+  const std::optional<double> expires = NumberOf(claims, "exp");
+  if (!expires || *expires + skew <= seconds) return BadToken("it has expired, or never does");
+  if (NumberOf(claims, "nbf").value_or(0) - skew > seconds) return BadToken("it is not valid yet");
+  if (!rules.issuer.empty() && TextOf(claims, "iss") != rules.issuer) {
+    return BadToken("it has another issuer than sasl.oauthbearer.expected.issuer");
+  }
+  if (!IsFor(claims, rules.audiences)) {
+    return BadToken("it is not for sasl.oauthbearer.expected.audience");
+  }
+  const std::string user = TextOf(claims, rules.user_claim);
+  if (Trim(user).empty()) return BadToken("it does not say who it is for");
+  constexpr double kSecondsMax = 1e9;
+  // The session of a token that is accepted thanks to the skew lasts for the rest of that.
+  const double ends = *expires - seconds < 1 ? *expires + skew : *expires;
+  const double left = std::clamp(ends - seconds, 0.001, kSecondsMax);
+  return BearerToken{.user = user,
+                     .lifetime = std::chrono::milliseconds(static_cast<std::int64_t>(left * 1000))};
+}
+
 }  // namespace
 
 Result<std::shared_ptr<BearerTokens>> BearerTokens::Make(std::string_view keys, TokenRules rules,
                                                          std::function<void()> on_unknown_key) {
   GNEISS_ASSIGN_OR_RETURN(Keys read, Read(keys));
+  if (read.empty()) return BadToken("it has no key of the types RSA and EC for signatures");
   return std::shared_ptr<BearerTokens>(
       new BearerTokens(std::move(read), std::move(rules), std::move(on_unknown_key)));
 }
@@ -192,24 +282,32 @@ Result<BearerTokens::Keys> BearerTokens::Read(std::string_view keys) {
   for (const json::value& one : list->get_array()) {
     if (!one.is_object()) continue;
     const json::object& jwk = one.get_object();
-    const std::string type = TextOf(jwk, "kty");
-    PrivateKey key = type == "RSA" ? RsaKey(jwk) : type == "EC" ? EcKey(jwk) : nullptr;
-    if (key == nullptr) continue;  // of a kind that nobody here can check
-    read.push_back(
-        std::make_shared<const Key>(Key{.id = TextOf(jwk, "kid"), .key = std::move(key)}));
+    Result<PrivateKey> key = VerificationKey(jwk);
+    if (!key) {
+      LOG_BURST(INFO, "JWKS key ignored")
+          << " kid=" << Quotable(TextOf(jwk, "kid")) << ": " << key.error().detail;
+      continue;
+    }
+    read.push_back(std::make_shared<const Key>(
+        Key{.id = TextOf(jwk, "kid"), .algorithm = TextOf(jwk, "alg"), .key = std::move(*key)}));
   }
-  if (read.empty()) return BadToken("it has no key of the types RSA and EC");
   return read;
 }
 
 Result<BearerToken> BearerTokens::Check(std::string_view token, TimestampMs now) const {
+  if (std::ranges::count(token, '.') != 2) return BadToken("it has not three parts");
   const std::vector<std::string_view> parts = Split(token, '.');
-  if (parts.size() != 3) return BadToken("it has not three parts");
-  const auto header_text = FromBase64Url(parts[0]), claims_text = FromBase64Url(parts[1]);
+  const auto header = ParseTokenPart(parts[0]);
   const auto signature = FromBase64Url(parts[2]);
-  const auto header = header_text ? ParseObject(*header_text) : std::nullopt;
-  const auto claims = claims_text ? ParseObject(*claims_text) : std::nullopt;
-  if (!header || !claims || !signature) return BadToken("it cannot be read");
+  if (!header || !signature) return BadToken("it cannot be read");
+  // RFC 7515 4.1.11: no extension is understood here, RFC 7797's unencoded payload among them.
+  const json::value* const is_encoded = header->if_contains("b64");
+  if (header->contains("crit") || (is_encoded != nullptr && *is_encoded != json::value(true))) {
+    return BadToken("its header requires an extension");
+  }
+  if (header->contains("kid") && !header->at("kid").is_string()) {
+    return BadToken("its kid is no string");
+  }
   const std::string name = TextOf(*header, "alg"), id = TextOf(*header, "kid");
   const auto* const algorithm = std::ranges::find(kAlgorithms, name, &Algorithm::name);
   if (algorithm == kAlgorithms.end()) return BadToken("its algorithm is not accepted");
@@ -223,27 +321,20 @@ Result<BearerToken> BearerTokens::Check(std::string_view token, TimestampMs now)
   if (on_unknown_key_ && !id.empty() && std::ranges::none_of(*keys, has_id)) on_unknown_key_();
   const auto has_signed = [&](const std::shared_ptr<const Key>& key) {
     return (id.empty() || key->id.empty() || id == key->id) &&
+           (key->algorithm.empty() || key->algorithm == name) &&
            IsSignedBy(key->key.get(), *algorithm, signed_text, *signature);
   };
   if (std::ranges::none_of(*keys, has_signed)) return BadToken("no known key has signed it");
 
-  const double seconds = static_cast<double>(now) / 1000;
-  const auto skew = static_cast<double>(rules_.clock_skew.count());
-  const std::optional<double> expires = NumberOf(*claims, "exp");
-  if (!expires || *expires + skew <= seconds) return BadToken("it has expired, or never does");
-  if (NumberOf(*claims, "nbf").value_or(0) - skew > seconds) return BadToken("it is not valid yet");
-  if (!rules_.issuer.empty() && TextOf(*claims, "iss") != rules_.issuer) {
-    return BadToken("it has another issuer than sasl.oauthbearer.expected.issuer");
-  }
-  if (!IsFor(*claims, rules_.audiences)) {
-    return BadToken("it is not for sasl.oauthbearer.expected.audience");
-  }
-  const std::string user = TextOf(*claims, rules_.user_claim);
-  if (user.empty()) return BadToken("it does not say who it is for");
-  constexpr double kSecondsMax = 1e9;
-  const double left = std::clamp(*expires - seconds, 0.001, kSecondsMax);
-  return BearerToken{.user = user,
-                     .lifetime = std::chrono::milliseconds(static_cast<std::int64_t>(left * 1000))};
+  const auto claims = ParseTokenPart(parts[1]);
+  if (!claims) return BadToken("its claims cannot be read, or one occurs twice");
+  return CheckClaims(*claims, rules_, now);
+}
+
+std::string BearerTokens::ClaimedUser(std::string_view token) const {
+  if (std::ranges::count(token, '.') != 2) return "";
+  const auto claims = ParseTokenPart(Split(token, '.')[1]);
+  return claims ? TextOf(*claims, rules_.user_claim) : "";
 }
 
 }  // namespace gneiss::server

@@ -23,6 +23,7 @@ struct TokenRules {
   std::string issuer;                  // empty: any
   std::string user_claim = "sub";      // who it is for
   std::chrono::seconds clock_skew{30};
+  bool requires_issued_at = true;  // Kafka does, RFC 7519 does not
 };
 
 struct BearerToken {
@@ -40,16 +41,20 @@ class BearerTokens {
   static Result<std::shared_ptr<BearerTokens>> Make(std::string_view keys, TokenRules rules,
                                                     std::function<void()> on_unknown_key = {});
 
-  // Takes these keys from now on; upon an error it goes on with those that it has.
+  // Takes these keys from now on; upon an error it goes on with those that it has. A set without a
+  // usable key is no error here: the issuer has withdrawn its keys.
   Status Renew(std::string_view keys) EXCLUDES(mutex_);
 
   // Errors say what is wrong with the token, for the log.
   Result<BearerToken> Check(std::string_view token, TimestampMs now) const EXCLUDES(mutex_);
+  // The user that a token names, unverified: for the log only.
+  std::string ClaimedUser(std::string_view token) const;
 
  private:
   struct Key {
-    std::string id;  // may be empty
-    PrivateKey key;  // its public half
+    std::string id;         // may be empty
+    std::string algorithm;  // the only one that it is for; empty: any of its type
+    PrivateKey key;         // its public half
   };
 
   using Keys = std::vector<std::shared_ptr<const Key>>;

@@ -40,7 +40,9 @@ class BearerTokensTest : public ::testing::Test {
     const auto checked = BearerTokens::Make(kKeys, std::move(rules)).value()->Check(token, now);
     return checked ? "" : checked.error().detail;
   }
-  static TokenRules OfJoe() { return {.audiences = {}, .issuer = "joe", .user_claim = "iss"}; }
+  static TokenRules OfJoe() {
+    return {.audiences = {}, .issuer = "joe", .user_claim = "iss", .requires_issued_at = false};
+  }
 };
 
 TEST_F(BearerTokensTest, TokensAreCheckedByTheKeyOfTheirAlgorithm) {
@@ -75,7 +77,9 @@ TEST_F(BearerTokensTest, ATokenIsForATimeAnIssuerAndAnAudience) {
   rules = OfJoe();
   rules.audiences = {"kafka"};
   EXPECT_THAT(Refusal(rules), HasSubstr("audience"));
-  EXPECT_THAT(Refusal({}), HasSubstr("who it is for"));
+  rules = OfJoe();
+  rules.user_claim = "sub";
+  EXPECT_THAT(Refusal(rules), HasSubstr("who it is for"));
 }
 
 TEST_F(BearerTokensTest, AFileWithoutUsableKeysIsRefused) {
@@ -114,6 +118,12 @@ TEST_F(BearerTokensTest, ARefusedTokenIsAnsweredOnceMoreBeforeTheLoginFails) {
             R"({"status":"invalid_token"})");
   EXPECT_FALSE(exchange->Answer("\x01"));
   EXPECT_EQ(exchange->user(), "");
+}
+
+TEST_F(BearerTokensTest, AnIssuerCanWithdrawItsLastKey) {
+  const auto tokens = BearerTokens::Make(kKeys, OfJoe()).value();
+  EXPECT_TRUE(tokens->Renew(R"({"keys":[]})"));
+  EXPECT_FALSE(tokens->Check(kByCurve, kExpires - 1000));
 }
 
 }  // namespace

@@ -72,7 +72,7 @@ class Issuer {
     return Base64Url(bytes);
   }
 
-  const PrivateKey key_{EVP_RSA_gen(1024)};
+  const PrivateKey key_{EVP_RSA_gen(2048)};
 };
 
 void ReadKeys(std::string_view text) {
@@ -84,7 +84,9 @@ void ReadKeys(std::string_view text) {
 void CheckBearerToken(std::string_view text, bool is_signed) {
   static const Issuer issuer;
   static const auto tokens =
-      BearerTokens::Make(issuer.Keys(), {.audiences = {"kafka"}, .issuer = "home"}).value();
+      BearerTokens::Make(issuer.Keys(),
+                         {.audiences = {"kafka"}, .issuer = "home", .requires_issued_at = false})
+          .value();
   const auto checked = tokens->Check(is_signed ? issuer.TokenOf(text) : std::string(text), kNow);
   if (!checked) return Require(!checked.error().detail.empty());
   Require(is_signed && !checked->user.empty() && checked->lifetime.count() > 0);
