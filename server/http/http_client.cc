@@ -22,6 +22,7 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "server/base/version.h"
 #include "server/http/beast.h"
 #include "server/http/http_stream.h"
 
@@ -36,6 +37,10 @@ using boost::system::error_code;
 
 constexpr auto kNoThrow = asio::as_tuple(asio::use_awaitable);
 constexpr std::uint64_t kBodyBytesMax = 1 << 20;
+constexpr std::uint32_t kHeaderBytesMax = 64 << 10;
+constexpr int kRedirectsMax = 5;
+
+using Fetched = http::response<http::string_body>;
 
 struct Url {
   bool is_encrypted = false;
@@ -69,10 +74,11 @@ std::unexpected<Error> NoAnswer(const std::string& why) {
   return Fail(Errc::kNotFound, "it cannot be fetched: " + why);
 }
 
-asio::awaitable<Result<std::string>> Ask(HttpStream& stream, const Url& url) {
+asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const Url& url) {
   http::request<http::empty_body> request(http::verb::get, url.target, 11);
   request.set(http::field::host, url.authority);
   request.set(http::field::accept, "application/json");
+  request.set(http::field::user_agent, std::string("gneiss/") + kVersion);
   request.set(http::field::connection, "close");
   std::ostringstream text;
   text << request;
@@ -82,18 +88,17 @@ asio::awaitable<Result<std::string>> Ask(HttpStream& stream, const Url& url) {
   beast::flat_buffer buffer;
   http::response_parser<http::string_body> parser;
   parser.body_limit(kBodyBytesMax);
+  parser.header_limit(kHeaderBytesMax);
   const error_code read_error = co_await ReadMessage(stream, buffer, parser);
   if (read_error) co_return NoAnswer(read_error.message());
-  if (parser.get().result() != http::status::ok) {
-    co_return NoAnswer("HTTP status " + std::to_string(parser.get().result_int()));
-  }
-  co_return std::move(parser.get().body());
+  co_return parser.release();
 }
 
 void Trust(asio::ssl::context& context, const std::vector<std::string>& certificates) {
   error_code ignored;
   if (certificates.empty()) context.set_default_verify_paths(ignored);
   X509_STORE* const store = ::SSL_CTX_get_cert_store(context.native_handle());
+  ::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in Java, any entry is an anchor
   for (const std::string& der : certificates) {
     const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
     X509* const certificate = ::d2i_X509(nullptr, &bytes, static_cast<long>(der.size()));
@@ -103,7 +108,7 @@ void Trust(asio::ssl::context& context, const std::vector<std::string>& certific
   context.set_verify_mode(asio::ssl::verify_peer);
 }
 
-asio::awaitable<Result<std::string>> Fetch(const Url& url, const HttpGet& get) {
+asio::awaitable<Result<Fetched>> Fetch(const Url& url, const HttpGet& get) {
   const auto executor = co_await asio::this_coro::executor;
   tcp::resolver resolver(executor);
   const auto [unknown, addresses] = co_await resolver.async_resolve(url.host, url.port, kNoThrow);
@@ -128,6 +133,35 @@ asio::awaitable<Result<std::string>> Fetch(const Url& url, const HttpGet& get) {
   co_return co_await Ask(bytes, url);
 }
 
+std::optional<Url> RedirectTarget(const Url& from, const std::string& location) {
+  const std::string scheme = from.is_encrypted ? "https:" : "http:";
+  const std::string origin = scheme + "//" + from.authority;
+  const std::string path = from.target.substr(0, from.target.find('?'));
+  if (location.find(':') < location.find_first_of("/?")) return ParseUrl(location);
+  if (location.starts_with("//")) return ParseUrl(scheme + location);
+  if (location.starts_with('/')) return ParseUrl(origin + location);
+  if (location.starts_with('?')) return ParseUrl(origin + path + location);
+  return ParseUrl(origin + path.substr(0, path.rfind('/') + 1) + location);
+}
+
+asio::awaitable<Result<std::string>> FollowRedirects(Url url, const HttpGet& get) {
+  for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
+    GNEISS_CO_ASSIGN_OR_RETURN(Fetched response, co_await Fetch(url, get));
+    if (response.result() == http::status::ok) co_return std::move(response.body());
+    const std::string location{std::string_view(response[http::field::location])};
+    if (response.result_int() / 100 != 3 || location.empty()) {
+      co_return NoAnswer("HTTP status " + std::to_string(response.result_int()));
+    }
+    std::optional<Url> next = RedirectTarget(url, location);
+    if (!next) co_return NoAnswer("it redirects to something that is no HTTP URL");
+    if (url.is_encrypted && !next->is_encrypted) {
+      co_return NoAnswer("it redirects from https to http");
+    }
+    url = std::move(*next);
+  }
+  co_return NoAnswer("too many redirects");
+}
+
 }  // namespace
 
 Result<std::string> FetchBody(const HttpGet& get) {
@@ -135,7 +169,7 @@ Result<std::string> FetchBody(const HttpGet& get) {
   if (!url) return Fail(Errc::kInvalidArgument, "it is no address of HTTP");
   asio::io_context context(1);
   Result<std::string> body = NoAnswer("it takes too long");
-  asio::co_spawn(context, Fetch(*url, get),
+  asio::co_spawn(context, FollowRedirects(*url, get),
                  [&body](const std::exception_ptr& error, Result<std::string> result) {
                    if (error == nullptr) body = std::move(result);
                  });

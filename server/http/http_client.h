@@ -15,9 +15,9 @@ struct HttpGet {
   std::chrono::milliseconds timeout{0};
 };
 
-// The body of what is at the address, at most a megabyte of it. Follows no redirections, and takes
-// a certificate only for the address's own name. Blocks. Errors are ends of sentences for an
-// operator. Threads: any.
+// The body of what is at the address, at most a megabyte of it. Follows up to five redirects, none
+// from https to http, and takes a certificate only for the address's own name. Blocks. Errors are
+// ends of sentences for an operator. Threads: any.
 Result<std::string> FetchBody(const HttpGet& get);
 
 }  // namespace gneiss::server
