@@ -212,7 +212,6 @@ Status AddBitnamiSecrets(const ConfigMap& variables, const fs::path& root, Confi
 
 Result<std::vector<ScramUser>> BitnamiScramUsers(const ConfigMap& variables,
                                                  const ConfigMap& settings) {
-  constexpr std::size_t kSaltBytes = 24;
   std::vector<ScramUser> made;
   if (ListenersWithSasl(settings).empty()) return made;
   GNEISS_ASSIGN_OR_RETURN(const std::vector<User> users, BitnamiUsers(variables));
@@ -227,9 +226,8 @@ Result<std::vector<ScramUser>> BitnamiScramUsers(const ConfigMap& variables,
         return Fail(Errc::kInvalidArgument,
                     "KAFKA_INTER_BROKER_USER is given, but no KAFKA_INTER_BROKER_PASSWORD");
       }
-      made.push_back(
-          {user.name, mechanism,
-           CredentialOf(mechanism, user.password, RandomBytes(kSaltBytes), kScramIterationsMin)});
+      made.push_back({user.name, mechanism,
+                      CredentialOf(mechanism, user.password, ScramSalt(), kScramIterationsMin)});
     }
   }
   return made;

@@ -20,6 +20,7 @@
 #include "protocol/messages/sasl_handshake.h"
 #include "server/base/text.h"
 #include "server/security/hashes.h"
+#include "server/security/scram.h"
 
 namespace gneiss::server {
 namespace {
@@ -154,11 +155,16 @@ Result<LoginAnswer> SayScram(BlockingClient& client, const SaslLogin& login, Has
   const std::string answer(challenge.auth_bytes.text());
   const std::string both_nonces(Field(answer, 'r'));
   const int iterations = ParseNumber<int>(Field(answer, 'i')).value_or(0);
-  if (!both_nonces.starts_with(nonce) || iterations < 1) {
+  // Few iterations make the password cheap to guess from the proof; many keep this thread busy.
+  constexpr int kIterationsMax = 1'000'000;
+  if (iterations < kScramIterationsMin || iterations > kIterationsMax) {
+    return Denied("the broker asks for SCRAM iterations outside 4096 to 1000000");
+  }
+  const std::string salt = FromBase64(Field(answer, 's')).value_or("");
+  if (!both_nonces.starts_with(nonce) || both_nonces == nonce || salt.empty()) {
     return Denied("the broker's answer to the login does not fit");
   }
-  const std::string salted =
-      StretchedKey(hash, login.password, FromBase64(Field(answer, 's')).value_or(""), iterations);
+  const std::string salted = StretchedKey(hash, login.password, salt, iterations);
   const std::string without_proof = "c=biws,r=" + both_nonces;
   const std::string exchanged = first + "," + answer + "," + without_proof;
   std::string proof = HmacOf(hash, salted, "Client Key");

@@ -112,6 +112,17 @@ TEST_F(PeerSecurityTest, BrokersLogInByPasswords) {
   }
 }
 
+TEST_F(PeerSecurityTest, ScramIterationsOutOfBoundsGetNoProof) {
+  const ConfigMap settings = Settings("SASL_PLAINTEXT", {{kMechanism, "SCRAM-SHA-512"}});
+  for (const int iterations : {1, 1'000'001}) {
+    ScramCredential credential = CredentialOf(ScramMechanism::kSha512, "c", "salt", 1);
+    credential.iterations = iterations;
+    const testing::InProcessBroker broker(
+        {.properties = settings, .scram_users = {{"carol", ScramMechanism::kSha512, credential}}});
+    EXPECT_THAT(SpeakTo(broker.port(), "SASL_PLAINTEXT", settings), HasSubstr("iterations"));
+  }
+}
+
 TEST_F(PeerSecurityTest, ARefusedLoginSaysWhose) {
   ConfigMap settings = Settings("SASL_PLAINTEXT", {{kMechanism, "PLAIN"}});
   const testing::InProcessBroker broker({.properties = settings});

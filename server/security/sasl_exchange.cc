@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/security/sasl_exchange.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <optional>
@@ -35,8 +36,8 @@ class PlainExchange final : public SaslExchange {
   explicit PlainExchange(const SaslSettings& settings) : passwords_(settings.plain_passwords) {}
 
   Result<std::string> Answer(std::string_view token) override {
+    if (std::ranges::count(token, '\0') != 2) return WrongCredentials(SaslMechanism::kPlain);
     const std::vector<std::string_view> parts = Split(token, '\0');
-    if (parts.size() != 3) return WrongCredentials(SaslMechanism::kPlain);
     const std::string user(parts[1]);
     if (user.empty()) return Refused(": username not specified");
     if (parts[2].empty()) return Refused(": password not specified");
@@ -70,12 +71,9 @@ class ScramExchange final : public SaslExchange {
   // What nobody knows the password of. A user who does not exist gets the same salt each time, and
   // one of the form that Kafka's tools give, so that he cannot be told from one who does.
   ScramCredential CredentialOfNobody() const {
-    constexpr std::string_view kSaltLetters = "0123456789abcdefghijklmnopqrstuvwxyz";
-    constexpr std::size_t kSaltBytes = 26;
     static const std::string secret = RandomBytes(32);
-    std::string salt = HmacOf(HashKind::kSha256, secret, first_.user).substr(0, kSaltBytes);
-    for (char& c : salt) c = kSaltLetters[static_cast<unsigned char>(c) % kSaltLetters.size()];
-    return {.salt = std::move(salt),
+    const std::string account = (first_.is_token ? "token " : "user ") + first_.user;
+    return {.salt = ScramSalt(HmacOf(HashOfScram(mechanism_), secret, account)),
             .stored_key = RandomBytes(HashBytes(HashOfScram(mechanism_))),
             .server_key = "",
             .iterations = kScramIterationsMin};
@@ -105,8 +103,8 @@ class ScramExchange final : public SaslExchange {
         first_.is_token ? CredentialOfToken() : accounts_.users(first_.user, mechanism_);
     is_known_ = known.has_value();
     credential_ = known ? std::move(*known) : CredentialOfNobody();
-    nonce_ = Base64(RandomBytes(kNonceBytes));
-    server_first_ = "r=" + first_.nonce + nonce_ + ",s=" + Base64(credential_.salt) +
+    nonce_ = first_.nonce + Base64(RandomBytes(kNonceBytes));
+    server_first_ = "r=" + nonce_ + ",s=" + Base64(credential_.salt) +
                     ",i=" + std::to_string(credential_.iterations);
     return server_first_;
   }
@@ -114,7 +112,8 @@ class ScramExchange final : public SaslExchange {
   Result<std::string> AnswerFinal(std::string_view token) {
     const Result<ScramClientFinal> final = ParseScramClientFinal(token);
     // librdkafka before 2.6.1 puts its own nonce in front once more, and Kafka lets it.
-    if (!final || !final->nonce.ends_with(nonce_) || final->channel_binding != first_.gs2_header) {
+    if (!final || (final->nonce != nonce_ && final->nonce != first_.nonce + nonce_) ||
+        final->channel_binding != first_.gs2_header) {
       return WrongCredentials(name_);
     }
     const std::string text = first_.bare + "," + server_first_ + "," + final->without_proof;
@@ -135,7 +134,7 @@ class ScramExchange final : public SaslExchange {
   std::chrono::milliseconds lifetime_{0};
   ScramCredential credential_;
   bool is_known_ = false;
-  std::string nonce_;  // the broker's part
+  std::string nonce_;  // the client's part, then the broker's
   std::string server_first_;
 };
 

@@ -45,6 +45,17 @@ std::string Xor(std::string a, std::string_view b) {
 
 }  // namespace
 
+std::string ScramSalt(std::string entropy) {
+  constexpr std::string_view kSaltLetters = "0123456789abcdefghijklmnopqrstuvwxyz";
+  constexpr std::size_t kSaltBytes = 26;
+  entropy.resize(kSaltBytes);
+  for (char& c : entropy) c = kSaltLetters[static_cast<unsigned char>(c) % kSaltLetters.size()];
+  // Java writes 130 bits in base 36: 25 digits, or in two of five cases a 1 and 25 digits.
+  if (kSaltLetters.find(entropy.front()) % 5 >= 2) return entropy.substr(1);
+  entropy.front() = '1';
+  return entropy;
+}
+
 ScramCredential CredentialOfSalted(ScramMechanism mechanism, std::string salt,
                                    std::string_view salted_password, int iterations) {
   const HashKind hash = HashOfScram(mechanism);
@@ -63,7 +74,12 @@ ScramCredential CredentialOf(ScramMechanism mechanism, std::string_view password
 Result<ScramClientFirst> ParseScramClientFirst(std::string_view message) {
   ScramClientFirst first;
   std::string_view rest = message;
-  if (TakeAttribute(rest) != "n") return NoScram("channel binding is not served");
+  // It is kept until the final message, for a client that has not authenticated.
+  constexpr std::size_t kBytesMax = 4096;
+  if (message.size() > kBytesMax) return NoScram("more than 4096 bytes");
+  // RFC 5802 6: with "y" the client supports channel binding and rightly thinks that we do not.
+  const std::string_view binding = TakeAttribute(rest);
+  if (binding != "n" && binding != "y") return NoScram("channel binding is not served");
   const std::string_view authorization = TakeAttribute(rest);
   if (!authorization.empty()) {
     const auto id =

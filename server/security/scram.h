@@ -21,6 +21,10 @@ constexpr HashKind HashOfScram(ScramMechanism mechanism) {
 inline constexpr int kScramIterationsMin = 4096;
 inline constexpr int kScramIterationsMax = 16384;
 
+// A salt in the form that Kafka's tools give. All salts have it, also those shown for unknown
+// users, so that it does not reveal who exists. REQUIRES: 32 bytes of `entropy`.
+std::string ScramSalt(std::string entropy = RandomBytes(32));
+
 // What is kept of a password that was salted and stretched already, by an admin's client.
 ScramCredential CredentialOfSalted(ScramMechanism mechanism, std::string salt,
                                    std::string_view salted_password, int iterations);

@@ -44,7 +44,7 @@ TEST(ScramTest, NamesAreUnescapedAndExtensionsRead) {
 
 TEST(ScramTest, MessagesThatCannotBeReadAreRefused) {
   for (const char* message :
-       {"", "n", "n,,", "y,,n=a,r=b", "p=tls-unique,,n=a,r=b", "n,b,n=a,r=b", "n,,m=x,n=a,r=b",
+       {"", "n", "n,,", "x,,n=a,r=b", "p=tls-unique,,n=a,r=b", "n,b,n=a,r=b", "n,,m=x,n=a,r=b",
         "n,,n=,r=b", "n,,n=a=2,r=b", "n,,n=a", "n,,n=a,r=", "n,,n=a,r=b c", "n,,r=b,n=a"}) {
     EXPECT_FALSE(ParseScramClientFirst(message)) << message;
   }

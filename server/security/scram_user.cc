@@ -16,8 +16,6 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::size_t kNewSaltBytes = 24;
-
 std::unexpected<Error> NoUser(std::string why) {
   return Fail(Errc::kInvalidArgument, std::move(why));
 }
@@ -82,7 +80,7 @@ Result<ScramUser> ParseScramUser(std::string_view text) {
                   arguments.begin()->first);
   }
   if (user.name.empty()) return NoUser("the name is missing");
-  const auto salt = salt_text ? FromBase64(*salt_text) : std::optional(RandomBytes(kNewSaltBytes));
+  const auto salt = salt_text ? FromBase64(*salt_text) : std::optional(ScramSalt());
   if (!salt || salt->empty()) return NoUser("the salt must be in Base64");
   if (password && !password->empty() && !salted) {
     user.credential = CredentialOf(user.mechanism, *password, *salt, iterations);

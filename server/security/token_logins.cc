@@ -7,7 +7,6 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::size_t kSaltBytes = 24;
 constexpr std::size_t kKnownMax = 10'000;  // some megabytes
 
 }  // namespace
@@ -30,8 +29,8 @@ std::optional<ScramToken> TokenLogins::Find(const std::string& id, ScramMechanis
       return login;
     }
   }
-  login.credential = CredentialOf(mechanism, Base64(SecretOfToken(secret_key_, id)),
-                                  RandomBytes(kSaltBytes), kScramIterationsMin);
+  login.credential = CredentialOf(mechanism, Base64(SecretOfToken(secret_key_, id)), ScramSalt(),
+                                  kScramIterationsMin);
   const MutexLock lock(mutex_);
   if (known_.size() >= kKnownMax) known_.clear();
   known_[key] = login.credential;

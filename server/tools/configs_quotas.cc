@@ -11,6 +11,7 @@
 #include "protocol/messages/describe_client_quotas.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
 #include "server/security/sasl_login.h"
+#include "server/security/scram.h"
 #include "server/tools/configs.h"
 #include "server/tools/text.h"
 
@@ -167,7 +168,7 @@ AlterUserScramCredentialsRequest::ScramCredentialUpsertion NewCredential(
     throw IllegalArgument("Iterations " + std::to_string(iterations) +
                           " is less than the minimum 4096 required for " + mechanism);
   }
-  const std::string salt = Uuid::Random().ToString();
+  const std::string salt = server::ScramSalt();
   const std::string password(rest.substr(kPasswordIs.size()));
   return {user, MechanismNumber(mechanism), iterations, SharedBytes::CopyOf(salt),
           SharedBytes::CopyOf(
