@@ -115,9 +115,9 @@ inline constexpr std::chrono::milliseconds kStorageTurn{10};
 
 // --- clients that nobody knows yet ---
 
-// For how long a connection may be silent before its TLS handshake and its login are complete.
-// Afterwards connections.max.idle.ms holds.
-inline constexpr std::chrono::seconds kLoginIdleMax{60};
+// How long a connection has for its TLS handshake and its authentication together, unless
+// connections.max.idle.ms is less.
+inline constexpr std::chrono::seconds kAuthenticationMax{60};
 
 // How often it is looked whether the files with a listener's certificates and users have changed;
 // with the first connection that comes after.

@@ -92,8 +92,11 @@ boost::asio::awaitable<ApiVersionsHandler::Response> ApiVersionsHandler::Handle(
       response.error_code = ToWire(refusal);
       co_return response;
     }
-    ctx.mutable_connection().client_software_name = std::move(request.client_software_name);
-    ctx.mutable_connection().client_software_version = std::move(request.client_software_version);
+    constexpr std::size_t kKeptBytesMax = 256;  // the client need not have authenticated
+    ctx.mutable_connection().client_software_name =
+        request.client_software_name.substr(0, kKeptBytesMax);
+    ctx.mutable_connection().client_software_version =
+        request.client_software_version.substr(0, kKeptBytesMax);
     AddFeatures(ctx.broker(), ctx.version(), response);
   }
   if (ctx.sasl() != nullptr) ctx.sasl()->NoteVersionsTold();

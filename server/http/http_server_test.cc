@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/write.hpp>
@@ -239,6 +240,15 @@ TEST_F(HttpServerTest, StopsWithConnectionsOpen) {
   boost::system::error_code error;
   asio::read(half, asio::dynamic_buffer(rest), error);
   EXPECT_TRUE(error);
+}
+
+TEST_F(HttpServerTest, TheControlClientGivesUpOnAProcessThatDoesNotRespond) {
+  asio::io_context context;
+  const auto path = LocalSocketPath::Open(dir_.path()).value();
+  const asio::local::stream_protocol::acceptor silent(context, {path->name()});
+  const auto response = AskBroker(dir_.path(), "POST", "/snapshot", std::chrono::milliseconds(10));
+  ASSERT_FALSE(response);
+  EXPECT_THAT(response.error().detail, HasSubstr("timed out"));
 }
 
 }  // namespace

@@ -18,7 +18,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/work_loops.cc)
 
 gneiss_test(server_net_test
-  SOURCES bad_input_test.cc connection_counts_test.cc connection_test.cc handshakes_test.cc
+  SOURCES bad_input_test.cc blocking_client_test.cc
+          connection_counts_test.cc connection_test.cc handshakes_test.cc
           listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
           response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc
   DEPS gneiss_server_testing)

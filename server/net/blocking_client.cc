@@ -139,8 +139,7 @@ Status BlockingClient::SendRaw(std::span<const std::byte> bytes) {
   return {};
 }
 
-Result<std::size_t> BlockingClient::ReceiveSome(std::span<std::byte> into) {
-  const Deadline deadline = After(timeout_);
+Result<std::size_t> BlockingClient::ReceiveSome(std::span<std::byte> into, Deadline deadline) {
   while (true) {
     const ssize_t received =
         channel_ ? channel_->Receive(into) : ::recv(fd_, into.data(), into.size(), 0);
@@ -157,9 +156,15 @@ Result<std::size_t> BlockingClient::ReceiveSome(std::span<std::byte> into) {
 }
 
 Status BlockingClient::ReceiveExactly(std::span<std::byte> into) {
-  while (!into.empty()) {
-    GNEISS_ASSIGN_OR_RETURN(const std::size_t received, ReceiveSome(into));
+  constexpr std::size_t kProgressBytes = std::size_t{64} << 10;  // a trickle is no progress
+  Deadline deadline = After(timeout_);
+  for (std::size_t progress = 0; !into.empty();) {
+    GNEISS_ASSIGN_OR_RETURN(const std::size_t received, ReceiveSome(into, deadline));
     into = into.subspan(received);
+    progress += received;
+    if (progress < kProgressBytes) continue;
+    progress = 0;
+    deadline = After(timeout_);
   }
   return {};
 }
@@ -186,7 +191,7 @@ Result<SharedBytes> BlockingClient::ReceiveFrame() {
 Status BlockingClient::WaitUntilClosed() {
   std::vector<std::byte> dropped(std::size_t{64} << 10);
   while (true) {
-    const Result<std::size_t> received = ReceiveSome(dropped);
+    const Result<std::size_t> received = ReceiveSome(dropped, After(timeout_));
     if (received) continue;
     if (received.error().code == Errc::kShuttingDown) return {};
     return std::unexpected(received.error());

@@ -40,7 +40,7 @@ class BlockingClient {
   BlockingClient& operator=(BlockingClient&& other) noexcept;
   ~BlockingClient();
 
-  // How long each following call waits for progress.
+  // How long each following call waits for progress: for a response, or 64 KiB of a longer one.
   void set_timeout(std::chrono::milliseconds timeout) { timeout_ = timeout; }
   std::chrono::milliseconds timeout() const { return timeout_; }
   void set_client_id(std::string client_id) { client_id_ = std::move(client_id); }
@@ -86,8 +86,10 @@ class BlockingClient {
   BlockingClient(int fd, std::chrono::milliseconds timeout) : fd_(fd), timeout_(timeout) {}
 
   void BeginRequest(wire::Writer& out, std::int16_t api_key, std::int16_t version, bool flexible);
-  Status SendRequest(wire::Writer& out);                       // fills in the size prefix
-  Result<std::size_t> ReceiveSome(std::span<std::byte> into);  // at least one byte
+  Status SendRequest(wire::Writer& out);  // fills in the size prefix
+  // At least one byte.
+  Result<std::size_t> ReceiveSome(std::span<std::byte> into,
+                                  std::chrono::steady_clock::time_point deadline);
   Status ReceiveExactly(std::span<std::byte> into);
 
   int fd_ = -1;

@@ -207,7 +207,8 @@ bool Connection::MayStart(const Request& request) const {
   if (retired_ || paused_ || has_last_response_) return false;
   if (responses_.output_bytes() >= limits::kResponseBytesQueuedMax) return false;
   if (responses_.output_fragments() >= limits::kResponseFragmentsQueuedMax) return false;
-  if (in_flight_.empty()) return true;
+  // No responses pile up for a client that has not authenticated.
+  if (in_flight_.empty()) return is_authenticated() || !responses_.has_output();
   if (request.api_key() != ApiKey::kProduce || unadmitted_ != 0) return false;
   if (in_flight_.size() >= limits::kProducesInFlightMax) return false;
   // No budget holds these back when the process is short of memory.
@@ -413,9 +414,9 @@ TimePoint Connection::last_active() const {
 
 std::chrono::milliseconds Connection::idle_max() const {
   const std::chrono::milliseconds known = services_.limits.idle_max;
-  const bool is_unknown = !is_secure_ || (sasl_ != nullptr && sasl_->is_unknown());
-  if (!is_unknown || (known.count() >= 0 && known < limits::kLoginIdleMax)) return known;
-  return limits::kLoginIdleMax;
+  if (is_authenticated()) return known;
+  if (known.count() >= 0 && known < limits::kAuthenticationMax) return known;
+  return limits::kAuthenticationMax;
 }
 
 void Connection::ArmIdleTimer() {
@@ -423,7 +424,7 @@ void Connection::ArmIdleTimer() {
   if (idle_max.count() < 0) return;
   // A request that is being served for long is not idleness: look again after as long.
   const TimePoint since = in_flight_.empty() ? last_active() : std::chrono::steady_clock::now();
-  idle_timer_.expires_at(since + idle_max);
+  idle_timer_.expires_at((is_authenticated() ? since : opened_) + idle_max);
   idle_timer_.async_wait([self = shared_from_this()](boost::system::error_code error) {
     if (!error) self->CloseIfIdle();
   });
@@ -431,6 +432,10 @@ void Connection::ArmIdleTimer() {
 
 void Connection::CloseIfIdle() {
   if (retired_) return;  // the timer is about that now
+  if (!is_authenticated()) {
+    VLOG(1) << "closing a connection that has not authenticated in time peer=" << peer_;
+    return Close(CloseReason::kIdle);
+  }
   const auto idle_for = std::chrono::steady_clock::now() - last_active();
   if (in_flight_.empty() && idle_max().count() >= 0 && idle_for >= idle_max()) {
     VLOG(1) << "closing an idle connection peer=" << peer_;

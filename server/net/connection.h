@@ -140,6 +140,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void GuardPinnedOutput();
   void JudgeReader();
   static asio::awaitable<void> UnpinOutput(std::shared_ptr<Connection> self, Reservation charge);
+  bool is_authenticated() const { return is_secure_ && (sasl_ == nullptr || !sasl_->is_unknown()); }
   TimePoint last_active() const;
   std::chrono::milliseconds idle_max() const;
   void ArmIdleTimer();
@@ -175,6 +176,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   LoopEvent output_;       // WriteLoop waits: there is something to write, or to close
   TimePoint last_answer_;  // that was ready to be written
   TimePoint last_write_;
+  const TimePoint opened_ = std::chrono::steady_clock::now();
   asio::steady_timer idle_timer_;
   asio::steady_timer pinned_timer_;
   bool output_guarded_ = false;    // pinned_timer_ runs, or a copy is being made

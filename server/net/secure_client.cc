@@ -95,6 +95,7 @@ std::string WhyNoTls(const SSL* connection) {
 }
 
 Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (true) {
     const int result = SSL_connect(connection);
     if (result == 1) return {};
@@ -103,7 +104,9 @@ Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
       return Fail(Errc::kMalformed, WhyNoTls(connection));
     }
     pollfd ready{fd, static_cast<short>(error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT), 0};
-    if (::poll(&ready, 1, static_cast<int>(timeout.count())) == 0) {
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (left.count() <= 0 || ::poll(&ready, 1, static_cast<int>(left.count())) == 0) {
       return Fail(Errc::kTimedOut, "no answer to the TLS handshake");
     }
   }
