@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/alter_user_scram_credentials.h"
 
+#include <set>
 #include <utility>
 
 #include "server/dispatch/broker.h"
+#include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/controller.h"
@@ -18,7 +20,20 @@ AlterUserScramCredentialsHandler::Handle(RequestContext& ctx, Request request) {
     co_return Refused(request, {kCode, UnauthorizedText(kCode)});
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.broker().controller().AlterUserScramCredentials(who, std::move(request));
+  Response response = co_await ctx.broker().controller().AlterUserScramCredentials(who, request);
+  std::set<std::string_view> changed;
+  for (const auto& result : response.results) {
+    if (result.error_code == 0) changed.insert(result.user);
+  }
+  const auto log = [&](std::string_view event, const auto& change) {
+    if (!changed.contains(change.name)) return;
+    const bool is_256 = static_cast<ScramMechanism>(change.mechanism) == ScramMechanism::kSha256;
+    LogChange(ctx, event,
+              "user=" + Quotable(change.name) + " mechanism=SCRAM-SHA-" + (is_256 ? "256" : "512"));
+  };
+  for (const auto& deletion : request.deletions) log("SCRAM credential deleted", deletion);
+  for (const auto& upsertion : request.upsertions) log("SCRAM credential set", upsertion);
+  co_return response;
 }
 
 }  // namespace gneiss::server

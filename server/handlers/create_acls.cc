@@ -8,6 +8,7 @@
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/acl_refusal.h"
+#include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/metadata/controller.h"
 #include "server/metadata/refused_answers.h"
@@ -50,7 +51,13 @@ boost::asio::awaitable<CreateAclsHandler::Response> CreateAclsHandler::Handle(Re
                                 "request."});
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.broker().controller().CreateAcls(who, std::move(request));
+  Response response = co_await ctx.broker().controller().CreateAcls(who, request);
+  for (std::size_t i = 0; i < std::min(request.creations.size(), response.results.size()); ++i) {
+    if (response.results[i].error_code != 0) continue;
+    const Creation& acl = request.creations[i];
+    LogChange(ctx, "ACL created", AclFields(acl, acl.resource_pattern_type));
+  }
+  co_return response;
 }
 
 }  // namespace gneiss::server

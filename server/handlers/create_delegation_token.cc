@@ -6,6 +6,7 @@
 #include "protocol/error_codes.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
+#include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/token_rights.h"
 #include "server/metadata/controller.h"
@@ -66,6 +67,10 @@ boost::asio::awaitable<CreateDelegationTokenHandler::Response> CreateDelegationT
   const ControllerRequest who = FromClient(ctx);
   Response response =
       co_await ctx.broker().controller().CreateDelegationToken(who, std::move(request));
+  if (response.error_code == 0) {
+    LogChange(ctx, "delegation token created",
+              "token_id=" + response.token_id + " owner=" + Quotable(owner.ToString()));
+  }
   co_return ForVersion(ctx.version(), std::move(response));
 }
 

@@ -8,6 +8,7 @@
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/acl_refusal.h"
+#include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/metadata/controller.h"
 #include "server/metadata/refused_answers.h"
@@ -34,7 +35,13 @@ boost::asio::awaitable<DeleteAclsHandler::Response> DeleteAclsHandler::Handle(Re
     co_return Refused(request, *refusal);
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.broker().controller().DeleteAcls(who, std::move(request));
+  Response response = co_await ctx.broker().controller().DeleteAcls(who, std::move(request));
+  for (const auto& filter : response.filter_results) {
+    for (const auto& acl : filter.matching_acls) {
+      if (acl.error_code == 0) LogChange(ctx, "ACL deleted", AclFields(acl, acl.pattern_type));
+    }
+  }
+  co_return response;
 }
 
 }  // namespace gneiss::server

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/dispatch/broker.h"
+#include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/token_rights.h"
 #include "server/metadata/controller.h"
@@ -14,7 +15,13 @@ boost::asio::awaitable<RenewDelegationTokenHandler::Response> RenewDelegationTok
     RequestContext& ctx, Request request) {
   if (!MayUseTokens(ctx)) co_return TokenChangeRefused<Response>();
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.broker().controller().RenewDelegationToken(who, std::move(request));
+  Response response =
+      co_await ctx.broker().controller().RenewDelegationToken(who, std::move(request));
+  if (response.error_code == 0) {
+    LogChange(ctx, "delegation token renewed",
+              "expiry_ms=" + std::to_string(response.expiry_timestamp_ms));
+  }
+  co_return response;
 }
 
 }  // namespace gneiss::server

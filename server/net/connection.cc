@@ -53,9 +53,10 @@ Connection::Connection(asio::ip::tcp::socket socket, ConnectionInfo info, std::s
                : std::make_unique<TlsStream>(tls_context_, socket_.native_handle())),
       is_secure_(tls_ == nullptr),
       reader_(socket_, tls_.get(), services.limits.request_bytes_max, services.request_memory),
-      sasl_(security.sasl == nullptr ? nullptr
-                                     : std::make_unique<SaslSession>(
-                                           security.sasl, services.scram_accounts, services.clock)),
+      sasl_(security.sasl == nullptr
+                ? nullptr
+                : std::make_unique<SaslSession>(security.sasl, services.scram_accounts,
+                                                services.clock, info_.listener, peer_)),
       last_answer_(reader_.last_read()),
       last_write_(reader_.last_read()),
       idle_timer_(socket_.get_executor()),

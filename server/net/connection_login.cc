@@ -11,6 +11,7 @@
 
 #include "server/loops/storage_pool.h"
 #include "server/net/connection.h"
+#include "server/security/authentication_log.h"
 
 namespace gneiss::server {
 
@@ -35,6 +36,8 @@ asio::awaitable<void> Connection::ShakeHands(std::shared_ptr<Connection> self) {
       c.Close(CloseReason::kPeer);
       co_return;
     }
+    LogFailedAuthentication({c.info_.listener, c.peer_, "SSL", c.tls_->ClaimedName()},
+                            done.error().detail);
     c.HoldRequests(c.services_.failed_login_delay);
     while (!c.closed_ && c.paused_) co_await c.turn_.Wait();
     if (c.closed_) co_return;
@@ -64,6 +67,7 @@ Status Connection::TakeCertificate() {
     return Fail(Errc::kMalformed,
                 "no rule of ssl.principal.mapping.rules is for its certificate, " + *name);
   }
+  LogAuthentication({info_.listener, peer_, "SSL", *user});
   info_.principal.name = std::move(*user);
   return {};
 }

@@ -1,5 +1,6 @@
 # Who a client is: TLS, SASL, and the settings of both. No sockets.
 target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/authentication_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/bearer_tokens.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/distinguished_name.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/first_users.cc

@@ -7,8 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include <glog/logging.h>
-
 #include "server/base/text.h"
 #include "server/security/hashes.h"
 #include "server/security/scram.h"
@@ -39,6 +37,7 @@ class PlainExchange final : public SaslExchange {
     if (std::ranges::count(token, '\0') != 2) return WrongCredentials(SaslMechanism::kPlain);
     const std::vector<std::string_view> parts = Split(token, '\0');
     const std::string user(parts[1]);
+    NoteClaim(user);
     if (user.empty()) return Refused(": username not specified");
     if (parts[2].empty()) return Refused(": password not specified");
     const auto known = passwords_.find(user);
@@ -96,6 +95,7 @@ class ScramExchange final : public SaslExchange {
     if (!first) return WrongCredentials(name_);
     first_ = std::move(*first);
     user_ = first_.user;
+    NoteClaim(user_);
     if (!first_.authorization_id.empty() && first_.authorization_id != first_.user) {
       return OtherAuthorizationId();
     }
@@ -146,15 +146,15 @@ class BearerExchange final : public SaslExchange {
 
   Result<std::string> Answer(std::string_view message) override {
     constexpr const char* kRefusal = R"({"status":"invalid_token"})";
-    if (is_refused_) return Fail(Errc::kInvalidArgument, kRefusal);
+    if (!token_refusal().empty()) return Fail(Errc::kInvalidArgument, kRefusal);
     const std::vector<std::string_view> parts = Split(message, kBetween);
     if (parts.size() < 3 || !parts[0].starts_with("n,") || !parts[0].ends_with(',')) {
       return WrongCredentials(SaslMechanism::kOauthBearer);
     }
     const Result<BearerToken> token = tokens_.Check(TokenIn(parts), clock_.WallMs());
+    NoteClaim(token ? token->user : tokens_.ClaimedUser(TokenIn(parts)));
     if (!token) {
-      VLOG(1) << "a bearer token is refused: " << token.error().detail;
-      is_refused_ = true;
+      NoteTokenRefusal("invalid token: " + token.error().detail);
       return kRefusal;
     }
     const std::string_view id = parts[0].size() < 4 ? "" : parts[0].substr(2, parts[0].size() - 3);
@@ -180,7 +180,6 @@ class BearerExchange final : public SaslExchange {
 
   const BearerTokens& tokens_;
   const Clock& clock_;
-  bool is_refused_ = false;
 };
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
+#include "server/base/text.h"
 #include "server/security/sasl_settings.h"
 
 namespace gneiss::server {
@@ -32,7 +33,14 @@ class SaslExchange {
   // For how long what has proved it is valid; 0: for ever.
   std::chrono::milliseconds lifetime() const { return lifetime_; }
 
+  // For the log: whom the client has claimed to be, and why its bearer token is refused. The client
+  // may disconnect upon that refusal, before Answer returns an error.
+  const std::string& claimed_user() const { return claimed_user_; }
+  const std::string& token_refusal() const { return token_refusal_; }
+
  protected:
+  void NoteClaim(std::string_view user) { claimed_user_ = Quotable(user); }
+  void NoteTokenRefusal(std::string reason) { token_refusal_ = std::move(reason); }
   void Succeed(std::string user, std::chrono::milliseconds lifetime = {}) {
     user_ = std::move(user);
     lifetime_ = lifetime;
@@ -41,6 +49,8 @@ class SaslExchange {
 
  private:
   std::string user_;
+  std::string claimed_user_;
+  std::string token_refusal_;
   bool is_by_token_ = false;
   std::chrono::milliseconds lifetime_{0};
 };

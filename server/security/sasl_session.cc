@@ -58,10 +58,12 @@ SaslSession::Choice SaslSession::Choose(std::string_view name, std::int16_t vers
   const std::optional<SaslMechanism> mechanism = SaslMechanismNamed(name);
   if (!mechanism || !settings_->mechanisms.contains(*mechanism)) {
     stage_ = Stage::kFailed;
+    LogFailedAuthentication({listener_, peer_, name, user_}, "the mechanism is not enabled");
     choice.error = ErrorCode::kUnsupportedSaslMechanism;
     return choice;
   }
   if (is_renewal && mechanism != mechanism_) {  // Kafka tells by closing upon the next request
+    LogFailedAuthentication({listener_, peer_, name, user_}, "the mechanism has changed");
     stage_ = Stage::kFailed;
     return choice;
   }
@@ -79,6 +81,9 @@ SaslSession::Progress SaslSession::Authenticate(std::string_view token) {
   }
   Result<std::string> answer = exchange_->Answer(token);
   if (!answer) return Refuse(ErrorCode::kSaslAuthenticationFailed, answer.error().detail);
+  if (!exchange_->token_refusal().empty()) {
+    LogFailedAuthentication(Attempt(), exchange_->token_refusal());
+  }
   if (exchange_->user().empty()) return {.message = "", .token = std::move(*answer)};
   if (!user_.empty() && exchange_->user() != user_) {
     return Refuse(ErrorCode::kSaslAuthenticationFailed,
@@ -89,12 +94,14 @@ SaslSession::Progress SaslSession::Authenticate(std::string_view token) {
 }
 
 SaslSession::Progress SaslSession::Refuse(ErrorCode error, std::string message) {
+  if (exchange_->token_refusal().empty()) LogFailedAuthentication(Attempt(), message);
   stage_ = Stage::kFailed;
   exchange_.reset();
   return {.error = error, .message = std::move(message), .token = ""};
 }
 
 SaslSession::Progress SaslSession::Complete(std::string token) {
+  if (is_unknown()) LogAuthentication(Attempt());
   user_ = exchange_->user();
   is_by_token_ = exchange_->is_by_token();
   const std::chrono::milliseconds proven = exchange_->lifetime();

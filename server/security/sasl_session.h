@@ -12,6 +12,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
 #include "protocol/error_codes.h"
+#include "server/security/authentication_log.h"
 #include "server/security/sasl_exchange.h"
 #include "server/security/sasl_settings.h"
 
@@ -23,10 +24,14 @@ namespace gneiss::server {
 // Threads: its connection's loop only.
 class SaslSession {
  public:
-  // `accounts` and `clock` outlive the session.
+  // All but `settings` outlive the session. `listener` and `peer` are for the log.
   SaslSession(std::shared_ptr<const SaslSettings> settings, const ScramAccounts& accounts,
-              Clock& clock)
-      : settings_(std::move(settings)), accounts_(accounts), clock_(clock) {}
+              Clock& clock, std::string_view listener = {}, std::string_view peer = {})
+      : settings_(std::move(settings)),
+        accounts_(accounts),
+        clock_(clock),
+        listener_(listener),
+        peer_(peer) {}
 
   // Whether the request whose turn it is may be served. If not the connection is to be closed; the
   // error says why, for the log.
@@ -71,10 +76,16 @@ class SaslSession {
 
   Progress Refuse(protocol::ErrorCode error, std::string message);
   Progress Complete(std::string token);
+  // REQUIRES: an exchange is under way.
+  AuthenticationAttempt Attempt() const {
+    return {listener_, peer_, ToString(*mechanism_), exchange_->claimed_user()};
+  }
 
   const std::shared_ptr<const SaslSettings> settings_;
   const ScramAccounts& accounts_;
   Clock& clock_;
+  const std::string_view listener_;
+  const std::string_view peer_;
   Stage stage_ = Stage::kNew;
   std::optional<SaslMechanism> mechanism_;
   std::unique_ptr<SaslExchange> exchange_;

@@ -54,6 +54,16 @@ int Destroy(BIO* bio) {
   return 1;
 }
 
+// OpenSSL does not keep a certificate that it rejects.
+int NoteRejectedName(int is_valid, X509_STORE_CTX* check) {
+  if (is_valid == 1) return 1;
+  const auto* const ssl =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  *static_cast<std::string*>(SSL_get_app_data(ssl)) =
+      DistinguishedName(X509_get_subject_name(X509_STORE_CTX_get0_cert(check)));
+  return 0;
+}
+
 BIO* MakeBio(int fd, std::string& unsent) {
   static const BIO_METHOD* const method = [] {
     BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
@@ -79,6 +89,8 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, int fd)
   CHECK(ssl_ != nullptr);
   BIO* const bio = MakeBio(fd, unsent_);
   SSL_set_bio(ssl_.get(), bio, bio);
+  SSL_set_app_data(ssl_.get(), &rejected_name_);
+  SSL_set_verify(ssl_.get(), SSL_get_verify_mode(ssl_.get()), &NoteRejectedName);
   SSL_set_accept_state(ssl_.get());
 }
 

@@ -34,6 +34,8 @@ class TlsStream {
   bool wants_write() const { return !unsent_.empty(); }
   // Whom the client's certificate is for, once the handshake is done; nullopt: it has shown none.
   std::optional<std::string> PeerName() const;
+  // The same unverified, for the log: also after a failed handshake. "": it has shown none.
+  std::string ClaimedName() const { return PeerName().value_or(rejected_name_); }
 
   // At least one byte, as many as there are. Errors as Handshake has them.
   Result<std::size_t> Read(std::span<std::byte> into);
@@ -55,6 +57,7 @@ class TlsStream {
   const int fd_;
   std::string unsent_;  // from sent_ on
   std::size_t sent_ = 0;
+  std::string rejected_name_;
   std::unique_ptr<ssl_st, Free> ssl_;
 };
 
