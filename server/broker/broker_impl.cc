@@ -27,6 +27,7 @@
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
+#include "server/config/security_keys.h"
 #include "server/dispatch/api_table.h"
 #include "server/metadata/log_replay.h"
 #include "server/metrics/cluster_metrics.h"
@@ -169,7 +170,15 @@ Result<ListenerOptions> BrokerImpl::OptionsOf(const ListenerConfig& listen,
 ConfigMap BrokerImpl::SettingsWith(const MetadataImage& image, const ConfigMap& own) const {
   ConfigMap settings = config_.static_values;
   for (const ConfigMap* changes : {&image.Configs(ConfigResourceType::kBroker, ""), &own}) {
-    for (const auto& [name, value] : *changes) settings[name] = value;
+    for (const auto& [name, value] : *changes) {
+      // A controller stores what a broker would have refused.
+      if (IsReadOnlySecurityKey(name)) {
+        LOG_EVERY_T(WARNING, 60)
+            << "ignoring a dynamic config that only the broker's file may set name=" << name;
+      } else {
+        settings[name] = value;
+      }
+    }
   }
   return settings;
 }

@@ -22,6 +22,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/properties_file.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_limits.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/security_keys.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/served_check.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/setting_hints.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_keys.cc)

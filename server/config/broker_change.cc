@@ -16,6 +16,7 @@
 #include "server/config/config_schema.h"
 #include "server/config/group_config.h"
 #include "server/config/log_dirs.h"
+#include "server/config/security_keys.h"
 
 namespace gneiss::server {
 namespace {
@@ -131,7 +132,7 @@ ConfigResult<void> CheckOne(const ChangedResource& resource, std::string_view na
                             std::string_view value, const BrokerConfig& broker) {
   const ConfigKey key = BrokerKeyOf(name);
   const bool is_known = FindBrokerKey(name) != nullptr;
-  if (IsInternalBrokerKey(name) || (is_known && !key.dynamic)) {
+  if (IsInternalBrokerKey(name) || (is_known && !key.dynamic) || IsReadOnlySecurityKey(name)) {
     return Forbid("Cannot update these configs dynamically: [" + std::string(name) + "]");
   }
   if (const Status valid = CheckConfigValue(key, value); !valid) {
@@ -151,6 +152,9 @@ ConfigResult<void> CheckOne(const ChangedResource& resource, std::string_view na
   }
   if (IsAmong(kPlugins, name) && !value.empty() && value != key.default_value) {
     return Forbid("There is no class " + std::string(value));
+  }
+  if (const Status valid = CheckSecuritySetting(name, value); !valid) {
+    return Forbid(valid.error().detail);
   }
   return {};
 }

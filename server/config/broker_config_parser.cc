@@ -16,6 +16,7 @@
 #include "server/config/per_ip_overrides.h"
 #include "server/config/properties.h"
 #include "server/config/quorum_config.h"
+#include "server/config/security_keys.h"
 #include "server/config/served_check.h"
 #include "server/config/setting_hints.h"
 
@@ -27,14 +28,6 @@ bool IsListenerLimit(std::string_view setting) {
   return setting == "max.connections" || setting == "max.connection.creation.rate";
 }
 
-// Classes of one's own that say who may log in. Without them the passwords of sasl.jaas.config
-// would count, which may let others in.
-bool IsForeignLogin(std::string_view setting, std::string_view java_class) {
-  return setting.ends_with("sasl.server.callback.handler.class") && !java_class.empty() &&
-         !java_class.starts_with("org.apache.kafka.");
-}
-
-// The rules between several settings are in broker_rules.h.
 // A limit of 0 closes a listener. That is a mistake only if it leaves none open.
 Status CheckSomeListenerIsOpen(const ConfigMap& values, const BrokerConfig& config) {
   std::string closed_by;
@@ -50,16 +43,13 @@ Status CheckSomeListenerIsOpen(const ConfigMap& values, const BrokerConfig& conf
   return WrongSetting(closed_by, "0", "it must not be 0 for every listener, or nobody can connect");
 }
 
+// The rules between several settings are in broker_rules.h.
 Status CheckValues(const ConfigMap& values) {
   for (const auto& [name, value] : values) {
     if (const std::string why = WhyRefused(BrokerKeyOf(name), value); !why.empty()) {
       return WrongSetting(name, value, why);
     }
-    if (IsForeignLogin(name, Trim(value))) {
-      return WrongSetting(
-          name, value,
-          "this broker runs no Java classes, so it cannot check logins as this one does");
-    }
+    GNEISS_RETURN_IF_ERROR(CheckSecuritySetting(name, value));
   }
   return {};
 }

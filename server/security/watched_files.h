@@ -13,8 +13,10 @@ namespace gneiss::server {
 // Threads: one at a time; once nobody reads any more, any.
 class WatchedFiles {
  public:
-  // All of a file. Errors: kNotFound, with the end of a sentence.
+  // All of a regular file of up to 8 MiB. Errors: kNotFound, with the end of a sentence.
   Result<std::string> Read(const std::filesystem::path& path);
+  // For a file that somebody else is about to read.
+  void Watch(const std::filesystem::path& path);
 
   // A file that is gone is not another one: whoever renews it will put it back.
   bool HaveChanged() const;
