@@ -161,14 +161,18 @@ Result<ListenerOptions> BrokerImpl::OptionsOf(const ListenerConfig& listen,
                           ReadListenerSecurity(listen, settings, Fetcher()));
   ListenerOptions options = ListenerOptionsOf(config_, listen);
   options.security = std::move(security);
-  options.read_security = [this, listen] {
-    return ReadListenerSecurity(listen, SettingsIn(*metadata_->image()), Fetcher());
+  if (listen.protocol == SecurityProtocol::kPlaintext) return options;
+  options.renew_security = [this, listen](ListenerSecurity old) {
+    WatchedFiles files;
+    const ConfigMap current = SettingsIn(*metadata_->image(), &files);
+    return RenewListenerSecurity(std::move(old), listen, current, Fetcher(), std::move(files));
   };
   return options;
 }
 
-ConfigMap BrokerImpl::SettingsWith(const MetadataImage& image, const ConfigMap& own) const {
-  ConfigMap settings = config_.static_values;
+ConfigMap BrokerImpl::SettingsWith(const MetadataImage& image, const ConfigMap& own,
+                                   WatchedFiles* files) const {
+  ConfigMap settings = static_settings_.Current(files);
   for (const ConfigMap* changes : {&image.Configs(ConfigResourceType::kBroker, ""), &own}) {
     for (const auto& [name, value] : *changes) {
       // A controller stores what a broker would have refused.
@@ -183,9 +187,9 @@ ConfigMap BrokerImpl::SettingsWith(const MetadataImage& image, const ConfigMap& 
   return settings;
 }
 
-ConfigMap BrokerImpl::SettingsIn(const MetadataImage& image) const {
+ConfigMap BrokerImpl::SettingsIn(const MetadataImage& image, WatchedFiles* files) const {
   const std::string self = std::to_string(config_.node_id.value());
-  return SettingsWith(image, image.Configs(ConfigResourceType::kBroker, self));
+  return SettingsWith(image, image.Configs(ConfigResourceType::kBroker, self), files);
 }
 
 Status BrokerImpl::TakePassage() {
@@ -254,9 +258,7 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
       replayed ? replayed->image : std::make_shared<const MetadataImage>();
   ListenAsIn(*kept);
   GNEISS_ASSIGN_OR_RETURN(std::vector<ListenerConfig> open, OpenListeners());
-  auto settings = [this, before = SettingsIn(*kept)] {
-    return data_is_open_ ? SettingsIn(*metadata_->image()) : before;
-  };
+  auto settings = [this, kept] { return SettingsIn(data_is_open_ ? *metadata_->image() : *kept); };
   GNEISS_ASSIGN_OR_RETURN(cluster_, ClusterNode::Join({.config = config_,
                                                        .log = engine_->metadata_log(),
                                                        .listeners = std::move(open),
@@ -394,7 +396,7 @@ Status BrokerImpl::OpenHttp() {
                                                 [this] {
                                                   return data_is_open_
                                                              ? SettingsIn(*metadata_->image())
-                                                             : config_.static_values;
+                                                             : static_settings_.Current();
                                                 },
                                             .authorizer = config_.authorizer,
                                             .image = [this]() -> MetadataImagePtr {

@@ -38,6 +38,7 @@
 #include "server/partitions/partition_table.h"
 #include "server/partitions/transaction_markers.h"
 #include "server/quota/client_quotas.h"
+#include "server/security/static_settings.h"
 #include "server/security/token_logins.h"
 #include "server/telemetry/client_telemetry.h"
 #include "server/transactions/transaction_coordinator.h"
@@ -104,8 +105,10 @@ class BrokerImpl final : public Broker {
   // `settings` are the broker's, in force or to be so.
   Result<ListenerOptions> OptionsOf(const ListenerConfig& listen, const ConfigMap& settings) const;
   // The broker's file, above it what was changed at run time for all brokers, and its own changes.
-  ConfigMap SettingsWith(const MetadataImage& image, const ConfigMap& own) const;
-  ConfigMap SettingsIn(const MetadataImage& image) const;
+  // `files`: see StaticSettings::Current.
+  ConfigMap SettingsWith(const MetadataImage& image, const ConfigMap& own,
+                         WatchedFiles* files = nullptr) const;
+  ConfigMap SettingsIn(const MetadataImage& image, WatchedFiles* files = nullptr) const;
   Status OpenData();
   Status TakePassage();
   // Those that other nodes of a cluster are told of: one at least.
@@ -128,6 +131,7 @@ class BrokerImpl final : public Broker {
 
   // In order of construction: what is above outlives what is below.
   const BrokerConfig config_;
+  mutable StaticSettings static_settings_{config_};
   const MemoryPlan memory_plan_;
   const engine::FoundData found_data_;
   const std::string http_address_;

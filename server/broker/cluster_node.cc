@@ -31,25 +31,6 @@ PeerOptions OptionsFor(const BrokerConfig& config, const std::string& purpose,
           .cluster_id = cluster_id};
 }
 
-// Key stores and logins are replaced at run time: each connection begins by the settings of then.
-Result<SecureConnection> WayTo(const PeerListener& listener,
-                               const std::function<ConfigMap()>& settings) {
-  GNEISS_ASSIGN_OR_RETURN(SecureConnection first, ReadPeerSecurity(listener, settings()));
-  if (!first.begin) return first;  // plain text
-  SecureConnection way;
-  way.begin = [listener, settings](BlockingClient& client,
-                                   const std::string& host) -> Result<std::chrono::milliseconds> {
-    GNEISS_ASSIGN_OR_RETURN(const SecureConnection now, ReadPeerSecurity(listener, settings()));
-    return now.begin(client, host);
-  };
-  way.renew_login = [listener,
-                     settings](BlockingClient& client) -> Result<std::chrono::milliseconds> {
-    GNEISS_ASSIGN_OR_RETURN(const SecureConnection now, ReadPeerSecurity(listener, settings()));
-    return now.renew_login(client);
-  };
-  return way;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<ClusterNode>> ClusterNode::Join(const Parts& parts) {
@@ -83,15 +64,16 @@ Result<ClusterNode::Ways> ClusterNode::ReadWays(const BrokerConfig& config,
                                                 const std::function<ConfigMap()>& settings) {
   Ways ways;
   GNEISS_ASSIGN_OR_RETURN(ways.to_controllers,
-                          WayTo({config.quorum->listener_name, config.quorum->protocol,
-                                 "sasl.mechanism.controller.protocol"},
-                                settings));
+                          ReadPeerSecurity({config.quorum->listener_name, config.quorum->protocol,
+                                            "sasl.mechanism.controller.protocol"},
+                                           settings));
   const auto own =
       std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
   if (own == config.listeners.end()) return ways;
   GNEISS_ASSIGN_OR_RETURN(
       ways.to_brokers,
-      WayTo({own->name, own->protocol, "sasl.mechanism.inter.broker.protocol"}, settings));
+      ReadPeerSecurity({own->name, own->protocol, "sasl.mechanism.inter.broker.protocol"},
+                       settings));
   return ways;
 }
 

@@ -139,7 +139,17 @@ std::optional<std::string> OwnJaasFile(const fs::path& root) {
   return std::nullopt;
 }
 
-Status AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
+// A value that stands for the content of `file`, and follows it when it is renewed.
+std::string ProvidedBy(const fs::path& file, ConfigMap& settings) {
+  const char* const java_class = "org.apache.kafka.common.config.provider.DirectoryConfigProvider";
+  if (settings.try_emplace("config.providers.mounted.class", java_class).second) {
+    std::string& providers = settings["config.providers"];
+    providers += providers.empty() ? "mounted" : ",mounted";
+  }
+  return "${mounted:" + file.parent_path().string() + ":" + file.filename().string() + "}";
+}
+
+void AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
   const bool is_pem = TextOf(variables, "KAFKA_TLS_TYPE") == "PEM";
   const std::string password = TextOf(variables, "KAFKA_CERTIFICATE_PASSWORD");
   const std::string client_auth = TextOf(variables, "KAFKA_TLS_CLIENT_AUTH");
@@ -152,9 +162,8 @@ Status AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap&
     ConfigMap found = {{"ssl.client.auth", client_auth.empty() ? "required" : client_auth},
                        {"ssl.key.password", password}};
     if (is_pem) {
-      GNEISS_ASSIGN_OR_RETURN(found["ssl.keystore.key"],
-                              ReadSecret(fs::path(own).replace_extension("key")));
-      GNEISS_ASSIGN_OR_RETURN(found["ssl.keystore.certificate.chain"], ReadSecret(own));
+      found["ssl.keystore.key"] = ProvidedBy(fs::path(own).replace_extension("key"), settings);
+      found["ssl.keystore.certificate.chain"] = ProvidedBy(own, settings);
       found["ssl.keystore.type"] = "PEM";
     } else {
       found["ssl.keystore.location"] = own.string();
@@ -166,10 +175,13 @@ Status AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap&
       found["ssl.truststore.password"] = is_pem ? "" : password;
     }
     std::erase_if(found, [](const auto& setting) { return setting.second.empty(); });
+    // A store that is given in the other form wins as well.
+    if (settings.contains("ssl.keystore.location")) found.erase("ssl.keystore.key");
+    if (settings.contains("ssl.keystore.key")) found.erase("ssl.keystore.location");
+    if (settings.contains("ssl.truststore.certificates")) found.erase("ssl.truststore.location");
     settings.merge(found);
     break;
   }
-  return {};
 }
 
 }  // namespace
@@ -190,9 +202,7 @@ Status OpenSecrets(const fs::path& root, ConfigMap& settings) {
 }
 
 Status AddBitnamiSecrets(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
-  if (MayHaveTls(settings)) {
-    GNEISS_RETURN_IF_ERROR(AddKeyStores(variables, root, settings));
-  }
+  if (MayHaveTls(settings)) AddKeyStores(variables, root, settings);
   const std::vector<std::string> listeners = ListenersWithSasl(settings);
   if (listeners.empty()) return {};
   GNEISS_ASSIGN_OR_RETURN(const std::vector<User> users, BitnamiUsers(variables));

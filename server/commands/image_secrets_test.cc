@@ -9,6 +9,7 @@
 #include <string>
 
 #include "engine/testing/temp_dir.h"
+#include "server/config/config_providers.h"
 #include "server/security/scram.h"
 
 namespace gneiss::server {
@@ -148,6 +149,16 @@ TEST_F(ImageSecretsTest, BitnamisKeyStoresLieBesideItsConfig) {
                                  {"ssl.key.password", "p"},
                                  {"ssl.keystore.location", store},
                                  {"ssl.keystore.password", "p"}}));
+}
+
+TEST_F(ImageSecretsTest, BitnamisPemFilesAreReferredToSoThatTheyCanBeRenewed) {
+  Write("bitnami/kafka/config/certs/kafka.keystore.pem", "certificate");
+  Write("bitnami/kafka/config/certs/kafka.keystore.key", "old");
+  ConfigMap settings = {{"listeners", "SSL://:9093"}, {"config.providers", "own"}};
+  ASSERT_TRUE(AddBitnamiSecrets({{"KAFKA_TLS_TYPE", "PEM"}}, dir_ / "", settings));
+  Write("bitnami/kafka/config/certs/kafka.keystore.key", "new");
+  EXPECT_EQ(ResolveVariables(settings).value().at("ssl.keystore.key"), "new");
+  EXPECT_EQ(settings.at("config.providers"), "own,mounted");
 }
 
 }  // namespace

@@ -146,6 +146,8 @@ struct BrokerConfig {
 
   // Every property that was given, as text, for DescribeConfigs (source: static file).
   ConfigMap static_values;
+  // Those of TLS and SASL that come from config.providers, as they were given: "${directory:...}".
+  ConfigMap provided_values;
 };
 
 }  // namespace gneiss::server

@@ -301,6 +301,11 @@ Result<ParsedBrokerConfig> ParseBrokerConfig(const ConfigMap& given) {
                         "it must not be above group.max.session.timeout.ms");
   }
   FillStaticValues(properties, parsed.config);
+  for (const auto& [name, value] : given) {
+    if (IsSecurityKey(name) && value != properties.at(name)) {
+      parsed.config.provided_values[name] = value;
+    }
+  }
   return parsed;
 }
 

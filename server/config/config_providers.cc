@@ -36,6 +36,8 @@ class Provider {
   virtual ~Provider() = default;
   // Why there is no value is the error, which ends a sentence.
   virtual Result<std::string> Get(const Variable& variable) const = 0;
+  // The file that Get reads; empty: none.
+  virtual fs::path FileOf(const Variable&) const { return {}; }
 };
 
 std::unexpected<Error> NoSuchValue(std::string why) {
@@ -100,6 +102,7 @@ class PathProvider : public Provider {
 class FileProvider final : public PathProvider {
  public:
   using PathProvider::PathProvider;
+  fs::path FileOf(const Variable& variable) const override { return variable.path; }
 
  protected:
   Result<std::string> Read(const fs::path& path, const std::string& key) const override {
@@ -113,6 +116,9 @@ class FileProvider final : public PathProvider {
 class DirectoryProvider final : public PathProvider {
  public:
   using PathProvider::PathProvider;
+  fs::path FileOf(const Variable& variable) const override {
+    return fs::path(variable.path) / variable.key;
+  }
 
  protected:
   Result<std::string> Read(const fs::path& path, const std::string& key) const override {
@@ -168,7 +174,8 @@ Variable ParseVariable(std::string_view inside) {
 }
 
 // `value` with its variables replaced. What looks like one but has the name of no provider stays.
-Result<std::string> Resolve(const Providers& providers, std::string_view value) {
+Result<std::string> Resolve(const Providers& providers, std::string_view value,
+                            const BeforeProviderRead& before_read) {
   std::string resolved;
   while (true) {
     const std::size_t begin = value.find("${");
@@ -182,6 +189,8 @@ Result<std::string> Resolve(const Providers& providers, std::string_view value) 
       value.remove_prefix(begin + 2);
       continue;
     }
+    const fs::path file = provider->second->FileOf(variable).lexically_normal();
+    if (before_read && !file.empty()) GNEISS_RETURN_IF_ERROR(before_read(file));
     const Result<std::string> found = provider->second->Get(variable);
     if (!found) {
       return Fail(Errc::kInvalidArgument,
@@ -194,12 +203,13 @@ Result<std::string> Resolve(const Providers& providers, std::string_view value) 
 
 }  // namespace
 
-Result<ConfigMap> ResolveVariables(const ConfigMap& settings) {
+Result<ConfigMap> ResolveVariables(const ConfigMap& settings,
+                                   const BeforeProviderRead& before_read) {
   GNEISS_ASSIGN_OR_RETURN(const Providers providers, MakeProviders(settings));
   if (providers.empty()) return settings;
   ConfigMap resolved;
   for (const auto& [name, value] : settings) {
-    Result<std::string> text = Resolve(providers, value);
+    Result<std::string> text = Resolve(providers, value, before_read);
     if (!text) return Fail(Errc::kInvalidArgument, name + "=" + text.error().detail);
     resolved[name] = *std::move(text);
   }

@@ -177,24 +177,32 @@ asio::awaitable<void> Listener::AwaitRoom() {
 
 asio::awaitable<void> Listener::RenewSecurity() {
   if (options_.listen.protocol == SecurityProtocol::kPlaintext) co_return;
-  const bool reread = reread_security_.exchange(false);
   const TimePoint now = std::chrono::steady_clock::now();
   const bool look = now - security_checked_ >= limits::kCertificateCheckInterval;
-  if (!options_.read_security || (!reread && !look)) co_return;
+  if (!options_.renew_security || (!reread_security_ && !look)) co_return;
   security_checked_ = now;
-  auto work = [reread, files = security_.files, read = options_.read_security] {
-    return reread || files->HaveChanged() ? std::optional(read()) : std::nullopt;
+  auto work = [this] {
+    RefreshSecurity();
+    return true;
   };
-  std::optional<Result<ListenerSecurity>> renewed =
-      co_await services_.broker.storage().Run(std::move(work));
-  if (!renewed) co_return;
-  if (*renewed) {
-    security_ = std::move(**renewed);
-    if (!reread) LOG(INFO) << "renewed files were read listener=" << options_.listen.name;
-  } else {
-    LOG_EVERY_T(WARNING, 10) << "going on with the old certificates and logins: "
-                             << renewed->error().detail;
-  }
+  co_await services_.broker.storage().Run(std::move(work));
+}
+
+void Listener::RefreshSecurity() {
+  if (!options_.renew_security) return;
+  const MutexLock renewal(renewal_mutex_);
+  const bool reread = reread_security_.exchange(false);
+  if (!reread && !security().NeedsRenewal()) return;
+  ListenerSecurity renewed = options_.renew_security(security());
+  LOG_IF(INFO, !reread && !renewed.retry_at)
+      << "renewed files were read listener=" << options_.listen.name;
+  const MutexLock lock(security_mutex_);
+  security_ = std::move(renewed);
+}
+
+ListenerSecurity Listener::security() const {
+  const MutexLock lock(security_mutex_);
+  return security_;
 }
 
 void Listener::Welcome(tcp::socket socket, LoopWithConnections& target) {
@@ -234,7 +242,7 @@ void Listener::LetIn(tcp::socket socket, LoopWithConnections& target, const tcp:
   std::string peer_text = HostAndPort(ip, peer.port());
   auto connection =
       std::make_shared<Connection>(std::move(socket), Describe(peer, local), std::move(peer_text),
-                                   security_, services_, target.metrics);
+                                   security(), services_, target.metrics);
   auto on_closed = [&counts = counts_, listener = options_.listen.name, ip] {
     counts.Remove(listener, ip);
   };

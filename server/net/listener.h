@@ -14,6 +14,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
+#include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
 #include "server/loops/event_loop.h"
@@ -46,7 +47,7 @@ struct ListenerOptions {
   std::optional<int> receive_buffer_bytes;
   ListenerSecurity security{};
   // Reads it again, when its files or settings have changed. May block. None: it does not change.
-  std::function<Result<ListenerSecurity>()> read_security{};
+  std::function<ListenerSecurity(ListenerSecurity old)> renew_security{};
   bool shares_port = false;  // with listeners that let it (Listener::LetSharePort)
   bool binds_only = false;   // who connects is refused until Listen
 };
@@ -75,6 +76,10 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   // Settings have changed: they hold from the next connection on.
   void RereadSecurity() { reread_security_ = true; }
+  // Takes over changed settings and files now. Blocks; from any thread at any time.
+  void RefreshSecurity() EXCLUDES(renewal_mutex_, security_mutex_);
+  // Of the next connection. From any thread at any time.
+  ListenerSecurity security() const EXCLUDES(security_mutex_);
 
   // Whether another listener of this process may bind the same port for a moment: the one that is
   // to take its place. REQUIRES: not closed.
@@ -123,8 +128,11 @@ class Listener : public std::enable_shared_from_this<Listener> {
   std::uint16_t port_ = 0;
   std::size_t next_loop_ = 0;
   std::atomic<bool> stopped_ = false;
-  std::atomic<bool> reread_security_ = false;
-  ListenerSecurity security_;     // of the next connection
+  // At first too: settings and providers' files may have changed since it was bound.
+  std::atomic<bool> reread_security_ = true;
+  Mutex renewal_mutex_;  // held while files are read, so never by a loop
+  mutable Mutex security_mutex_;
+  ListenerSecurity security_ GUARDED_BY(security_mutex_);
   TimePoint security_checked_{};  // when its files were last looked at
 };
 

@@ -7,6 +7,9 @@
 #include <optional>
 #include <utility>
 
+#include <glog/logging.h>
+
+#include "protocol/base/mutex.h"
 #include "server/config/listener_settings.h"
 #include "server/net/secure_client.h"
 #include "server/security/sasl_settings.h"
@@ -28,18 +31,19 @@ RenewAfter TimeToRenew(std::chrono::milliseconds lifetime) {
 // have been renewed. Threads: any.
 class PeerEntrance {
  public:
-  PeerEntrance(PeerListener listener, ConfigMap settings)
+  PeerEntrance(PeerListener listener, std::function<ConfigMap()> settings)
       : listener_(std::move(listener)), settings_(std::move(settings)) {}
 
   // Whether the settings can work.
   Status Check() const {
-    GNEISS_RETURN_IF_ERROR(ReadTls());
-    GNEISS_RETURN_IF_ERROR(ReadLogin());
+    GNEISS_RETURN_IF_ERROR(OrLast(ReadTls(), last_tls_));
+    GNEISS_RETURN_IF_ERROR(OrLast(ReadLogin(), last_login_));
     return {};
   }
 
   Result<RenewAfter> Begin(BlockingClient& client, const std::string& host) const {
-    GNEISS_ASSIGN_OR_RETURN(const std::shared_ptr<const TlsContext> tls, ReadTls());
+    GNEISS_ASSIGN_OR_RETURN(const std::shared_ptr<const TlsContext> tls,
+                            OrLast(ReadTls(), last_tls_));
     if (tls != nullptr) {
       const HostCheck check = tls->checks_host() ? HostCheck::kYes : HostCheck::kNo;
       std::shared_ptr<ssl_ctx_st> context(tls, tls->ssl());
@@ -49,7 +53,7 @@ class PeerEntrance {
   }
 
   Result<RenewAfter> LogInTo(BlockingClient& client) const {
-    GNEISS_ASSIGN_OR_RETURN(const std::optional<SaslLogin> login, ReadLogin());
+    GNEISS_ASSIGN_OR_RETURN(const std::optional<SaslLogin> login, OrLast(ReadLogin(), last_login_));
     if (!login) return RenewAfter(0);
     GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, *login));
     if (answer.code == protocol::ErrorCode::kNone) return TimeToRenew(answer.lifetime);
@@ -59,28 +63,43 @@ class PeerEntrance {
   }
 
  private:
+  // A key and its certificate do not match while their two files are being replaced.
+  template <class T>
+  Result<T> OrLast(Result<T> read, T& last) const {
+    const MutexLock lock(mutex_);
+    if (read) last = *read;
+    if (read || !last) return read;
+    LOG_EVERY_T(WARNING, 10) << "connecting with the old credentials listener=" << listener_.name
+                             << ": " << read.error().detail;
+    return last;
+  }
+
   Result<std::shared_ptr<const TlsContext>> ReadTls() const {
     if (!UsesTls(listener_.protocol)) return std::shared_ptr<const TlsContext>();
     WatchedFiles files;
-    return TlsContext::ReadForClient(ListenerSettings(settings_, listener_.name), files);
+    return TlsContext::ReadForClient(ListenerSettings(settings_(), listener_.name), files);
   }
 
   Result<std::optional<SaslLogin>> ReadLogin() const {
     if (!UsesSasl(listener_.protocol)) return std::optional<SaslLogin>();
     WatchedFiles files;
-    GNEISS_ASSIGN_OR_RETURN(
-        SaslLogin login, ReadSaslLogin(ListenerSettings(settings_, listener_.name), listener_.name,
-                                       listener_.mechanism_key, files));
+    GNEISS_ASSIGN_OR_RETURN(SaslLogin login,
+                            ReadSaslLogin(ListenerSettings(settings_(), listener_.name),
+                                          listener_.name, listener_.mechanism_key, files));
     return std::optional(std::move(login));
   }
 
   const PeerListener listener_;
-  const ConfigMap settings_;
+  const std::function<ConfigMap()> settings_;
+  mutable Mutex mutex_;  // for the two below, which only OrLast touches
+  mutable std::shared_ptr<const TlsContext> last_tls_;
+  mutable std::optional<SaslLogin> last_login_;
 };
 
 }  // namespace
 
-Result<SecureConnection> ReadPeerSecurity(PeerListener listener, ConfigMap settings) {
+Result<SecureConnection> ReadPeerSecurity(PeerListener listener,
+                                          std::function<ConfigMap()> settings) {
   if (listener.protocol == SecurityProtocol::kPlaintext) return SecureConnection();
   const auto entrance =
       std::make_shared<const PeerEntrance>(std::move(listener), std::move(settings));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "protocol/base/result.h"
@@ -17,9 +18,11 @@ struct PeerListener {
   std::string mechanism_key;  // the setting that says by which mechanism of SASL to log in
 };
 
-// How connections to such a listener begin, by this broker's own settings for it. Files are read
-// for each connection anew, so that renewed certificates count from the next one on.
-// Errors: one sentence for an operator, when the settings cannot work.
-Result<SecureConnection> ReadPeerSecurity(PeerListener listener, ConfigMap settings);
+// How connections to such a listener begin, by this broker's own settings for it. Settings and
+// files are read for each connection, so that renewed certificates count from the next one on;
+// while they cannot be read, the last good ones are used. Errors: one sentence for an operator,
+// when the settings cannot work.
+Result<SecureConnection> ReadPeerSecurity(PeerListener listener,
+                                          std::function<ConfigMap()> settings);
 
 }  // namespace gneiss::server

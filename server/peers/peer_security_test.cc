@@ -2,8 +2,10 @@
 // Connections to listeners that are not in plain text.
 
 #include "server/peers/peer_security.h"
+#include "server/config/broker_config_parser.h"
 
 #include <chrono>
+#include <csignal>
 #include <cstdint>
 #include <fstream>
 #include <memory>
@@ -15,6 +17,7 @@
 #include "protocol/messages/metadata.h"
 #include "server/config/listener_settings.h"
 #include "server/security/scram.h"
+#include "server/security/static_settings.h"
 #include "server/testing/certificates.h"
 #include "server/testing/in_process_broker.h"
 
@@ -66,7 +69,8 @@ class PeerSecurityTest : public ::testing::Test {
                                                            const ConfigMap& settings) {
     GNEISS_ASSIGN_OR_RETURN(
         SecureConnection secure,
-        ReadPeerSecurity({protocol, *SecurityProtocolNamed(protocol), kMechanism}, settings));
+        ReadPeerSecurity({protocol, *SecurityProtocolNamed(protocol), kMechanism},
+                         [settings] { return settings; }));
     return PeerConnection::Open({"127.0.0.1", port}, {.secure = std::move(secure)});
   }
   static std::string SpeakTo(std::uint16_t port, const std::string& protocol,
@@ -158,6 +162,36 @@ TEST_F(PeerSecurityTest, SettingsThatCannotWorkAreNamed) {
       HasSubstr("listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config: this broker needs"));
   EXPECT_THAT(refusal({{"ssl.truststore.location", "/nowhere"}}),
               HasSubstr("ssl.truststore.location=/nowhere: "));
+}
+
+TEST_F(PeerSecurityTest, ConnectionsFollowAKeyAndACertificateInTwoFiles) {
+  const testing::InProcessBroker broker(
+      {.properties = Settings("SSL", {{"ssl.client.auth", "required"}})});
+  const MadeCertificate untrusted = MakeCertificate("untrusted", "");
+  Write("tls.key", untrusted.key);
+  Write("tls.crt", untrusted.certificate);
+  const std::string variable = "${dir:" + dir_.path().string();
+  const ConfigMap given =
+      Settings("SSL", {{"config.providers", "dir"},
+                       {"config.providers.dir.class", "DirectoryConfigProvider"},
+                       {"ssl.keystore.location", ""},
+                       {"ssl.keystore.key", variable + ":tls.key}"},
+                       {"ssl.keystore.certificate.chain", variable + ":tls.crt}"}});
+  StaticSettings settings(ParseBrokerConfig(given).value().config);
+  const auto secure = ReadPeerSecurity({"SSL", SecurityProtocol::kSsl, kMechanism},
+                                       [&settings] { return settings.Current(); });
+  const auto is_served = [&] {
+    const auto peer =
+        PeerConnection::Open({"127.0.0.1", broker.port()}, {.secure = secure.value()});
+    return peer && (*peer)->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
+  };
+  std::signal(SIGPIPE, SIG_IGN);
+  EXPECT_FALSE(is_served());
+  Write("tls.key", broker_key_.key + "\n");
+  Write("tls.crt", broker_key_.certificate);
+  EXPECT_TRUE(is_served());
+  Write("tls.key", untrusted.key);
+  EXPECT_TRUE(is_served()) << "half a renewal leaves the last pair in use";
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/scram.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/scram_user.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/static_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tls_context.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tls_stream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/token_logins.cc

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "server/base/burst_log.h"
 #include "server/config/listener_settings.h"
 
 namespace gneiss::server {
@@ -20,6 +21,32 @@ Result<ListenerSecurity> ReadListenerSecurity(const ListenerConfig& listener,
     GNEISS_ASSIGN_OR_RETURN(SaslSettings sasl, ReadSaslSettings(own, listener.name, *files, fetch));
     security.sasl = std::make_shared<const SaslSettings>(std::move(sasl));
   }
+  return security;
+}
+
+ListenerSecurity RenewListenerSecurity(ListenerSecurity old, const ListenerConfig& listener,
+                                       const ConfigMap& settings, const FetchTokens& fetch,
+                                       WatchedFiles files) {
+  static constexpr std::chrono::minutes kRetryInterval{1};
+  const ListenerSettings own(settings, listener.name);
+  ListenerSecurity security = std::move(old);
+  security.retry_at.reset();
+  const auto succeeded = [&](const auto& result) {
+    if (result) return true;
+    LOG_BURST(WARNING, "going on with the old certificates and logins")
+        << " listener=" << listener.name << ": " << result.error().detail;
+    security.retry_at = Clock::System().Now() + kRetryInterval;
+    return false;
+  };
+  if (UsesTls(listener.protocol)) {
+    auto tls = TlsContext::Read(own, listener.protocol, files);
+    if (succeeded(tls)) security.tls = std::move(*tls);
+  }
+  if (UsesSasl(listener.protocol)) {
+    auto sasl = ReadSaslSettings(own, listener.name, files, fetch, PlainUsers::kOptional);
+    if (succeeded(sasl)) security.sasl = std::make_shared<const SaslSettings>(std::move(*sasl));
+  }
+  security.files = std::make_shared<const WatchedFiles>(std::move(files));
   return security;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
@@ -16,6 +17,11 @@ struct ListenerSecurity {
   std::shared_ptr<const SaslSettings> sasl;  // null: they do not say it by SASL
   std::shared_ptr<const WatchedFiles> files = std::make_shared<const WatchedFiles>();
 
+  std::optional<TimePoint> retry_at{};  // set while a part is in force that could not be renewed
+
+  bool NeedsRenewal() const {
+    return files->HaveChanged() || (retry_at && Clock::System().Now() >= *retry_at);
+  }
   // Every client proves who it is.
   bool demands_login() const {
     return sasl != nullptr || (tls != nullptr && tls->demands_certificate());
@@ -27,5 +33,12 @@ struct ListenerSecurity {
 Result<ListenerSecurity> ReadListenerSecurity(const ListenerConfig& listener,
                                               const ConfigMap& settings,
                                               const FetchTokens& fetch = {});
+
+// The same for a listener that has `old`. Of TLS and SASL, the one that cannot be read stays as it
+// is, with a warning, and does not hold back the other: a damaged key store keeps no removed user
+// valid. `files` are watched besides those that the settings name.
+ListenerSecurity RenewListenerSecurity(ListenerSecurity old, const ListenerConfig& listener,
+                                       const ConfigMap& settings, const FetchTokens& fetch,
+                                       WatchedFiles files = {});
 
 }  // namespace gneiss::server

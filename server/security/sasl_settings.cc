@@ -61,7 +61,8 @@ Result<std::vector<JaasEntry>> ReadModules(const ListenerSettings& settings,
 
 Result<std::map<std::string, std::string>> ReadPlainPasswords(const ListenerSettings& settings,
                                                               std::string_view listener,
-                                                              WatchedFiles& files) {
+                                                              WatchedFiles& files,
+                                                              PlainUsers users) {
   const std::string name = JaasConfigOf(SaslMechanism::kPlain);
   GNEISS_ASSIGN_OR_RETURN(const std::vector<JaasEntry> entries,
                           ReadModules(settings, listener, SaslMechanism::kPlain, files));
@@ -73,7 +74,7 @@ Result<std::map<std::string, std::string>> ReadPlainPasswords(const ListenerSett
       passwords[option.substr(kUserOption.size())] = value;
     }
   }
-  if (!passwords.empty()) return passwords;
+  if (!passwords.empty() || users == PlainUsers::kOptional) return passwords;
   return Fail(Errc::kInvalidArgument,
               settings.OwnName(name) +
                   ": PLAIN needs users; give them as org.apache.kafka.common.security.plain."
@@ -201,7 +202,8 @@ std::vector<std::string> SaslSettings::MechanismNames() const {
 }
 
 Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::string_view listener,
-                                      WatchedFiles& files, const FetchTokens& fetch) {
+                                      WatchedFiles& files, const FetchTokens& fetch,
+                                      PlainUsers users) {
   SaslSettings sasl;
   const std::string_view enabled = settings.Text(kEnabled);
   for (const std::string_view name : SplitList(enabled)) {
@@ -217,7 +219,8 @@ Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::str
   }
   if (sasl.mechanisms.empty()) return settings.Wrong(kEnabled, "it must name a mechanism");
   if (sasl.mechanisms.contains(SaslMechanism::kPlain)) {
-    GNEISS_ASSIGN_OR_RETURN(sasl.plain_passwords, ReadPlainPasswords(settings, listener, files));
+    GNEISS_ASSIGN_OR_RETURN(sasl.plain_passwords,
+                            ReadPlainPasswords(settings, listener, files, users));
   }
   if (sasl.mechanisms.contains(SaslMechanism::kOauthBearer)) {
     GNEISS_ASSIGN_OR_RETURN(sasl.tokens, ReadTokenKeys(settings, files, fetch));

@@ -74,10 +74,15 @@ struct KeysAddress {
 using FetchTokens =
     std::function<Result<std::shared_ptr<const BearerTokens>>(const KeysAddress&, TokenRules)>;
 
+// Whether PLAIN may be without users. That is a mistake in new settings, and a revocation in
+// renewed ones.
+enum class PlainUsers { kRequired, kOptional };
+
 // The SASL settings of a listener. An error is one sentence: which key, which value, what is
 // allowed. Reads the files that the settings name: users of PLAIN, keys of OAUTHBEARER, which
 // `fetch` gets from elsewhere.
 Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::string_view listener,
-                                      WatchedFiles& files, const FetchTokens& fetch = {});
+                                      WatchedFiles& files, const FetchTokens& fetch = {},
+                                      PlainUsers users = PlainUsers::kRequired);
 
 }  // namespace gneiss::server
