@@ -148,6 +148,9 @@ inline constexpr std::uint64_t kIdleTrimRequestsMax = 200;
 // Scrapers and operators, not clients. Headers and bodies of what they send are short; a peer that
 // takes longer than this to send a request or to take an answer is cut.
 inline constexpr int kHttpConnectionsMax = 32;
+// Requests with credentials, which take time to check and pause when they are wrong, have places of
+// their own: they must not keep health checks out.
+inline constexpr int kHttpAuthenticationsMax = 64;
 inline constexpr std::uint32_t kHttpHeaderBytesMax = 16384;
 inline constexpr std::uint32_t kHttpBodyBytesMax = 65536;
 inline constexpr std::chrono::seconds kHttpTimeout{30};

@@ -386,24 +386,29 @@ void BrokerImpl::FollowDynamicConfig() {
   });
 }
 
+bool BrokerImpl::ListenersAuthenticate() const {
+  return std::ranges::any_of(listeners(), [this](const std::shared_ptr<Listener>& listener) {
+    if (data_is_open_) listener->RefreshSecurity();
+    return listener->security().demands_login();
+  });
+}
+
 Status BrokerImpl::OpenHttp() {
   HttpServerOptions options;
   if (!http_address_.empty()) {
     GNEISS_ASSIGN_OR_RETURN(const HostPort address, ParseHostAndPort(http_address_));
     options.address = {.host = address.host, .port = address.port};
-    GNEISS_ASSIGN_OR_RETURN(
-        http_security_, HttpSecurity::Read({.settings =
-                                                [this] {
-                                                  return data_is_open_
-                                                             ? SettingsIn(*metadata_->image())
-                                                             : static_settings_.Current();
-                                                },
-                                            .authorizer = config_.authorizer,
-                                            .image = [this]() -> MetadataImagePtr {
-                                              return data_is_open_ ? metadata_->image() : nullptr;
-                                            },
-                                            .clock = Clock::System(),
-                                            .fetch_tokens = Fetcher()}));
+    HttpSecurity::Parts parts{
+        .settings =
+            [this] {
+              return data_is_open_ ? SettingsIn(*metadata_->image()) : static_settings_.Current();
+            },
+        .authorizer = config_.authorizer,
+        .image = [this] { return data_is_open_ ? metadata_->image() : nullptr; },
+        .clock = Clock::System(),
+        .fetch_tokens = Fetcher(),
+        .listeners_authenticate = [this] { return ListenersAuthenticate(); }};
+    GNEISS_ASSIGN_OR_RETURN(http_security_, HttpSecurity::Read(std::move(parts)));
     options.security = http_security_.get();
     options.failed_login_delay = config_.failed_login_delay;
   }

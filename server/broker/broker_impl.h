@@ -120,6 +120,7 @@ class BrokerImpl final : public Broker {
   Status OpenPartitions();
   void OpenCoordinators();
   void FollowDynamicConfig();
+  bool ListenersAuthenticate() const;
   Status OpenHttp();
   void OpenMetrics();
   Status Serve();

@@ -23,6 +23,7 @@ struct HttpRequest {
   std::string authorization{};  // the header by which he logs in; may be empty
   std::string user{};           // whom he has proved to be; empty: nobody
   bool is_from_page = false;    // a browser asks on behalf of some page
+  bool failed_authentication = false;
 };
 
 struct HttpResponse {

@@ -12,6 +12,7 @@
 #include "server/base/limits.h"
 #include "server/base/text.h"
 #include "server/config/listener_config.h"
+#include "server/security/authentication_log.h"
 #include "server/security/hashes.h"
 #include "server/security/scram.h"
 
@@ -49,6 +50,40 @@ bool IsScramPassword(const MetadataImage& image, ScramMechanism mechanism, const
   return known && EqualsSecretly(known->stored_key, given.stored_key);
 }
 
+Status CheckKeepsAuthentication(const ListenerSecurity& present, const ListenerSecurity& wanted) {
+  if (wanted.demands_login() || !present.demands_login()) return {};
+  return Fail(Errc::kInvalidArgument,
+              "ssl.client.auth: the HTTP port cannot lose its authentication at run time");
+}
+
+// Whom the Authorization header proves; "" after a failure, which is logged.
+std::string AuthenticateHeader(const HttpRequest& request, const SaslSettings& sasl,
+                               const MetadataImage& image, TimestampMs now) {
+  const auto fail = [&request](const char* scheme, std::string_view user, std::string_view why) {
+    LogFailedAuthentication({kHttpListener, request.host, scheme, user}, why);
+    return std::string();
+  };
+  if (const auto token = After("bearer", request.authorization); token && sasl.tokens != nullptr) {
+    const Result<BearerToken> checked = sasl.tokens->Check(*token, now);
+    if (checked) return checked->user;
+    return fail("Bearer", sasl.tokens->ClaimedUser(*token), checked.error().detail);
+  }
+  const auto basic = After("basic", request.authorization);
+  const std::optional<std::string> pair = basic ? FromBase64(*basic) : std::nullopt;
+  const std::size_t colon = pair ? pair->find(':') : std::string::npos;
+  if (colon == 0 || colon == std::string::npos) return fail("Basic", "", "malformed credentials");
+  std::string user = pair->substr(0, colon);
+  const std::string_view password = std::string_view(*pair).substr(colon + 1);
+  bool is_right = IsPlainPassword(sasl, user, password);
+  for (const auto& [name, mechanism] :
+       {std::pair(SaslMechanism::kScramSha256, ScramMechanism::kSha256),
+        std::pair(SaslMechanism::kScramSha512, ScramMechanism::kSha512)}) {
+    if (is_right || !sasl.mechanisms.contains(name)) continue;
+    is_right = IsScramPassword(image, mechanism, user, password);
+  }
+  return is_right ? user : fail("Basic", user, "invalid username or password");
+}
+
 }  // namespace
 
 Result<std::unique_ptr<HttpSecurity>> HttpSecurity::Read(Parts parts) {
@@ -67,7 +102,7 @@ HttpSecurity::~HttpSecurity() {
   if (renewal_.joinable()) renewal_.join();
 }
 
-Result<ListenerSecurity> HttpSecurity::ReadFrom(const ConfigMap& settings) const {
+Result<ListenerConfig> HttpSecurity::PortIn(const ConfigMap& settings) const {
   ListenerConfig port;
   port.name = kHttpListener;
   if (const auto map = settings.find("listener.security.protocol.map"); map != settings.end()) {
@@ -75,7 +110,24 @@ Result<ListenerSecurity> HttpSecurity::ReadFrom(const ConfigMap& settings) const
     const auto own = protocols.find(port.name);
     if (own != protocols.end()) port.protocol = own->second;
   }
+  const ListenerSecurity present = Current();
+  const bool has_tls = present.tls != nullptr || UsesTls(port.protocol);
+  if (present.sasl != nullptr || UsesSasl(port.protocol)) {
+    port.protocol = has_tls ? SecurityProtocol::kSaslSsl : SecurityProtocol::kSaslPlaintext;
+  } else if (has_tls) {
+    port.protocol = SecurityProtocol::kSsl;
+  }
+  return port;
+}
+
+Result<ListenerSecurity> HttpSecurity::ReadFrom(const ConfigMap& settings) const {
+  GNEISS_ASSIGN_OR_RETURN(const ListenerConfig port, PortIn(settings));
   return ReadListenerSecurity(port, settings, parts_.fetch_tokens);
+}
+
+Status HttpSecurity::Check(const ConfigMap& settings) const {
+  GNEISS_ASSIGN_OR_RETURN(const ListenerSecurity wanted, ReadFrom(settings));
+  return CheckKeepsAuthentication(Current(), wanted);
 }
 
 std::shared_ptr<const TlsContext> HttpSecurity::tls() {
@@ -84,7 +136,7 @@ std::shared_ptr<const TlsContext> HttpSecurity::tls() {
   if (is_renewing_ || now - checked_ < limits::kCertificateCheckInterval) return security_.tls;
   checked_ = now;
   ConfigMap settings = parts_.settings();
-  if (settings == settings_ && !security_.files->HaveChanged()) return security_.tls;
+  if (settings == settings_ && !security_.NeedsRenewal()) return security_.tls;
   if (renewal_.joinable()) renewal_.join();  // it has ended
   renewal_ = std::thread(&HttpSecurity::Renew, this, std::move(settings));
   is_renewing_ = true;
@@ -96,7 +148,13 @@ std::shared_ptr<const TlsContext> HttpSecurity::tls() {
 }
 
 void HttpSecurity::Renew(ConfigMap settings) {
-  Result<ListenerSecurity> renewed = ReadFrom(settings);
+  const auto renew = [&]() -> Result<ListenerSecurity> {
+    GNEISS_ASSIGN_OR_RETURN(const ListenerConfig port, PortIn(settings));
+    ListenerSecurity wanted = RenewListenerSecurity(Current(), port, settings, parts_.fetch_tokens);
+    GNEISS_RETURN_IF_ERROR(CheckKeepsAuthentication(Current(), wanted));
+    return wanted;
+  };
+  Result<ListenerSecurity> renewed = renew();
   const MutexLock lock(mutex_);
   if (renewed) {
     settings_ = std::move(settings);
@@ -114,43 +172,34 @@ ListenerSecurity HttpSecurity::Current() const {
   return security_;
 }
 
-void HttpSecurity::Identify(HttpRequest& request) const {
-  if (!demands_login()) return;
+void HttpSecurity::Identify(HttpRequest& request) {
+  tls();  // renews: a connection that is kept alive may outlast a user
+  const ListenerSecurity security = Current();
+  if (!security.demands_login()) {
+    request.user.clear();
+    if (parts_.authorizer.enabled || parts_.listeners_authenticate()) {
+      request.trust = HttpTrust::kVisitor;
+    }
+    return;
+  }
   request.trust = HttpTrust::kStranger;
+  if (security.sasl != nullptr) request.user.clear();  // with SASL_SSL a certificate names nobody
   const MetadataImagePtr image = parts_.image();
   if (image == nullptr) return;  // who there is stands in the data
-  if (request.user.empty()) request.user = UserIn(request.authorization, *image);
+  if (security.sasl != nullptr && !request.authorization.empty()) {
+    request.user = AuthenticateHeader(request, *security.sasl, *image, parts_.clock.WallMs());
+    request.failed_authentication = request.user.empty();
+  }
   if (request.user.empty()) return;
   const Access access(parts_.authorizer, Principal{.name = request.user}, request.host, image);
-  if (access.MayCluster(AclOperation::kDescribe)) request.trust = HttpTrust::kVisitor;
-  if (access.MayCluster(AclOperation::kAlter) && !request.is_from_page) {
-    request.trust = HttpTrust::kOperator;
+  if (request.method == "POST") {
+    if (access.MayCluster(AclOperation::kAlter) && !request.is_from_page) {
+      request.trust = HttpTrust::kOperator;
+    }
+  } else if (access.MayCluster(AclOperation::kDescribe)) {
+    const bool may_act = access.AllowsCluster(AclOperation::kAlter) && !request.is_from_page;
+    request.trust = may_act ? HttpTrust::kOperator : HttpTrust::kVisitor;
   }
-}
-
-std::string HttpSecurity::UserIn(const std::string& authorization,
-                                 const MetadataImage& image) const {
-  const ListenerSecurity security = Current();
-  if (security.sasl == nullptr) return "";
-  const SaslSettings& sasl = *security.sasl;
-  if (const auto token = After("bearer", authorization); token && sasl.tokens != nullptr) {
-    const Result<BearerToken> checked = sasl.tokens->Check(*token, parts_.clock.WallMs());
-    return checked ? checked->user : "";
-  }
-  const auto basic = After("basic", authorization);
-  const std::optional<std::string> pair = basic ? FromBase64(*basic) : std::nullopt;
-  const std::size_t colon = pair ? pair->find(':') : std::string::npos;
-  if (colon == 0 || colon == std::string::npos) return "";
-  std::string user = pair->substr(0, colon);
-  const std::string_view password = std::string_view(*pair).substr(colon + 1);
-  bool is_right = IsPlainPassword(sasl, user, password);
-  for (const auto& [name, mechanism] :
-       {std::pair(SaslMechanism::kScramSha256, ScramMechanism::kSha256),
-        std::pair(SaslMechanism::kScramSha512, ScramMechanism::kSha512)}) {
-    if (is_right || !sasl.mechanisms.contains(name)) continue;
-    is_right = IsScramPassword(image, mechanism, user, password);
-  }
-  return is_right ? user : "";
 }
 
 }  // namespace gneiss::server

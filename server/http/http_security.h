@@ -23,7 +23,7 @@ inline constexpr char kHttpListener[] = "HTTP";
 
 // HttpSecurity protects the HTTP port as its security protocol says, with the settings, users and
 // ACLs of the broker. Users of PLAIN and SCRAM come by basic authentication, OAUTHBEARER's with a
-// bearer token.
+// bearer token. While it runs, the port can gain TLS or authentication but never lose them.
 // Threads: any, except the destructor.
 class HttpSecurity {
  public:
@@ -34,6 +34,8 @@ class HttpSecurity {
     std::function<MetadataImagePtr()> image;
     Clock& clock;
     FetchTokens fetch_tokens{};  // see ReadSaslSettings
+    // Whether one of the broker's listeners authenticates its clients.
+    std::function<bool()> listeners_authenticate = [] { return false; };
   };
   // An error is a sentence for an operator.
   static Result<std::unique_ptr<HttpSecurity>> Read(Parts parts);
@@ -48,16 +50,20 @@ class HttpSecurity {
 
   // Where a login is demanded: finds out who asks, and what he may do. Takes milliseconds. `user`
   // of the request may be known already, by a certificate.
-  void Identify(HttpRequest& request) const EXCLUDES(mutex_);
+  // Elsewhere nobody is the operator of a broker that has authentication or ACLs.
+  void Identify(HttpRequest& request) EXCLUDES(mutex_);
+
+  // Whether the port could work with these settings. Blocks.
+  Status Check(const ConfigMap& settings) const EXCLUDES(mutex_);
 
  private:
   explicit HttpSecurity(Parts parts) : parts_(std::move(parts)) {}
 
-  Result<ListenerSecurity> ReadFrom(const ConfigMap& settings) const;
+  // The port as a listener, with no less protection than it has.
+  Result<ListenerConfig> PortIn(const ConfigMap& settings) const EXCLUDES(mutex_);
+  Result<ListenerSecurity> ReadFrom(const ConfigMap& settings) const EXCLUDES(mutex_);
   void Renew(ConfigMap settings) EXCLUDES(mutex_);
   ListenerSecurity Current() const EXCLUDES(mutex_);
-  // "" if the header proves nothing.
-  std::string UserIn(const std::string& authorization, const MetadataImage& image) const;
 
   const Parts parts_;
   mutable Mutex mutex_;

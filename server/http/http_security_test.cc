@@ -106,7 +106,7 @@ class HttpSecurityTest : public ::testing::Test {
 
   const engine::testing::TempDir dir_;
   const testing::MadeCertificate certificate_ = testing::MakeCertificate("localhost", "");
-  const AuthorizerConfig authorizer_{.enabled = true, .super_users = {"User:root"}};
+  AuthorizerConfig authorizer_{.enabled = true, .super_users = {"User:root"}};
   ConfigMap settings_;
   MetadataImagePtr image_;
   std::atomic<const char*> keys_ = "";  // what /keys shows
@@ -133,6 +133,7 @@ TEST_F(HttpSecurityTest, APageOfSomebodyElseOnlyLooks) {
 }
 
 TEST_F(HttpSecurityTest, WithoutLoginsWhoIsOnThisMachineIsTheOperator) {
+  authorizer_.enabled = false;
   Start("PLAINTEXT");
   EXPECT_EQ(AskAs(""), " operator");
   EXPECT_EQ(AskAs("alice:wander"), " operator");
@@ -142,7 +143,7 @@ TEST_F(HttpSecurityTest, HttpsIsServedWithTheCertificateOfTheSettings) {
   Start("SSL");
   const auto body = Fetch("/x");
   ASSERT_TRUE(body) << body.error().detail;
-  EXPECT_EQ(*body, " operator");
+  EXPECT_EQ(*body, " visitor");
   const auto distrusted = FetchBody(
       {.url = Url("/x"),
        .trusted = {AsDer(*ReadKeyStore(testing::MakeCertificate("localhost", "").certificate, {})

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/http/http_server.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <exception>
@@ -17,12 +18,14 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/error.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/base/utf8.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
+#include "server/base/text.h"
 #include "server/http/beast.h"
 #include "server/http/http_security.h"
 #include "server/http/http_stream.h"
@@ -31,6 +34,7 @@
 #include "server/loops/live_tasks.h"
 #include "server/loops/storage_pool.h"
 #include "server/net/listening_sockets.h"
+#include "server/security/authentication_log.h"
 #include "server/security/distinguished_name.h"
 
 namespace gneiss::server {
@@ -49,9 +53,10 @@ using HttpAnswer = http::response<http::string_body>;
 
 // Says for whom it asks: a proxy on this machine does that for anybody.
 bool IsForwarded(const Parser& parser) {
-  const auto& request = parser.get();
-  return request.count(http::field::forwarded) != 0 || request.count(http::field::via) != 0 ||
-         request.count("X-Forwarded-For") != 0;
+  return std::any_of(parser.get().begin(), parser.get().end(), [](const auto& header) {
+    const std::string name = LowerCase(std::string_view(header.name_string()));
+    return name.contains("forwarded") || name == "via" || name.ends_with("-ip");
+  });
 }
 
 using TlsSocket = asio::ssl::stream<beast::basic_stream<tcp>>;
@@ -210,7 +215,8 @@ class HttpServer::Impl {
     using Protocol = typename Acceptor::protocol_type;
     auto [error, socket] = co_await acceptor.async_accept(kAsTuple);
     if (error) co_return error == asio::error::operation_aborted;
-    if (self->connections_ < limits::kHttpConnectionsMax || self->CloseSlowest()) {
+    if (self->connections_ - self->authentications_ < limits::kHttpConnectionsMax ||
+        self->CloseSlowest()) {
       Supervise(self->tasks_, self->loop_.executor(), "http connection",
                 Welcome(self, beast::basic_stream<Protocol>(std::move(socket))));
     }  // else it is closed here
@@ -260,6 +266,12 @@ class HttpServer::Impl {
       std::optional<Wait> greeting(std::in_place, *self, encrypted.next_layer());
       const auto [error] = co_await encrypted.async_handshake(TlsSocket::server, kAsTuple);
       greeting.reset();
+      if (error.category() == asio::error::get_ssl_category()) {
+        error_code gone;
+        const tcp::endpoint peer = encrypted.next_layer().socket().remote_endpoint(gone);
+        LogFailedAuthentication({kHttpListener, Unmapped(peer.address()).to_string(), "SSL", ""},
+                                error.message());
+      }
       if (!error) co_await Serve(self, encrypted, UserOf(encrypted, *tls));
     }
   }
@@ -314,8 +326,17 @@ class HttpServer::Impl {
         co_return std::move(*response);
       }
     }
-    const bool has_tried = !request.authorization.empty();
-    auto work = [self, request = std::move(request)]() mutable {
+    std::optional<Counted> authenticating;
+    if (!request.authorization.empty()) {
+      if (self->authentications_ >= limits::kHttpAuthenticationsMax) {
+        if (self->pausing_.empty()) {
+          co_return HttpResponse{.status = 503, .body = "too many authentications at once\n"};
+        }
+        self->pausing_.extract(self->pausing_.begin()).mapped()->cancel();
+      }
+      authenticating.emplace(self->authentications_);
+    }
+    auto work = [self, &request] {
       const bool is_by_tcp = !request.host.empty();
       if (is_by_tcp && self->options_.security != nullptr) {
         self->options_.security->Identify(request);
@@ -323,9 +344,13 @@ class HttpServer::Impl {
       return self->options_.pages(request);
     };
     HttpResponse response = co_await self->pages_threads_.Run(std::move(work));
-    if (has_tried && response.status == 401) {  // who guesses is slowed down
-      asio::steady_timer pause(self->loop_.context(), self->options_.failed_login_delay);
-      co_await pause.async_wait(kAsTuple);
+    if (request.failed_authentication) {  // who guesses is slowed down
+      const auto pause = std::make_shared<asio::steady_timer>(self->loop_.context(),
+                                                              self->options_.failed_login_delay);
+      const std::uint64_t number = ++self->waits_;
+      self->pausing_.emplace(number, pause);
+      co_await pause->async_wait(kAsTuple);
+      self->pausing_.erase(number);
     }
     co_return response;
   }
@@ -337,7 +362,10 @@ class HttpServer::Impl {
   int connections_ = 0;
   std::map<std::uint64_t, std::function<void()>> waiting_;
   std::uint64_t waits_ = 0;
+  int authentications_ = 0;  // of connections_, those whose request has credentials
   EventLoop loop_{"http"};
+  // Loop only: the pauses after failed authentications, the oldest first.
+  std::map<std::uint64_t, std::shared_ptr<asio::steady_timer>> pausing_;
   ListeningSockets tcp_;
   Local::acceptor unix_{loop_.context()};
   std::unique_ptr<LocalSocketPath> socket_path_;

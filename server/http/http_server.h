@@ -35,7 +35,7 @@ struct HttpServerOptions {
 // HttpServer serves what people and their tools ask of a broker: over TCP, when that is wanted, and
 // on a Unix socket in the data directory. Whoever can open the socket is the operator. Over TCP
 // that is who logs in and may alter the cluster or, where no login is demanded, a peer on this
-// machine, unless a browser sent it on some page's behalf.
+// machine, unless a browser or a proxy sent it or the broker is secured (HttpSecurity).
 //
 // It has threads of its own, one for the connections and some for the answers, so that it neither
 // disturbs the event loops nor is kept from answering by them. What a peer may send, and how

@@ -104,7 +104,10 @@ HttpResponse Pages::Snapshot(const HttpRequest& request) const {
     const bool can_log_in = request.trust == HttpTrust::kStranger || !request.user.empty();
     if (can_log_in && !request.is_from_page) return RefusePage(request, "ALTER");
     return {.status = 403,
-            .body = "{\"error\":\"only from the broker's own machine, and not from a browser\"}\n",
+            .body =
+                "{\"error\":\"only from the broker's own machine, and not from a browser; "
+                "with authentication or ACLs, only for an authenticated user or by the control "
+                "socket\"}\n",
             .content_type = kJson};
   }
   const auto to = request.query.find("to");
