@@ -192,6 +192,20 @@ ConfigMap BrokerImpl::SettingsIn(const MetadataImage& image, WatchedFiles* files
   return SettingsWith(image, image.Configs(ConfigResourceType::kBroker, self), files);
 }
 
+Status BrokerImpl::CheckSecurity(const std::vector<ListenerConfig>& listeners,
+                                 const ConfigMap& own) const {
+  const ConfigMap settings = SettingsWith(*metadata_->image(), own);
+  for (const ListenerConfig& listener : listeners) {
+    GNEISS_RETURN_IF_ERROR(ReadListenerSecurity(listener, settings, Fetcher()));
+  }
+  if (config_.quorum) {  // outgoing connections
+    BrokerConfig changed = config_;
+    changed.static_values = settings;
+    GNEISS_RETURN_IF_ERROR(ClusterNode::ToControllers(changed));
+  }
+  return http_security_ == nullptr ? Status() : http_security_->Check(settings);
+}
+
 Status BrokerImpl::TakePassage() {
   if (passage_ == Passage::kNone) return {};
   const engine::EngineOptions engine = EngineOptionsOf(config_, memory_plan_);
@@ -368,9 +382,7 @@ void BrokerImpl::FollowDynamicConfig() {
     local_->SetListenerBinder([this](const std::vector<ListenerConfig>& wanted,
                                      const ConfigMap& own) -> Result<std::shared_ptr<void>> {
       const ConfigMap settings = SettingsWith(*metadata_->image(), own);
-      for (const ListenerConfig& listener : wanted) {
-        GNEISS_RETURN_IF_ERROR(ReadListenerSecurity(listener, settings, Fetcher()));
-      }
+      GNEISS_RETURN_IF_ERROR(CheckSecurity(wanted, own));
       GNEISS_ASSIGN_OR_RETURN(ListenerSet::Listeners bound, listeners_.Bind(wanted, settings));
       return std::make_shared<ListenerSet::Listeners>(std::move(bound));
     });

@@ -94,6 +94,8 @@ class BrokerImpl final : public Broker {
   StoragePool& storage() const override { return *storage_; }
   ClientQuotas& quotas() const override { return quotas_; }
   TransactionMarkers& transaction_markers() const override { return *transaction_markers_; }
+  Status CheckSecurity(const std::vector<ListenerConfig>& listeners,
+                       const ConfigMap& own) const override;
 
  private:
   BrokerImpl(BrokerOptions options, engine::FoundData found_data);

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "engine/api/engine.h"
 #include "protocol/base/clock.h"
@@ -47,6 +48,13 @@ class Broker {
   virtual ClientQuotas& quotas() const = 0;
   virtual StoragePool& storage() const = 0;
   virtual TransactionMarkers& transaction_markers() const = 0;
+
+  // Whether key stores and credentials can be read if the broker has these listeners, and `own` as
+  // its dynamic settings. Blocks. An error is a sentence.
+  virtual Status CheckSecurity(const std::vector<ListenerConfig>& /*listeners*/,
+                               const ConfigMap& /*own*/) const {
+    return Fail(Errc::kInvalidArgument, "the listeners of this broker cannot change");
+  }
 };
 
 }  // namespace gneiss::server

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/dispatch/broker.h"
+#include "server/handlers/broker_config_changes.h"
 #include "server/handlers/change_bound.h"
 #include "server/handlers/config_access.h"
 #include "server/handlers/from_client.h"
@@ -19,11 +20,15 @@ boost::asio::awaitable<AlterConfigsHandler::Response> AlterConfigsHandler::Handl
     answer.resource_name = resource.resource_name;
   };
   if (RefuseTooManyChanges(request.resources, refused.responses, name)) co_return refused;
+  const auto asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
+  co_await TakeInvalidBrokerChanges(ctx.broker(), &PlanAlterConfigs, request, hidden);
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.broker().controller().AlterConfigs(who, std::move(request));
+  Response response = co_await ctx.broker().controller().AlterConfigs(who, request);
+  if (!request.validate_only) LogBrokerChanges(ctx, request.resources, response);
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
+  RestoreRequestOrder(asked, response.responses);
   co_return response;
 }
 

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "protocol/error_codes.h"
 #include "server/handlers/unauthorized.h"
@@ -45,6 +48,20 @@ void TakeUnalterable(const Access& access, Request& request, Response& response)
     answer.error_message = is_broker ? std::nullopt : std::optional(UnauthorizedText(error));
     return true;
   });
+}
+
+// Puts the responses into the order of the resources that were `asked` for, as Kafka does.
+template <class Resource, class Answer>
+void RestoreRequestOrder(const std::vector<Resource>& asked, std::vector<Answer>& responses) {
+  const auto key = [](const auto& one) { return std::pair(one.resource_type, one.resource_name); };
+  std::multimap<std::pair<std::int8_t, std::string>, Answer> unordered;
+  for (const Answer& response : responses) unordered.emplace(key(response), response);
+  responses.clear();
+  for (const Resource& resource : asked) {
+    if (auto found = unordered.extract(key(resource))) {
+      responses.push_back(std::move(found.mapped()));
+    }
+  }
 }
 
 }  // namespace gneiss::server

@@ -11,6 +11,7 @@
 #include "protocol/error_codes.h"
 #include "server/config/log_levels.h"
 #include "server/dispatch/broker.h"
+#include "server/handlers/broker_config_changes.h"
 #include "server/handlers/change_bound.h"
 #include "server/handlers/config_access.h"
 #include "server/handlers/from_client.h"
@@ -66,12 +67,14 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
     answer.resource_name = resource.resource_name;
   };
   if (RefuseTooManyChanges(request.resources, refused.responses, name)) co_return refused;
+  const std::vector<Altered> asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
-  const std::vector<Altered> asked = std::move(request.resources);
+  co_await TakeInvalidBrokerChanges(ctx.broker(), &PlanIncrementalAlterConfigs, request, hidden);
+  const std::vector<Altered> accepted = std::move(request.resources);
   request.resources.clear();
   std::map<std::string_view, int> loggers;  // how often each resource is named
-  for (const Altered& resource : asked) {
+  for (const Altered& resource : accepted) {
     if (IsLogger(resource)) {
       ++loggers[resource.resource_name];
     } else {
@@ -83,21 +86,15 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   if (!request.resources.empty()) {
     const ControllerRequest who = FromClient(ctx);
     response = co_await ctx.broker().controller().IncrementalAlterConfigs(who, std::move(request));
+    if (!validate_only) LogBrokerChanges(ctx, asked, response);
   }
-  // In the order of the request; the controller has answered in it, too.
-  std::vector<AlteredResource> answers;
-  answers.reserve(asked.size());
-  auto next = response.responses.begin();
-  for (const Altered& resource : asked) {
-    if (!IsLogger(resource)) {
-      answers.push_back(std::move(*next++));
-      continue;
-    }
+  for (const Altered& resource : accepted) {
+    if (!IsLogger(resource)) continue;
     const bool once = loggers[resource.resource_name] == 1;
-    answers.push_back(AlterLoggers(resource, ctx.broker(), once, validate_only));
+    response.responses.push_back(AlterLoggers(resource, ctx.broker(), once, validate_only));
   }
-  std::ranges::move(hidden.responses, std::back_inserter(answers));
-  response.responses = std::move(answers);
+  std::ranges::move(hidden.responses, std::back_inserter(response.responses));
+  RestoreRequestOrder(asked, response.responses);
   co_return response;
 }
 

@@ -14,6 +14,7 @@
 #include "protocol/messages/metadata.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
+#include "server/testing/captured_log.h"
 #include "server/testing/certificates.h"
 #include "server/testing/fake_quorum.h"
 #include "server/testing/in_process_broker.h"
@@ -44,6 +45,18 @@ class TlsTest : public ::testing::Test {
                          {"ssl.truststore.location", Write("ca.pem", authority_.certificate)}});
     return {.properties = std::move(more)};
   }
+  testing::InProcessOptions OptionsIn(testing::FakeQuorum& quorum) {
+    return Options(
+        {{"process.roles", "broker"},
+         {"node.id", "7"},
+         {"ssl.client.auth", "requested"},
+         {"listeners", "SSL://127.0.0.1:0,PLAINTEXT://127.0.0.1:0"},
+         {"controller.quorum.bootstrap.servers",
+          "127.0.0.1:" + std::to_string(quorum.address().port)},
+         {"broker.heartbeat.interval.ms", "100"},
+         {"controller.listener.names", "CONTROLLER"},
+         {"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,SSL:SSL,PLAINTEXT:PLAINTEXT"}});
+  }
   static Result<MetadataResponse> Ask(TlsClient& client, std::size_t topics = 0) {
     MetadataRequest request;
     request.allow_auto_topic_creation = false;
@@ -56,12 +69,13 @@ class TlsTest : public ::testing::Test {
 
   // REQUIRES: the second listener is in plain text.
   static protocol::IncrementalAlterConfigsResponse::AlterConfigsResourceResponse SetKeyStore(
-      const testing::InProcessBroker& broker, const std::string& location) {
+      const testing::InProcessBroker& broker, const std::string& location,
+      const std::string& node = "1") {
     using Request = protocol::IncrementalAlterConfigsRequest;
     Request request;
     auto& resource = request.resources.emplace_back();
     resource.resource_type = 4;  // broker
-    resource.resource_name = "1";
+    resource.resource_name = node;
     resource.configs.push_back({"listener.name.ssl.ssl.keystore.location", 0, location});
     testing::RawClient admin(broker.port(1));
     return admin.Call<Request, protocol::IncrementalAlterConfigsResponse>(request, 1)
@@ -177,6 +191,21 @@ TEST_F(TlsTest, AKeyStoreThatWasReplacedInAClusterNeedNotStay) {
   EXPECT_EQ(TlsClient(broker.port()).PeerName(), "CN=other");
 }
 
+TEST_F(TlsTest, AReadOnlySettingThatAControllerHasStoredIsIgnored) {
+  testing::FakeQuorum quorum;
+  protocol::ConfigRecord rules;
+  rules.resource_type = 4;  // broker
+  rules.resource_name = "7";
+  rules.name = "listener.name.ssl.ssl.principal.mapping.rules";
+  rules.value = "RULE:^.*$/admin/";
+  quorum.Write({rules});
+  const testing::InProcessBroker broker(OptionsIn(quorum));
+  const testing::CapturedLog log(google::GLOG_INFO);
+  TlsClient client(broker.port(), &broker_key_);
+  ASSERT_TRUE(Ask(client));
+  EXPECT_EQ(log.Count("authenticated user=CN=broker"), 1);
+}
+
 TEST_F(TlsTest, LoginsWorkByTlsAsWell) {
   testing::InProcessBroker broker(
       Options({{"listeners", "SASL_SSL://127.0.0.1:0"},
@@ -196,6 +225,17 @@ TEST_F(TlsTest, LoginsWorkByTlsAsWell) {
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->error_code, 0);
   EXPECT_TRUE(Ask(client));
+}
+
+TEST_F(TlsTest, ABrokerOfAClusterValidatesAKeyStoreBeforeItForwardsTheChange) {
+  testing::FakeQuorum quorum;
+  quorum.Write({protocol::NoOpRecord()});
+  const testing::InProcessBroker broker(OptionsIn(quorum));
+  const std::string missing = (dir_.path() / "missing.pem").string();
+  ASSERT_THAT(SetKeyStore(broker, missing, "7").error_message.value_or(""),
+              HasSubstr("cannot be read"));
+  EXPECT_THAT(SetKeyStore(broker, missing, "8").error_message.value_or(""),
+              HasSubstr("Unexpected broker id"));
 }
 
 }  // namespace

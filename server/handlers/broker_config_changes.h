@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string>
+#include <utility>
+
+#include <boost/asio/awaitable.hpp>
+
+#include "server/dispatch/broker.h"
+#include "server/dispatch/request_context.h"
+#include "server/handlers/audit_log.h"
+#include "server/image/metadata_source.h"
+#include "server/loops/storage_pool.h"
+#include "server/metadata/alter_configs_plan.h"
+
+namespace gneiss::server {
+
+// What AlterConfigs and IncrementalAlterConfigs do besides for resources of the type BROKER.
+
+inline constexpr auto kIsBrokerResource = [](const auto& resource) {
+  return resource.resource_type == static_cast<std::int8_t>(ConfigResourceType::kBroker);
+};
+
+// Moves the invalid ones from `request` to `refused`. As in Kafka the broker validates them before
+// it forwards them: a cluster's controller does not, and cannot read the broker's files. The local
+// controller does both, but reads no files for validate_only.
+template <class Request, class Response, class Planner>
+boost::asio::awaitable<void> TakeInvalidBrokerChanges(Broker& broker, Planner planner,
+                                                      Request& request, Response& refused) {
+  if (!broker.config().quorum && !request.validate_only) co_return;
+  Request changes;
+  std::ranges::copy_if(request.resources, std::back_inserter(changes.resources), kIsBrokerResource);
+  if (changes.resources.empty()) co_return;
+  auto work = [&] {
+    Plan<Response> plan = planner(*broker.metadata().image(),
+                                  {.config = broker.config(), .directory_id = {}}, changes);
+    if (const auto& changed = plan.listeners) {
+      const Status valid = broker.CheckSecurity(changed->listeners, changed->settings);
+      if (!valid) {
+        Refuse(plan.response.responses[changed->answer],
+               {protocol::ErrorCode::kInvalidRequest, valid.error().detail});
+      }
+    }
+    return std::move(plan.response);
+  };
+  Response checked = co_await broker.storage().Run(std::move(work));
+  std::set<std::string> invalid;
+  for (auto& result : checked.responses) {
+    // The other codes are of rules that the controller applies.
+    if (result.error_code != ToWire(protocol::ErrorCode::kInvalidRequest)) continue;
+    invalid.insert(result.resource_name);
+    refused.responses.push_back(std::move(result));
+  }
+  std::erase_if(request.resources, [&invalid](const auto& resource) {
+    return kIsBrokerResource(resource) && invalid.contains(resource.resource_name);
+  });
+}
+
+// Key stores and the users of PLAIN are among these settings, so the values stay out of the log.
+template <class Resources, class Response>
+void LogBrokerChanges(const RequestContext& ctx, const Resources& asked, const Response& response) {
+  for (const auto& result : response.responses) {
+    if (!kIsBrokerResource(result) || result.error_code != 0) continue;
+    std::string names;
+    for (const auto& resource : asked) {
+      if (!kIsBrokerResource(resource) || resource.resource_name != result.resource_name) continue;
+      for (const auto& config : resource.configs) {
+        names += (names.empty() ? "" : ",") + Quotable(config.name);
+      }
+    }
+    const std::string broker = result.resource_name.empty() ? "default" : result.resource_name;
+    LogChange(ctx, "broker configs altered", "broker=" + broker + " names=" + names);
+  }
+}
+
+}  // namespace gneiss::server
