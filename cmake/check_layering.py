@@ -34,7 +34,7 @@ FOLDERS = {
                    "<openssl> <boost/asio>",
     "server/telemetry": "metrics config image",
     "server/metrics": "transactions coordinator fetch replication net partitions counters quota "
-                      "image <boost/asio>",
+                      "authorizer security image <boost/asio>",
     "server/cluster_join": "coordinator/common coordinator/records coordinator/offsets cluster "
                            "peers metadata config image engine/rebind",
     "server/transactions": "transactions/state coordinator/common coordinator/records "

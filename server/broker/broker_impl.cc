@@ -32,6 +32,7 @@
 #include "server/metadata/log_replay.h"
 #include "server/metrics/cluster_metrics.h"
 #include "server/metrics/process_metrics.h"
+#include "server/metrics/security_metrics.h"
 #include "server/replication/replica_set.h"
 
 namespace gneiss::server {
@@ -458,6 +459,13 @@ std::string BrokerImpl::MetricsText() const {
     }
     AddClusterMetrics(*metadata_->image(), config_.node_id, contact, families);
   }
+  TlsByListener tls;
+  for (const auto& listener : listeners()) {
+    if (data_is_open_) listener->RefreshSecurity();  // an idle one has not noticed a renewal
+    tls[listener->config().name] = listener->security().tls;
+  }
+  if (http_security_ != nullptr) tls.try_emplace(kHttpListener, http_security_->tls());
+  AddSecurityMetrics(tls, families);
   std::string text = families.Text();
   if (data_is_open_) text += telemetry_->MetricsText();
   return text;

@@ -10,6 +10,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/process_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/request_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/security_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/storage_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_metrics.cc)
 target_link_libraries(gneiss_server PRIVATE prometheus-cpp::core)

@@ -33,6 +33,13 @@ bool TlsContext::demands_certificate() const {
   return (SSL_CTX_get_verify_mode(ssl_.get()) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0;
 }
 
+std::time_t TlsContext::certificate_expiry() const {
+  const X509* const own = SSL_CTX_get0_certificate(ssl_.get());
+  std::tm time{};
+  return own != nullptr && ASN1_TIME_to_tm(X509_get0_notAfter(own), &time) == 1 ? ::timegm(&time)
+                                                                                : 0;
+}
+
 class TlsContext::Reader {
  public:
   Reader(const ListenerSettings& settings, WatchedFiles& files, ssl_ctx_st* ssl)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <ctime>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,8 @@ class TlsContext {
   bool checks_host() const { return checks_host_; }
   // Nobody gets through without a certificate.
   bool demands_certificate() const;
+  // When the own certificate expires, in seconds since 1970; 0: there is none.
+  std::time_t certificate_expiry() const;
   // The user whom a certificate is for, which was accepted; nullopt: no rule makes one of it.
   std::optional<std::string> UserOf(const std::string& distinguished_name) const {
     return rules_.NameOf(distinguished_name);
