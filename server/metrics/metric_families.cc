@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/metrics/metric_families.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,6 +9,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "protocol/base/utf8.h"
+#include "server/security/hashes.h"
 
 namespace gneiss::server {
 
@@ -16,8 +18,20 @@ namespace {
 
 constexpr std::size_t kLabelBytesMax = 1024;  // group and client ids may have 32767
 
+// A value that is cut or loses control characters ends in a hash, so that series stay distinct.
 std::string LabelText(std::string_view value) {
-  return std::string(Utf8Prefix(ReplaceInvalidUtf8(value, "?"), kLabelBytesMax));
+  constexpr std::string_view kMark = "~sha256:";
+  constexpr std::size_t kHashBytes = 12;
+  const auto is_control = [](unsigned char c) { return (c < ' ' && c != '\n') || c == 0x7f; };
+  std::string text = ReplaceInvalidUtf8(value, "?");
+  if (text.size() <= kLabelBytesMax && std::ranges::none_of(text, is_control) &&
+      !text.contains(kMark)) {
+    return text;
+  }
+  std::ranges::replace_if(text, is_control, '?');
+  const std::string hash =
+      std::string(kMark) + Base64(HashOf(HashKind::kSha256, value).substr(0, kHashBytes));
+  return std::string(Utf8Prefix(text, kLabelBytesMax - hash.size())) + hash;
 }
 
 void Clean(Labels& labels) {

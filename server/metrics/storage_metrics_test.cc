@@ -101,7 +101,9 @@ TEST(MetricFamiliesTest, LabelsAreMadeUtf8AndCut) {
                       "e\"} 1"),
             std::string::npos);
   EXPECT_NE(text.find("{a=\"x?\?(?\"} 2"), std::string::npos);
-  EXPECT_NE(text.find("{a=\"" + std::string(1024, 'y') + "\"} 3"), std::string::npos);
+  const std::size_t cut = text.find(std::string(1000, 'y') + "~sha256:");
+  ASSERT_NE(cut, std::string::npos);
+  EXPECT_EQ(text.substr(cut - 4, 4) + text.substr(cut + 1024, 4), "{a=\"\"} 3");
 }
 
 }  // namespace
