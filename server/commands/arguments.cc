@@ -2,12 +2,15 @@
 #include "server/commands/arguments.h"
 
 #include <algorithm>
+#include <cstring>
+#include <fstream>
 #include <utility>
 
 #include <gflags/gflags.h>
 
 #include "protocol/base/nearest_name.h"
 #include "server/base/text.h"
+#include "server/config/config_schema.h"
 
 namespace gneiss::server {
 namespace {
@@ -29,6 +32,25 @@ Status AddScramUser(std::string_view text, std::vector<ScramUser>& users) {
   if (!user) return Fail(Errc::kInvalidArgument, "--add_scram: " + user.error().detail);
   users.push_back(std::move(*user));
   return {};
+}
+
+// One user on each line. It may be a pipe.
+Status AddScramUsersOf(const std::string& path, std::vector<ScramUser>& users) {
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    const std::string_view text = Trim(line);
+    if (!text.empty() && !text.starts_with('#')) GNEISS_RETURN_IF_ERROR(AddScramUser(text, users));
+  }
+  if (file.eof()) return {};
+  return Fail(Errc::kInvalidArgument, "--add_scram_file=" + path + ": the file cannot be read");
+}
+
+// `word` ends in `assignment`, NAME=VALUE. What is no known setting counts as a secret.
+void HideSecret(char* word, std::string_view assignment) {
+  const std::size_t equals = assignment.find('=');
+  if (equals == assignment.npos || !IsSensitive(BrokerKeyOf(assignment.substr(0, equals)))) return;
+  const std::size_t size = assignment.size() - equals - 1;
+  std::fill_n(word + std::strlen(word) - size, size, '*');
 }
 
 bool FindFlag(const std::string& name, gflags::CommandLineFlagInfo& info) {
@@ -73,6 +95,7 @@ class Sorter {
       const std::string_view text = argv_[at_];
       if (!text.starts_with('-')) {
         sorted_.words.emplace_back(text);
+        HideSecret(argv_[at_], text);  // `gneiss container` takes variables as words
       } else if (argc_ == 2 && (text == "-v" || text == "-V")) {  // -v=1 is glog's
         sorted_.words.emplace_back("version");
       } else {
@@ -92,12 +115,16 @@ class Sorter {
       return {};
     }
     const bool is_user = name == "add_scram" || name == "add-scram";
-    if (is_user || name == "set" || name == "override") {
+    const bool is_file = name == "add_scram_file" || name == "add-scram-file";
+    if (is_user || is_file || name == "set" || name == "override") {
       const bool has_next = !has_value && at_ + 1 < argc_;
       const std::string_view value =
           has_value ? text.substr(name.size() + 1) : (has_next ? argv_[++at_] : "");
-      return is_user ? AddScramUser(value, sorted_.scram_users)
-                     : AddSetting(name, value, sorted_.settings);
+      if (is_file) return AddScramUsersOf(std::string(value), sorted_.scram_users);
+      Status added = is_user ? AddScramUser(value, sorted_.scram_users)
+                             : AddSetting(name, value, sorted_.settings);
+      HideSecret(argv_[at_], value);
+      return added;
     }
     gflags::CommandLineFlagInfo info;
     if (!FindFlag(name, info)) {

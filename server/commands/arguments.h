@@ -23,7 +23,8 @@ struct Arguments {
   std::optional<Error> unknown_flag = std::nullopt;  // which matters if the command is known
 };
 
-// `flag_names`: those that a hint may name. An error is one sentence.
+// `flag_names`: those that a hint may name. An error is one sentence. Secrets are overwritten in
+// `argv`, which every user sees in the process list.
 Result<Arguments> SortArguments(int argc, char** argv,
                                 std::span<const std::string_view> flag_names);
 

@@ -57,6 +57,7 @@ DEFINE_string(set, "", "a setting by Kafka's name, name=value; may be given many
 DEFINE_string(add_scram, "",
               "a user of a new data directory, as kafka-storage takes it: "
               "SCRAM-SHA-256=[name=NAME,password=PASSWORD]; may be given many times");
+DEFINE_string(add_scram_file, "", "a file with one user on each line, as --add_scram takes them");
 
 namespace gneiss::server {
 namespace {
@@ -76,12 +77,13 @@ const std::vector<CommandInfo>& Commands() {
       {"run",
        kRun,
        "[run] [FILE.properties]  start a broker",
-       {"data_dir", "listeners", "config", "set", "add_scram", "http_address", "event_loops",
-        "from", "scratch_dir", "cluster_id", "join", "standalone", "as_kafka", "print_api_table"}},
+       {"data_dir", "listeners", "config", "set", "add_scram", "add_scram_file", "http_address",
+        "event_loops", "from", "scratch_dir", "cluster_id", "join", "standalone", "as_kafka",
+        "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
-       {"set", "add_scram", "http_address", "event_loops"}},
+       {"set", "add_scram", "add_scram_file", "http_address", "event_loops"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker answers",

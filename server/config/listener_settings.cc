@@ -51,7 +51,7 @@ std::string ListenerSettings::OwnName(std::string_view key) const {
 
 std::unexpected<Error> ListenerSettings::Wrong(std::string_view key, std::string_view why) const {
   const std::string name = FindOwn(key) ? OwnName(key) : std::string(key);
-  const bool is_secret = IsSensitive(BrokerKeyOf(name));
+  const bool is_secret = IsSensitive(BrokerKeyOf(name)) || Text(key).contains("PRIVATE KEY");
   return Fail(Errc::kInvalidArgument,
               name + (is_secret ? "" : "=" + std::string(Text(key))) + ": " + std::string(why));
 }

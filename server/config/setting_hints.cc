@@ -63,6 +63,15 @@ bool IsKnown(std::string_view name) {
          name.starts_with("config.providers.");
 }
 
+// The further lines of a key or a password that lack their backslashes are read as names, too.
+bool LooksLikeSetting(std::string_view name, std::string_view value) {
+  if (name.find_first_of("\"';+/") != name.npos) return false;
+  const bool has_value = !Trim(value).empty() && !value.starts_with('=');  // Base64 ends in "=="
+  const bool is_lower_case = name == LowerCase(name);
+  if (!has_value) return is_lower_case && name.contains('.');
+  return is_lower_case || name.find_first_of("._") != name.npos;
+}
+
 bool IsFormer(std::string_view name) {
   return name.starts_with("zookeeper.") || IsAmong(kFormerKeys, name);
 }
@@ -165,6 +174,7 @@ std::vector<std::string> SettingHints(const ConfigMap& settings) {
   std::vector<std::string> hints;
   std::vector<std::string_view> former;
   std::string unknown;
+  int unnamed = 0;
   for (const auto& [name, value] : settings) {
     if (IsFormer(name)) {
       former.push_back(name);
@@ -172,9 +182,16 @@ std::vector<std::string> SettingHints(const ConfigMap& settings) {
       AddHintAbout(name, Trim(value), hints);
     } else if (const std::string instead = InsteadOf(name); !instead.empty()) {
       hints.push_back("unknown setting " + Quotable(name) + instead);
+    } else if (!LooksLikeSetting(name, value)) {
+      ++unnamed;
     } else {
       unknown += (unknown.empty() ? "" : ", ") + Quotable(name);
     }
+  }
+  if (unnamed > 0) {
+    hints.push_back("lines that are no settings: " + std::to_string(unnamed) +
+                    " (not shown, they may be secret); a value of several lines needs a backslash "
+                    "at the end of each");
   }
   // Files of Confluent's and of plugins have dozens.
   if (!unknown.empty()) hints.push_back("unknown settings, which have no effect: " + unknown);

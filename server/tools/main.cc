@@ -107,6 +107,18 @@ int MakeLinks(const std::filesystem::path& dir) {
   return 0;
 }
 
+// Every user sees `argv` in the process list, and a console consumer may run for days.
+void HideSecrets(int argc, char** argv) {
+  for (int i = 1; i < argc; ++i) {
+    const std::string word = Lower(argv[i]);
+    for (const char* const mark :
+         {"password", "secret", "jaas.config", "keystore.key", "key.pem"}) {
+      const std::size_t equals = word.find('=', word.find(mark));
+      if (equals != word.npos) std::fill(argv[i] + equals + 1, argv[i] + word.size(), '*');
+    }
+  }
+}
+
 int Main(int argc, char** argv) {
   std::ios::sync_with_stdio(false);
   std::signal(SIGPIPE, SIG_IGN);
@@ -123,7 +135,9 @@ int Main(int argc, char** argv) {
         << "\n       gneiss-tools --make-links DIR makes kafka-topics.sh and the others there\n";
     return 1;
   }
-  const int code = Run(*tool, Arguments(argv + first, argv + argc));
+  const Arguments arguments(argv + first, argv + argc);
+  HideSecrets(argc, argv);
+  const int code = Run(*tool, arguments);
   std::cout.flush();
   return code;
 }
