@@ -16,6 +16,7 @@
 #include "engine/files/current_file.h"
 #include "engine/rocks/rocks_logger.h"
 #include "engine/rocks/rocks_options.h"
+#include "protocol/base/private_directory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -89,8 +90,8 @@ Result<std::shared_ptr<Database>> Database::Open(
   options.listeners.push_back(std::make_shared<MergeFailures>());
   options.listeners.push_back(std::make_shared<RecoveryListener>(database->file_system_));
 
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
+  // The data directory may be a volume that is open to all.
+  const std::error_code error = CreatePrivateDirectory(path, 0750);
   if (error) return Fail(Errc::kStorage, "create " + path.string() + ": " + error.message());
   GNEISS_RETURN_IF_ERROR(
       FromRocks(RestoreCurrent(path, *base), "write CURRENT of " + path.string()));

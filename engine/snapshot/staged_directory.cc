@@ -2,7 +2,9 @@
 #include "engine/snapshot/staged_directory.h"
 
 #include <glog/logging.h>
+#include <sys/stat.h>
 
+#include <cerrno>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -88,7 +90,8 @@ Result<std::unique_ptr<StagedDirectory>> StagedDirectory::Create(const fs::path&
   staging += kStagingSuffix;
   GNEISS_RETURN_IF_ERROR(RemoveLeftover(staging));
   std::error_code error;
-  fs::create_directory(staging, error);
+  // It will hold all records and passwords. One that somebody else has just made will not do.
+  if (::mkdir(staging.c_str(), 0700) != 0) error.assign(errno, std::generic_category());
   if (error) return Fail(Errc::kStorage, "create " + staging.string() + ": " + error.message());
   GNEISS_FAULT_POINT("snapshot.staged");
   std::unique_ptr<StagedDirectory> staged(

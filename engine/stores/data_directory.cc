@@ -16,6 +16,7 @@
 #include "engine/files/current_file.h"
 #include "engine/format/format.h"
 #include "engine/stores/small_files.h"
+#include "protocol/base/private_directory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -25,8 +26,7 @@ std::string Reason(int error) { return std::generic_category().message(error); }
 }  // namespace
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::Claim(const std::filesystem::path& path) {
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
+  const std::error_code error = CreatePrivateDirectory(path);
   if (error) {
     return Fail(Errc::kStorage, "The data directory " + path.string() +
                                     " cannot be created: " + error.message() + ".");

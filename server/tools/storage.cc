@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/private_directory.h"
 #include "protocol/base/uuid.h"
 #include "server/security/first_users.h"
 #include "server/security/scram_user.h"
@@ -93,9 +94,10 @@ void KeepUsers(const std::vector<std::string>& credentials,
   }
   if (dirs.empty()) throw IllegalArgument("add-scram: the settings have no log.dirs to keep users");
   const std::filesystem::path path = *dirs.begin() / server::kFirstUsersFile;
-  std::error_code error;
-  std::filesystem::create_directories(*dirs.begin(), error);
+  std::error_code error = CreatePrivateDirectory(*dirs.begin());
+  const mode_t usual = ::umask(0077);  // who has opened the file can read it after a chmod, too
   std::ofstream file(path, std::ios::trunc);
+  ::umask(usual);
   using enum std::filesystem::perms;
   std::filesystem::permissions(path, owner_read | owner_write, error);
   file << server::FirstUsersText(users);
