@@ -10,13 +10,14 @@ RUN packaging/install_deps.sh build
 COPY . .
 RUN make build && strip build/bin/* && packaging/library_packages.sh build/bin/* >build/packages
 
-# What the image has of Debian: the programs' libraries, a shell and its everyday commands, and nc,
-# which health checks call. What only a package manager and a login need goes. The user has the name
+# What the image has of Debian: the programs' libraries, a shell and its everyday commands, the
+# public certificate authorities, and nc, which health checks call.
+# What only a package manager and a login need goes. The user has the name
 # of that of other images as well, for files that are built on them.
 FROM debian:${DEBIAN}-slim AS debian
 COPY --from=build /src/build/packages /tmp/packages
 RUN apt-get update \
- && apt-get install -y --no-install-recommends netcat-openbsd $(cat /tmp/packages) \
+ && apt-get install -y --no-install-recommends ca-certificates netcat-openbsd $(cat /tmp/packages) \
  && useradd --uid 10001 --no-create-home --home-dir /var/lib/gneiss gneiss \
  && groupadd --non-unique --gid "$(id -g gneiss)" appuser \
  && useradd --non-unique --uid 10001 --gid appuser --no-create-home \

@@ -36,7 +36,7 @@ set(CPACK_PROJECT_CONFIG_FILE "${PROJECT_SOURCE_DIR}/cmake/GneissPackageParts.cm
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS passwd)
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, passwd")
 # They have programs of the same names.
 set(CPACK_DEBIAN_PACKAGE_CONFLICTS "confluent-kafka, confluent-server")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA

@@ -17,6 +17,7 @@ for file in usr/bin/gneiss usr/bin/gneiss-ldb usr/share/man/man1/gneiss.1 \
 done
 [ "$("$made/deb/usr/bin/kafka-storage.sh" random-uuid | wc -c)" = 23 ]
 grep -q '^Depends:.*librocksdb' "$made/control/control" || { echo "the .deb needs no RocksDB"; exit 1; }
+grep -q '^Depends:.*ca-certificates' "$made/control/control" || { echo "the .deb trusts no CA"; exit 1; }
 grep -qx /etc/gneiss/server.properties "$made/control/conffiles"
 for line in StateDirectoryMode=0750 UMask=0027; do
   grep -qx $line "$made/deb/lib/systemd/system/gneiss.service" || { echo "the unit lacks $line"; exit 1; }

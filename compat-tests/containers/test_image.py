@@ -41,6 +41,7 @@ class ImageTest(ExchangeCase):
         container = self.start()
         self.assertNotEqual(self.run_in(container, "id", "-u").strip(), "0")
         self.run_in(container, "gneiss", "health")
+        self.run_in(container, "test", "-s", "/usr/lib/ssl/certs/ca-certificates.crt")
         there = "--bootstrap-server localhost:9092 --topic hello"
         self.run_in(container, "sh", "-c", f"echo hello | kafka-console-producer {there}")
         read = self.run_in(
