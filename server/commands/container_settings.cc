@@ -19,6 +19,7 @@
 #include "server/config/config_schema.h"
 #include "server/config/properties_file.h"
 #include "server/security/first_users.h"
+#include "server/security/jaas_config.h"
 
 namespace gneiss::server {
 namespace {
@@ -113,11 +114,8 @@ std::string ListenersFor(const ConfigMap& settings) {
 void AddJaasFile(const ConfigMap& variables, ConfigMap& settings) {
   const auto options = variables.find("KAFKA_OPTS");
   if (options == variables.end()) return;
-  const std::string property = "-D" + std::string(kJaasFileKey) + "=";
-  std::istringstream words(options->second);  // on lines of their own in some compose files
-  for (std::string option; words >> option;) {
-    if (option.starts_with(property)) settings[kJaasFileKey] = option.substr(property.size());
-  }
+  const std::string path = JaasFileIn(options->second);
+  if (!path.empty()) settings[kJaasFileKey] = path;
 }
 
 bool IsBitnami(const ConfigMap& variables) {

@@ -2,9 +2,11 @@
 #include "server/security/jaas_config.h"
 
 #include <cstddef>
+#include <sstream>
 #include <utility>
 
 #include "server/base/text.h"
+#include "server/config/config_schema.h"
 
 // Java reads these texts with its StreamTokenizer, whose rules this follows: words, quoted strings
 // with backslashes, comments of C++ and of C. It is more lenient in one point: a password of digits
@@ -168,6 +170,16 @@ Result<std::map<std::string, std::vector<JaasEntry>>> ParseJaasFile(std::string_
     GNEISS_RETURN_IF_ERROR(in.Next());
   }
   return sections;
+}
+
+std::string JaasFileIn(const std::string& java_options) {
+  const std::string property = "-D" + std::string(kJaasFileKey) + "=";
+  std::istringstream words(java_options);  // on lines of their own in some compose files
+  std::string path;
+  for (std::string option; words >> option;) {
+    if (option.starts_with(property)) path = option.substr(property.size());
+  }
+  return path;
 }
 
 }  // namespace gneiss::server

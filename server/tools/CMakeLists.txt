@@ -4,17 +4,19 @@
 
 gneiss_library(gneiss_kafka_tools
   SOURCES
-    acl_calls.cc acls.cc broker_api_versions.cc client_settings.cc cluster.cc cluster_calls.cc
+    acl_calls.cc acls.cc broker_api_versions.cc client_security.cc client_settings.cc
+    cluster.cc cluster_calls.cc
     cluster_tool.cc config_calls.cc configs.cc configs_options.cc configs_quotas.cc
     console_consumer.cc console_producer.cc console_source.cc consumer_groups.cc
     consumer_groups_describe.cc consumer_groups_offsets.cc coordinators.cc delete_records.cc
     failure.cc feature_levels.cc features.cc files.cc get_offsets.cc group_calls.cc groups.cc
-    input_lines.cc kafka_apis.cc key_stores.cc line_reader.cc log_dirs.cc metadata_quorum.cc
+    input_lines.cc kafka_apis.cc line_reader.cc log_dirs.cc metadata_quorum.cc
     name_filter.cc offsets_file.cc options.cc rdkafka_client.cc record_printer.cc sasl.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc tls.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
     # Compiled once more, since the broker's library would bring the store along.
     ../base/text.cc ../config/properties_file.cc ../coordinator/protocol/topic_pattern.cc
+    ../base/security_protocol.cc ../config/config_providers.cc ../security/jaas_config.cc
     ../net/blocking_client.cc ../net/secure_client.cc
     ../security/first_users.cc ../security/hashes.cc ../security/java_key_store.cc
     ../security/key_store.cc ../security/scram.cc ../security/scram_user.cc

@@ -13,9 +13,4 @@ namespace gneiss::tools {
 // read.
 Settings ForRdKafka(const Settings& java_settings, std::vector<std::string>& unused);
 
-// The text in quotes behind `name=` in a sasl.jaas.config; empty if there is none.
-std::string JaasOption(const std::string& jaas_config, const std::string& name);
-// Whether it names a delegation token instead of a user.
-bool IsOfToken(const std::string& jaas_config);
-
 }  // namespace gneiss::tools

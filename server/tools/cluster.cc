@@ -5,6 +5,7 @@
 
 #include "protocol/messages/api_versions.h"
 #include "server/config/properties_file.h"
+#include "server/tools/client_security.h"
 #include "server/tools/options.h"
 #include "server/tools/sasl.h"
 #include "server/tools/text.h"
@@ -99,13 +100,8 @@ Settings ReadSettings(const std::optional<std::string>& path) {
   return std::move(*settings);
 }
 
-Settings Trimmed(Settings settings) {
-  for (auto& [name, value] : settings) value = std::string(Trim(value));
-  return settings;
-}
-
-Cluster::Cluster(const std::string& bootstrap_servers, Settings settings)
-    : settings_(Trimmed(std::move(settings))),
+Cluster::Cluster(const std::string& bootstrap_servers, const Settings& settings)
+    : settings_(ResolveClientSettings(settings)),
       bootstrap_(ParseServers(bootstrap_servers)),
       call_time_(TimeSetting(settings_, "default.api.timeout.ms", kCallTime)),
       request_time_(TimeSetting(settings_, "request.timeout.ms", kRequestTime)) {}
@@ -130,6 +126,7 @@ void Cluster::WaitOrGiveUp(Patience& patience, const Error& error, std::string_v
 }
 
 Result<Cluster::Connection> Cluster::ConnectTo(const std::string& host, std::int32_t port) {
+  const server::SecurityProtocol security = ProtocolOf(settings_);
   const std::string address = host + ":" + std::to_string(port);
   Result<server::BlockingClient> client =
       server::BlockingClient::Connect(host, static_cast<std::uint16_t>(port), request_time_);
@@ -137,8 +134,7 @@ Result<Cluster::Connection> Cluster::ConnectTo(const std::string& host, std::int
     return Fail(client.error().code,
                 "Connection to " + address + " could not be established: " + client.error().detail);
   }
-  const std::string security = Upper(SettingOr(settings_, "security.protocol", "PLAINTEXT"));
-  if (security == "SSL" || security == "SASL_SSL") BeginTls(*client, host, settings_);
+  if (UsesTls(security)) BeginTls(*client, host, settings_);
   client->set_client_id(SettingOr(settings_, "client.id", "adminclient-1"));
   // Version 0 is served by all, and has what is needed here.
   auto versions = client->Call<ApiVersionsRequest, ApiVersionsResponse>({}, 0);
@@ -146,7 +142,7 @@ Result<Cluster::Connection> Cluster::ConnectTo(const std::string& host, std::int
     return Fail(versions.error().code, address + ": " + versions.error().detail);
   }
   Check(versions->error_code);
-  if (security.starts_with("SASL_")) GNEISS_RETURN_IF_ERROR(LogIn(*client, settings_));
+  if (UsesSasl(security)) GNEISS_RETURN_IF_ERROR(LogIn(*client, settings_));
   Connection connection{std::move(*client), {}};
   for (const ApiVersionsResponse::ApiVersion& api : versions->api_keys) {
     connection.versions.push_back({api.api_key, api.min_version, api.max_version});

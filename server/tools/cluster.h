@@ -40,7 +40,7 @@ class Cluster {
   static constexpr std::int32_t kAny = -1;
 
   // `settings` may be those of a --command-config.
-  Cluster(const std::string& bootstrap_servers, Settings settings);
+  Cluster(const std::string& bootstrap_servers, const Settings& settings);
 
   // One request and its answer. `node` is a broker's id, or kAny for the bootstrap broker, which
   // passes on what is the controller's work. The answer may still have error codes in it.
@@ -153,8 +153,5 @@ std::vector<std::pair<std::string, std::int32_t>> ParseServers(std::string_view 
 
 // The settings of a --command-config file; none for no file.
 Settings ReadSettings(const std::optional<std::string>& path);
-
-// Without blanks around values, as Java's clients read their settings.
-Settings Trimmed(Settings settings);
 
 }  // namespace gneiss::tools

@@ -6,11 +6,27 @@
 #include <string_view>
 #include <vector>
 
+#include <sys/mman.h>
+#include <unistd.h>
+
 #include "server/tools/client_settings.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {
 namespace {
+
+// Older releases of librdkafka send the issuers of a certificate only if it comes from a file. This
+// one is in memory, and lives as long as the process.
+void MoveChainToFile(Settings& settings) {
+  const auto chain = settings.extract("ssl.certificate.pem");
+  if (chain.empty()) return;
+  const std::string& text = chain.mapped();
+  const int file = ::memfd_create("certificates", MFD_CLOEXEC);
+  if (file < 0 || ::write(file, text.data(), text.size()) != std::ssize(text)) {
+    throw Failure("java.io.IOException", "no file for the certificate chain");
+  }
+  settings["ssl.certificate.location"] = "/proc/self/fd/" + std::to_string(file);
+}
 
 void OnLog(const rd_kafka_t*, int, const char*, const char* text) {
   Log(LogLevel::kWarn, text, "org.apache.kafka.clients.NetworkClient");
@@ -19,6 +35,9 @@ void OnLog(const rd_kafka_t*, int, const char*, const char* text) {
 }  // namespace
 
 RdKafka MakeClient(rd_kafka_type_t type, const Settings& java_settings, const ClientHooks& hooks) {
+  std::vector<std::string> unused;
+  Settings settings = ForRdKafka(java_settings, unused);
+  MoveChainToFile(settings);
   constexpr std::size_t kErrorBytes = 512;
   std::array<char, kErrorBytes> error{};
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
@@ -26,8 +45,7 @@ RdKafka MakeClient(rd_kafka_type_t type, const Settings& java_settings, const Cl
     rd_kafka_conf_destroy(conf);
     throw Failure("org.apache.kafka.common.config.ConfigException", error.data());
   };
-  std::vector<std::string> unused;
-  for (const auto& [name, value] : ForRdKafka(java_settings, unused)) {
+  for (const auto& [name, value] : settings) {
     const rd_kafka_conf_res_t result =
         rd_kafka_conf_set(conf, name.c_str(), value.c_str(), error.data(), error.size());
     if (result == RD_KAFKA_CONF_UNKNOWN) unused.push_back(name);

@@ -156,7 +156,8 @@ TEST(ClientSettingsTest, KeyStoresOfAJvmBecomeTexts) {
   const std::string path = ::testing::TempDir() + "gneiss_tools_test.jks";
   std::ofstream(path, std::ios::binary) << server::FromBase64(kJks).value();
   std::vector<std::string> unused;
-  const Settings java = {{"ssl.truststore.location", path + " "},
+  const Settings java = {{"security.protocol", "SSL"},
+                         {"ssl.truststore.location", path + " "},
                          {"ssl.truststore.password", "secret "},
                          {"ssl.keystore.location", path},
                          {"ssl.keystore.password", "secret"}};
@@ -177,16 +178,22 @@ TEST(ClientSettingsTest, PropertiesOfJavaClientsAreTranslated) {
       ForRdKafka({{"sasl.jaas.config",
                    "org.apache.PlainLoginModule required username=\"a\" password=\"b c\";"},
                   {"buffer.memory", "2048"},
+                  {"security.protocol", "SASL_PLAINTEXT"},
                   {"ssl.truststore.type", "PEM"},
                   {"ssl.truststore.location", "/ca.pem"},
                   {"interceptor.classes", "x"}},
                  unused);
   EXPECT_THAT(settings,
               ElementsAre(Pair("queue.buffering.max.kbytes", "2"), Pair("sasl.password", "b c"),
-                          Pair("sasl.username", "a"), Pair("ssl.ca.location", "/ca.pem")));
+                          Pair("sasl.username", "a"), Pair("security.protocol", "SASL_PLAINTEXT")));
   EXPECT_THAT(unused, ElementsAre("interceptor.classes"));
-  EXPECT_THROW(ForRdKafka({{"ssl.truststore.location", "/absent.jks"}}, unused), Failure);
-  EXPECT_THROW(ForRdKafka({{"sasl.jaas.config", "Scram required tokenauth=\"true\";"}}, unused),
+  EXPECT_THROW(
+      ForRdKafka({{"security.protocol", "SASL_SSL"}, {"ssl.truststore.location", "/absent.jks"}},
+                 unused),
+      Failure);
+  EXPECT_THROW(ForRdKafka({{"security.protocol", "SASL_SSL"},
+                           {"sasl.jaas.config", "Scram required tokenauth=\"true\";"}},
+                          unused),
                Failure);
 }
 

@@ -3,14 +3,13 @@
 
 #include <array>
 #include <memory>
-#include <vector>
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
 #include "server/net/secure_client.h"
-#include "server/tools/client_settings.h"
+#include "server/tools/client_security.h"
 #include "server/tools/failure.h"
 #include "server/tools/properties.h"
 
@@ -95,15 +94,16 @@ void AddIdentity(SSL_CTX* context, const Settings& settings) {
 }  // namespace
 
 void BeginTls(server::BlockingClient& client, const std::string& host, const Settings& settings) {
-  std::vector<std::string> unused;
-  const Settings tls = ForRdKafka(settings, unused);  // which also has files and texts in order
+  Settings tls = settings;  // which may also name files as librdkafka does
+  tls.merge(StoresOf(settings));
   const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
   Require(context != nullptr, "TLS");
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   AddTrust(context.get(), tls);
   AddIdentity(context.get(), tls);
-  const bool checks_host = ValueOf(tls, "ssl.endpoint.identification.algorithm") != "none";
+  const std::string check = ValueOf(tls, "ssl.endpoint.identification.algorithm", "https");
+  const bool checks_host = !check.empty() && check != "none";
   const Status begun = server::BeginTls(
       client, context, host, checks_host ? server::HostCheck::kYes : server::HostCheck::kNo);
   if (begun) return;
