@@ -51,12 +51,13 @@ std::optional<AclOperation> ParseOperation(std::string_view name) {
 }
 
 std::string AclResource::ToString() const {
-  return "ResourcePattern(resourceType=" + std::string(TypeName(type)) + ", name=" + name +
+  return "ResourcePattern(resourceType=" + std::string(TypeName(type)) +
+         ", name=" + ForTerminal(name) +
          ", patternType=" + std::string(server::AclName(server::kAclPatternNames, pattern)) + ")";
 }
 
 std::string AclEntry::ToString() const {
-  return "(principal=" + principal + ", host=" + host +
+  return "(principal=" + ForTerminal(principal) + ", host=" + host +
          ", operation=" + std::string(OperationName(operation)) +
          ", permissionType=" + (permission == AclPermission::kAllow ? "ALLOW" : "DENY") + ")";
 }

@@ -72,8 +72,8 @@ void DescribeOne(Cluster& cluster, const Entities& entities, const Kind& kind,
   if (name.empty()) {
     std::cout << "Default configs for " << kind.type << " in the cluster are:\n";
   } else {
-    std::cout << (all ? "All" : "Dynamic") << " configs for " << entities.Singular() << " " << name
-              << " are:\n";
+    std::cout << (all ? "All" : "Dynamic") << " configs for " << entities.Singular() << " "
+              << ForTerminal(name) << " are:\n";
   }
   const ConfigSource changed = name.empty() && kind.kind == ConfigKind::kBroker
                                    ? ConfigSource::kDefaultBroker

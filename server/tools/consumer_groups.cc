@@ -179,7 +179,7 @@ void PrintGroups(Cluster& cluster, const Options& options) {
   const std::set<std::string> states = ReadFilter(options, "state", kStates);
   std::vector<Group> groups = ConsumerGroupsOf(cluster);
   if (!with_type && !with_state) {
-    for (const Group& group : groups) std::cout << group.id << "\n";
+    for (const Group& group : groups) std::cout << ForTerminal(group.id) << "\n";
     return;
   }
   std::size_t width = 15;
@@ -208,17 +208,18 @@ void DeleteChosenGroups(Cluster& cluster, const Options& options) {
     }
   }
   if (failed.empty()) {
-    std::cout << "Deletion of requested consumer groups (" << Join(deleted, ", ")
+    std::cout << "Deletion of requested consumer groups (" << Join(deleted, ", ", ForTerminal)
               << ") was successful.\n";
     return;
   }
   PrintGroupError("Deletion of some consumer groups failed:");
   for (const auto& [group, reason] : failed) {
-    std::cout << "* Group '" << group << "' could not be deleted due to: " << reason << "\n";
+    std::cout << "* Group '" << ForTerminal(group) << "' could not be deleted due to: " << reason
+              << "\n";
   }
   if (!deleted.empty()) {
-    std::cout << "\nThese consumer groups were deleted successfully: " << Join(deleted, ", ")
-              << "\n";
+    std::cout << "\nThese consumer groups were deleted successfully: "
+              << Join(deleted, ", ", ForTerminal) << "\n";
   }
 }
 
@@ -254,7 +255,9 @@ std::vector<std::string> ChosenGroups(Cluster& cluster, const Options& options) 
   return ids;
 }
 
-void PrintGroupError(std::string_view message) { std::cout << "\nError: " << message << "\n"; }
+void PrintGroupError(std::string_view message) {
+  std::cout << "\nError: " << ForTerminal(message) << "\n";
+}
 
 int RunConsumerGroups(const Arguments& arguments) {
   const Options options(kConsumerGroupsOptions, arguments, Options::OnMistake::kThrow);

@@ -30,9 +30,9 @@ bool PrintState(const GroupDescription& group, std::size_t rows) {
   }
   std::cout.flush();
   if (group.state == "Empty") {
-    std::cerr << "\nConsumer group '" << group.id << "' has no active members.\n";
+    std::cerr << "\nConsumer group '" << ForTerminal(group.id) << "' has no active members.\n";
   } else if (group.state != "Stable") {
-    std::cerr << "\nWarning: Consumer group '" << group.id << "' is rebalancing.\n";
+    std::cerr << "\nWarning: Consumer group '" << ForTerminal(group.id) << "' is rebalancing.\n";
   }
   return rows > 0;
 }
@@ -123,7 +123,8 @@ void DescribeOffsets(Cluster& cluster, const GroupDescription& group, bool verbo
               << Padded(id, group_width) << " " << Padded(topic, topic_width) << " "
               << Padded(partition, 10) << " " << (verbose ? Padded(epoch, 15) + " " : "")
               << Padded(offset, 15) << " " << Padded(end, 15) << " " << Padded(lag, 15) << " "
-              << Padded(member, member_width) << " " << Padded(host, host_width) << " " << client;
+              << Padded(member, member_width) << " " << Padded(host, host_width) << " "
+              << ForTerminal(client);
   };
   print("GROUP", "TOPIC", "PARTITION", "LEADER-EPOCH", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG",
         "CONSUMER-ID", "HOST", "CLIENT-ID");

@@ -9,6 +9,10 @@
 #include <ctime>
 #include <iostream>
 
+#include <unistd.h>
+
+#include "protocol/base/utf8.h"
+
 namespace gneiss::tools {
 
 const std::string_view kVersionText = "4.4.0 (Gneiss " GNEISS_VERSION ")";
@@ -54,8 +58,13 @@ std::string Join(const std::vector<std::int32_t>& items, std::string_view separa
   return Join(items, separator, [](std::int32_t item) { return std::to_string(item); });
 }
 
+std::string ForTerminal(std::string_view text) {
+  static const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
+  return is_terminal ? PrintableText(text) : std::string(text);
+}
+
 std::string Padded(std::string_view text, std::size_t width) {
-  std::string out(text);
+  std::string out = ForTerminal(text);
   if (out.size() < width) out.resize(width, ' ');
   return out;
 }

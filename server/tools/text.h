@@ -34,7 +34,11 @@ std::string Join(const Items& items, std::string_view separator, Text text) {
 std::string Join(const std::vector<std::string>& items, std::string_view separator);
 std::string Join(const std::vector<std::int32_t>& items, std::string_view separator);
 
-// printf's %-Ns.
+// A name that some client has chosen. For a terminal its line ends and escape codes are spelled
+// out; scripts get it as it is.
+std::string ForTerminal(std::string_view text);
+
+// printf's %-Ns, of ForTerminal(text).
 std::string Padded(std::string_view text, std::size_t width);
 
 // Double.toString(): "1000.0", "1.0E7".
