@@ -41,6 +41,8 @@ compat_suite(crash 20 PART short ENVIRONMENT COMPAT_KILLS=8)
 compat_suite(cluster 40 PART fast_failover ARGUMENTS test_fast_failover)
 compat_suite(released 60)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
+compat_suite(security 30 PART requests ARGUMENTS
+  test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files)
 
 compat_suite(java 120 LONG PART older ARGUMENTS 2.8.2 3.9.1)
 compat_suite(console-tools 100 LONG PART kafka ENVIRONMENT COMPAT_TOOLS=kafka)

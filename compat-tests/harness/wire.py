@@ -12,6 +12,7 @@ import base64
 import functools
 import pathlib
 import socket
+import ssl
 import struct
 import sys
 from collections.abc import Mapping, Sequence
@@ -78,6 +79,9 @@ class WireClient:
         self._socket = socket.create_connection((host.strip("[]"), int(port)), answer_seconds)
         self._client_id = client_id.encode()
         self._correlation_id = 0
+
+    def start_tls(self, context: ssl.SSLContext) -> None:
+        self._socket = context.wrap_socket(self._socket)
 
     def call(self, api: str, version: int, **fields: Value) -> Fields:
         self.send(api, version, fields)

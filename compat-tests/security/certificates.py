@@ -3,26 +3,43 @@
 
 import base64
 import json
+import os
 import pathlib
 import subprocess
 
 PASSWORD = "store-secret"
 
 
-def openssl(*arguments: str) -> None:
-    subprocess.run(["openssl", *arguments], check=True, capture_output=True)
+def openssl(*arguments: str, data: bytes = b"") -> bytes:
+    return subprocess.run(
+        ["openssl", *arguments], input=data, check=True, capture_output=True
+    ).stdout
+
+
+def keytool(command: str, store: pathlib.Path, *arguments: str) -> None:
+    common = ["-keystore", str(store), "-storepass", PASSWORD, "-noprompt"]
+    environment = os.environ | {"LC_ALL": "C.UTF-8"}
+    subprocess.run(
+        ["keytool", command, *common, *arguments], env=environment, check=True, capture_output=True
+    )
 
 
 class Authority:
     """`ca.pem`, and NAME.pem with key and certificate for each NAME that was asked for."""
 
-    def __init__(self, folder: pathlib.Path, name: str = "ca") -> None:
+    def __init__(
+        self, folder: pathlib.Path, name: str = "ca", parent: "Authority | None" = None
+    ) -> None:
         self.folder = folder
         self.name = name
         self.certificate = folder / f"{name}.pem"
+        signer = (
+            ["-CA", parent.certificate, "-CAkey", folder / f"{parent.name}.key"] if parent else []
+        )
         openssl(
             "req",
             "-x509",
+            *map(str, signer),
             "-newkey",
             "ec",
             "-pkeyopt",
@@ -138,7 +155,7 @@ class TokenIssuer:
             capture_output=True,
             text=True,
         ).stdout
-        modulus = _base64url(bytes.fromhex(shown.strip().partition("=")[2]))
+        modulus = base64url(bytes.fromhex(shown.strip().partition("=")[2]))
         self.keys = folder / "keys.json"
         self.keys.write_text(
             json.dumps({"keys": [{"kty": "RSA", "kid": "one", "e": "AQAB", "n": modulus}]})
@@ -146,15 +163,15 @@ class TokenIssuer:
 
     def token(self, **claims: object) -> str:
         parts = [{"alg": "RS256", "kid": "one"}, claims]
-        text = ".".join(_base64url(json.dumps(part).encode()) for part in parts)
+        text = ".".join(base64url(json.dumps(part).encode()) for part in parts)
         signed = subprocess.run(
             ["openssl", "dgst", "-sha256", "-sign", str(self._key)],
             input=text.encode(),
             check=True,
             capture_output=True,
         )
-        return f"{text}.{_base64url(signed.stdout)}"
+        return f"{text}.{base64url(signed.stdout)}"
 
 
-def _base64url(data: bytes) -> str:
+def base64url(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()

@@ -11,6 +11,10 @@ cd "$here"
 if [ $# -eq 0 ]; then
   set -- test_clients
   # The others have flags of Gneiss.
-  case $COMPAT_BROKER in *run_kafka.py*) ;; *) set -- "$@" test_security test_page ;; esac
+  case $COMPAT_BROKER in
+    *run_kafka.py*) ;;
+    *) set -- "$@" test_security test_page \
+      test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files ;;
+  esac
 fi
 exec "$python" -m harness.unit "$@"
