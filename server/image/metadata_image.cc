@@ -48,9 +48,9 @@ std::shared_ptr<const TopicImage> MetadataImage::FindTopic(const Uuid& id) const
 }
 
 const ConfigMap& MetadataImage::Configs(ConfigResourceType type, const std::string& name) const {
-  static const ConfigMap kNone;
+  static const ConfigMap kNoConfigs;
   const auto found = configs_->find(ConfigResource(type, name));
-  return found == configs_->end() ? kNone : found->second;
+  return found == configs_->end() ? kNoConfigs : found->second;
 }
 
 std::optional<DelegationToken> MetadataImage::FindDelegationToken(const std::string& id) const {
