@@ -115,3 +115,9 @@ class SaslTest(SecurityCase):
         }.items():
             with self.subTest(name), self.assertRaisesRegex(RuntimeError, name):
                 self.start({name: value})
+
+    def test_only_a_new_listener_takes_read_only_settings(self) -> None:
+        self.start({})
+        for listener, code in (("new", 0), ("sasl_plaintext", INVALID_REQUEST)):
+            name = f"listener.name.{listener}.connections.max.reauth.ms"
+            self.assertEqual(self.alter(self.authenticate("admin"), name, 1000), code)

@@ -177,7 +177,7 @@ ConfigMap BrokerImpl::SettingsWith(const MetadataImage& image, const ConfigMap& 
   for (const ConfigMap* changes : {&image.Configs(ConfigResourceType::kBroker, ""), &own}) {
     for (const auto& [name, value] : *changes) {
       // A controller stores what a broker would have refused.
-      if (IsReadOnlySecurityKey(name)) {
+      if (IsFileOnlySecurityKey(name)) {
         LOG_EVERY_T(WARNING, 60)
             << "ignoring a dynamic config that only the broker's file may set name=" << name;
       } else {

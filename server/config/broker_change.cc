@@ -15,6 +15,7 @@
 #include "server/config/broker_rules.h"
 #include "server/config/config_schema.h"
 #include "server/config/group_config.h"
+#include "server/config/listener_settings.h"
 #include "server/config/log_dirs.h"
 #include "server/config/security_keys.h"
 
@@ -132,7 +133,7 @@ ConfigResult<void> CheckOne(const ChangedResource& resource, std::string_view na
                             std::string_view value, const BrokerConfig& broker) {
   const ConfigKey key = BrokerKeyOf(name);
   const bool is_known = FindBrokerKey(name) != nullptr;
-  if (IsInternalBrokerKey(name) || (is_known && !key.dynamic) || IsReadOnlySecurityKey(name)) {
+  if (IsInternalBrokerKey(name) || (is_known && !key.dynamic) || IsFileOnlySecurityKey(name)) {
     return Forbid("Cannot update these configs dynamically: [" + std::string(name) + "]");
   }
   if (const Status valid = CheckConfigValue(key, value); !valid) {
@@ -150,7 +151,9 @@ ConfigResult<void> CheckOne(const ChangedResource& resource, std::string_view na
     const Status valid = CheckCordonedDirs(value, broker.log_dirs);
     if (!valid) return Forbid(valid.error().detail);
   }
-  if (IsAmong(kPlugins, name) && !value.empty() && value != key.default_value) {
+  // A default of a cluster may be meant for its Java brokers.
+  const bool is_for_others = broker.quorum && resource.name.empty();
+  if (!is_for_others && IsAmong(kPlugins, name) && !value.empty() && value != key.default_value) {
     return Forbid("There is no class " + std::string(value));
   }
   if (const Status valid = CheckSecuritySetting(name, value); !valid) {
@@ -189,6 +192,16 @@ ConfigResult<void> CheckListeners(const ConfigMap& before, const ConfigMap& afte
   return {};
 }
 
+bool IsOfExistingListener(std::string_view name, const ConfigMap& current,
+                          const BrokerConfig& broker) {
+  const auto is_of = [&](std::string_view listener) {
+    return name.starts_with(ListenerSettings(current, listener).OwnName(""));
+  };
+  return is_of("HTTP") ||
+         std::ranges::any_of(ListenersWith(broker, current).value_or(broker.listeners), is_of,
+                             &ListenerConfig::name);
+}
+
 // Whether any setting of what a broker listens on differs.
 bool DifferInListeners(const ConfigMap& before, const ConfigMap& after) {
   return std::ranges::any_of(kListenerSettings, [&](const char* name) {
@@ -207,6 +220,9 @@ ConfigResult<void> CheckBrokerChange(const ChangedResource& resource, const Conf
     const auto old = resource.current.find(name);
     if (old != resource.current.end() && old->second == value) continue;
     if (auto valid = CheckOne(resource, name, value, broker); !valid) return valid;
+    if (IsReadOnlySecurityKey(name) && IsOfExistingListener(name, resource.current, broker)) {
+      return Forbid("Cannot update these configs dynamically: [" + name + "]");
+    }
   }
   if (after == resource.current) return {};
   if (DifferInListeners(resource.current, after)) {

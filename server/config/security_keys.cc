@@ -35,6 +35,12 @@ bool IsReadOnlySecurityKey(std::string_view name) {
   return key == nullptr ? base == kJaasFileKey : !key->dynamic && key->type != ConfigType::kClass;
 }
 
+bool IsFileOnlySecurityKey(std::string_view name) {
+  const std::string_view base = WithoutPrefixes(name);
+  return IsReadOnlySecurityKey(name) &&
+         (base == name || base == kJaasFileKey || base == "sasl.oauthbearer.jwks.endpoint.url");
+}
+
 Status CheckSecuritySetting(std::string_view name, std::string_view value) {
   const std::string_view java_class = Trim(value);
   const bool is_foreign = !java_class.empty() && !java_class.starts_with("org.apache.kafka.");

@@ -13,8 +13,12 @@ namespace gneiss::server {
 // Whether it is a setting of TLS or SASL.
 bool IsSecurityKey(std::string_view name);
 
-// Whether it is one that only the broker's file may give, such as the URL of the keys of tokens.
+// Whether it is one that cannot change for a listener that exists.
 bool IsReadOnlySecurityKey(std::string_view name);
+
+// Whether only the broker's file may give it, also for a new listener: the URL of the keys of
+// tokens, the JAAS file, and what is read-only and has no listener's prefix.
+bool IsFileOnlySecurityKey(std::string_view name);
 
 // Refuses an invalid value behind a mechanism's prefix, and Java classes that decide who is
 // authenticated, and as whom: without their checks others could get in.

@@ -196,7 +196,7 @@ TEST_F(TlsTest, AReadOnlySettingThatAControllerHasStoredIsIgnored) {
   protocol::ConfigRecord rules;
   rules.resource_type = 4;  // broker
   rules.resource_name = "7";
-  rules.name = "listener.name.ssl.ssl.principal.mapping.rules";
+  rules.name = "ssl.principal.mapping.rules";
   rules.value = "RULE:^.*$/admin/";
   quorum.Write({rules});
   const testing::InProcessBroker broker(OptionsIn(quorum));
