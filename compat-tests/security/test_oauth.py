@@ -167,3 +167,12 @@ class OAuthTest(SecurityCase):
                 self.alter(admin, f"listener.name.{prefix}.{URL}", url), INVALID_REQUEST
             )
         self.assertEqual(self.requested, [])
+
+    def test_the_last_key_can_be_withdrawn_while_the_jaas_file_is_damaged(self) -> None:
+        self.start_with_keys(self.rsa.jwk)
+        token = self.rsa.token(claims())
+        self.assertTrue(self.session_ms(token))
+        self.write("jaas.conf", "damaged")
+        self.write("keys.json", '{"keys": []}')
+        self.wait_until(lambda: self.session_ms(token) == 0)
+        self.assertTrue(self.authenticate("admin"))

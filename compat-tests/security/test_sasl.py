@@ -121,3 +121,13 @@ class SaslTest(SecurityCase):
         for listener, code in (("new", 0), ("sasl_plaintext", INVALID_REQUEST)):
             name = f"listener.name.{listener}.connections.max.reauth.ms"
             self.assertEqual(self.alter(self.authenticate("admin"), name, 1000), code)
+
+    def test_a_removed_user_cannot_reauthenticate(self) -> None:
+        self.start({"connections.max.reauth.ms": 600_000})
+        clients = {user: self.authenticate(user) for user in ("admin", "eve")}
+        self.set_users("admin")
+        for user, code in (("admin", 0), ("eve", AUTHENTICATION_FAILED)):
+            clients[user].call("SaslHandshake", 1, Mechanism="PLAIN")
+            token = f"\0{user}\0{user}-secret"
+            response = clients[user].call("SaslAuthenticate", 1, AuthBytes=token)
+            self.assertEqual(response["ErrorCode"], code)

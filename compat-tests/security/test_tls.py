@@ -160,3 +160,14 @@ class TlsTest(SecurityCase):
         self.assertEqual(days_left(), {"SSL": 30, "IDLE": 30, "HTTP": 30})
         self.write("second/tls.crt", "")
         self.wait_until(lambda: presents(ports[0], second) and "has become empty" in self.log())
+
+    def test_a_restart_does_not_fall_back_to_a_replaced_trust_store(self) -> None:
+        self.start(MUTUAL | {"ssl.truststore.location": self.authority.certificate}, ["SSL"])
+        admin, store = self.connect(client_context(self.neighbour)), self.other.certificate
+        self.assertEqual(self.alter(admin, "listener.name.ssl.ssl.truststore.location", store), 0)
+        self.broker.stop()
+        away = store.rename(self.folder / "away")
+        self.broker.start()
+        self.assertFalse(self.accepts(self.neighbour))
+        away.rename(store)
+        self.wait_until(lambda: self.accepts(self.client))

@@ -402,7 +402,8 @@ void BrokerImpl::FollowDynamicConfig() {
 bool BrokerImpl::ListenersAuthenticate() const {
   return std::ranges::any_of(listeners(), [this](const std::shared_ptr<Listener>& listener) {
     if (data_is_open_) listener->RefreshSecurity();
-    return listener->security().demands_login();
+    const ListenerSecurity security = listener->security();
+    return security.demands_login() || security.refuses_clients;
   });
 }
 

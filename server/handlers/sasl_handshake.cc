@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
+#include "server/dispatch/broker.h"
+#include "server/loops/storage_pool.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server {
@@ -14,6 +16,14 @@ boost::asio::awaitable<SaslHandshakeHandler::Response> SaslHandshakeHandler::Han
   if (ctx.sasl() == nullptr) {
     response.error_code = ToWire(protocol::ErrorCode::kIllegalSaslState);
     co_return response;
+  }
+  if (!ctx.sasl()->is_unknown() && ctx.sasl()->current_settings()) {
+    auto settings = co_await ctx.broker().storage().Run(ctx.sasl()->current_settings());
+    if (settings == nullptr) {
+      ctx.CloseConnection("its listener authenticates nobody any more");
+      co_return response;
+    }
+    ctx.sasl()->UseSettings(std::move(settings));
   }
   SaslSession::Choice choice = ctx.sasl()->Choose(request.mechanism, ctx.version());
   response.error_code = ToWire(choice.error);

@@ -133,7 +133,10 @@ Status HttpSecurity::Check(const ConfigMap& settings) const {
 std::shared_ptr<const TlsContext> HttpSecurity::tls() {
   const MutexLock lock(mutex_);
   const TimePoint now = parts_.clock.Now();
-  if (is_renewing_ || now - checked_ < limits::kCertificateCheckInterval) return security_.tls;
+  if (is_renewing_) return security_.tls;
+  const bool data_has_opened = !has_seen_data_ && parts_.image() != nullptr;
+  has_seen_data_ = has_seen_data_ || data_has_opened;
+  if (!data_has_opened && now - checked_ < limits::kCertificateCheckInterval) return security_.tls;
   checked_ = now;
   ConfigMap settings = parts_.settings();
   if (settings == settings_ && !security_.NeedsRenewal()) return security_.tls;
@@ -175,9 +178,15 @@ ListenerSecurity HttpSecurity::Current() const {
 void HttpSecurity::Identify(HttpRequest& request) {
   tls();  // renews: a connection that is kept alive may outlast a user
   const ListenerSecurity security = Current();
+  if (security.refuses_clients) {
+    request.user.clear();
+    request.trust = HttpTrust::kStranger;
+    return;
+  }
   if (!security.demands_login()) {
     request.user.clear();
-    if (parts_.authorizer.enabled || parts_.listeners_authenticate()) {
+    if (parts_.authorizer.enabled ||
+        (request.method == "POST" && parts_.listeners_authenticate())) {
       request.trust = HttpTrust::kVisitor;
     }
     return;

@@ -69,7 +69,8 @@ class HttpSecurity {
   mutable Mutex mutex_;
   ConfigMap settings_ GUARDED_BY(mutex_);  // that security_ was read from
   ListenerSecurity security_ GUARDED_BY(mutex_);
-  TimePoint checked_ GUARDED_BY(mutex_){};  // when both were last looked at
+  TimePoint checked_ GUARDED_BY(mutex_){};         // when both were last looked at
+  bool has_seen_data_ GUARDED_BY(mutex_) = false;  // and with it the dynamic settings
   bool is_renewing_ GUARDED_BY(mutex_) = false;
   CondVar renewed_;
   std::thread renewal_;  // the last one

@@ -61,6 +61,7 @@ Connection::Connection(asio::ip::tcp::socket socket, ConnectionInfo info, std::s
       last_write_(reader_.last_read()),
       idle_timer_(socket_.get_executor()),
       pinned_timer_(socket_.get_executor()) {
+  if (sasl_ != nullptr) sasl_->set_current_settings(security.current_sasl);
   LimitFrames();
 }
 

@@ -179,7 +179,7 @@ asio::awaitable<void> Listener::RenewSecurity() {
   if (options_.listen.protocol == SecurityProtocol::kPlaintext) co_return;
   const TimePoint now = std::chrono::steady_clock::now();
   const bool look = now - security_checked_ >= limits::kCertificateCheckInterval;
-  if (!options_.renew_security || (!reread_security_ && !look)) co_return;
+  if (!options_.renew_security || (rereads_applied_ == rereads_requested_ && !look)) co_return;
   security_checked_ = now;
   auto work = [this] {
     RefreshSecurity();
@@ -191,13 +191,21 @@ asio::awaitable<void> Listener::RenewSecurity() {
 void Listener::RefreshSecurity() {
   if (!options_.renew_security) return;
   const MutexLock renewal(renewal_mutex_);
-  const bool reread = reread_security_.exchange(false);
+  const std::uint64_t requested = rereads_requested_;
+  const bool reread = requested != rereads_applied_;
   if (!reread && !security().NeedsRenewal()) return;
   ListenerSecurity renewed = options_.renew_security(security());
   LOG_IF(INFO, !reread && !renewed.retry_at)
       << "renewed files were read listener=" << options_.listen.name;
+  renewed.current_sasl = [weak = weak_from_this()]() -> std::shared_ptr<const SaslSettings> {
+    const std::shared_ptr<Listener> self = weak.lock();
+    if (self == nullptr) return nullptr;
+    self->RefreshSecurity();
+    return self->security().sasl;
+  };
   const MutexLock lock(security_mutex_);
   security_ = std::move(renewed);
+  rereads_applied_ = requested;
 }
 
 ListenerSecurity Listener::security() const {
@@ -207,6 +215,7 @@ ListenerSecurity Listener::security() const {
 
 void Listener::Welcome(tcp::socket socket, LoopWithConnections& target) {
   if (stopped_) return;  // it came in the last moment
+  if (security().refuses_clients) return;
   error_code error;
   const tcp::endpoint peer = socket.remote_endpoint(error);
   if (error) return;  // gone already

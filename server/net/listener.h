@@ -75,7 +75,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   void Close();
 
   // Settings have changed: they hold from the next connection on.
-  void RereadSecurity() { reread_security_ = true; }
+  void RereadSecurity() { ++rereads_requested_; }
   // Takes over changed settings and files now. Blocks; from any thread at any time.
   void RefreshSecurity() EXCLUDES(renewal_mutex_, security_mutex_);
   // Of the next connection. From any thread at any time.
@@ -129,7 +129,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
   std::size_t next_loop_ = 0;
   std::atomic<bool> stopped_ = false;
   // At first too: settings and providers' files may have changed since it was bound.
-  std::atomic<bool> reread_security_ = true;
+  std::atomic<std::uint64_t> rereads_requested_ = 1;
+  std::atomic<std::uint64_t> rereads_applied_ = 0;
   Mutex renewal_mutex_;  // held while files are read, so never by a loop
   mutable Mutex security_mutex_;
   ListenerSecurity security_ GUARDED_BY(security_mutex_);

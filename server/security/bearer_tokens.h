@@ -41,6 +41,11 @@ class BearerTokens {
   static Result<std::shared_ptr<BearerTokens>> Make(std::string_view keys, TokenRules rules,
                                                     std::function<void()> on_unknown_key = {});
 
+  // One that accepts no token until Renew gives it keys.
+  static std::shared_ptr<BearerTokens> WithoutKeys(TokenRules rules) {
+    return std::shared_ptr<BearerTokens>(new BearerTokens({}, std::move(rules), {}));
+  }
+
   // Takes these keys from now on; upon an error it goes on with those that it has. A set without a
   // usable key is no error here: the issuer has withdrawn its keys.
   Status Renew(std::string_view keys) EXCLUDES(mutex_);

@@ -19,6 +19,13 @@ struct ListenerSecurity {
 
   std::optional<TimePoint> retry_at{};  // set while a part is in force that could not be renewed
 
+  // A listener is bound before the dynamic settings are known. Until the first renewal these are
+  // the settings of then that say who is trusted. If they turn out to be overridden by ones that
+  // cannot be read, nobody is let in.
+  std::optional<ConfigMap> provisional_trust{};
+  bool refuses_clients = false;
+  CurrentSaslSettings current_sasl{};  // for re-authentication; may be none
+
   bool NeedsRenewal() const {
     return files->HaveChanged() || (retry_at && Clock::System().Now() >= *retry_at);
   }

@@ -50,6 +50,15 @@ class SaslSession {
   bool is_unknown() const { return user_.empty(); }
   std::size_t token_bytes_max() const { return settings_->token_bytes_max; }
 
+  // Re-authentication goes by the users and keys of that time, not by those of the connection's
+  // start.
+  void set_current_settings(CurrentSaslSettings current) { current_settings_ = std::move(current); }
+  const CurrentSaslSettings& current_settings() const { return current_settings_; }
+  // REQUIRES: no exchange is under way.
+  void UseSettings(std::shared_ptr<const SaslSettings> settings) {
+    settings_ = std::move(settings);
+  }
+
   struct Choice {
     protocol::ErrorCode error = protocol::ErrorCode::kNone;
     std::vector<std::string> mechanisms;
@@ -81,7 +90,8 @@ class SaslSession {
     return {listener_, peer_, ToString(*mechanism_), exchange_->claimed_user()};
   }
 
-  const std::shared_ptr<const SaslSettings> settings_;
+  std::shared_ptr<const SaslSettings> settings_;
+  CurrentSaslSettings current_settings_;
   const ScramAccounts& accounts_;
   Clock& clock_;
   const std::string_view listener_;

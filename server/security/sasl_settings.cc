@@ -62,7 +62,7 @@ Result<std::vector<JaasEntry>> ReadModules(const ListenerSettings& settings,
 Result<std::map<std::string, std::string>> ReadPlainPasswords(const ListenerSettings& settings,
                                                               std::string_view listener,
                                                               WatchedFiles& files,
-                                                              PlainUsers users) {
+                                                              const SaslRenewal* renewal) {
   const std::string name = JaasConfigOf(SaslMechanism::kPlain);
   GNEISS_ASSIGN_OR_RETURN(const std::vector<JaasEntry> entries,
                           ReadModules(settings, listener, SaslMechanism::kPlain, files));
@@ -74,7 +74,7 @@ Result<std::map<std::string, std::string>> ReadPlainPasswords(const ListenerSett
       passwords[option.substr(kUserOption.size())] = value;
     }
   }
-  if (!passwords.empty() || users == PlainUsers::kOptional) return passwords;
+  if (!passwords.empty() || renewal != nullptr) return passwords;
   return Fail(Errc::kInvalidArgument,
               settings.OwnName(name) +
                   ": PLAIN needs users; give them as org.apache.kafka.common.security.plain."
@@ -148,7 +148,8 @@ Result<std::vector<std::string>> ReadTrustedForKeys(const ListenerSettings& sett
 
 Result<std::shared_ptr<const BearerTokens>> ReadTokenKeys(const ListenerSettings& settings,
                                                           WatchedFiles& files,
-                                                          const FetchTokens& fetch) {
+                                                          const FetchTokens& fetch,
+                                                          const SaslRenewal* renewal) {
   constexpr std::string_view kFile = "file:";
   constexpr std::chrono::seconds kTimeout{10};  // Java waits for ever
   std::string_view url = settings.FindFor("OAUTHBEARER", kKeysUrl).value_or("");
@@ -177,6 +178,11 @@ Result<std::shared_ptr<const BearerTokens>> ReadTokenKeys(const ListenerSettings
   while (path.starts_with("//")) path.remove_prefix(1);
   const Result<std::string> keys = files.Read(std::string(path));
   if (!keys) return wrong(keys.error().detail);
+  if (renewal != nullptr) {
+    auto renewed = BearerTokens::WithoutKeys(std::move(rules));
+    if (const Status read = renewed->Renew(*keys); !read) return wrong(read.error().detail);
+    return renewed;
+  }
   auto tokens = BearerTokens::Make(*keys, std::move(rules));
   if (!tokens) return wrong(tokens.error().detail);
   return std::move(*tokens);
@@ -203,7 +209,7 @@ std::vector<std::string> SaslSettings::MechanismNames() const {
 
 Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::string_view listener,
                                       WatchedFiles& files, const FetchTokens& fetch,
-                                      PlainUsers users) {
+                                      SaslRenewal* renewal) {
   SaslSettings sasl;
   const std::string_view enabled = settings.Text(kEnabled);
   for (const std::string_view name : SplitList(enabled)) {
@@ -218,12 +224,22 @@ Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::str
     sasl.mechanisms[*mechanism] = std::chrono::milliseconds(ConfigInteger(lifetime.value_or("0")));
   }
   if (sasl.mechanisms.empty()) return settings.Wrong(kEnabled, "it must name a mechanism");
+  const auto take = [&](SaslMechanism mechanism, auto member, auto read) -> Status {
+    if (!read) {
+      if (renewal == nullptr) return std::unexpected(read.error());
+      renewal->status = std::unexpected(read.error());
+      if (!renewal->old.mechanisms.contains(mechanism)) sasl.mechanisms.erase(mechanism);
+    }
+    sasl.*member = read ? *read : renewal->old.*member;
+    return {};
+  };
   if (sasl.mechanisms.contains(SaslMechanism::kPlain)) {
-    GNEISS_ASSIGN_OR_RETURN(sasl.plain_passwords,
-                            ReadPlainPasswords(settings, listener, files, users));
+    GNEISS_RETURN_IF_ERROR(take(SaslMechanism::kPlain, &SaslSettings::plain_passwords,
+                                ReadPlainPasswords(settings, listener, files, renewal)));
   }
   if (sasl.mechanisms.contains(SaslMechanism::kOauthBearer)) {
-    GNEISS_ASSIGN_OR_RETURN(sasl.tokens, ReadTokenKeys(settings, files, fetch));
+    GNEISS_RETURN_IF_ERROR(take(SaslMechanism::kOauthBearer, &SaslSettings::tokens,
+                                ReadTokenKeys(settings, files, fetch, renewal)));
   }
   const std::int64_t bytes = ConfigInteger(settings.Text("sasl.server.max.receive.size"));
   if (bytes <= 0) return settings.Wrong("sasl.server.max.receive.size", "it must be above 0");

@@ -36,6 +36,9 @@ struct SaslSettings {
   std::vector<std::string> MechanismNames() const;
 };
 
+// The settings that a listener has now; null: it accepts nobody. Blocks.
+using CurrentSaslSettings = std::function<std::shared_ptr<const SaslSettings>()>;
+
 // With what this broker logs in to others that have such a listener. `mechanism_key` is the setting
 // that names the mechanism; user and password are those of the listener's login module for it.
 // Errors as those of ReadSaslSettings.
@@ -74,15 +77,18 @@ struct KeysAddress {
 using FetchTokens =
     std::function<Result<std::shared_ptr<const BearerTokens>>(const KeysAddress&, TokenRules)>;
 
-// Whether PLAIN may be without users. That is a mistake in new settings, and a revocation in
-// renewed ones.
-enum class PlainUsers { kRequired, kOptional };
+// For settings that are read again. To have no users or no keys is then a revocation rather than a
+// mistake, and a mechanism that cannot be read stays as in `old` without holding back the others.
+struct SaslRenewal {
+  const SaslSettings& old;
+  Status status{};  // the error of such a mechanism
+};
 
 // The SASL settings of a listener. An error is one sentence: which key, which value, what is
 // allowed. Reads the files that the settings name: users of PLAIN, keys of OAUTHBEARER, which
 // `fetch` gets from elsewhere.
 Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::string_view listener,
                                       WatchedFiles& files, const FetchTokens& fetch = {},
-                                      PlainUsers users = PlainUsers::kRequired);
+                                      SaslRenewal* renewal = nullptr);
 
 }  // namespace gneiss::server
