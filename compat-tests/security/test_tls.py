@@ -7,6 +7,7 @@ import re
 import ssl
 import textwrap
 import time
+from unittest import mock
 
 from certificates import PASSWORD, Authority, as_jks, as_pkcs12, keytool, openssl
 from security_case import DIRECTORY_PROVIDER, INVALID_REQUEST, SecurityCase, client_context
@@ -171,3 +172,8 @@ class TlsTest(SecurityCase):
         self.assertFalse(self.accepts(self.neighbour))
         away.rename(store)
         self.wait_until(lambda: self.accepts(self.client))
+
+    def test_the_systems_authorities_authenticate_no_client(self) -> None:
+        with mock.patch.dict(os.environ, SSL_CERT_FILE=str(self.other.certificate)):
+            self.start(MUTUAL, ["SSL"])
+        self.assertFalse(self.accepts(self.client))

@@ -113,18 +113,18 @@ class TlsContext::Reader {
     if (!is_required && !EqualsIgnoringCase(wanted, "requested")) {
       return settings_.Wrong("ssl.client.auth", "it must be required, requested or none");
     }
-    if (!settings_.Find("ssl.truststore.location") &&
-        !settings_.Find("ssl.truststore.certificates")) {
-      LOG(WARNING)
-          << settings_.OwnName("ssl.truststore.location")
-          << " is not set: client certificates of all the system's authorities are accepted";
-    }
     SSL_CTX_set_verify(ssl_, SSL_VERIFY_PEER | (is_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                        nullptr);
     // Or a client could come back for hours after its certificate has expired.
     SSL_CTX_set_session_cache_mode(ssl_, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_options(ssl_, SSL_OP_NO_TICKET);
     SSL_CTX_set_num_tickets(ssl_, 0);
+    if (!settings_.Find("ssl.truststore.location") &&
+        !settings_.Find("ssl.truststore.certificates")) {
+      LOG(WARNING) << settings_.OwnName("ssl.truststore.location")
+                   << " is not set: no client certificate is accepted";
+      return {};  // Java would trust the public authorities, which certify anybody
+    }
     return ReadTrust();
   }
 
