@@ -329,10 +329,7 @@ class HttpServer::Impl {
     std::optional<Counted> authenticating;
     if (!request.authorization.empty()) {
       if (self->authentications_ >= limits::kHttpAuthenticationsMax) {
-        if (self->pausing_.empty()) {
-          co_return HttpResponse{.status = 503, .body = "too many authentications at once\n"};
-        }
-        self->pausing_.extract(self->pausing_.begin()).mapped()->cancel();
+        co_return HttpResponse{.status = 503, .body = "too many authentications at once\n"};
       }
       authenticating.emplace(self->authentications_);
     }
@@ -345,12 +342,8 @@ class HttpServer::Impl {
     };
     HttpResponse response = co_await self->pages_threads_.Run(std::move(work));
     if (request.failed_authentication) {  // who guesses is slowed down
-      const auto pause = std::make_shared<asio::steady_timer>(self->loop_.context(),
-                                                              self->options_.failed_login_delay);
-      const std::uint64_t number = ++self->waits_;
-      self->pausing_.emplace(number, pause);
-      co_await pause->async_wait(kAsTuple);
-      self->pausing_.erase(number);
+      asio::steady_timer pause(self->loop_.context(), self->options_.failed_login_delay);
+      co_await pause.async_wait(kAsTuple);
     }
     co_return response;
   }
@@ -364,8 +357,6 @@ class HttpServer::Impl {
   std::uint64_t waits_ = 0;
   int authentications_ = 0;  // of connections_, those whose request has credentials
   EventLoop loop_{"http"};
-  // Loop only: the pauses after failed authentications, the oldest first.
-  std::map<std::uint64_t, std::shared_ptr<asio::steady_timer>> pausing_;
   ListeningSockets tcp_;
   Local::acceptor unix_{loop_.context()};
   std::unique_ptr<LocalSocketPath> socket_path_;
