@@ -31,8 +31,10 @@ class ExposureTest(SecurityCase):
     def test_a_key_pasted_without_backslashes_stays_out_of_the_log(self) -> None:
         key = (self.folder / "broker.key").read_text()
         self.start({"ssl.keystore.key": key, "some.plugin.option": 1})
+        broker = {"ResourceType": 4, "ResourceName": "1", "ConfigurationKeys": None}
+        described = self.authenticate("admin").call("DescribeConfigs", 4, Resources=[broker])
         for line in key.splitlines()[1:-1]:
-            self.assertNotIn(line.rstrip("="), self.log())
+            self.assertNotIn(line.rstrip("="), self.log() + str(described))
         self.assertIn("some.plugin.option", self.log())
 
     def test_data_and_snapshots_are_closed_to_other_users(self) -> None:

@@ -14,6 +14,7 @@
 
 #include "engine/base/sync_directory.h"
 #include "engine/repair/store_salvage.h"
+#include "protocol/base/private_directory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -62,7 +63,7 @@ Status ClearWorkplace(const std::filesystem::path& store, const std::filesystem:
 
 Status BeginWork(const std::filesystem::path& work) {
   std::error_code error;
-  std::filesystem::create_directory(work, error);
+  error = CreatePrivateDirectory(work, 0750);  // it becomes the store
   std::ofstream marker(work / kUnfinished);
   if (error || !marker) return Fail(Errc::kStorage, "cannot write to " + work.string());
   return {};

@@ -239,6 +239,8 @@ void ReadListenerLimits(const ConfigMap& values, BrokerConfig& config) {
 // the truth about this broker.
 void FillStaticValues(const ConfigMap& properties, BrokerConfig& config) {
   config.static_values = properties;
+  std::erase_if(config.static_values,
+                [](const auto& one) { return IsStrayLine(one.first, one.second); });
   config.static_values["node.id"] = std::to_string(config.node_id.value());
   config.static_values["broker.id"] = std::to_string(config.node_id.value());
   config.static_values["listeners"] = ListenersText(config.listeners);

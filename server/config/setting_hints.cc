@@ -202,4 +202,8 @@ std::vector<std::string> SettingHints(const ConfigMap& settings) {
   return hints;
 }
 
+bool IsStrayLine(std::string_view name, std::string_view value) {
+  return !IsKnown(name) && !LooksLikeSetting(name, value);
+}
+
 }  // namespace gneiss::server

@@ -18,4 +18,7 @@ std::vector<std::string> SettingHints(const ConfigMap& settings);
 // The end of a sentence; "" if there is nothing of the kind.
 std::string_view MistakenPart(std::string_view value);
 
+// Whether a property is no setting but may be a part of a secret, so that it is shown nowhere.
+bool IsStrayLine(std::string_view name, std::string_view value);
+
 }  // namespace gneiss::server
