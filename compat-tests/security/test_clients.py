@@ -21,7 +21,9 @@ WORK_DIR = os.environ["COMPAT_WORK_DIR"]
 DEADLINE = 60
 # What a program says that is refused, or that refuses, in the words of its library. KafkaJS and
 # kafka-python do not always read why the connection was closed.
-NO_LOGIN = re.compile(r"authenticat|sasl|oauth response|credential|closed|disconnect", re.IGNORECASE)
+NO_LOGIN = re.compile(
+    r"authenticat|sasl|oauth response|credential|closed|disconnect", re.IGNORECASE
+)
 NO_TLS = re.compile(r"certificate|ssl|tls|handshake|disconnect|closed|EOF|reset", re.IGNORECASE)
 
 BROKER = None
