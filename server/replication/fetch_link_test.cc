@@ -252,7 +252,7 @@ TEST_P(FetchLinkTest, NothingIsTruncatedForADistrustedLeaderUnlessCompactionExpl
     EXPECT_TRUE(log(index).Lead(LeaderEpoch(0), engine::Copies::kSeveral).has_value());
     log(index).Put(10);
     EXPECT_TRUE(log(index).Follow(kEpoch).has_value());
-    leader_.Put(static_cast<int>(index), 12);
+    leader_.Put(index, 12);
     Follow(index);
   }
   AwaitEnd(log(kCompacted), 12);
