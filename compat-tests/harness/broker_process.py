@@ -75,7 +75,9 @@ class BrokerProcess:
 
     @property
     def pid(self) -> int:
-        return self._started().pid
+        if self._process is None:
+            raise RuntimeError("the broker was never started")
+        return self._process.pid
 
     @property
     def running(self) -> bool:
