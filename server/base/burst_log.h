@@ -12,12 +12,12 @@
 //   LOG_BURST(INFO, "ISR shrunk") << " partition=" << name;
 // logs "ISR shrunk partition=orders-0". `event` is a string literal. The rest of the statement is
 // evaluated only if the line is logged.
-#define LOG_BURST(severity, event)                                                            \
-  LOG_IF(severity, ([] {                                                                      \
+#define LOG_BURST(severity, event)                                                              \
+  LOG_IF(severity, ([] {                                                                        \
            static ::gneiss::server::BurstLog burst(__FILE__, __LINE__, google::GLOG_##severity, \
-                                                   event);                                    \
-           return burst.Admit();                                                              \
-         }()))                                                                                \
+                                                   event);                                      \
+           return burst.Admit();                                                                \
+         }()))                                                                                  \
       << event
 
 namespace gneiss::server {
