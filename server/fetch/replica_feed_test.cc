@@ -246,7 +246,7 @@ TEST_F(ReplicaFeedTest, AReplicaThatIsNotInSyncIsLookedAtAgain) {
   PartitionImage image;
   image.replicas = {BrokerId(1), kFollower};
   image.isr = {BrokerId(1)};
-  image.leader_epoch = epoch_;
+  image.leader_epoch = partitions_[1]->leader_epoch;
   image.partition_epoch = 1;
   partitions_[1]->replicas->Changed(image, 1, now_);
   now_ += std::chrono::seconds(1);
