@@ -77,7 +77,7 @@ Result<ActiveController::Found> ActiveController::Ask(const HostPort& server) {
   }
   GNEISS_RETURN_IF_ERROR(view);
   GNEISS_RETURN_IF_ERROR(CheckView(*view));
-  GNEISS_ASSIGN_OR_RETURN(const Found found, TakeIn(std::move(*view)));
+  GNEISS_ASSIGN_OR_RETURN(Found found, TakeIn(std::move(*view)));
   if (found.address == server || !IsUnreachable(found.address)) return found;
   // Behind a port mapping a controller may advertise an address that brokers cannot reach.
   if (IsQuorumLeader(**connection, cluster_id())) return Found{found.id, server};
