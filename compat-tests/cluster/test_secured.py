@@ -45,8 +45,10 @@ def settings_of(user: str) -> dict[str, str]:
 class SecuredTest(unittest.TestCase):
     def setUp(self) -> None:
         scratch = self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]))
+        # The controller accepts a second removal of a token until the first one is committed.
+        slow_commits = {**settings_of("admin"), "controller.quorum.append.linger.ms": 300}
         self.cluster = Cluster(
-            pathlib.Path(scratch), ["gneiss"] * 2, 1, settings_of("broker"), settings_of("admin")
+            pathlib.Path(scratch), ["gneiss"] * 2, 1, settings_of("broker"), slow_commits
         )
         self.addCleanup(self.cluster.end)
         (self.controller,) = self.cluster.controllers.values()
@@ -76,15 +78,16 @@ class SecuredTest(unittest.TestCase):
 
     def await_brokers(self, client: WireClient, count: int) -> None:
         self.cluster.wait_for(
-            lambda: len(client.call("Metadata", 12, Topics=[])["Brokers"]) == count, "the brokers"
+            lambda: len(client.call("Metadata", 12, Topics=[])["Brokers"]) == count,
+            lambda: f"the brokers: {[node.log_tail() for node in self.cluster.brokers.values()]}",
         )
 
     def test_brokers_join_and_survive_a_token_that_is_expired_twice(self) -> None:
         first, second = self.cluster.brokers.values()
+        second.start()  # it learns the id from the first
+        self.cluster.wait_for(lambda: "cluster id is not known" in second.log_tail(), "its search")
         first.start(f"--cluster_id={CLUSTER_ID}")
         client = self.connect(first)
-        self.await_brokers(client, 1)
-        second.start()  # it learns the id from the first
         self.await_brokers(client, 2)
 
         racers = [self.connect(broker) for broker in (first, second) * 2]
@@ -100,6 +103,11 @@ class SecuredTest(unittest.TestCase):
                 OwnerPrincipalName=None,
             )
             self.assertEqual(token["ErrorCode"], 0)
+            renewal = {"Hmac": token["Hmac"], "RenewPeriodMs": -1}
+            self.cluster.wait_for(
+                lambda: not client.call("RenewDelegationToken", 2, **renewal)["ErrorCode"],
+                "the token to be in the controller's cache",
+            )
             for racer in racers:
                 racer.send(
                     "ExpireDelegationToken", 2, {"Hmac": token["Hmac"], "ExpiryTimePeriodMs": -1}
@@ -113,8 +121,9 @@ class SecuredTest(unittest.TestCase):
         client = self.connect(first)
         self.await_brokers(client, 2)
         topic = {"Name": "after", "NumPartitions": 1, "ReplicationFactor": 2}
-        self.assertEqual(
-            client.call("CreateTopics", 7, Topics=[topic])["Topics"][0]["ErrorCode"], 0
+        self.cluster.wait_for(
+            lambda: not client.call("CreateTopics", 7, Topics=[topic])["Topics"][0]["ErrorCode"],
+            "both brokers to be unfenced",
         )
         self.cluster.wait_for(
             lambda: client.call("Metadata", 12, Topics=None)["Topics"], "the topic"

@@ -51,6 +51,22 @@ bool MayPass(const Error& error) {
   return !IsUnreadable(error) && error.code != Errc::kInvalidArgument;
 }
 
+std::optional<std::string> ClusterIdOfBrokers(const MetadataImage& image,
+                                              const std::string& listener, PeerOptions options) {
+  options.timeout = kPollMax;
+  protocol::MetadataRequest request;
+  request.topics.emplace();  // none
+  for (const auto& [id, broker] : image.brokers()) {
+    const auto address = FindBrokerAddress(image, id, listener);
+    if (broker.fenced || !address) continue;
+    const auto connection = PeerConnection::Open(*address, options);
+    if (!connection) continue;
+    const auto response = (*connection)->Call<protocol::MetadataResponse>(request);
+    if (response && response->cluster_id) return response->cluster_id;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 ClusterMember::ClusterMember(Parts parts)
@@ -135,29 +151,23 @@ Status ClusterMember::RefuseForeignCluster(const std::string& theirs) const {
 
 // The controllers check the id with the next fetch, and with the registration.
 Status ClusterMember::AskBrokersForClusterId() {
-  GNEISS_RETURN_IF_ERROR(ReadUpTo(Offset(0)));
-  const MetadataImagePtr present = image();
-  PeerOptions options = parts_.to_brokers;
-  options.timeout = kPollMax;
-  protocol::MetadataRequest request;
-  request.topics.emplace();  // none
-  for (const auto& [id, broker] : present->brokers()) {
-    const auto address = FindBrokerAddress(*present, id, parts_.config.inter_broker_listener);
-    if (broker.fenced || !address) continue;
-    const auto connection = PeerConnection::Open(*address, options);
-    if (!connection) continue;
-    const auto response = (*connection)->Call<protocol::MetadataResponse>(request);
-    if (!response || !response->cluster_id) continue;
-    cluster_id_ = *response->cluster_id;
-    quorum_.set_cluster_id(cluster_id_);
-    return {};
-  }
-  return Fail(
-      Errc::kInvalidArgument,
+  const std::string unknown =
       "the cluster id is not known: no other broker responds, and the controllers report it only "
-      "to "
-      "a user with Alter on the cluster. Add --cluster_id=ID to this first start, with the id "
-      "that the controllers were formatted with");
+      "to a user with Alter on the cluster. Add --cluster_id=ID to this first start, with the id "
+      "that the controllers were formatted with";
+  // The broker that was given the id may be starting at the same time.
+  const TimePoint deadline = Clock::System().Now() + config_.registration_timeout;
+  do {
+    GNEISS_RETURN_IF_ERROR(ReadUpTo(Offset(0)));  // the fetch waits for new metadata
+    if (const auto id =
+            ClusterIdOfBrokers(*image(), parts_.config.inter_broker_listener, parts_.to_brokers)) {
+      cluster_id_ = *id;
+      quorum_.set_cluster_id(cluster_id_);
+      return {};
+    }
+    LOG_FIRST_N(INFO, 1) << "cluster: waiting for another broker, since " << unknown;
+  } while (Clock::System().Now() < deadline);
+  return Fail(Errc::kInvalidArgument, unknown);
 }
 
 Status ClusterMember::ReadUpTo(Offset offset) {

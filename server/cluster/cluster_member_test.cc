@@ -263,9 +263,11 @@ TEST_F(ClusterMemberTest, WithClusterActionAloneTheFirstBrokerNeedsTheClusterIdO
 TEST_F(ClusterMemberTest, WithClusterActionAloneTheClusterIdComesFromAnotherBroker) {
   Advertise(0, ErrorCode::kClusterAuthorizationFailed);
   testing::FakeNode other;
-  other.On<protocol::MetadataRequest, protocol::MetadataResponse>([](const auto&, auto) {
+  config_.quorum->registration_timeout = FakeQuorum::kPatience;
+  const auto was_asked = std::make_shared<std::atomic<bool>>(false);
+  other.On<protocol::MetadataRequest, protocol::MetadataResponse>([was_asked](const auto&, auto) {
     protocol::MetadataResponse response;
-    response.cluster_id = FakeQuorum::kClusterId;
+    if (was_asked->exchange(true)) response.cluster_id = FakeQuorum::kClusterId;  // not at first
     return response;
   });
   config_.inter_broker_listener = "PLAINTEXT";
