@@ -43,8 +43,10 @@ class Trouble:
                 self.fill_disk: 2,
                 self.slow_disk_down: 2,
                 self.break_disk: 1,
-                **dict.fromkeys(self.operations.kinds(), 1),
             }
+        # They copy and replace a broker's only log directory; test_disks leaves a second one.
+        if disks and not any(cluster.folder.glob("node-*/data-2")):
+            self._kinds |= dict.fromkeys(self.operations.kinds(), 1)
 
     def keep_to(self, names: Collection[str]) -> None:
         """From now on only these kinds, by the names of their methods."""
