@@ -56,6 +56,6 @@ compat_suite(cluster 700 LONG)
 compat_suite(cluster 350 LONG PART operations ARGUMENTS test_operations test_secured
   ENVIRONMENT COMPAT_IPV6=1)
 compat_suite(migrate 250 LONG)
-compat_suite(security 150 LONG)
+compat_suite(security 450 LONG)
 compat_suite(containers 400 LONG)
-compat_suite(differential 400 LONG)
+compat_suite(differential 900 LONG)

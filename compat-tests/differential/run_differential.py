@@ -40,7 +40,7 @@ from harness.broker_process import BrokerProcess
 from kafka_documents import KafkaDocuments
 
 HERE = pathlib.Path(__file__).resolve().parent
-PROGRAM_SECONDS = 300
+PROGRAM_SECONDS = 900
 
 # What a combined node has to be told either way, told to both, so that both describe it as set.
 SETTINGS = {

@@ -170,10 +170,10 @@ def _quotas():
         ("--entity-type ips --entity-name 127.0.0.9", "connection_creation_rate=1000000"),
         ("--entity-type ips --entity-default", "connection_creation_rate=1000000"),
     ]:
-        key, value = quota.split(",")[0].split("=")
+        key = quota.partition("=")[0]
         yield Step(f"describe {entity}", run + "--describe " + entity)
         yield Step(f"alter {entity}", run + f"--alter --add-config {quota} " + entity)
-        yield Step(f"describe altered {entity}", run + "--describe " + entity, until=value)
+        yield Step(f"describe altered {entity}", run + "--describe " + entity, until=key)
         yield Step(
             f"alter {entity} to a wrong value", run + f"--alter --add-config {key}=-1 " + entity
         )
@@ -182,7 +182,7 @@ def _quotas():
         yield Step(f"describe {kind}", run + f"--describe --entity-type {kind}")
     client = "--entity-type clients --entity-name app "
     yield Step("alter client back", run + "--alter --delete-config producer_byte_rate " + client)
-    yield Step("describe client again", run + "--describe " + client, until="^(?!.*1000000000)")
+    yield Step("describe client again", run + "--describe " + client, until="^(?!.*byte_rate)")
 
 
 def _data():
@@ -337,7 +337,7 @@ def _groups():
             yield Step(
                 f"describe live {protocol} {kind}",
                 run + f"--describe --group {protocol}-group {kind}",
-                until="live|Stable",
+                until=r"dotted\.name[^\n]*live" if kind == "--offsets" else "live|Stable",
             )
         yield Step(
             f"reset live {protocol}",

@@ -21,7 +21,7 @@ sys.path.insert(0, str(HERE.parent / "console-tools"))
 from tool_steps import STEPS
 from tools import NATIVE, TOOLS, NativeRunner, ToolRunner, java_command
 
-UNTIL_SECONDS = 15
+UNTIL_SECONDS = 90  # includes the start of a JVM beside other suites
 
 EXCLUDED = {
     "AclCommand": "security",
