@@ -54,6 +54,7 @@ class Cluster:
         self._settings = settings
         self.network = Network()
         self.brokers: dict[int, Node] = {}
+        self.in_flight_max = 5  # requests of an idempotent producer that may have to be retried
         # Addresses of its own: a port stays free for a node that is away, though the system gives
         # ports to others' connections meanwhile.
         self._hosts = "127.%d.%d." % tuple(random.SystemRandom().choices(range(1, 255), k=2))
@@ -101,6 +102,9 @@ class Cluster:
         """A further broker, which is not started yet."""
         place = self.place(len(self.brokers) + 1)
         if kind == "java":
+            # Its producer snapshots keep one batch. After a restart it responds to the retry of an
+            # earlier one with OUT_OF_ORDER_SEQUENCE_NUMBER, which is fatal to librdkafka.
+            self.in_flight_max = 1
             nodes.format_broker(place, self._cluster_id)
         broker = nodes.BROKERS[kind](place, self.quorum, {**self._settings, **settings})
         self.brokers[place.node] = broker

@@ -45,7 +45,12 @@ class Keys:
         self._random = random.Random(0)
         self._producer, self._seldom = (
             Producer(
-                {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, **RECONNECT}
+                {
+                    "bootstrap.servers": cluster.bootstrap,
+                    "enable.idempotence": True,
+                    "max.in.flight": cluster.in_flight_max,
+                    **RECONNECT,
+                }
             )
             for _ in range(2)
         )

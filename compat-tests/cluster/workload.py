@@ -46,7 +46,16 @@ class Records:
         self._cluster = cluster
         create_topic(cluster.bootstrap, topic, copies=copies)
         self.writers = [
-            Writer(name, cluster.bootstrap, topic, PARTITIONS, True, codec, WRITER_PAUSE_SECONDS)
+            Writer(
+                name,
+                cluster.bootstrap,
+                topic,
+                PARTITIONS,
+                True,
+                codec,
+                WRITER_PAUSE_SECONDS,
+                cluster.in_flight_max,
+            )
             for name, codec in (("exact", "none"), ("packed", "lz4"))
         ]
         for writer in self.writers:
@@ -96,7 +105,14 @@ class Transactions:
         self.topic = topic
         self._cluster = cluster
         create_topic(cluster.bootstrap, topic)
-        self._writer = load.Writer(cluster.bootstrap, topic, PARTITIONS, seed=0, excuses=excuses)
+        self._writer = load.Writer(
+            cluster.bootstrap,
+            topic,
+            PARTITIONS,
+            seed=0,
+            excuses=excuses,
+            in_flight_max=cluster.in_flight_max,
+        )
         self._reader = committed.Follower(cluster.bootstrap, [topic], PARTITIONS)
 
     def wait_for_progress(self) -> None:

@@ -35,6 +35,7 @@ class Writer:
         seed: int,
         excuses: Excuses,
         transaction_seconds: int = TRANSACTION_SECONDS,
+        in_flight_max: int = 5,
     ) -> None:
         self.sent: list[Sent] = []
         self.outcomes: dict[str, Outcome] = {}
@@ -51,6 +52,7 @@ class Writer:
             "transactional.id": "writer",
             "transaction.timeout.ms": transaction_seconds * 1000,
             "linger.ms": 0,
+            "max.in.flight": in_flight_max,
             **RECONNECT,
         }
         self._producer = self._new_producer()

@@ -63,6 +63,7 @@ class Writer:
         idempotent: bool,
         codec: str,
         pause: float = PAUSE_SECONDS,
+        in_flight_max: int = 5,
     ) -> None:
         self.name = name
         self.idempotent = idempotent
@@ -78,7 +79,7 @@ class Writer:
         # One request in flight, since librdkafka puts requests that it could not send back behind
         # later ones, with retries=0 too; only idempotent producers mend that.
         settings: dict[str, bool | int] = (
-            {"enable.idempotence": True}
+            {"enable.idempotence": True, "max.in.flight": in_flight_max}
             if idempotent
             else {"retries": 0, "max.in.flight.requests.per.connection": 1}
         )
