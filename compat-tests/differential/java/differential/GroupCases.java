@@ -196,6 +196,22 @@ final class GroupCases {
           -> admin.removeMembersFromConsumerGroup(
               group, new RemoveMembersFromConsumerGroupOptions()));
     }
+    removeRejoined(run, group);
+  }
+
+  /**
+   * A removed member rejoins if its next heartbeat comes before it is closed, and a static one then
+   * stays in the group. Whether that happened is chance, so the result is not compared.
+   */
+  private static void removeRejoined(Run run, String group) {
+    var options =
+        new RemoveMembersFromConsumerGroupOptions(List.of(new MemberToRemove("instance-c")));
+    run.unwatched.removeMembersFromConsumerGroup(group, options)
+        .all()
+        .toCompletionStage()
+        .exceptionally(notRejoined -> null)
+        .toCompletableFuture()
+        .join();
   }
 
   private static void refused(Run run, String group) {
