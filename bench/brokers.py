@@ -38,9 +38,13 @@ Command = list[str]
 Figures = dict[str, float]
 
 
+def takes_gneiss_flags(command: Command) -> bool:
+    return not any("{port}" in word for word in command)
+
+
 def command_line(command: Command, data_dir: str | os.PathLike[str], port: int) -> Command:
     """{dir} and {port} are filled in; a command without them takes Gneiss's own flags."""
-    if not any("{port}" in word for word in command):
+    if takes_gneiss_flags(command):
         return [*command, f"--data_dir={data_dir}", f"--listeners=PLAINTEXT://127.0.0.1:{port}"]
     return [word.replace("{dir}", str(data_dir)).replace("{port}", str(port)) for word in command]
 
@@ -134,13 +138,7 @@ class Broker:
 
     def settle(self) -> None:
         """Waits until flushes and compactions that the load left behind are done."""
-        last, since = self.cpu_seconds(), time.monotonic()
-        deadline = since + 60
-        while time.monotonic() < deadline and time.monotonic() - since < QUIET_SECONDS:
-            time.sleep(0.1)
-            now = self.cpu_seconds()
-            if now - last > 0.05:
-                last, since = now, time.monotonic()
+        wait_until_idle(self.cpu_seconds, QUIET_SECONDS)
 
     def stop(self) -> None:
         os.kill(self.server.pid, signal.SIGTERM)
@@ -154,10 +152,25 @@ class Broker:
             self.process.wait()
 
 
+def wait_until_idle(busy_seconds: Callable[[], float], quiet_seconds: float) -> None:
+    """Until the counter has all but stood still for `quiet_seconds`; a minute at most."""
+    last, since = busy_seconds(), time.monotonic()
+    deadline = since + 60
+    while time.monotonic() < deadline and time.monotonic() - since < quiet_seconds:
+        time.sleep(0.1)
+        now = busy_seconds()
+        if now - last > 0.05:
+            last, since = now, time.monotonic()
+
+
+class HasMemory(Protocol):
+    def private_mb(self) -> float: ...
+
+
 class PeakMemory:
     """The most private memory that a broker had within the `with` block."""
 
-    def __init__(self, broker: Broker) -> None:
+    def __init__(self, broker: HasMemory) -> None:
         self.broker = broker
         self.mb = broker.private_mb()
         self._over = threading.Event()
@@ -212,7 +225,7 @@ class Loaded(Protocol):
 
 
 def load(program: str, broker: Loaded, **workload: object) -> Figures:
-    """One run of broker_bench; `workload` are its flags. Its last line."""
+    """One run of broker_bench or raw_load; `workload` are its flags. Its last line."""
     arguments = [f"--{name}={value}" for name, value in workload.items()]
     ended = subprocess.run(
         [program, f"--bootstrap=127.0.0.1:{broker.port}", *arguments],

@@ -15,7 +15,6 @@ the table is of all that it has of this build: so a long comparison can be made 
 
 import argparse
 import hashlib
-import json
 import pathlib
 import subprocess
 import sys
@@ -46,14 +45,11 @@ def run(flags: argparse.Namespace, known: list[table.Measurement]) -> list[table
         warm_up(flags, commands)
     measured = []
     for row in flags.rows:
-        first = 1 + max((m.round for m in known if m.row == row), default=-1)
-        for number in range(first, first + flags.rounds):
+        for number in table.next_rounds(known, row, flags.rounds):
             for name in in_turn(commands, number):
                 measurement = measure(flags, name, commands[name], row, number)
                 measured.append(measurement)
-                if flags.results:
-                    with open(flags.results, "a", encoding="utf-8") as results:
-                        results.write(json.dumps(measurement._asdict()) + "\n")
+                table.append(flags.results, measurement)
     return measured
 
 
@@ -67,7 +63,7 @@ def warm_up(flags: argparse.Namespace, commands: dict[str, Command]) -> None:
 def setup(flags: argparse.Namespace) -> str:
     """What has to be the same for measurements to stand in one table."""
     digest = hashlib.sha256(pathlib.Path(flags.gneiss).read_bytes()).hexdigest()[:12]
-    return f"{digest} {flags.kafka_version} {flags.megabytes} {flags.seconds} {flags.warm_up}"
+    return f"{digest} {flags.kafka_version} {flags.megabytes} {flags.seconds}"
 
 
 def version() -> str:
@@ -86,8 +82,18 @@ def print_method(flags: argparse.Namespace, disk: machine.Disk) -> None:
     print(f"Gneiss at {version()}, Kafka {flags.kafka_version}; {machine.describe()}.")
     print(f"Data on {disk}.")
     print(
-        "Durability: one replica, acks=all, every broker's defaults: what is acknowledged survives "
-        "the broker's death; a power cut only with flush.messages=1.\n"
+        "Durability: one replica unless a row says otherwise, acks=all, every broker's defaults: "
+        "what is acknowledged survives the broker's death; a power cut only with "
+        "flush.messages=1.\n"
+    )
+
+
+def add_table_flags(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--results", help="a file of measurements, which is added to")
+    parser.add_argument(
+        "--goals",
+        action="store_true",
+        help="say which of the project's goals are missed; exit code 2 if any is",
     )
 
 
@@ -105,12 +111,7 @@ def parse_flags() -> argparse.Namespace:
         "--megabytes", type=int, default=2000, help="of 1 KB records; the other loads follow it"
     )
     parser.add_argument("--seconds", type=float, default=20, help="of each measurement of latency")
-    parser.add_argument("--results", help="a file of measurements, which is added to")
-    parser.add_argument(
-        "--goals",
-        action="store_true",
-        help="say which of the project's goals are missed; exit code 2 if any is",
-    )
+    add_table_flags(parser)
     flags = parser.parse_args()
     flags.rows = flags.rows or [row for row in WORKLOADS if flags.long or row not in LONG]
     return flags
@@ -122,13 +123,8 @@ def main() -> int:
     disk = machine.measure_disk(flags.dir)
     if disk.in_memory:
         print(f"{flags.dir} is in memory: no figure here says anything of a disk", file=sys.stderr)
-    flags.setup = setup(flags)
-    stored = table.read(flags.results) if flags.results else []
-    known = [m for m in stored if m.setup == flags.setup]
-    if len(known) < len(stored):
-        print(
-            f"{len(stored) - len(known)} measurements left out: of another build or other flags\n"
-        )
+    flags.setup = f"{setup(flags)} {flags.warm_up}"
+    known = table.read(flags.results, flags.setup)
     measured = known + run(flags, known)
     print_method(flags, disk)
     valid = table.print_table(measured)

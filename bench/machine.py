@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a measurement has to know of the machine: who else works on it, and which disk it is."""
 
+import contextlib
 import ctypes
+import mmap
 import os
 import pathlib
 import platform
@@ -33,13 +35,14 @@ class Process(NamedTuple):
     started_ticks: int  # since the machine's start
 
 
-def processes() -> list[Process]:
+def processes(directory: str = "/proc") -> list[Process]:
+    """With /proc/PID/task, the threads of one process."""
     found = []
-    for name in os.listdir("/proc"):
+    for name in os.listdir(directory):
         if not name.isdigit():
             continue
         try:
-            with open(f"/proc/{name}/stat", encoding="ascii", errors="replace") as stat:
+            with open(f"{directory}/{name}/stat", encoding="ascii", errors="replace") as stat:
                 head, tail = stat.read().rsplit(")", 1)
         except (OSError, ValueError):
             continue  # it has ended
@@ -179,12 +182,21 @@ def measure_disk(directory: str) -> Disk:
 
 def disk_flushes(directory: str) -> int:
     """How often the disk of `directory` was told to write out its cache; 0 if it is not told."""
+    return _disk_statistic(directory, 18)
+
+
+def disk_busy_seconds(directory: str) -> float:
+    """How long the disk of `directory` has had requests in flight."""
+    return _disk_statistic(directory, 12) / 1000
+
+
+def _disk_statistic(directory: str, column: int) -> int:
     number = os.stat(directory).st_dev
     wanted = [str(os.major(number)), str(os.minor(number))]
     for line in pathlib.Path("/proc/diskstats").read_text(encoding="ascii").splitlines():
         fields = line.split()
-        if fields[:2] == wanted and len(fields) > 18:
-            return int(fields[18])
+        if fields[:2] == wanted and len(fields) > column:
+            return int(fields[column])
     return 0
 
 
@@ -198,6 +210,25 @@ def _mount_of(directory: str) -> tuple[str, str]:
             file_system, device = fields[fields.index("-") + 1 :][:2]
             return device, file_system
     return "?", "?"
+
+
+def evict_from_page_cache(directory: str) -> None:
+    """All files below `directory`, except for pages that a process has mapped."""
+    os.sync()
+    for path in pathlib.Path(directory).rglob("*"):
+        if path.is_file():
+            with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def prefault(megabytes: int) -> None:
+    """Touches and frees memory that the page cache is about to take. A virtual machine may return
+    free pages to its host, and faulting them in again costs more than a broker's own work."""
+    with mmap.mmap(-1, max(megabytes, 1) << 20, mmap.MAP_PRIVATE) as memory:
+        with contextlib.suppress(OSError):  # a kernel without huge pages
+            memory.madvise(mmap.MADV_HUGEPAGE)
+        for at in range(0, len(memory), mmap.PAGESIZE):
+            memory[at] = 1
 
 
 def describe() -> str:

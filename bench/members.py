@@ -9,6 +9,7 @@ import pathlib
 import shlex
 import sys
 import time
+from collections.abc import Mapping
 from typing import Any
 
 from brokers import KAFKA_JVM, ROOT, Command, flag_parser, free_port, load, proc_value
@@ -50,7 +51,9 @@ def _place(directory: str, node: int) -> nodes.Place:
 class Members:
     """What the load needs to know of three brokers; see brokers.Broker."""
 
-    def __init__(self, command: Command, directory: str) -> None:
+    def __init__(
+        self, command: Command, directory: str, settings: Mapping[str, object] = nodes.USUAL
+    ) -> None:
         kind = "java" if command[0] == "env" else "gneiss"
         self.name = f"three brokers ({kind})"
         controller, *places = (_place(directory, node) for node in (CONTROLLER, 1, 2, 3))
@@ -60,10 +63,12 @@ class Members:
         for place in places:
             if kind == "java":
                 nodes.format_broker(place, CLUSTER_ID)
-                self.nodes.append(nodes.java_broker(place, controller.address, jvm=JAVA_BROKER))
+                self.nodes.append(
+                    nodes.java_broker(place, controller.address, settings, jvm=JAVA_BROKER)
+                )
             else:
                 os.environ["COMPAT_BROKER"] = shlex.join(command)
-                self.nodes.append(nodes.gneiss_broker(place, controller.address))
+                self.nodes.append(nodes.gneiss_broker(place, controller.address, settings))
         for node in (self.controller, *self.nodes):
             atexit.register(node.kill)
             node.start()
@@ -80,6 +85,12 @@ class Members:
     def memory_mb(self, kind: str) -> float:
         """Of the largest broker. `kind`: a line of /proc/PID/status."""
         return max(proc_value(f"/proc/{node.pid}/status", kind) for node in self.nodes) / 1024
+
+    def private_mb(self) -> float:
+        return self.memory_mb("RssAnon")
+
+    def pids(self) -> list[int]:
+        return [node.pid for node in self.nodes]
 
     def create(self, topics: list[str], partitions: int) -> None:
         """Returns when all brokers know them: librdkafka gives up on one that does not."""

@@ -24,6 +24,7 @@ class Measurement(NamedTuple):
     others: dict[str, float]  # cores that other programs used meanwhile, by their names
     private_mb: float
     figures: Figures
+    note: str = ""  # a reservation, printed below the table
 
 
 class Column(NamedTuple):
@@ -59,12 +60,26 @@ def number(value: float) -> str:
     return f"{value:.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 
-def read(path: str) -> list[Measurement]:
-    """Nothing if there is no such file yet."""
-    if not pathlib.Path(path).exists():
+def read(path: str | None, setup: str) -> list[Measurement]:
+    """The measurements of this setup; nothing if there is no such file yet."""
+    if not path or not pathlib.Path(path).exists():
         return []
     lines = pathlib.Path(path).read_text(encoding="utf-8").splitlines()
-    return [Measurement(**json.loads(line)) for line in lines]
+    known = [m for line in lines if (m := Measurement(**json.loads(line))).setup == setup]
+    if len(known) < len(lines):
+        print(f"{len(lines) - len(known)} measurements left out: of another build or other flags\n")
+    return known
+
+
+def append(path: str | None, measurement: Measurement) -> None:
+    if path:
+        with open(path, "a", encoding="utf-8") as results:
+            results.write(json.dumps(measurement._asdict()) + "\n")
+
+
+def next_rounds(known: list[Measurement], row: str, count: int) -> range:
+    first = 1 + max((m.round for m in known if m.row == row), default=-1)
+    return range(first, first + count)
 
 
 def lines_of(measured: list[Measurement]) -> list[Line]:
@@ -107,6 +122,8 @@ def print_table(measured: list[Measurement]) -> bool:
         ratios = [columns[0].over(line.columns.get(name, Column({}))) for name in rivals]
         cells = [line.figure + ("" if line.valid else NOT_VALID), *map(str, columns + ratios)]
         print("| " + " | ".join(cells) + " |")
+    for note in dict.fromkeys(f"{m.row}, {m.broker}: {m.note}" for m in measured if m.note):
+        print(f"\n{note}")
     _print_disturbed(measured)
     valid = all(line.valid for line in lines)
     if not valid:
@@ -162,11 +179,11 @@ GOALS = [
 ]
 
 
-def print_goals(measured: list[Measurement]) -> bool:
+def print_goals(measured: list[Measurement], goals: list[Goal] = GOALS) -> bool:
     """Whether none that was measured is missed."""
     lines = {line.figure: line.columns for line in lines_of(measured)}
     missed = 0
-    for goal in GOALS:
+    for goal in goals:
         columns = lines.get(goal.figure, {})
         rivals = {"": [GNEISS], "others": [name for name in columns if name not in (GNEISS, KAFKA)]}
         for rival in rivals.get(goal.rival, [goal.rival]):
