@@ -75,7 +75,8 @@ soak: deps-test
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test
 	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target gneiss broker_bench
+	$(BUILD) build -j $(JOBS) --target gneiss raw_load broker_bench
+	@bench/warm.py $(BENCH_FLAGS)
 	@bench/compare.py $(BENCH_FLAGS)
 
 # Sanitizer runs: unit, engine, protocol and in-process broker tests (not the real clients).

@@ -40,3 +40,5 @@ endforeach()
 
 add_test(NAME benchmarks_table
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/table_test.py)
+add_test(NAME benchmarks_warm_up
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/warm_up_test.py)
