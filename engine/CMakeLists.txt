@@ -45,7 +45,8 @@ gneiss_library(gneiss_engine
     store/busy_limit.cc store/committer.cc store/disk_guard.cc store/family_maker.cc
     store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc store/pending_clones.cc
     store/segment_recovery.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
-    store/store_counters.cc store/store_families.cc store/store_stats.cc
+    store/store_counters.cc store/store_families.cc store/store_shutdown.cc
+    store/store_stats.cc
     stores/data_directory.cc stores/descriptors.cc stores/found_data.cc stores/store_set.cc
     stores/membership.cc stores/small_files.cc stores/write_ahead_logs.cc
     repair/wal_cuts.cc

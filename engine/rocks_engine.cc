@@ -19,6 +19,7 @@
 #include "engine/format/format.h"
 #include "engine/snapshot/engine_snapshot.h"
 #include "engine/stores/descriptors.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -29,6 +30,8 @@ constexpr std::size_t kLogsPerOpener = 200;
 constexpr std::size_t kPreferredMax = 10'000;
 // Closing waits for fsyncs.
 constexpr std::size_t kClosers = 8;
+// What closing a partition takes after ingestion has ended: checkpoint, OPTIONS file, memory.
+constexpr std::chrono::microseconds kCloseTimePerPartition{250};
 // A start on a full disk waits for 1, 2, 4, 8 and 16 looks of DiskGuard, and then for 16 each time.
 constexpr int kDoublingsOfTheWait = 4;
 constexpr int kWaitsBesideOpenStores = 5;
@@ -61,6 +64,36 @@ std::vector<HeldPartition> HeldAmong(const std::vector<std::shared_ptr<RocksPart
     held.push_back({log->topic_partition(), first->producer_id, first->last_timestamp});
   }
   return held;
+}
+
+// How many threads each closer may use to wait for fsyncs. Their stacks count against RLIMIT_DATA.
+std::size_t SyncThreadsPerCloser() {
+  constexpr std::size_t kStackBytes = std::size_t{8} << 20, kThreadsMax = 32;
+  const std::size_t affordable = ProcessMemory::Own().Headroom() / kStackBytes / kClosers;
+  return std::clamp<std::size_t>(affordable, 1, kThreadsMax);
+}
+
+// All segments become durable first, whatever that takes. The remaining time goes into ingesting
+// them, so that stock RocksDB tools see their batches. Store::Sync reports a failed fsync.
+void CloseSegments(const std::vector<std::shared_ptr<Store>>& stores, TimePoint deadline) {
+  for (const auto& store : stores) store->BeginShutdown();
+  const std::size_t threads = SyncThreadsPerCloser();
+  // Flushes of small memtables mostly wait for fsyncs, too.
+  rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(
+      static_cast<int>(std::min(threads, 2 * stores.size())), rocksdb::Env::Priority::HIGH);
+  std::vector<Status> results(stores.size());
+  RunInParallel(stores.size(), kClosers,
+                [&](std::size_t i) { results[i] = stores[i]->SyncSegments(threads); });
+  RunInParallel(stores.size(), kClosers, [&](std::size_t i) {
+    if (results[i]) results[i] = stores[i]->IngestSegmentsUntil(deadline);
+    LOG_IF(WARNING, !results[i]) << "segments stay until the next start store="
+                                 << stores[i]->path().string()
+                                 << " error=" << results[i].error().detail;
+  });
+  std::size_t left = 0;
+  for (const auto& store : stores) left += store->CountSegmentedPartitions();
+  LOG_IF(INFO, left > 0) << "shutdown leaves segments for the next start to ingest partitions="
+                         << left;
 }
 
 }  // namespace
@@ -198,6 +231,7 @@ void RocksEngine::SetCleanerOptions(const CleanerOptions& options) {
 Status RocksEngine::Close() { return CloseStores(Shutdown::kClean); }
 
 Status RocksEngine::CloseStores(Shutdown how) {
+  const TimePoint began = Clock::System().Now();
   if (cleaner_ != nullptr) cleaner_->Stop();
   if (mover_ != nullptr) mover_->Stop();
   std::map<format::PartitionRef, std::shared_ptr<RocksPartitionLog>> logs;
@@ -209,22 +243,20 @@ Status RocksEngine::CloseStores(Shutdown how) {
   if (housekeeper_ != nullptr) housekeeper_->Stop();
   if (log_ends_ != nullptr) log_ends_->Stop();
   const std::vector<std::shared_ptr<Store>> stores = stores_->stores();
-  // Any RocksDB tool, and an older build, can read what a clean shutdown leaves.
-  std::vector<Store::WithoutSegments> whole(stores.size());
+  TimePoint deadline = TimePoint::max();
+  if (const auto limit = options_.segments.close_time_max) {
+    deadline = began + *limit;
+    for (const auto& store : stores)
+      deadline -= kCloseTimePerPartition * std::ssize(store->Partitions());
+  }
   if (how == Shutdown::kClean) {
-    RunInParallel(stores.size(), kClosers, [&](std::size_t i) {
-      auto taken_over = stores[i]->TakeAllSegmentsOver();
-      LOG_IF(WARNING, !taken_over)
-          << "segments stay until the next start store=" << stores[i]->path().string()
-          << " error=" << taken_over.error().detail;
-      if (taken_over) whole[i] = std::move(*taken_over);
-    });
+    CloseSegments(stores, deadline);
     for (const auto& [ref, log] : logs) log->WriteCheckpoint([](const Status&) {});
   }
   std::vector<Status> synced(stores.size());
   RunInParallel(stores.size(), kClosers, [&](std::size_t i) {
     stores[i]->Stop();
-    if (how == Shutdown::kClean) synced[i] = stores[i]->Sync();
+    if (how == Shutdown::kClean) synced[i] = stores[i]->Sync(deadline);
   });
   for (const auto& [ref, log] : logs) log->Close();
   RunInParallel(stores.size(), kClosers, [&](std::size_t i) { stores[i]->Release(); });

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 
 namespace gneiss::engine {
 
@@ -19,6 +20,9 @@ struct SegmentOptions {
   // long.
   std::size_t full_bytes_max = std::size_t{1} << 30;
   std::chrono::milliseconds full_age_max{30'000};
+  // How long Engine::Close may take. Segments that RocksDB cannot ingest in that time are fsynced
+  // and left for the next start. Without a limit all are ingested.
+  std::optional<std::chrono::milliseconds> close_time_max{};
 };
 
 }  // namespace gneiss::engine

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <system_error>
 #include <thread>
 #include <vector>
 
@@ -18,7 +19,11 @@ inline void RunInParallel(std::size_t count, std::size_t threads,
     for (std::size_t i = next++; i < count; i = next++) work(i);
   };
   std::vector<std::thread> others;
-  while (others.size() + 1 < threads && others.size() + 1 < count) others.emplace_back(run);
+  try {
+    while (others.size() + 1 < threads && others.size() + 1 < count) others.emplace_back(run);
+  } catch (const std::system_error&) {
+    // The process is at its thread limit. The threads that have started do all the work.
+  }
   run();
   for (std::thread& thread : others) thread.join();
 }

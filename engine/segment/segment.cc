@@ -207,6 +207,11 @@ void Segment::BeginSync() {
       .PermitUncheckedError();
 }
 
+void Segment::NoteNameSynced() {
+  MutexLock lock(mutex_);
+  name_synced_ = true;
+}
+
 Status Segment::Sync() {
   MutexLock one_at_a_time(sync_mutex_);
   SegmentDirectory::WritableFile file;

@@ -67,6 +67,8 @@ class Segment {
 
   // Fsyncs what is published. After a failure nobody knows what is on disk, and it fails for ever.
   Status Sync() EXCLUDES(mutex_, sync_mutex_);
+  // Its directory was fsynced after the file was created, so Sync need not do that.
+  void NoteNameSynced() EXCLUDES(mutex_);
   // Has the kernel begin to write, and does not wait.
   void BeginSync() EXCLUDES(mutex_);
 

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "engine/base/fault_point.h"
+#include "engine/base/parallel.h"
 #include "engine/base/rocks_status.h"
 #include "engine/base/rocksdb_releases.h"
 #include "engine/rocks/rocks_options.h"
@@ -49,6 +50,14 @@ bool HasStopped(const rocksdb::Status& status) {
 
 bool IsExpired(const Family& family, const Segment& segment) {
   return segment.end() <= family.rules()->drop_below();
+}
+
+std::uint64_t SegmentBytesOf(const Family& family) {
+  std::uint64_t bytes = 0;
+  if (const auto segments = family.segments().segments()) {
+    for (const auto& segment : *segments) bytes += segment->file_bytes();
+  }
+  return bytes;
 }
 
 template <class T>
@@ -90,12 +99,19 @@ void SegmentSealer::Wake() {
   wake_.NotifyAll();
 }
 
+void SegmentSealer::RequestStop() {
+  MutexLock lock(mutex_);
+  stopping_ = true;
+  wake_.NotifyAll();
+}
+
+bool SegmentSealer::IsStopping() {
+  MutexLock lock(mutex_);
+  return stopping_;
+}
+
 void SegmentSealer::Stop() {
-  {
-    MutexLock lock(mutex_);
-    stopping_ = true;
-    wake_.NotifyAll();
-  }
+  RequestStop();
   if (thread_.joinable()) thread_.join();
 }
 
@@ -160,7 +176,9 @@ void SegmentSealer::RemoveFiles(const Families& dropped) {
 void SegmentSealer::MakeRoom(const Families& families) {
   MutexLock work(work_mutex_);
   std::vector<Item> full = FullOf(families);
-  while (!full.empty() && committer_.health()) Report(TakeOver(TakeLast(full, kTurnMax)));
+  while (!full.empty() && committer_.health() && !IsStopping()) {
+    Report(TakeOver(TakeLast(full, kTurnMax)));
+  }
   committer_.SetRoomIsComing(!FullOf(families).empty());
 }
 
@@ -207,6 +225,7 @@ void SegmentSealer::SealFull(const Families& families) {
   const TimePoint now = Clock::System().Now();
   std::set<std::shared_ptr<Family>> failed;
   for (const auto& [item, made_at, expired] : full) {
+    if (IsStopping()) return;
     if (failed.contains(item.family)) continue;
     const bool old = now - made_at > options_.full_age_max;
     if (bytes <= options_.full_bytes_max && !old && !expired) continue;
@@ -227,7 +246,7 @@ void SegmentSealer::FlushFresh(const Families& families) {
   for (const auto& family : families) {
     if (!family->segments().flushed()) fresh.push_back({family, {}});
   }
-  if (!fresh.empty()) Report(FlushOlder(fresh));
+  while (!fresh.empty() && !IsStopping()) Report(FlushOlder(TakeLast(fresh, kTurnMax)));
 }
 
 void SegmentSealer::BringBackQuiet(const Families& families) {
@@ -252,14 +271,18 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
     room -= traffic;
     quiet.push_back(family);
   }
-  Status back = wanted.empty() ? Status() : BringBack(wanted);
+  Status back;
+  const auto bring_back_some = [&](Families& left) {
+    Status some = BringBack(TakeLast(left, kHeldMax));
+    if (back) back = std::move(some);
+  };
+  for (Families left = wanted; !left.empty() && !IsStopping();) bring_back_some(left);
   // Thousands take minutes, and MakeRoom cannot wait for that.
   const auto needs_room = [&] {
     return ProcessMemory::Own().IsShort() && !FullOf(families).empty();
   };
-  while (!quiet.empty() && committer_.health() && !needs_room()) {
-    Status some = BringBack(TakeLast(quiet, kTurnMax));
-    if (back) back = std::move(some);
+  while (!quiet.empty() && committer_.health() && !needs_room() && !IsStopping()) {
+    bring_back_some(quiet);
   }
   if (back) return;
   LOG(WARNING) << "partitions stay segmented for now error=" << back.error().detail;
@@ -282,6 +305,51 @@ Status SegmentSealer::BringBack(Families families) {
     if (!back && first_failure) first_failure = std::move(back);
   }
   return first_failure;
+}
+
+// The next start reads what is left, hence the largest first. A turn cannot be interrupted, so its
+// size follows from how long the previous one took.
+Status SegmentSealer::BringBackUntil(const Families& families, TimePoint deadline) {
+  std::multimap<std::uint64_t, std::shared_ptr<Family>> by_size;
+  for (const auto& family : families) {
+    if (family->segments().segmented()) by_size.emplace(SegmentBytesOf(*family), family);
+  }
+  Families left;
+  for (const auto& [bytes, family] : by_size) left.push_back(family);
+  Status first_failure;
+  std::size_t count = 1;
+  for (TimePoint now = Clock::System().Now(); !left.empty() && count > 0 && now < deadline;) {
+    Status back = BringBack(TakeLast(left, count));
+    if (!back && !committer_.health()) return back;
+    if (first_failure) first_failure = std::move(back);
+    const TimePoint began = std::exchange(now, Clock::System().Now());
+    const auto each = (now - began) / static_cast<int>(count) + TimePoint::duration(1);
+    count =
+        static_cast<std::size_t>(std::clamp<std::int64_t>((deadline - now) / each, 0, kHeldMax));
+  }
+  return first_failure;
+}
+
+// Concurrent fsyncs share journal commits and flushes of the disk's cache.
+Status SegmentSealer::SyncAll(std::size_t threads) {
+  const Families families = Segmented();
+  MutexLock work(work_mutex_);
+  SegmentList::Segments all;
+  for (const auto& family : families) {
+    const auto segments = family->segments().segments();
+    if (segments != nullptr) all.insert(all.end(), segments->begin(), segments->end());
+  }
+  if (all.empty()) return {};
+  GNEISS_RETURN_IF_ERROR(SyncNames());
+  for (const auto& segment : all) {
+    segment->NoteNameSynced();
+    segment->BeginSync();
+  }
+  std::vector<Status> synced(all.size());
+  threads = std::min(threads, static_cast<std::size_t>(directory_->room_for_files()));
+  RunInParallel(all.size(), threads, [&](std::size_t i) { synced[i] = all[i]->Sync(); });
+  for (Status& status : synced) GNEISS_RETURN_IF_ERROR(Tell(std::move(status)));
+  return {};
 }
 
 // Most of the work is done before anybody has to wait for it.
@@ -411,9 +479,7 @@ Status SegmentSealer::TakeOver(const std::vector<Item>& items) {
     }
   }
   if (!any) return {};
-  const Status named = directory_->SyncNames();
-  if (!named) committer_.ReportFailure(rocksdb::Status::IOError(named.error().detail));
-  GNEISS_RETURN_IF_ERROR(named);
+  GNEISS_RETURN_IF_ERROR(SyncNames());
   GNEISS_FAULT_POINT("segment.sealed");
   GNEISS_RETURN_IF_ERROR(TellFacts(items));
   GNEISS_FAULT_POINT("segment.told");
@@ -428,6 +494,12 @@ Status SegmentSealer::TakeOver(const std::vector<Item>& items) {
   GNEISS_FAULT_POINT("segment.before_unlink");
   RemoveTaken();
   return {};
+}
+
+Status SegmentSealer::SyncNames() {
+  Status named = directory_->SyncNames();
+  if (!named) committer_.ReportFailure(rocksdb::Status::IOError(named.error().detail));
+  return named;
 }
 
 // What has failed for good the store has to know before anything else is written.

@@ -53,11 +53,18 @@ class SegmentSealer {
   // All that these partitions have is RocksDB's when it returns, and what comes next as well,
   // unless they are busy and not kept back (SegmentList). Their writes wait for a last fsync.
   Status BringBack(std::vector<std::shared_ptr<Family>> families) EXCLUDES(work_mutex_);
+  // Like BringBack, for as many partitions as fit before `deadline`, the largest first.
+  Status BringBackUntil(const std::vector<std::shared_ptr<Family>>& families, TimePoint deadline)
+      EXCLUDES(work_mutex_);
+  // Fsyncs all segments and their directory, on up to `threads` threads.
+  Status SyncAll(std::size_t threads) EXCLUDES(mutex_, work_mutex_);
 
   // What all partitions that go back to memtables may write until the next look. Those that do not
   // fit in stay, however little each of them writes.
   void SetQuietRoom(std::size_t bytes) { quiet_room_ = bytes; }
 
+  // The thread ends after its current turn. Does not wait for that.
+  void RequestStop() EXCLUDES(mutex_);
   // Ends the thread. Segments stay.
   void Stop() EXCLUDES(mutex_);
 
@@ -70,6 +77,7 @@ class SegmentSealer {
   };
 
   void Run();
+  bool IsStopping() EXCLUDES(mutex_);
   Families Segmented() EXCLUDES(mutex_, work_mutex_);
   void RemoveFiles(const Families& dropped) EXCLUDES(work_mutex_);
   void MakeRoom(const Families& families) EXCLUDES(work_mutex_);
@@ -85,6 +93,7 @@ class SegmentSealer {
 
   Status CheckRoom(const std::vector<Item>& items) const;
   Status Tell(Status done);
+  Status SyncNames();
   Status TakeOver(const std::vector<Item>& items) REQUIRES(work_mutex_);
   Status FlushOlder(const std::vector<Item>& items);
   Status TellFacts(const std::vector<Item>& items);

@@ -18,10 +18,6 @@
 namespace gneiss::engine {
 namespace {
 
-// Closing with a longer WAL than this flushes it, since reading it back takes 2 to 7 ms per MB.
-// With many families it may be longer: a flush writes and fsyncs a file for each.
-constexpr std::uint64_t kWalBytesKept = std::uint64_t{4} << 20;
-constexpr std::uint64_t kWalBytesKeptPerFamily = std::uint64_t{20} << 10;
 // So many files of segments are open besides those that RocksDB has.
 constexpr int kSegmentedShare = 4;
 // What an idle store may keep in memtables: less is not worth a file per partition.
@@ -55,26 +51,6 @@ Errc CodeOfFailedOpen(const Error& error, const std::filesystem::path& path) {
     if (damage && !damage->empty()) return Errc::kCorrupt;
   }
   return says_something ? Errc::kStorage : Errc::kCorrupt;
-}
-
-// What the committer had begun before it could know that a partition is kept back is over then.
-Status WaitForGroup(Committer& committer) {
-  GNEISS_RETURN_IF_ERROR(committer.Park());
-  committer.Unpark();
-  return {};
-}
-
-// From the directory: RocksDB 7.8 may wait for ever when it is asked (mended in 10.9).
-std::uint64_t WalBytesIn(const std::filesystem::path& path) {
-  std::uint64_t bytes = 0;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
-       it.increment(error)) {
-    std::error_code gone;  // deleted meanwhile
-    const std::uintmax_t size = it->path().extension() == ".log" ? it->file_size(gone) : 0;
-    if (!gone) bytes += size;
-  }
-  return bytes;
 }
 
 // The OPTIONS files of the last clean shutdown do not know families to come, and tools that believe
@@ -186,11 +162,18 @@ Status Store::LookForHole(const format::PartitionRef& ref, const std::shared_ptr
   return looked;
 }
 
+// What the committer had begun before it could know that a partition is kept back is over then.
+Status Store::WaitForGroup() {
+  GNEISS_RETURN_IF_ERROR(committer_->Park());
+  committer_->Unpark();
+  return {};
+}
+
 Result<Store::WithoutSegments> Store::TakeSegmentsOver(const std::shared_ptr<Family>& family) {
   family->segments().KeepBack();
   WithoutSegments kept(nullptr, [family](void*) { family->segments().LetGo(); });
   if (sealer_ == nullptr) return kept;
-  GNEISS_RETURN_IF_ERROR(WaitForGroup(*committer_));
+  GNEISS_RETURN_IF_ERROR(WaitForGroup());
   GNEISS_RETURN_IF_ERROR(sealer_->BringBack({family}));
   return kept;
 }
@@ -199,7 +182,7 @@ Result<Store::WithoutSegments> Store::TakeAllSegmentsOver() {
   if (segments_ == nullptr) return nullptr;
   segments_->KeepBack();
   WithoutSegments kept(nullptr, [directory = segments_](void*) { directory->LetGo(); });
-  GNEISS_RETURN_IF_ERROR(WaitForGroup(*committer_));
+  GNEISS_RETURN_IF_ERROR(WaitForGroup());
   GNEISS_RETURN_IF_ERROR(sealer_->BringBack(PartitionFamilies()));
   return kept;
 }
@@ -305,14 +288,6 @@ void Store::ReadBackAll() {
   }
 }
 
-// The committer first: it waits for batches that wait for a family, which the maker has to make.
-void Store::Stop() {
-  work_thread_.Stop();
-  if (sealer_ != nullptr) sealer_->Stop();
-  if (committer_ != nullptr) committer_->Stop();
-  if (maker_ != nullptr) maker_->Stop();
-}
-
 // A store that nobody writes to any more gives its memory back, and is quick to open again even
 // after a crash. The flushes run in the background.
 void Store::FlushWhenIdle() {
@@ -324,10 +299,8 @@ void Store::FlushWhenIdle() {
   }
 }
 
-// All families that have something in memory.
-Status Store::Flush(const rocksdb::FlushOptions& options) {
-  std::vector<std::shared_ptr<Family>> families = PartitionFamilies();
-  families.push_back(state_);
+Status Store::Flush(const rocksdb::FlushOptions& options,
+                    std::span<const std::shared_ptr<Family>> families) {
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   for (const auto& family : families) handles.push_back(family->handle());
   return FromRocks(db().Flush(options, handles), "flush " + options_.path.string());
@@ -336,52 +309,9 @@ Status Store::Flush(const rocksdb::FlushOptions& options) {
 Status Store::BeginFlush() {
   rocksdb::FlushOptions options = FlushAtOnce();
   options.wait = false;
-  return Flush(options);
-}
-
-void Store::Release() {
-  sealer_.reset();
-  committer_.reset();
-  maker_.reset();
-  {
-    MutexLock lock(mutex_);
-    families_.clear();
-    ownerless_.clear();
-    postponed_.clear();
-  }
-  state_.reset();
-  database_.reset();
-}
-
-Status Store::Sync() {
-  GNEISS_RETURN_IF_ERROR(committer_->health());
-  GNEISS_RETURN_IF_ERROR(FlushForRestart());
-  WriteOptionsFile();
-  return {};
-}
-
-Status Store::FlushForRestart() {
-  const std::uint64_t wal_bytes = WalBytesIn(options_.path);
-  GNEISS_RETURN_IF_ERROR(FromRocks(db().SyncWAL(), "sync the WAL"));
-  const std::uint64_t kept = kWalBytesKept + kWalBytesKeptPerFamily * Partitions().size();
-  if (wal_bytes > kept) return Flush(rocksdb::FlushOptions());
-  // The checkpoints are flushed in any case: in the WAL they would be lost together with what they
-  // are there to prove.
-  return FromRocks(db().Flush(rocksdb::FlushOptions(), state_->handle()), "flush the checkpoints");
-}
-
-// For stock tools, which take a family's options from there. RocksDB writes the file when an option
-// is set, so one is set to what it is.
-void Store::WriteOptionsFile() {
-  const std::size_t unchanged = db().GetOptions(state_->handle()).write_buffer_size;
-  database_->file_system().AllowOptionsFiles(true);
-  const rocksdb::Status status =
-      db().SetOptions(state_->handle(), {{"write_buffer_size", std::to_string(unchanged)}});
-  database_->file_system().AllowOptionsFiles(false);
-  if (!status.ok()) {
-    LOG(WARNING) << "no OPTIONS file store=" << options_.path.string()
-                 << " error=" << status.ToString();
-  }
+  std::vector<std::shared_ptr<Family>> families = PartitionFamilies();
+  families.push_back(state_);
+  return Flush(options, families);
 }
 
 }  // namespace gneiss::engine

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -64,13 +65,21 @@ class Store {
   // kCorrupt: what all partitions need is damaged, the state family or the MANIFEST.
   static Result<std::shared_ptr<Store>> Open(StoreOptions options);
 
+  // The first steps of a clean shutdown: no further partition gets segments and background
+  // ingestion ends; all segments are fsynced; RocksDB ingests as many as it can until `deadline`.
+  void BeginShutdown();
+  Status SyncSegments(std::size_t threads);
+  Status IngestSegmentsUntil(TimePoint deadline);
+  std::size_t CountSegmentedPartitions() const;
+
   // Writes what is queued, takes no more work, ends the threads; then, for a clean shutdown, Sync
-  // fsyncs the WAL, or flushes it away when it is long, and writes the OPTIONS file; then Release
-  // lets go of the database, which closes with the last iterator on it.
+  // fsyncs segments and WAL, flushes a long WAL away until `deadline`, and writes the OPTIONS file
+  // unless segments are left; then Release lets go of the database, which closes with the last
+  // iterator on it.
   // REQUIRES: Stop and Release come before the last reference goes, which may be that of a
   // completion on one of those threads; nothing is called after Release.
   void Stop();
-  Status Sync();
+  Status Sync(TimePoint deadline = TimePoint::max());
   void Release() EXCLUDES(mutex_);
 
   const std::filesystem::path& path() const { return options_.path; }
@@ -164,9 +173,11 @@ class Store {
   void EraseBinding(const format::PartitionRef& ref, const std::string& family_name);
   void ReadBackAll() EXCLUDES(mutex_);
   void FlushWhenIdle() EXCLUDES(mutex_);
-  Status Flush(const rocksdb::FlushOptions& options) EXCLUDES(mutex_);
+  Status Flush(const rocksdb::FlushOptions& options,
+               std::span<const std::shared_ptr<Family>> families);
   Status OpenSegments();
-  Status FlushForRestart();
+  Status WaitForGroup();
+  Status FlushForRestart(TimePoint deadline);
   void WriteOptionsFile();
 
   const StoreOptions options_;

@@ -128,6 +128,9 @@ inline constexpr std::chrono::seconds kCertificateCheckInterval{1};
 inline constexpr int kEventLoopsMax = 4;   // default; more loops than cores only add switches
 inline constexpr int kStorageThreads = 2;  // cold reads and checks of large batches
 inline constexpr std::chrono::seconds kStopTimeout{20};  // then the stop is reported as unclean
+
+// What a clean stop plans for closing the engine. Docker kills a container 10 s after SIGTERM.
+inline constexpr std::chrono::seconds kEngineCloseMax{3};
 inline constexpr std::chrono::milliseconds kAcceptRetryInterval{100};  // out of descriptors
 
 // What a connection has left for the answers to its last requests when its listener is taken away:

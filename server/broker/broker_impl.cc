@@ -227,6 +227,7 @@ Status BrokerImpl::OpenData() {
   GNEISS_RETURN_IF_ERROR(TakePassage());
   storage_ = std::make_unique<StoragePool>(limits::kStorageThreads);
   engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
+  options.segments.close_time_max = limits::kEngineCloseMax;
   if (waits_for_room_) options.on_wait_for_room = [this] { lacks_room_ = true; };
   const auto clean_epoch = config_.quorum ? TakeCleanStop(config_.log_dirs) : std::nullopt;
   GNEISS_ASSIGN_OR_RETURN(engine_, engine::Engine::Open(std::move(options)));

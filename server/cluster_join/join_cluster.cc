@@ -124,7 +124,11 @@ Status Joining::MakeTopics() {
   engine::MetadataLog& log = engine_->metadata_log();
   GNEISS_ASSIGN_OR_RETURN(const MetadataSnapshots::Replayed replayed, ReplayLog(log));
   local_ = replayed.image;
-  if (state_.step == Step::kNone) GNEISS_RETURN_IF_ERROR(CheckData());
+  if (state_.step == Step::kNone) {
+    GNEISS_RETURN_IF_ERROR(CheckData());
+    // Before any step is recorded: a join that is resumed does not open the partitions.
+    GNEISS_RETURN_IF_ERROR(engine_->FlushSegments());
+  }
   GNEISS_ASSIGN_OR_RETURN(
       const std::unique_ptr<ClusterMember> member,
       ClusterMember::Join({.config = options_.config,

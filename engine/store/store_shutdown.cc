@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+// How a Store shuts down.
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <chrono>
+#include <span>
+#include <system_error>
+#include <thread>
+
+#include "engine/base/rocks_status.h"
+#include "engine/store/store.h"
+
+namespace gneiss::engine {
+namespace {
+
+// Closing with a longer WAL than this flushes it, since reading it back takes 2 to 7 ms per MB.
+// With many families it may be longer: a flush writes and fsyncs a file for each.
+constexpr std::uint64_t kWalBytesKept = std::uint64_t{4} << 20;
+constexpr std::uint64_t kWalBytesKeptPerFamily = std::uint64_t{20} << 10;
+// So many column families are flushed between two checks of the deadline.
+constexpr std::size_t kFlushedTogether = 16;
+
+// From the directory: RocksDB 7.8 may wait for ever when it is asked (mended in 10.9).
+std::uint64_t WalBytesIn(const std::filesystem::path& path) {
+  std::uint64_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
+       it.increment(error)) {
+    std::error_code gone;  // deleted meanwhile
+    const std::uintmax_t size = it->path().extension() == ".log" ? it->file_size(gone) : 0;
+    if (!gone) bytes += size;
+  }
+  return bytes;
+}
+
+// RocksDB flushes in order, so a new flush would wait for all that are queued: one for each
+// partition when the WAL has just filled up. False: many are still queued at `deadline`.
+bool WaitForQueuedFlushes(rocksdb::DB& db, TimePoint deadline) {
+  constexpr std::chrono::milliseconds kPollInterval{10};
+  if (deadline == TimePoint::max()) return true;
+  while (true) {
+    std::uint64_t queued = 0;
+    db.GetAggregatedIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &queued);
+    if (queued <= kFlushedTogether) return true;
+    if (Clock::System().Now() >= deadline) return false;
+    std::this_thread::sleep_for(kPollInterval);
+  }
+}
+
+}  // namespace
+
+void Store::BeginShutdown() {
+  if (sealer_ == nullptr) return;
+  segments_->KeepBack();
+  sealer_->RequestStop();
+}
+
+Status Store::SyncSegments(std::size_t threads) {
+  return sealer_ == nullptr ? Status() : sealer_->SyncAll(threads);
+}
+
+Status Store::IngestSegmentsUntil(TimePoint deadline) {
+  if (sealer_ == nullptr || !WaitForQueuedFlushes(db(), deadline)) return {};
+  GNEISS_RETURN_IF_ERROR(WaitForGroup());
+  return sealer_->BringBackUntil(PartitionFamilies(), deadline);
+}
+
+std::size_t Store::CountSegmentedPartitions() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      PartitionFamilies(), [](const auto& family) { return family->segments().segmented(); }));
+}
+
+// The committer first: it waits for batches that wait for a family, which the maker has to make.
+void Store::Stop() {
+  work_thread_.Stop();
+  if (sealer_ != nullptr) sealer_->Stop();
+  if (committer_ != nullptr) committer_->Stop();
+  if (maker_ != nullptr) maker_->Stop();
+}
+
+Status Store::Sync(TimePoint deadline) {
+  GNEISS_RETURN_IF_ERROR(committer_->health());
+  GNEISS_RETURN_IF_ERROR(SyncSegments(1));  // appends may have been queued until Stop
+  GNEISS_RETURN_IF_ERROR(FlushForRestart(deadline));
+  // It takes seconds for thousands of partitions, and serves tools that do not see segments.
+  if (CountSegmentedPartitions() == 0) WriteOptionsFile();
+  return {};
+}
+
+Status Store::FlushForRestart(TimePoint deadline) {
+  const std::uint64_t wal_bytes = WalBytesIn(options_.path);
+  GNEISS_RETURN_IF_ERROR(FromRocks(db().SyncWAL(), "sync the WAL"));
+  if (!WaitForQueuedFlushes(db(), deadline)) return {};
+  const std::vector<std::shared_ptr<Family>> families = PartitionFamilies();
+  if (wal_bytes > kWalBytesKept + kWalBytesKeptPerFamily * families.size()) {
+    for (std::span left(families); !left.empty() && Clock::System().Now() < deadline;) {
+      const std::size_t count = std::min(left.size(), kFlushedTogether);
+      GNEISS_RETURN_IF_ERROR(Flush(rocksdb::FlushOptions(), left.first(count)));
+      left = left.subspan(count);
+    }
+  }
+  // The checkpoints are flushed even after the deadline: in the WAL they would be lost together
+  // with what they are there to prove.
+  return FromRocks(db().Flush(rocksdb::FlushOptions(), state_->handle()), "flush the checkpoints");
+}
+
+// For stock tools, which take a family's options from there. RocksDB writes the file when an option
+// is set, so one is set to what it is.
+void Store::WriteOptionsFile() {
+  const std::size_t unchanged = db().GetOptions(state_->handle()).write_buffer_size;
+  database_->file_system().AllowOptionsFiles(true);
+  const rocksdb::Status status =
+      db().SetOptions(state_->handle(), {{"write_buffer_size", std::to_string(unchanged)}});
+  database_->file_system().AllowOptionsFiles(false);
+  if (!status.ok()) {
+    LOG(WARNING) << "no OPTIONS file store=" << options_.path.string()
+                 << " error=" << status.ToString();
+  }
+}
+
+void Store::Release() {
+  sealer_.reset();
+  committer_.reset();
+  maker_.reset();
+  {
+    MutexLock lock(mutex_);
+    families_.clear();
+    ownerless_.clear();
+    postponed_.clear();
+  }
+  state_.reset();
+  database_.reset();
+}
+
+}  // namespace gneiss::engine
