@@ -25,10 +25,10 @@ namespace {
 // Small batches share a block of about this size, as in RocksDB's own tables.
 constexpr std::size_t kSharedBlockBytes = std::size_t{16} << 10;
 // Pieces up to this size are copied together: cheaper than a system call for each.
-constexpr std::size_t kCopiedBytesMax = std::size_t{8} << 10;
-constexpr std::size_t kBufferBytes = std::size_t{64} << 10;
+constexpr std::size_t kCopiedBytesMax = std::size_t{64} << 10;
+constexpr std::size_t kBufferBytes = std::size_t{128} << 10;
 // From here on it is cheaper to combine two CRCs than to compute one.
-constexpr std::size_t kCombinedBytesMin = std::size_t{32} << 10;
+constexpr std::size_t kCombinedBytesMin = std::size_t{8} << 10;
 constexpr std::uint64_t kAllocatedMin = std::uint64_t{256} << 10;
 constexpr std::uint64_t kAllocatedMinOfThousands = std::uint64_t{16} << 10;
 constexpr std::uint64_t kAllocatedMax = std::uint64_t{16} << 20;
