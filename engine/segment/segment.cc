@@ -241,10 +241,11 @@ Status Segment::Sync() {
 
 // The kernel tells the next fsync of what it could not write, whoever asks, as long as somebody has
 // the file: the mapping does.
-void Segment::Rest() {
+bool Segment::Rest() {
   MutexLock lock(mutex_);
-  if (writable_ == nullptr || closed_ || !directory_->crowded()) return;
+  if (writable_ == nullptr || closed_ || !directory_->crowded()) return false;
   if (BatchAt(contents_.entries.size() - 1)) writable_.reset();
+  return writable_ == nullptr;
 }
 
 // Also for want of space: what the kernel could not write it has forgotten.

@@ -77,7 +77,8 @@ class Segment {
   Status Seal(const std::string& family_name) EXCLUDES(mutex_, sync_mutex_);
 
   // Closes the file where too many are open. The next append opens it again.
-  void Rest() EXCLUDES(mutex_);
+  // Returns whether it has.
+  bool Rest() EXCLUDES(mutex_);
 
   // Nothing is appended any more.
   void Close() { closed_ = true; }

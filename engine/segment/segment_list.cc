@@ -93,6 +93,7 @@ bool SegmentList::StayInLog() {
 void SegmentList::CloseOpen() {
   if (open_ != nullptr) open_->Close();
   open_.reset();
+  has_descriptor_ = false;
 }
 
 void SegmentList::End() {

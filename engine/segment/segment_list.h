@@ -74,6 +74,9 @@ class SegmentList {
   // Readers may see what was appended. False: the segment is full, and none is open any more.
   bool Publish(std::int64_t bytes_max) EXCLUDES(mutex_);
   void CloseOpen();
+  // Whether the next append finds its file open, and so needs no further file descriptor.
+  bool has_descriptor() const { return has_descriptor_; }
+  void SetHasDescriptor(bool has) { has_descriptor_ = has; }
   // Where SegmentWrites has the partition's share of a group.
   std::size_t share() const { return share_; }
   void SetShare(std::size_t index) { share_ = index; }
@@ -128,6 +131,7 @@ class SegmentList {
   // The committer's.
   std::shared_ptr<Segment> open_;
   std::size_t share_ = 0;
+  bool has_descriptor_ = false;
   bool held_ = false;
   bool stays_in_log_ = false;
   TimePoint window_began_{};

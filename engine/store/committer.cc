@@ -311,7 +311,9 @@ void Committer::TakeGroup(std::vector<Commit>& group) {
   while (!queue_.empty()) {
     Commit& next = queue_.front();
     const bool is_free = !next.joins_previous;  // to wait for the next group
-    if (may_be_too_many && next.batch) partitions.insert(next.batch->family.get());
+    if (may_be_too_many && next.batch && !next.batch->family->segments().has_descriptor()) {
+      partitions.insert(next.batch->family.get());
+    }
     if (is_free && partitions.size() > partitions_max) break;
     if (!group.empty() && next.admission.generation != group.front().admission.generation) break;
     sync = sync || next.sync;

@@ -128,7 +128,8 @@ void SegmentWrites::Publish() {
     list.ForgetFacts(share.written);
     if (share.batches.empty()) continue;
     list.open()->AddFacts(std::move(share.told));
-    if (options_.directory->crowded()) written_.push_back(list.open());
+    if (options_.directory->crowded()) written_.push_back(share.family);
+    list.SetHasDescriptor(true);
     full = !list.Publish(bytes_max) || full;
     if (!share.began) continue;
     list.Began();
@@ -157,7 +158,10 @@ rocksdb::Status SegmentWrites::SyncAll(const std::vector<std::shared_ptr<Family>
 
 rocksdb::Status SegmentWrites::Sync() {
   const rocksdb::Status synced = SyncAll(std::exchange(awaited_, {}));
-  for (const auto& segment : std::exchange(written_, {})) segment->Rest();
+  for (const auto& family : std::exchange(written_, {})) {
+    SegmentList& list = family->segments();
+    if (list.open() != nullptr && list.open()->Rest()) list.SetHasDescriptor(false);
+  }
   return synced;
 }
 
@@ -180,6 +184,7 @@ rocksdb::Status SegmentWrites::Undo() {
     if (share.batches.empty()) continue;
     if (const std::shared_ptr<Segment> open = list.open()) {
       const Status undone = open->Undo();
+      list.SetHasDescriptor(false);
       if (!undone && all_undone.ok()) all_undone = ToRocks(undone.error());
       if (undone && open->batches() == 0) {
         list.CloseOpen();

@@ -61,7 +61,7 @@ class SegmentWrites {
   rocksdb::Status SyncDue();
   bool has_due() const { return !due_.empty(); }
 
-  // So many partitions may be in a group: the file of each is open until it is over.
+  // So many partitions of a group may open their file: it stays open until the group is over.
   std::size_t partitions_max() const {
     return options_.directory == nullptr
                ? std::numeric_limits<std::size_t>::max()
@@ -92,9 +92,9 @@ class SegmentWrites {
   const Options options_;
   BusyLimit busy_limit_;
   std::vector<Share> shares_;
-  std::vector<std::shared_ptr<Segment>> written_;  // where too many are open, until they rest
-  std::vector<std::shared_ptr<Family>> awaited_;   // an fsync of them, now
-  std::vector<std::shared_ptr<Family>> due_;       // the same, by Commit::sync_by
+  std::vector<std::shared_ptr<Family>> written_;  // where too many are open, until they rest
+  std::vector<std::shared_ptr<Family>> awaited_;  // an fsync of them, now
+  std::vector<std::shared_ptr<Family>> due_;      // the same, by Commit::sync_by
   std::size_t bytes_ = 0;
   bool needs_log_sync_ = false;
 };
