@@ -34,7 +34,7 @@ class JointWrite : public std::enable_shared_from_this<JointWrite> {
     AppendDone done;
     RocksPartitionLog::Marker marker{};
     std::optional<Admission> admission{};
-    RocksPartitionLog::CommittedBatch committed{};
+    CommittedBatch committed{};
     std::optional<Error> refusal{};
   };
 

@@ -80,14 +80,13 @@ std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::Valida
 
   const CommittedBatch committed = WillCommit(batch, terms.acks);
   Commit commit = MakeCommit(std::move(batch), *marker, *admission);
-  commit.done = [self = shared_from_this(), committed, done = std::move(done)](
-                    const Status& status) mutable { self->Committed(committed, status, done); };
+  commit.append = Commit::Append{shared_from_this(), committed, std::move(done)};
   Submit(std::move(commit));
   return std::nullopt;
 }
 
-RocksPartitionLog::CommittedBatch RocksPartitionLog::WillCommit(
-    const records::ValidatedBatch& batch, Acks acks) const {
+CommittedBatch RocksPartitionLog::WillCommit(const records::ValidatedBatch& batch,
+                                             Acks acks) const {
   return {.result = {.base_offset = state_.next_offset(),
                      .last_offset = state_.next_offset() + batch.header.last_offset_delta,
                      .log_start_offset = state_.log_start(),
@@ -197,7 +196,7 @@ void RocksPartitionLog::ScheduleSync(const records::BatchHeader& header, Commit&
   }
 }
 
-void RocksPartitionLog::Submit(Commit commit) {
+void RocksPartitionLog::Submit(Commit&& commit) {
   if (family_ == nullptr && moving_.next_store == nullptr) {
     waiting_.push_back(std::move(commit));
     return RequestFamily();
@@ -207,7 +206,7 @@ void RocksPartitionLog::Submit(Commit commit) {
   Enqueue(std::move(commit));
 }
 
-void RocksPartitionLog::Enqueue(Commit commit) {
+void RocksPartitionLog::Enqueue(Commit&& commit) {
   if (moving_.next_store != nullptr) return waiting_.push_back(std::move(commit));
   NoteFacts(commit);
   if (!commit.batch) commit.family = family_;
@@ -279,7 +278,7 @@ std::vector<Commit> RocksPartitionLog::TakeBackWaiting() {
 void RocksPartitionLog::FailAll(std::vector<Commit> commits, Committer& admitted_by,
                                 const Status& why) {
   for (const Commit& commit : commits) admitted_by.Withdraw(commit.admission);
-  for (Commit& commit : commits) commit.done(why);
+  for (Commit& commit : commits) commit.Complete(why);
 }
 
 void RocksPartitionLog::Committed(const CommittedBatch& batch, const Status& status,

@@ -37,6 +37,7 @@ inline constexpr std::int64_t kSmallSegmentBytes = std::int64_t{64} << 20;
 // Threads: any. Lock order: mutex_, then those of Committer, FamilyMaker and Store.
 class RocksPartitionLog final : public PartitionLog,
                                 public Recoverable,
+                                public AppendListener,
                                 public std::enable_shared_from_this<RocksPartitionLog> {
  public:
   // Records that the log is known to have had, and had no more when it was opened.
@@ -206,9 +207,9 @@ class RocksPartitionLog final : public PartitionLog,
       REQUIRES(mutex_);
   void ForgetIdleProducers(TimestampMs now, StateFacts& facts) REQUIRES(mutex_);
   void ScheduleSync(const records::BatchHeader& header, Commit& commit) REQUIRES(mutex_);
-  void Submit(Commit commit) REQUIRES(mutex_);
+  void Submit(Commit&& commit) REQUIRES(mutex_);
   void RequestFamily() REQUIRES(mutex_);
-  void Enqueue(Commit commit) REQUIRES(mutex_);
+  void Enqueue(Commit&& commit) REQUIRES(mutex_);
   void NoteFacts(const Commit& commit) REQUIRES(mutex_);
   // Whose leave a write needs.
   Committer& committer() const REQUIRES(mutex_) {
@@ -220,15 +221,7 @@ class RocksPartitionLog final : public PartitionLog,
   void AddBinding(Commit& commit) REQUIRES(mutex_);
   void FitSegments() REQUIRES(mutex_);
   void FamilyMade(Result<std::shared_ptr<Family>> family) EXCLUDES(mutex_);
-  // What Committed needs to know of a batch.
-  struct CommittedBatch {
-    AppendResult result;
-    std::size_t bytes = 0;
-    TimestampMs max_timestamp = kNoTimestamp;
-    Acks acks = Acks::kWritten;
-    std::uint64_t leaderships_ended = 0;  // when it was appended
-  };
-  void Committed(const CommittedBatch& batch, const Status& status, AppendDone& done)
+  void Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) override
       EXCLUDES(mutex_);
   // What is to be done for a commit that has ended, once the mutex is free.
   struct Aftermath {

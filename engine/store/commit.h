@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/api/partition_log.h"
 #include "engine/database/database.h"
 #include "engine/format/format.h"
 #include "protocol/base/clock.h"
@@ -23,6 +24,24 @@ namespace gneiss::engine {
 struct Admission {
   std::uint64_t generation = 0;
   std::size_t bytes = 0;
+};
+
+// What a partition needs to know of a batch when its commit completes.
+struct CommittedBatch {
+  AppendResult result;
+  std::size_t bytes = 0;
+  TimestampMs max_timestamp = kNoTimestamp;
+  Acks acks = Acks::kWritten;
+  std::uint64_t leaderships_ended = 0;  // when it was appended
+};
+
+// The partition of an append, as the committer sees it. Threads: as Commit::done.
+class AppendListener {
+ public:
+  virtual void Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) = 0;
+
+ protected:
+  ~AppendListener() = default;
 };
 
 // One atomic change: a batch, facts, or both.
@@ -53,6 +72,18 @@ struct Commit {
   std::optional<TimePoint> sync_by{};  // an fsync is due by then, but nobody waits for it
   // Runs once on the thread that writes, in the order of Enqueue. Must not block.
   std::move_only_function<void(const Status&)> done;
+  // Takes the place of `done` for a producer's batch. A closure of this size would be allocated by
+  // one thread and freed by another, for every batch.
+  struct Append {
+    std::shared_ptr<AppendListener> listener;
+    CommittedBatch batch;
+    AppendDone done;
+  };
+  std::optional<Append> append{};
+
+  void Complete(const Status& status) {
+    append ? append->listener->Committed(append->batch, status, append->done) : done(status);
+  }
 };
 
 }  // namespace gneiss::engine

@@ -106,7 +106,7 @@ void Committer::Withdraw(const Admission& admission) {
   WakeThread();
 }
 
-void Committer::Enqueue(Commit commit) {
+void Committer::Enqueue(Commit&& commit) {
   bool wake = false;
   {
     MutexLock lock(mutex_);
@@ -337,7 +337,7 @@ void Committer::SetAsideHeld(std::vector<Commit>& group) {
     ++count;
   }
   if (count == 0) return;
-  std::erase_if(group, [](const Commit& commit) { return commit.done == nullptr; });
+  std::erase_if(group, [](const Commit& commit) { return !commit.done && !commit.append; });
   MutexLock lock(mutex_);
   aside_count_ += count;
 }
@@ -480,7 +480,7 @@ void Committer::Complete(std::vector<Commit>& group, const Status& status) {
   std::size_t bytes = 0;
   for (Commit& commit : group) {
     bytes += commit.admission.bytes;
-    commit.done(status);
+    commit.Complete(status);
   }
   MutexLock lock(mutex_);
   admitted_bytes_ -= bytes;

@@ -14,6 +14,8 @@
 #include <thread>
 #include <vector>
 
+#include <boost/container/deque.hpp>
+
 #include "engine/api/commit_burst.h"
 #include "engine/database/database.h"
 #include "engine/database/full_disk.h"
@@ -77,9 +79,9 @@ class Committer final : private CommitBurst::Sleeper {
   // For a commit of nothing, whose completion has to run whatever is wrong with the store.
   Admission AdmitAlways() EXCLUDES(mutex_);
 
-  // REQUIRES: commit.admission came from Admit, commit.done is set. Wakes the thread, or leaves
+  // REQUIRES: commit.admission came from Admit, it has a completion. Wakes the thread, or leaves
   // that to the caller's CommitBurst.
-  void Enqueue(Commit commit) EXCLUDES(mutex_);
+  void Enqueue(Commit&& commit) EXCLUDES(mutex_);
   // The same for several that are to be one write: all of them are in RocksDB's log, or none. What
   // goes into segments is there before, but for the last one, which is never there without the
   // others.
@@ -174,7 +176,9 @@ class Committer final : private CommitBurst::Sleeper {
   mutable Mutex mutex_;
   CondVar work_;
   CondVar rested_;
-  std::deque<Commit> queue_ GUARDED_BY(mutex_);
+  // std::deque would allocate a block for each commit.
+  using QueueOptions = boost::container::deque_options_t<boost::container::block_size<16>>;
+  boost::container::deque<Commit, void, QueueOptions> queue_ GUARDED_BY(mutex_);
   std::size_t admitted_bytes_ GUARDED_BY(mutex_) = 0;
   std::size_t aside_count_ GUARDED_BY(mutex_) = 0;
   int outstanding_ GUARDED_BY(mutex_) = 0;  // admitted, not yet enqueued or withdrawn

@@ -16,6 +16,8 @@ namespace {
 
 // An fsync of its own is worth so much that is written once instead of twice.
 constexpr std::size_t kSyncedAloneBytes = std::size_t{64} << 10;
+// A longer list of batches is not kept for the next group.
+constexpr std::size_t kSpareBatchesMax = 8;
 
 bool IsOfPartition(const format::StateFact& fact) {
   return fact.key.front() == static_cast<char>(format::KeySpace::kPartition);
@@ -30,6 +32,10 @@ SegmentWrites::Share& SegmentWrites::ShareOf(const std::shared_ptr<Family>& fami
   list.SetShare(shares_.size());
   Share& share = shares_.emplace_back();
   share.family = family;
+  if (!spare_batches_.empty()) {
+    share.batches = std::move(spare_batches_.back());
+    spare_batches_.pop_back();
+  }
   return share;
 }
 
@@ -127,7 +133,11 @@ void SegmentWrites::Publish() {
     SegmentList& list = share.family->segments();
     list.ForgetFacts(share.written);
     if (share.batches.empty()) continue;
-    list.open()->AddFacts(std::move(share.told));
+    share.batches.clear();
+    if (share.batches.capacity() <= kSpareBatchesMax) {
+      spare_batches_.push_back(std::move(share.batches));
+    }
+    if (!share.told.empty()) list.open()->AddFacts(std::move(share.told));
     if (options_.directory->crowded()) written_.push_back(share.family);
     list.SetHasDescriptor(true);
     full = !list.Publish(bytes_max) || full;

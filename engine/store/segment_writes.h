@@ -92,6 +92,7 @@ class SegmentWrites {
   const Options options_;
   BusyLimit busy_limit_;
   std::vector<Share> shares_;
+  std::vector<std::vector<Segment::Batch>> spare_batches_;  // empty, with the memory of past shares
   std::vector<std::shared_ptr<Family>> written_;  // where too many are open, until they rest
   std::vector<std::shared_ptr<Family>> awaited_;  // an fsync of them, now
   std::vector<std::shared_ptr<Family>> due_;      // the same, by Commit::sync_by
