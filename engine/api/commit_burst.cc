@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/api/commit_burst.h"
 
+#include <algorithm>
+#include <span>
+#include <utility>
+
 namespace gneiss::engine {
 namespace {
 
@@ -18,9 +22,17 @@ CommitBurst::~CommitBurst() {
   for (std::size_t i = 0; i < count_; ++i) committers_[i]->WakeUp();
 }
 
-// A committer asks once for each time it falls asleep, so the list has no twins to speak of.
+void CommitBurst::Postpone(std::vector<Sleeper*>& later) {
+  for (Sleeper* const sleeper : std::span(committers_).first(std::exchange(count_, 0))) {
+    if (std::ranges::find(later, sleeper) == later.end()) later.push_back(sleeper);
+  }
+}
+
 bool CommitBurst::TakeOver(Sleeper& committer) {
-  if (current == nullptr || current->count_ == kCommittersMax) return false;
+  if (current == nullptr) return false;
+  const auto known = std::span(current->committers_).first(current->count_);
+  if (std::ranges::find(known, &committer) != known.end()) return true;
+  if (current->count_ == kCommittersMax) return false;
   current->committers_[current->count_++] = &committer;
   return true;
 }

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstddef>
+#include <vector>
 
 namespace gneiss::engine {
 
@@ -13,13 +14,13 @@ namespace gneiss::engine {
 //     const CommitBurst burst;
 //     for (...) log->Append(...);
 //   }
-// A burst within a burst is part of the outer one. Keep it short: until it ends, appends of other
-// threads may wait with its own. At its end a committer may write little on this thread, and answer
-// there. REQUIRES: then the thread holds no lock that an answer takes.
+// A burst within a burst is part of the outer one. At its end a committer may write little on
+// this thread, and answer there. REQUIRES: then the thread holds no lock that an answer takes.
 // Threads: the one that makes it.
 class CommitBurst {
  public:
-  // A committer that sleeps until there is something to write.
+  // A committer that sleeps until there is something to write, or a thread that waits for
+  // completions: a committer runs those of a group within one burst.
   class Sleeper {
    public:
     virtual void WakeUp() = 0;
@@ -33,12 +34,15 @@ class CommitBurst {
   CommitBurst(const CommitBurst&) = delete;
   CommitBurst& operator=(const CommitBurst&) = delete;
 
+  // Moves the sleepers so far into `later`, unless they are there. The caller has to wake them.
+  void Postpone(std::vector<Sleeper*>& later);
+
   // Takes over waking it; false when the thread has no burst or its list is full.
   static bool TakeOver(Sleeper& committer);
 
  private:
-  static constexpr std::size_t kCommittersMax = 16;
-  std::array<Sleeper*, kCommittersMax> committers_{};
+  static constexpr std::size_t kCommittersMax = 32;
+  std::array<Sleeper*, kCommittersMax> committers_;  // the first count_
   std::size_t count_ = 0;
   bool outermost_ = false;
 };

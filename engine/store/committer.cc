@@ -112,10 +112,10 @@ void Committer::Enqueue(Commit&& commit) {
     MutexLock lock(mutex_);
     queue_.push_back(std::move(commit));
     --outstanding_;
-    wake = std::exchange(waiting_, false);
+    wake = ClaimWakeUp();
   }
   // Outside the lock, or the thread would wake up only to wait for it.
-  if (wake && !CommitBurst::TakeOver(*this)) work_.NotifyOne();
+  if (wake) work_.NotifyOne();
 }
 
 void Committer::EnqueueTogether(std::vector<Commit> commits) {
@@ -128,17 +128,21 @@ void Committer::EnqueueTogether(std::vector<Commit> commits) {
       queue_.push_back(std::move(commits[i]));
       --outstanding_;
     }
-    wake = std::exchange(waiting_, false);
+    wake = ClaimWakeUp();
   }
-  if (wake && !CommitBurst::TakeOver(*this)) work_.NotifyOne();
+  if (wake) work_.NotifyOne();
+}
+
+// A burst leaves waiting_ set, so that commits of other threads do not wait for its end.
+bool Committer::ClaimWakeUp() {
+  return waiting_ && !CommitBurst::TakeOver(*this) && std::exchange(waiting_, false);
 }
 
 void Committer::WakeUp() {
-  std::vector<Commit> group;
-  for (int turn = 0; TakeGroupHere(group, turn); ++turn) {
+  for (int turn = 0; TakeGroupHere(turn); ++turn) {
     const TimePoint began = options_.clock->Now();
-    WriteGroup(group);
-    group.clear();
+    WriteGroup(burst_group_);
+    burst_group_.clear();
     const TimePoint ended = options_.clock->Now();
     if (!BurstLimit::IsSlow(ended - began)) continue;
     MutexLock lock(mutex_);
@@ -147,22 +151,22 @@ void Committer::WakeUp() {
 }
 
 // False: what is left, if anything, is the own thread's.
-bool Committer::TakeGroupHere(std::vector<Commit>& group, int turn) {
-  MutexLock lock(mutex_);
-  if (turn == 0 && (!asleep_ || written_elsewhere_)) return false;  // who writes looks for more
-  if (turn < kHereGroupsMax && !queue_.empty() && MayWriteHere()) {
-    rouse_ = rouse_ || !written_;  // it sleeps without a thought of on_idle
-    written_elsewhere_ = true;
-    TakeGroup(group);
-    return true;
+bool Committer::TakeGroupHere(int turn) {
+  {
+    MutexLock lock(mutex_);
+    if (turn == 0 && !std::exchange(waiting_, false)) return false;  // who writes looks for more
+    if (turn < kHereGroupsMax && !queue_.empty() && MayWriteHere()) {
+      rouse_ = rouse_ || !written_;  // it sleeps without a thought of on_idle
+      written_elsewhere_ = true;
+      TakeGroup(burst_group_);
+      return true;
+    }
+    written_elsewhere_ = false;
+    const bool is_due = !queue_.empty() || parks_ > 0 || stopping_ || health_ != Health::kWritable;
+    waiting_ = !std::exchange(rouse_, false) && !is_due;
+    if (waiting_) return false;
   }
-  written_elsewhere_ = false;
-  const bool is_due = !queue_.empty() || parks_ > 0 || stopping_ || health_ != Health::kWritable;
-  if (std::exchange(rouse_, false) || is_due) {
-    work_.NotifyOne();
-  } else {
-    waiting_ = true;
-  }
+  work_.NotifyOne();
   return false;
 }
 
@@ -283,7 +287,7 @@ Committer::Task Committer::WaitForTask(std::vector<Commit>& group) {
 // Until there is something in the queue, or until the time has come for something else. Nothing:
 // look again.
 std::optional<Committer::Task> Committer::Sleep() {
-  waiting_ = asleep_ = true;
+  waiting_ = true;
   const std::uint64_t groups = counters_.groups;
   std::optional<Task> task;
   if (health_ == Health::kDiskFull) {
@@ -296,7 +300,7 @@ std::optional<Committer::Task> Committer::Sleep() {
   } else {
     work_.Wait(mutex_);
   }
-  waiting_ = asleep_ = false;
+  waiting_ = false;
   if (written_elsewhere_ || !queue_.empty() || Finished()) task.reset();
   if (task == Task::kIdle) written_ = false;
   return task;
@@ -477,6 +481,7 @@ void Committer::PutBack(std::vector<Commit>& group, std::size_t from) {
 }
 
 void Committer::Complete(std::vector<Commit>& group, const Status& status) {
+  const CommitBurst burst;  // an event loop is woken once for the whole group
   std::size_t bytes = 0;
   for (Commit& commit : group) {
     bytes += commit.admission.bytes;

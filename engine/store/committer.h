@@ -130,7 +130,9 @@ class Committer final : private CommitBurst::Sleeper {
   enum class Health { kWritable, kDiskFull, kFailed };
 
   void WakeUp() override EXCLUDES(mutex_);
-  bool TakeGroupHere(std::vector<Commit>& group, int turn) EXCLUDES(mutex_);
+  bool TakeGroupHere(int turn) EXCLUDES(mutex_);
+  // Whether the caller has to notify the thread of what it has enqueued.
+  bool ClaimWakeUp() REQUIRES(mutex_);
   bool MayWriteHere() REQUIRES(mutex_);
   void Run();
   // What the thread is to do next.
@@ -164,10 +166,11 @@ class Committer final : private CommitBurst::Sleeper {
 
   const std::shared_ptr<Family> state_;
   const CommitterOptions options_;
-  FullDiskRecovery recovery_;  // of who writes
-  GroupBatch batch_;           // of who writes
-  SegmentWrites segments_;     // of who writes
-  MemoryWait memory_wait_;     // of who writes
+  FullDiskRecovery recovery_;        // of who writes
+  std::vector<Commit> burst_group_;  // of who writes
+  GroupBatch batch_;                 // of who writes
+  SegmentWrites segments_;           // of who writes
+  MemoryWait memory_wait_;           // of who writes
   std::map<const Family*, std::deque<Commit>>
       aside_;  // of who writes: for partitions that are held
   std::atomic<bool> room_is_coming_ = false;
@@ -187,7 +190,6 @@ class Committer final : private CommitBurst::Sleeper {
   std::string failure_ GUARDED_BY(mutex_);  // what happened, while not kWritable
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool waiting_ GUARDED_BY(mutex_) = false;  // the thread sleeps and wants a signal
-  bool asleep_ GUARDED_BY(mutex_) = false;   // the same, whoever has taken over the signal
   int parks_ GUARDED_BY(mutex_) = 0;
   bool resting_ GUARDED_BY(mutex_) = false;  // the thread writes nothing until parks_ is 0
   std::optional<TimePoint> sync_by_ GUARDED_BY(mutex_);
