@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string_view>
 
@@ -10,6 +11,7 @@
 #include "protocol/base/result.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
+#include "server/dispatch/pending_response.h"
 #include "server/dispatch/request_context.h"
 #include "server/dispatch/version_range.h"
 
@@ -21,6 +23,9 @@ struct BrokerConfig;
 // (kMalformed for a body that does not decode) closes the connection.
 using ServeFunction = boost::asio::awaitable<Status> (*)(RequestContext& ctx, wire::Reader in,
                                                          wire::Writer& out);
+// Tried before the ServeFunction, whose coroutines cost more than all the work of a small request.
+// Null: nothing has been changed, and the ServeFunction has to take it. Only Produce has one.
+using BeginFunction = std::unique_ptr<PendingResponse> (*)(RequestContext& ctx, wire::Reader in);
 // Writes the answer to a version that is not served. Only ApiVersions has one.
 using RefuseVersionFunction = void (*)(wire::Writer& out);
 
@@ -33,6 +38,7 @@ struct ServedApi {
   VersionRange in_schema{};   // what Kafka's schema defines, unstable versions included
   std::int16_t first_flexible = 0;
   ServeFunction serve = nullptr;
+  BeginFunction begin = nullptr;
   RefuseVersionFunction refuse_version = nullptr;
   bool for_peers = false;  // not Kafka's: others than IsPeer do not know it
 };

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <string_view>
 #include <utility>
 
-#include "protocol/error_codes.h"
-#include "protocol/messages/error_codes_of.h"
 #include "server/dispatch/api_table.h"
-#include "server/dispatch/charge.h"
+#include "server/dispatch/encode_response.h"
 
 namespace gneiss::server {
 
@@ -21,15 +18,7 @@ boost::asio::awaitable<Status> Serve(RequestContext& ctx, wire::Reader in, wire:
   in = wire::Reader(SharedBytes());  // the handler may wait for long, and not need the frame
   typename H::Response response = co_await H::Handle(ctx, std::move(request));
   if (ctx.has_left_loop()) co_return Status();
-  ChargeThreadTime(ctx);
-  if constexpr (requires { response.throttle_time_ms; }) {
-    response.throttle_time_ms =
-        std::max(response.throttle_time_ms, static_cast<std::int32_t>(ctx.pause().count()));
-  }
-  protocol::ErrorCodesOf<typename H::Response>::ForEach(response, [&ctx](std::int16_t code) {
-    if (code != ToWire(protocol::ErrorCode::kNone)) ctx.CountError(code);
-  });
-  co_return response.Encode(out, ctx.version());
+  co_return EncodeResponse(ctx, response, out);
 }
 
 // Old librdkafka looks for Produce from version 0 on before it uses a newer one, so Kafka
@@ -61,6 +50,7 @@ constexpr ServedApi MakeServedApi() {
                 .first_flexible = H::Request::kFirstFlexible,
                 .serve = &Serve<H>};
   if constexpr (requires { &H::RefuseVersion; }) api.refuse_version = &H::RefuseVersion;
+  if constexpr (requires { &H::TryBegin; }) api.begin = &H::TryBegin;
   if constexpr (requires { H::kForPeers; }) api.for_peers = H::kForPeers;
   return api;
 }

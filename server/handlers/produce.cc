@@ -22,6 +22,7 @@
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/dispatch/charge.h"
+#include "server/dispatch/encode_response.h"
 #include "server/handlers/known_brokers.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/produce_answer.h"
@@ -29,6 +30,7 @@
 #include "server/handlers/produce_transaction.h"
 #include "server/handlers/replica_wait.h"
 #include "server/image/metadata_source.h"
+#include "server/loops/commit_relay.h"
 #include "server/loops/completions.h"
 #include "server/loops/storage_pool.h"
 #include "server/partitions/partition_lookup.h"
@@ -45,6 +47,9 @@
 //  5. LetNextBegin lets the connection's next request begin: the order of these batches is fixed.
 //  6. The answer waits until all batches are written and, with acks=all, until the in-sync replicas
 //     have them. With acks=0 there is none, and an error can only close the connection.
+//
+// Most requests wait in step 6 only. PendingProduce takes those through the same steps without a
+// coroutine.
 
 namespace gneiss::server {
 
@@ -65,7 +70,17 @@ constexpr std::int16_t kLeaderOnly = 1;
 // The admin client of Kafka's own tools, which may write to internal topics.
 constexpr std::string_view kAdminClientId = "__admin_client";
 
+// Up to this size a request shares its group commit with the others of the loop's turn. A larger
+// one is worth a wake-up of its own, and is written while the loop reads the next.
+constexpr std::size_t kSharedCommitBytesMax = std::size_t{128} << 10;
+
 using Batch = ProduceBatch;
+
+std::size_t CountPartitions(const ProduceRequest& request) {
+  std::size_t count = 0;
+  for (const auto& topic : request.topic_data) count += topic.partition_data.size();
+  return count;
+}
 
 // The attributes of the first batch; 0 when there is none that could have any.
 std::int16_t AttributesOf(const SharedBytes& records) {
@@ -123,6 +138,7 @@ records::ValidationRules RulesOf(const TopicConfig& config, std::int16_t version
 
 // Of the entries that name one partition only the last counts.
 void DropReplaced(std::vector<ProduceRequest::PartitionProduceData>& entries) {
+  if (entries.size() < 2) return;
   std::vector<std::int32_t> indexes;
   indexes.reserve(entries.size());
   for (const ProduceRequest::PartitionProduceData& entry : entries) indexes.push_back(entry.index);
@@ -154,6 +170,7 @@ class ProducePlan {
     const bool is_refused =
         IsTransactional(request_) && (!id || !access_.MayTransact(AclOperation::kWrite, *id));
     std::vector<Batch> batches;
+    batches.reserve(CountPartitions(request_));
     response_.responses.reserve(request_.topic_data.size());
     for (const ProduceRequest::TopicProduceData& topic : request_.topic_data) {
       if (topic.partition_data.empty()) continue;
@@ -210,15 +227,26 @@ class ProducePlan {
   const PartitionFinder finder_;
 };
 
+// Takes the records out of `request`.
+std::vector<Batch> PlanBatches(const RequestContext& ctx, ProduceRequest& request,
+                               ProduceResponse& response) {
+  for (auto& topic : request.topic_data) DropReplaced(topic.partition_data);
+  std::vector<Batch> batches = ProducePlan(ctx, request, response).Make();
+  request.topic_data.clear();
+  return batches;
+}
+
 // True when looking the batches through may keep the loop from its other connections for long.
-bool NeedsThread(const std::vector<Batch>& batches) {
+bool IsTooLargeForLoop(const ProduceRequest& request) {
   std::size_t bytes = 0;
   std::size_t compressed_bytes = 0;
-  for (const Batch& batch : batches) {
-    bytes += batch.records.size();
-    const bool compressed = (AttributesOf(batch.records) & records::kCodecMask) != 0;
-    if (compressed) compressed_bytes += batch.records.size();
-    if (!batch.partition->config->keep_producer_codec) return true;  // it may be packed anew
+  for (const auto& topic : request.topic_data) {
+    for (const auto& partition : topic.partition_data) {
+      if (!partition.records) continue;
+      const SharedBytes batch = partition.records->Contiguous();
+      bytes += batch.size();
+      if ((AttributesOf(batch) & records::kCodecMask) != 0) compressed_bytes += batch.size();
+    }
   }
   return bytes > limits::kValidatedBytesOnLoopMax ||
          compressed_bytes > limits::kCompressedBytesOnLoopMax;
@@ -240,6 +268,15 @@ bool Validate(std::vector<Batch>& batches, std::int16_t version, TimestampMs now
     if (little && refused && batch.validated->error().code == Errc::kMessageTooLarge) return false;
   }
   return true;
+}
+
+// False: a storage thread has to do it, for a batch unpacks to much or may be recompressed.
+bool ValidateOnLoop(std::vector<Batch>& batches, std::int16_t version, TimestampMs now) {
+  const auto keeps_codec = [](const Batch& batch) {
+    return batch.partition->config->keep_producer_codec;
+  };
+  return std::ranges::all_of(batches, keeps_codec) &&
+         Validate(batches, version, now, Unpacking::kLittle);
 }
 
 // With acks=all: who has too few replicas in sync takes nothing that could not become safe.
@@ -332,42 +369,21 @@ void AddLeaders(const RequestContext& ctx, ProduceResponse& response) {
   }
 }
 
-}  // namespace
-
-asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext& ctx,
-                                                                 Request request) {
-  Response response;
-  LoopShare share(ctx);
-  for (const Request::TopicProduceData& topic : request.topic_data) {
-    if (!share.Take(topic.partition_data.size())) co_return response;
-  }
-  for (Request::TopicProduceData& topic : request.topic_data) DropReplaced(topic.partition_data);
-  std::vector<Batch> batches = ProducePlan(ctx, request, response).Make();
-  request.topic_data.clear();  // the batches have their records
-  if (request.transactional_id) {
-    co_await EnterTransaction(ctx, *request.transactional_id, batches);
-  }
-  if (request.acks == kAllReplicas) DropUnsafe(batches);
-  const std::int16_t version = ctx.version();
-  const TimestampMs now = ctx.broker().clock().WallMs();
-  if (NeedsThread(batches) || !Validate(batches, version, now, Unpacking::kLittle)) {
-    auto work = [&batches, version, now, &ctx] {
-      const ThreadTime time(ctx);
-      return Validate(batches, version, now, Unpacking::kAny);
-    };
-    co_await ctx.broker().storage().Run(std::move(work));
-  }
+// Steps 4 and 5, for the batches that have passed validation.
+std::shared_ptr<Appends> BeginAppends(RequestContext& ctx, const ProduceRequest& request,
+                                      std::vector<Batch>& batches,
+                                      std::optional<ReplicaWait>& wait) {
   DropRefused(batches);
-
-  std::optional<ReplicaWait> wait;
-  const auto appends = Append(ctx, request.acks, batches, wait);
+  std::shared_ptr<Appends> appends = Append(ctx, request.acks, batches, wait);
   if (wait) wait->Begin(ReplicaTime(request.timeout_ms, batches));
   ctx.LetNextBegin();  // the order of these batches is fixed
-  const std::vector<Result<engine::AppendResult>> results = co_await All(appends);
-  for (std::size_t i = 0; i < batches.size(); ++i) AnswerAppend(batches[i], results[i]);
+  return appends;
+}
 
+// REQUIRES: every partition has its result in `response`.
+void FinishProduce(RequestContext& ctx, std::int16_t acks, ProduceResponse& response) {
   Charge(ctx, QuotaKind::kProduce, static_cast<double>(ctx.frame_bytes()));
-  if (request.acks == kNoAnswer) {
+  if (acks == kNoAnswer) {
     static_cast<void>(ctx.TakeThreadTime());  // as in Kafka, nobody pays for it
     ctx.SuppressResponse();
     if (std::optional<std::string> error = FirstError(response)) {
@@ -375,6 +391,88 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
     }
   }
   AddLeaders(ctx, response);
+}
+
+// PendingProduce is a request that waits for nothing but its appends.
+// Threads: its connection's loop only.
+class PendingProduce final : public PendingResponse {
+ public:
+  explicit PendingProduce(RequestContext& ctx)
+      : ctx_(ctx), relay_(CommitRelay::Of(ctx.executor())) {}
+
+  // False: the batches cannot be validated on the loop, and none was appended.
+  bool Begin(ProduceRequest& request) {
+    acks_ = request.acks;
+    batches_ = PlanBatches(ctx_, request, response_);
+    if (acks_ == kAllReplicas) DropUnsafe(batches_);
+    if (!ValidateOnLoop(batches_, ctx_.version(), ctx_.broker().clock().WallMs())) return false;
+    engine::CommitBurst burst;
+    appends_ = BeginAppends(ctx_, request, batches_, wait_);
+    if (ctx_.frame_bytes() <= kSharedCommitBytesMax) relay_.WakeAfterTurn(burst);
+    return true;
+  }
+
+  void WhenReady(std::move_only_function<void()> ready) override {
+    ready_ = std::move(ready);
+    appends_->Then([this] { relay_.Post(std::move(ready_)); });
+  }
+
+  Status Encode(wire::Writer& out) override {
+    wait_.reset();
+    for (std::size_t i = 0; i < batches_.size(); ++i)
+      AnswerAppend(batches_[i], appends_->result(i));
+    FinishProduce(ctx_, acks_, response_);
+    return EncodeResponse(ctx_, response_, out);
+  }
+
+ private:
+  RequestContext& ctx_;
+  CommitRelay& relay_;
+  std::int16_t acks_ = kAllReplicas;
+  ProduceResponse response_;
+  std::vector<Batch> batches_;
+  std::shared_ptr<Appends> appends_;
+  std::move_only_function<void()> ready_;
+  std::optional<ReplicaWait> wait_;
+};
+
+}  // namespace
+
+std::unique_ptr<PendingResponse> ProduceHandler::TryBegin(RequestContext& ctx, wire::Reader in) {
+  if (ctx.frame_bytes() > limits::kValidatedBytesOnLoopMax) return nullptr;
+  Result<Request> request = Request::Decode(in, ctx.version());
+  if (!request || request->transactional_id) return nullptr;
+  if (CountPartitions(*request) > limits::kElementsOnLoopMax) return nullptr;
+  if (IsTooLargeForLoop(*request)) return nullptr;
+  auto pending = std::make_unique<PendingProduce>(ctx);
+  return pending->Begin(*request) ? std::move(pending) : nullptr;
+}
+
+asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext& ctx,
+                                                                 Request request) {
+  Response response;
+  if (!LoopShare(ctx).Take(CountPartitions(request))) co_return response;
+  const bool is_large = IsTooLargeForLoop(request);
+  std::vector<Batch> batches = PlanBatches(ctx, request, response);
+  if (request.transactional_id) {
+    co_await EnterTransaction(ctx, *request.transactional_id, batches);
+  }
+  if (request.acks == kAllReplicas) DropUnsafe(batches);
+  const std::int16_t version = ctx.version();
+  const TimestampMs now = ctx.broker().clock().WallMs();
+  if (is_large || !ValidateOnLoop(batches, version, now)) {
+    auto work = [&batches, version, now, &ctx] {
+      const ThreadTime time(ctx);
+      return Validate(batches, version, now, Unpacking::kAny);
+    };
+    co_await ctx.broker().storage().Run(std::move(work));
+  }
+
+  std::optional<ReplicaWait> wait;
+  const auto appends = BeginAppends(ctx, request, batches, wait);
+  const std::vector<Result<engine::AppendResult>> results = co_await All(appends);
+  for (std::size_t i = 0; i < batches.size(); ++i) AnswerAppend(batches[i], results[i]);
+  FinishProduce(ctx, request.acks, response);
   co_return response;
 }
 

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <memory>
+
 #include <boost/asio/awaitable.hpp>
 
 #include "protocol/messages/produce.h"
+#include "server/dispatch/pending_response.h"
 #include "server/dispatch/request_context.h"
 #include "server/dispatch/version_range.h"
 
@@ -30,6 +33,8 @@ struct ProduceHandler {
   using Request = protocol::ProduceRequest;
   using Response = protocol::ProduceResponse;
   static boost::asio::awaitable<Response> Handle(RequestContext& ctx, Request request);
+  // Takes a request that needs no transaction coordinator, storage thread or work loop.
+  static std::unique_ptr<PendingResponse> TryBegin(RequestContext& ctx, wire::Reader in);
 };
 
 }  // namespace gneiss::server

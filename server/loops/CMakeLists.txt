@@ -1,6 +1,7 @@
 # Event loops, storage threads, and the ways between them.
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/asio.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/commit_relay.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/event_loop.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/live_tasks.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/standstill.cc)

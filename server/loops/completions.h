@@ -54,6 +54,14 @@ class Completions : public std::enable_shared_from_this<Completions<T>> {
     co_return results;
   }
 
+  // In place of All, for a caller that is no coroutine: `ready` runs on the thread of the last
+  // result, or here. From then on result() may be called.
+  void Then(std::move_only_function<void()> ready) {
+    resume_ = std::move(ready);
+    Arrive();
+  }
+  const T& result(std::size_t i) const { return *entries_[i].value; }
+
  private:
   struct Entry {
     Completions* owner = nullptr;

@@ -20,6 +20,18 @@ namespace asio = boost::asio;
 // Threads: any.
 class LiveTasks {
  public:
+  // Counts work that is no coroutine as a task, for as long as it lives.
+  class Scope {
+   public:
+    explicit Scope(LiveTasks& tasks) : tasks_(tasks) { tasks_.Begin(); }
+    ~Scope() { tasks_.End("", nullptr); }
+    Scope(const Scope&) = delete;
+    Scope& operator=(const Scope&) = delete;
+
+   private:
+    LiveTasks& tasks_;
+  };
+
   std::size_t count() const;
   std::uint64_t started() const;  // all that ever began
   // False when the time ran out first.

@@ -25,7 +25,7 @@
 //     have their places in the logs.
 //  3. Its answer gets a slot in the queue, so that answers leave in the order of the requests,
 //     whichever is ready first.
-//  4. ServeRequest runs the handler, and Finish puts the answer into its slot.
+//  4. StartRequest runs the handler, and Finish puts the answer into its slot.
 //  5. WriteLoop sends as much as the socket takes. An answer lies in files and memtables and
 //     keeps these alive, so JudgeReader copies it for a client that takes long.
 //
@@ -155,13 +155,31 @@ asio::awaitable<void> Connection::ReadLoop(std::shared_ptr<Connection> self) {
         co_return;
       }
     }
-    (*request)->set_slot(c.responses_.Reserve());
-    Request* const started = request->get();
-    c.in_flight_.push_back(started);
-    ++c.unadmitted_;
-    started->NoteStart();
-    c.Run("request", ServeRequest(self, std::move(*request)));
-    if (!c.in_flight_.empty() && c.in_flight_.back() == started) started->NoteSuspension();
+    c.StartRequest(std::move(*request));
+  }
+}
+
+void Connection::StartRequest(std::unique_ptr<Request> request) {
+  request->set_slot(responses_.Reserve());
+  Request* const started = request.get();
+  in_flight_.push_back(started);
+  ++unadmitted_;
+  started->NoteStart();
+  if (PendingResponse* const pending = started->TryBegin()) {
+    pending->WhenReady([this, request = std::move(request)] { FinishPending(*request); });
+  } else {
+    Run("request", ServeRequest(shared_from_this(), std::move(request)));
+  }
+  if (!in_flight_.empty() && in_flight_.back() == started) started->NoteSuspension();
+}
+
+void Connection::FinishPending(Request& request) {
+  try {
+    wire::Writer out;
+    Finish(request, request.EncodePending(out), out);
+  } catch (const std::exception& e) {
+    LOG(ERROR) << "cannot build a response api=" << request.api().name << " what=" << e.what();
+    Close(CloseReason::kMemory);
   }
 }
 

@@ -119,6 +119,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static asio::awaitable<void> ServeRequest(std::shared_ptr<Connection> self,
                                             std::unique_ptr<Request> request);
 
+  void StartRequest(std::unique_ptr<Request> request);
+  void FinishPending(Request& request);
   // Finds out what a frame asks for; an error ends the connection.
   Result<std::unique_ptr<Request>> Identify(SharedBytes frame);
   bool MayStart(const Request& request) const;

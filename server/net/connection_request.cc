@@ -33,17 +33,38 @@ void Connection::Request::NoteAnswer() {
   was_large_ = was_large_ || time_.stretch(now) > limits::kLoopStretchMax;
 }
 
-asio::awaitable<Status> Connection::Request::Serve(wire::Writer& out) {
-  const bool served = is_served();
-  const wire::Form form =
-      served ? wire::FormOf(version(), api_.first_flexible) : wire::Form::kClassic;
+wire::Form Connection::Request::form() const {
+  return is_served() ? wire::FormOf(version(), api_.first_flexible) : wire::Form::kClassic;
+}
+
+void Connection::Request::WriteResponseHeader(wire::Writer& out) const {
   protocol::BeginResponse(out, header_.correlation_id,
-                          protocol::ResponseHeaderVersionOf(header_.api_key, form));
-  if (!served) {
+                          protocol::ResponseHeaderVersionOf(header_.api_key, form()));
+}
+
+PendingResponse* Connection::Request::TryBegin() {
+  if (api_.begin == nullptr || !is_served()) return nullptr;
+  wire::Reader body = body_;
+  if (form() == wire::Form::kCompact && !protocol::SkipHeaderTags(body)) return nullptr;
+  pending_ = api_.begin(*this, std::move(body));
+  if (pending_ == nullptr) return nullptr;
+  task_.emplace(connection_.services_.tasks);
+  kept_connection_ = connection_.shared_from_this();
+  return pending_.get();
+}
+
+Status Connection::Request::EncodePending(wire::Writer& out) {
+  WriteResponseHeader(out);
+  return pending_->Encode(out);
+}
+
+asio::awaitable<Status> Connection::Request::Serve(wire::Writer& out) {
+  WriteResponseHeader(out);
+  if (!is_served()) {
     api_.refuse_version(out);
     co_return out.status();
   }
-  if (form == wire::Form::kCompact) {
+  if (form() == wire::Form::kCompact) {
     GNEISS_CO_RETURN_IF_ERROR(protocol::SkipHeaderTags(body_));
   }
   if (!IsLarge()) {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -36,7 +37,10 @@ class Connection::Request final : public RequestContext {
         received_at_(connection.services_.clock.Now()),
         body_(std::move(body)) {}
   // It is still among them if something threw.
-  ~Request() override { std::erase(connection_.in_flight_, this); }
+  ~Request() override {
+    pending_.reset();  // it may still use this context
+    std::erase(connection_.in_flight_, this);
+  }
 
   ApiKey api_key() const override { return api_.key; }
   std::int16_t version() const override { return header_.api_version; }
@@ -89,12 +93,21 @@ class Connection::Request final : public RequestContext {
 
   // Writes the answer. An error closes the connection.
   asio::awaitable<Status> Serve(wire::Writer& out);
+  // In place of Serve, if the API can begin it without a coroutine; else null. The request then
+  // counts as a task and keeps its connection alive. EncodePending writes the response.
+  PendingResponse* TryBegin();
+  Status EncodePending(wire::Writer& out);
 
  private:
+  wire::Form form() const;
+  void WriteResponseHeader(wire::Writer& out) const;
   bool IsLarge() const;
   // A function of its own, so that small requests need not carry what it keeps.
   asio::awaitable<Status> ServeElsewhere(wire::Writer& out);
 
+  std::optional<LiveTasks::Scope> task_;  // first: the task ends after all that it holds
+  std::shared_ptr<Connection> kept_connection_;
+  std::unique_ptr<PendingResponse> pending_;
   Connection& connection_;
   const ServedApi& api_;
   ApiMetrics& metrics_;
