@@ -32,6 +32,8 @@ class LoopEvent {
                                                                        asio::use_awaitable);
   }
 
+  bool has_waiter() const { return waiter_ != nullptr; }
+
   void Notify() {
     if (auto waiter = std::exchange(waiter_, nullptr)) waiter();
   }

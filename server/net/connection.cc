@@ -9,6 +9,7 @@
 
 #include <glog/logging.h>
 #include <boost/asio/as_tuple.hpp>
+#include <boost/asio/deferred.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -122,7 +123,18 @@ void Connection::CloseForMemory() {
 asio::awaitable<void> Connection::ReadLoop(std::shared_ptr<Connection> self) {
   Connection& c = *self;
   while (!c.closed_) {
-    Result<SharedBytes> frame = co_await c.reader_.Next();
+    if (const std::span<std::byte> idle = c.reader_.IdleBuffer(); !idle.empty()) {
+      const auto [error, count] = co_await c.socket_.async_read_some(
+          asio::mutable_buffer(idle.data(), idle.size()), asio::as_tuple(asio::deferred));
+      if (error) co_return co_await EndInput(self);
+      c.reader_.NoteRead(count);
+    }
+    Result<SharedBytes> frame;
+    if (std::optional<SharedBytes> buffered = c.reader_.TakeBuffered()) {
+      frame = std::move(*buffered);
+    } else {
+      frame = co_await c.reader_.Next();
+    }
     if (!frame && frame.error().code == Errc::kShuttingDown) {
       co_await EndInput(self);
       co_return;
@@ -296,7 +308,7 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
     }
   }
   if (sasl_ != nullptr) LimitFrames();
-  output_.Notify();
+  if (request.api_key() != ApiKey::kProduce || !TryWriteAll()) output_.Notify();
   turn_.Notify();
 }
 
@@ -322,6 +334,27 @@ void Connection::BreakOff(ResponseQueue::Slot slot, CloseReason reason, const st
   output_.Notify();
 }
 
+Result<std::size_t> Connection::WriteSome() {
+  Result<std::size_t> written =
+      tls_ == nullptr ? responses_.WriteSome(socket_.native_handle()) : responses_.WriteSome(*tls_);
+  if (written) {
+    last_write_ = std::chrono::steady_clock::now();
+    NoteWritten();
+    if (!responses_.has_output() && std::exchange(output_guarded_, false)) {
+      pinned_timer_.cancel();
+    }
+    turn_.Notify();
+  }
+  return written;
+}
+
+// Saves waking WriteLoop when no further response could share the write. False: it has work left.
+bool Connection::TryWriteAll() {
+  if (!in_flight_.empty() || !output_.has_waiter() || retired_ || input_ended_) return false;
+  if (responses_.has_output() && !WriteSome()) return false;
+  return !responses_.has_output() && !responses_.closing();
+}
+
 asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
   Connection& c = *self;
   std::size_t written_at_once = 0;
@@ -338,16 +371,8 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
       co_await c.output_.Wait();
       continue;
     }
-    const Result<std::size_t> written = c.tls_ == nullptr
-                                            ? c.responses_.WriteSome(c.socket_.native_handle())
-                                            : c.responses_.WriteSome(*c.tls_);
+    const Result<std::size_t> written = c.WriteSome();
     if (written) {
-      c.last_write_ = std::chrono::steady_clock::now();
-      c.NoteWritten();
-      if (!c.responses_.has_output() && std::exchange(c.output_guarded_, false)) {
-        c.pinned_timer_.cancel();
-      }
-      c.turn_.Notify();
       written_at_once += *written;
       if (written_at_once < limits::kBytesPerLoopTurn || !c.responses_.has_output()) continue;
       // A peer that takes it as fast as it comes would keep the loop to the end.

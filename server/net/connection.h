@@ -132,6 +132,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void LimitFrames();
   void Finish(Request& request, Status served, wire::Writer& out);
   void Answer(const Request& request, wire::Writer& out);
+  Result<std::size_t> WriteSome();
+  bool TryWriteAll();
   void NoteWritten();
   // Ends the connection in place of an answer, once all earlier answers are sent. `text` is for the
   // log.

@@ -74,6 +74,26 @@ FrameReader::FrameReader(asio::ip::tcp::socket& socket, TlsStream* tls, std::siz
       budget_(std::move(budget)),
       last_read_(std::chrono::steady_clock::now()) {}
 
+std::span<std::byte> FrameReader::IdleBuffer() {
+  if (tls_ != nullptr || begin_ != end_) return {};
+  begin_ = end_ = 0;
+  return read_ahead_;
+}
+
+void FrameReader::NoteRead(std::size_t count) {
+  end_ += count;
+  last_read_ = std::chrono::steady_clock::now();
+}
+
+std::optional<SharedBytes> FrameReader::TakeBuffered() {
+  const std::span<const std::byte> unread = read_ahead();
+  if (unread.size() < kFrameSizeBytes) return std::nullopt;
+  const Result<std::size_t> size = CheckSize(unread.first<kFrameSizeBytes>());
+  if (!size || *size > unread.size() - kFrameSizeBytes) return std::nullopt;
+  begin_ += kFrameSizeBytes + *size;
+  return SharedBytes::CopyOf(unread.subspan(kFrameSizeBytes, *size));
+}
+
 asio::awaitable<Result<SharedBytes>> FrameReader::Next() {
   while (read_ahead().size() < kFrameSizeBytes) GNEISS_CO_RETURN_IF_ERROR(co_await FillReadAhead());
   GNEISS_CO_ASSIGN_OR_RETURN(const std::size_t size,

@@ -40,6 +40,12 @@ class FrameReader {
   // budget had no room for too long.
   asio::awaitable<Result<SharedBytes>> Next();
 
+  // The usual small frame needs no coroutine: the caller reads the socket into IdleBuffer(), unless
+  // that is empty, reports it by NoteRead, and calls Next only if TakeBuffered has no frame.
+  std::span<std::byte> IdleBuffer();
+  void NoteRead(std::size_t count);
+  std::optional<SharedBytes> TakeBuffered();
+
   // Holds from the next frame on.
   void set_frame_bytes_max(std::size_t bytes) { frame_bytes_max_ = bytes; }
 
