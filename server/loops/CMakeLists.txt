@@ -6,4 +6,6 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/live_tasks.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/standstill.cc)
 
-gneiss_test(loops_test SOURCES standstill_test.cc storage_pool_test.cc DEPS gneiss_server)
+gneiss_test(loops_test
+  SOURCES commit_relay_test.cc standstill_test.cc storage_pool_test.cc
+  DEPS gneiss_server)
