@@ -3,6 +3,7 @@
 
 #include <openssl/types.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -50,6 +51,9 @@ class Connection {
   ~Connection();
 
   int descriptor() const { return descriptor_; }
+
+  // Allocates and touches the receive buffer before the measured time begins.
+  void ReserveBuffer(std::size_t bytes) { buffer_.resize(std::max(buffer_.size(), bytes)); }
 
   void Send(std::string_view frame);
 

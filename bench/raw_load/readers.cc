@@ -25,7 +25,12 @@ class Fetcher {
       : connection_(leader.endpoint),
         leader_(leader),
         options_(options),
-        positions_(static_cast<std::size_t>(leader.partitions.back().index) + 1) {}
+        positions_(static_cast<std::size_t>(leader.partitions.back().index) + 1) {
+    const std::size_t records_max =
+        std::min(static_cast<std::size_t>(options.max_bytes),
+                 leader.partitions.size() * static_cast<std::size_t>(options.partition_max_bytes));
+    connection_.ReserveBuffer(records_max + records_max / 16);
+  }
 
   Totals Replay(std::uint32_t passes, Run& run) {
     for (std::uint32_t pass = 0; (passes == 0 || pass < passes) && run.IsActive(); ++pass) {
