@@ -12,6 +12,14 @@ namespace {
 using asio::ip::tcp;
 using boost::system::error_code;
 
+// Loopback has no congestion, yet BBR paces it with a timer for each packet: that halves the rate
+// of a fetch. Every kernel has Reno. Accepted sockets inherit it; if it is refused, the default
+// stays.
+void AvoidPacing(tcp::acceptor& acceptor) {
+  constexpr std::string_view kReno = "reno";
+  ::setsockopt(acceptor.native_handle(), IPPROTO_TCP, TCP_CONGESTION, kReno.data(), kReno.size());
+}
+
 error_code Bind(tcp::acceptor& acceptor, const tcp::endpoint& endpoint,
                 const ListeningOptions& options) {
   error_code error;
@@ -24,6 +32,7 @@ error_code Bind(tcp::acceptor& acceptor, const tcp::endpoint& endpoint,
     acceptor.set_option(tcp::acceptor::receive_buffer_size(*options.receive_buffer_bytes), error);
   }
   if (!error && options.shares_port) SetPortSharing(acceptor.native_handle(), true);
+  if (!error && endpoint.address().is_loopback()) AvoidPacing(acceptor);
   if (!error) acceptor.bind(endpoint, error);
   if (!error && !options.binds_only) acceptor.listen(options.backlog, error);
   return error;

@@ -42,6 +42,14 @@ TEST_F(ListeningSocketsTest, AllAddressesHaveOnePort) {
   EXPECT_EQ(taken.error().code, Errc::kAlreadyExists);
 }
 
+TEST_F(ListeningSocketsTest, LoopbackListenersUseRenoWhateverTheSystemDefaultIs) {
+  const ListeningSockets sockets = ListenOn(loop_, {At("127.0.0.1")}, {}).value();
+  std::array<char, 16> name{};
+  socklen_t size = name.size();
+  ::getsockopt(sockets.front()->native_handle(), IPPROTO_TCP, TCP_CONGESTION, name.data(), &size);
+  EXPECT_STREQ(name.data(), "reno");
+}
+
 TEST_F(ListeningSocketsTest, WhoConnectsToABoundSocketIsRefusedUntilItListens) {
   const auto sockets = ListenOn(loop_, {At("127.0.0.1")}, {.binds_only = true});
   ASSERT_TRUE(sockets) << sockets.error().detail;
