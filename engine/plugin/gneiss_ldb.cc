@@ -69,6 +69,7 @@ int AddSegmentFiles(std::string_view command, const std::filesystem::path& datab
   if (!files.empty() && (command == "checkpoint" || command == "backup")) {
     std::fprintf(stderr, "%s: the copy lacks the records in segments/; gneiss snapshot has all\n",
                  kProgram);
+    return 1;
   }
   if (command != "dump_live_files") return 0;
   int code = 0;

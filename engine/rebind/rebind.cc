@@ -124,9 +124,10 @@ class StoreRebinding {
       case FactKind::kSegmented:
         break;
     }
-    return Fail(Errc::kStorage, store_.path().string() +
-                                    " was not closed in order: start the broker as it was before, "
-                                    "stop it with SIGTERM, and repeat the command");
+    return Fail(Errc::kStorage,
+                store_.path().string() +
+                    " was not closed in order: start the broker as it was before, "
+                    "run gneiss flush, stop it with SIGTERM, and repeat the command");
   }
 
   const RebindOptions& options_;

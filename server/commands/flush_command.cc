@@ -12,8 +12,7 @@ Status FlushBroker(BrokerConfig config) {
   const Result<HttpResponse> response = AskBroker(found.metadata_dir, "POST", "/flush");
   if (!response && response.error().code == Errc::kNotFound) {
     return Fail(Errc::kNotFound, "No broker runs on " + found.metadata_dir.string() +
-                                     ": a controlled shutdown leaves nothing to flush; after a "
-                                     "kill start the broker first, or use gneiss-ldb.");
+                                     ": start the broker first, or use gneiss-ldb.");
   }
   if (!response) return std::unexpected(response.error());
   if (response->status == 200) return {};
