@@ -248,6 +248,7 @@ Status RocksEngine::CloseStores(Shutdown how) {
     deadline = began + *limit;
     for (const auto& store : stores)
       deadline -= kCloseTimePerPartition * std::ssize(store->Partitions());
+    deadline = std::max(deadline, began + *limit / 3);  // a few busy ones among many quiet ones
   }
   if (how == Shutdown::kClean) {
     CloseSegments(stores, deadline);

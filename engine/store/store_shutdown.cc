@@ -100,8 +100,8 @@ Status Store::FlushForRestart(TimePoint deadline) {
       left = left.subspan(count);
     }
   }
-  // The checkpoints are flushed even after the deadline: in the WAL they would be lost together
-  // with what they are there to prove.
+  // Unless they would wait behind other flushes, the checkpoints are flushed even after the
+  // deadline: damage to the WAL would take them together with what they are there to prove.
   return FromRocks(db().Flush(rocksdb::FlushOptions(), state_->handle()), "flush the checkpoints");
 }
 
