@@ -8,6 +8,7 @@ target_link_libraries(gneiss_rocksdb_crc32c PUBLIC gneiss_base)
 gneiss_library(gneiss_engine
   SOURCES
     rocks_engine.cc
+    api/batch_list.cc
     api/commit_burst.cc api/log_gaps.cc api/partition_log.cc api/shipped_batches.cc
     base/rocks_status.cc base/sync_directory.cc base/work_thread.cc
     cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/cleaning_judge.cc cleaner/key_hash.cc
@@ -15,8 +16,10 @@ gneiss_library(gneiss_engine
     clone/partition_cloner.cc
     database/batch_cursor.cc database/database.cc database/file_cut.cc database/full_disk.cc
     database/left_files.cc database/merge_failures.cc database/partition_reader.cc
+    database/direct_reader.cc database/table_list.cc
+    files/data_blocks.cc files/table_mappings.cc
     files/current_file.cc files/disk_faults.cc files/failed_sync.cc files/file_mapping.cc
-    files/keep_damaged.cc files/log_frame.cc files/lost_pages.cc files/manifest_scan.cc
+    files/keep_damaged.cc files/log_frame.cc files/manifest_scan.cc
     files/mapped_table.cc files/passing_errors.cc
     files/rocks_file_system.cc files/sst_format.cc files/unreadable_table.cc files/wal_scan.cc
     format/format.cc format/metadata_format.cc
@@ -37,7 +40,7 @@ gneiss_library(gneiss_engine
     rocks/batch_properties.cc rocks/log_filter.cc rocks/rocks_logger.cc rocks/rocks_options.cc
     rocks/time_marks.cc
     segment/segment.cc segment/segment_directory.cc segment/segment_list.cc
-    segment/segment_rewrite.cc segment/segment_scan.cc
+    segment/segment_reads.cc segment/segment_rewrite.cc segment/segment_scan.cc
     snapshot/database_cut.cc snapshot/directory_copy.cc snapshot/engine_snapshot.cc
     snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
     state/holes.cc state/leader_epochs.cc state/partition_state.cc state/pending_transactions.cc
@@ -109,6 +112,8 @@ gneiss_test(engine_cut_test
     deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
     stores/lost_directory_test.cc
   DEPS gneiss_engine_testing)
+
+gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)
 
 gneiss_test(engine_move_test SOURCES move/partition_mover_test.cc DEPS gneiss_engine_testing)
 

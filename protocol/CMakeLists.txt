@@ -1,8 +1,9 @@
 # base <- wire <- {records, messages}
 
 gneiss_library(gneiss_base
-  SOURCES base/clock.cc base/crc32c.cc base/nearest_name.cc base/process_memory.cc
-          base/result.cc base/utf8.cc base/uuid.cc
+  SOURCES base/clock.cc base/crc32c.cc base/fragment.cc base/lost_pages.cc base/nearest_name.cc
+          base/pages.cc base/process_memory.cc base/result.cc base/unmap.cc base/utf8.cc
+          base/uuid.cc
   DEPS glog::glog ${GNEISS_ISAL} Threads::Threads)
 
 gneiss_test(base_test

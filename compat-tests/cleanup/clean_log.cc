@@ -148,7 +148,7 @@ class Log {
     auto view = log_->Read(Offset(0), {.bytes_max = std::numeric_limits<std::size_t>::max(),
                                        .upper_bound = Offset(kEverything)});
     CHECK(view.has_value()) << view.error().detail;
-    return std::move(view->batches);
+    return view->batches.ToVector();
   }
 
  private:

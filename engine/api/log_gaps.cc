@@ -2,6 +2,7 @@
 #include "engine/api/log_gaps.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace gneiss::engine {
 namespace {
@@ -39,8 +40,12 @@ std::optional<EpochEnd> EndOfEpochForConsumer(const PartitionLog& log, LeaderEpo
 
 void RemoveGapBatches(ReadView& view) {
   const auto is_gap = [](const SharedBytes& batch) { return EndOfGap(batch).has_value(); };
-  if (std::ranges::all_of(view.batches, is_gap)) return;
-  view.bytes -= std::erase_if(view.batches, is_gap) * records::kHeaderBytes;
+  const auto gaps = static_cast<std::size_t>(std::ranges::count_if(view.batches, is_gap));
+  if (gaps == 0 || gaps == view.batches.size()) return;
+  for (const SharedBytes& batch : std::exchange(view.batches, {})) {
+    if (!is_gap(batch)) view.batches.push_back(batch);
+  }
+  view.bytes -= gaps * records::kHeaderBytes;
 }
 
 }  // namespace gneiss::engine

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/api/batch_list.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/base/shared_bytes.h"
@@ -119,7 +120,7 @@ struct AppendTerms {
 };
 
 enum class ReadTier {
-  kMemory,  // memtables only; kWouldBlock when the answer may need a file. For event loops.
+  kMemory,  // kWouldBlock when the read may need the disk. For event loops.
   kAll,     // may fault pages in; for reader threads
 };
 
@@ -130,10 +131,10 @@ struct ReadLimits {
   ReadTier tier = ReadTier::kAll;
 };
 
-// Whole batches as they are stored, oldest first. Each slice keeps the RocksDB iterator it points
-// into alive, so hold it no longer than the socket needs.
+// Whole batches as they are stored, oldest first. They keep the files and memtables alive that they
+// point into, so hold them no longer than the socket needs.
 struct ReadView {
-  std::vector<SharedBytes> batches;
+  BatchList batches;
   std::size_t bytes = 0;
 };
 

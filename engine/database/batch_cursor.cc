@@ -67,11 +67,8 @@ SharedBytes BatchCursor::Share() {
   return SharedBytes(shared_from_this(), bytes_);
 }
 
-bool BatchCursor::IsInMemory() const {
-  return stored_ ? (*segments_)[segment_]->IsInMemory(*stored_) : tier_ == ReadTier::kMemory;
-}
-
 Status BatchCursor::EnterSegments(Offset offset) {
+  verified_until_ = 0;
   for (segment_ = 0; segment_ < segments_->size(); ++segment_) {
     if ((*segments_)[segment_]->end() > offset) {
       return ShowSegment((*segments_)[segment_]->Find(offset));
@@ -86,6 +83,7 @@ Status BatchCursor::ShowSegment(Result<std::optional<Segment::StoredBatch>> batc
   valid_ = false;
   GNEISS_RETURN_IF_ERROR(batch);
   while (!*batch && ++segment_ < segments_->size()) {
+    verified_until_ = 0;
     batch = (*segments_)[segment_]->At(0);
     GNEISS_RETURN_IF_ERROR(batch);
   }
@@ -93,8 +91,8 @@ Status BatchCursor::ShowSegment(Result<std::optional<Segment::StoredBatch>> batc
   if (!stored_) return {};
   base_offset_ = stored_->base_offset;
   last_offset_ = stored_->last_offset;
-  if (tier_ == ReadTier::kAll) {
-    GNEISS_RETURN_IF_ERROR((*segments_)[segment_]->Load(*stored_));
+  if (tier_ == ReadTier::kAll && stored_->at >= verified_until_) {
+    GNEISS_ASSIGN_OR_RETURN(verified_until_, (*segments_)[segment_]->Load(*stored_));
   }
   bytes_ = stored_->contents();
   valid_ = true;

@@ -22,7 +22,7 @@ enum class Pinning {
 // a file. What Share() returned stays valid until the last of them goes, though the family be
 // flushed, compacted or dropped meanwhile; files and memtables are not given back until then.
 // What cannot be read it never passes over: Seek and Next fail there.
-// With ReadTier::kMemory it shows what is in memtables and all that is in segments.
+// With ReadTier::kMemory it shows what is in memtables and all that is in segments, unverified.
 // Threads: one at a time; the slices any.
 class BatchCursor : public std::enable_shared_from_this<BatchCursor> {
  public:
@@ -42,8 +42,7 @@ class BatchCursor : public std::enable_shared_from_this<BatchCursor> {
   Offset last_offset() const { return last_offset_; }
   std::span<const std::byte> bytes() const { return bytes_; }
   SharedBytes Share();  // REQUIRES: opened with Pinning::kKeep
-  // Whether reading the batch costs no wait for the disk, as far as is known.
-  bool IsInMemory() const;
+  bool is_in_segment() const { return stored_.has_value(); }
 
  private:
   BatchCursor(std::shared_ptr<const Family> family, ReadTier tier, Pinning pinning);
@@ -63,6 +62,7 @@ class BatchCursor : public std::enable_shared_from_this<BatchCursor> {
   std::unique_ptr<rocksdb::Iterator> iterator_;  // made on first use; readers at the end need none
   std::size_t segment_ = 0;                      // of segments_, once stored_ is set
   std::optional<Segment::StoredBatch> stored_;   // in a segment; else under the iterator
+  std::size_t verified_until_ = 0;               // position in that segment
   bool valid_ = false;
   Offset base_offset_;
   Offset last_offset_;

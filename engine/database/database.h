@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/database/table_list.h"
 #include "engine/files/rocks_file_system.h"
 #include "engine/rocks/log_filter.h"
 #include "engine/segment/segment_list.h"
@@ -80,6 +81,7 @@ class Family {
   // What of it is not RocksDB's yet.
   SegmentList& segments() { return segments_; }
   const SegmentList& segments() const { return segments_; }
+  const TableList& tables() const { return tables_; }
 
  private:
   friend class FamilyClaim;
@@ -88,6 +90,7 @@ class Family {
   const std::shared_ptr<FilterRules> rules_ = std::make_shared<FilterRules>();
   std::atomic<bool> claimed_ = false;
   SegmentList segments_;
+  TableList tables_;
 };
 
 // FamilyClaim is the right to rewrite files of a family by CompactFiles: of two such jobs on the

@@ -41,18 +41,11 @@ void MoveDown(const Family& family) {
 
 Result<FoundBatches> ReadBatches(std::shared_ptr<const Family> family, Offset from,
                                  const ReadLimits& limits) {
-  const auto cursor = BatchCursor::Open(std::move(family), limits.tier, Pinning::kKeep);
+  const auto cursor = BatchCursor::Open(std::move(family), ReadTier::kAll, Pinning::kKeep);
   GNEISS_RETURN_IF_ERROR(cursor->Seek(from));
-  // Memtables and segments hold the newest batches without a gap: where they hold `from` they hold
-  // the rest. What of a segment has gone to the disk alone an event loop does not wait for.
-  const bool memory_only = limits.tier == ReadTier::kMemory;
-  if (memory_only && (!cursor->valid() || cursor->base_offset() > from || !cursor->IsInMemory())) {
-    return Fail(Errc::kWouldBlock, "not in memory");
-  }
   FoundBatches found{.view = {}, .end = from, .failure = {}};
   ReadView& view = found.view;
   while (cursor->valid() && cursor->base_offset() < limits.upper_bound) {
-    if (memory_only && !view.batches.empty() && !cursor->IsInMemory()) break;
     const std::size_t size = cursor->bytes().size();
     const bool forced = limits.at_least_one_batch && view.batches.empty();
     if (view.bytes + size > limits.bytes_max && !forced) break;

@@ -19,8 +19,8 @@ struct FoundBatches {
   std::optional<Error> failure;  // why there are no more: what follows cannot be read
 };
 
-// Whole batches from the one that holds `from`, as PartitionLog::Read. With ReadTier::kAll the
-// pages of all that is returned are in memory afterwards: RocksDB checks the blocks' checksums.
+// Whole batches from the one that holds `from`, as PartitionLog::Read with ReadTier::kAll. Their
+// checksums are verified, so their pages are in memory afterwards.
 // Fails only where the first batch cannot be read.
 // REQUIRES: from < limits.upper_bound, and upper_bound is not above the log's end.
 Result<FoundBatches> ReadBatches(std::shared_ptr<const Family> family, Offset from,

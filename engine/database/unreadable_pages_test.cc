@@ -238,7 +238,7 @@ TEST(FileMappingTest, ShowsZerosBehindTheEndAndSaysSo) {
   EXPECT_FALSE((*mapping)->Load(50'000, 1).has_value());
   EXPECT_EQ((*mapping)->Slice(50'000, 1)[0], std::byte{0});
   EXPECT_TRUE((*mapping)->lost());
-  EXPECT_FALSE((*mapping)->IsInMemory(50'000, 1)) << "nobody is to trust it";
+  EXPECT_TRUE(LostPages::Overlap((*mapping)->Slice(50'000, 1))) << "nobody is to trust it";
   EXPECT_EQ((*mapping)->Slice(0, 1)[0], std::byte{'x'});
 }
 

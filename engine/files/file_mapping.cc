@@ -5,20 +5,15 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
 #include <string>
 #include <system_error>
 
+#include "protocol/base/pages.h"
+#include "protocol/base/unmap.h"
+
 namespace gneiss::engine {
 namespace {
-
-// The system's calls take whole pages, which are larger than 4 KB on some ARM machines.
-std::size_t PageBytes() {
-  static const auto bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
-  return bytes;
-}
 
 // Of the system's call that has just failed.
 std::string LastError() { return std::generic_category().message(errno); }
@@ -49,34 +44,11 @@ Result<std::shared_ptr<const FileMapping>> FileMapping::OpenWhole(
 
 FileMapping::~FileMapping() {
   lost_pages_.reset();
-  if (!bytes_.empty()) ::munmap(const_cast<std::byte*>(bytes_.data()), bytes_.size());
-}
-
-std::span<std::byte> FileMapping::PagesOf(std::size_t at, std::size_t bytes) const {
-  const std::size_t begin = at / PageBytes() * PageBytes();
-  return {const_cast<std::byte*>(bytes_.data()) + begin, at + bytes - begin};
-}
-
-bool FileMapping::IsInMemory(std::size_t at, std::size_t bytes) const {
-  if (lost()) return false;
-  std::array<unsigned char, 1024> present;
-  std::span<std::byte> rest = PagesOf(at, bytes);
-  while (!rest.empty()) {
-    const std::size_t part = std::min(rest.size(), present.size() * PageBytes());
-    if (::mincore(rest.data(), part, present.data()) != 0) return false;
-    const std::size_t pages = (part + PageBytes() - 1) / PageBytes();
-    const auto absent = [](unsigned char page) { return (page & 1) == 0; };
-    if (std::any_of(present.begin(), present.begin() + static_cast<std::ptrdiff_t>(pages),
-                    absent)) {
-      return false;
-    }
-    rest = rest.subspan(part);
-  }
-  return true;
+  if (!bytes_.empty()) Unmap(bytes_);
 }
 
 Status FileMapping::Load(std::size_t at, std::size_t bytes) const {
-  const std::span<std::byte> pages = PagesOf(at, bytes);
+  const std::span<std::byte> pages = PagesOf(Slice(at, bytes));
   while (::madvise(pages.data(), pages.size(), MADV_POPULATE_READ) != 0) {
     if (errno == EINTR || errno == EAGAIN) continue;
     if (errno == EINVAL) return {};  // a kernel before 5.14: touched as any other mapping

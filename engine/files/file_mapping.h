@@ -7,7 +7,7 @@
 #include <optional>
 #include <span>
 
-#include "engine/files/lost_pages.h"
+#include "protocol/base/lost_pages.h"
 #include "protocol/base/result.h"
 
 namespace gneiss::engine {
@@ -33,14 +33,11 @@ class FileMapping {
   // Something could not be read, and is not read again.
   bool lost() const { return lost_pages_->any(); }
 
-  // Whether reading this costs no wait for the disk.
-  bool IsInMemory(std::size_t at, std::size_t bytes) const;
-  // Reads it from the disk. kStorage, where the kernel can tell (5.14 and later).
+  // Reads a range from the disk. kStorage, where the kernel can tell (5.14 and later).
   Status Load(std::size_t at, std::size_t bytes) const;
 
  private:
   explicit FileMapping(std::span<const std::byte> bytes) : bytes_(bytes), lost_pages_(bytes) {}
-  std::span<std::byte> PagesOf(std::size_t at, std::size_t bytes) const;
 
   const std::span<const std::byte> bytes_;
   std::optional<const LostPages> lost_pages_;  // as long as the mapping is there

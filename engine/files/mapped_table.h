@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "engine/files/lost_pages.h"
+#include "protocol/base/lost_pages.h"
 
 namespace gneiss::engine {
 

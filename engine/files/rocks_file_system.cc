@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
@@ -15,6 +16,7 @@
 #include "engine/files/failed_sync.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/mapped_table.h"
+#include "engine/files/table_mappings.h"
 #include "engine/files/unreadable_table.h"
 
 namespace gneiss::engine {
@@ -116,6 +118,8 @@ class ManifestFile : public rocksdb::FSWritableFileWrapper {
   const std::shared_ptr<rocksdb::FSWritableFile> shared_;
   const RocksFileSystem& owner_;
 };
+
+RocksFileSystem::~RocksFileSystem() { TableMappings::OfProcess().ForgetAll(*this); }
 
 rocksdb::IOStatus RocksFileSystem::SyncManifest() {
   --manifest_syncs_deferred_;
@@ -223,6 +227,17 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
   }
   *file = std::make_unique<ManifestFile>(std::move(manifest), *this);
   return opened;
+}
+
+rocksdb::IOStatus RocksFileSystem::DeleteFile(const std::string& name,
+                                              const rocksdb::IOOptions& options,
+                                              rocksdb::IODebugContext* debug) {
+  const rocksdb::IOStatus deleted = target()->DeleteFile(name, options, debug);
+  if (name.ends_with(".sst")) {
+    const std::string number = std::filesystem::path(name).stem();
+    TableMappings::OfProcess().Forget(*this, std::strtoull(number.c_str(), nullptr, 10));
+  }
+  return deleted;
 }
 
 rocksdb::IOStatus RocksFileSystem::NewDirectory(const std::string& name,

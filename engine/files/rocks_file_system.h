@@ -35,6 +35,7 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
  public:
   explicit RocksFileSystem(const std::shared_ptr<rocksdb::FileSystem>& base)
       : RocksFileSystem(std::make_shared<DiskFaults>(base)) {}
+  ~RocksFileSystem() override;
 
   const char* Name() const override { return "GneissFileSystem"; }
 
@@ -74,6 +75,8 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus NewDirectory(const std::string& name, const rocksdb::IOOptions& options,
                                  std::unique_ptr<rocksdb::FSDirectory>* directory,
                                  rocksdb::IODebugContext* debug) override;

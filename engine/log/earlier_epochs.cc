@@ -27,6 +27,15 @@ SharedBytes Restamped(const records::RecordBatchView& batch, ProducerId producer
   return SharedBytes::Own(std::move(copy));
 }
 
+SharedBytes ServedBatch(const SharedBytes& bytes, const format::EarlierEpochs& earlier) {
+  const auto batch = records::RecordBatchView::Parse(bytes.view());
+  if (!batch) return bytes;  // readers find out what is wrong
+  const records::BatchHeader& header = batch->header();
+  if (header.base_offset >= earlier.end) return bytes;
+  const ProducerId id = ServedProducerId(earlier, header.producer_id, header.base_offset);
+  return header.leader_epoch != kFirst || id != header.producer_id ? Restamped(*batch, id) : bytes;
+}
+
 }  // namespace
 
 ProducerId ServedProducerId(const format::EarlierEpochs& earlier, ProducerId id, Offset offset) {
@@ -35,13 +44,8 @@ ProducerId ServedProducerId(const format::EarlierEpochs& earlier, ProducerId id,
 }
 
 void RestampEarlierBatches(ReadView& view, const format::EarlierEpochs& earlier) {
-  for (SharedBytes& bytes : view.batches) {
-    const auto batch = records::RecordBatchView::Parse(bytes.view());
-    if (!batch) return;  // readers find out what is wrong
-    const records::BatchHeader& header = batch->header();
-    if (header.base_offset >= earlier.end) return;
-    const ProducerId id = ServedProducerId(earlier, header.producer_id, header.base_offset);
-    if (header.leader_epoch != kFirst || id != header.producer_id) bytes = Restamped(*batch, id);
+  for (const SharedBytes& batch : std::exchange(view.batches, {})) {
+    view.batches.push_back(ServedBatch(batch, earlier));
   }
 }
 

@@ -51,7 +51,7 @@ class PartitionRolesTest : public testing::LogFixture {
   }
   static std::vector<SharedBytes> BatchesOf(const PartitionLog& log, Offset from = Offset(0)) {
     const ReadLimits all{.bytes_max = 1'000'000, .upper_bound = log.offsets().log_end};
-    return log.Read(from, all).value().batches;
+    return log.Read(from, all).value().batches.ToVector();
   }
   Status AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches) {
     std::promise<Status> written;

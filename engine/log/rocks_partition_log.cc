@@ -10,6 +10,7 @@
 
 #include "engine/api/commit_burst.h"
 #include "engine/database/batch_cursor.h"
+#include "engine/database/direct_reader.h"
 #include "engine/database/partition_reader.h"
 #include "engine/format/lost_records.h"
 #include "engine/log/earlier_epochs.h"
@@ -26,12 +27,15 @@ constexpr PartitionLog::WatchId kLogEndWatch = PartitionLog::WatchId{1} << 63;
 
 // A batch that only stands for a gap has borders that other copies need not have, and a follower
 // takes no batch that begins before its end.
-void BeginGapAt(Offset from, SharedBytes& batch) {
+void BeginGapAt(Offset from, BatchList& batches) {
+  const SharedBytes batch = batches.front();
   if (batch.size() != records::kHeaderBytes) return;
   const Result<records::BatchHeader> gap = records::BatchHeader::Parse(batch.view());
   if (!gap || gap->has_producer_id() || gap->base_offset >= from) return;
   const records::StampedHeader rest = BatchOfLost(from, gap->next_offset(), gap->leader_epoch);
-  batch = SharedBytes::Own(std::string(AsText(rest.bytes())));
+  const BatchList stored = std::exchange(batches, {});
+  batches.push_back(SharedBytes::CopyOf(rest.bytes()));
+  for (std::size_t i = 1; i < stored.size(); ++i) batches.push_back(stored[i]);
 }
 
 }  // namespace
@@ -231,7 +235,13 @@ Result<RocksPartitionLog::ReadBounds> RocksPartitionLog::BoundsForRead() const {
   return ReadBounds{.family = family_,
                     .log_start = state_.log_start(),
                     .log_end = log_end_,
-                    .earlier = earlier.value_or(format::EarlierEpochs())};
+                    .earlier = earlier.value_or(format::EarlierEpochs()),
+                    .truncations = CompletedTruncations()};
+}
+
+std::optional<std::uint64_t> RocksPartitionLog::CompletedTruncations() const {
+  if (is_being_cut_ || state_.has_cut_files()) return std::nullopt;
+  return cuts_;
 }
 
 Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) const {
@@ -245,14 +255,28 @@ Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) 
   ReadLimits bounded = limits;
   bounded.upper_bound = std::min(limits.upper_bound, bounds.log_end);
   if (bounds.family == nullptr || from >= bounded.upper_bound) return ReadView{};
-  Result<FoundBatches> found = ReadBatches(bounds.family, from, bounded);
+  GNEISS_ASSIGN_OR_RETURN(ReadView view, ReadStored(bounds, from, bounded));
+  if (!view.batches.empty()) BeginGapAt(from, view.batches);
+  if (from < bounds.earlier.end) RestampEarlierBatches(view, bounds.earlier);
+  return view;
+}
+
+Result<ReadView> RocksPartitionLog::ReadStored(const ReadBounds& bounds, Offset from,
+                                               const ReadLimits& limits) const {
+  if (limits.tier == ReadTier::kMemory) {
+    if (auto view = ReadDirectly(bounds.family, from, limits)) return std::move(*view);
+    return Fail(Errc::kWouldBlock, "not in memory");
+  }
+  if (auto view = bounds.truncations ? ReadDirectly(bounds.family, from, limits) : std::nullopt) {
+    const MutexLock lock(mutex_);
+    if (CompletedTruncations() == bounds.truncations) return std::move(*view);
+  }
+  Result<FoundBatches> found = ReadBatches(bounds.family, from, limits);
   if (!found) {
     read_failures_.Report(options_.tp, from, found.error());
     return std::unexpected(std::move(found.error()));
   }
   if (found->failure) read_failures_.Report(options_.tp, found->end, *found->failure);
-  if (!found->view.batches.empty()) BeginGapAt(from, found->view.batches.front());
-  if (from < bounds.earlier.end) RestampEarlierBatches(found->view, bounds.earlier);
   return std::move(found->view);
 }
 

@@ -181,7 +181,12 @@ class RocksPartitionLog final : public PartitionLog,
     Offset log_start;
     Offset log_end;
     format::EarlierEpochs earlier{};
+    // How often the log was truncated. Nothing while SSTs may still hold truncated batches.
+    std::optional<std::uint64_t> truncations{};
   };
+  Result<ReadView> ReadStored(const ReadBounds& bounds, Offset from, const ReadLimits& limits) const
+      EXCLUDES(mutex_);
+  std::optional<std::uint64_t> CompletedTruncations() const REQUIRES(mutex_);
 
   RocksPartitionLog(Options options, const LogConfig& config);
 

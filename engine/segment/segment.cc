@@ -4,7 +4,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <bit>
 #include <chrono>
 #include <utility>
 
@@ -32,14 +31,6 @@ constexpr std::size_t kCombinedBytesMin = std::size_t{8} << 10;
 constexpr std::uint64_t kAllocatedMin = std::uint64_t{256} << 10;
 constexpr std::uint64_t kAllocatedMinOfThousands = std::uint64_t{16} << 10;
 constexpr std::uint64_t kAllocatedMax = std::uint64_t{16} << 20;
-// A mapping reaches beyond the file, to be renewed seldom. That costs address space only, but the
-// kernel's tables for it take the less the nearer small ones lie to each other.
-constexpr std::size_t kMappedMin = std::size_t{64} << 10;
-constexpr std::size_t kMappedMax = std::size_t{256} << 20;
-
-std::size_t MappedBytes(std::size_t end) {
-  return std::max(std::clamp(std::bit_ceil(4 * end), kMappedMin, kMappedMax), std::bit_ceil(end));
-}
 constexpr char kWriterName[] = "gneiss";
 
 std::uint64_t SecondsNow() {
@@ -391,97 +382,6 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
   }
   segment->contents_ = std::move(contents);
   return segment;
-}
-
-// ---- Reading ----
-
-SegmentFile Segment::file() const {
-  MutexLock lock(mutex_);
-  return file_;
-}
-
-Offset Segment::EndLocked() const {
-  return contents_.entries.empty() ? begin_ : contents_.entries.back().last_offset + 1;
-}
-
-Offset Segment::end() const {
-  MutexLock lock(mutex_);
-  return EndLocked();
-}
-
-std::uint64_t Segment::file_bytes() const {
-  MutexLock lock(mutex_);
-  return contents_.end;
-}
-
-std::size_t Segment::batches() const {
-  MutexLock lock(mutex_);
-  return contents_.entries.size();
-}
-
-BatchProperties Segment::properties() const {
-  MutexLock lock(mutex_);
-  return contents_.properties.properties();
-}
-
-std::vector<format::TimeMark> Segment::time_marks() const {
-  MutexLock lock(mutex_);
-  return contents_.properties.marks();
-}
-
-Result<std::optional<Segment::StoredBatch>> Segment::Find(Offset offset) const {
-  MutexLock lock(mutex_);
-  const auto at = std::ranges::lower_bound(contents_.entries, offset, {}, &Entry::last_offset);
-  if (at == contents_.entries.end()) return std::nullopt;
-  return BatchAt(static_cast<std::size_t>(at - contents_.entries.begin()));
-}
-
-Result<std::optional<Segment::StoredBatch>> Segment::At(std::size_t index) const {
-  MutexLock lock(mutex_);
-  if (index >= contents_.entries.size()) return std::nullopt;
-  return BatchAt(index);
-}
-
-Result<Segment::StoredBatch> Segment::BatchAt(std::size_t index) const {
-  const Entry& entry = contents_.entries[index];
-  const std::size_t end = std::size_t{entry.at} + entry.bytes;
-  if (mapping_ == nullptr || mapping_->size() < end || mapping_->lost()) {
-    GNEISS_ASSIGN_OR_RETURN(mapping_,
-                            FileMapping::Open(directory_->PathOf(file_), MappedBytes(end)));
-  }
-  const Offset base = index == 0 ? begin_ : contents_.entries[index - 1].last_offset + 1;
-  return StoredBatch{.index = index,
-                     .base_offset = base,
-                     .last_offset = entry.last_offset,
-                     .at = entry.at,
-                     .bytes = entry.bytes,
-                     .mapping = mapping_};
-}
-
-// What memory holds was written here, or checked as it came from the disk. A damaged block is there
-// as well once somebody has asked for it: from then on each is checked again.
-bool Segment::IsInMemory(const StoredBatch& batch) const {
-  return !found_damage_ && batch.mapping->IsInMemory(batch.at, batch.bytes);
-}
-
-Status Segment::Load(const StoredBatch& batch) const {
-  if (IsInMemory(batch)) return {};
-  Block block;
-  {
-    MutexLock lock(mutex_);
-    const auto behind =
-        std::ranges::upper_bound(contents_.blocks, batch.index, {}, &Block::first_entry);
-    block = *std::prev(behind);
-  }
-  const std::size_t bytes = block.bytes + sst::kTrailerBytes;
-  GNEISS_RETURN_IF_ERROR(batch.mapping->Load(block.at, bytes));
-  const std::string_view text = AsText(batch.mapping->Slice(block.at, bytes));
-  if (!sst::ReadDataBlock(text, sst::Checksum::kVerify)) {
-    found_damage_ = true;
-    return Fail(Errc::kCorrupt, "damaged block in the segment " + file().Name() +
-                                    " at=" + std::to_string(block.at));
-  }
-  return {};
 }
 
 // ---- Facts ----

@@ -114,11 +114,19 @@ class Segment {
   // The first batch whose last offset is at least `offset`; nothing behind the end. kStorage.
   Result<std::optional<StoredBatch>> Find(Offset offset) const EXCLUDES(mutex_);
   Result<std::optional<StoredBatch>> At(std::size_t index) const EXCLUDES(mutex_);
-  // Whether it can be had without a wait for the disk, and nothing is known against it.
-  bool IsInMemory(const StoredBatch& batch) const;
-  // Reads the batch from the disk, unless it is in memory, and checks its block: kCorrupt,
-  // kStorage.
-  Status Load(const StoredBatch& batch) const EXCLUDES(mutex_);
+  // Reads the batch's block and verifies its checksum. Returns where the block ends in the file.
+  // kCorrupt, kStorage.
+  Result<std::size_t> Load(const StoredBatch& batch) const EXCLUDES(mutex_);
+
+  // Consecutive data blocks, not verified.
+  struct Blocks {
+    std::shared_ptr<const FileMapping> mapping;
+    std::span<const std::byte> bytes;
+    Offset end;  // behind their last batch
+  };
+  // From the block that holds `offset`, with about `bytes` of batches from there. Nothing if the
+  // file cannot be mapped, or has ever lost pages. REQUIRES: offset < end().
+  std::optional<Blocks> BlocksFrom(Offset offset, std::size_t bytes) const EXCLUDES(mutex_);
 
   // ---- Facts ----
 
@@ -170,7 +178,6 @@ class Segment {
   const Offset begin_;
   const TimePoint made_at_ = Clock::System().Now();
   std::atomic<bool> closed_ = false;
-  mutable std::atomic<bool> found_damage_ = false;
 
   // Of who writes.
   std::uint64_t written_ = 0;       // with what is still buffered
@@ -190,6 +197,7 @@ class Segment {
   bool name_synced_ GUARDED_BY(mutex_) = false;
   std::optional<Error> sync_failure_ GUARDED_BY(mutex_);
   mutable std::shared_ptr<const FileMapping> mapping_ GUARDED_BY(mutex_);
+  mutable bool has_lost_pages_ GUARDED_BY(mutex_) = false;
   Facts facts_ GUARDED_BY(mutex_);
 };
 

@@ -135,7 +135,7 @@ TEST_F(SegmentTest, WhereTooManyAreOpenEachIsOpenWhileItIsWrittenTo) {
   ExpectHolds(*Recover(), 4);
 }
 
-// Damage is found as a block comes from the disk, and is in memory then as any other block.
+// First the block comes from the disk, then from the page cache.
 TEST_F(SegmentTest, ADamagedBlockIsRefusedWheneverSomebodyAsks) {
   const auto segment = Make(3);
   const std::filesystem::path path = directory_->PathOf(segment->file());
@@ -147,12 +147,10 @@ TEST_F(SegmentTest, ADamagedBlockIsRefusedWheneverSomebodyAsks) {
   ::close(file);
   const auto batch = segment->Find(Offset(100));
   ASSERT_TRUE(batch.has_value() && batch->has_value());
-  if (segment->IsInMemory(**batch)) GTEST_SKIP() << "this file system keeps all in memory";
   for (int i = 0; i < 2; ++i) {
-    const Status loaded = segment->Load(**batch);
+    const auto loaded = segment->Load(**batch);
     ASSERT_FALSE(loaded.has_value());
     EXPECT_EQ(loaded.error().code, Errc::kCorrupt);
-    EXPECT_FALSE(segment->IsInMemory(**batch));
   }
 }
 

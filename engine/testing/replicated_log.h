@@ -40,7 +40,7 @@ inline std::vector<SharedBytes> Fetch(const PartitionLog& leader, Offset from, O
   if (from >= to) return {};
   auto view =
       leader.Read(from, {.bytes_max = std::numeric_limits<std::size_t>::max(), .upper_bound = to});
-  return view ? std::move(view->batches) : std::vector<SharedBytes>();
+  return view ? view->batches.ToVector() : std::vector<SharedBytes>();
 }
 
 // `follower` gets what `leader` has from its end on, up to `to`.

@@ -110,8 +110,8 @@ TEST(MessagesTest, RecordsAreSlicesOfTheFrame) {
   ASSERT_TRUE(decoded.has_value());
   const wire::Records& records = *decoded->topic_data[0].partition_data[0].records;
   ASSERT_EQ(records.pieces().size(), 1U);
-  EXPECT_GE(records.pieces()[0].data(), frame.data());
-  EXPECT_EQ(records.pieces()[0].owner(), frame.owner());
+  EXPECT_GE(records.Contiguous().data(), frame.data());
+  EXPECT_EQ(records.Contiguous().owner(), frame.owner());
 }
 
 TEST(MessagesTest, RecordsAreSentWithoutCopying) {
@@ -124,11 +124,11 @@ TEST(MessagesTest, RecordsAreSentWithoutCopying) {
   wire::Writer out;
   ASSERT_TRUE(response.Encode(out, 12).has_value());
   const std::size_t size = out.size();
-  const std::vector<SharedBytes> fragments = out.TakeFragments();
+  const std::vector<Fragment> fragments = out.TakeFragments();
 
   ASSERT_EQ(fragments.size(), 4U);
-  EXPECT_EQ(fragments[1].data(), batch.data());
-  EXPECT_EQ(fragments[2].data(), batch.data());
+  EXPECT_EQ(fragments[1].head().data(), batch.data());
+  EXPECT_EQ(fragments[2].head().data(), batch.data());
   EXPECT_EQ(size, fragments[0].size() + fragments[3].size() + 2 * batch.size());
 }
 

@@ -57,7 +57,7 @@ void Dump::Value(const Records& value) {
   if (value.size() <= bytes_max_) {
     Value(value.Contiguous());
   } else {
-    Value(value.pieces().front().view(), value.size());
+    Value(value.pieces().front().head(), value.size());
   }
 }
 

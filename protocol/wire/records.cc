@@ -7,10 +7,10 @@ namespace gneiss::wire {
 
 SharedBytes Records::Contiguous() const {
   if (pieces_.empty()) return {};
-  if (pieces_.size() == 1) return pieces_.front();
+  if (pieces_.size() == 1) return pieces_.front().Contiguous();
   std::string joined;
   joined.reserve(size_);
-  for (const SharedBytes& piece : pieces_) joined.append(piece.text());
+  for (const Fragment& piece : pieces_) piece.AppendTo(joined);
   return SharedBytes::Own(std::move(joined));
 }
 

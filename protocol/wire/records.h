@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/fragment.h"
 #include "protocol/base/shared_bytes.h"
 
 namespace gneiss::wire {
@@ -16,15 +17,16 @@ namespace gneiss::wire {
 class Records {
  public:
   Records() = default;
-  explicit Records(SharedBytes piece) { Append(std::move(piece)); }
+  explicit Records(const SharedBytes& piece) { Append(piece); }
 
-  void Append(SharedBytes piece) {
+  void Append(const SharedBytes& piece) { Append(Fragment(piece)); }
+  void Append(Fragment piece) {
     if (piece.empty()) return;
     size_ += piece.size();
     pieces_.push_back(std::move(piece));
   }
 
-  const std::vector<SharedBytes>& pieces() const { return pieces_; }
+  const std::vector<Fragment>& pieces() const { return pieces_; }
   std::size_t size() const { return size_; }  // bytes, over all pieces
   bool empty() const { return size_ == 0; }
 
@@ -35,7 +37,7 @@ class Records {
   bool operator==(const Records& other) const;
 
  private:
-  std::vector<SharedBytes> pieces_;
+  std::vector<Fragment> pieces_;
   std::size_t size_ = 0;
 };
 

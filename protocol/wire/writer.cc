@@ -72,9 +72,10 @@ void Writer::WriteNullableString(Form form, const std::optional<std::string>& va
   }
 }
 
-void Writer::AppendOrReference(const SharedBytes& bytes) {
+void Writer::AppendOrReference(const Fragment& bytes) {
   if (bytes.size() <= kCopiedBytesMax) {
-    WriteRaw(bytes.view());
+    bytes.AppendTo(buffer_);
+    if (bytes.has_lost_pages()) Fail(Errc::kStorage, "a file of records can no longer be read");
     return;
   }
   references_.push_back({buffer_.size(), bytes});
@@ -83,7 +84,7 @@ void Writer::AppendOrReference(const SharedBytes& bytes) {
 
 void Writer::WriteBytes(Form form, const SharedBytes& value) {
   WriteSize(form, value.size());
-  AppendOrReference(value);
+  AppendOrReference(Fragment(value));
 }
 
 void Writer::WriteNullableBytes(Form form, const std::optional<SharedBytes>& value, Null null) {
@@ -96,7 +97,7 @@ void Writer::WriteNullableBytes(Form form, const std::optional<SharedBytes>& val
 
 void Writer::WriteRecords(Form form, const Records& value) {
   WriteSize(form, value.size());
-  for (const SharedBytes& piece : value.pieces()) AppendOrReference(piece);
+  for (const Fragment& piece : value.pieces()) AppendOrReference(piece);
 }
 
 void Writer::WriteNullableRecords(Form form, const std::optional<Records>& value, Null null) {
@@ -107,17 +108,17 @@ void Writer::WriteNullableRecords(Form form, const std::optional<Records>& value
   }
 }
 
-std::vector<SharedBytes> Writer::TakeFragments() {
+std::vector<Fragment> Writer::TakeFragments() {
   const SharedBytes own = SharedBytes::Own(std::exchange(buffer_, {}));
-  std::vector<SharedBytes> fragments;
+  std::vector<Fragment> fragments;
   fragments.reserve(references_.size() * 2 + 1);
   std::size_t done = 0;
   for (Reference& reference : references_) {
-    if (reference.at > done) fragments.push_back(own.Slice(done, reference.at - done));
+    if (reference.at > done) fragments.emplace_back(own.Slice(done, reference.at - done));
     done = reference.at;
     fragments.push_back(std::move(reference.bytes));
   }
-  if (own.size() > done) fragments.push_back(own.Slice(done, own.size() - done));
+  if (own.size() > done) fragments.emplace_back(own.Slice(done, own.size() - done));
   references_.clear();
   referenced_ = 0;
   return fragments;
@@ -127,7 +128,7 @@ std::string Writer::TakeString() {
   if (references_.empty()) return std::exchange(buffer_, {});
   std::string joined;
   joined.reserve(size());
-  for (const SharedBytes& fragment : TakeFragments()) joined.append(fragment.text());
+  for (const Fragment& fragment : TakeFragments()) fragment.AppendTo(joined);
   return joined;
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "protocol/base/big_endian.h"
+#include "protocol/base/fragment.h"
 #include "protocol/base/result.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/base/uuid.h"
@@ -100,7 +101,7 @@ class Writer {
   }
 
   // The bytes written, in order; the writer is empty afterwards. REQUIRES: ok().
-  std::vector<SharedBytes> TakeFragments();
+  std::vector<Fragment> TakeFragments();
   std::string TakeString();
 
  private:
@@ -109,7 +110,7 @@ class Writer {
   // A referenced field, which belongs in front of byte `at` of the buffer.
   struct Reference {
     std::size_t at;
-    SharedBytes bytes;
+    Fragment bytes;
   };
 
   template <class Int>
@@ -127,7 +128,7 @@ class Writer {
   }
   void WriteSize(Form form, std::size_t size);  // of bytes or an array
   void WriteNullSize(Form form);
-  void AppendOrReference(const SharedBytes& bytes);
+  void AppendOrReference(const Fragment& bytes);
   void FailAbsent(const char* field, std::int16_t version);
 
   std::string buffer_;

@@ -19,9 +19,9 @@ SharedBytes Large(char c, std::size_t size = Writer::kCopiedBytesMax + 1) {
   return SharedBytes::Own(std::string(size, c));
 }
 
-std::string Joined(const std::vector<SharedBytes>& fragments) {
+std::string Joined(const std::vector<Fragment>& fragments) {
   std::string all;
-  for (const SharedBytes& fragment : fragments) all += fragment.text();
+  for (const Fragment& fragment : fragments) fragment.AppendTo(all);
   return all;
 }
 
@@ -64,11 +64,11 @@ TEST(WriterTest, SmallFieldsAreCopiedAndLargeOnesReferenced) {
   out.WriteInt8(1);
   EXPECT_EQ(out.size(), 4 + 5 + 4 + large.size() + 1);
 
-  const std::vector<SharedBytes> fragments = out.TakeFragments();
+  const std::vector<Fragment> fragments = out.TakeFragments();
   ASSERT_EQ(fragments.size(), 3U);
   EXPECT_EQ(fragments[0].size(), 13U);
-  EXPECT_EQ(fragments[1].data(), large.data());
-  EXPECT_EQ(fragments[2].text(), "\x01");
+  EXPECT_EQ(fragments[1].head().data(), large.data());
+  EXPECT_EQ(fragments[2].Contiguous().text(), "\x01");
 }
 
 TEST(WriterTest, TakingEmptiesTheWriter) {

@@ -212,7 +212,7 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
     wanted = std::min(wanted, NotNegative(item.partition->config->segment_bytes));
   }
   // The first partition with records always gives a batch, however small the limits are.
-  if (wanted == 0 && bytes_ > 0) return Outcome::kRead;
+  if (is_full_ || (wanted == 0 && bytes_ > 0)) return Outcome::kRead;
   if (views_ == views_max_) {
     must_answer_ = true;  // waiting for min_bytes would add nothing to it
     return Outcome::kRead;
@@ -223,7 +223,7 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
                           .at_least_one_batch = bytes_ == 0,
                           .tier = tier};
   if (tier == engine::ReadTier::kMemory) {
-    if (bytes_ >= limits::kFetchBytesOnLoopMax) return Outcome::kWouldBlock;
+    if (needs_thread_ || bytes_ >= limits::kFetchBytesOnLoopMax) return Outcome::kWouldBlock;
     read.bytes_max = std::min(wanted, limits::kFetchBytesOnLoopMax - bytes_);
   }
   Result<engine::ReadView> view = item.partition->log->Read(item.target->fetch_offset, read);
@@ -233,18 +233,19 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
     Refuse(ToKafka(view.error().code), answer);
     return Outcome::kRead;
   }
+  if (view->batches.empty() && read.bytes_max < wanted) return Outcome::kWouldBlock;
   answer.view = std::move(*view);
   if (answer.aborted && !ListAborted(item, offsets, answer)) return Outcome::kOutdated;
   bytes_ += answer.view.bytes;
-  answer.readable_bytes = answer.view.bytes;
-  if (answer.view.batches.empty()) {
-    // The next batch is larger than what is left of the limits.
-    if (!read.at_least_one_batch) answer.readable_bytes = wanted;
-  } else {
-    ++views_;
-    const Offset end = OffsetBehind(answer.view.batches.back());
-    if (end < upper_bound) answer.readable_bytes = std::max(answer.view.bytes, wanted);
-  }
+  const engine::BatchList& batches = answer.view.batches;
+  if (!batches.empty()) ++views_;
+  const bool has_more =
+      batches.empty() ? !read.at_least_one_batch : OffsetBehind(batches.back()) < upper_bound;
+  answer.readable_bytes = has_more ? std::max(answer.view.bytes, wanted) : answer.view.bytes;
+  // Kafka fills the rest with a part of the next batch. Looking for a batch that fits instead would
+  // cost a read of every other partition.
+  is_full_ = has_more && !batches.empty() && read.bytes_max == left;
+  needs_thread_ = has_more && read.bytes_max < wanted;
   readable_bytes_ += answer.readable_bytes;
   return Outcome::kRead;
 }

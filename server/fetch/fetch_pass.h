@@ -92,6 +92,8 @@ class FetchPass {
   std::vector<FetchedPartition> answers_;  // one per item
   std::size_t next_ = 0;                   // the item to be read next
   std::size_t bytes_ = 0;
+  bool is_full_ = false;       // the limit of the response has held a batch back
+  bool needs_thread_ = false;  // so has the limit of an event loop
   const std::size_t views_max_ = ViewsMax();
   std::size_t views_ = 0;
   std::size_t readable_bytes_ = 0;

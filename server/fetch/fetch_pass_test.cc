@@ -131,6 +131,26 @@ TEST_F(FetchPassTest, TheFirstPartitionWithRecordsGivesABatchHoweverSmallTheLimi
   EXPECT_EQ(answers[2].high_watermark, Offset(1)) << "its ends are told all the same";
 }
 
+TEST_F(FetchPassTest, NoPartitionIsReadOnceTheResponseIsFull) {
+  for (const auto& log : logs_) {
+    log->Put(1, 1000);
+    log->Put(1, 1000);
+  }
+  const auto answers = Read({.bytes_max = 1500});
+  EXPECT_EQ(answers[0].view.batches.size(), 1U);
+  EXPECT_EQ(logs_[1]->reads() + logs_[2]->reads(), 0);
+  EXPECT_EQ(answers[2].high_watermark, Offset(2));
+  EXPECT_EQ(readable_, 1500U);
+}
+
+TEST_F(FetchPassTest, ThePartitionAtTheEventLoopsLimitIsNotSkipped) {
+  for (const auto& log : logs_) log->Put(1, 5 * kMegabyte);
+  for (FetchTarget& target : targets_) target.partition_max_bytes = 6 << 20;
+  for (const FetchedPartition& answer : Read({.bytes_max = 50 * kMegabyte})) {
+    EXPECT_EQ(answer.view.batches.size(), 1U);
+  }
+}
+
 TEST_F(FetchPassTest, ANegativeLimitCountsAsNone) {
   logs_[0]->Put();
   targets_[0].partition_max_bytes = -5;

@@ -9,6 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/base/mutex.h"
+#include "server/base/limits.h"
 #include "server/counters/loop_metrics.h"
 #include "server/dispatch/request_context.h"
 #include "server/fetch/fetch_pass.h"
@@ -122,7 +123,7 @@ std::optional<FetchWaiter::Wake> FetchWaiter::CountGrowth(Watched& watched, std:
     return std::nullopt;
   }
   if (bytes <= 1) return Wake::kRead;  // the usual case: any record will do
-  const engine::ReadLimits fresh{.bytes_max = bytes,
+  const engine::ReadLimits fresh{.bytes_max = std::min(bytes, limits::kFetchBytesOnLoopMax),
                                  .upper_bound = end,
                                  .at_least_one_batch = true,
                                  .tier = engine::ReadTier::kMemory};

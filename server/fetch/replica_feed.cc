@@ -198,7 +198,7 @@ std::optional<std::vector<bool>> ReplicaFeed::Tell(Turn turn,
     entry.is_due = MustTell(answer) || answer.pause.count() > 0;
     if (entry.is_due) due_.push_back(looked_at_[i]);
     must_send.push_back(MustTell(answer) || IsNew(entry, answer));
-    const std::vector<SharedBytes>& batches = answer.view.batches;
+    const engine::BatchList& batches = answer.view.batches;
     entry.shipped_to = batches.empty() ? kNoOffset : OffsetBehind(batches.back());
     entry.shipped_epoch = batches.empty() ? kNoLeaderEpoch : LeaderEpochOf(batches.back());
     if (must_send.back()) told_.push_back(looked_at_[i]);

@@ -84,7 +84,7 @@ FetchAnswerWriter::Partition FetchAnswerWriter::PartitionOf(const FetchItem& ite
     }
   }
   auto& records = out.records.emplace();  // never null
-  for (SharedBytes& batch : answer.view.batches) records.Append(std::move(batch));
+  for (Fragment& run : std::move(answer.view.batches).ToFragments()) records.Append(std::move(run));
   if (answer.error == ErrorCode::kNotLeaderOrFollower ||
       answer.error == ErrorCode::kFencedLeaderEpoch) {
     AddLeader(*item.target, out);

@@ -58,7 +58,8 @@ std::vector<ForgottenTarget> ForgottenIn(const FetchWriteBatchesRequest& request
 }
 
 // What is told of one partition; its records go to those of the others.
-FetchWriteBatchesResponse::ToldPartition Told(const FetchTarget& target, FetchedPartition answer,
+FetchWriteBatchesResponse::ToldPartition Told(const FetchTarget& target,
+                                              const FetchedPartition& answer,
                                               std::vector<engine::ShippedBatch>& shipped) {
   FetchWriteBatchesResponse::ToldPartition told;
   told.slot = target.slot;
@@ -70,7 +71,7 @@ FetchWriteBatchesResponse::ToldPartition Told(const FetchTarget& target, Fetched
                             answer.diverging_epoch->end_offset.value()};
   }
   Offset next = target.fetch_offset;
-  for (SharedBytes& batch : answer.view.batches) {
+  for (SharedBytes batch : answer.view.batches) {
     told.has_gaps = told.has_gaps || BaseOffsetOf(batch) > next;
     next = OffsetBehind(batch);
     shipped.push_back({.slot = target.slot, .last_offset = next - 1, .bytes = std::move(batch)});
@@ -104,10 +105,10 @@ asio::awaitable<FetchWriteBatchesHandler::Response> FetchWriteBatchesHandler::Ha
   std::vector<engine::ShippedBatch> shipped;
   for (std::size_t i = 0; i < look.items.size(); ++i) {
     if (!news->must_send[i]) continue;
-    response.partitions.push_back(Told(*look.items[i].target, std::move(look.answers[i]), shipped));
+    response.partitions.push_back(Told(*look.items[i].target, look.answers[i], shipped));
   }
-  for (SharedBytes& piece : engine::PackShippedBatches(shipped)) {
-    response.write_batch.Append(std::move(piece));
+  for (const SharedBytes& piece : engine::PackShippedBatches(shipped)) {
+    response.write_batch.Append(piece);
   }
   co_return response;
 }

@@ -94,7 +94,7 @@ bool IsTransactional(const ProduceRequest& request) {
   for (const ProduceRequest::TopicProduceData& topic : request.topic_data) {
     for (const ProduceRequest::PartitionProduceData& partition : topic.partition_data) {
       if (!partition.records || partition.records->empty()) continue;
-      const std::int16_t attributes = AttributesOf(partition.records->pieces().front());
+      const std::int16_t attributes = AttributesOf(partition.records->Contiguous());
       if ((attributes & records::kTransactionalBit) != 0) return true;
     }
   }

@@ -5,6 +5,8 @@
 
 #include <pthread.h>
 
+#include "protocol/base/unmap.h"
+
 namespace gneiss::server {
 
 EventLoop::EventLoop(std::string name)
@@ -13,6 +15,7 @@ EventLoop::EventLoop(std::string name)
 void EventLoop::Start() {
   thread_ = std::thread([this] {
     ::pthread_setname_np(::pthread_self(), name_.c_str());
+    UnmapInBackgroundForThisThread();  // a response may be the last to hold a deleted file
     context_.run();
   });
 }

@@ -8,6 +8,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_set.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/foreign_protocol.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fragment_writer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/frame_reader.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_set.cc
@@ -19,7 +20,7 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(server_net_test
   SOURCES bad_input_test.cc blocking_client_test.cc
-          connection_counts_test.cc connection_test.cc handshakes_test.cc
+          connection_counts_test.cc connection_test.cc fragment_writer_test.cc handshakes_test.cc
           listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
           response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc
   DEPS gneiss_server_testing)

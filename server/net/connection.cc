@@ -17,6 +17,7 @@
 #include "server/dispatch/broker.h"
 #include "server/loops/storage_pool.h"
 #include "server/net/connection_request.h"
+#include "server/net/fragment_writer.h"
 
 // A request on its way through a connection:
 //
@@ -37,6 +38,8 @@ namespace {
 
 constexpr std::string_view kClientIdOfBrokers = "broker-";  // Kafka's and ours
 constexpr std::chrono::milliseconds kTooEarlyPause{50};
+// So long after their request, records are taken to be in memory still.
+constexpr std::chrono::milliseconds kStaysInPageCache{200};
 
 }  // namespace
 
@@ -71,6 +74,9 @@ Connection::~Connection() = default;
 void Connection::Start(std::function<void(Connection&)> on_closed) {
   on_closed_ = std::move(on_closed);
   metrics_.connections_opened.Add();
+  boost::system::error_code error;
+  socket_.native_non_blocking(true, error);  // splice has no MSG_DONTWAIT
+  if (error) return Close(CloseReason::kPeer);
   ArmIdleTimer();
   if (tls_ == nullptr) return StartLoops();
   Run("TLS handshake", ShakeHands(shared_from_this()));
@@ -313,9 +319,9 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
 }
 
 void Connection::Answer(const Request& request, wire::Writer& out) {
-  std::vector<SharedBytes> fragments = out.TakeFragments();
+  std::vector<Fragment> fragments = out.TakeFragments();
   std::size_t bytes = 0;
-  for (const SharedBytes& fragment : fragments) bytes += fragment.size();
+  for (const Fragment& fragment : fragments) bytes += fragment.size();
   metrics_.of(request.api()).response_bytes.Add(bytes);
   responses_.Complete(request.slot(), std::move(fragments),
                       {&request.api(), request.received_at()});
@@ -371,6 +377,10 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
       co_await c.output_.Wait();
       continue;
     }
+    if (c.responses_.oldest_received_at() < std::chrono::steady_clock::now() - kStaysInPageCache) {
+      co_await LoadEvictedOutput(self);
+      if (c.closed_) co_return;
+    }
     const Result<std::size_t> written = c.WriteSome();
     if (written) {
       written_at_once += *written;
@@ -384,9 +394,25 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
       co_await c.socket_.async_wait(asio::ip::tcp::socket::wait_write,
                                     asio::as_tuple(asio::use_awaitable));
     } else {
-      c.Close(CloseReason::kPeer);
+      c.CloseAfterFailedWrite(written.error());
     }
   }
+}
+
+asio::awaitable<void> Connection::LoadEvictedOutput(std::shared_ptr<Connection> self) {
+  std::vector<Fragment> evicted = self->responses_.EvictedOutput();
+  if (evicted.empty()) co_return;
+  auto work = [evicted = std::move(evicted)] {
+    return std::ranges::all_of(evicted, IsStillIntact);
+  };
+  const bool is_intact = co_await self->services_.broker.storage().Run(std::move(work));
+  if (!is_intact && !self->closed_) self->CloseAfterFailedWrite(LostPagesError().error());
+}
+
+void Connection::CloseAfterFailedWrite(const Error& error) {
+  if (error.code == Errc::kStorage)
+    services_.complaints.Closing(peer_, info_.listener, error.detail);
+  Close(CloseReason::kPeer);
 }
 
 void Connection::HoldRequests(std::chrono::milliseconds time) {
@@ -445,10 +471,12 @@ asio::awaitable<void> Connection::UnpinOutput(std::shared_ptr<Connection> self,
   auto work = [output = c.responses_.Output(), charge = std::move(charge)]() mutable {
     return ChargedCopy(output, std::move(charge));
   };
-  const SharedBytes copy = co_await c.services_.broker.storage().Run(std::move(work));
+  const std::optional<SharedBytes> copy =
+      co_await c.services_.broker.storage().Run(std::move(work));
   c.output_guarded_ = false;
   if (c.closed_) co_return;
-  c.responses_.ReplaceOutput(begin, copy);
+  if (!copy) co_return c.CloseAfterFailedWrite(LostPagesError().error());
+  c.responses_.ReplaceOutput(begin, *copy);
   if (c.responses_.has_output()) c.GuardPinnedOutput();
 }
 

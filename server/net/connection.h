@@ -142,6 +142,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void HoldRequests(std::chrono::milliseconds time);
   // Answers that wait for the socket may keep files and memtables from being given back.
   void GuardPinnedOutput();
+  // While a response waits for a slow peer its pages may be evicted. A storage thread reads them.
+  static asio::awaitable<void> LoadEvictedOutput(std::shared_ptr<Connection> self);
+  void CloseAfterFailedWrite(const Error& error);
   void JudgeReader();
   static asio::awaitable<void> UnpinOutput(std::shared_ptr<Connection> self, Reservation charge);
   bool is_authenticated() const { return is_secure_ && (sasl_ == nullptr || !sasl_->is_unknown()); }

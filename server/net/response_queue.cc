@@ -2,18 +2,16 @@
 #include "server/net/response_queue.h"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstring>
 #include <span>
 #include <utility>
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
-#include <sys/socket.h>
-#include <sys/uio.h>
 
+#include "protocol/base/pages.h"
+#include "protocol/records/record_batch.h"
 #include "server/base/limits.h"
+#include "server/net/fragment_writer.h"
 
 namespace gneiss::server {
 
@@ -22,8 +20,7 @@ ResponseQueue::Slot ResponseQueue::Reserve() {
   return first_slot_ + slots_.size() - 1;
 }
 
-void ResponseQueue::Complete(Slot slot, std::vector<SharedBytes> fragments,
-                             const Receipt& receipt) {
+void ResponseQueue::Complete(Slot slot, std::vector<Fragment> fragments, const Receipt& receipt) {
   Pending& pending = At(slot);
   pending.ready = true;
   pending.receipt = receipt;
@@ -40,7 +37,7 @@ void ResponseQueue::MoveReadyToOutput() {
   while (!slots_.empty() && slots_.front().ready && !closing_) {
     Pending& pending = slots_.front();
     closing_ = pending.close;
-    for (SharedBytes& fragment : pending.fragments) {
+    for (Fragment& fragment : pending.fragments) {
       if (fragment.empty()) continue;
       output_bytes_ += fragment.size();
       output_.push_back(std::move(fragment));
@@ -53,52 +50,16 @@ void ResponseQueue::MoveReadyToOutput() {
   }
 }
 
-// sendmsg instead of Asio's writes: those take 64 fragments at a time, and while one waits for the
-// socket, the fragments could not be exchanged for a copy.
 Result<std::size_t> ResponseQueue::WriteSome(int fd) {
-  std::array<iovec, limits::kFragmentsPerWrite> parts;
-  std::size_t count = 0;
-  std::size_t skip = first_written_;
-  std::size_t room = limits::kBytesPerLoopTurn;
-  for (const SharedBytes& fragment : output_) {
-    if (count == parts.size() || room == 0) break;
-    // The kernel only reads from it; iovec serves both directions.
-    void* from = const_cast<std::byte*>(fragment.data() + skip);
-    const std::size_t bytes = std::min(fragment.size() - skip, room);
-    parts[count++] = iovec{from, bytes};
-    room -= bytes;
-    skip = 0;
-  }
-  msghdr message{};
-  message.msg_iov = parts.data();
-  message.msg_iovlen = count;
-  while (true) {
-    const ssize_t sent = ::sendmsg(fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-    if (sent >= 0) {
-      Consume(static_cast<std::size_t>(sent));
-      return static_cast<std::size_t>(sent);
-    }
-    if (errno == EAGAIN || errno == EWOULDBLOCK) return Fail(Errc::kWouldBlock, "");
-    if (errno != EINTR) return Fail(Errc::kShuttingDown, std::strerror(errno));
-  }
+  Result<std::size_t> written = WriteFragments(fd, output_, output_bytes_);
+  if (written) Consume(*written);
+  return written;
 }
 
 Result<std::size_t> ResponseQueue::WriteSome(TlsStream& tls) {
   if (encrypted_bytes_ == 0) {
-    std::array<std::span<const std::byte>, limits::kFragmentsPerWrite> parts;
-    std::size_t count = 0;
-    std::size_t skip = first_written_;
-    std::size_t bytes = 0;
-    for (const SharedBytes& fragment : output_) {
-      if (count == parts.size() || bytes == limits::kTlsBytesPerWrite) break;
-      const std::size_t size = std::min(fragment.size() - skip, limits::kTlsBytesPerWrite - bytes);
-      parts[count++] = {fragment.data() + skip, size};
-      bytes += size;
-      skip = 0;
-    }
     GNEISS_RETURN_IF_ERROR(tls.Flush());  // what TLS had to say itself
-    GNEISS_RETURN_IF_ERROR(tls.Encrypt(std::span(parts).first(count)));
-    encrypted_bytes_ = bytes;
+    GNEISS_ASSIGN_OR_RETURN(encrypted_bytes_, EncryptFragments(tls, output_));
   }
   GNEISS_RETURN_IF_ERROR(tls.Flush());
   const std::size_t written = std::exchange(encrypted_bytes_, 0);
@@ -116,16 +77,14 @@ std::optional<ResponseQueue::Receipt> ResponseQueue::TakeWritten() {
 void ResponseQueue::Consume(std::size_t bytes) {
   output_bytes_ -= bytes;
   written_bytes_ += bytes;
-  while (bytes > 0) {
-    const std::size_t left = output_.front().size() - first_written_;
-    if (bytes < left) {
-      first_written_ += bytes;
-      return;
-    }
-    bytes -= left;
-    first_written_ = 0;
-    output_.pop_front();
+  DropOutput(bytes);
+}
+
+void ResponseQueue::DropOutput(std::size_t bytes) {
+  for (; bytes > 0 && bytes >= output_.front().size(); output_.pop_front()) {
+    bytes -= output_.front().size();
   }
+  if (bytes > 0) output_.front().RemovePrefix(bytes);
 }
 
 std::uint64_t ResponseQueue::TakenBytes(int fd) const {
@@ -134,33 +93,53 @@ std::uint64_t ResponseQueue::TakenBytes(int fd) const {
   return written_bytes_ - std::min(written_bytes_, static_cast<std::uint64_t>(held));
 }
 
-std::vector<SharedBytes> ResponseQueue::Output() const {
-  std::vector<SharedBytes> output(output_.begin(), output_.end());
-  if (first_written_ > 0) {
-    output.front() = output.front().Slice(first_written_, output.front().size() - first_written_);
+std::vector<Fragment> ResponseQueue::EvictedOutput() const {
+  std::vector<Fragment> evicted;
+  std::size_t left = limits::kBytesPerLoopTurn;
+  for (auto fragment = output_.begin(); fragment != output_.end() && left > 0; ++fragment) {
+    const std::byte* end = nullptr;
+    fragment->ForEachSlice([&](Fragment::Slice slice) {
+      const std::size_t bytes = std::min(left, slice.size());
+      end = slice.data() + bytes;
+      left -= bytes;
+      return left > 0;
+    });
+    if (!fragment->is_mapped()) continue;
+    const Fragment::Slice range(fragment->head().data(), end);
+    if (!IsResident(range)) evicted.push_back(*fragment);
   }
-  return output;
+  return evicted;
 }
+
+std::vector<Fragment> ResponseQueue::Output() const { return {output_.begin(), output_.end()}; }
 
 void ResponseQueue::ReplaceOutput(std::uint64_t begin, const SharedBytes& copy) {
   const auto written = static_cast<std::size_t>(written_bytes_ - begin);
   if (written >= copy.size()) return;
   const SharedBytes rest = copy.Slice(written, copy.size() - written);
-  for (std::size_t replaced = 0; replaced < rest.size(); output_.pop_front()) {
-    replaced += output_.front().size() - std::exchange(first_written_, 0);
-  }
-  output_.push_front(rest);
+  DropOutput(rest.size());
+  output_.emplace_front(rest);
   copied_until_ = written_bytes_ + rest.size();
 }
 
-SharedBytes ChargedCopy(const std::vector<SharedBytes>& fragments, Reservation charge) {
+bool IsStillIntact(const Fragment& fragment) {
+  const auto has_valid_crc = [](Fragment::Slice bytes) {
+    const auto batch = records::RecordBatchView::Parse(bytes);
+    return batch && batch->VerifyCrc();
+  };
+  if (fragment.is_mapped() && !std::ranges::all_of(fragment.batches(), has_valid_crc)) return false;
+  return !fragment.has_lost_pages();
+}
+
+std::optional<SharedBytes> ChargedCopy(const std::vector<Fragment>& fragments, Reservation charge) {
   struct Charged {
     Reservation charge;
     std::string bytes;
   };
   std::string bytes;
   bytes.reserve(charge.bytes());
-  for (const SharedBytes& fragment : fragments) bytes.append(fragment.text());
+  for (const Fragment& fragment : fragments) fragment.AppendTo(bytes);
+  if (!std::ranges::all_of(fragments, IsStillIntact)) return std::nullopt;
   auto copy = std::make_shared<const Charged>(std::move(charge), std::move(bytes));
   const std::span<const std::byte> view = AsBytes(copy->bytes);
   return SharedBytes(std::move(copy), view);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "protocol/base/clock.h"
+#include "protocol/base/fragment.h"
 #include "protocol/base/result.h"
 #include "protocol/base/shared_bytes.h"
 #include "server/net/memory_budget.h"
@@ -36,7 +37,7 @@ class ResponseQueue {
 
   Slot Reserve();
   // `fragments` make one response frame; none for a request that gets no answer.
-  void Complete(Slot slot, std::vector<SharedBytes> fragments, const Receipt& receipt);
+  void Complete(Slot slot, std::vector<Fragment> fragments, const Receipt& receipt);
   // The connection ends in place of this answer: closing() becomes true once all before it is sent.
   void CompleteWithClose(Slot slot);
 
@@ -48,7 +49,7 @@ class ResponseQueue {
   std::size_t output_bytes() const { return output_bytes_; }
 
   // Writes to the non-blocking socket `fd` what it takes now. kWouldBlock when it takes nothing,
-  // kShuttingDown when it is broken. Returns the bytes written.
+  // kShuttingDown when it is broken, kStorage when a file is. Returns the bytes written.
   Result<std::size_t> WriteSome(int fd);
   // The same by TLS. What is encrypted stays in the output until all of it is sent.
   Result<std::size_t> WriteSome(TlsStream& tls);
@@ -61,8 +62,15 @@ class ResponseQueue {
   // Those of them that the peer has acknowledged: the kernel holds megabytes for a slow one.
   std::uint64_t TakenBytes(int fd) const;
 
+  // When the request of the response that is being written arrived.
+  TimePoint oldest_received_at() const {
+    return leaving_.empty() ? TimePoint::max() : leaving_.front().receipt.received_at;
+  }
+  // The fragments of which the next write may need pages that have left the page cache.
+  std::vector<Fragment> EvictedOutput() const;
+
   // What waits to be written, in order.
-  std::vector<SharedBytes> Output() const;
+  std::vector<Fragment> Output() const;
   // Puts `copy` in the place of what Output() was when written_bytes() was `begin`, as far as it is
   // not written yet. So it is not pinned any more.
   void ReplaceOutput(std::uint64_t begin, const SharedBytes& copy);
@@ -73,7 +81,7 @@ class ResponseQueue {
   struct Pending {
     bool ready = false;
     bool close = false;
-    std::vector<SharedBytes> fragments;
+    std::vector<Fragment> fragments;
     Receipt receipt;
   };
   // An answer in the output, and where it ends, counted from the first byte ever written.
@@ -85,11 +93,11 @@ class ResponseQueue {
   Pending& At(Slot slot) { return slots_[static_cast<std::size_t>(slot - first_slot_)]; }
   void MoveReadyToOutput();
   void Consume(std::size_t bytes);
+  void DropOutput(std::size_t bytes);
 
   std::deque<Pending> slots_;
   Slot first_slot_ = 0;  // of slots_.front()
-  std::deque<SharedBytes> output_;
-  std::size_t first_written_ = 0;  // bytes of output_.front() that the socket has
+  std::deque<Fragment> output_;
   std::size_t output_bytes_ = 0;
   std::uint64_t written_bytes_ = 0;  // ever
   std::deque<Leaving> leaving_;
@@ -98,7 +106,10 @@ class ResponseQueue {
   bool closing_ = false;
 };
 
-// One run of the same bytes, with what was reserved for it.
-SharedBytes ChargedCopy(const std::vector<SharedBytes>& fragments, Reservation charge);
+// Verifies the batches of a mapped fragment once more. This reads evicted pages from the disk.
+bool IsStillIntact(const Fragment& fragment);
+
+// One run of the same bytes, with what was reserved for it. Nothing unless they are still intact.
+std::optional<SharedBytes> ChargedCopy(const std::vector<Fragment>& fragments, Reservation charge);
 
 }  // namespace gneiss::server

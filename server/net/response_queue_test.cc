@@ -28,10 +28,10 @@ class ResponseQueueTest : public ::testing::Test {
 
   // Answers with these, in one piece each.
   void Answer(std::vector<std::string> fragments) {
-    std::vector<SharedBytes> bytes;
+    std::vector<Fragment> bytes;
     for (std::string& fragment : fragments) {
       sent_ += fragment;
-      bytes.push_back(SharedBytes::Own(std::move(fragment)));
+      bytes.emplace_back(SharedBytes::Own(std::move(fragment)));
     }
     queue_.Complete(queue_.Reserve(), std::move(bytes), {});
   }
@@ -69,11 +69,11 @@ TEST_F(ResponseQueueTest, ACopyTakesThePlaceOfWhatIsNotWrittenYet) {
   Answer({Text(100'000, 'a'), Text(3'000'000, 'b'), Text(70'000, 'c')});
   Fill();
   const std::uint64_t begin = queue_.written_bytes();
-  const std::vector<SharedBytes> output = queue_.Output();
+  const std::vector<Fragment> output = queue_.Output();
   const auto budget = std::make_shared<MemoryBudget>(std::size_t{4} << 20);
   Reservation charge(budget);
   ASSERT_TRUE(charge.TryGrowTo(queue_.output_bytes()));
-  SharedBytes copy = ChargedCopy(output, std::move(charge));
+  SharedBytes copy = ChargedCopy(output, std::move(charge)).value();
   // Meanwhile the peer reads on, and the next answer comes.
   for (int i = 0; i < 5; ++i) Read();
   Fill();
@@ -95,7 +95,7 @@ TEST_F(ResponseQueueTest, ACopyThatComesTooLateChangesNothing) {
   const auto budget = std::make_shared<MemoryBudget>(std::size_t{4} << 20);
   Reservation charge(budget);
   ASSERT_TRUE(charge.TryGrowTo(queue_.output_bytes()));
-  const SharedBytes copy = ChargedCopy(queue_.Output(), std::move(charge));
+  const SharedBytes copy = ChargedCopy(queue_.Output(), std::move(charge)).value();
   Drain();
   Answer({Text(10, 'b')});
   queue_.ReplaceOutput(begin, copy);

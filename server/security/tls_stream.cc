@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -21,7 +20,6 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
 constexpr std::size_t kBufferKept = 4096;  // by an idle connection
 
 struct Ends {
@@ -141,33 +139,11 @@ Result<std::size_t> TlsStream::Read(std::span<std::byte> into) {
 }
 
 // Small parts are put together: each record has a head, a check sum and a call of the cipher.
-Status TlsStream::Encrypt(std::span<const std::span<const std::byte>> parts) {
-  std::array<std::byte, kRecordBytes> record;
-  std::size_t gathered = 0;
-  const auto encrypt = [this](const std::byte* bytes, std::size_t size) -> Status {
-    ERR_clear_error();
-    std::size_t written = 0;
-    const int result = SSL_write_ex(ssl_.get(), bytes, size, &written);
-    return result == 1 ? Status() : std::unexpected(ErrorOf(result));
-  };
-  for (std::span<const std::byte> part : parts) {
-    while (!part.empty()) {
-      const bool is_whole = gathered == 0 && part.size() >= kRecordBytes;
-      const std::size_t size = is_whole ? part.size() - part.size() % kRecordBytes
-                                        : std::min(part.size(), kRecordBytes - gathered);
-      if (is_whole) {
-        GNEISS_RETURN_IF_ERROR(encrypt(part.data(), size));
-      } else {
-        std::memcpy(record.data() + gathered, part.data(), size);
-        gathered += size;
-      }
-      if (gathered == kRecordBytes) {
-        GNEISS_RETURN_IF_ERROR(encrypt(record.data(), std::exchange(gathered, 0)));
-      }
-      part = part.subspan(size);
-    }
-  }
-  return gathered == 0 ? Status() : encrypt(record.data(), gathered);
+Status TlsStream::Encrypt(std::span<const std::byte> bytes) {
+  ERR_clear_error();
+  std::size_t written = 0;
+  const int result = SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written);
+  return result == 1 ? Status() : std::unexpected(ErrorOf(result));
 }
 
 Status TlsStream::Flush() {

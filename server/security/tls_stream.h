@@ -41,7 +41,7 @@ class TlsStream {
   Result<std::size_t> Read(std::span<std::byte> into);
 
   // Encrypts all of it. Flush sends it; until that is done nothing more may be encrypted.
-  Status Encrypt(std::span<const std::span<const std::byte>> parts);
+  Status Encrypt(std::span<const std::byte> bytes);
   Status Flush();
 
   // Tells the peer that this is the end, if the socket takes it at once.

@@ -110,8 +110,8 @@ FakeLeader::ShippedResponse FakeLeader::Shipped(Session& session, const Response
       wanted.shipped_epoch = header.leader_epoch;
     }
   }
-  for (SharedBytes& piece : engine::PackShippedBatches(batches)) {
-    out.write_batch.Append(std::move(piece));
+  for (const SharedBytes& piece : engine::PackShippedBatches(batches)) {
+    out.write_batch.Append(piece);
   }
   return out;
 }

@@ -64,7 +64,7 @@ class GroupShardHarness : public ::testing::Test {
   }
   std::vector<SharedBytes> Batches() {
     const engine::ReadLimits limits{.bytes_max = 1 << 30, .upper_bound = Offset(1'000'000'000)};
-    return std::move(log_->Read(Offset(0), limits).value().batches);
+    return log_->Read(Offset(0), limits).value().batches.ToVector();
   }
   void FinishAppends() {
     while (log_->held_appends() > 0) log_->FinishAppend();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "engine/files/lost_pages.h"
+#include "protocol/base/lost_pages.h"
 
 #include <glog/logging.h>
 #include <signal.h>
@@ -13,14 +13,18 @@
 
 #include "protocol/base/mutex.h"
 
-namespace gneiss::engine {
+namespace gneiss {
+
+constexpr std::uintptr_t kNoLostPage = UINTPTR_MAX;
 
 struct WatchedMapping {
   std::atomic<std::uintptr_t> begin{0};
   std::atomic<std::size_t> bytes{0};  // 0: this one is free
-  std::atomic<bool> lost{false};
-  WatchedMapping* next = nullptr;       // never changes
-  WatchedMapping* next_free = nullptr;  // under free_mutex
+  std::atomic<std::uintptr_t> first_lost{kNoLostPage};
+  std::atomic<bool> ever_lost{false};
+  WatchedMapping* next_ever_lost = nullptr;  // never changes once it is listed
+  WatchedMapping* next = nullptr;            // never changes
+  WatchedMapping* next_free = nullptr;       // under free_mutex
 };
 
 namespace {
@@ -28,6 +32,8 @@ namespace {
 // A signal handler may wait for no lock, so it goes through a list that only grows; what is free is
 // used again.
 std::atomic<WatchedMapping*> all_watched{nullptr};
+std::atomic<WatchedMapping*> all_ever_lost{nullptr};  // a few among tens of thousands
+std::atomic<int> mappings_with_lost_pages{0};
 Mutex free_mutex;
 WatchedMapping* free_watched GUARDED_BY(free_mutex) = nullptr;
 struct sigaction handler_before;
@@ -43,13 +49,27 @@ WatchedMapping* FindWatched(std::uintptr_t address) {
   return nullptr;
 }
 
+void NoteLostPage(WatchedMapping& watched, std::uintptr_t page) {
+  // Handlers on other threads wait here, so that none maps zeros before all of this is visible.
+  static std::atomic_flag busy;
+  while (busy.test_and_set()) {
+  }
+  if (watched.first_lost == kNoLostPage) ++mappings_with_lost_pages;
+  if (page < watched.first_lost) watched.first_lost = page;
+  if (!watched.ever_lost.exchange(true)) {
+    watched.next_ever_lost = all_ever_lost;
+    all_ever_lost = &watched;
+  }
+  busy.clear();
+}
+
 bool ReplaceWithZeros(void* touched) {
   const auto address = reinterpret_cast<std::uintptr_t>(touched);
   WatchedMapping* const watched = FindWatched(address);
   if (watched == nullptr) return false;
   void* const page = static_cast<std::byte*>(touched) - address % page_bytes;
   // Others may read the zeros at once, and are to find out that they are none of the file's.
-  watched->lost.store(true);
+  NoteLostPage(*watched, reinterpret_cast<std::uintptr_t>(page));
   constexpr int kInItsPlace = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED;
   return ::mmap(page, page_bytes, PROT_READ, kInItsPlace, -1, 0) != MAP_FAILED;
 }
@@ -93,18 +113,28 @@ WatchedMapping& TakeWatched() {
 
 LostPages::LostPages(std::span<const std::byte> mapping) : watched_(TakeWatched()) {
   [[maybe_unused]] static const bool installed = InstallHandler();
-  watched_.lost = false;
   watched_.begin = reinterpret_cast<std::uintptr_t>(mapping.data());
   watched_.bytes.store(mapping.size(), std::memory_order_release);
 }
 
 LostPages::~LostPages() {
+  if (watched_.first_lost.exchange(kNoLostPage) != kNoLostPage) --mappings_with_lost_pages;
   watched_.bytes.store(0, std::memory_order_release);
   MutexLock lock(free_mutex);
   watched_.next_free = free_watched;
   free_watched = &watched_;
 }
 
-bool LostPages::any() const { return watched_.lost.load(std::memory_order_acquire); }
+bool LostPages::any() const { return watched_.first_lost != kNoLostPage; }
 
-}  // namespace gneiss::engine
+bool LostPages::AnyInProcess() { return mappings_with_lost_pages > 0; }
+
+bool LostPages::Overlap(std::span<const std::byte> bytes) {
+  const auto begin = reinterpret_cast<std::uintptr_t>(bytes.data());
+  for (const WatchedMapping* it = all_ever_lost; it != nullptr; it = it->next_ever_lost) {
+    if (begin - it->begin < it->bytes && begin + bytes.size() > it->first_lost) return true;
+  }
+  return false;
+}
+
+}  // namespace gneiss

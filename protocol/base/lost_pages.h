@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <span>
 
-namespace gneiss::engine {
+namespace gneiss {
 
 struct WatchedMapping;
 
@@ -24,8 +24,13 @@ class LostPages {
 
   bool any() const;
 
+  // Whether a watched mapping of this process has lost a page. One atomic load.
+  static bool AnyInProcess();
+  // Whether `bytes`, in any memory, may show such zeros. Ask after copying, and drop the copy.
+  static bool Overlap(std::span<const std::byte> bytes);
+
  private:
   WatchedMapping& watched_;
 };
 
-}  // namespace gneiss::engine
+}  // namespace gneiss

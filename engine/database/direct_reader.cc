@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/database/direct_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/database/batch_cursor.h"
+#include "engine/files/data_blocks.h"
+#include "engine/files/table_mappings.h"
+#include "protocol/base/pages.h"
+
+namespace gneiss::engine {
+namespace {
+
+// One read. A log is its SSTs, then its memtables, then its segments; each step continues where the
+// one before has ended, and returns false to give the read up.
+class DirectRead {
+ public:
+  DirectRead(const std::shared_ptr<const Family>& family, Offset from, const ReadLimits& limits)
+      : family_(family), limits_(limits), next_(from) {}
+
+  std::optional<ReadView> Run() && {
+    // Listed first: a segment that RocksDB ingests meanwhile is in both places, never in none.
+    const auto segments = family_->segments().segments();
+    const Offset rocks_end = segments != nullptr ? segments->front()->begin() : limits_.upper_bound;
+    if (limits_.tier == ReadTier::kAll && WantsBelow(rocks_end) && !ReadTables()) return {};
+    if (WantsBelow(rocks_end) && !ReadMemtables(rocks_end)) return {};
+    if (segments != nullptr) {
+      for (const auto& segment : *segments) {
+        if (!ReadSegment(*segment)) return {};
+      }
+    }
+    return std::move(view_);
+  }
+
+ private:
+  bool WantsBelow(Offset end) const { return !is_done_ && next_ < end; }
+
+  bool Fits(std::size_t bytes) const {
+    return view_.bytes + bytes <= limits_.bytes_max ||
+           (limits_.at_least_one_batch && view_.batches.empty());
+  }
+
+  [[gnu::always_inline]] void Offer(Offset base_offset, Offset last_offset,
+                                    std::span<const std::byte> batch) {
+    if (is_done_ || last_offset < next_) return;
+    is_done_ = base_offset >= limits_.upper_bound || !Fits(batch.size());
+    if (is_done_) return;
+    view_.batches.Add(batch);
+    view_.bytes += batch.size();
+    next_ = last_offset + 1;
+    is_done_ = next_ >= limits_.upper_bound || view_.bytes >= limits_.bytes_max;
+  }
+
+  // `end`: the offset behind the last batch of `blocks`.
+  bool ReadBlocks(const std::shared_ptr<const FileMapping>& file, std::span<const std::byte> blocks,
+                  Offset end) {
+    view_.batches.BeginRun(file, /*is_mapped=*/true);
+    sst::DataBlockReader reader(blocks);
+    while (WantsBelow(end)) {
+      if (!reader.NextBatch()) return false;
+      // A block of which nothing is returned need not be read, and may be large.
+      is_done_ = reader.last_offset() >= next_ && !Fits(reader.batch().size());
+      if (is_done_) break;
+      if (view_.batches.empty()) {
+        view_.batches.reserve(std::min(limits_.bytes_max, blocks.size()) / reader.batch().size());
+      }
+      do {
+        Offer(reader.base_offset(), reader.last_offset(), reader.batch());
+      } while (reader.NextBatch());
+      if (!reader.FinishBlock()) return false;
+    }
+    return !file->lost();
+  }
+
+  bool ReadTables() {
+    const auto tables = family_->tables().Current(family_->db(), family_->handle());
+    if (tables == nullptr) return false;
+    auto listed = std::ranges::lower_bound(*tables, next_, {}, &TableList::Table::last_key);
+    for (; listed != tables->end() && !is_done_; ++listed) {
+      const auto table = TableMappings::OfProcess().Get(family_->file_system(),
+                                                        family_->db().GetName(), listed->number);
+      if (!table) return false;
+      const auto bytes = table->mapping->Slice(0, table->mapping->size());
+      const auto blocks = next_ <= listed->first_key
+                              ? bytes.first(table->index.at)
+                              : sst::DataBlocksFrom(bytes, table->index, next_);
+      if (!blocks || !ReadBlocks(table->mapping, *blocks, listed->last_key + 1)) return false;
+    }
+    return true;
+  }
+
+  // Memtables hold the newest of RocksDB's batches: if they have the next one, they have the rest.
+  bool ReadMemtables(Offset end) {
+    const auto cursor = BatchCursor::Open(family_, ReadTier::kMemory, Pinning::kKeep);
+    const auto is_in_memtable = [&] { return cursor->valid() && !cursor->is_in_segment(); };
+    if (!cursor->Seek(next_) || !is_in_memtable() || cursor->base_offset() > next_) return false;
+    view_.batches.BeginRun(cursor);
+    do {
+      Offer(cursor->base_offset(), cursor->last_offset(), cursor->bytes());
+      if (!WantsBelow(end)) break;
+      if (!cursor->Next()) return false;
+    } while (is_in_memtable());
+    return true;
+  }
+
+  bool ReadSegment(const Segment& segment) {
+    while (!is_done_ && next_ < segment.end()) {
+      const auto blocks = segment.BlocksFrom(next_, limits_.bytes_max - view_.bytes);
+      if (!blocks) return false;
+      if (limits_.tier == ReadTier::kMemory && !IsResident(blocks->bytes)) return false;
+      if (!ReadBlocks(blocks->mapping, blocks->bytes, blocks->end)) return false;
+    }
+    return true;
+  }
+
+  const std::shared_ptr<const Family>& family_;
+  const ReadLimits limits_;
+  ReadView view_;
+  Offset next_;
+  bool is_done_ = false;
+};
+
+}  // namespace
+
+std::optional<ReadView> ReadDirectly(const std::shared_ptr<const Family>& family, Offset from,
+                                     const ReadLimits& limits) {
+  return DirectRead(family, from, limits).Run();
+}
+
+}  // namespace gneiss::engine

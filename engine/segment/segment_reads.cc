@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// The methods of Segment that read what is published.
+#include <algorithm>
+#include <bit>
+
+#include "engine/files/sst_format.h"
+#include "engine/segment/segment.h"
+#include "protocol/base/shared_bytes.h"
+
+namespace gneiss::engine {
+namespace {
+
+// A mapping reaches beyond the file, to be renewed seldom. That costs address space only, but the
+// kernel's tables for it take the less the nearer small ones lie to each other.
+constexpr std::size_t kMappedMin = std::size_t{64} << 10;
+constexpr std::size_t kMappedMax = std::size_t{256} << 20;
+
+std::size_t MappedBytes(std::size_t end) {
+  return std::max(std::clamp(std::bit_ceil(4 * end), kMappedMin, kMappedMax), std::bit_ceil(end));
+}
+
+}  // namespace
+
+SegmentFile Segment::file() const {
+  MutexLock lock(mutex_);
+  return file_;
+}
+
+Offset Segment::EndLocked() const {
+  return contents_.entries.empty() ? begin_ : contents_.entries.back().last_offset + 1;
+}
+
+Offset Segment::end() const {
+  MutexLock lock(mutex_);
+  return EndLocked();
+}
+
+std::uint64_t Segment::file_bytes() const {
+  MutexLock lock(mutex_);
+  return contents_.end;
+}
+
+std::size_t Segment::batches() const {
+  MutexLock lock(mutex_);
+  return contents_.entries.size();
+}
+
+BatchProperties Segment::properties() const {
+  MutexLock lock(mutex_);
+  return contents_.properties.properties();
+}
+
+std::vector<format::TimeMark> Segment::time_marks() const {
+  MutexLock lock(mutex_);
+  return contents_.properties.marks();
+}
+
+Result<std::optional<Segment::StoredBatch>> Segment::Find(Offset offset) const {
+  MutexLock lock(mutex_);
+  const auto at = std::ranges::lower_bound(contents_.entries, offset, {}, &Entry::last_offset);
+  if (at == contents_.entries.end()) return std::nullopt;
+  return BatchAt(static_cast<std::size_t>(at - contents_.entries.begin()));
+}
+
+Result<std::optional<Segment::StoredBatch>> Segment::At(std::size_t index) const {
+  MutexLock lock(mutex_);
+  if (index >= contents_.entries.size()) return std::nullopt;
+  return BatchAt(index);
+}
+
+Result<Segment::StoredBatch> Segment::BatchAt(std::size_t index) const {
+  const Entry& entry = contents_.entries[index];
+  const std::size_t end = contents_.end;
+  has_lost_pages_ |= mapping_ != nullptr && mapping_->lost();
+  if (mapping_ == nullptr || mapping_->size() < end || mapping_->lost()) {
+    GNEISS_ASSIGN_OR_RETURN(mapping_,
+                            FileMapping::Open(directory_->PathOf(file_), MappedBytes(end)));
+  }
+  const Offset base = index == 0 ? begin_ : contents_.entries[index - 1].last_offset + 1;
+  return StoredBatch{.index = index,
+                     .base_offset = base,
+                     .last_offset = entry.last_offset,
+                     .at = entry.at,
+                     .bytes = entry.bytes,
+                     .mapping = mapping_};
+}
+
+std::optional<Segment::Blocks> Segment::BlocksFrom(Offset offset, std::size_t bytes) const {
+  const MutexLock lock(mutex_);
+  const std::vector<Entry>& entries = contents_.entries;
+  const std::vector<Block>& blocks = contents_.blocks;
+  const auto entry = std::ranges::lower_bound(entries, offset, {}, &Entry::last_offset);
+  Result<StoredBatch> batch = BatchAt(static_cast<std::size_t>(entry - entries.begin()));
+  if (!batch || has_lost_pages_) return std::nullopt;
+  const auto first = std::prev(std::ranges::upper_bound(blocks, batch->at, {}, &Block::at));
+  // A quarter more, for keys and trailers.
+  const std::size_t until = batch->at + std::min<std::size_t>(bytes, contents_.end) / 4 * 5;
+  const auto behind = std::ranges::upper_bound(first, blocks.end(), until, {}, &Block::at);
+  const bool is_all = behind == blocks.end();
+  const auto range =
+      batch->mapping->Slice(first->at, (is_all ? contents_.end : behind->at) - first->at);
+  return Blocks{.mapping = std::move(batch->mapping),
+                .bytes = range,
+                .end = is_all ? EndLocked() : entries[behind->first_entry - 1].last_offset + 1};
+}
+
+// Resident pages are verified, too: readahead brings them from the disk unchecked.
+Result<std::size_t> Segment::Load(const StoredBatch& batch) const {
+  Block block;
+  {
+    MutexLock lock(mutex_);
+    const auto behind =
+        std::ranges::upper_bound(contents_.blocks, batch.index, {}, &Block::first_entry);
+    block = *std::prev(behind);
+  }
+  const std::size_t bytes = block.bytes + sst::kTrailerBytes;
+  GNEISS_RETURN_IF_ERROR(batch.mapping->Load(block.at, bytes));
+  const std::string_view text = AsText(batch.mapping->Slice(block.at, bytes));
+  if (!sst::ReadDataBlock(text, sst::Checksum::kVerify)) {
+    return Fail(Errc::kCorrupt, "damaged block in the segment " + file().Name() +
+                                    " at=" + std::to_string(block.at));
+  }
+  return block.at + bytes;
+}
+
+}  // namespace gneiss::engine
