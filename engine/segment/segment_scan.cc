@@ -6,6 +6,7 @@
 #include <string>
 #include <system_error>
 
+#include "engine/files/data_blocks.h"
 #include "engine/files/sst_format.h"
 #include "engine/format/format.h"
 #include "protocol/base/shared_bytes.h"
@@ -87,6 +88,24 @@ Result<SegmentScan> ScanMapped(const FileMapping& mapping, const SegmentFile& fi
     at += block->bytes;
   }
   return scan;
+}
+
+bool IsCompleteSegment(const std::filesystem::path& path, const SegmentFile& file) {
+  const auto mapping = FileMapping::OpenWhole(path);
+  if (!mapping) return false;
+  std::span<const std::byte> blocks = (*mapping)->Slice(0, (*mapping)->size());
+  if (file.sealed) {
+    if (blocks.size() < sst::kFooterBytes) return false;
+    const auto footer = sst::ReadFooter(AsText(blocks.last(sst::kFooterBytes)), blocks.size());
+    if (!footer) return false;
+    blocks = blocks.first(footer->index.at);
+  }
+  for (sst::DataBlockReader reader(blocks); reader.left() > 0;) {
+    while (reader.NextBatch()) {
+    }
+    if (!reader.FinishBlock()) return false;
+  }
+  return true;
 }
 
 bool HasBlock(std::string_view text, Offset next) {

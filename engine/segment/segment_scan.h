@@ -38,6 +38,9 @@ Result<SegmentScan> ScanSegment(const std::filesystem::path& path, const Segment
 Result<SegmentScan> ScanMapped(const FileMapping& mapping, const SegmentFile& file,
                                const std::function<Status(SegmentBlock)>& block);
 
+// Whether all data blocks of a segment that was fsynced and closed are readable, the last one too.
+bool IsCompleteSegment(const std::filesystem::path& path, const SegmentFile& file);
+
 // Whether `text` goes on with a whole block of batches from `next` on, somewhere.
 bool HasBlock(std::string_view text, Offset next);
 

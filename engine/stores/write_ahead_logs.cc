@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/api/write_ahead_logs.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <system_error>
 #include <vector>
 
 #include "engine/format/format.h"
+#include "engine/segment/segment_scan.h"
 
 namespace gneiss::engine {
 namespace {
@@ -21,21 +24,45 @@ std::vector<std::filesystem::path> SortedPathsIn(const std::filesystem::path& di
   return paths;
 }
 
+std::vector<std::filesystem::path> SortedStoresIn(const std::filesystem::path& data_dir) {
+  std::vector<std::filesystem::path> stores = SortedPathsIn(data_dir);
+  std::erase_if(stores, [](const std::filesystem::path& path) {
+    return !format::ParseStoreDirectory(path.filename().string());
+  });
+  return stores;
+}
+
 }  // namespace
 
 std::string ListWriteAheadLogs(const std::filesystem::path& data_dir) {
   std::string text;
-  for (const std::filesystem::path& store : SortedPathsIn(data_dir)) {
-    if (!format::ParseStoreDirectory(store.filename().string())) continue;
+  const auto add = [&](const std::filesystem::path& relative) {
+    std::error_code error;
+    const auto bytes = std::filesystem::file_size(data_dir / relative, error);
+    if (!error) text += relative.string() + " " + std::to_string(bytes) + "\n";
+  };
+  for (const std::filesystem::path& store : SortedStoresIn(data_dir)) {
     for (const std::filesystem::path& file : SortedPathsIn(store)) {
-      if (file.extension() != ".log") continue;
-      std::error_code error;
-      const auto bytes = std::filesystem::file_size(file, error);
-      if (error) continue;
-      text += (store.filename() / file.filename()).string() + " " + std::to_string(bytes) + "\n";
+      if (file.extension() == ".log") add(store.filename() / file.filename());
+    }
+    for (const SegmentFile& file : SegmentsOf(store)) {
+      add(store.filename() / format::kSegmentsDirectory / file.Name());
     }
   }
   return text;
+}
+
+bool AreSegmentsIntact(const std::filesystem::path& data_dir) {
+  for (const std::filesystem::path& store : SortedStoresIn(data_dir)) {
+    for (const SegmentFile& file : SegmentsOf(store)) {
+      const std::filesystem::path path = store / format::kSegmentsDirectory / file.Name();
+      if (IsCompleteSegment(path, file)) continue;
+      LOG(ERROR) << "segment is damaged, so the last shutdown counts as unclean path="
+                 << path.string();
+      return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace gneiss::engine

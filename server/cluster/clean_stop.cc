@@ -81,6 +81,7 @@ std::optional<std::int64_t> ConfirmCleanStop(std::span<const std::filesystem::pa
                                              std::optional<std::int64_t> taken,
                                              std::span<const engine::StoreStats> stores) {
   if (!taken || std::ranges::any_of(stores, &engine::StoreStats::was_damaged)) return std::nullopt;
+  if (!std::ranges::all_of(log_dirs, engine::AreSegmentsIntact)) return std::nullopt;
   for (const std::filesystem::path& directory : log_dirs) {
     const Status written = Write(directory, *taken, "");  // the logs of open stores change
     LOG_IF(WARNING, !written) << "the last clean stop counts for this start alone error="

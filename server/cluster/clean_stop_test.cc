@@ -39,7 +39,24 @@ class CleanStopTest : public ::testing::Test {
     engine::EngineOptions options;
     options.data_dirs = directories_;
     options.metadata_dir = directories_.front();
+    options.segments.close_time_max = std::chrono::milliseconds(0);
     return engine::Engine::Open(std::move(options)).value();
+  }
+  // Another clean shutdown, which has no time to ingest the segment that is returned.
+  std::filesystem::path StopWithSegment() const {
+    auto engine = OpenEngine();
+    const auto log = *engine->OpenPartition({"busy", PartitionId(0)}, Uuid::Random(), {});
+    for (int i = 0; i < 8; ++i) {
+      auto batch = engine::testing::BatchOf({std::string(200'000, '.')});
+      EXPECT_TRUE(engine::testing::AppendAndWait(*log, std::move(batch)));
+    }
+    EXPECT_TRUE(engine->Close());
+    EXPECT_TRUE(NoteCleanStop(directories_, 43));
+    for (const auto& file : std::filesystem::recursive_directory_iterator(root_.path())) {
+      if (file.path().extension() == ".open") return file.path();
+    }
+    ADD_FAILURE() << "no segment is left";
+    return {};
   }
   // As far as a start gets that the controllers refuse.
   std::optional<std::int64_t> Start() const {
@@ -86,6 +103,22 @@ TEST_F(CleanStopTest, NorOneWhoseStoreIsRepairedAtTheStart) {
     engine::testing::FlipByteAt(file.path(), 20);
   }
   EXPECT_EQ(Start(), std::nullopt);
+  EXPECT_EQ(Start(), std::nullopt);
+}
+
+TEST_F(CleanStopTest, IntactSegmentKeepsTheMarkerValid) {
+  StopWithSegment();
+  EXPECT_EQ(Start(), 43);
+}
+
+TEST_F(CleanStopTest, DamagedLastBlockOfASegmentVoidsTheMarker) {
+  const std::filesystem::path segment = StopWithSegment();
+  engine::testing::FlipByteAt(segment, std::filesystem::file_size(segment) - 100);
+  EXPECT_EQ(Start(), std::nullopt);
+}
+
+TEST_F(CleanStopTest, MissingSegmentVoidsTheMarker) {
+  std::filesystem::remove(StopWithSegment());
   EXPECT_EQ(Start(), std::nullopt);
 }
 
