@@ -80,7 +80,7 @@ set(server_headers
   <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
   <engine/api/engine.h> <protocol/frame.h> <protocol/messages/fetch.h>
   <protocol/messages/metadata.h> <server/config/broker_config.h> <server/dispatch/request_context.h>
-  <server/image/metadata_records.h> <server/metadata/controller.h>
+  <server/metadata/metadata_records.h> <server/cluster/controller/controller.h>
   <server/partitions/partition_table.h>)
 set(kinds libraries)
 if(GNEISS_TESTS)

@@ -18,57 +18,62 @@ Rows = dict[str, set[str]]
 # <library>: only folders that name it may include its headers.
 # fmt: off
 FOLDERS = {
-    "server/tools": "commands coordinator/protocol net security config image "
-                    "<boost/json> <openssl> <librdkafka>",
+    "server/tools":
+        "commands coordinator/protocol net security config metadata <boost/json> <librdkafka> "
+        "<openssl>",
     "server": "commands broker dispatch config",
-    "server/commands": "broker cluster http net security config image "
-                       "engine/stores engine/snapshot engine/repair engine/format <gflags>",
-    "server/broker": "cluster_join http telemetry metrics transactions coordinator replication "
-                     "cluster peers fetch net "
-                     "partitions dispatch metadata security quota config loops image engine/stores "
-                     "engine/snapshot <boost/asio>",
-    "server/handlers": "telemetry transactions coordinator coordinator/protocol fetch "
-                       "replication partitions "
-                       "dispatch metadata security config loops image <boost/asio>",
-    "server/http": "metrics transactions coordinator net authorizer security config loops image "
-                   "<openssl> <boost/asio>",
-    "server/telemetry": "metrics config image",
-    "server/metrics": "transactions coordinator fetch replication net partitions counters quota "
-                      "authorizer security image <boost/asio>",
-    "server/cluster_join": "coordinator/common coordinator/records coordinator/offsets cluster "
-                           "peers metadata config image engine/rebind",
-    "server/transactions": "transactions/state coordinator/common coordinator/records "
-                           "coordinator/protocol cluster partitions metadata config loops image "
-                           "replication "
-                           "<boost/asio>",
+    "server/commands":
+        "broker http cluster/member net security config metadata engine/format engine/repair "
+        "engine/snapshot engine/stores <gflags>",
+    "server/broker":
+        "broker/join http telemetry metrics transactions coordinator fetch replication partitions "
+        "cluster/member cluster/controller peers net dispatch quota security config metadata "
+        "loops engine/snapshot engine/stores <boost/asio>",
+    "server/broker/join":
+        "coordinator/common coordinator/records coordinator/offsets cluster/member "
+        "cluster/controller peers config metadata engine/rebind",
+    "server/handlers":
+        "telemetry transactions coordinator coordinator/protocol fetch replication partitions "
+        "cluster/controller dispatch security config metadata loops <boost/asio>",
+    "server/http":
+        "metrics transactions coordinator net authorizer security config metadata loops "
+        "<boost/asio> <openssl>",
+    "server/telemetry": "metrics config metadata",
+    "server/metrics":
+        "transactions coordinator fetch replication partitions net counters quota authorizer "
+        "security metadata <boost/asio>",
+    "server/transactions":
+        "transactions/state coordinator/common coordinator/records coordinator/protocol "
+        "replication partitions cluster/member cluster/controller config metadata loops "
+        "<boost/asio>",
     "server/transactions/state": "coordinator/records",
-    "server/coordinator": "coordinator/common coordinator/consumer coordinator/classic "
-                          "coordinator/records coordinator/offsets coordinator/protocol "
-                          "replication "
-                          "partitions config loops image <boost/asio>",
-    "server/coordinator/common": "coordinator/records image <boost/asio>",
-    "server/coordinator/consumer": "coordinator/classic coordinator/records coordinator/protocol "
-                                   "coordinator/assignor",
+    "server/coordinator":
+        "coordinator/common coordinator/consumer coordinator/classic coordinator/records "
+        "coordinator/offsets coordinator/protocol replication partitions config metadata loops "
+        "<boost/asio>",
+    "server/coordinator/common": "coordinator/records metadata <boost/asio>",
+    "server/coordinator/consumer":
+        "coordinator/classic coordinator/records coordinator/protocol coordinator/assignor",
     "server/coordinator/classic": "coordinator/records coordinator/offsets coordinator/protocol",
     "server/coordinator/records": "coordinator/offsets coordinator/protocol coordinator/assignor",
     "server/coordinator/offsets": "",
     "server/coordinator/protocol": "coordinator/assignor",
     "server/coordinator/assignor": "",
     "server/fetch": "replication partitions counters dispatch <boost/asio>",
-    "server/replication": "peers partitions quota config loops image <boost/asio>",
-    "server/cluster": "peers metadata security quota config loops image <boost/asio>",
-    "server/peers": "net security config image <boost/asio>",
-    "server/net": "counters dispatch security quota config loops <boost/asio> <openssl>",
-    "server/partitions": "counters authorizer config loops image <boost/asio>",
+    "server/replication": "partitions peers quota config metadata",
+    "server/partitions": "counters authorizer config metadata loops <boost/asio>",
+    "server/cluster/member": "cluster/controller peers config metadata loops <boost/asio>",
+    "server/cluster/controller": "quota security config metadata loops <boost/asio>",
+    "server/peers": "net security config metadata",
+    "server/net": "counters dispatch quota security config loops <boost/asio> <openssl>",
     "server/counters": "dispatch",
-    "server/dispatch": "authorizer quota config image <boost/asio>",
-    "server/metadata": "security quota config loops image <boost/asio>",
-    "server/authorizer": "config image <boost/asio>",
-    "server/security": "config image <openssl> <boost/json>",
-    "server/quota": "image",
-    "server/config": "image",
+    "server/dispatch": "quota authorizer config metadata <boost/asio>",
+    "server/quota": "metadata",
+    "server/authorizer": "config metadata <boost/asio>",
+    "server/security": "config metadata <boost/json> <openssl>",
+    "server/config": "metadata",
+    "server/metadata": "",
     "server/loops": "<boost/asio>",
-    "server/image": "",
     "server/base": "<boost/asio>",
 
     "engine": "move snapshot clone cleaner housekeeping log stores store metadata files format "

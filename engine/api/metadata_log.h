@@ -14,7 +14,7 @@
 namespace gneiss::engine {
 
 // MetadataLog is the ordered log of Kafka's metadata records, in a small RocksDB of its own where
-// every write is fsynced. The records are opaque here: framed by server/image.
+// every write is fsynced. The records are opaque here: framed by server/metadata.
 // It begins at 0, or with a snapshot: records that stand for all that were appended before.
 // Threads: Append from one thread at a time, WriteSnapshot from one (maybe another) at a time; the
 // rest any.

@@ -10,7 +10,7 @@
 
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
-#include "server/image/acl_names.h"
+#include "server/metadata/acl_names.h"
 
 namespace gneiss::server {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "server/authorizer/access_rules.h"
 #include "server/base/principal.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

@@ -9,8 +9,8 @@
 #include <boost/asio/ip/address.hpp>
 
 #include "server/config/authorizer_config.h"
-#include "server/image/acl.h"
-#include "server/image/acl_table.h"
+#include "server/metadata/acl.h"
+#include "server/metadata/acl_table.h"
 
 namespace gneiss::server {
 

@@ -11,9 +11,9 @@
 
 #include "engine/api/partition_places.h"
 #include "protocol/base/clock.h"
-#include "server/cluster/clean_stop.h"
-#include "server/cluster/stray_partitions.h"
-#include "server/metadata/join_state.h"
+#include "server/cluster/controller/join_state.h"
+#include "server/cluster/member/clean_stop.h"
+#include "server/cluster/member/stray_partitions.h"
 #include "server/peers/peer_security.h"
 
 namespace gneiss::server {

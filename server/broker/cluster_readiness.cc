@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/image/lost_replicas.h"
+#include "server/metadata/lost_replicas.h"
 
 namespace gneiss::server {
 namespace {

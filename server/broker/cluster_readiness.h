@@ -6,7 +6,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/uuid.h"
 #include "server/http/readiness.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

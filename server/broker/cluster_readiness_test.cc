@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/image/lost_replicas.h"
+#include "server/metadata/lost_replicas.h"
 #include "server/testing/fake_metadata.h"
 
 namespace gneiss::server {

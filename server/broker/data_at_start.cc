@@ -15,8 +15,8 @@
 #include "engine/snapshot/directory_copy.h"
 #include "server/config/log_dirs.h"
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_image.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/metadata_source.h"
 #include "server/security/first_users.h"
 
 namespace gneiss::server {

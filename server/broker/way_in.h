@@ -3,7 +3,7 @@
 
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "protocol/base/result.h"
-#include "server/image/scram_credential.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/scram_credential.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

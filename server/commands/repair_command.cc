@@ -11,7 +11,7 @@
 #include "engine/repair/repair.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/stores/data_directory.h"
-#include "server/cluster/clean_stop.h"
+#include "server/cluster/member/clean_stop.h"
 
 namespace gneiss::server {
 namespace {

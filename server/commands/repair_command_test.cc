@@ -11,7 +11,7 @@
 #include "engine/api/engine.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/temp_dir.h"
-#include "server/cluster/clean_stop.h"
+#include "server/cluster/member/clean_stop.h"
 #include "server/testing/captured_log.h"
 
 namespace gneiss::server {

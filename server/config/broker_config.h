@@ -14,8 +14,8 @@
 #include "server/base/security_protocol.h"
 #include "server/config/authorizer_config.h"
 #include "server/config/replica_fetch_settings.h"
-#include "server/image/scram_credential.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/scram_credential.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

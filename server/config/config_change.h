@@ -11,8 +11,8 @@
 
 #include "protocol/error_codes.h"
 #include "server/config/broker_config.h"
-#include "server/image/metadata_image.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "protocol/base/result.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

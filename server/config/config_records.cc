@@ -11,7 +11,7 @@
 #include "server/config/broker_change.h"
 #include "server/config/client_metrics_config.h"
 #include "server/config/config_schema.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/config/broker_config.h"
-#include "server/image/metadata_records.h"
+#include "server/metadata/metadata_records.h"
 
 namespace gneiss::server {
 

@@ -10,8 +10,8 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/config_schema.h"
-#include "server/image/metadata_image.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "server/config/replication_limits.h"
-#include "server/image/metadata_fold.h"
+#include "server/metadata/metadata_fold.h"
 
 namespace gneiss::server {
 namespace {

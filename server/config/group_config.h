@@ -8,8 +8,8 @@
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
 #include "server/config/config_change.h"
-#include "server/image/metadata_image.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

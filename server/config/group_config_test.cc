@@ -9,7 +9,7 @@
 
 #include "server/config/broker_config_parser.h"
 #include "server/config/effective_config.h"
-#include "server/image/metadata_fold.h"
+#include "server/metadata/metadata_fold.h"
 
 namespace gneiss::server {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "server/config/broker_config_parser.h"
-#include "server/image/metadata_fold.h"
+#include "server/metadata/metadata_fold.h"
 
 namespace gneiss::server {
 namespace {

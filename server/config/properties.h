@@ -12,7 +12,7 @@
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/setting_hints.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "protocol/base/result.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

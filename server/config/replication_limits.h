@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/config/broker_config.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

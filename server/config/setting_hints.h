@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

@@ -12,8 +12,8 @@
 #include "server/coordinator/common/loop_alarm.h"
 #include "server/coordinator/image_topics.h"
 #include "server/coordinator/protocol/java_string.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_table.h"
 
 namespace gneiss::server {

@@ -15,7 +15,7 @@
 #include "protocol/base/uuid.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/group_shard.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

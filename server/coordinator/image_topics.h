@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "server/coordinator/protocol/group_topics.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 

@@ -4,10 +4,10 @@
 #include <optional>
 
 #include "protocol/error_codes.h"
+#include "server/cluster/controller/plan.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
-#include "server/metadata/plan.h"
 
 namespace gneiss::server {
 

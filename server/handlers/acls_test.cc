@@ -20,7 +20,7 @@
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
-#include "server/image/acl.h"
+#include "server/metadata/acl.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 

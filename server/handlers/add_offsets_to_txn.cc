@@ -6,11 +6,11 @@
 
 #include <glog/logging.h>
 
+#include "server/cluster/controller/internal_topics.h"
 #include "server/coordinator/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/transactional_answer.h"
 #include "server/handlers/unauthorized.h"
-#include "server/metadata/internal_topics.h"
 #include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {

@@ -12,8 +12,8 @@
 #include "server/handlers/loop_share.h"
 #include "server/handlers/transactional_answer.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/completions.h"
+#include "server/metadata/metadata_source.h"
 #include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {

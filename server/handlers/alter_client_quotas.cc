@@ -3,11 +3,11 @@
 
 #include <utility>
 
+#include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/refused_answers.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
-#include "server/metadata/controller.h"
-#include "server/metadata/refused_answers.h"
 
 namespace gneiss::server {
 

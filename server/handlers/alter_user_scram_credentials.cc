@@ -4,12 +4,12 @@
 #include <set>
 #include <utility>
 
+#include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/refused_answers.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
-#include "server/metadata/controller.h"
-#include "server/metadata/refused_answers.h"
 
 namespace gneiss::server {
 

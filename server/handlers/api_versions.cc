@@ -5,11 +5,11 @@
 #include <string_view>
 
 #include "server/base/error_mapping.h"
+#include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/features.h"
 #include "server/dispatch/api_table.h"
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/controller.h"
-#include "server/metadata/features.h"
+#include "server/metadata/metadata_source.h"
 #include "server/security/sasl_session.h"
 #include "server/telemetry/client_telemetry.h"
 

@@ -9,7 +9,7 @@
 #include "server/base/text.h"
 #include "server/dispatch/request_context.h"
 #include "server/handlers/from_client.h"
-#include "server/image/acl_names.h"
+#include "server/metadata/acl_names.h"
 
 namespace gneiss::server {
 

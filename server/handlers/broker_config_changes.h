@@ -9,12 +9,12 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include "server/cluster/controller/alter_configs_plan.h"
 #include "server/dispatch/broker.h"
 #include "server/dispatch/request_context.h"
 #include "server/handlers/audit_log.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/storage_pool.h"
-#include "server/metadata/alter_configs_plan.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 

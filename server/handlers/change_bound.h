@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "server/metadata/plan.h"
+#include "server/cluster/controller/plan.h"
 
 namespace gneiss::server {
 

@@ -13,7 +13,7 @@
 #include "protocol/messages/describe_client_quotas.h"
 #include "protocol/messages/metadata.h"
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 #include "server/testing/data_test.h"
 
 namespace gneiss::server {

@@ -10,7 +10,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

@@ -13,7 +13,7 @@
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/group_version.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

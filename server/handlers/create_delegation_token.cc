@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
+#include "server/cluster/controller/controller.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/token_rights.h"
-#include "server/metadata/controller.h"
 #include "server/security/token_logins.h"
 
 namespace gneiss::server {

@@ -4,12 +4,12 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/cluster/controller/controller.h"
 #include "server/dispatch/broker.h"
 #include "server/dispatch/charge.h"
 #include "server/handlers/change_bound.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
-#include "server/metadata/controller.h"
 
 namespace gneiss::server {
 namespace {

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
+#include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/refused_answers.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/acl_refusal.h"
 #include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
-#include "server/metadata/controller.h"
-#include "server/metadata/refused_answers.h"
 
 namespace gneiss::server {
 namespace {

@@ -6,13 +6,13 @@
 #include <string>
 #include <utility>
 
+#include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/delete_topics_plan.h"
 #include "server/dispatch/broker.h"
 #include "server/dispatch/charge.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/controller.h"
-#include "server/metadata/delete_topics_plan.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

@@ -2,11 +2,11 @@
 #include "server/handlers/describe_acls.h"
 
 #include "protocol/error_codes.h"
+#include "server/cluster/controller/acls_plan.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/acl_refusal.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/acls_plan.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 

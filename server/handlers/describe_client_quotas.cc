@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
+#include "server/cluster/controller/client_quotas_plan.h"
 #include "server/coordinator/protocol/java_string.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/client_quotas_plan.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

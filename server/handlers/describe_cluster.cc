@@ -7,7 +7,7 @@
 #include "server/dispatch/broker.h"
 #include "server/handlers/known_brokers.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

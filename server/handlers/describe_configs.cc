@@ -14,13 +14,13 @@
 #include "protocol/error_codes.h"
 #include "server/base/limits.h"
 #include "server/base/text.h"
+#include "server/cluster/controller/topic_name.h"
 #include "server/config/effective_config.h"
 #include "server/coordinator/protocol/java_string.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/config_access.h"
 #include "server/handlers/loop_share.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/topic_name.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

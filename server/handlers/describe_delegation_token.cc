@@ -8,7 +8,7 @@
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/token_rights.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 #include "server/security/token_logins.h"
 
 namespace gneiss::server {

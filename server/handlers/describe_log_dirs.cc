@@ -16,9 +16,9 @@
 #include "server/config/log_dirs.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_image.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/storage_pool.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_table.h"
 
 namespace gneiss::server {

@@ -4,10 +4,10 @@
 #include <cstddef>
 #include <optional>
 
+#include "server/cluster/controller/scram_credentials_plan.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/scram_credentials_plan.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

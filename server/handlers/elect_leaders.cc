@@ -4,13 +4,13 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/cluster/controller/controller.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/controller.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

@@ -22,8 +22,8 @@
 #include "server/handlers/fetch_messages.h"
 #include "server/handlers/isolation_level.h"
 #include "server/handlers/replica_fetch.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_lookup.h"
 #include "server/replication/replica_set.h"
 

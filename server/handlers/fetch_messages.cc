@@ -6,7 +6,7 @@
 
 #include "server/base/error_mapping.h"
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 

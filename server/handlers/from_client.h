@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "server/cluster/controller/controller.h"
 #include "server/dispatch/request_context.h"
-#include "server/metadata/controller.h"
 
 namespace gneiss::server {
 

@@ -4,11 +4,11 @@
 #include <string>
 
 #include "server/base/text.h"
+#include "server/cluster/controller/features.h"
 #include "server/config/broker_config.h"
 #include "server/dispatch/broker.h"
 #include "server/dispatch/request_context.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/features.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 

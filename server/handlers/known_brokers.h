@@ -10,7 +10,7 @@
 #include "protocol/base/ids.h"
 #include "server/config/broker_config.h"
 #include "server/dispatch/request_context.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

@@ -11,7 +11,7 @@
 #include "server/dispatch/broker.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

@@ -14,8 +14,8 @@
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/isolation_level.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_lookup.h"
 #include "server/replication/replica_set.h"
 

@@ -16,19 +16,19 @@
 #include <glog/logging.h>
 
 #include "protocol/error_codes.h"
+#include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/deleted_names.h"
+#include "server/cluster/controller/internal_topics.h"
+#include "server/cluster/controller/plan.h"
+#include "server/cluster/controller/topic_name.h"
 #include "server/dispatch/broker.h"
 #include "server/dispatch/charge.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/known_brokers.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_image.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/controller.h"
-#include "server/metadata/deleted_names.h"
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/plan.h"
-#include "server/metadata/topic_name.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

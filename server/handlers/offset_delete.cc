@@ -14,8 +14,8 @@
 #include "server/coordinator/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/await_callback.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

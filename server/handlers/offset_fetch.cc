@@ -17,7 +17,7 @@
 #include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/loop_share.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 

@@ -9,8 +9,8 @@
 #include "server/base/error_mapping.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_lookup.h"
 
 namespace gneiss::server {

@@ -29,10 +29,10 @@
 #include "server/handlers/produce_batch.h"
 #include "server/handlers/produce_transaction.h"
 #include "server/handlers/replica_wait.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/commit_relay.h"
 #include "server/loops/completions.h"
 #include "server/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_lookup.h"
 #include "server/replication/replica_set.h"
 

@@ -12,8 +12,8 @@
 #include "server/dispatch/broker.h"
 #include "server/fetch/feed_wait.h"
 #include "server/fetch/fetch_session_cache.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
 #include "server/replication/replica_set.h"
 
 namespace gneiss::server {

@@ -23,7 +23,7 @@
 #include "server/handlers/fetch_write_batches.h"
 #include "server/handlers/list_offsets.h"
 #include "server/handlers/produce.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_table.h"
 #include "server/replication/replica_set.h"
 #include "server/testing/data_test.h"

@@ -11,7 +11,7 @@
 #include "protocol/error_codes.h"
 #include "server/coordinator/protocol/group_api.h"
 #include "server/dispatch/access_of.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

@@ -7,7 +7,7 @@
 
 #include "server/config/effective_config.h"
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 #include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {

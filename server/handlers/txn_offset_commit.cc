@@ -15,8 +15,8 @@
 #include "server/dispatch/broker.h"
 #include "server/handlers/split_commit.h"
 #include "server/handlers/transaction_entry.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/await_callback.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
 namespace {

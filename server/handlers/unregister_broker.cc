@@ -3,10 +3,10 @@
 
 #include <utility>
 
+#include "server/cluster/controller/controller.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
-#include "server/metadata/controller.h"
 
 namespace gneiss::server {
 

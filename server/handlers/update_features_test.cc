@@ -11,9 +11,9 @@
 #include <gtest/gtest.h>
 
 #include "protocol/error_codes.h"
+#include "server/cluster/controller/features.h"
 #include "server/dispatch/broker.h"
-#include "server/image/metadata_source.h"
-#include "server/metadata/features.h"
+#include "server/metadata/metadata_source.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 

@@ -11,8 +11,8 @@
 #include "protocol/base/result.h"
 #include "server/config/authorizer_config.h"
 #include "server/http/http_message.h"
-#include "server/image/metadata_image.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/topic_config.h"
 #include "server/security/listener_security.h"
 
 namespace gneiss::server {

@@ -23,7 +23,7 @@
 #include "server/http/http_client.h"
 #include "server/http/http_server.h"
 #include "server/http/remote_keys.h"
-#include "server/image/metadata_fold.h"
+#include "server/metadata/metadata_fold.h"
 #include "server/security/hashes.h"
 #include "server/security/key_store.h"
 #include "server/security/scram.h"

@@ -1,37 +1,11 @@
-# The metadata log: records, images, and the controller of a single node.
+# The cluster's metadata as one image that nobody changes, and how records make it.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/acls_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/alter_configs_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/change.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/client_quotas_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/create_partitions_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/create_topics_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/delegation_tokens_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/delete_topics_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/deleted_names.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/elections.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/internal_topics.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/join_state.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/leader_epoch.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/local_controller.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/log_replay.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_snapshots.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/producer_id_allocator.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/quorum_view.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/reassignments.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/registration.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/replica_placement.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/refused_answers.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/scram_credentials_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_records.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/topic_clone.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/topic_name.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/update_features_plan.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/acl_table.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/lost_replicas.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_fold.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_image.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_records.cc)
 
-gneiss_test(metadata_test
-  SOURCES alter_configs_plan_test.cc client_quotas_plan_test.cc deleted_names_test.cc
-          join_state_test.cc leader_epoch_test.cc local_controller_test.cc
-          metadata_snapshots_test.cc producer_id_allocator_test.cc topic_name_test.cc
-          topic_plans_test.cc
+gneiss_test(image_test
+  SOURCES metadata_fold_test.cc metadata_records_test.cc
   DEPS gneiss_server)

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "protocol/base/ids.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/metrics/metric_families.h"
 
 namespace gneiss::server {

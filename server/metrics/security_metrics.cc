@@ -2,7 +2,7 @@
 #include "server/metrics/security_metrics.h"
 
 #include "server/authorizer/access.h"
-#include "server/image/acl_names.h"
+#include "server/metadata/acl_names.h"
 #include "server/security/authentication_log.h"
 
 namespace gneiss::server {

@@ -11,7 +11,7 @@
 #include "protocol/base/uuid.h"
 #include "server/authorizer/access.h"
 #include "server/base/error_mapping.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/partitions/partition_table.h"
 
 namespace gneiss::server {

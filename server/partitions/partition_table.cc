@@ -16,9 +16,9 @@
 #include "protocol/base/mutex.h"
 #include "server/config/broker_config.h"
 #include "server/config/effective_config.h"
-#include "server/image/lost_replicas.h"
-#include "server/image/metadata_image.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/lost_replicas.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/replica_roles.h"
 
 namespace gneiss::server {

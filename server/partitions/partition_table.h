@@ -13,7 +13,7 @@
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
 #include "server/counters/topic_traffic.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::engine {
 class Engine;

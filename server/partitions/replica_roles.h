@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/partitions/partition_table.h"
 
 namespace gneiss::server {

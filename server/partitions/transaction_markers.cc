@@ -10,7 +10,7 @@
 
 #include "engine/api/commit_burst.h"
 #include "protocol/records/control_record.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 #include "server/partitions/marker_wait.h"
 #include "server/partitions/partition_lookup.h"
 

@@ -19,8 +19,8 @@
 #include "protocol/base/ids.h"
 #include "protocol/records/validate.h"
 #include "server/base/error_mapping.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/completions.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/partition_table.h"
 
 namespace gneiss::server {

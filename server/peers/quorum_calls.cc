@@ -5,7 +5,7 @@
 
 #include "protocol/error_codes.h"
 #include "protocol/messages/describe_cluster.h"
-#include "server/image/metadata_records.h"
+#include "server/metadata/metadata_records.h"
 
 namespace gneiss::server {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/quota/quota_limits.h"
 #include "server/quota/sampled_rate.h"
 

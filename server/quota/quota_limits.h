@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

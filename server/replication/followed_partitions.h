@@ -14,7 +14,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/partitions/partition_table.h"
 #include "server/replication/fetch_link.h"
 

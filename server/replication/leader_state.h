@@ -12,7 +12,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "server/base/error_mapping.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 

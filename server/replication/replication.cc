@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "server/image/broker_address.h"
+#include "server/metadata/broker_address.h"
 
 namespace gneiss::server {
 

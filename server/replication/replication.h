@@ -7,7 +7,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/replication_limits.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 #include "server/partitions/replica_roles.h"
 #include "server/peers/active_controller.h"
 #include "server/peers/peer_connection.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "protocol/base/result.h"
-#include "server/image/scram_credential.h"
+#include "server/metadata/scram_credential.h"
 
 namespace gneiss::server {
 

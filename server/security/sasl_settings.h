@@ -14,7 +14,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
 #include "server/config/listener_settings.h"
-#include "server/image/scram_credential.h"
+#include "server/metadata/scram_credential.h"
 #include "server/security/bearer_tokens.h"
 #include "server/security/sasl_login.h"
 #include "server/security/watched_files.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "protocol/base/result.h"
-#include "server/image/scram_credential.h"
+#include "server/metadata/scram_credential.h"
 #include "server/security/hashes.h"
 
 namespace gneiss::server {

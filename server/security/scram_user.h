@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "protocol/base/result.h"
-#include "server/image/scram_credential.h"
+#include "server/metadata/scram_credential.h"
 
 namespace gneiss::server {
 

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "protocol/base/mutex.h"
-#include "server/image/delegation_token.h"
-#include "server/image/scram_credential.h"
+#include "server/metadata/delegation_token.h"
+#include "server/metadata/scram_credential.h"
 #include "server/security/sasl_settings.h"
 
 namespace gneiss::server {

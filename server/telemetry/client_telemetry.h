@@ -10,7 +10,7 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/error_codes.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_source.h"
 #include "server/telemetry/client_instances.h"
 #include "server/telemetry/client_metric_board.h"
 

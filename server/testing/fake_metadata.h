@@ -10,8 +10,8 @@
 #include <glog/logging.h>
 
 #include "protocol/base/mutex.h"
-#include "server/image/metadata_fold.h"
-#include "server/image/metadata_source.h"
+#include "server/metadata/metadata_fold.h"
+#include "server/metadata/metadata_source.h"
 
 namespace gneiss::server::testing {
 

@@ -16,7 +16,7 @@
 #include "protocol/messages/broker_registration.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/fetch_snapshot.h"
-#include "server/image/metadata_records.h"
+#include "server/metadata/metadata_records.h"
 #include "server/testing/fake_node.h"
 
 namespace gneiss::server::testing {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/replication/leader_state.h"
 
 namespace gneiss::server::testing {

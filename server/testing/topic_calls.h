@@ -11,7 +11,7 @@
 #include "protocol/error_codes.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/metadata.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 #include "server/testing/raw_client.h"
 
 namespace gneiss::server::testing {

@@ -8,7 +8,7 @@
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/delete_acls.h"
 #include "protocol/messages/describe_acls.h"
-#include "server/image/acl_names.h"
+#include "server/metadata/acl_names.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/image/acl.h"
+#include "server/metadata/acl.h"
 #include "server/tools/cluster.h"
 
 namespace gneiss::tools {

@@ -11,7 +11,7 @@
 
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/write_txn_markers.h"
-#include "server/cluster/batched_calls.h"
+#include "server/cluster/member/batched_calls.h"
 #include "server/partitions/transaction_markers.h"
 #include "server/transactions/state/transaction_snapshot.h"
 #include "server/transactions/transaction_admission.h"

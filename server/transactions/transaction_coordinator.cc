@@ -8,15 +8,15 @@
 #include <glog/logging.h>
 
 #include "engine/api/partition_log.h"
+#include "server/cluster/controller/features.h"
+#include "server/cluster/controller/producer_id_allocator.h"
 #include "server/coordinator/common/coordinator_log.h"
 #include "server/coordinator/common/loop_alarm.h"
 #include "server/coordinator/protocol/java_string.h"
-#include "server/image/metadata_source.h"
 #include "server/loops/await_callback.h"
 #include "server/loops/live_tasks.h"
 #include "server/loops/storage_pool.h"
-#include "server/metadata/features.h"
-#include "server/metadata/producer_id_allocator.h"
+#include "server/metadata/metadata_source.h"
 #include "server/transactions/state/transaction_records.h"
 #include "server/transactions/transaction_calls.h"
 

@@ -16,7 +16,7 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/uuid.h"
 #include "server/config/broker_config.h"
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/transactions/transaction_admission.h"
 #include "server/transactions/transaction_shard.h"
 

@@ -12,7 +12,7 @@
 #include "protocol/records/validate.h"
 #include "server/base/error_mapping.h"
 #include "server/coordinator/records/coordinator_record.h"
-#include "server/image/topic_config.h"
+#include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/image/metadata_image.h"
+#include "server/metadata/metadata_image.h"
 #include "server/partitions/partition_table.h"
 #include "server/replication/replica_set.h"
 

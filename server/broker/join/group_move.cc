@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/broker/join/group_move.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <optional>
+#include <set>
+#include <thread>
+
+#include <glog/logging.h>
+
+#include "protocol/base/clock.h"
+#include "protocol/error_codes.h"
+#include "protocol/messages/find_coordinator.h"
+#include "protocol/messages/offset_commit.h"
+#include "server/broker/join/own_retention.h"
+#include "server/cluster/controller/join_state.h"
+#include "server/cluster/controller/log_replay.h"
+#include "server/coordinator/common/coordinator_log.h"
+#include "server/coordinator/records/group_replay.h"
+#include "server/metadata/metadata_image.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ErrorCode;
+using protocol::FindCoordinatorRequest;
+using protocol::FindCoordinatorResponse;
+using protocol::OffsetCommitRequest;
+using protocol::OffsetCommitResponse;
+
+// The topic may have to be made, and its partitions to find their leaders.
+constexpr std::chrono::seconds kCoordinatorMax{60};
+constexpr std::chrono::milliseconds kNoCoordinatorPause{100};
+
+template <class Response, class Request>
+Result<Response> Ask(PeerCalls& brokers, BrokerId to, Request request) {
+  std::promise<Result<Response>> answer;
+  std::future<Result<Response>> answered = answer.get_future();
+  brokers.Send<Response>(to, std::move(request), [&answer](Result<Response> response) {
+    answer.set_value(std::move(response));
+  });
+  return answered.get();
+}
+
+// Any broker knows it; this one has a connection to itself at least.
+Result<BrokerId> FindCoordinator(const GroupMove::Cluster& cluster, const std::string& group) {
+  FindCoordinatorRequest request;
+  request.coordinator_keys = {group};
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          Ask<FindCoordinatorResponse>(cluster.brokers, cluster.self, request));
+  if (response.coordinators.empty()) return Fail(Errc::kMalformed, "no coordinator is named");
+  const auto& found = response.coordinators.front();
+  if (found.error_code == 0) return BrokerId(found.node_id);
+  return Fail(Errc::kNotFound,
+              std::string(ToString(protocol::ErrorCodeFromWire(found.error_code))));
+}
+
+ErrorCode FirstErrorIn(const OffsetCommitResponse& response) {
+  for (const auto& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != 0) return protocol::ErrorCodeFromWire(partition.error_code);
+    }
+  }
+  return ErrorCode::kNone;
+}
+
+// As one who is not in the group. Offsets of topics that the cluster does not have are left out.
+OffsetCommitRequest RequestFor(
+    const std::string& group, const MetadataImage& image,
+    const std::vector<std::pair<TopicPartition, CommittedOffset>>& offsets) {
+  OffsetCommitRequest request;
+  request.group_id = group;
+  for (const auto& [tp, committed] : offsets) {
+    const auto topic = image.FindTopic(tp.topic);
+    if (topic == nullptr) continue;
+    if (request.topics.empty() || request.topics.back().name != tp.topic) {
+      auto& named = request.topics.emplace_back();
+      named.name = tp.topic;
+      named.topic_id = topic->id;
+    }
+    auto& partition = request.topics.back().partitions.emplace_back();
+    partition.partition_index = tp.partition.value();
+    partition.committed_offset = committed.offset.value();
+    partition.committed_metadata = committed.metadata;
+  }
+  return request;
+}
+
+// Nothing: it has worked, or there is nothing more to be done. Else why it has to be tried again.
+std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
+                                       const OffsetCommitRequest& request) {
+  const Result<BrokerId> coordinator = FindCoordinator(cluster, request.group_id);
+  if (!coordinator) return coordinator.error().detail;
+  const auto response = Ask<OffsetCommitResponse>(cluster.brokers, *coordinator, request);
+  if (!response) return response.error().detail;
+  const ErrorCode error = FirstErrorIn(*response);
+  switch (error) {
+    case ErrorCode::kNone:
+      return std::nullopt;
+    case ErrorCode::kUnknownMemberId:
+    case ErrorCode::kIllegalGeneration:
+    case ErrorCode::kRebalanceInProgress:
+      LOG(WARNING) << "joining: a group has members in the cluster and keeps the offsets that it "
+                      "has there group="
+                   << request.group_id;
+      return std::nullopt;
+    default:
+      return std::string(ToString(error));
+  }
+}
+
+Status Commit(const GroupMove::Cluster& cluster, const OffsetCommitRequest& request) {
+  const TimePoint deadline = Clock::System().Now() + kCoordinatorMax;
+  while (const auto why = TryToCommit(cluster, request)) {
+    if (Clock::System().Now() >= deadline) {
+      return Fail(Errc::kTimedOut, "the offsets of group " + request.group_id +
+                                       " cannot be committed in the cluster (" + *why +
+                                       "): start the broker again when its coordinator is there");
+    }
+    std::this_thread::sleep_for(kNoCoordinatorPause);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<GroupMove>> GroupMove::Begin(engine::Engine& engine) {
+  GNEISS_ASSIGN_OR_RETURN(const JoinState state, ReadJoinState(engine.metadata_log()));
+  if (state.step != JoinState::Step::kMoveGroups) return nullptr;
+  std::unique_ptr<GroupMove> move(new GroupMove(engine));
+  GNEISS_RETURN_IF_ERROR(move->ReadAll());
+  return move;
+}
+
+Status GroupMove::ReadAll() {
+  GNEISS_ASSIGN_OR_RETURN(const MetadataSnapshots::Replayed local,
+                          ReplayLog(engine_.metadata_log()));
+  for (const auto& [name, topic] : local.image->topics()) {
+    if (!IsInternalTopic(name)) continue;
+    for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
+      const TopicPartition tp{name, PartitionId(static_cast<std::int32_t>(i))};
+      GNEISS_ASSIGN_OR_RETURN(const auto log, engine_.OpenPartition(tp, topic->id, kKeepRecords));
+      old_.push_back({tp, topic->id});
+      if (name == kTopicOfOffsets) GNEISS_RETURN_IF_ERROR(Read(*log));
+    }
+  }
+  return {};
+}
+
+Status GroupMove::Read(const engine::PartitionLog& log) {
+  GroupReplay replay;
+  GNEISS_RETURN_IF_ERROR(
+      ForEachBatch(log, [&](const records::RecordBatchView& batch) { return replay.Add(batch); }));
+  for (const auto& [name, replayed] : replay.Take()) {
+    Group group{.name = name, .offsets = {}};
+    replayed.offsets.ForEach(
+        [&](const std::string& topic, PartitionId partition, const CommittedOffset& offset) {
+          group.offsets.emplace_back(TopicPartition{topic, partition}, offset);
+        });
+    if (!group.offsets.empty()) groups_.push_back(std::move(group));
+  }
+  return {};
+}
+
+Status GroupMove::Finish(const Cluster& cluster) {
+  for (const Group& group : groups_) {
+    const OffsetCommitRequest request =
+        RequestFor(group.name, *cluster.metadata.image(), group.offsets);
+    if (!request.topics.empty()) GNEISS_RETURN_IF_ERROR(Commit(cluster, request));
+  }
+  GNEISS_RETURN_IF_ERROR(DropOld(*cluster.metadata.image()));
+  LOG(INFO) << "joining: done groups=" << groups_.size();
+  return {};
+}
+
+// After the first write a crash changes nothing yet: the next start reads these partitions again.
+Status GroupMove::DropOld(const MetadataImage& cluster) {
+  // A broker that has been a member before may have opened the cluster's own by these ids.
+  std::erase_if(old_, [&](const Old& old) { return cluster.FindTopic(old.topic_id) != nullptr; });
+  std::set<Uuid> topics;
+  for (const Old& old : old_) topics.insert(old.topic_id);
+  engine::MetadataLog& log = engine_.metadata_log();
+  GNEISS_RETURN_IF_ERROR(NoteTopicsLeftBehind(log, topics));
+  GNEISS_ASSIGN_OR_RETURN(JoinState state, ReadJoinState(log));
+  state.step = JoinState::Step::kKeepImage;
+  GNEISS_RETURN_IF_ERROR(WriteJoinState(log, state));
+  for (const Old& old : old_) engine_.DropPartition(old.tp, old.topic_id);
+  return {};
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/controller/internal_topics.h"
+
+#include <utility>
+
+#include "protocol/error_codes.h"
+
+namespace gneiss::server {
+
+namespace {
+
+using Topic = protocol::CreateTopicsRequest::CreatableTopic;
+
+Topic OffsetsTopic(const BrokerConfig& config) {
+  Topic topic;
+  topic.num_partitions = config.offsets_topic_num_partitions;
+  topic.replication_factor = config.offsets_topic_replication_factor;
+  topic.configs = {{"cleanup.policy", "compact"},
+                   {"compression.type", "producer"},
+                   {"segment.bytes", std::to_string(config.offsets_topic_segment_bytes)}};
+  return topic;
+}
+
+Topic TransactionTopic(const BrokerConfig& config) {
+  Topic topic;
+  topic.num_partitions = config.transaction_topic_num_partitions;
+  topic.replication_factor = config.transaction_topic_replication_factor;
+  const std::int32_t min_in_sync = config.quorum ? config.transaction_topic_min_isr : 1;
+  topic.configs = {{"cleanup.policy", "compact"},
+                   {"compression.type", "uncompressed"},
+                   {"min.insync.replicas", std::to_string(min_in_sync)},
+                   {"segment.bytes", std::to_string(config.transaction_topic_segment_bytes)},
+                   {"unclean.leader.election.enable", "false"}};
+  return topic;
+}
+
+}  // namespace
+
+std::optional<Topic> InternalTopic(const BrokerConfig& config, std::string_view name) {
+  std::optional<Topic> topic;
+  if (name == "__consumer_offsets") topic = OffsetsTopic(config);
+  if (name == "__transaction_state") topic = TransactionTopic(config);
+  if (!topic) return std::nullopt;
+  topic->name = std::string(name);
+  if (!config.quorum) topic->replication_factor = 1;  // whatever the settings say
+  return topic;
+}
+
+boost::asio::awaitable<Status> EnsureInternalTopic(Controller& controller,
+                                                   const BrokerConfig& config, std::string name) {
+  std::optional<protocol::CreateTopicsRequest::CreatableTopic> topic = InternalTopic(config, name);
+  if (!topic) co_return Fail(Errc::kInvalidArgument, name + " is not an internal topic");
+  protocol::CreateTopicsRequest request;
+  request.topics.push_back(std::move(*topic));
+  const protocol::CreateTopicsResponse response =
+      co_await controller.CreateTopics(ControllerRequest{}, std::move(request));
+  const auto& result = response.topics.at(0);
+  // Somebody else was faster: as good.
+  const bool exists = result.error_code == ToWire(protocol::ErrorCode::kNone) ||
+                      result.error_code == ToWire(protocol::ErrorCode::kTopicAlreadyExists);
+  if (exists) co_return Status();
+  co_return Fail(Errc::kInternal,
+                 name + " could not be made: " + result.error_message.value_or(""));
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/controller/plan.h"
+
+#include "server/quota/mutation_quota.h"
+
+namespace gneiss::server {
+
+std::optional<Refusal> PlanContext::CheckQuota(std::size_t partitions) const {
+  if (quota == nullptr || quota->HasRoomFor(partitions)) return std::nullopt;
+  return Refusal{ErrorCode::kThrottlingQuotaExceeded,
+                 "The client has created and deleted as many partitions as its quota allows."};
+}
+
+Refusal AboveRecordsMax(const std::string& what) {
+  return {ErrorCode::kPolicyViolation, "The request " + what + " than the " +
+                                           std::to_string(kRecordsPerRequestMax) +
+                                           " that one may."};
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/controller/update_features_plan.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "server/cluster/controller/features.h"
+#include "server/config/config_schema.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::UpdateFeaturesRequest;
+using Update = UpdateFeaturesRequest::FeatureUpdateKey;
+
+constexpr std::int8_t kUpgrade = 1;
+constexpr std::int8_t kSafeDowngrade = 2;
+constexpr std::int8_t kUnsafeDowngrade = 3;
+
+constexpr std::string_view kMinInsyncReplicas = "min.insync.replicas";
+
+// Features of Kafka's releases that are not served, or whose level is fixed.
+constexpr std::string_view kNotServed[] = {kKraftVersionFeature, "share.version",
+                                           "streams.version"};
+
+std::int16_t LevelOf(const MetadataImage& image, const std::string& feature) {
+  const auto found = image.features().find(feature);
+  return found == image.features().end() ? std::int16_t{0} : found->second;
+}
+
+// v0 knows a flag only.
+std::int8_t DirectionOf(const Update& update, std::int16_t version) {
+  if (version > 0) return update.upgrade_type;
+  return update.allow_downgrade ? kSafeDowngrade : kUpgrade;
+}
+
+// In Kafka's words, which its tools print and scripts look for.
+std::string InvalidVersion(const Update& update, const std::string& why) {
+  return "Invalid update version " + std::to_string(update.max_version_level) + " for feature " +
+         update.feature + ". " + why;
+}
+
+std::string NotServed(const Feature* feature, BrokerId node) {
+  const std::string here = "Local controller " + std::to_string(node.value());
+  if (feature == nullptr || feature->max == 0) return here + " does not support this feature.";
+  return here + " only supports versions " + std::to_string(feature->min) + "-" +
+         std::to_string(feature->max);
+}
+
+// Why the level cannot be had from `present`; none when it can.
+std::optional<std::string> WhyNot(const Update& update, std::int8_t direction, std::int16_t present,
+                                  BrokerId node) {
+  const std::int16_t wanted = update.max_version_level;
+  if (direction != kUpgrade && direction != kSafeDowngrade && direction != kUnsafeDowngrade) {
+    return InvalidVersion(update, "The controller does not support the given upgrade type.");
+  }
+  if (wanted < 0) return InvalidVersion(update, "A feature version cannot be less than 0.");
+  const Feature* feature = FindFeature(update.feature);
+  if (feature == nullptr || wanted < feature->min || wanted > feature->max) {
+    return InvalidVersion(update, NotServed(feature, node));
+  }
+  if (wanted < present && direction == kUpgrade) {
+    return InvalidVersion(update,
+                          "Can't downgrade the version of this feature without setting the upgrade "
+                          "type to either safe or unsafe downgrade.");
+  }
+  if (wanted > present && direction != kUpgrade) {
+    return InvalidVersion(update, "Can't downgrade to a newer version.");
+  }
+  if (wanted < present && feature->name == kMetadataVersionFeature) {
+    return "Unsupported metadata.version downgrade from " + std::to_string(present) + " to " +
+           std::to_string(wanted) + ". " +
+           (direction == kUnsafeDowngrade
+                ? "Unsafe metadata downgrade is not supported in this version."
+                : "Refusing to perform the requested downgrade because it might delete metadata "
+                  "information.");
+  }
+  return std::nullopt;
+}
+
+MetadataRecord Config(const std::string& broker, std::optional<std::string> value) {
+  protocol::ConfigRecord record;
+  record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
+  record.resource_name = broker;
+  record.name = kMinInsyncReplicas;
+  record.value = std::move(value);
+  return record;
+}
+
+Plan<protocol::UpdateFeaturesResponse> RefuseAll(const std::string& why) {
+  Plan<protocol::UpdateFeaturesResponse> plan;
+  Refuse(plan.response,
+         {ErrorCode::kInvalidUpdateVersion,
+          "The update failed for all features since the following feature had an error: " + why});
+  return plan;
+}
+
+}  // namespace
+
+std::vector<MetadataRecord> EligibleLeaderConfigs(const MetadataImage& image,
+                                                  const BrokerConfig& config) {
+  const std::string name(kMinInsyncReplicas);
+  std::vector<MetadataRecord> records;
+  if (!image.Configs(ConfigResourceType::kBroker, "").contains(name)) {
+    const auto given = config.static_values.find(name);
+    const std::string_view otherwise = *FindBrokerKey(kMinInsyncReplicas)->default_value;
+    records.push_back(
+        Config("", given != config.static_values.end() ? given->second : std::string(otherwise)));
+  }
+  for (const auto& [resource, configs] : image.all_configs()) {
+    const auto& [type, broker] = resource;
+    if (type != ConfigResourceType::kBroker || broker.empty() || !configs.contains(name)) continue;
+    records.push_back(Config(broker, std::nullopt));
+  }
+  return records;
+}
+
+Plan<protocol::UpdateFeaturesResponse> PlanUpdateFeatures(const MetadataImage& image,
+                                                          const PlanContext& context,
+                                                          std::int16_t version,
+                                                          const UpdateFeaturesRequest& request) {
+  Plan<protocol::UpdateFeaturesResponse> plan;
+  plan.response.error_message = std::nullopt;
+  // Of several updates of a feature the last counts, as in Kafka, which names it as often.
+  std::map<std::string_view, const Update*> last;
+  for (const Update& update : request.feature_updates) last[update.feature] = &update;
+  const bool is_release = last.contains(kMetadataVersionFeature);
+  for (const Update& update : request.feature_updates) {
+    if (version < 2) plan.response.results.emplace_back().feature = update.feature;
+    if (last.at(update.feature) != &update) continue;
+    const std::int16_t present = LevelOf(image, update.feature);
+    const std::int8_t direction = DirectionOf(update, version);
+    const bool is_not_served =
+        std::ranges::find(kNotServed, update.feature) != std::end(kNotServed);
+    if (is_release && is_not_served && direction == kUpgrade) continue;
+    if (const auto why = WhyNot(update, direction, present, context.config.node_id)) {
+      return RefuseAll(*why);
+    }
+    if (update.max_version_level == present) continue;
+    if (update.feature == kEligibleLeaderReplicasFeature && update.max_version_level > 0) {
+      for (MetadataRecord& config : EligibleLeaderConfigs(image, context.config)) {
+        plan.records.push_back(std::move(config));
+      }
+    }
+    protocol::FeatureLevelRecord record;
+    record.name = update.feature;
+    record.feature_level = update.max_version_level;
+    plan.records.emplace_back(std::move(record));
+  }
+  if (request.validate_only) plan.records.clear();
+  return plan;
+}
+
+}  // namespace gneiss::server

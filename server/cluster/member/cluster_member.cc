@@ -1,0 +1,384 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/member/cluster_member.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <glog/logging.h>
+#include <pthread.h>
+
+#include "protocol/messages/metadata.h"
+#include "server/cluster/controller/node_properties.h"
+#include "server/cluster/member/last_run.h"
+#include "server/cluster/member/node_identity.h"
+#include "server/cluster/member/registration_request.h"
+#include "server/cluster/member/state_change_log.h"
+#include "server/config/effective_config.h"
+#include "server/config/log_dirs.h"
+#include "server/metadata/broker_address.h"
+
+// A broker's way into a cluster:
+//
+//  1. Any of the controllers tells the cluster's id and who leads them. The data directory must be
+//     this node's in this cluster, or new.
+//  2. The metadata are read first, for they say whether this build can be a member at all.
+//  3. The broker registers; from then on heartbeats keep the registration alive. It is fenced.
+//  4. The metadata are read up to the registration. An older image would say that this broker leads
+//     what others lead by now.
+//  5. The rest of the broker opens its partitions by that image, and subscribes.
+//  6. Start: the image moves on, and the controllers let the broker serve.
+
+namespace gneiss::server {
+namespace {
+
+using LastRun = BrokerLifecycle::LastRun;
+using std::chrono::milliseconds;
+
+// Controllers that start together with the broker are there after a moment.
+constexpr milliseconds kSilentSearch{1000};
+// A call that finds no controller returns after this, so that the log says it.
+constexpr milliseconds kPollMax{5000};
+// Between two looks whether there is something to keep.
+constexpr milliseconds kKeepInterval{1000};
+// After metadata that cannot be read: somebody has to do something about it.
+constexpr milliseconds kUnreadablePause{5000};
+
+bool IsUnreadable(const Error& error) {
+  return error.code == Errc::kCorrupt || error.code == Errc::kUnsupportedVersion;
+}
+
+bool MayPass(const Error& error) {
+  return !IsUnreadable(error) && error.code != Errc::kInvalidArgument;
+}
+
+std::optional<std::string> ClusterIdOfBrokers(const MetadataImage& image,
+                                              const std::string& listener, PeerOptions options) {
+  options.timeout = kPollMax;
+  protocol::MetadataRequest request;
+  request.topics.emplace();  // none
+  for (const auto& [id, broker] : image.brokers()) {
+    const auto address = FindBrokerAddress(image, id, listener);
+    if (broker.fenced || !address) continue;
+    const auto connection = PeerConnection::Open(*address, options);
+    if (!connection) continue;
+    const auto response = (*connection)->Call<protocol::MetadataResponse>(request);
+    if (response && response->cluster_id) return response->cluster_id;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+ClusterMember::ClusterMember(Parts parts)
+    : parts_(std::move(parts)),
+      config_(*parts_.config.quorum),
+      quorum_(config_.servers, parts_.peers, config_.voters),
+      follower_(quorum_, parts_.peers, parts_.config),
+      peer_directories_(parts_.log, parts_.config.node_id),
+      kept_(parts_.log) {}
+
+Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
+  std::unique_ptr<ClusterMember> member(new ClusterMember(std::move(parts)));
+  GNEISS_RETURN_IF_ERROR(member->FindQuorum());
+  if (member->cluster_id_.empty()) GNEISS_RETURN_IF_ERROR(member->AskBrokersForClusterId());
+  const Parts& own = member->parts_;
+  if (!own.admit) {
+    GNEISS_RETURN_IF_ERROR(
+        CheckOwner(own.log, own.config.log_dirs, member->cluster_id_, own.config.node_id));
+  }
+  GNEISS_RETURN_IF_ERROR(member->ReadUpTo(Offset(0)));
+  if (const auto why = WhyNotToBeTaken(*member->image())) {
+    return Fail(Errc::kUnsupportedVersion, *why);
+  }
+  if (own.admit) GNEISS_RETURN_IF_ERROR(own.admit(member->cluster_id_, *member->image()));
+  GNEISS_ASSIGN_OR_RETURN(member->directory_ids_, DirectoryIds(own.log, own.config.log_dirs));
+  GNEISS_RETURN_IF_ERROR(member->Register());
+  // No sooner: one that is refused has to be free to take another id, or to join other controllers.
+  if (!own.admit) {
+    GNEISS_RETURN_IF_ERROR(
+        ClaimForMember(own.log, own.config.log_dirs, member->cluster_id_, own.config.node_id));
+  }
+  GNEISS_RETURN_IF_ERROR(member->ReadUpTo(Offset(member->broker_epoch())));
+  return member;
+}
+
+ClusterMember::~ClusterMember() { Stop(); }
+
+Status ClusterMember::FindQuorum() {
+  const TimePoint deadline = Clock::System().Now() + config_.registration_timeout;
+  const Result<std::string> stored = parts_.log.GetProperty(kClusterIdProperty);
+  const bool is_member = !parts_.admit && stored && parts_.log.GetProperty(kNodeIdProperty);
+  quorum_.set_cluster_id(is_member ? *stored : parts_.config.first_cluster_id);
+  const bool knows_cluster = !quorum_.cluster_id().empty();
+  auto found = quorum_.Find(std::min(deadline, Clock::System().Now() + kSilentSearch));
+  if (const auto theirs = quorum_.foreign_cluster()) return RefuseForeignCluster(*theirs);
+  if (!found && found.error().code == Errc::kTimedOut) {
+    LOG(INFO) << "cluster: waiting for the controllers: " << found.error().detail;
+    found = quorum_.Find(deadline);
+  }
+  if (!found) {
+    return Fail(found.error().code, found.error().detail +
+                                        ": check controller.quorum.bootstrap.servers, and that the "
+                                        "controllers run");
+  }
+  if (const auto foreign = knows_cluster ? std::nullopt : quorum_.FindForeignServer()) {
+    return Fail(Errc::kInvalidArgument,
+                "the controllers at " + *foreign + " and " +
+                    HostAndPort(found->address.host, found->address.port) +
+                    " belong to different clusters: correct controller.quorum.bootstrap.servers, "
+                    "or add --cluster_id");
+  }
+  const BrokerId self = parts_.config.node_id;
+  if (quorum_.IsController(self)) {
+    return Fail(Errc::kInvalidArgument, "node.id=" + std::to_string(self.value()) +
+                                            " is that of a controller: give this broker an id of "
+                                            "its own");
+  }
+  cluster_id_ = quorum_.cluster_id();
+  return {};
+}
+
+Status ClusterMember::RefuseForeignCluster(const std::string& theirs) const {
+  const std::string name = theirs.empty() ? "another cluster" : theirs;
+  if (!parts_.admit) {
+    GNEISS_RETURN_IF_ERROR(
+        CheckOwner(parts_.log, parts_.config.log_dirs, name, parts_.config.node_id));
+  }
+  return Fail(Errc::kInvalidArgument, "the given cluster id is " + quorum_.cluster_id() +
+                                          ", but the controllers are those of " + name +
+                                          ": correct it, or controller.quorum.bootstrap.servers");
+}
+
+// The controllers check the id with the next fetch, and with the registration.
+Status ClusterMember::AskBrokersForClusterId() {
+  const std::string unknown =
+      "the cluster id is not known: no other broker responds, and the controllers report it only "
+      "to a user with Alter on the cluster. Add --cluster_id=ID to this first start, with the id "
+      "that the controllers were formatted with";
+  // The broker that was given the id may be starting at the same time.
+  const TimePoint deadline = Clock::System().Now() + config_.registration_timeout;
+  do {
+    GNEISS_RETURN_IF_ERROR(ReadUpTo(Offset(0)));  // the fetch waits for new metadata
+    if (const auto id =
+            ClusterIdOfBrokers(*image(), parts_.config.inter_broker_listener, parts_.to_brokers)) {
+      cluster_id_ = *id;
+      quorum_.set_cluster_id(cluster_id_);
+      return {};
+    }
+    LOG_FIRST_N(INFO, 1) << "cluster: waiting for another broker, since " << unknown;
+  } while (Clock::System().Now() < deadline);
+  return Fail(Errc::kInvalidArgument, unknown);
+}
+
+Status ClusterMember::ReadUpTo(Offset offset) {
+  const TimePoint deadline = Clock::System().Now() + config_.registration_timeout;
+  while (true) {
+    const Result<MetadataImagePtr> polled = follower_.Poll(config_.registration_timeout);
+    for (const Uuid& topic : follower_.TakeRemovedTopics()) removed_topics_.insert(topic);
+    if (polled && follower_.is_caught_up() && (*polled)->offset() >= offset) {
+      const MutexLock lock(image_mutex_);
+      image_ = *polled;
+      applied_ = image_->offset();
+      return {};
+    }
+    const bool is_over = Clock::System().Now() >= deadline;
+    if (is_over || (!polled && !MayPass(polled.error()))) {
+      return Fail(
+          polled ? Errc::kTimedOut : polled.error().code,
+          "the cluster's metadata cannot be read: " +
+              (polled ? "the controllers do not get to what is committed" : polled.error().detail));
+    }
+  }
+}
+
+Status ClusterMember::Register() {
+  protocol::BrokerRegistrationRequest request = DescribeSelf(parts_.config, parts_.listeners);
+  request.cluster_id = cluster_id_;
+  const Uuid incarnation = Uuid::Random();
+  request.incarnation_id = incarnation;
+  request.log_dirs = directory_ids_;
+  request.previous_broker_epoch = parts_.clean_epoch.value_or(-1);
+  lifecycle_ = std::make_unique<BrokerLifecycle>(quorum_, parts_.peers, config_, std::move(request),
+                                                 [this] { return ReportForHeartbeat(); });
+  GNEISS_RETURN_IF_ERROR(lifecycle_->Register(FindLastRun()));
+  lifecycle_->Start();
+  RecordRun(parts_.log, parts_.config, incarnation);
+  return {};
+}
+
+// After a controlled shutdown the registration must stay: the clean-shutdown marker refers to it.
+BrokerLifecycle::LastRun ClusterMember::FindLastRun() const {
+  const MetadataImagePtr present = image();
+  const auto known = present->brokers().find(parts_.config.node_id);
+  if (parts_.clean_epoch || known == present->brokers().end()) return LastRun::kMayLive;
+  return IsProvablyDead(parts_.log, parts_.config, known->second.incarnation_id)
+             ? LastRun::kHasDied
+             : LastRun::kMayLive;
+}
+
+BrokerLifecycle::Report ClusterMember::ReportForHeartbeat() const {
+  MetadataImagePtr present;
+  std::shared_ptr<const Directories> directories;
+  BrokerLifecycle::Report report;
+  {
+    const MutexLock lock(image_mutex_);
+    present = image_;
+    directories = directories_;
+    report.metadata = applied_;
+  }
+  report.cordoned_log_dirs = IdsOf(CordonedDirs(parts_.config, *present));
+  if (directories != nullptr) report.failed_log_dirs = IdsOf(directories->fail());
+  return report;
+}
+
+std::vector<Uuid> ClusterMember::IdsOf(const std::vector<bool>& marked) const {
+  std::vector<Uuid> ids;
+  for (std::size_t i = 0; i < std::min(marked.size(), directory_ids_.size()); ++i) {
+    if (marked[i]) ids.push_back(directory_ids_[i]);
+  }
+  return ids;
+}
+
+bool ClusterMember::DistrustsLeader(const TopicPartition& tp) const {
+  const MetadataImagePtr present = image();
+  const auto topic = present->FindTopic(tp.topic);
+  const auto index = static_cast<std::size_t>(tp.partition.value());
+  if (topic == nullptr || index >= topic->partitions.size()) return false;
+  const PartitionImage& partition = topic->partitions[index];
+  const auto is_new = [&](BrokerId id) {
+    return peer_directories_.IsInNewDirectory(partition, id);
+  };
+  return std::ranges::any_of(partition.replicas, is_new) &&
+         !AllowsUncleanElection(parts_.config, *present, tp.topic);
+}
+
+void ClusterMember::Watch(Directories directories) {
+  const MutexLock lock(image_mutex_);
+  directories_ = std::make_shared<const Directories>(std::move(directories));
+}
+
+MetadataImagePtr ClusterMember::image() const {
+  const MutexLock lock(image_mutex_);
+  return image_;
+}
+
+void ClusterMember::Start() {
+  directory_reports_ =
+      std::make_unique<DirectoryReports>(quorum_, parts_.peers, parts_.config.node_id,
+                                         directory_ids_, [this] { return lifecycle_->epoch(); });
+  ReportPlaces(MetadataImage(), *image());
+  // Whoever follows the metadata deletes what they do not have any more.
+  follower_.StayWithLog();
+  lifecycle_->Serve();  // before the thread, which may know better
+  thread_ = std::thread(&ClusterMember::Run, this);
+  keeper_ = std::thread(&ClusterMember::KeepImages, this);
+}
+
+void ClusterMember::Run() {
+  ::pthread_setname_np(::pthread_self(), "metadata");
+  while (true) {
+    const Standstill::Time asked = Standstill::Now();
+    const Result<MetadataImagePtr> polled = follower_.Poll(kPollMax);
+    follower_.TakeRemovedTopics();  // the subscribers see what goes
+    {
+      const MutexLock lock(stop_mutex_);
+      if (stopping_) return;
+    }
+    if (!polled) {
+      NoteTrouble(polled.error());
+    } else if (follower_.is_caught_up()) {  // while the log is read anew, what was known holds
+      Publish(*polled);
+      if (parts_.standstill != nullptr) parts_.standstill->HeardNews(asked);
+      NoteNews();
+    }
+  }
+}
+
+void ClusterMember::KeepImages() {
+  ::pthread_setname_np(::pthread_self(), "kept-metadata");
+  while (true) {
+    peer_directories_.Update(*image());
+    kept_.Note(image(), Clock::System().Now());
+    const MutexLock lock(stop_mutex_);
+    if (!stopping_) stop_.WaitFor(stop_mutex_, kKeepInterval);
+    if (stopping_) return;
+  }
+}
+
+void ClusterMember::Publish(const MetadataImagePtr& after) {
+  const MetadataImagePtr before = image();
+  if (before == after) return ReportPlaces(*before, *after);
+  {
+    const MutexLock lock(image_mutex_);
+    image_ = after;
+  }
+  LogStateChanges(*before, *after, parts_.config.node_id);
+  for (const Subscriber& subscriber : subscribers_) subscriber(*before, *after);
+  {
+    const MutexLock lock(image_mutex_);
+    applied_ = after->offset();
+  }
+  ReportPlaces(*before, *after);
+}
+
+void ClusterMember::ReportPlaces(const MetadataImage& before, const MetadataImage& after) {
+  std::shared_ptr<const Directories> directories;
+  {
+    const MutexLock lock(image_mutex_);
+    directories = directories_;
+  }
+  if (directories == nullptr) return;
+  // Of that the metadata know nothing: all partitions are looked at.
+  const std::uint64_t changes = directories->changes();
+  const bool has_changed = std::exchange(reported_changes_, changes) != changes;
+  if (!has_changed && &before == &after) return;
+  directory_reports_->Compare(has_changed ? MetadataImage() : before, after,
+                              directories->replica_of, Clock::System().Now());
+}
+
+void ClusterMember::NoteNews() {
+  if (trouble_ == Trouble::kNone) return;
+  LOG(INFO) << "metadata: the controllers tell news again";
+  trouble_ = Trouble::kNone;
+  why_unreadable_.clear();
+  lifecycle_->Serve();
+}
+
+void ClusterMember::NoteTrouble(const Error& error) {
+  const Trouble before = trouble_;
+  if (!IsUnreadable(error)) {
+    // A log that could not be read stays one until it has been.
+    if (before != Trouble::kNone) return;
+    trouble_ = Trouble::kSilence;
+    LOG(WARNING) << "metadata: no news from the controllers error=" << error.detail;
+    return;
+  }
+  trouble_ = Trouble::kUnreadable;
+  if (std::exchange(why_unreadable_, error.detail) != error.detail) {
+    // Who does not know what it leads must not lead anything.
+    LOG(ERROR) << "metadata: cannot be read, so this broker stops serving error=" << error.detail;
+    lifecycle_->Fence();
+  }
+  const MutexLock lock(stop_mutex_);
+  if (!stopping_) stop_.WaitFor(stop_mutex_, kUnreadablePause);
+}
+
+void ClusterMember::Stop() {
+  {
+    const MutexLock lock(stop_mutex_);
+    stopping_ = true;
+  }
+  stop_.NotifyAll();
+  if (lifecycle_ != nullptr) lifecycle_->BeginStop();
+  quorum_.Stop();
+  follower_.Stop();
+  if (thread_.joinable()) {
+    thread_.join();
+    keeper_.join();
+    kept_.Finish(image());
+  }
+  if (directory_reports_ != nullptr) directory_reports_->Stop();
+  if (lifecycle_ != nullptr) lifecycle_->Stop();
+}
+
+}  // namespace gneiss::server

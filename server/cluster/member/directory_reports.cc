@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/member/directory_reports.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <glog/logging.h>
+#include <pthread.h>
+
+#include "protocol/error_codes.h"
+#include "server/metadata/lost_replicas.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::AssignReplicasToDirsRequest;
+using protocol::AssignReplicasToDirsResponse;
+
+constexpr std::chrono::milliseconds kReportCallMax{10'000};
+constexpr std::chrono::seconds kRetryPause{1};
+// In one request; Kafka's brokers send as many.
+constexpr std::size_t kReplicasMax = 2250;
+// Between two times that a partition leaves the same full disk: if all are full it would wander.
+constexpr std::chrono::minutes kHandOverPause{10};
+
+bool CanBeLedWithout(const PartitionImage& partition, BrokerId self) {
+  return std::ranges::any_of(partition.isr,
+                             [&](BrokerId id) { return id != self && !IsLost(partition, id); });
+}
+
+}  // namespace
+
+DirectoryReports::DirectoryReports(ActiveController& quorum, PeerOptions options, BrokerId self,
+                                   std::vector<Uuid> directories,
+                                   std::function<std::int64_t()> epoch)
+    : self_(self),
+      directories_(std::move(directories)),
+      epoch_(std::move(epoch)),
+      channel_(quorum, std::move(options)),
+      thread_(&DirectoryReports::Run, this) {}
+
+DirectoryReports::~DirectoryReports() { Stop(); }
+
+void DirectoryReports::Compare(const MetadataImage& before, const MetadataImage& after,
+                               const ReplicaOf& replica_of, TimePoint now) {
+  Found found;
+  for (const TopicChange& change : ChangedTopics(before, after)) {
+    if (change.after == nullptr) continue;
+    const TopicImage& topic = *change.after;
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+      if (!topic.partitions[i].HasReplica(self_)) continue;
+      const PartitionId id(static_cast<std::int32_t>(i));
+      if (const auto local = replica_of(topic, id)) Judge(topic, id, *local, now, found);
+    }
+  }
+  Log(found, before.topics().empty());
+  if (found.differing.empty() && found.right.empty()) return;
+  {
+    const MutexLock lock(mutex_);
+    for (const Replica& replica : found.right) {
+      to_report_.erase(replica);
+      on_the_way_.erase(replica);
+    }
+    for (const auto& [replica, lies_in] : found.differing) to_report_[replica] = lies_in;
+  }
+  changed_.NotifyAll();
+}
+
+void DirectoryReports::Judge(const TopicImage& topic, PartitionId id, const LocalReplica& local,
+                             TimePoint now, Found& found) {
+  const Replica replica{topic.id, id};
+  const PartitionImage& partition = topic.partitions[static_cast<std::size_t>(id.value())];
+  const auto hand_over = [&] {
+    found.handed_over.Add(topic, id);
+    found.differing[replica] = kLostDirectory;
+  };
+  if (local.fitness == StoreFitness::kFailed) {
+    if (IsLost(partition, self_) && !partition.IsInSync(self_)) {
+      found.right.push_back(replica);
+      return;
+    }
+    if (CanBeLedWithout(partition, self_)) return hand_over();
+    if (local.log_dir) found.kept.Add(topic, id);
+  }
+  if (local.fitness == StoreFitness::kFull && partition.leader == self_) {
+    // When others lead it they hear where it lies, after all: it goes on following them.
+    if (LeavesFullDisk(replica, partition, now)) hand_over();
+    return;
+  }
+  if (!local.log_dir || *local.log_dir >= directories_.size()) {
+    found.right.push_back(replica);  // there is nothing to tell
+    return;
+  }
+  const Uuid& lies_in = directories_[*local.log_dir];
+  // All who are in sync may have given it up at once. The controllers elect by what they knew
+  // before a report, so one that tells them nothing new may bring the leader.
+  // Not while they wait for another replica: older controllers clear the ELR with any report.
+  const std::vector<BrokerId>& eligible = partition.eligible_leader_replicas;
+  const bool may_be_elected = partition.leader < BrokerId(0) &&
+                              (eligible.empty() || std::ranges::count(eligible, self_) > 0);
+  if (!may_be_elected && DirectoryOf(partition, self_) == lies_in) {
+    found.right.push_back(replica);
+  } else {
+    found.differing[replica] = lies_in;
+  }
+}
+
+bool DirectoryReports::LeavesFullDisk(const Replica& replica, const PartitionImage& partition,
+                                      TimePoint now) {
+  if (!CanBeLedWithout(partition, self_)) return false;
+  std::erase_if(left_full_disk_,
+                [&](const auto& entry) { return now - entry.second >= kHandOverPause; });
+  return left_full_disk_.emplace(replica, now).second;
+}
+
+void DirectoryReports::Some::Add(const TopicImage& topic, PartitionId partition) {
+  if (count++ == 0) first = topic.name + "-" + std::to_string(partition.value());
+}
+
+void DirectoryReports::Log(const Found& found, bool is_of_all) {
+  if (found.handed_over.count > 0) {
+    LOG(WARNING) << "partitions go to other brokers, for their store takes no records partitions="
+                 << found.handed_over.count << " first=" << found.handed_over.first;
+  }
+  if (!is_of_all || std::exchange(kept_, found.kept.count) == found.kept.count) return;
+  LOG_IF(WARNING, found.kept.count > 0)
+      << "partitions can only be read, for their store takes no records and no other broker is in"
+      << " sync partitions=" << found.kept.count << " first=" << found.kept.first;
+}
+
+void DirectoryReports::Run() {
+  ::pthread_setname_np(::pthread_self(), "directories");
+  while (true) {
+    Places places;
+    {
+      const MutexLock lock(mutex_);
+      while (to_report_.empty() && !stopping_) changed_.Wait(mutex_);
+      if (stopping_) return;
+      while (!to_report_.empty() && on_the_way_.size() < kReplicasMax) {
+        on_the_way_.insert(to_report_.extract(to_report_.begin()));
+      }
+      places = on_the_way_;
+    }
+    const bool is_told = Send(places);
+    const MutexLock lock(mutex_);
+    const Places left = std::exchange(on_the_way_, {});
+    if (is_told) continue;
+    to_report_.insert(left.begin(), left.end());  // what was noted meanwhile is newer and stays
+    if (!stopping_) changed_.WaitFor(mutex_, kRetryPause);
+  }
+}
+
+AssignReplicasToDirsRequest DirectoryReports::MakeRequest(const Places& places) const {
+  std::map<Uuid, std::map<Uuid, std::vector<PartitionId>>> by_directory;
+  for (const auto& [replica, lies_in] : places) {
+    by_directory[lies_in][replica.first].push_back(replica.second);
+  }
+  AssignReplicasToDirsRequest request;
+  request.broker_id = self_.value();
+  request.broker_epoch = epoch_();
+  for (const auto& [directory, topics] : by_directory) {
+    auto& in_directory = request.directories.emplace_back();
+    in_directory.id = directory;
+    for (const auto& [topic, partitions] : topics) {
+      auto& of_topic = in_directory.topics.emplace_back();
+      of_topic.topic_id = topic;
+      for (const PartitionId id : partitions) of_topic.partitions.push_back({id.value()});
+    }
+  }
+  return request;
+}
+
+bool DirectoryReports::Send(const Places& places) {
+  const auto response =
+      channel_.Call<AssignReplicasToDirsResponse>(MakeRequest(places), kReportCallMax);
+  if (!response) return false;
+  // Refusals of single replicas are of those that are gone by now: metadata will say so.
+  if (response->error_code == 0) return true;
+  LOG(WARNING) << "cluster: the controllers refuse to hear of log directories answer="
+               << ToString(protocol::ErrorCodeFromWire(response->error_code));
+  return false;
+}
+
+void DirectoryReports::Stop() {
+  {
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.NotifyAll();
+  channel_.Stop();
+  if (thread_.joinable()) thread_.join();
+}
+
+}  // namespace gneiss::server

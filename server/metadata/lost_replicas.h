@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+
+#include "protocol/base/ids.h"
+#include "protocol/base/uuid.h"
+#include "server/metadata/metadata_image.h"
+
+namespace gneiss::server {
+
+// The log directory in which the controllers have a replica whose own one is of no use. They never
+// let such a replica lead (KIP-858).
+inline constexpr Uuid kLostDirectory{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}};
+
+// Whether this id stands for a state (migrating, unassigned, lost), and not for a directory.
+inline bool IsReservedDirectory(const Uuid& directory) { return directory <= kLostDirectory; }
+
+// Where the controllers have a replica; zero: they were not told, or there is none.
+Uuid DirectoryOf(const PartitionImage& partition, BrokerId replica);
+inline bool IsLost(const PartitionImage& partition, BrokerId replica) {
+  return DirectoryOf(partition, replica) == kLostDirectory;
+}
+// How many replicas of a broker are lost.
+std::size_t CountLost(const MetadataImage& image, BrokerId broker);
+
+}  // namespace gneiss::server
