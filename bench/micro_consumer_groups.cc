@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "protocol/base/big_endian.h"
-#include "server/coordinator/consumer/consumer_group.h"
+#include "server/coordinator/group/consumer/consumer_group.h"
 
 namespace gneiss::server {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "server/coordinator/group_shard.h"
+#include "server/coordinator/group/group_shard.h"
 #include "server/testing/fake_partition_log.h"
 
 namespace gneiss::server {

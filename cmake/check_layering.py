@@ -19,46 +19,51 @@ Rows = dict[str, set[str]]
 # fmt: off
 FOLDERS = {
     "server/tools":
-        "commands coordinator/protocol net security config metadata <boost/json> <librdkafka> "
-        "<openssl>",
+        "commands coordinator/group/protocol net security config metadata <boost/json> "
+        "<librdkafka> <openssl>",
     "server": "commands broker dispatch config",
     "server/commands":
         "broker http cluster/member net security config metadata engine/format engine/repair "
         "engine/snapshot engine/stores <gflags>",
     "server/broker":
-        "broker/join http telemetry metrics transactions coordinator fetch replication partitions "
-        "cluster/member cluster/controller peers net dispatch quota security config metadata "
-        "loops engine/snapshot engine/stores <boost/asio>",
+        "broker/join http telemetry metrics coordinator/group coordinator/transaction fetch "
+        "replication partitions cluster/member cluster/controller peers net dispatch quota "
+        "security config metadata loops engine/snapshot engine/stores <boost/asio>",
     "server/broker/join":
-        "coordinator/common coordinator/records coordinator/offsets cluster/member "
+        "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
         "cluster/controller peers config metadata engine/rebind",
     "server/handlers":
-        "telemetry transactions coordinator coordinator/protocol fetch replication partitions "
-        "cluster/controller dispatch security config metadata loops <boost/asio>",
+        "telemetry coordinator/group coordinator/group/protocol coordinator/transaction "
+        "coordinator/runtime fetch replication partitions cluster/controller dispatch security "
+        "config metadata loops <boost/asio>",
     "server/http":
-        "metrics transactions coordinator net authorizer security config metadata loops "
-        "<boost/asio> <openssl>",
+        "metrics coordinator/group coordinator/transaction net authorizer security config "
+        "metadata loops <boost/asio> <openssl>",
     "server/telemetry": "metrics config metadata",
     "server/metrics":
-        "transactions coordinator fetch replication partitions net counters quota authorizer "
-        "security metadata <boost/asio>",
-    "server/transactions":
-        "transactions/state coordinator/common coordinator/records coordinator/protocol "
-        "replication partitions cluster/member cluster/controller config metadata loops "
-        "<boost/asio>",
-    "server/transactions/state": "coordinator/records",
-    "server/coordinator":
-        "coordinator/common coordinator/consumer coordinator/classic coordinator/records "
-        "coordinator/offsets coordinator/protocol replication partitions config metadata loops "
-        "<boost/asio>",
-    "server/coordinator/common": "coordinator/records metadata <boost/asio>",
-    "server/coordinator/consumer":
-        "coordinator/classic coordinator/records coordinator/protocol coordinator/assignor",
-    "server/coordinator/classic": "coordinator/records coordinator/offsets coordinator/protocol",
-    "server/coordinator/records": "coordinator/offsets coordinator/protocol coordinator/assignor",
-    "server/coordinator/offsets": "",
-    "server/coordinator/protocol": "coordinator/assignor",
-    "server/coordinator/assignor": "",
+        "coordinator/group coordinator/transaction fetch replication partitions net counters "
+        "quota authorizer security metadata <boost/asio>",
+    "server/coordinator/group":
+        "coordinator/group/consumer coordinator/group/classic coordinator/group/records "
+        "coordinator/group/offsets coordinator/group/protocol coordinator/runtime replication "
+        "partitions config metadata loops <boost/asio>",
+    "server/coordinator/group/consumer":
+        "coordinator/group/classic coordinator/group/records coordinator/group/protocol "
+        "coordinator/group/assignor coordinator/runtime",
+    "server/coordinator/group/classic":
+        "coordinator/group/records coordinator/group/offsets coordinator/group/protocol "
+        "coordinator/runtime",
+    "server/coordinator/group/records":
+        "coordinator/group/offsets coordinator/group/protocol coordinator/group/assignor "
+        "coordinator/runtime",
+    "server/coordinator/group/offsets": "",
+    "server/coordinator/group/protocol": "coordinator/group/assignor",
+    "server/coordinator/group/assignor": "",
+    "server/coordinator/transaction":
+        "coordinator/transaction/state coordinator/runtime replication partitions cluster/member "
+        "cluster/controller config metadata loops <boost/asio>",
+    "server/coordinator/transaction/state": "coordinator/runtime",
+    "server/coordinator/runtime": "metadata <boost/asio>",
     "server/fetch": "replication partitions counters dispatch <boost/asio>",
     "server/replication": "partitions peers quota config metadata",
     "server/partitions": "counters authorizer config metadata loops <boost/asio>",

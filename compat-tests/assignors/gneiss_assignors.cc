@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "protocol/base/big_endian.h"
-#include "server/coordinator/assignor/assignor.h"
+#include "server/coordinator/group/assignor/assignor.h"
 
 namespace {
 

@@ -19,7 +19,8 @@
 #include "server/cluster/controller/local_controller.h"
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/config/broker_config.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/fetch/fetch_session_cache.h"
 #include "server/http/http_security.h"
@@ -41,7 +42,6 @@
 #include "server/security/static_settings.h"
 #include "server/security/token_logins.h"
 #include "server/telemetry/client_telemetry.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

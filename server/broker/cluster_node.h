@@ -19,10 +19,10 @@
 #include "server/cluster/member/store_watch.h"
 #include "server/cluster/member/unclean_recovery.h"
 #include "server/config/broker_config.h"
+#include "server/coordinator/transaction/transaction_calls.h"
 #include "server/loops/standstill.h"
 #include "server/partitions/partition_table.h"
 #include "server/replication/replication.h"
-#include "server/transactions/transaction_calls.h"
 
 namespace gneiss::server {
 

@@ -7,11 +7,11 @@
 #include <glog/logging.h>
 
 #include "server/cluster/controller/internal_topics.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/transactional_answer.h"
 #include "server/handlers/unauthorized.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "server/base/error_mapping.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/group_version.h"
 #include "server/handlers/unauthorized.h"

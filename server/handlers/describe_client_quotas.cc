@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "server/cluster/controller/client_quotas_plan.h"
-#include "server/coordinator/protocol/java_string.h"
+#include "server/coordinator/runtime/java_string.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"

@@ -16,7 +16,7 @@
 #include "server/base/text.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/effective_config.h"
-#include "server/coordinator/protocol/java_string.h"
+#include "server/coordinator/runtime/java_string.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/config_access.h"
 #include "server/handlers/loop_share.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "server/base/error_mapping.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/unauthorized.h"

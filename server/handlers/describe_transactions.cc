@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

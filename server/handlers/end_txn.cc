@@ -3,10 +3,10 @@
 
 #include <utility>
 
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/transactional_answer.h"
 #include "server/handlers/unauthorized.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

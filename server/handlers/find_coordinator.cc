@@ -12,12 +12,12 @@
 
 #include "server/base/error_mapping.h"
 #include "server/cluster/controller/internal_topics.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/known_brokers.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_source.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

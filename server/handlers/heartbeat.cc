@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/base/error_mapping.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
 #include "server/loops/await_callback.h"

@@ -9,10 +9,10 @@
 #include <glog/logging.h>
 
 #include "server/cluster/controller/producer_id_allocator.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/transactional_answer.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

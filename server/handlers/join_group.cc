@@ -7,7 +7,7 @@
 
 #include "protocol/base/uuid.h"
 #include "server/base/error_mapping.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
 #include "server/loops/await_callback.h"

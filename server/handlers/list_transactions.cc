@@ -7,11 +7,11 @@
 #include <string>
 #include <utility>
 
-#include "server/coordinator/protocol/topic_pattern.h"
+#include "server/coordinator/group/protocol/topic_pattern.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/access_of.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/loop_share.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

@@ -11,7 +11,7 @@
 
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
 #include "server/loops/await_callback.h"

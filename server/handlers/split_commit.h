@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "protocol/error_codes.h"
-#include "server/coordinator/protocol/group_api.h"
+#include "server/coordinator/group/protocol/group_api.h"
 #include "server/dispatch/access_of.h"
 #include "server/metadata/metadata_image.h"
 

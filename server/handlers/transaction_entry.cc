@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "server/config/effective_config.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/metadata/metadata_source.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 namespace {

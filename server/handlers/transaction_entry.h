@@ -10,9 +10,9 @@
 #include "engine/api/partition_log.h"
 #include "protocol/records/record_batch.h"
 #include "server/base/error_mapping.h"
+#include "server/coordinator/transaction/transaction_admission.h"
 #include "server/dispatch/request_context.h"
 #include "server/partitions/partition_table.h"
-#include "server/transactions/transaction_admission.h"
 
 namespace gneiss::server {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records of transactions from Produce to a read_committed Fetch, by both client protocols. The
-// coordinator's own rules are tested in server/transactions/.
+// coordinator's own rules are tested in server/coordinator/transaction/.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
 #include "server/dispatch/broker.h"
 #include "server/handlers/split_commit.h"
 #include "server/handlers/transaction_entry.h"

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "engine/api/engine.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/net/connection_counts.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 namespace {

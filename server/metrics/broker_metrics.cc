@@ -8,7 +8,8 @@
 #include "engine/api/engine.h"
 #include "engine/api/partition_places.h"
 #include "server/base/limits.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/fetch/fetch_room.h"
 #include "server/fetch/fetch_session_cache.h"
 #include "server/metrics/group_lag.h"
@@ -22,7 +23,6 @@
 #include "server/net/memory_budget.h"
 #include "server/partitions/partition_table.h"
 #include "server/quota/client_quotas.h"
-#include "server/transactions/transaction_coordinator.h"
 
 namespace gneiss::server {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "protocol/records/record_batch.h"
-#include "server/coordinator/group_coordinator.h"
+#include "server/coordinator/group/group_coordinator.h"
 #include "server/partitions/partition_table.h"
 
 namespace gneiss::server {

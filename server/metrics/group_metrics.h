@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "server/coordinator/coordinator_metrics.h"
+#include "server/coordinator/group/coordinator_metrics.h"
 #include "server/metrics/group_lag.h"
 #include "server/metrics/metric_families.h"
 

@@ -6,9 +6,9 @@
 
 #include "engine/api/engine_stats.h"
 #include "protocol/base/ids.h"
+#include "server/coordinator/transaction/open_transactions.h"
+#include "server/coordinator/transaction/transaction_shard.h"
 #include "server/metrics/metric_families.h"
-#include "server/transactions/open_transactions.h"
-#include "server/transactions/transaction_shard.h"
 
 namespace gneiss::server {
 

@@ -15,7 +15,7 @@ gneiss_library(gneiss_kafka_tools
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc tls.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
     # Compiled once more, since the broker's library would bring the store along.
-    ../base/text.cc ../config/properties_file.cc ../coordinator/protocol/topic_pattern.cc
+    ../base/text.cc ../config/properties_file.cc ../coordinator/group/protocol/topic_pattern.cc
     ../base/security_protocol.cc ../config/config_providers.cc ../security/jaas_config.cc
     ../net/blocking_client.cc ../net/secure_client.cc
     ../security/first_users.cc ../security/hashes.cc ../security/java_key_store.cc

@@ -8,7 +8,7 @@
 #include <set>
 #include <span>
 
-#include "server/coordinator/protocol/topic_pattern.h"
+#include "server/coordinator/group/protocol/topic_pattern.h"
 #include "server/tools/group_calls.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"

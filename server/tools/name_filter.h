@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "server/coordinator/protocol/topic_pattern.h"
+#include "server/coordinator/group/protocol/topic_pattern.h"
 
 namespace gneiss::tools {
 

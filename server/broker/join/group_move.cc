@@ -18,8 +18,8 @@
 #include "server/broker/join/own_retention.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/log_replay.h"
-#include "server/coordinator/common/coordinator_log.h"
-#include "server/coordinator/records/group_replay.h"
+#include "server/coordinator/group/records/group_replay.h"
+#include "server/coordinator/runtime/coordinator_log.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {

@@ -11,7 +11,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "server/cluster/member/peer_calls.h"
-#include "server/coordinator/offsets/offset_store.h"
+#include "server/coordinator/group/offsets/offset_store.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 

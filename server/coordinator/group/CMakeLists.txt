@@ -1,0 +1,63 @@
+# The group coordinator. Its cores are pure and link neither the engine nor Asio.
+gneiss_library(gneiss_groups
+  SOURCES
+    group_backlog.cc
+    assignor/assignor.cc assignor/load_balancer.cc assignor/partition_owners.cc
+    assignor/range_assignor.cc assignor/subscriptions.cc assignor/uniform_assignor.cc
+    classic/group_join.cc classic/group_membership.cc classic/group_rebalance.cc
+    classic/classic_group.cc classic/group_timers.cc
+    consumer/consumer_group_classic.cc consumer/consumer_group_members.cc
+    consumer/consumer_group_regex.cc consumer/consumer_group.cc
+    consumer/consumer_group_target.cc consumer/consumer_group_writes.cc
+    consumer/group_subscriptions.cc consumer/member_reconciliation.cc consumer/regex_resolution.cc
+    offsets/offset_store.cc
+    protocol/consumer_protocol.cc ../runtime/java_string.cc protocol/topic_pattern.cc
+    records/consumer_group_records.cc records/group_records.cc records/group_replay.cc
+  DEPS gneiss_messages gneiss_frame gneiss_records gneiss_base)
+target_link_libraries(gneiss_groups PRIVATE ${GNEISS_RE2})
+target_link_libraries(gneiss_server PUBLIC gneiss_groups)
+
+# The shells: storage, timers, metadata.
+target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/../runtime/coordinator_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/../runtime/loop_alarm.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_coordinator.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_journal.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_consumer.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_migration.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_offsets.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_writes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_writer.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/image_topics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/rebalance_log.cc)
+
+gneiss_test(classic_group_test
+  SOURCES
+    group_backlog_test.cc classic/group_join_test.cc classic/group_membership_test.cc
+    classic/group_rebalance_test.cc classic/group_simulation_test.cc classic/classic_group_test.cc
+    classic/group_timers_test.cc classic/static_member_test.cc offsets/offset_store_test.cc
+    ../runtime/java_string_test.cc protocol/topic_pattern_test.cc
+    records/consumer_group_records_test.cc records/group_records_test.cc
+  DEPS gneiss_groups)
+
+gneiss_test(consumer_group_test
+  SOURCES
+    consumer/consumer_group_classic_test.cc consumer/consumer_group_simulation_test.cc
+    consumer/consumer_group_test.cc consumer/group_subscriptions_test.cc
+    consumer/mixed_group_simulation_test.cc testing/consumer_group_watch.cc
+    testing/simulated_consumer.cc
+  DEPS gneiss_groups)
+
+gneiss_test(assignor_test SOURCES assignor/assignor_test.cc DEPS gneiss_groups)
+
+gneiss_test(group_shard_test
+  SOURCES group_shard_consumer_test.cc group_shard_simulation_test.cc group_shard_test.cc
+          group_shard_transactions_test.cc group_shard_writes_test.cc
+          ../runtime/coordinator_log_test.cc ../runtime/loop_alarm_test.cc
+  DEPS gneiss_server)
+
+gneiss_test(group_coordinator_test
+  SOURCES group_coordinator_test.cc
+  DEPS gneiss_server_testing)

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/coordinator/group/records/group_replay.h"
+
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "protocol/records/record_iterator.h"
+
+namespace gneiss::server {
+namespace {
+
+// Folds the records of one group, in the order of the log. What a compacted log still tells of a
+// member that is gone is left aside when the group is restored.
+class ConsumerGroupFold {
+ public:
+  explicit ConsumerGroupFold(std::optional<ConsumerGroupSnapshot>& group) : group_(group) {}
+
+  void operator()(StoredConsumerEpoch record) {
+    if (record.value) {
+      Group().epoch = *record.value;
+    } else {
+      group_.reset();
+    }
+  }
+  void operator()(const StoredConsumerPartitionMetadata&) {}
+  void operator()(StoredConsumerTargetEpoch record) {
+    if (record.value) {
+      Group().target_epoch = *record.value;
+    } else if (group_) {
+      group_->target_epoch = ConsumerGroupSnapshot().target_epoch;
+    }
+  }
+  void operator()(StoredConsumerMember record) {
+    Set(&ConsumerGroupSnapshot::members, record.member, std::move(record.value));
+  }
+  void operator()(StoredConsumerMemberTarget record) {
+    Set(&ConsumerGroupSnapshot::targets, record.member, std::move(record.value));
+  }
+  void operator()(StoredConsumerMemberAssignment record) {
+    Set(&ConsumerGroupSnapshot::assignments, record.member, std::move(record.value));
+  }
+  void operator()(StoredConsumerRegex record) {
+    Set(&ConsumerGroupSnapshot::regexes, record.regex, std::move(record.value));
+  }
+
+ private:
+  ConsumerGroupSnapshot& Group() { return group_ ? *group_ : group_.emplace(); }
+
+  template <class Value>
+  void Set(std::map<std::string, Value> ConsumerGroupSnapshot::* facts, const std::string& name,
+           std::optional<Value> value) {
+    if (value) {
+      (Group().*facts).insert_or_assign(name, std::move(*value));
+    } else if (group_) {
+      ((*group_).*facts).erase(name);
+    }
+  }
+
+  std::optional<ConsumerGroupSnapshot>& group_;
+};
+
+}  // namespace
+
+Status GroupReplay::Add(const records::RecordBatchView& batch) {
+  if (batch.header().is_control()) {
+    GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
+    if (marker) EndTransaction(batch.header().producer_id, *marker);
+    return {};
+  }
+  GNEISS_ASSIGN_OR_RETURN(records::RecordIterator iterator, records::RecordIterator::Open(batch));
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const std::optional<records::RecordView> record, iterator.Next());
+    if (!record) return {};
+    if (!record->key) continue;
+    std::optional<std::span<const std::byte>> value;
+    if (record->value) value = AsBytes(*record->value);
+    Result<StoredRecord> parsed = ParseRecord(AsBytes(*record->key), value);
+    if (!parsed.has_value()) {
+      LOG(WARNING) << "group record is left out offset=" << record->offset
+                   << " error=" << parsed.error().detail;
+      continue;
+    }
+    const Position position{.batch = batch.header(), .offset = record->offset};
+    std::visit([&](auto& stored) { Apply(std::move(stored), position); }, *parsed);
+  }
+}
+
+ReplayedGroups GroupReplay::Take() {
+  std::erase_if(groups_, [](const auto& entry) {
+    const ReplayedGroup& group = entry.second;
+    return !group.snapshot && !group.consumer && group.offsets.empty();
+  });
+  return std::exchange(groups_, {});
+}
+
+// A group is of the kind that was written last: tombstones of the other one may have been refused.
+void GroupReplay::Apply(StoredGroup record, const Position&) {
+  ReplayedGroup& group = groups_[record.group];
+  if (record.snapshot) group.consumer.reset();
+  group.snapshot = std::move(record.snapshot);
+}
+
+void GroupReplay::Apply(StoredConsumerRecord record, const Position&) {
+  const auto* const epoch = std::get_if<StoredConsumerEpoch>(&record);
+  if (epoch != nullptr && epoch->value) groups_[epoch->group].snapshot.reset();
+  std::visit(
+      [this](auto& stored) {
+        ConsumerGroupFold fold(groups_[stored.group].consumer);
+        fold(std::move(stored));
+      },
+      record);
+}
+
+void GroupReplay::Apply(StoredOffset record, const Position& position) {
+  OffsetStore& offsets = groups_[record.group].offsets;
+  if (!record.offset) {
+    offsets.Erase(record.tp);
+  } else if (position.batch.is_transactional()) {
+    const ProducerId producer = position.batch.producer_id;
+    offsets.SetPending(record.tp, producer, std::move(*record.offset), position.offset);
+    transactions_[producer].insert(std::move(record.group));
+  } else {
+    offsets.Set(record.tp, std::move(*record.offset), position.offset);
+  }
+}
+
+void GroupReplay::EndTransaction(ProducerId producer, const records::TransactionMarker& marker) {
+  const auto groups = transactions_.extract(producer);
+  if (groups.empty()) return;
+  for (const std::string& group : groups.mapped()) {
+    OffsetStore& offsets = groups_[group].offsets;
+    if (marker.type == records::ControlType::kCommit) {
+      offsets.CommitTransaction(producer);
+    } else {
+      offsets.AbortTransaction(producer);
+    }
+  }
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// How a shard writes: transitions to its log, and ends of transactions to all their partitions.
+
+#include <iterator>
+
+#include <glog/logging.h>
+
+#include "server/coordinator/runtime/coordinator_log.h"
+#include "server/coordinator/transaction/state/transaction_records.h"
+#include "server/coordinator/transaction/transaction_shard.h"
+
+namespace gneiss::server {
+namespace {
+
+// When a partition could not be told: as long as a disk is full, or its leader is away.
+constexpr std::chrono::milliseconds kMarkerRetryInterval{100};
+// So long the other partitions wait for it, so that readers find the transaction in all or in none.
+// A partition may be without a leader for days, and nobody could read the others' records.
+constexpr std::chrono::milliseconds kTogetherMax{1000};
+
+}  // namespace
+
+// --- transitions ---
+
+void TransactionShard::Store(const std::vector<std::string>& transactional_ids, Written done,
+                             Deliveries& out) {
+  const std::int16_t version = parts_.cluster_version();
+  std::vector<CoordinatorRecord> records;
+  Status encoded;
+  for (const std::string& id : transactional_ids) {
+    Result<CoordinatorRecord> record =
+        TransactionRecord(id, *entries_.find(id)->second.transaction.pending(), version);
+    if (record.has_value()) {
+      records.push_back(std::move(*record));
+    } else {
+      encoded = std::unexpected(std::move(record.error()));
+    }
+  }
+  out.push_back([self = shared_from_this(), transactional_ids, records = std::move(records),
+                 encoded = std::move(encoded), done = std::move(done)]() mutable {
+    if (!encoded.has_value()) return self->EndStore(transactional_ids, encoded, std::move(done));
+    self->Append(records,
+                 [self, transactional_ids, done = std::move(done)](const Status& status) mutable {
+                   self->EndStore(transactional_ids, status, std::move(done));
+                 });
+  });
+}
+
+void TransactionShard::Append(const std::vector<CoordinatorRecord>& records,
+                              std::move_only_function<void(Status)> done) {
+  const PartitionPtr partition = parts_.partition();
+  if (partition == nullptr) return done(Fail(Errc::kNotFound, "the partition is not served here"));
+  if (LacksReplicas(partition->replicas)) {
+    return done(Fail(Errc::kResourceExhausted, "too few replicas are in sync"));
+  }
+  Result<records::ValidatedBatch> batch =
+      MakeCoordinatorBatch(records, *partition->config, parts_.clock.WallMs());
+  if (!batch.has_value()) return done(std::unexpected(std::move(batch.error())));
+  partition->log->Append(
+      std::move(*batch), CoordinatorTerms(partition->leader_epoch),
+      [done = std::move(done)](Result<engine::AppendResult> result) mutable {
+        done(result.has_value() ? Status() : std::unexpected(std::move(result.error())));
+      });
+}
+
+void TransactionShard::EndStore(const std::vector<std::string>& transactional_ids,
+                                const Status& status, Written done) {
+  Deliveries deliveries;
+  {
+    const MutexLock lock(mutex_);
+    ErrorCode error = CheckServing();
+    const bool is_serving = error == ErrorCode::kNone;
+    if (is_serving && !status.has_value()) {
+      error = CoordinatorWriteError(status.error().code);
+      LOG_EVERY_T(WARNING, 10) << "transaction could not be stored id=" << transactional_ids.front()
+                               << " error=" << status.error().detail;
+    }
+    // The caller first: what comes next may take it another step on.
+    deliveries.push_back([done = std::move(done), error]() mutable { done(error); });
+    for (const std::string& id : transactional_ids) {
+      if (!is_serving) break;
+      const auto entry = entries_.find(id);
+      Transaction& transaction = entry->second.transaction;
+      if (error == ErrorCode::kNone) {
+        transaction.Written();
+      } else {
+        transaction.NotWritten();
+      }
+      Settle(entry, deliveries);
+    }
+  }
+  Deliver(std::move(deliveries));
+}
+
+void TransactionShard::Settle(Entries::iterator entry, Deliveries& out) {
+  const Transaction& transaction = entry->second.transaction;
+  if (transaction.is_prepared()) return WriteMarkers(entry, out);
+  if (unsettled_.erase(entry->first) > 0) TellSettled(out);
+  std::deque<Call> waiting = std::exchange(entry->second.waiting, {});
+  const bool is_dead = transaction.state().phase == TransactionPhase::kDead;
+  if (is_dead) ++counters_.ids_expired;
+  if (is_dead || transaction.is_new()) {
+    if (entry->second.wake) deadlines_.erase({*entry->second.wake, entry->first});
+    entries_.erase(entry);
+  }
+  for (Call& call : waiting) MakeLocked(std::move(call), out);
+}
+
+// --- ends ---
+
+struct TransactionShard::Ending {
+  std::string transactional_id;
+  TransactionMarker marker;
+  std::vector<TopicPartition> partitions;
+  Result<CoordinatorRecord> completion{};
+};
+
+TransactionShard::Ending TransactionShard::EndingOf(Entries::const_iterator entry) {
+  const TransactionSnapshot& decided = entry->second.transaction.state();
+  return {.transactional_id = entry->first,
+          .marker = {.producer_id = decided.producer.id,
+                     .producer_epoch = decided.producer.epoch,
+                     .committed = decided.phase == TransactionPhase::kPrepareCommit,
+                     .transaction_version = decided.client_version},
+          .partitions = {decided.partitions.begin(), decided.partitions.end()}};
+}
+
+void TransactionShard::WriteMarkers(Entries::iterator entry, Deliveries& out) {
+  Transaction& transaction = entry->second.transaction;
+  transaction.BeginCompletion(parts_.clock.WallMs());
+  Ending ending = EndingOf(entry);
+  ending.completion =
+      TransactionRecord(entry->first, *transaction.pending(), parts_.cluster_version());
+  out.push_back([self = shared_from_this(), ending = std::move(ending)]() mutable {
+    self->SendEnding(std::move(ending));
+  });
+}
+
+void TransactionShard::SendEnding(Ending ending) {
+  const PartitionPtr partition = parts_.partition();
+  Result<records::ValidatedBatch> batch = Fail(Errc::kNotFound, "the partition is not served here");
+  if (partition != nullptr && ending.completion.has_value()) {
+    batch = MakeCoordinatorBatch({std::move(*ending.completion)}, *partition->config,
+                                 parts_.clock.WallMs());
+  }
+  if (!batch.has_value()) {
+    return EndMarkers(ending.transactional_id, {}, {CoordinatorWriteError(batch.error().code)});
+  }
+  ending.marker.coordinator_epoch = partition->leader_epoch.value();
+  parts_.write_markers(ending.marker, ending.partitions,
+                       CoordinatorAppend{partition, std::move(*batch)},
+                       [self = shared_from_this(), id = std::move(ending.transactional_id),
+                        told = ending.partitions](const std::vector<ErrorCode>& codes) {
+                         self->EndMarkers(id, told, codes);
+                       });
+}
+
+void TransactionShard::EndMarkers(const std::string& transactional_id,
+                                  const std::vector<TopicPartition>& told,
+                                  const std::vector<ErrorCode>& codes) {
+  const std::vector<TopicPartition> done = Done(told, codes);
+  Deliveries deliveries;
+  {
+    const MutexLock lock(mutex_);
+    if (mode_ != Mode::kServing) return;
+    const auto entry = entries_.find(transactional_id);
+    Transaction& transaction = entry->second.transaction;
+    if (codes.back() == ErrorCode::kNone) {
+      transaction.Written();
+      const bool committed = transaction.state().phase == TransactionPhase::kCompleteCommit;
+      ++(committed ? counters_.committed : counters_.aborted);
+      entry->second.apart_from.reset();
+      Settle(entry, deliveries);
+    } else {
+      transaction.NotWritten();
+      transaction.ForgetPartitions(done);
+      counters_.marker_retries += told.size() - done.size();
+      std::optional<TimePoint>& apart_from = entry->second.apart_from;
+      if (!apart_from) apart_from = parts_.clock.Now() + kTogetherMax;
+      if (!done.empty()) {
+        WriteMarkers(entry, deliveries);
+      } else {
+        LOG_EVERY_T(WARNING, 10) << "end of a transaction could not be written id="
+                                 << transactional_id << " error=" << ToString(codes.front());
+        entry->second.markers_again = parts_.clock.Now() + kMarkerRetryInterval;
+        SetWake(entry, *entry->second.markers_again);
+      }
+    }
+  }
+  Deliver(std::move(deliveries));
+}
+
+void TransactionShard::WriteApart(Entries::iterator entry, Deliveries& out) {
+  out.push_back([self = shared_from_this(), ending = EndingOf(entry)]() mutable {
+    self->SendApart(std::move(ending));
+  });
+}
+
+void TransactionShard::SendApart(Ending ending) {
+  const PartitionPtr partition = parts_.partition();
+  if (partition == nullptr) return EndApart(ending.transactional_id, {}, {});
+  ending.marker.coordinator_epoch = partition->leader_epoch.value();
+  parts_.write_markers(ending.marker, ending.partitions, std::nullopt,
+                       [self = shared_from_this(), id = std::move(ending.transactional_id),
+                        told = ending.partitions](const std::vector<ErrorCode>& codes) {
+                         self->EndApart(id, told, codes);
+                       });
+}
+
+void TransactionShard::EndApart(const std::string& transactional_id,
+                                const std::vector<TopicPartition>& told,
+                                const std::vector<ErrorCode>& codes) {
+  const std::vector<TopicPartition> done = Done(told, codes);
+  Deliveries deliveries;
+  {
+    const MutexLock lock(mutex_);
+    if (mode_ != Mode::kServing) return;
+    const auto entry = entries_.find(transactional_id);
+    entry->second.transaction.ForgetPartitions(done);
+    WriteMarkers(entry, deliveries);
+  }
+  Deliver(std::move(deliveries));
+}
+
+// Those that have their marker, or will never need one: the partition is gone, or another
+// coordinator has ended the transaction there.
+std::vector<TopicPartition> TransactionShard::Done(const std::vector<TopicPartition>& told,
+                                                   const std::vector<ErrorCode>& codes) const {
+  std::vector<TopicPartition> done;
+  for (std::size_t i = 0; i < told.size(); ++i) {
+    const bool is_gone = codes[i] == ErrorCode::kUnknownTopicOrPartition && !parts_.exists(told[i]);
+    if (codes[i] == ErrorCode::kNone || codes[i] == ErrorCode::kInvalidProducerEpoch ||
+        codes[i] == ErrorCode::kTransactionCoordinatorFenced || is_gone) {
+      done.push_back(told[i]);
+    }
+  }
+  return done;
+}
+
+}  // namespace gneiss::server
