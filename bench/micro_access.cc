@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/authorizer/access_rules.h"
+#include "server/security/authorizer/access_rules.h"
 
 namespace gneiss::server {
 namespace {

@@ -79,9 +79,9 @@ set(server_headers
   <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/post.hpp>
   <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
   <engine/api/engine.h> <protocol/frame.h> <protocol/messages/fetch.h>
-  <protocol/messages/metadata.h> <server/config/broker_config.h> <server/dispatch/request_context.h>
+  <protocol/messages/metadata.h> <server/config/broker_config.h> <server/net/dispatch/request_context.h>
   <server/metadata/metadata_records.h> <server/cluster/controller/controller.h>
-  <server/partitions/partition_table.h>)
+  <server/replica/partitions/partition_table.h>)
 set(kinds libraries)
 if(GNEISS_TESTS)
   list(APPEND kinds tests)

@@ -19,34 +19,34 @@ Rows = dict[str, set[str]]
 # fmt: off
 FOLDERS = {
     "server/tools":
-        "commands coordinator/group/protocol net security config metadata <boost/json> "
+        "commands coordinator/group/protocol net/client security config metadata <boost/json> "
         "<librdkafka> <openssl>",
-    "server": "commands broker dispatch config",
+    "server": "commands broker net/dispatch config",
     "server/commands":
-        "broker http cluster/member net security config metadata engine/format engine/repair "
-        "engine/snapshot engine/stores <gflags>",
+        "broker admin cluster/member net/client net/http security config metadata engine/format "
+        "engine/repair engine/snapshot engine/stores <gflags>",
     "server/broker":
-        "broker/join http telemetry metrics coordinator/group coordinator/transaction fetch "
-        "replication partitions cluster/member cluster/controller peers net dispatch quota "
-        "security config metadata loops engine/snapshot engine/stores <boost/asio>",
+        "broker/join admin admin/telemetry admin/metrics coordinator/group "
+        "coordinator/transaction replica/fetch replica/replication replica/partitions "
+        "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
+        "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
     "server/broker/join":
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
-        "cluster/controller peers config metadata engine/rebind",
+        "cluster/controller net/client config metadata engine/rebind",
     "server/handlers":
-        "telemetry coordinator/group coordinator/group/protocol coordinator/transaction "
-        "coordinator/runtime fetch replication partitions cluster/controller dispatch security "
-        "config metadata loops <boost/asio>",
-    "server/http":
-        "metrics coordinator/group coordinator/transaction net authorizer security config "
-        "metadata loops <boost/asio> <openssl>",
-    "server/telemetry": "metrics config metadata",
-    "server/metrics":
-        "coordinator/group coordinator/transaction fetch replication partitions net counters "
-        "quota authorizer security metadata <boost/asio>",
+        "admin/telemetry coordinator/group coordinator/group/protocol coordinator/transaction "
+        "coordinator/runtime replica/fetch replica/replication replica/partitions "
+        "cluster/controller net/dispatch security config metadata base/loops <boost/asio>",
+    "server/admin": "admin/metrics coordinator/group coordinator/transaction net/http net",
+    "server/admin/telemetry": "admin/metrics config metadata",
+    "server/admin/metrics":
+        "coordinator/group coordinator/transaction replica/fetch replica/replication "
+        "replica/partitions net net/counters quota security security/authorizer metadata "
+        "<boost/asio>",
     "server/coordinator/group":
         "coordinator/group/consumer coordinator/group/classic coordinator/group/records "
-        "coordinator/group/offsets coordinator/group/protocol coordinator/runtime replication "
-        "partitions config metadata loops <boost/asio>",
+        "coordinator/group/offsets coordinator/group/protocol coordinator/runtime "
+        "replica/replication replica/partitions config metadata base/loops <boost/asio>",
     "server/coordinator/group/consumer":
         "coordinator/group/classic coordinator/group/records coordinator/group/protocol "
         "coordinator/group/assignor coordinator/runtime",
@@ -60,25 +60,30 @@ FOLDERS = {
     "server/coordinator/group/protocol": "coordinator/group/assignor",
     "server/coordinator/group/assignor": "",
     "server/coordinator/transaction":
-        "coordinator/transaction/state coordinator/runtime replication partitions cluster/member "
-        "cluster/controller config metadata loops <boost/asio>",
+        "coordinator/transaction/state coordinator/runtime replica/replication replica/partitions "
+        "cluster/member cluster/controller config metadata base/loops <boost/asio>",
     "server/coordinator/transaction/state": "coordinator/runtime",
     "server/coordinator/runtime": "metadata <boost/asio>",
-    "server/fetch": "replication partitions counters dispatch <boost/asio>",
-    "server/replication": "partitions peers quota config metadata",
-    "server/partitions": "counters authorizer config metadata loops <boost/asio>",
-    "server/cluster/member": "cluster/controller peers config metadata loops <boost/asio>",
-    "server/cluster/controller": "quota security config metadata loops <boost/asio>",
-    "server/peers": "net security config metadata",
-    "server/net": "counters dispatch quota security config loops <boost/asio> <openssl>",
-    "server/counters": "dispatch",
-    "server/dispatch": "quota authorizer config metadata <boost/asio>",
+    "server/replica/fetch":
+        "replica/replication replica/partitions net/counters net/dispatch <boost/asio>",
+    "server/replica/replication": "replica/partitions net/client quota config metadata",
+    "server/replica/partitions":
+        "net/counters security/authorizer config metadata base/loops <boost/asio>",
+    "server/cluster/member":
+        "cluster/controller net/client config metadata base/loops <boost/asio>",
+    "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
+    "server/net/client": "security config metadata <openssl>",
+    "server/net/http":
+        "net security security/authorizer config metadata base/loops <boost/asio> <openssl>",
+    "server/net": "net/counters net/dispatch quota security config base/loops <boost/asio>",
+    "server/net/counters": "net/dispatch",
+    "server/net/dispatch": "quota security/authorizer config metadata <boost/asio>",
     "server/quota": "metadata",
-    "server/authorizer": "config metadata <boost/asio>",
     "server/security": "config metadata <boost/json> <openssl>",
+    "server/security/authorizer": "config metadata <boost/asio>",
     "server/config": "metadata",
     "server/metadata": "",
-    "server/loops": "<boost/asio>",
+    "server/base/loops": "<boost/asio>",
     "server/base": "<boost/asio>",
 
     "engine": "move snapshot clone cleaner housekeeping log stores store metadata files format "

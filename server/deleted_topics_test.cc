@@ -14,11 +14,11 @@
 
 #include "engine/testing/batches.h"
 #include "protocol/messages/delete_topics.h"
-#include "server/dispatch/broker.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_records.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/topic_calls.h"
 

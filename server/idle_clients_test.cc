@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/temp_dir.h"
-#include "server/http/control_client.h"
+#include "server/net/http/control_client.h"
 #include "server/testing/process_calls.h"
 #include "server/testing/topic_calls.h"
 

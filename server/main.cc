@@ -37,7 +37,7 @@
 #include "server/commands/throw_away_copy.h"
 #include "server/commands/tool_command.h"
 #include "server/config/broker_config_parser.h"
-#include "server/dispatch/api_table_text.h"
+#include "server/net/dispatch/api_table_text.h"
 
 namespace gneiss::server {
 namespace {

@@ -15,7 +15,7 @@
 #include "engine/testing/temp_dir.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/incremental_alter_configs.h"
-#include "server/http/control_client.h"
+#include "server/net/http/control_client.h"
 #include "server/testing/gneiss_process.h"
 #include "server/testing/group_calls.h"
 #include "server/testing/raw_client.h"

@@ -10,6 +10,9 @@
 
 #include "engine/api/partition_places.h"
 #include "engine/stores/descriptors.h"
+#include "server/admin/metrics/cluster_metrics.h"
+#include "server/admin/metrics/process_metrics.h"
+#include "server/admin/metrics/security_metrics.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
 #include "server/broker/cluster_readiness.h"
@@ -29,11 +32,8 @@
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
 #include "server/config/security_keys.h"
-#include "server/dispatch/api_table.h"
-#include "server/metrics/cluster_metrics.h"
-#include "server/metrics/process_metrics.h"
-#include "server/metrics/security_metrics.h"
-#include "server/replication/replica_set.h"
+#include "server/net/dispatch/api_table.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 namespace {

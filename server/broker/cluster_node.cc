@@ -14,7 +14,7 @@
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/stray_partitions.h"
-#include "server/peers/peer_security.h"
+#include "server/net/client/peer_security.h"
 
 namespace gneiss::server {
 namespace {

@@ -12,6 +12,7 @@
 #include "engine/api/engine.h"
 #include "engine/api/metadata_log.h"
 #include "protocol/base/result.h"
+#include "server/base/loops/standstill.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/cluster/member/directory_reports.h"
 #include "server/cluster/member/forwarding_controller.h"
@@ -20,9 +21,8 @@
 #include "server/cluster/member/unclean_recovery.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/transaction/transaction_calls.h"
-#include "server/loops/standstill.h"
-#include "server/partitions/partition_table.h"
-#include "server/replication/replication.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/replica/replication/replication.h"
 
 namespace gneiss::server {
 

@@ -5,7 +5,7 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/uuid.h"
-#include "server/http/readiness.h"
+#include "server/admin/readiness.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {

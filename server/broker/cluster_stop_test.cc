@@ -13,8 +13,8 @@
 #include "protocol/messages/allocate_producer_ids.h"
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/write_txn_markers.h"
-#include "server/dispatch/broker.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/fake_quorum.h"
 #include "server/testing/in_process_broker.h"
 

@@ -14,9 +14,9 @@
 
 #include "engine/snapshot/directory_copy.h"
 #include "server/config/log_dirs.h"
-#include "server/dispatch/broker.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 #include "server/security/first_users.h"
 
 namespace gneiss::server {

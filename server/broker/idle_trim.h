@@ -7,8 +7,8 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include "server/loops/live_tasks.h"
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/live_tasks.h"
+#include "server/base/loops/storage_pool.h"
 
 namespace gneiss::server {
 

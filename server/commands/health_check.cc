@@ -8,8 +8,8 @@
 #include "protocol/messages/metadata.h"
 #include "server/base/address_text.h"
 #include "server/broker/data_at_start.h"
-#include "server/http/control_client.h"
-#include "server/net/blocking_client.h"
+#include "server/net/client/blocking_client.h"
+#include "server/net/http/control_client.h"
 
 namespace gneiss::server {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "engine/snapshot/directory_copy.h"
+#include "server/admin/pages.h"
 #include "server/broker/data_at_start.h"
 #include "server/commands/stop_request.h"
-#include "server/http/control_client.h"
-#include "server/http/pages.h"
+#include "server/net/http/control_client.h"
 
 namespace gneiss::server {
 

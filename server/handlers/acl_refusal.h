@@ -5,9 +5,9 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/plan.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -8,13 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include "server/base/loops/completions.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/transactional_answer.h"
 #include "server/handlers/unauthorized.h"
-#include "server/loops/completions.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

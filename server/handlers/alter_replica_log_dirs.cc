@@ -13,13 +13,13 @@
 
 #include "engine/api/partition_places.h"
 #include "server/base/error_mapping.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/log_dirs.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
-#include "server/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_lookup.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_lookup.h"
 
 namespace gneiss::server {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/refused_answers.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

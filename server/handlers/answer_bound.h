@@ -4,8 +4,8 @@
 #include <cstddef>
 
 #include "server/base/limits.h"
-#include "server/dispatch/request_context.h"
 #include "server/handlers/loop_share.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

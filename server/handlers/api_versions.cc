@@ -4,14 +4,14 @@
 #include <algorithm>
 #include <string_view>
 
+#include "server/admin/telemetry/client_telemetry.h"
 #include "server/base/error_mapping.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/features.h"
-#include "server/dispatch/api_table.h"
-#include "server/dispatch/broker.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/api_table.h"
+#include "server/net/dispatch/broker.h"
 #include "server/security/sasl_session.h"
-#include "server/telemetry/client_telemetry.h"
 
 namespace gneiss::server {
 namespace {

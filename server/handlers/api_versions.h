@@ -12,8 +12,8 @@
 
 #include "protocol/messages/api_versions.h"
 #include "protocol/wire/writer.h"
-#include "server/dispatch/request_context.h"
-#include "server/dispatch/version_range.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/net/dispatch/version_range.h"
 
 namespace gneiss::server {
 

@@ -13,8 +13,8 @@
 #include "protocol/base/big_endian.h"
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/features.h"
-#include "server/dispatch/api_table.h"
-#include "server/dispatch/broker.h"
+#include "server/net/dispatch/api_table.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/in_process_broker.h"
 
 namespace gneiss::server::testing {

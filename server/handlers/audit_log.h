@@ -7,9 +7,9 @@
 #include <glog/logging.h>
 
 #include "server/base/text.h"
-#include "server/dispatch/request_context.h"
 #include "server/handlers/from_client.h"
 #include "server/metadata/acl_names.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

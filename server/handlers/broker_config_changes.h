@@ -9,12 +9,12 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include "server/base/loops/storage_pool.h"
 #include "server/cluster/controller/alter_configs_plan.h"
-#include "server/dispatch/broker.h"
-#include "server/dispatch/request_context.h"
 #include "server/handlers/audit_log.h"
-#include "server/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "protocol/base/uuid.h"
-#include "server/dispatch/request_context.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

@@ -12,8 +12,8 @@
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_client_quotas.h"
 #include "protocol/messages/metadata.h"
-#include "server/dispatch/broker.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/data_test.h"
 
 namespace gneiss::server {

@@ -10,8 +10,8 @@
 
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
-#include "server/dispatch/broker.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/data_test.h"
 #include "server/testing/topic_calls.h"
 

@@ -10,11 +10,11 @@
 #include <utility>
 
 #include "server/base/error_mapping.h"
+#include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/group_version.h"
 #include "server/handlers/unauthorized.h"
-#include "server/loops/await_callback.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

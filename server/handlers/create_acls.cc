@@ -7,11 +7,11 @@
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/refused_answers.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/acl_refusal.h"
 #include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

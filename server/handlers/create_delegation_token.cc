@@ -5,11 +5,11 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/controller.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/token_rights.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 #include "server/security/token_logins.h"
 
 namespace gneiss::server {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/dispatch/broker.h"
-#include "server/dispatch/charge.h"
 #include "server/handlers/change_bound.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/charge.h"
 
 namespace gneiss::server {
 namespace {

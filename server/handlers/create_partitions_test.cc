@@ -10,8 +10,8 @@
 #include <gtest/gtest.h>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 #include "server/testing/topic_calls.h"

@@ -14,12 +14,12 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "server/base/error_mapping.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
-#include "server/loops/completions.h"
+#include "server/base/loops/completions.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_lookup.h"
-#include "server/replication/replica_set.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_lookup.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 

@@ -3,10 +3,10 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/acls_plan.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/acl_refusal.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

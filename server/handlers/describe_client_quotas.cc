@@ -10,10 +10,10 @@
 
 #include "server/cluster/controller/client_quotas_plan.h"
 #include "server/coordinator/runtime/java_string.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/known_brokers.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

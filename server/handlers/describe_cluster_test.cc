@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 

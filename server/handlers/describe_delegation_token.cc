@@ -5,10 +5,10 @@
 #include <string_view>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/token_rights.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 #include "server/security/token_logins.h"
 
 namespace gneiss::server {

@@ -7,9 +7,9 @@
 
 #include "server/base/error_mapping.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -13,13 +13,13 @@
 #include "protocol/base/clock.h"
 #include "protocol/error_codes.h"
 #include "server/base/limits.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/config/log_dirs.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
-#include "server/loops/storage_pool.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
 namespace {

@@ -7,12 +7,12 @@
 
 #include "server/base/error_mapping.h"
 #include "server/cluster/controller/topic_name.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_lookup.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_lookup.h"
 
 namespace gneiss::server {
 

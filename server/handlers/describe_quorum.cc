@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -5,9 +5,9 @@
 #include <optional>
 
 #include "server/cluster/controller/scram_credentials_plan.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

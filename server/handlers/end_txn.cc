@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/transactional_answer.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

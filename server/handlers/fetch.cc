@@ -12,20 +12,20 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
-#include "server/dispatch/charge.h"
-#include "server/fetch/fetch_pass.h"
-#include "server/fetch/fetch_room.h"
-#include "server/fetch/fetch_session_cache.h"
-#include "server/fetch/fetch_waiter.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/handlers/fetch_messages.h"
 #include "server/handlers/isolation_level.h"
 #include "server/handlers/replica_fetch.h"
-#include "server/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_lookup.h"
-#include "server/replication/replica_set.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/charge.h"
+#include "server/replica/fetch/fetch_pass.h"
+#include "server/replica/fetch/fetch_room.h"
+#include "server/replica/fetch/fetch_session_cache.h"
+#include "server/replica/fetch/fetch_waiter.h"
+#include "server/replica/partitions/partition_lookup.h"
+#include "server/replica/replication/replica_set.h"
 
 // One request:
 //

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "server/base/error_mapping.h"
-#include "server/dispatch/broker.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -5,12 +5,12 @@
 #include <optional>
 
 #include "protocol/messages/fetch.h"
-#include "server/dispatch/request_context.h"
-#include "server/fetch/fetch_pass.h"
-#include "server/fetch/fetch_session_cache.h"
-#include "server/fetch/fetched_partition.h"
 #include "server/handlers/known_brokers.h"
-#include "server/partitions/partition_lookup.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/replica/fetch/fetch_pass.h"
+#include "server/replica/fetch/fetch_session_cache.h"
+#include "server/replica/fetch/fetched_partition.h"
+#include "server/replica/partitions/partition_lookup.h"
 
 namespace gneiss::server {
 

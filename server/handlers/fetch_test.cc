@@ -11,7 +11,7 @@
 
 #include "protocol/messages/delete_topics.h"
 #include "protocol/records/record_batch.h"
-#include "server/fetch/fetch_session_cache.h"
+#include "server/replica/fetch/fetch_session_cache.h"
 #include "server/testing/data_test.h"
 
 namespace gneiss::server::testing {

@@ -8,8 +8,8 @@
 
 #include "engine/api/shipped_batches.h"
 #include "server/base/error_mapping.h"
-#include "server/dispatch/access_of.h"
 #include "server/handlers/replica_look.h"
+#include "server/net/dispatch/access_of.h"
 
 namespace gneiss::server {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/dispatch/request_context.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

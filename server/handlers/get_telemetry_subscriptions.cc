@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
+#include "server/admin/telemetry/client_telemetry.h"
 #include "server/handlers/client_instance.h"
-#include "server/telemetry/client_telemetry.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

@@ -6,9 +6,9 @@
 #include "server/base/text.h"
 #include "server/cluster/controller/features.h"
 #include "server/config/broker_config.h"
-#include "server/dispatch/broker.h"
-#include "server/dispatch/request_context.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

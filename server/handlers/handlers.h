@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "server/dispatch/handler_list.h"
 #include "server/handlers/add_offsets_to_txn.h"
 #include "server/handlers/add_partitions_to_txn.h"
 #include "server/handlers/add_raft_voter.h"
@@ -67,6 +66,7 @@
 #include "server/handlers/unregister_controller.h"
 #include "server/handlers/update_features.h"
 #include "server/handlers/write_txn_markers.h"
+#include "server/net/dispatch/handler_list.h"
 
 namespace gneiss::server {
 

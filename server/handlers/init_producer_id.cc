@@ -10,9 +10,9 @@
 
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/transactional_answer.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

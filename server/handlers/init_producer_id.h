@@ -4,8 +4,8 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "protocol/messages/init_producer_id.h"
-#include "server/dispatch/request_context.h"
-#include "server/dispatch/version_range.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/net/dispatch/version_range.h"
 
 namespace gneiss::server {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/known_brokers.h"
 
-#include "server/dispatch/broker.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

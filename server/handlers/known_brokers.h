@@ -9,8 +9,8 @@
 
 #include "protocol/base/ids.h"
 #include "server/config/broker_config.h"
-#include "server/dispatch/request_context.h"
 #include "server/metadata/metadata_image.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

@@ -17,8 +17,8 @@
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
 #include "protocol/records/record_batch.h"
-#include "server/dispatch/broker.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/data_test.h"
 #include "server/testing/topic_calls.h"
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

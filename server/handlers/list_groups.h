@@ -4,8 +4,8 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "protocol/messages/list_groups.h"
-#include "server/dispatch/request_context.h"
-#include "server/dispatch/version_range.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/net/dispatch/version_range.h"
 
 namespace gneiss::server {
 

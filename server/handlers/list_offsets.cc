@@ -11,13 +11,13 @@
 #include "protocol/base/clock.h"
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/handlers/isolation_level.h"
-#include "server/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_lookup.h"
-#include "server/replication/replica_set.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_lookup.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "server/base/limits.h"
-#include "server/dispatch/request_context.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

@@ -21,14 +21,14 @@
 #include "server/cluster/controller/internal_topics.h"
 #include "server/cluster/controller/plan.h"
 #include "server/cluster/controller/topic_name.h"
-#include "server/dispatch/broker.h"
-#include "server/dispatch/charge.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/known_brokers.h"
 #include "server/handlers/loop_share.h"
 #include "server/handlers/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/charge.h"
 
 namespace gneiss::server {
 namespace {

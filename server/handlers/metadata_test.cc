@@ -13,7 +13,7 @@
 
 #include "protocol/error_codes.h"
 #include "protocol/messages/delete_topics.h"
-#include "server/dispatch/broker.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 #include "server/testing/topic_calls.h"

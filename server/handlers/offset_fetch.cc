@@ -13,11 +13,11 @@
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
 #include "server/handlers/loop_share.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -7,11 +7,11 @@
 
 #include "engine/api/log_gaps.h"
 #include "server/base/error_mapping.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_lookup.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_lookup.h"
 
 namespace gneiss::server {
 

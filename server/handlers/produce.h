@@ -6,9 +6,9 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "protocol/messages/produce.h"
-#include "server/dispatch/pending_response.h"
-#include "server/dispatch/request_context.h"
-#include "server/dispatch/version_range.h"
+#include "server/net/dispatch/pending_response.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/net/dispatch/version_range.h"
 
 namespace gneiss::server {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "protocol/records/record_batch.h"
-#include "server/replication/replica_set.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 namespace {

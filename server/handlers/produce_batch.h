@@ -9,7 +9,7 @@
 #include "protocol/messages/produce.h"
 #include "protocol/records/validate.h"
 #include "server/base/error_mapping.h"
-#include "server/partitions/partition_table.h"
+#include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
 

@@ -6,8 +6,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "server/dispatch/request_context.h"
 #include "server/handlers/produce_batch.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
+#include "server/admin/telemetry/client_telemetry.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/handlers/client_instance.h"
-#include "server/loops/storage_pool.h"
-#include "server/telemetry/client_telemetry.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -13,7 +13,7 @@
 #include "protocol/messages/remove_raft_voter.h"
 #include "protocol/messages/unregister_broker.h"
 #include "protocol/messages/unregister_controller.h"
-#include "server/dispatch/broker.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 #include "server/testing/topic_calls.h"

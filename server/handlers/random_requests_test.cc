@@ -32,7 +32,7 @@
 #include "protocol/messages/get_telemetry_subscriptions.h"
 #include "protocol/messages/join_group.h"
 #include "protocol/messages/update_features.h"
-#include "server/dispatch/api_table.h"
+#include "server/net/dispatch/api_table.h"
 #include "server/testing/data_test.h"
 #include "server/testing/group_calls.h"
 #include "server/testing/in_process_broker.h"

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/audit_log.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/token_rights.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

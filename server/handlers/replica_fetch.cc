@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
-#include "server/dispatch/access_of.h"
 #include "server/handlers/fetch_messages.h"
 #include "server/handlers/replica_look.h"
+#include "server/net/dispatch/access_of.h"
 
 namespace gneiss::server {
 

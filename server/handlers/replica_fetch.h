@@ -4,7 +4,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "protocol/messages/fetch.h"
-#include "server/dispatch/request_context.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "protocol/base/clock.h"
-#include "server/dispatch/broker.h"
-#include "server/fetch/feed_wait.h"
-#include "server/fetch/fetch_session_cache.h"
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
-#include "server/replication/replica_set.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/fetch/feed_wait.h"
+#include "server/replica/fetch/fetch_session_cache.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 

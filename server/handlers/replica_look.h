@@ -7,10 +7,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "server/dispatch/request_context.h"
-#include "server/fetch/fetch_pass.h"
-#include "server/fetch/replica_feed.h"
-#include "server/partitions/partition_lookup.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/replica/fetch/fetch_pass.h"
+#include "server/replica/fetch/replica_feed.h"
+#include "server/replica/partitions/partition_lookup.h"
 
 // What Fetch and FetchWriteBatches have in common when a follower asks.
 

@@ -8,8 +8,8 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "engine/api/partition_log.h"
-#include "server/dispatch/request_context.h"
-#include "server/loops/once_callback.h"
+#include "server/base/loops/once_callback.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
 

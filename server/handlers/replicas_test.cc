@@ -17,15 +17,15 @@
 #include <boost/asio/use_future.hpp>
 
 #include "engine/api/shipped_batches.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/delete_records.h"
 #include "server/handlers/fetch.h"
 #include "server/handlers/fetch_write_batches.h"
 #include "server/handlers/list_offsets.h"
 #include "server/handlers/produce.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_table.h"
-#include "server/replication/replica_set.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/replica/replication/replica_set.h"
 #include "server/testing/data_test.h"
 #include "server/testing/fake_request.h"
 

@@ -9,7 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
+#include "server/net/dispatch/broker.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/storage_pool.h"
+#include "server/net/dispatch/broker.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server {

@@ -10,8 +10,8 @@
 
 #include "protocol/error_codes.h"
 #include "server/coordinator/group/protocol/group_api.h"
-#include "server/dispatch/access_of.h"
 #include "server/metadata/metadata_image.h"
+#include "server/net/dispatch/access_of.h"
 
 namespace gneiss::server {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // GetTelemetrySubscriptions and PushTelemetry over a socket. Their rules are tested in
-// server/telemetry.
+// server/admin/telemetry.
 
 #include <cstdint>
 #include <span>
@@ -14,8 +14,8 @@
 #include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/push_telemetry.h"
 #include "protocol/records/compression.h"
-#include "server/dispatch/broker.h"
-#include "server/telemetry/client_telemetry.h"
+#include "server/admin/telemetry/client_telemetry.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/otlp_bytes.h"
 #include "server/testing/raw_client.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/request_context.h"
+#include "server/net/dispatch/request_context.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server {

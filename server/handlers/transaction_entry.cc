@@ -7,8 +7,8 @@
 
 #include "server/config/effective_config.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/dispatch/broker.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

@@ -11,8 +11,8 @@
 #include "protocol/records/record_batch.h"
 #include "server/base/error_mapping.h"
 #include "server/coordinator/transaction/transaction_admission.h"
-#include "server/dispatch/request_context.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
 

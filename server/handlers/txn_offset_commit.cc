@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
+#include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/split_commit.h"
 #include "server/handlers/transaction_entry.h"
-#include "server/loops/await_callback.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/access_of.h"
+#include "server/net/dispatch/access_of.h"
 
 namespace gneiss::server {
 

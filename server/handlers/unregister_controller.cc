@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/from_client.h"
 #include "server/handlers/unauthorized.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
 

@@ -5,8 +5,8 @@
 
 #include "protocol/api_keys.h"
 #include "protocol/messages/unregister_controller.h"
-#include "server/dispatch/request_context.h"
-#include "server/dispatch/version_range.h"
+#include "server/net/dispatch/request_context.h"
+#include "server/net/dispatch/version_range.h"
 
 namespace gneiss::server {
 

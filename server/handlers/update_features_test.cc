@@ -12,8 +12,8 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/features.h"
-#include "server/dispatch/broker.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 

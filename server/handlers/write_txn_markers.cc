@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
-#include "server/dispatch/access_of.h"
-#include "server/dispatch/broker.h"
 #include "server/handlers/answer_bound.h"
-#include "server/partitions/transaction_markers.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/transaction_markers.h"
 
 namespace gneiss::server {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "engine/testing/batches.h"
 #include "protocol/messages/write_txn_markers.h"
-#include "server/dispatch/broker.h"
-#include "server/partitions/partition_table.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/data_test.h"
 
 namespace gneiss::server::testing {

@@ -20,7 +20,7 @@
 #include "protocol/messages/produce.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_batch.h"
-#include "server/dispatch/api_table.h"
+#include "server/net/dispatch/api_table.h"
 #include "server/testing/captured_log.h"
 #include "server/testing/in_process_broker.h"
 

@@ -14,9 +14,9 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/frame.h"
-#include "server/dispatch/broker.h"
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/net/connection_request.h"
+#include "server/net/dispatch/broker.h"
 #include "server/net/fragment_writer.h"
 
 // A request on its way through a connection:

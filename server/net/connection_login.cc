@@ -9,7 +9,7 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/net/connection.h"
 #include "server/security/authentication_log.h"
 

@@ -14,8 +14,8 @@
 #include <boost/asio/post.hpp>
 
 #include "protocol/base/clock.h"
-#include "server/counters/loop_metrics.h"
-#include "server/dispatch/request_context.h"
+#include "server/net/counters/loop_metrics.h"
+#include "server/net/dispatch/request_context.h"
 #include "server/net/request_time.h"
 
 namespace gneiss::server {

@@ -15,8 +15,8 @@
 
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
-#include "server/dispatch/broker.h"
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/storage_pool.h"
+#include "server/net/dispatch/broker.h"
 #include "server/quota/client_quotas.h"
 
 namespace gneiss::server {

@@ -16,8 +16,8 @@
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "server/base/loops/event_loop.h"
 #include "server/config/broker_config.h"
-#include "server/loops/event_loop.h"
 #include "server/net/connection.h"
 #include "server/net/connection_counts.h"
 #include "server/net/connection_set.h"

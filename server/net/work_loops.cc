@@ -11,9 +11,9 @@
 #include <boost/asio/post.hpp>
 
 #include "server/base/limits.h"
-#include "server/counters/loop_metrics.h"
-#include "server/loops/await_callback.h"
-#include "server/loops/event_loop.h"
+#include "server/base/loops/await_callback.h"
+#include "server/base/loops/event_loop.h"
+#include "server/net/counters/loop_metrics.h"
 #include "server/net/detached_request.h"
 
 namespace gneiss::server {

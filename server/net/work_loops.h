@@ -11,8 +11,8 @@
 #include "protocol/base/result.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
-#include "server/dispatch/api_table.h"
-#include "server/loops/live_tasks.h"
+#include "server/base/loops/live_tasks.h"
+#include "server/net/dispatch/api_table.h"
 
 namespace gneiss::server {
 

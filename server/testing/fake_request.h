@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "server/counters/loop_metrics.h"
-#include "server/dispatch/request_context.h"
+#include "server/net/counters/loop_metrics.h"
+#include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server::testing {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/net/blocking_client.h"
+#include "server/net/client/blocking_client.h"
 
 namespace gneiss::server::testing {
 

@@ -14,8 +14,8 @@
 
 #include "protocol/base/big_endian.h"
 #include "protocol/base/mutex.h"
-#include "server/dispatch/broker.h"
-#include "server/loops/storage_pool.h"
+#include "server/base/loops/storage_pool.h"
+#include "server/net/dispatch/broker.h"
 
 namespace gneiss::server::testing {
 namespace {

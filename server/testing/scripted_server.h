@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "protocol/base/clock.h"
-#include "server/loops/loop_event.h"
+#include "server/base/loops/loop_event.h"
 #include "server/net/listener_set.h"
 #include "server/net/work_loops.h"
 #include "server/quota/client_quotas.h"

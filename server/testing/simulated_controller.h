@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "server/metadata/metadata_image.h"
-#include "server/replication/leader_state.h"
+#include "server/replica/replication/leader_state.h"
 
 namespace gneiss::server::testing {
 

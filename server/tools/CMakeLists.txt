@@ -17,7 +17,7 @@ gneiss_library(gneiss_kafka_tools
     # Compiled once more, since the broker's library would bring the store along.
     ../base/text.cc ../config/properties_file.cc ../coordinator/group/protocol/topic_pattern.cc
     ../base/security_protocol.cc ../config/config_providers.cc ../security/jaas_config.cc
-    ../net/blocking_client.cc ../net/secure_client.cc
+    ../net/client/blocking_client.cc ../net/client/secure_client.cc
     ../security/first_users.cc ../security/hashes.cc ../security/java_key_store.cc
     ../security/key_store.cc ../security/scram.cc ../security/scram_user.cc
   DEPS gneiss_messages gneiss_frame gneiss_base gneiss_json rdkafka ssl crypto ${GNEISS_RE2})

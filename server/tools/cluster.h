@@ -13,7 +13,7 @@
 
 #include "protocol/base/result.h"
 #include "protocol/messages/metadata.h"
-#include "server/net/blocking_client.h"
+#include "server/net/client/blocking_client.h"
 #include "server/tools/failure.h"
 
 namespace gneiss::tools {

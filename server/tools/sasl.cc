@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/sasl.h"
 
-#include "server/net/secure_client.h"
+#include "server/net/client/secure_client.h"
 #include "server/tools/client_security.h"
 #include "server/tools/failure.h"
 

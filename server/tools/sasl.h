@@ -4,7 +4,7 @@
 #include <string>
 
 #include "protocol/base/result.h"
-#include "server/net/blocking_client.h"
+#include "server/net/client/blocking_client.h"
 #include "server/tools/cluster.h"
 
 namespace gneiss::tools {

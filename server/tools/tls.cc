@@ -8,7 +8,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
-#include "server/net/secure_client.h"
+#include "server/net/client/secure_client.h"
 #include "server/tools/client_security.h"
 #include "server/tools/failure.h"
 #include "server/tools/properties.h"

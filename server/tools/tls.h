@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "server/net/blocking_client.h"
+#include "server/net/client/blocking_client.h"
 #include "server/tools/cluster.h"
 
 namespace gneiss::tools {

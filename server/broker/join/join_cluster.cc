@@ -28,8 +28,8 @@
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/metadata/metadata_image.h"
-#include "server/peers/active_controller.h"
-#include "server/peers/controller_channel.h"
+#include "server/net/client/active_controller.h"
+#include "server/net/client/controller_channel.h"
 
 // A controller chooses the ids of topics, and lets only brokers that serve have partitions. So:
 //

@@ -6,7 +6,7 @@
 #include "engine/api/engine.h"
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
-#include "server/peers/peer_connection.h"
+#include "server/net/client/peer_connection.h"
 
 namespace gneiss::server {
 

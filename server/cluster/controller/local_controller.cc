@@ -8,6 +8,7 @@
 #include <pthread.h>
 
 #include "protocol/base/clock.h"
+#include "server/base/loops/await_callback.h"
 #include "server/cluster/controller/acls_plan.h"
 #include "server/cluster/controller/alter_configs_plan.h"
 #include "server/cluster/controller/client_quotas_plan.h"
@@ -25,7 +26,6 @@
 #include "server/cluster/controller/registration.h"
 #include "server/cluster/controller/scram_credentials_plan.h"
 #include "server/cluster/controller/update_features_plan.h"
-#include "server/loops/await_callback.h"
 
 // One change of the metadata:
 //

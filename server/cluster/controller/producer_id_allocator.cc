@@ -5,8 +5,8 @@
 #include <exception>
 #include <utility>
 
+#include "server/base/loops/await_callback.h"
 #include "server/cluster/controller/controller.h"
-#include "server/loops/await_callback.h"
 
 namespace gneiss::server {
 

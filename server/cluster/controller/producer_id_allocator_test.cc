@@ -11,8 +11,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
+#include "server/base/loops/await_callback.h"
 #include "server/cluster/controller/controller.h"
-#include "server/loops/await_callback.h"
 
 namespace gneiss::server {
 namespace {

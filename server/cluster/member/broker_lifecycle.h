@@ -17,8 +17,8 @@
 #include "protocol/messages/broker_heartbeat.h"
 #include "protocol/messages/broker_registration.h"
 #include "server/config/broker_config.h"
-#include "server/peers/active_controller.h"
-#include "server/peers/controller_channel.h"
+#include "server/net/client/active_controller.h"
+#include "server/net/client/controller_channel.h"
 
 namespace gneiss::server {
 

@@ -15,15 +15,15 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
+#include "server/base/loops/standstill.h"
 #include "server/cluster/member/broker_lifecycle.h"
 #include "server/cluster/member/directory_reports.h"
 #include "server/cluster/member/kept_image.h"
 #include "server/cluster/member/peer_directories.h"
 #include "server/cluster/member/quorum_follower.h"
 #include "server/config/broker_config.h"
-#include "server/loops/standstill.h"
 #include "server/metadata/metadata_source.h"
-#include "server/peers/active_controller.h"
+#include "server/net/client/active_controller.h"
 
 namespace gneiss::server {
 

@@ -18,8 +18,8 @@
 #include "protocol/messages/assign_replicas_to_dirs.h"
 #include "server/cluster/member/store_watch.h"
 #include "server/metadata/metadata_image.h"
-#include "server/peers/active_controller.h"
-#include "server/peers/controller_channel.h"
+#include "server/net/client/active_controller.h"
+#include "server/net/client/controller_channel.h"
 
 namespace gneiss::server {
 

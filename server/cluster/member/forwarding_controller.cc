@@ -14,10 +14,10 @@
 #include "protocol/error_codes.h"
 #include "protocol/messages/allocate_producer_ids.h"
 #include "server/base/limits.h"
+#include "server/base/loops/await_callback.h"
 #include "server/cluster/controller/reassignments.h"
 #include "server/cluster/controller/refused_answers.h"
 #include "server/cluster/member/envelope.h"
-#include "server/loops/await_callback.h"
 #include "server/metadata/metadata_records.h"
 
 namespace gneiss::server {

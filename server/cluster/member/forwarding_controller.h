@@ -17,7 +17,7 @@
 #include "protocol/base/result.h"
 #include "server/cluster/controller/controller.h"
 #include "server/metadata/metadata_source.h"
-#include "server/peers/controller_channel.h"
+#include "server/net/client/controller_channel.h"
 
 namespace gneiss::server {
 

@@ -14,9 +14,9 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "server/base/limits.h"
-#include "server/loops/await_callback.h"
+#include "server/base/loops/await_callback.h"
 #include "server/metadata/metadata_source.h"
-#include "server/peers/peer_connection.h"
+#include "server/net/client/peer_connection.h"
 
 namespace gneiss::server {
 

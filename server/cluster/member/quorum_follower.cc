@@ -11,7 +11,7 @@
 #include "protocol/error_codes.h"
 #include "server/cluster/member/metadata_batches.h"
 #include "server/metadata/metadata_records.h"
-#include "server/peers/quorum_calls.h"
+#include "server/net/client/quorum_calls.h"
 
 namespace gneiss::server {
 namespace {

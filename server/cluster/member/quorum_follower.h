@@ -15,8 +15,8 @@
 #include "server/config/broker_config.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_image.h"
-#include "server/peers/active_controller.h"
-#include "server/peers/controller_channel.h"
+#include "server/net/client/active_controller.h"
+#include "server/net/client/controller_channel.h"
 
 namespace gneiss::server {
 

@@ -13,7 +13,7 @@
 #include "server/cluster/member/recovery_plan.h"
 #include "server/config/broker_config.h"
 #include "server/metadata/metadata_source.h"
-#include "server/peers/controller_channel.h"
+#include "server/net/client/controller_channel.h"
 
 namespace gneiss::server {
 

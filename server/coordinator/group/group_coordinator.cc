@@ -7,14 +7,14 @@
 #include <glog/logging.h>
 
 #include "engine/api/partition_log.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/config/group_config.h"
 #include "server/coordinator/group/image_topics.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/runtime/java_string.h"
 #include "server/coordinator/runtime/loop_alarm.h"
-#include "server/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
-#include "server/partitions/partition_table.h"
+#include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
 namespace {

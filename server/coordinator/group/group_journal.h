@@ -15,8 +15,8 @@
 #include "server/coordinator/group/protocol/group_api.h"
 #include "server/coordinator/group/records/group_records.h"
 #include "server/coordinator/runtime/alarm.h"
-#include "server/partitions/partition_table.h"
-#include "server/replication/replica_set.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 

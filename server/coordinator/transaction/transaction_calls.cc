@@ -12,7 +12,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/base/clock.h"
-#include "server/loops/await_callback.h"
+#include "server/base/loops/await_callback.h"
 
 namespace gneiss::server {
 namespace {

@@ -14,7 +14,7 @@
 #include "server/cluster/member/batched_calls.h"
 #include "server/coordinator/transaction/state/transaction_snapshot.h"
 #include "server/coordinator/transaction/transaction_admission.h"
-#include "server/partitions/transaction_markers.h"
+#include "server/replica/partitions/transaction_markers.h"
 
 namespace gneiss::server {
 

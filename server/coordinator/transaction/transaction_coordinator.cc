@@ -8,6 +8,9 @@
 #include <glog/logging.h>
 
 #include "engine/api/partition_log.h"
+#include "server/base/loops/await_callback.h"
+#include "server/base/loops/live_tasks.h"
+#include "server/base/loops/storage_pool.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/coordinator/runtime/coordinator_log.h"
@@ -15,9 +18,6 @@
 #include "server/coordinator/runtime/loop_alarm.h"
 #include "server/coordinator/transaction/state/transaction_records.h"
 #include "server/coordinator/transaction/transaction_calls.h"
-#include "server/loops/await_callback.h"
-#include "server/loops/live_tasks.h"
-#include "server/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {

@@ -17,14 +17,14 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "server/base/loops/once_callback.h"
 #include "server/coordinator/runtime/alarm.h"
 #include "server/coordinator/runtime/coordinator_record.h"
 #include "server/coordinator/transaction/open_transactions.h"
 #include "server/coordinator/transaction/state/transaction.h"
-#include "server/loops/once_callback.h"
-#include "server/partitions/partition_table.h"
-#include "server/partitions/transaction_markers.h"
-#include "server/replication/replica_set.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/replica/partitions/transaction_markers.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 

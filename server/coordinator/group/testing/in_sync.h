@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "server/metadata/metadata_image.h"
-#include "server/partitions/partition_table.h"
-#include "server/replication/replica_set.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 

@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "server/coordinator/transaction/state/transaction.h"
-#include "server/partitions/transaction_markers.h"
+#include "server/replica/partitions/transaction_markers.h"
 
 namespace gneiss::server {
 

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/admin/metrics/cluster_metrics.h"
+
+#include <cstdint>
+
+namespace gneiss::server {
+
+void AddClusterMetrics(const MetadataImage& image, BrokerId self, const ControllerContact& contact,
+                       MetricFamilies& out) {
+  std::uint64_t led = 0, offline = 0, fenced = 0;
+  for (const auto& [name, topic] : image.topics()) {
+    for (const PartitionImage& partition : topic->partitions) {
+      if (partition.leader == self) ++led;
+      if (partition.leader < BrokerId(0)) ++offline;
+    }
+  }
+  for (const auto& [id, broker] : image.brokers()) fenced += broker.fenced ? 1 : 0;
+  out.Gauge("gneiss_leader_partitions", "Partitions that this broker leads.").Add({}, led);
+  out.Gauge("gneiss_offline_partitions", "Partitions of the cluster without a leader.")
+      .Add({}, offline);
+  out.Gauge("gneiss_fenced_brokers", "Registered brokers of the cluster that are fenced.")
+      .Add({}, fenced);
+  out.Gauge("gneiss_broker_fenced", "1: this broker is fenced.")
+      .Add({}, contact.is_fenced ? 1.0 : 0.0);
+  out.Gauge("gneiss_controller_connected",
+            "1: the active controller accepts this broker's heartbeats.")
+      .Add({}, contact.is_connected ? 1.0 : 0.0);
+}
+
+}  // namespace gneiss::server

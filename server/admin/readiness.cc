@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/admin/readiness.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "engine/api/engine.h"
+#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/transaction/transaction_coordinator.h"
+#include "server/net/connection_counts.h"
+
+namespace gneiss::server {
+namespace {
+
+using engine::StoreHealth;
+using engine::StoreStats;
+
+const char* NameOf(StoreHealth health) {
+  switch (health) {
+    case StoreHealth::kWritable:
+      return "takes writes";
+    case StoreHealth::kDiskFull:
+      return "refuses writes: the disk is full";
+    case StoreHealth::kFailed:
+      return "refuses writes: one has failed";
+    case StoreHealth::kOffline:
+      return "offline";
+  }
+  return "";
+}
+
+bool IsWritable(const StoreStats& store) { return store.health == StoreHealth::kWritable; }
+
+}  // namespace
+
+Readiness ReadinessOf(const engine::Engine& engine, const GroupCoordinator& groups,
+                      const TransactionCoordinator& transactions,
+                      const ConnectionCounts& connections) {
+  const std::vector<StoreStats> stores = engine.Stats(0).stores;
+  const bool groups_load = groups.IsLoading();
+  const bool transactions_load = transactions.IsLoading();
+  const bool full = connections.IsFull();
+  Readiness readiness;
+  readiness.ready = !groups_load && !transactions_load && !full &&
+                    (stores.empty() || std::ranges::any_of(stores, IsWritable));
+  readiness.text = readiness.ready ? "ready\n" : "not ready\n";
+  if (groups_load) readiness.text += "groups are being loaded\n";
+  if (transactions_load) readiness.text += "transactions are being loaded\n";
+  if (full) readiness.text += "as many clients are connected as may be\n";
+  for (const StoreStats& store : stores) {
+    if (!IsWritable(store)) readiness.text += store.path + " " + NameOf(store.health) + "\n";
+  }
+  return readiness;
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/base/loops/standstill.h"
+
+#include <glog/logging.h>
+#include <pthread.h>
+
+#include "protocol/base/clock.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr std::chrono::milliseconds kTickInterval{200};
+// Sessions with the controllers last longer.
+constexpr std::chrono::seconds kStandstillMin{1};
+// Without an answer for so long it serves as any broker that is cut off: all but acks=1 is safe
+// then.
+constexpr std::chrono::seconds kAnswerPatience{1};
+
+}  // namespace
+
+void Standstill::Start() {
+  Tick(Now());
+  thread_ = std::thread(&Standstill::Run, this);
+}
+
+void Standstill::Stop() {
+  {
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+  }
+  stop_.NotifyAll();
+  if (thread_.joinable()) thread_.join();
+  last_tick_ = Time(0);
+}
+
+void Standstill::Run() {
+  ::pthread_setname_np(::pthread_self(), "standstill");
+  const MutexLock lock(mutex_);
+  while (!stopping_) {
+    Tick(Now());
+    stop_.WaitFor(mutex_, kTickInterval);
+  }
+}
+
+Standstill::Time Standstill::Now() { return Clock::System().SinceBoot().time_since_epoch(); }
+
+void Standstill::Tick(Time now) {
+  const Time last = last_tick_;
+  if (last != Time(0) && now - last >= kStandstillMin) {
+    // Before the tick: in between requests would pass.
+    woke_at_ = now;
+    LOG(WARNING) << "this process stood still, and asks the controllers what it has missed ms="
+                 << std::chrono::duration_cast<std::chrono::milliseconds>(now - last).count();
+  }
+  last_tick_ = now;
+}
+
+void Standstill::HeardNews(Time asked) {
+  Time woke_at = woke_at_;
+  if (woke_at != Time(0) && asked >= woke_at) woke_at_.compare_exchange_strong(woke_at, Time(0));
+}
+
+bool Standstill::IsRecent(Time now) const {
+  const Time last = last_tick_;
+  if (last == Time(0)) return false;
+  if (now - last >= kStandstillMin) return true;  // the thread has not noticed yet
+  const Time woke_at = woke_at_;
+  return woke_at != Time(0) && now - woke_at < kAnswerPatience;
+}
+
+}  // namespace gneiss::server

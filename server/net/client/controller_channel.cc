@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/client/controller_channel.h"
+
+#include <algorithm>
+
+namespace gneiss::server {
+namespace {
+
+// One that was stopped takes connections and says nothing.
+constexpr std::chrono::milliseconds kControllerConnectMax{3000};
+
+}  // namespace
+
+Result<PeerConnection*> ControllerChannel::Connect(TimePoint deadline) {
+  while (true) {
+    {
+      const MutexLock lock(mutex_);
+      if (stopped_) return Fail(Errc::kShuttingDown, "the broker stops");
+      if (connection_ != nullptr && !connection_->is_closed()) return connection_.get();
+      connection_.reset();
+    }
+    GNEISS_ASSIGN_OR_RETURN(const ActiveController::Found found, quorum_.Find(deadline));
+    controller_ = found.id;
+    PeerOptions options = options_;
+    options.timeout = std::min(options.timeout, kControllerConnectMax);
+    options.is_in_vain = [&quorum = quorum_, id = found.id] { return quorum.LeadsAnother(id); };
+    Result<std::unique_ptr<PeerConnection>> opened = PeerConnection::Open(found.address, options);
+    if (opened) {
+      if (Status ours = quorum_.Verify(**opened); !ours) opened = std::unexpected(ours.error());
+    }
+    if (opened) {
+      quorum_.NoteReachable(found);
+      (*opened)->set_timeout(options_.timeout);
+      const MutexLock lock(mutex_);
+      connection_ = std::move(*opened);
+    } else {
+      quorum_.NoteUnreachable(found);
+      if (Clock::System().Now() >= deadline) return std::unexpected(std::move(opened.error()));
+    }
+  }
+}
+
+void ControllerChannel::Disconnect() {
+  quorum_.Forget(controller_);
+  const MutexLock lock(mutex_);
+  connection_.reset();
+}
+
+void ControllerChannel::Stop() {
+  const MutexLock lock(mutex_);
+  stopped_ = true;
+  if (connection_ != nullptr) connection_->Interrupt();
+}
+
+}  // namespace gneiss::server

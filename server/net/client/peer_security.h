@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "protocol/base/result.h"
+#include "server/base/security_protocol.h"
+#include "server/config/broker_config.h"
+#include "server/net/client/peer_connection.h"
+
+namespace gneiss::server {
+
+// A listener of other nodes, by which this broker reaches them.
+struct PeerListener {
+  std::string name;
+  SecurityProtocol protocol = SecurityProtocol::kPlaintext;
+  std::string mechanism_key;  // the setting that says by which mechanism of SASL to log in
+};
+
+// How connections to such a listener begin, by this broker's own settings for it. Settings and
+// files are read for each connection, so that renewed certificates count from the next one on;
+// while they cannot be read, the last good ones are used. Errors: one sentence for an operator,
+// when the settings cannot work.
+Result<SecureConnection> ReadPeerSecurity(PeerListener listener,
+                                          std::function<ConfigMap()> settings);
+
+}  // namespace gneiss::server

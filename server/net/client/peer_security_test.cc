@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+// Connections to listeners that are not in plain text.
+
+#include "server/net/client/peer_security.h"
+#include "server/config/broker_config_parser.h"
+
+#include <chrono>
+#include <csignal>
+#include <cstdint>
+#include <fstream>
+#include <memory>
+#include <string>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "protocol/messages/metadata.h"
+#include "server/config/listener_settings.h"
+#include "server/security/scram.h"
+#include "server/security/static_settings.h"
+#include "server/testing/certificates.h"
+#include "server/testing/in_process_broker.h"
+
+namespace gneiss::server {
+namespace {
+
+using ::testing::HasSubstr;
+using testing::MadeCertificate;
+using testing::MakeCertificate;
+
+constexpr const char* kMechanism = "sasl.mechanism.inter.broker.protocol";
+
+// A broker, and another that speaks to it with the same settings.
+class PeerSecurityTest : public ::testing::Test {
+ protected:
+  std::string Write(const std::string& name, const std::string& text) {
+    std::ofstream(dir_.path() / name) << text;
+    return (dir_.path() / name).string();
+  }
+  ConfigMap Settings(const std::string& protocol, ConfigMap more = {}) {
+    more.merge(ConfigMap{
+        {"listeners", protocol + "://127.0.0.1:0"},
+        {"connection.failed.authentication.delay.ms", "0"},
+        {"sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512"},
+        {"ssl.keystore.location", Write("broker.pem", broker_key_.Both())},
+        {"ssl.truststore.location", Write("ca.pem", authority_.certificate)},
+        {"ssl.endpoint.identification.algorithm", ""},
+        {Own(protocol, "plain.sasl.jaas.config"),
+         "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"b\" "
+         "password=\"secret\" user_b=\"secret\";"},
+        {Own(protocol, "scram-sha-512.sasl.jaas.config"),
+         "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"carol\" "
+         "password=\"c\";"}});
+    return more;
+  }
+  static std::string Own(const std::string& listener, const std::string& key) {
+    return ListenerSettings({}, listener).OwnName(key);
+  }
+  // "", or why not.
+  std::string Speak(const std::string& protocol, const ConfigMap& settings) {
+    const testing::InProcessBroker broker(
+        {.properties = settings,
+         .scram_users = {{"carol", ScramMechanism::kSha512,
+                          CredentialOf(ScramMechanism::kSha512, "c", "salt", 4096)}}});
+    return SpeakTo(broker.port(), protocol, settings);
+  }
+  static Result<std::unique_ptr<PeerConnection>> ConnectTo(std::uint16_t port,
+                                                           const std::string& protocol,
+                                                           const ConfigMap& settings) {
+    GNEISS_ASSIGN_OR_RETURN(
+        SecureConnection secure,
+        ReadPeerSecurity({protocol, *SecurityProtocolNamed(protocol), kMechanism},
+                         [settings] { return settings; }));
+    return PeerConnection::Open({"127.0.0.1", port}, {.secure = std::move(secure)});
+  }
+  static std::string SpeakTo(std::uint16_t port, const std::string& protocol,
+                             const ConfigMap& settings) {
+    const auto connection = ConnectTo(port, protocol, settings);
+    if (!connection) return connection.error().detail;
+    const auto answer =
+        (*connection)->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
+    return answer ? "" : answer.error().detail;
+  }
+
+  const engine::testing::TempDir dir_;
+  const MadeCertificate authority_ = MakeCertificate("ca", "");
+  const MadeCertificate broker_key_ = MakeCertificate("broker", "Gneiss", &authority_);
+};
+
+TEST_F(PeerSecurityTest, PlainTextNeedsNothing) {
+  EXPECT_EQ(Speak("PLAINTEXT", Settings("PLAINTEXT")), "");
+}
+
+TEST_F(PeerSecurityTest, BothSidesShowTheirCertificates) {
+  EXPECT_EQ(Speak("SSL", Settings("SSL", {{"ssl.client.auth", "required"}})), "");
+}
+
+TEST_F(PeerSecurityTest, ACertificateOfAnotherAuthorityIsNotTrusted) {
+  ConfigMap settings = Settings("SSL");
+  const testing::InProcessBroker broker({.properties = settings});
+  settings["ssl.truststore.location"] = Write("other.pem", MakeCertificate("x", "").certificate);
+  EXPECT_THAT(SpeakTo(broker.port(), "SSL", settings), HasSubstr("is not accepted"));
+}
+
+TEST_F(PeerSecurityTest, ACertificateHasToBeForTheHostUnlessTheSettingsSayNo) {
+  EXPECT_THAT(Speak("SSL", Settings("SSL", {{"ssl.endpoint.identification.algorithm", "https"}})),
+              HasSubstr("IP address mismatch"));
+}
+
+TEST_F(PeerSecurityTest, BrokersLogInByPasswords) {
+  for (const char* protocol : {"SASL_PLAINTEXT", "SASL_SSL"}) {
+    for (const char* mechanism : {"PLAIN", "SCRAM-SHA-512"}) {
+      EXPECT_EQ(Speak(protocol, Settings(protocol, {{kMechanism, mechanism}})), "")
+          << protocol << " " << mechanism;
+    }
+  }
+}
+
+TEST_F(PeerSecurityTest, ScramIterationsOutOfBoundsGetNoProof) {
+  const ConfigMap settings = Settings("SASL_PLAINTEXT", {{kMechanism, "SCRAM-SHA-512"}});
+  for (const int iterations : {1, 1'000'001}) {
+    ScramCredential credential = CredentialOf(ScramMechanism::kSha512, "c", "salt", 1);
+    credential.iterations = iterations;
+    const testing::InProcessBroker broker(
+        {.properties = settings, .scram_users = {{"carol", ScramMechanism::kSha512, credential}}});
+    EXPECT_THAT(SpeakTo(broker.port(), "SASL_PLAINTEXT", settings), HasSubstr("iterations"));
+  }
+}
+
+TEST_F(PeerSecurityTest, ARefusedLoginSaysWhose) {
+  ConfigMap settings = Settings("SASL_PLAINTEXT", {{kMechanism, "PLAIN"}});
+  const testing::InProcessBroker broker({.properties = settings});
+  settings[Own("SASL_PLAINTEXT", "plain.sasl.jaas.config")] =
+      "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"b\" "
+      "password=\"wrong\";";
+  EXPECT_THAT(SpeakTo(broker.port(), "SASL_PLAINTEXT", settings),
+              HasSubstr("does not let b log in by PLAIN: Authentication failed"));
+}
+
+// Calls go on for longer than two logins last.
+TEST_F(PeerSecurityTest, ALoginIsRenewedUponTheSameConnection) {
+  const ConfigMap settings =
+      Settings("SASL_PLAINTEXT", {{kMechanism, "PLAIN"}, {"connections.max.reauth.ms", "4000"}});
+  const testing::InProcessBroker broker({.properties = settings});
+  const auto connection = ConnectTo(broker.port(), "SASL_PLAINTEXT", settings);
+  ASSERT_TRUE(connection) << connection.error().detail;
+  const TimePoint end = Clock::System().Now() + std::chrono::milliseconds(4500);
+  while (Clock::System().Now() < end) {
+    const auto answer =
+        (*connection)->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
+    ASSERT_TRUE(answer) << answer.error().detail;
+  }
+}
+
+TEST_F(PeerSecurityTest, SettingsThatCannotWorkAreNamed) {
+  const auto refusal = [this](ConfigMap more) {
+    return SpeakTo(0, "SASL_SSL", Settings("SASL_SSL", std::move(more)));
+  };
+  EXPECT_THAT(refusal({}), HasSubstr("sasl.mechanism.inter.broker.protocol=GSSAPI: brokers can"));
+  EXPECT_THAT(
+      refusal({{kMechanism, "SCRAM-SHA-256"}}),
+      HasSubstr("listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config: this broker needs"));
+  EXPECT_THAT(refusal({{"ssl.truststore.location", "/nowhere"}}),
+              HasSubstr("ssl.truststore.location=/nowhere: "));
+}
+
+TEST_F(PeerSecurityTest, ConnectionsFollowAKeyAndACertificateInTwoFiles) {
+  const testing::InProcessBroker broker(
+      {.properties = Settings("SSL", {{"ssl.client.auth", "required"}})});
+  const MadeCertificate untrusted = MakeCertificate("untrusted", "");
+  Write("tls.key", untrusted.key);
+  Write("tls.crt", untrusted.certificate);
+  const std::string variable = "${dir:" + dir_.path().string();
+  const ConfigMap given =
+      Settings("SSL", {{"config.providers", "dir"},
+                       {"config.providers.dir.class", "DirectoryConfigProvider"},
+                       {"ssl.keystore.location", ""},
+                       {"ssl.keystore.key", variable + ":tls.key}"},
+                       {"ssl.keystore.certificate.chain", variable + ":tls.crt}"}});
+  StaticSettings settings(ParseBrokerConfig(given).value().config);
+  const auto secure = ReadPeerSecurity({"SSL", SecurityProtocol::kSsl, kMechanism},
+                                       [&settings] { return settings.Current(); });
+  const auto is_served = [&] {
+    const auto peer =
+        PeerConnection::Open({"127.0.0.1", broker.port()}, {.secure = secure.value()});
+    return peer && (*peer)->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
+  };
+  std::signal(SIGPIPE, SIG_IGN);
+  EXPECT_FALSE(is_served());
+  Write("tls.key", broker_key_.key + "\n");
+  Write("tls.crt", broker_key_.certificate);
+  EXPECT_TRUE(is_served());
+  Write("tls.key", untrusted.key);
+  EXPECT_TRUE(is_served()) << "half a renewal leaves the last pair in use";
+}
+
+}  // namespace
+}  // namespace gneiss::server

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/client/secure_client.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstddef>
+#include <limits>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <poll.h>
+
+#include "protocol/messages/sasl_authenticate.h"
+#include "protocol/messages/sasl_handshake.h"
+#include "server/base/text.h"
+#include "server/security/hashes.h"
+#include "server/security/scram.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ErrorCode;
+using protocol::SaslAuthenticateRequest;
+using protocol::SaslAuthenticateResponse;
+using protocol::SaslHandshakeRequest;
+using protocol::SaslHandshakeResponse;
+
+// --- TLS ---
+
+using SslPointer = std::unique_ptr<SSL, decltype(&SSL_free)>;
+
+class TlsChannel final : public BlockingClient::Channel {
+ public:
+  TlsChannel(std::shared_ptr<ssl_ctx_st> context, SslPointer connection)
+      : context_(std::move(context)), connection_(std::move(connection)) {}
+
+  ssize_t Send(std::span<const std::byte> bytes) override {
+    return Outcome(SSL_write(connection_.get(), bytes.data(), Bounded(bytes.size())));
+  }
+  ssize_t Receive(std::span<std::byte> into) override {
+    return Outcome(SSL_read(connection_.get(), into.data(), Bounded(into.size())));
+  }
+
+ private:
+  static int Bounded(std::size_t size) {
+    return static_cast<int>(std::min<std::size_t>(size, std::numeric_limits<int>::max()));
+  }
+
+  ssize_t Outcome(int result) {
+    if (result > 0) return result;
+    const int error = SSL_get_error(connection_.get(), result);
+    ERR_clear_error();
+    if (error == SSL_ERROR_ZERO_RETURN) return 0;
+    const bool waits = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE;
+    errno = waits ? EAGAIN : ECONNRESET;
+    return -1;
+  }
+
+  const std::shared_ptr<ssl_ctx_st> context_;
+  const SslPointer connection_;
+};
+
+void ExpectHost(SSL* connection, const std::string& host, HostCheck check) {
+  X509_VERIFY_PARAM* const expected = SSL_get0_param(connection);
+  const bool is_address = X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) == 1;
+  if (!is_address) {
+    SSL_set_tlsext_host_name(connection, host.c_str());
+    X509_VERIFY_PARAM_set1_host(expected, host.c_str(), host.size());
+  }
+  if (check == HostCheck::kNo) {
+    X509_VERIFY_PARAM_set1_ip(expected, nullptr, 0);
+    X509_VERIFY_PARAM_set1_host(expected, nullptr, 0);
+  }
+  ERR_clear_error();
+}
+
+std::string WhyNoTls(const SSL* connection) {
+  const long verified = SSL_get_verify_result(connection);
+  const unsigned long code = ERR_get_error();
+  ERR_clear_error();
+  if (verified != X509_V_OK) {
+    return std::string("its certificate is not accepted: ") +
+           X509_verify_cert_error_string(verified);
+  }
+  if (code == 0) return "the other side has ended the connection";
+  std::array<char, 256> text{};
+  ERR_error_string_n(code, text.data(), text.size());
+  return text.data();
+}
+
+Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  while (true) {
+    const int result = SSL_connect(connection);
+    if (result == 1) return {};
+    const int error = SSL_get_error(connection, result);
+    if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) {
+      return Fail(Errc::kMalformed, WhyNoTls(connection));
+    }
+    pollfd ready{fd, static_cast<short>(error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT), 0};
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (left.count() <= 0 || ::poll(&ready, 1, static_cast<int>(left.count())) == 0) {
+      return Fail(Errc::kTimedOut, "no answer to the TLS handshake");
+    }
+  }
+}
+
+// --- SASL ---
+
+using SaslAnswer = SaslAuthenticateResponse;
+
+Result<SaslAnswer> Say(BlockingClient& client, const std::string& words) {
+  SaslAuthenticateRequest request;
+  request.auth_bytes = SharedBytes::CopyOf(words);
+  constexpr std::int16_t kVersionWithLifetime = 1;
+  return client.Call<SaslAuthenticateRequest, SaslAnswer>(request, kVersionWithLifetime);
+}
+
+LoginAnswer Told(const SaslAnswer& answer) {
+  return {.code = protocol::ErrorCodeFromWire(answer.error_code),
+          .message = answer.error_message,
+          .lifetime = std::chrono::milliseconds(answer.session_lifetime_ms)};
+}
+
+LoginAnswer Denied(std::string why) {
+  return {.code = ErrorCode::kSaslAuthenticationFailed, .message = std::move(why)};
+}
+
+// The value of `name` in "r=...,s=...,i=..."; empty if there is none.
+std::string_view Field(std::string_view message, char name) {
+  for (const std::string_view part : SplitList(message)) {
+    if (part.size() > 1 && part[0] == name && part[1] == '=') return part.substr(2);
+  }
+  return {};
+}
+
+// A name may have no commas and equal signs of its own.
+std::string Escaped(const std::string& user) {
+  std::string out;
+  for (const char c : user) out += c == ',' ? "=2C" : c == '=' ? "=3D" : std::string(1, c);
+  return out;
+}
+
+// RFC 5802, without a channel binding.
+Result<LoginAnswer> SayScram(BlockingClient& client, const SaslLogin& login, HashKind hash) {
+  const std::string nonce = Base64(RandomBytes(18));
+  const std::string first =
+      "n=" + Escaped(login.user) + ",r=" + nonce + (login.by_token ? ",tokenauth=true" : "");
+  GNEISS_ASSIGN_OR_RETURN(const SaslAnswer challenge, Say(client, "n,," + first));
+  if (challenge.error_code != 0) return Told(challenge);
+  const std::string answer(challenge.auth_bytes.text());
+  const std::string both_nonces(Field(answer, 'r'));
+  const int iterations = ParseNumber<int>(Field(answer, 'i')).value_or(0);
+  // Few iterations make the password cheap to guess from the proof; many keep this thread busy.
+  constexpr int kIterationsMax = 1'000'000;
+  if (iterations < kScramIterationsMin || iterations > kIterationsMax) {
+    return Denied("the broker asks for SCRAM iterations outside 4096 to 1000000");
+  }
+  const std::string salt = FromBase64(Field(answer, 's')).value_or("");
+  if (!both_nonces.starts_with(nonce) || both_nonces == nonce || salt.empty()) {
+    return Denied("the broker's answer to the login does not fit");
+  }
+  const std::string salted = StretchedKey(hash, login.password, salt, iterations);
+  const std::string without_proof = "c=biws,r=" + both_nonces;
+  const std::string exchanged = first + "," + answer + "," + without_proof;
+  std::string proof = HmacOf(hash, salted, "Client Key");
+  const std::string signature = HmacOf(hash, HashOf(hash, proof), exchanged);
+  for (std::size_t i = 0; i < proof.size(); ++i) {
+    proof[i] = static_cast<char>(proof[i] ^ signature[i]);
+  }
+  GNEISS_ASSIGN_OR_RETURN(const SaslAnswer last,
+                          Say(client, without_proof + ",p=" + Base64(proof)));
+  if (last.error_code != 0) return Told(last);
+  const std::string server_key = HmacOf(hash, salted, "Server Key");
+  if (Field(last.auth_bytes.text(), 'v') != Base64(HmacOf(hash, server_key, exchanged))) {
+    return Denied("the broker does not know the password itself");
+  }
+  return Told(last);
+}
+
+}  // namespace
+
+Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
+                const std::string& host, HostCheck check) {
+  SslPointer connection(SSL_new(context.get()), &SSL_free);
+  if (connection == nullptr || SSL_set_fd(connection.get(), client.fd()) != 1) {
+    return Fail(Errc::kInternal, "no TLS");
+  }
+  ExpectHost(connection.get(), host, check);
+  // A write may go on with other bytes of the same content.
+  SSL_set_mode(connection.get(),
+               SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  GNEISS_RETURN_IF_ERROR(Shake(connection.get(), client.fd(), client.timeout()));
+  client.set_channel(std::make_unique<TlsChannel>(std::move(context), std::move(connection)));
+  return {};
+}
+
+Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login) {
+  const SaslHandshakeRequest request{login.mechanism};
+  GNEISS_ASSIGN_OR_RETURN(const SaslHandshakeResponse known,
+                          (client.Call<SaslHandshakeRequest, SaslHandshakeResponse>(request, 1)));
+  if (known.error_code != 0) {
+    return LoginAnswer{.code = protocol::ErrorCodeFromWire(known.error_code), .message = {}};
+  }
+  if (const auto hash = ScramHashOf(login.mechanism)) return SayScram(client, login, *hash);
+  const std::string zero(1, '\0');
+  GNEISS_ASSIGN_OR_RETURN(const SaslAnswer answer,
+                          Say(client, zero + login.user + zero + login.password));
+  return Told(answer);
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/dispatch/access_of.h"
+
+#include <string>
+
+#include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
+
+namespace gneiss::server {
+
+Access AccessOf(const RequestContext& ctx) {
+  const AuthorizerConfig& config = ctx.broker().config().authorizer;
+  if (!config.enabled) return {config, ctx.principal(), "", nullptr};
+  std::string host = ctx.connection().client_host;
+  if (host.starts_with('/')) host.erase(0, 1);  // groups record addresses as Java prints them
+  return {config, ctx.principal(), std::move(host), ctx.broker().metadata().image()};
+}
+
+}  // namespace gneiss::server

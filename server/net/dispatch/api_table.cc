@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/dispatch/api_table.h"
+
+#include <algorithm>
+
+#include "server/base/software_name.h"
+#include "server/net/dispatch/broker.h"
+
+namespace gneiss::server {
+
+const ServedApi* FindApi(std::span<const ServedApi> apis, std::int16_t key) {
+  const auto key_of = [](const ServedApi& api) { return static_cast<std::int16_t>(api.key); };
+  const auto found = std::ranges::lower_bound(apis, key, {}, key_of);
+  return found != apis.end() && key_of(*found) == key ? &*found : nullptr;
+}
+
+bool IsPeer(const ConnectionInfo& client, const BrokerConfig& config) {
+  return config.quorum && client.listener == config.inter_broker_listener &&
+         client.client_software_name == kSoftwareName;
+}
+
+bool IsOffered(const ServedApi& api, const ConnectionInfo& client, const Broker& broker) {
+  return !api.for_peers || IsPeer(client, broker.config());
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/http/http_client.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <optional>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+#include <openssl/ssl.h>
+#include <openssl/x509.h>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/host_name_verification.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include "server/base/version.h"
+#include "server/net/http/beast.h"
+#include "server/net/http/http_stream.h"
+
+namespace gneiss::server {
+namespace {
+
+namespace asio = boost::asio;
+namespace beast = boost::beast;
+namespace http = beast::http;
+using asio::ip::tcp;
+using boost::system::error_code;
+
+constexpr auto kNoThrow = asio::as_tuple(asio::use_awaitable);
+constexpr std::uint64_t kBodyBytesMax = 1 << 20;
+constexpr std::uint32_t kHeaderBytesMax = 64 << 10;
+constexpr int kRedirectsMax = 5;
+
+using Fetched = http::response<http::string_body>;
+
+struct Url {
+  bool is_encrypted = false;
+  std::string authority;  // "host:8080", for the header
+  std::string host, port, target;
+};
+
+std::optional<Url> ParseUrl(std::string_view text) {
+  Url url;
+  url.is_encrypted = text.starts_with("https://");
+  if (!url.is_encrypted && !text.starts_with("http://")) return std::nullopt;
+  text.remove_prefix(url.is_encrypted ? 8 : 7);
+  const std::size_t path = std::min(text.find_first_of("/?"), text.size());
+  url.authority = text.substr(0, path);
+  url.target = text.substr(path, text.find('#') - path);
+  if (!url.target.starts_with('/')) url.target.insert(0, "/");
+  std::string_view host = url.authority;
+  url.port = url.is_encrypted ? "443" : "80";
+  const std::size_t colon = host.rfind(':');
+  if (colon != std::string_view::npos && host.find(']', colon) == std::string_view::npos) {
+    url.port = host.substr(colon + 1);
+    host = host.substr(0, colon);
+  }
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  url.host = host;
+  if (url.host.empty() || url.port.empty() || url.authority.contains('@')) return std::nullopt;
+  return url;
+}
+
+std::unexpected<Error> NoAnswer(const std::string& why) {
+  return Fail(Errc::kNotFound, "it cannot be fetched: " + why);
+}
+
+asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const Url& url) {
+  http::request<http::empty_body> request(http::verb::get, url.target, 11);
+  request.set(http::field::host, url.authority);
+  request.set(http::field::accept, "application/json");
+  request.set(http::field::user_agent, std::string("gneiss/") + kVersion);
+  request.set(http::field::connection, "close");
+  std::ostringstream text;
+  text << request;
+  const std::string sent = std::move(text).str();
+  const error_code write_error = co_await stream.Write({asio::buffer(sent), {}});
+  if (write_error) co_return NoAnswer(write_error.message());
+  beast::flat_buffer buffer;
+  http::response_parser<http::string_body> parser;
+  parser.body_limit(kBodyBytesMax);
+  parser.header_limit(kHeaderBytesMax);
+  const error_code read_error = co_await ReadMessage(stream, buffer, parser);
+  if (read_error) co_return NoAnswer(read_error.message());
+  co_return parser.release();
+}
+
+void Trust(asio::ssl::context& context, const std::vector<std::string>& certificates) {
+  error_code ignored;
+  if (certificates.empty()) context.set_default_verify_paths(ignored);
+  X509_STORE* const store = ::SSL_CTX_get_cert_store(context.native_handle());
+  ::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in Java, any entry is an anchor
+  for (const std::string& der : certificates) {
+    const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+    X509* const certificate = ::d2i_X509(nullptr, &bytes, static_cast<long>(der.size()));
+    if (certificate != nullptr) ::X509_STORE_add_cert(store, certificate);
+    ::X509_free(certificate);
+  }
+  context.set_verify_mode(asio::ssl::verify_peer);
+}
+
+asio::awaitable<Result<Fetched>> Fetch(const Url& url, const HttpGet& get) {
+  const auto executor = co_await asio::this_coro::executor;
+  tcp::resolver resolver(executor);
+  const auto [unknown, addresses] = co_await resolver.async_resolve(url.host, url.port, kNoThrow);
+  if (unknown) co_return NoAnswer(unknown.message());
+  beast::tcp_stream stream(executor);
+  stream.expires_after(get.timeout);  // for all of it
+  const auto [refused, endpoint] = co_await stream.async_connect(addresses, kNoThrow);
+  if (refused) co_return NoAnswer(refused.message());
+  if (!url.is_encrypted) {
+    HttpStreamOver plain(stream);
+    co_return co_await Ask(plain, url);
+  }
+  asio::ssl::context context(asio::ssl::context::tls_client);
+  Trust(context, get.trusted);
+  asio::ssl::stream<beast::tcp_stream> encrypted(std::move(stream), context);
+  encrypted.set_verify_callback(asio::ssl::host_name_verification(url.host));
+  ::SSL_set_tlsext_host_name(encrypted.native_handle(), url.host.c_str());
+  const auto [distrusted] =
+      co_await encrypted.async_handshake(asio::ssl::stream_base::client, kNoThrow);
+  if (distrusted) co_return NoAnswer(distrusted.message());
+  HttpStreamOver bytes(encrypted);
+  co_return co_await Ask(bytes, url);
+}
+
+std::optional<Url> RedirectTarget(const Url& from, const std::string& location) {
+  const std::string scheme = from.is_encrypted ? "https:" : "http:";
+  const std::string origin = scheme + "//" + from.authority;
+  const std::string path = from.target.substr(0, from.target.find('?'));
+  if (location.find(':') < location.find_first_of("/?")) return ParseUrl(location);
+  if (location.starts_with("//")) return ParseUrl(scheme + location);
+  if (location.starts_with('/')) return ParseUrl(origin + location);
+  if (location.starts_with('?')) return ParseUrl(origin + path + location);
+  return ParseUrl(origin + path.substr(0, path.rfind('/') + 1) + location);
+}
+
+asio::awaitable<Result<std::string>> FollowRedirects(Url url, const HttpGet& get) {
+  for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
+    GNEISS_CO_ASSIGN_OR_RETURN(Fetched response, co_await Fetch(url, get));
+    if (response.result() == http::status::ok) co_return std::move(response.body());
+    const std::string location{std::string_view(response[http::field::location])};
+    if (response.result_int() / 100 != 3 || location.empty()) {
+      co_return NoAnswer("HTTP status " + std::to_string(response.result_int()));
+    }
+    std::optional<Url> next = RedirectTarget(url, location);
+    if (!next) co_return NoAnswer("it redirects to something that is no HTTP URL");
+    if (url.is_encrypted && !next->is_encrypted) {
+      co_return NoAnswer("it redirects from https to http");
+    }
+    url = std::move(*next);
+  }
+  co_return NoAnswer("too many redirects");
+}
+
+}  // namespace
+
+Result<std::string> FetchBody(const HttpGet& get) {
+  const std::optional<Url> url = ParseUrl(get.url);
+  if (!url) return Fail(Errc::kInvalidArgument, "it is no address of HTTP");
+  asio::io_context context(1);
+  Result<std::string> body = NoAnswer("it takes too long");
+  asio::co_spawn(context, FollowRedirects(*url, get),
+                 [&body](const std::exception_ptr& error, Result<std::string> result) {
+                   if (error == nullptr) body = std::move(result);
+                 });
+  // A name may take longer to look up than anything else.
+  context.run_for(get.timeout + std::chrono::seconds(1));
+  return body;
+}
+
+}  // namespace gneiss::server

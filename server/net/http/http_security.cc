@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/http/http_security.h"
+
+#include <chrono>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "server/base/limits.h"
+#include "server/base/text.h"
+#include "server/config/listener_config.h"
+#include "server/security/authentication_log.h"
+#include "server/security/authorizer/access.h"
+#include "server/security/hashes.h"
+#include "server/security/scram.h"
+
+namespace gneiss::server {
+namespace {
+
+// Files are read by then. Keys of tokens may take as long as their issuer likes, and whoever looks
+// at the broker's health does not wait for them.
+constexpr std::chrono::milliseconds kRenewalWaitMax{500};
+
+// What is behind "Basic " or the like, whatever its letters; else nothing.
+std::optional<std::string_view> After(std::string_view scheme, std::string_view authorization) {
+  const std::size_t blank = authorization.find(' ');
+  if (blank == std::string_view::npos || LowerCase(authorization.substr(0, blank)) != scheme) {
+    return std::nullopt;
+  }
+  return Trim(authorization.substr(blank));
+}
+
+bool IsPlainPassword(const SaslSettings& sasl, const std::string& user, std::string_view password) {
+  if (!sasl.mechanisms.contains(SaslMechanism::kPlain)) return false;
+  const auto known = sasl.plain_passwords.find(user);
+  // A user who does not exist takes as long.
+  const std::string secret = known == sasl.plain_passwords.end() ? "" : known->second;
+  return !password.empty() && EqualsSecretly(secret, password);
+}
+
+// A user who does not exist takes as long.
+bool IsScramPassword(const MetadataImage& image, ScramMechanism mechanism, const std::string& user,
+                     std::string_view password) {
+  const std::optional<ScramCredential> known = image.FindScramCredential(user, mechanism);
+  const std::string salt = known ? known->salt : std::string("nobody");
+  const int iterations = known ? known->iterations : kScramIterationsMin;
+  const ScramCredential given = CredentialOf(mechanism, password, salt, iterations);
+  return known && EqualsSecretly(known->stored_key, given.stored_key);
+}
+
+Status CheckKeepsAuthentication(const ListenerSecurity& present, const ListenerSecurity& wanted) {
+  if (wanted.demands_login() || !present.demands_login()) return {};
+  return Fail(Errc::kInvalidArgument,
+              "ssl.client.auth: the HTTP port cannot lose its authentication at run time");
+}
+
+// Whom the Authorization header proves; "" after a failure, which is logged.
+std::string AuthenticateHeader(const HttpRequest& request, const SaslSettings& sasl,
+                               const MetadataImage& image, TimestampMs now) {
+  const auto fail = [&request](const char* scheme, std::string_view user, std::string_view why) {
+    LogFailedAuthentication({kHttpListener, request.host, scheme, user}, why);
+    return std::string();
+  };
+  if (const auto token = After("bearer", request.authorization); token && sasl.tokens != nullptr) {
+    const Result<BearerToken> checked = sasl.tokens->Check(*token, now);
+    if (checked) return checked->user;
+    return fail("Bearer", sasl.tokens->ClaimedUser(*token), checked.error().detail);
+  }
+  const auto basic = After("basic", request.authorization);
+  const std::optional<std::string> pair = basic ? FromBase64(*basic) : std::nullopt;
+  const std::size_t colon = pair ? pair->find(':') : std::string::npos;
+  if (colon == 0 || colon == std::string::npos) return fail("Basic", "", "malformed credentials");
+  std::string user = pair->substr(0, colon);
+  const std::string_view password = std::string_view(*pair).substr(colon + 1);
+  bool is_right = IsPlainPassword(sasl, user, password);
+  for (const auto& [name, mechanism] :
+       {std::pair(SaslMechanism::kScramSha256, ScramMechanism::kSha256),
+        std::pair(SaslMechanism::kScramSha512, ScramMechanism::kSha512)}) {
+    if (is_right || !sasl.mechanisms.contains(name)) continue;
+    is_right = IsScramPassword(image, mechanism, user, password);
+  }
+  return is_right ? user : fail("Basic", user, "invalid username or password");
+}
+
+}  // namespace
+
+Result<std::unique_ptr<HttpSecurity>> HttpSecurity::Read(Parts parts) {
+  std::unique_ptr<HttpSecurity> security(new HttpSecurity(std::move(parts)));
+  ConfigMap settings = security->parts_.settings();
+  Result<ListenerSecurity> read = security->ReadFrom(settings);
+  if (!read) return Fail(read.error().code, read.error().detail + " (for the HTTP port)");
+  const MutexLock lock(security->mutex_);
+  security->settings_ = std::move(settings);
+  security->security_ = std::move(*read);
+  security->checked_ = security->parts_.clock.Now();
+  return security;
+}
+
+HttpSecurity::~HttpSecurity() {
+  if (renewal_.joinable()) renewal_.join();
+}
+
+Result<ListenerConfig> HttpSecurity::PortIn(const ConfigMap& settings) const {
+  ListenerConfig port;
+  port.name = kHttpListener;
+  if (const auto map = settings.find("listener.security.protocol.map"); map != settings.end()) {
+    GNEISS_ASSIGN_OR_RETURN(const ProtocolMap protocols, ParseProtocolMap(map->second));
+    const auto own = protocols.find(port.name);
+    if (own != protocols.end()) port.protocol = own->second;
+  }
+  const ListenerSecurity present = Current();
+  const bool has_tls = present.tls != nullptr || UsesTls(port.protocol);
+  if (present.sasl != nullptr || UsesSasl(port.protocol)) {
+    port.protocol = has_tls ? SecurityProtocol::kSaslSsl : SecurityProtocol::kSaslPlaintext;
+  } else if (has_tls) {
+    port.protocol = SecurityProtocol::kSsl;
+  }
+  return port;
+}
+
+Result<ListenerSecurity> HttpSecurity::ReadFrom(const ConfigMap& settings) const {
+  GNEISS_ASSIGN_OR_RETURN(const ListenerConfig port, PortIn(settings));
+  return ReadListenerSecurity(port, settings, parts_.fetch_tokens);
+}
+
+Status HttpSecurity::Check(const ConfigMap& settings) const {
+  GNEISS_ASSIGN_OR_RETURN(const ListenerSecurity wanted, ReadFrom(settings));
+  return CheckKeepsAuthentication(Current(), wanted);
+}
+
+std::shared_ptr<const TlsContext> HttpSecurity::tls() {
+  const MutexLock lock(mutex_);
+  const TimePoint now = parts_.clock.Now();
+  if (is_renewing_) return security_.tls;
+  const bool data_has_opened = !has_seen_data_ && parts_.image() != nullptr;
+  has_seen_data_ = has_seen_data_ || data_has_opened;
+  if (!data_has_opened && now - checked_ < limits::kCertificateCheckInterval) return security_.tls;
+  checked_ = now;
+  ConfigMap settings = parts_.settings();
+  if (settings == settings_ && !security_.NeedsRenewal()) return security_.tls;
+  if (renewal_.joinable()) renewal_.join();  // it has ended
+  renewal_ = std::thread(&HttpSecurity::Renew, this, std::move(settings));
+  is_renewing_ = true;
+  const TimePoint give_up = Clock::System().Now() + kRenewalWaitMax;
+  while (is_renewing_ && Clock::System().Now() < give_up) {
+    renewed_.WaitFor(mutex_, kRenewalWaitMax);
+  }
+  return security_.tls;
+}
+
+void HttpSecurity::Renew(ConfigMap settings) {
+  const auto renew = [&]() -> Result<ListenerSecurity> {
+    GNEISS_ASSIGN_OR_RETURN(const ListenerConfig port, PortIn(settings));
+    ListenerSecurity wanted = RenewListenerSecurity(Current(), port, settings, parts_.fetch_tokens);
+    GNEISS_RETURN_IF_ERROR(CheckKeepsAuthentication(Current(), wanted));
+    return wanted;
+  };
+  Result<ListenerSecurity> renewed = renew();
+  const MutexLock lock(mutex_);
+  if (renewed) {
+    settings_ = std::move(settings);
+    security_ = std::move(*renewed);
+  } else {
+    LOG_EVERY_T(WARNING, 10) << "HTTP goes on with the old certificates and logins: "
+                             << renewed.error().detail;
+  }
+  is_renewing_ = false;
+  renewed_.NotifyAll();
+}
+
+ListenerSecurity HttpSecurity::Current() const {
+  const MutexLock lock(mutex_);
+  return security_;
+}
+
+void HttpSecurity::Identify(HttpRequest& request) {
+  tls();  // renews: a connection that is kept alive may outlast a user
+  const ListenerSecurity security = Current();
+  if (security.refuses_clients) {
+    request.user.clear();
+    request.trust = HttpTrust::kStranger;
+    return;
+  }
+  if (!security.demands_login()) {
+    request.user.clear();
+    if (parts_.authorizer.enabled ||
+        (request.method == "POST" && parts_.listeners_authenticate())) {
+      request.trust = HttpTrust::kVisitor;
+    }
+    return;
+  }
+  request.trust = HttpTrust::kStranger;
+  if (security.sasl != nullptr) request.user.clear();  // with SASL_SSL a certificate names nobody
+  const MetadataImagePtr image = parts_.image();
+  if (image == nullptr) return;  // who there is stands in the data
+  if (security.sasl != nullptr && !request.authorization.empty()) {
+    request.user = AuthenticateHeader(request, *security.sasl, *image, parts_.clock.WallMs());
+    request.failed_authentication = request.user.empty();
+  }
+  if (request.user.empty()) return;
+  const Access access(parts_.authorizer, Principal{.name = request.user}, request.host, image);
+  if (request.method == "POST") {
+    if (access.MayCluster(AclOperation::kAlter) && !request.is_from_page) {
+      request.trust = HttpTrust::kOperator;
+    }
+  } else if (access.MayCluster(AclOperation::kDescribe)) {
+    const bool may_act = access.AllowsCluster(AclOperation::kAlter) && !request.is_from_page;
+    request.trust = may_act ? HttpTrust::kOperator : HttpTrust::kVisitor;
+  }
+}
+
+}  // namespace gneiss::server

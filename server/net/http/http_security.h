@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/mutex.h"
+#include "protocol/base/result.h"
+#include "server/config/authorizer_config.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/topic_config.h"
+#include "server/net/http/http_message.h"
+#include "server/security/listener_security.h"
+
+namespace gneiss::server {
+
+// The name by which the HTTP port has settings like a listener's: its protocol is in
+// listener.security.protocol.map, and is PLAINTEXT if the map has none.
+inline constexpr char kHttpListener[] = "HTTP";
+
+// HttpSecurity protects the HTTP port as its security protocol says, with the settings, users and
+// ACLs of the broker. Users of PLAIN and SCRAM come by basic authentication, OAUTHBEARER's with a
+// bearer token. While it runs, the port can gain TLS or authentication but never lose them.
+// Threads: any, except the destructor.
+class HttpSecurity {
+ public:
+  struct Parts {
+    std::function<ConfigMap()> settings;  // the broker's, as of now
+    const AuthorizerConfig& authorizer;
+    // Null until the data is open.
+    std::function<MetadataImagePtr()> image;
+    Clock& clock;
+    FetchTokens fetch_tokens{};  // see ReadSaslSettings
+    // Whether one of the broker's listeners authenticates its clients.
+    std::function<bool()> listeners_authenticate = [] { return false; };
+  };
+  // An error is a sentence for an operator.
+  static Result<std::unique_ptr<HttpSecurity>> Read(Parts parts);
+  ~HttpSecurity();  // waits for settings that are being read
+  HttpSecurity(const HttpSecurity&) = delete;
+  HttpSecurity& operator=(const HttpSecurity&) = delete;
+
+  // Of the next connection; null: plain text. Looks from time to time whether settings or their
+  // files have changed. While an issuer of tokens does not answer, what was there before holds.
+  std::shared_ptr<const TlsContext> tls() EXCLUDES(mutex_);
+  bool demands_login() const EXCLUDES(mutex_) { return Current().demands_login(); }
+
+  // Where a login is demanded: finds out who asks, and what he may do. Takes milliseconds. `user`
+  // of the request may be known already, by a certificate.
+  // Elsewhere nobody is the operator of a broker that has authentication or ACLs.
+  void Identify(HttpRequest& request) EXCLUDES(mutex_);
+
+  // Whether the port could work with these settings. Blocks.
+  Status Check(const ConfigMap& settings) const EXCLUDES(mutex_);
+
+ private:
+  explicit HttpSecurity(Parts parts) : parts_(std::move(parts)) {}
+
+  // The port as a listener, with no less protection than it has.
+  Result<ListenerConfig> PortIn(const ConfigMap& settings) const EXCLUDES(mutex_);
+  Result<ListenerSecurity> ReadFrom(const ConfigMap& settings) const EXCLUDES(mutex_);
+  void Renew(ConfigMap settings) EXCLUDES(mutex_);
+  ListenerSecurity Current() const EXCLUDES(mutex_);
+
+  const Parts parts_;
+  mutable Mutex mutex_;
+  ConfigMap settings_ GUARDED_BY(mutex_);  // that security_ was read from
+  ListenerSecurity security_ GUARDED_BY(mutex_);
+  TimePoint checked_ GUARDED_BY(mutex_){};         // when both were last looked at
+  bool has_seen_data_ GUARDED_BY(mutex_) = false;  // and with it the dynamic settings
+  bool is_renewing_ GUARDED_BY(mutex_) = false;
+  CondVar renewed_;
+  std::thread renewal_;  // the last one
+};
+
+}  // namespace gneiss::server

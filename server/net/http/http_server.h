@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "protocol/base/result.h"
+#include "server/net/http/http_message.h"
+
+namespace gneiss::server {
+
+class HttpSecurity;
+
+struct HttpServerOptions {
+  struct Address {
+    std::string host;  // empty: every interface
+    std::uint16_t port = 0;
+  };
+  std::optional<Address> address;  // none: no TCP
+  // Answers one request; may block. Runs on threads of the server's own, several at a time.
+  std::function<HttpResponse(const HttpRequest&)> pages;
+  // Answers what needs no thread, and so waits for no other answer; else nothing. May be none.
+  std::function<std::optional<HttpResponse>(const HttpRequest&)> at_once{};
+  // Of TCP; outlives the server. None: plain text, and nobody logs in.
+  HttpSecurity* security = nullptr;
+  // How long who could not log in waits for his answer.
+  std::chrono::milliseconds failed_login_delay{0};
+};
+
+// HttpServer serves what people and their tools ask of a broker: over TCP, when that is wanted, and
+// on a Unix socket in the data directory. Whoever can open the socket is the operator. Over TCP
+// that is who logs in and may alter the cluster or, where no login is demanded, a peer on this
+// machine, unless a browser or a proxy sent it or the broker is secured (HttpSecurity).
+//
+// It has threads of its own, one for the connections and some for the answers, so that it neither
+// disturbs the event loops nor is kept from answering by them. What a peer may send, and how
+// long it may take, is bounded (limits.h). When there are as many connections as may be, the one
+// that has not asked for anything for the longest time makes room for a new one.
+// Threads: the owner's.
+class HttpServer {
+ public:
+  // Serves over TCP when it returns. Errors are sentences for an operator.
+  static Result<std::unique_ptr<HttpServer>> Start(HttpServerOptions options);
+  // From now on on the Unix socket in `directory`, too; where the file system has none it goes on
+  // without. REQUIRES: the directory is claimed by this process; called once.
+  void OpenControlSocket(const std::filesystem::path& directory);
+  ~HttpServer();  // waits for answers in the making, cuts the rest
+
+  std::uint16_t port() const;  // of TCP; 0 when off
+
+ private:
+  class Impl;
+  explicit HttpServer(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,434 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/replica/partitions/partition_table.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include <glog/logging.h>
+
+#include "engine/api/engine.h"
+#include "protocol/base/mutex.h"
+#include "server/config/broker_config.h"
+#include "server/config/effective_config.h"
+#include "server/metadata/lost_replicas.h"
+#include "server/metadata/metadata_image.h"
+#include "server/metadata/metadata_source.h"
+#include "server/replica/partitions/replica_roles.h"
+
+namespace gneiss::server {
+namespace {
+
+// Index = partition id. Null: it is not here, or its log did not open.
+using Partitions = std::vector<PartitionPtr>;
+
+// Lets a map with string keys be searched by string_view.
+struct TextHash {
+  using is_transparent = void;
+  std::size_t operator()(std::string_view text) const {
+    return std::hash<std::string_view>()(text);
+  }
+};
+
+engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
+                              const PartitionImage& partition) {
+  engine::LogConfig config;
+  config.cleanup_delete = topic.cleanup_delete;
+  config.cleanup_compact = topic.cleanup_compact;
+  config.retention_ms = topic.retention_ms;
+  config.retention_bytes = topic.retention_bytes;
+  config.segment_ms = topic.segment_ms;
+  config.segment_bytes = topic.segment_bytes;
+  config.delete_retention_ms = topic.delete_retention_ms;
+  // Of groups only the last state counts, and what lies there makes the next start longer.
+  config.min_dirty_ms = IsInternalTopic(name) ? 0 : topic.segment_ms;
+  config.min_compaction_lag_ms = topic.min_compaction_lag_ms;
+  config.max_compaction_lag_ms = topic.max_compaction_lag_ms;
+  config.min_cleanable_dirty_ratio = topic.min_cleanable_dirty_ratio;
+  config.flush_messages = topic.flush_messages;
+  config.flush_ms = topic.flush_ms;
+  config.producer_id_expiration_ms = topic.producer_id_expiration_ms;
+  // On followers too: any of them may be the leader when the replica returns.
+  config.keeps_tombstones =
+      topic.cleanup_compact && partition.isr.size() < partition.replicas.size();
+  return config;
+}
+
+// OwnPartitions is the table of a node and what keeps it up to date.
+// Threads: Find any; the rest on the thread that applies metadata changes, one call at a time.
+class OwnPartitions {
+ public:
+  OwnPartitions(engine::Engine& engine, const BrokerConfig& config, ReplicaRoles* roles)
+      : engine_(engine), config_(config), roles_(roles) {}
+
+  PartitionPtr Find(std::string_view topic, PartitionId partition) const {
+    const MutexLock lock(mutex_);
+    const PartitionPtr* const entry = FindEntry(topic, partition);
+    return entry != nullptr ? *entry : nullptr;
+  }
+
+  bool HasNoLog(std::string_view topic, PartitionId partition) const {
+    const MutexLock lock(mutex_);
+    const PartitionPtr* const entry = FindEntry(topic, partition);
+    return entry != nullptr && *entry == nullptr &&
+           !deferred_.contains({std::string(topic), partition});
+  }
+
+  ServedTopics Topics(std::size_t shown_max) const {
+    ServedTopics served;
+    const MutexLock lock(mutex_);
+    for (const auto& [name, partitions] : topics_) {
+      const auto lead =
+          std::ranges::find_if(partitions, [](const auto& p) { return p != nullptr; });
+      if (lead != partitions.end()) served.shown.push_back({name, (*lead)->traffic});
+    }
+    served.topics = served.shown.size();
+    const std::size_t shown = std::min(shown_max, served.shown.size());
+    const auto end = served.shown.begin() + static_cast<std::ptrdiff_t>(shown);
+    std::ranges::partial_sort(served.shown, end, {}, &ServedTopic::name);
+    served.shown.erase(end, served.shown.end());
+    return served;
+  }
+
+  void Follow(const MetadataImage& before, const MetadataImage& after) {
+    std::map<std::string, Touched> touched;
+    for (const TopicChange& change : ChangedTopics(before, after)) {
+      if (change.after == nullptr) {
+        Drop(*change.before);
+      } else {
+        touched[change.after->name].before = change.before;
+      }
+    }
+    for (const auto& [type, name] : ChangedConfigs(before, after)) {
+      if (type == ConfigResourceType::kTopic) touched[name].settings = true;
+      if (type != ConfigResourceType::kBroker) continue;
+      // A broker-wide default may show through in any topic.
+      for (const auto& [topic, image] : after.topics()) touched[topic].settings = true;
+    }
+    {
+      const MutexLock lock(mutex_);
+      for (const TopicPartition& tp : deferred_) {
+        touched.try_emplace(tp.topic, Touched{.before = after.FindTopic(tp.topic)});
+      }
+    }
+    Refresh(after, touched);
+  }
+
+  std::uint64_t OpenDeferred(const MetadataImage& image) {
+    if (HasDeferred()) Follow(image, image);
+    return deferrals_ended_;
+  }
+
+ private:
+  // What has changed of a topic.
+  struct Touched {
+    std::shared_ptr<const TopicImage> before = nullptr;  // null: nothing but its settings, or all
+    bool settings = false;
+  };
+
+  // A topic whose entries are being made anew.
+  struct Draft {
+    std::shared_ptr<const TopicImage> topic;
+    Touched touched;
+    std::shared_ptr<const TopicConfig> config;
+    Partitions old;
+    std::shared_ptr<TopicTraffic> traffic = Traffic();
+
+    // Of a large topic single partitions change, as replicas come and go.
+    bool IsAsBefore(std::size_t index) const {
+      return !touched.settings && touched.before != nullptr &&
+             index < touched.before->partitions.size() && KnownLog(index) != nullptr &&
+             touched.before->partitions[index] == topic->partitions[index];
+    }
+
+    // Goes on counting as long as the topic lives.
+    std::shared_ptr<TopicTraffic> Traffic() const {
+      for (const PartitionPtr& partition : old) {
+        if (partition != nullptr && partition->topic_id == topic->id) return partition->traffic;
+      }
+      return std::make_shared<TopicTraffic>();
+    }
+
+    // Whether this broker has led the partition until now.
+    bool Led(std::size_t index) const { return KnownLog(index) != nullptr && old[index]->leads; }
+
+    // The log that the partition has already, or null.
+    std::shared_ptr<engine::PartitionLog> KnownLog(std::size_t index) const {
+      const bool known =
+          index < old.size() && old[index] != nullptr && old[index]->topic_id == topic->id;
+      return known ? old[index]->log : nullptr;
+    }
+  };
+
+  // Makes the entries of these topics anew, with the logs that they have already. The others are
+  // opened in one call: a topic may have thousands.
+  void Refresh(const MetadataImage& image, const std::map<std::string, Touched>& topics) {
+    std::vector<Draft> drafts;
+    std::vector<engine::Engine::PartitionToOpen> missing;
+    for (const auto& [name, touched] : topics) {
+      std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
+      if (topic == nullptr) continue;  // deleted together with its configs
+      auto config = std::make_shared<const TopicConfig>(
+          ResolveTopicConfig(config_, image, image.Configs(ConfigResourceType::kTopic, name)));
+      Draft& draft =
+          drafts.emplace_back(std::move(topic), touched, std::move(config), Snapshot(name));
+      if (draft.config->cleanup_compact) DiscardOutdated(image, draft);
+      AddMissing(draft, missing);
+    }
+    const std::vector<engine::Engine::OpenedPartition> opened = engine_.OpenPartitions(missing);
+    Report(missing, opened);
+    std::set<TopicPartition> deferred;
+    for (std::size_t i = 0; i < opened.size(); ++i) {
+      if (IsDeferred(opened[i])) deferred.insert(missing[i].tp);
+    }
+    auto next = opened.begin();
+    for (const Draft& draft : drafts) {
+      Partitions fresh(draft.topic->partitions.size());
+      std::vector<std::size_t> gone;  // to other brokers
+      for (std::size_t i = 0; i < fresh.size(); ++i) {
+        if (draft.IsAsBefore(i)) {
+          fresh[i] = draft.old[i];
+        } else if (IsHere(draft.topic->partitions[i])) {
+          fresh[i] = MakePartition(draft, i, next);
+        } else if (const auto log = draft.KnownLog(i)) {
+          // Producers that wait are to hear who leads, not that the partition was deleted.
+          static_cast<void>(log->Follow(draft.topic->partitions[i].leader_epoch));
+          gone.push_back(i);
+        } else if (WasHere(draft, i)) {  // and offline
+          gone.push_back(i);
+        }
+      }
+      Replace(draft, std::move(fresh));
+      for (const std::size_t i : gone) Drop(*draft.topic, i);
+    }
+    const MutexLock lock(mutex_);
+    if (!std::ranges::includes(deferred, deferred_)) ++deferrals_ended_;
+    deferred_ = std::move(deferred);
+  }
+
+  static bool IsDeferred(const engine::Engine::OpenedPartition& opened) {
+    return !opened && opened.error().code == Errc::kWouldBlock;
+  }
+  bool HasDeferred() const {
+    const MutexLock lock(mutex_);
+    return !deferred_.empty();
+  }
+
+  // Who waits for records of a partition that is led elsewhere now looks for it again, and must not
+  // find it here.
+  void Replace(const Draft& draft, Partitions fresh) {
+    std::vector<std::shared_ptr<engine::PartitionLog>> deposed;
+    for (std::size_t i = 0; i < fresh.size(); ++i) {
+      const bool leads = fresh[i] != nullptr && fresh[i]->leads;
+      if (draft.Led(i) && !leads) deposed.push_back(draft.old[i]->log);
+    }
+    {
+      const MutexLock lock(mutex_);
+      topics_[draft.topic->name] = std::move(fresh);
+    }
+    for (const auto& log : deposed) log->WakeAll();
+  }
+
+  void AddMissing(const Draft& draft, std::vector<engine::Engine::PartitionToOpen>& missing) const {
+    const TopicImage& topic = *draft.topic;
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+      if (!IsHere(topic.partitions[i]) || draft.KnownLog(i) != nullptr) continue;
+      missing.push_back({.tp = {topic.name, PartitionId(static_cast<std::int32_t>(i))},
+                         .topic_id = topic.id,
+                         .config = LogConfigOf(topic.name, *draft.config, topic.partitions[i]),
+                         .copies = CopiesOf(topic.partitions[i]),
+                         .can_refetch = CanRefetch(topic.partitions[i])});
+    }
+  }
+
+  // Whether another broker leads, and nobody relies on this one to have the committed records.
+  bool CanRefetch(const PartitionImage& partition) const {
+    return partition.leader >= BrokerId(0) && !partition.IsInSync(config_.node_id) &&
+           std::ranges::count(partition.eligible_leader_replicas, config_.node_id) == 0;
+  }
+
+  // Whether what is stored of a partition that is about to be opened is not the replica for which
+  // the others have kept tombstones and markers: it is from before a reassignment, or the
+  // controllers know of a later one in a directory that is gone.
+  bool IsOutdated(const MetadataImage& image, const Draft& draft, std::size_t index) const {
+    const PartitionImage& partition = draft.topic->partitions[index];
+    if (!IsHere(partition) || draft.KnownLog(index) != nullptr || WasHere(draft, index)) {
+      return false;
+    }
+    const auto store =
+        engine_.StoreOf(draft.topic->id, PartitionId(static_cast<std::int32_t>(index)));
+    if (!store || store->health == engine::StoreHealth::kOffline) return false;
+    if (std::ranges::count(partition.adding_replicas, config_.node_id) > 0) return true;
+    const Uuid directory = DirectoryOf(partition, config_.node_id);
+    const auto self = image.brokers().find(config_.node_id);
+    // The ids up to that of the lost directory are reserved, and name no real one.
+    return directory > kLostDirectory && self != image.brokers().end() &&
+           std::ranges::count(self->second.log_dirs, directory) == 0;
+  }
+
+  // Of a compacted topic. Until another broker leads, an outdated replica may be the last one.
+  void DiscardOutdated(const MetadataImage& image, Draft& draft) {
+    const TopicImage& topic = *draft.topic;
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+      if (IsOutdated(image, draft, i)) outdated_.emplace(topic.id, i);
+      if (topic.partitions[i].leader < BrokerId(0) || outdated_.erase({topic.id, i}) == 0) continue;
+      if (!CanRefetch(topic.partitions[i])) continue;
+      Drop(topic, i);
+      if (i < draft.old.size()) draft.old[i] = nullptr;
+    }
+  }
+
+  bool IsHere(const PartitionImage& partition) const {
+    return partition.leader == config_.node_id || partition.HasReplica(config_.node_id);
+  }
+  bool WasHere(const Draft& draft, std::size_t index) const {
+    const auto& before = draft.touched.before;
+    return before != nullptr && index < before->partitions.size() &&
+           IsHere(before->partitions[index]);
+  }
+  static engine::Copies CopiesOf(const PartitionImage& partition) {
+    return partition.replicas.size() > 1 ? engine::Copies::kSeveral : engine::Copies::kOne;
+  }
+
+  // `next` is the result of opening for the next partition that had no log.
+  template <class Iterator>
+  PartitionPtr MakePartition(const Draft& draft, std::size_t index, Iterator& next) const {
+    const PartitionImage& image = draft.topic->partitions[index];
+    auto partition = std::make_shared<Partition>();
+    partition->tp = {draft.topic->name, PartitionId(static_cast<std::int32_t>(index))};
+    partition->topic_id = draft.topic->id;
+    partition->leader_epoch = image.leader_epoch;
+    partition->leads = image.leader == config_.node_id;
+    partition->config = draft.config;
+    partition->traffic = draft.traffic;
+    partition->log = draft.KnownLog(index);
+    if (partition->log != nullptr) {
+      partition->log->SetConfig(LogConfigOf(draft.topic->name, *draft.config, image));
+    } else {
+      const auto& opened = *next++;
+      if (!opened) return nullptr;
+      partition->log = *opened;
+    }
+    const Status begun = partition->leads
+                             ? partition->log->Lead(image.leader_epoch, CopiesOf(image))
+                             : partition->log->Follow(image.leader_epoch);
+    if (!begun) {
+      LOG(ERROR) << "partition is not served partition=" << partition->tp
+                 << " error=" << begun.error().detail;
+      if (roles_ != nullptr) roles_->Forget(partition->tp, partition->topic_id);
+      return nullptr;
+    }
+    if (roles_ != nullptr && partition->leads) {
+      partition->replicas = roles_->Lead(*partition, image);
+    } else if (roles_ != nullptr && HasFailedStore(*partition)) {
+      // It would fetch in vain, or be taken for in sync while nobody writes.
+      roles_->Forget(partition->tp, partition->topic_id);
+    } else if (roles_ != nullptr) {
+      roles_->Follow(partition, image);
+    }
+    return partition;
+  }
+
+  bool HasFailedStore(const Partition& partition) const {
+    const auto store = engine_.StoreOf(partition.topic_id, partition.tp.partition);
+    return store && store->health == engine::StoreHealth::kFailed;
+  }
+
+  // One line for all: a store that is offline has hundreds, and the engine has told of it.
+  static void Report(const std::vector<engine::Engine::PartitionToOpen>& asked,
+                     const std::vector<engine::Engine::OpenedPartition>& opened) {
+    const auto failed = [](const auto& result) { return !result && !IsDeferred(result); };
+    const auto first = std::ranges::find_if(opened, failed);
+    if (first == opened.end()) return;
+    LOG(ERROR) << "partitions are not served count=" << std::ranges::count_if(opened, failed)
+               << " first=" << asked[static_cast<std::size_t>(first - opened.begin())].tp
+               << " error=" << first->error().detail;
+  }
+
+  void Drop(const TopicImage& topic) {
+    {
+      const MutexLock lock(mutex_);
+      topics_.erase(topic.name);
+    }
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i) Drop(topic, i);
+  }
+
+  void Drop(const TopicImage& topic, std::size_t index) {
+    outdated_.erase({topic.id, index});
+    const TopicPartition tp{topic.name, PartitionId(static_cast<std::int32_t>(index))};
+    if (roles_ != nullptr) roles_->Forget(tp, topic.id);
+    engine_.DropPartition(tp, topic.id);
+  }
+
+  // Null: the table has not come to it.
+  const PartitionPtr* FindEntry(std::string_view topic, PartitionId partition) const
+      REQUIRES(mutex_) {
+    const auto found = topics_.find(topic);
+    if (found == topics_.end()) return nullptr;
+    const Partitions& partitions = found->second;
+    const auto index = static_cast<std::size_t>(partition.value());  // negative: very large
+    return index < partitions.size() ? &partitions[index] : nullptr;
+  }
+
+  Partitions Snapshot(const std::string& topic) const {
+    const MutexLock lock(mutex_);
+    const auto found = topics_.find(topic);
+    return found == topics_.end() ? Partitions() : found->second;
+  }
+
+  engine::Engine& engine_;
+  const BrokerConfig& config_;
+  ReplicaRoles* const roles_;  // null: no partition has other replicas
+  mutable Mutex mutex_;
+  std::unordered_map<std::string, Partitions, TextHash, std::equal_to<>> topics_ GUARDED_BY(mutex_);
+  std::set<TopicPartition> deferred_ GUARDED_BY(mutex_);  // see PartitionTable::OpenDeferred
+  std::set<std::pair<Uuid, std::size_t>> outdated_;  // by topic id and index; see DiscardOutdated
+  std::uint64_t deferrals_ended_ = 0;
+};
+
+// The table shares its contents with its subscription, so either may go first.
+class MetadataPartitionTable final : public PartitionTable {
+ public:
+  MetadataPartitionTable(std::shared_ptr<OwnPartitions> partitions, const MetadataSource& metadata)
+      : partitions_(std::move(partitions)), metadata_(metadata) {}
+
+  PartitionPtr Find(std::string_view topic, PartitionId partition) const override {
+    PartitionPtr found = partitions_->Find(topic, partition);
+    return found != nullptr && found->leads ? found : nullptr;
+  }
+  PartitionPtr FindReplica(std::string_view topic, PartitionId partition) const override {
+    return partitions_->Find(topic, partition);
+  }
+  bool IsOffline(std::string_view topic, PartitionId partition) const override {
+    return partitions_->HasNoLog(topic, partition);
+  }
+  std::uint64_t OpenDeferred() override { return partitions_->OpenDeferred(*metadata_.image()); }
+  ServedTopics Topics(std::size_t shown_max) const override {
+    return partitions_->Topics(shown_max);
+  }
+
+ private:
+  std::shared_ptr<OwnPartitions> partitions_;
+  const MetadataSource& metadata_;
+};
+
+}  // namespace
+
+std::unique_ptr<PartitionTable> PartitionTable::Open(engine::Engine& engine,
+                                                     MetadataSource& metadata,
+                                                     const BrokerConfig& config,
+                                                     ReplicaRoles* roles) {
+  auto partitions = std::make_shared<OwnPartitions>(engine, config, roles);
+  partitions->Follow(MetadataImage(), *metadata.image());
+  metadata.Subscribe([partitions](const MetadataImage& before, const MetadataImage& after) {
+    partitions->Follow(before, after);
+  });
+  return std::make_unique<MetadataPartitionTable>(std::move(partitions), metadata);
+}
+
+}  // namespace gneiss::server
