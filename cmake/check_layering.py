@@ -34,9 +34,13 @@ FOLDERS = {
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
         "cluster/controller net/client config metadata engine/rebind",
     "server/handlers":
-        "admin/telemetry coordinator/group coordinator/group/protocol coordinator/transaction "
-        "coordinator/runtime replica/fetch replica/replication replica/partitions "
-        "cluster/controller net/dispatch security config metadata base/loops <boost/asio>",
+        "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
+        "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
+        "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
+        "<boost/asio>",
+    "server/handlers/common":
+        "coordinator/group/protocol coordinator/transaction replica/partitions cluster/controller "
+        "net/dispatch security config metadata base/loops <boost/asio>",
     "server/admin": "admin/metrics coordinator/group coordinator/transaction net/http net",
     "server/admin/telemetry": "admin/metrics config metadata",
     "server/admin/metrics":

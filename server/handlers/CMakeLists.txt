@@ -43,7 +43,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/incremental_alter_configs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/init_producer_id.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/join_group.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/known_brokers.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/known_brokers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/leave_group.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_config_resources.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_groups.cc
@@ -61,11 +61,11 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/push_telemetry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/remove_raft_voter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/renew_delegation_token.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/replica_wait.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_authenticate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_handshake.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_group.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/transaction_entry.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/txn_offset_commit.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unregister_broker.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unregister_controller.cc
@@ -76,7 +76,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/replica_look.cc)
 
 gneiss_test(api_versions_test
-  SOURCES api_versions_test.cc known_brokers_test.cc
+  SOURCES api_versions_test.cc common/known_brokers_test.cc
   DEPS gneiss_server_testing)
 
 gneiss_test(config_handlers_test
@@ -84,7 +84,7 @@ gneiss_test(config_handlers_test
   DEPS gneiss_server_testing)
 
 gneiss_test(admin_handlers_test
-  SOURCES alter_partition_reassignments_test.cc answer_bound_test.cc client_quotas_test.cc
+  SOURCES alter_partition_reassignments_test.cc common/answer_bound_test.cc client_quotas_test.cc
           delegation_tokens_test.cc
           describe_quorum_test.cc elect_leaders_test.cc
           list_config_resources_test.cc quorum_members_test.cc sasl_test.cc

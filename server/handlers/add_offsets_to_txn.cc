@@ -9,8 +9,8 @@
 #include "server/cluster/controller/internal_topics.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/handlers/transactional_answer.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/transactional_answer.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

@@ -10,9 +10,9 @@
 
 #include "server/base/loops/completions.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/handlers/loop_share.h"
-#include "server/handlers/transactional_answer.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/loop_share.h"
+#include "server/handlers/common/transactional_answer.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -5,8 +5,8 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/refused_answers.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/handlers/broker_config_changes.h"
-#include "server/handlers/change_bound.h"
-#include "server/handlers/config_access.h"
-#include "server/handlers/from_client.h"
+#include "server/handlers/common/broker_config_changes.h"
+#include "server/handlers/common/change_bound.h"
+#include "server/handlers/common/config_access.h"
+#include "server/handlers/common/from_client.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/handlers/answer_bound.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

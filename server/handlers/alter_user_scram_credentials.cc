@@ -6,9 +6,9 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/refused_answers.h"
-#include "server/handlers/audit_log.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/audit_log.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

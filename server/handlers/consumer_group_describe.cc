@@ -9,9 +9,9 @@
 
 #include "server/base/error_mapping.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/handlers/answer_bound.h"
-#include "server/handlers/group_version.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/group_version.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -7,9 +7,9 @@
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/refused_answers.h"
-#include "server/handlers/acl_refusal.h"
-#include "server/handlers/audit_log.h"
-#include "server/handlers/from_client.h"
+#include "server/handlers/common/acl_refusal.h"
+#include "server/handlers/common/audit_log.h"
+#include "server/handlers/common/from_client.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 

@@ -5,9 +5,9 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/controller.h"
-#include "server/handlers/audit_log.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/token_rights.h"
+#include "server/handlers/common/audit_log.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/token_rights.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/security/token_logins.h"

@@ -7,9 +7,9 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/topic_clone.h"
-#include "server/handlers/change_bound.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/change_bound.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
 

@@ -8,8 +8,8 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/delete_topics_plan.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"

@@ -3,7 +3,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/acls_plan.h"
-#include "server/handlers/acl_refusal.h"
+#include "server/handlers/common/acl_refusal.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"

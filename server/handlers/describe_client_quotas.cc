@@ -10,8 +10,8 @@
 
 #include "server/cluster/controller/client_quotas_plan.h"
 #include "server/coordinator/runtime/java_string.h"
-#include "server/handlers/loop_share.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/loop_share.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "protocol/error_codes.h"
-#include "server/handlers/known_brokers.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/known_brokers.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -17,8 +17,8 @@
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/effective_config.h"
 #include "server/coordinator/runtime/java_string.h"
-#include "server/handlers/config_access.h"
-#include "server/handlers/loop_share.h"
+#include "server/handlers/common/config_access.h"
+#include "server/handlers/common/loop_share.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "protocol/error_codes.h"
-#include "server/handlers/token_rights.h"
+#include "server/handlers/common/token_rights.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"

@@ -15,7 +15,7 @@
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/config/log_dirs.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"

@@ -7,8 +7,8 @@
 
 #include "server/base/error_mapping.h"
 #include "server/cluster/controller/topic_name.h"
-#include "server/handlers/answer_bound.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"

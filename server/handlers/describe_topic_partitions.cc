@@ -12,8 +12,8 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/topic_name.h"
-#include "server/handlers/known_brokers.h"
-#include "server/handlers/loop_share.h"
+#include "server/handlers/common/known_brokers.h"
+#include "server/handlers/common/loop_share.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"

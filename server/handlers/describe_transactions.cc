@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/handlers/answer_bound.h"
+#include "server/handlers/common/answer_bound.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "server/cluster/controller/scram_credentials_plan.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

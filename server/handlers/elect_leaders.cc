@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/handlers/answer_bound.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/loop_share.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/loop_share.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -13,8 +13,8 @@
 
 #include "server/base/error_mapping.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/handlers/common/isolation_level.h"
 #include "server/handlers/fetch_messages.h"
-#include "server/handlers/isolation_level.h"
 #include "server/handlers/replica_fetch.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"

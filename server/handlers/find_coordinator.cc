@@ -14,8 +14,8 @@
 #include "server/cluster/controller/internal_topics.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/handlers/known_brokers.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/known_brokers.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -6,7 +6,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/admin/telemetry/client_telemetry.h"
-#include "server/handlers/client_instance.h"
+#include "server/handlers/common/client_instance.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

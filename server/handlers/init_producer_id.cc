@@ -10,7 +10,7 @@
 
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/handlers/transactional_answer.h"
+#include "server/handlers/common/transactional_answer.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 

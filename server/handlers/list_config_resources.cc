@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "protocol/error_codes.h"
-#include "server/handlers/loop_share.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/loop_share.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

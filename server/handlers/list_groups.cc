@@ -10,7 +10,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/text.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/handlers/loop_share.h"
+#include "server/handlers/common/loop_share.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 

@@ -12,7 +12,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
-#include "server/handlers/isolation_level.h"
+#include "server/handlers/common/isolation_level.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"

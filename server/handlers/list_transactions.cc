@@ -9,7 +9,7 @@
 
 #include "server/coordinator/group/protocol/topic_pattern.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/handlers/loop_share.h"
+#include "server/handlers/common/loop_share.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 

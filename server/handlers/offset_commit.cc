@@ -11,7 +11,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/handlers/split_commit.h"
+#include "server/handlers/common/split_commit.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "protocol/records/record_batch.h"
-#include "server/handlers/transaction_entry.h"
+#include "server/handlers/common/transaction_entry.h"
 
 namespace gneiss::server {
 namespace {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/handlers/audit_log.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/token_rights.h"
+#include "server/handlers/common/audit_log.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/token_rights.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

@@ -13,8 +13,8 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
-#include "server/handlers/split_commit.h"
-#include "server/handlers/transaction_entry.h"
+#include "server/handlers/common/split_commit.h"
+#include "server/handlers/common/transaction_entry.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 

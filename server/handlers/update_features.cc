@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "server/cluster/controller/controller.h"
-#include "server/handlers/from_client.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/from_client.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
-#include "server/handlers/answer_bound.h"
+#include "server/handlers/common/answer_bound.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/transaction_markers.h"

@@ -11,7 +11,7 @@
 
 #include "server/base/loops/storage_pool.h"
 #include "server/cluster/controller/alter_configs_plan.h"
-#include "server/handlers/audit_log.h"
+#include "server/handlers/common/audit_log.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/request_context.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/handlers/replica_wait.h"
+#include "server/handlers/common/replica_wait.h"
 
 #include <utility>
 

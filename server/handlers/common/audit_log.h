@@ -7,7 +7,7 @@
 #include <glog/logging.h>
 
 #include "server/base/text.h"
-#include "server/handlers/from_client.h"
+#include "server/handlers/common/from_client.h"
 #include "server/metadata/acl_names.h"
 #include "server/net/dispatch/request_context.h"
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "server/base/limits.h"
-#include "server/handlers/loop_share.h"
+#include "server/handlers/common/loop_share.h"
 #include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {

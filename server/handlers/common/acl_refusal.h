@@ -5,7 +5,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/plan.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 

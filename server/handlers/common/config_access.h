@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "protocol/error_codes.h"
-#include "server/handlers/unauthorized.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {

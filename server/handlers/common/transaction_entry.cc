@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/handlers/transaction_entry.h"
+#include "server/handlers/common/transaction_entry.h"
 
 #include <cstddef>
 #include <utility>

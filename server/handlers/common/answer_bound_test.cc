@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests of a few megabytes that ask for gigabytes. Kafka answers a name as often as it is named.
 
-#include "server/handlers/answer_bound.h"
+#include "server/handlers/common/answer_bound.h"
 
 #include <chrono>
 #include <cstddef>
