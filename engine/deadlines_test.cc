@@ -55,7 +55,7 @@ TEST_F(DeadlinesTest, RetentionRoundEndsBesideAStalledStore) {
 
 TEST_F(DeadlinesTest, TruncationGivesWayWhileACompactionHoldsItsFiles) {
   Append({"a"});
-  ASSERT_TRUE(log_->Follow(LeaderEpoch(1)));
+  ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(1)));
   auto claim = FamilyClaim::Try(store().FindFamily({topic_id_, tp_.partition}));
   ASSERT_TRUE(claim);
   const auto truncate = [&] { return testing::TruncateAndWait(*log_, LeaderEpoch(1), Offset(0)); };

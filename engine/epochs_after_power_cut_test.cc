@@ -18,7 +18,9 @@ class EpochsAfterPowerCutTest : public testing::FaultyDiskFixture {
  protected:
   EpochsAfterPowerCutTest() { BeginEpoch(0); }
 
-  void BeginEpoch(std::int32_t epoch) { ASSERT_TRUE(log_->Lead(LeaderEpoch(epoch)).has_value()); }
+  void BeginEpoch(std::int32_t epoch) {
+    ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(epoch)).has_value());
+  }
   void AppendSynced(const Values& values) { AppendWith(1, values); }
   void AppendUnsynced(const Values& values) { AppendWith(1'000'000, values); }
 

@@ -345,7 +345,7 @@ Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
                                                         .place = *place,
                                                         .ended_at = ended_at.log_end,
                                                         .high_watermark = ended_at.high_watermark,
-                                                        .copies = partition.copies,
+                                                        .replication = partition.replication,
                                                         .clock = options_.clock,
                                                         .attention = housekeeper_->attention()},
                                                        partition.config));

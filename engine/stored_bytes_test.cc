@@ -41,7 +41,7 @@ TEST(StoredBytesTest, AreThoseOfTheDocumentation) {
   for (std::uint8_t i = 0; i < 16; ++i) topic_id.bytes[i] = static_cast<std::uint8_t>(0xa0 + i);
   auto log = (*engine)->OpenPartition({"orders", PartitionId(3)}, topic_id, testing::kForEver);
   ASSERT_TRUE(log.has_value()) << log.error().detail;
-  ASSERT_TRUE((*log)->Lead(LeaderEpoch(0)));
+  ASSERT_TRUE((*log)->BecomeLeader(LeaderEpoch(0)));
   ASSERT_TRUE(
       testing::AppendAndWait(
           **log, testing::BatchOf({"a", "b"}, {.producer_id = 7, .epoch = 2, .sequence = 0}))

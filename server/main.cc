@@ -144,9 +144,9 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, bool as_kafk
   return EXIT_SUCCESS;
 }
 
-Passage PassageOf(const CommandLine& line) {
-  if (line.join) return Passage::kIntoCluster;
-  return line.standalone ? Passage::kOutOfCluster : Passage::kNone;
+JoinMode JoinModeOf(const CommandLine& line) {
+  if (line.join) return JoinMode::kIntoCluster;
+  return line.standalone ? JoinMode::kOutOfCluster : JoinMode::kNone;
 }
 
 int Main(int argc, char** argv) {
@@ -213,7 +213,7 @@ int Main(int argc, char** argv) {
               .http_address = std::move(line->http_address),
               // A copy must not take the addresses of its original, which its data may name.
               .listeners_are_final = line->names_listeners || !line->from.empty(),
-              .passage = PassageOf(*line)},
+              .join_mode = JoinModeOf(*line)},
              std::move(copy), line->as_kafka);
 }
 

@@ -92,7 +92,7 @@ class Engine {
     LogConfig config;
     // Where others have copies, the watermark begins where it was known to be, and what a power cut
     // has taken is fetched again.
-    Copies copies = Copies::kOne;
+    Replication replication = Replication::kNone;
     // Another broker has all committed records, and nobody counts on this replica. If its store is
     // gone, as with a replaced disk, it begins empty in another one.
     bool can_refetch = false;

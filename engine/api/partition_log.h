@@ -97,7 +97,7 @@ enum class FirstSequence : std::uint8_t {
 
 // How many brokers have a copy of a partition. What one has is safe once it is written; of several
 // copies only what the in-sync ones have.
-enum class Copies : std::uint8_t { kOne, kSeveral };
+enum class Replication : std::uint8_t { kNone, kReplicated };
 
 // When an append is answered.
 enum class Acks : std::uint8_t {
@@ -191,10 +191,10 @@ class PartitionLog {
 
   // This broker leads from now on: records the start of the epoch at the present log end. Older or
   // equal epochs are ignored. Where others have copies the watermark stands until ReplicatedTo.
-  virtual Status Lead(LeaderEpoch epoch, Copies copies) = 0;
-  Status Lead(LeaderEpoch epoch) { return Lead(epoch, Copies::kOne); }
+  virtual Status BecomeLeader(LeaderEpoch epoch, Replication replication) = 0;
+  Status BecomeLeader(LeaderEpoch epoch) { return BecomeLeader(epoch, Replication::kNone); }
   // This broker follows: appends are refused with kNotLeader, and those that wait fail so.
-  virtual Status Follow(LeaderEpoch epoch) = 0;
+  virtual Status BecomeFollower(LeaderEpoch epoch) = 0;
 
   // The calls below name the epoch `as` in which they were decided. In any other they have no
   // effect: what an earlier leader has said, or was told, does not hold for the records of this
@@ -215,7 +215,7 @@ class PartitionLog {
   // Cuts off what lies at `to` and behind, where this log went another way than its leader's.
   virtual void Truncate(LeaderEpoch as, Offset to, FetchedDone done) = 0;
   // Forgets all records and begins anew at `log_start`: the leader's log begins behind our end.
-  virtual void RestartAt(LeaderEpoch as, Offset log_start, FetchedDone done) = 0;
+  virtual void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) = 0;
 
   // Gives the batch its offsets and hands it to the committer: the order of two appends is the
   // order of the two calls. `done` runs exactly once: before Append returns when the batch is

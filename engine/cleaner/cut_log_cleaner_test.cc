@@ -22,12 +22,12 @@ class CutLogCleanerTest : public testing::CleanerFixture {
 
   // Another broker leads for a moment, and has nothing from `to` on.
   void CutAt(Offset to) {
-    ASSERT_TRUE(log_->Follow(LeaderEpoch(++epoch_)));
+    ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(++epoch_)));
     ASSERT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(epoch_), to));
     std::promise<void> files_are_cut;
     store().work_thread().Add([&] { files_are_cut.set_value(); });
     files_are_cut.get_future().wait();
-    ASSERT_TRUE(log_->Lead(LeaderEpoch(++epoch_)));
+    ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(++epoch_)));
   }
 
   // Runs the hook whenever the cleaner asks what its next bytes cost.

@@ -25,10 +25,10 @@ class ReplicaCleanerTest : public testing::CleanerFixture {
   std::shared_ptr<PartitionLog> ElectNewReplica() {
     tp_.partition = PartitionId(tp_.partition.value() + 1);
     auto replica = engine_->OpenPartition(tp_, topic_id_, config_).value();
-    EXPECT_TRUE(replica->Follow(LeaderEpoch(8)));
+    EXPECT_TRUE(replica->BecomeFollower(LeaderEpoch(8)));
     if (is_catching_up_) replica->ReplicatedTo(LeaderEpoch(8), log_->offsets().high_watermark);
     EXPECT_TRUE(testing::CatchUp(*replica, *log_, LeaderEpoch(8), log_->offsets().log_end));
-    EXPECT_TRUE(replica->Lead(LeaderEpoch(9)));
+    EXPECT_TRUE(replica->BecomeLeader(LeaderEpoch(9)));
     return replica;
   }
 
@@ -71,7 +71,7 @@ TEST_F(ReplicaCleanerTest, EmptyBatchIsRemovedWhenItsProducerHasExpired) {
 TEST_F(ReplicaCleanerTest, LastCommittedBatchStaysWhileTheNextOneMayBeTruncated) {
   Append(Keyed("a", 0));
   Put({{"a", "1"}});
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(1), Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(1), Replication::kReplicated));
   Append(Keyed("b", 1));
   ASSERT_TRUE(Clean());
   EXPECT_THAT(Batches(), ElementsAre("0-0", "1-1", "2-2"));
@@ -89,10 +89,10 @@ TEST_F(ReplicaCleanerTest, NewReplicaFencesAProducerByItsEmptiedMarker) {
 }
 
 TEST_F(ReplicaCleanerTest, ForConsumersAnEpochStartsWithItsFirstRealBatch) {
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(0)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(0)));
   Put({{"a", "1"}});
   for (int i = 1; i < 10; ++i) Put({{"b", "old"}});
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(1)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(1)));
   Put({{"b", "new"}});
   ASSERT_TRUE(Clean());
   log_ = ElectNewReplica();
@@ -140,12 +140,13 @@ TEST_F(ReplicaCleanerTest, NewReplicaAcceptsAnExpiredProducerWhoseLastBatchWasRe
 
 TEST_F(ReplicaCleanerTest, TruncationDoesNotReopenATransactionWhoseMarkerWasCompactedAway) {
   Append({"a"}, {.producer_id = 7, .transactional = true, .keyed = true});
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(1), Copies::kSeveral));  // takes a snapshot of producers next
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(1),
+                                 Replication::kReplicated));  // takes a snapshot of producers next
   log_->ReplicatedTo(LeaderEpoch(1), Offset(5));
   PutMarker(records::ControlType::kAbort, {.producer_id = 7, .epoch = 1});
   CleanPastDeleteRetention();
   Append({"b"}, {.producer_id = 7, .epoch = 1, .transactional = true, .keyed = true});
-  ASSERT_TRUE(log_->Follow(LeaderEpoch(2)));
+  ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(2)));
   ASSERT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(2), Offset(5)));
   EXPECT_EQ(log_->offsets().last_stable, Offset(5));
 }

@@ -174,9 +174,9 @@ TEST_F(CloneTest, KnowsProducersAsTheyWereThere) {
 }
 
 TEST_F(CloneTest, KnowsLeaderEpochsUpToItsEnd) {
-  ASSERT_TRUE(source_->Lead(LeaderEpoch(0)));
+  ASSERT_TRUE(source_->BecomeLeader(LeaderEpoch(0)));
   Append({"a"});
-  ASSERT_TRUE(source_->Lead(LeaderEpoch(5)));
+  ASSERT_TRUE(source_->BecomeLeader(LeaderEpoch(5)));
   Append({"b"});
   EXPECT_EQ(Clone()->EpochAt(Offset(1)), LeaderEpoch(5));
   EXPECT_EQ(Clone(AtOffset(1))->leader_epoch(), LeaderEpoch(0));

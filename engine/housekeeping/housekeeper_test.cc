@@ -84,11 +84,11 @@ TEST_F(HousekeeperTest, FilesOlderThanRetentionMsGoAndTheirSpaceToo) {
 TEST_F(HousekeeperTest, AFollowerLeavesItToItsLeaderWhatExpires) {
   WriteFile(kOld);
   WriteFile(kYoung);
-  ASSERT_TRUE(log_->Follow(LeaderEpoch(1)));
+  ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(1)));
   Retain(kHourMs);
   LookAtAll();
   EXPECT_EQ(LogStart(), Offset(0));
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(2)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(2)));
   LookAtAll();
   EXPECT_EQ(LogStart(), Offset(3));
 }

@@ -27,7 +27,7 @@ class DamagedCopyTest : public testing::FaultyDiskFixture {
     options.metadata_dir = leaders_dir_.path();
     leaders_engine_ = Engine::Open(std::move(options)).value();
     leader_ = leaders_engine_->OpenPartition(tp_, topic_id_, config_).value();
-    EXPECT_TRUE(leader_->Lead(kEpoch));
+    EXPECT_TRUE(leader_->BecomeLeader(kEpoch));
     for (int i = 0; i < kRecords; ++i) {
       all_.push_back(std::to_string(i) + std::string(1000, '.'));
       const testing::From producer{.producer_id = 7, .sequence = i};
@@ -38,8 +38,10 @@ class DamagedCopyTest : public testing::FaultyDiskFixture {
   }
 
   Engine::OpenedPartition OpenCopy() {
-    const Engine::PartitionToOpen partition{
-        .tp = tp_, .topic_id = topic_id_, .config = config_, .copies = Copies::kSeveral};
+    const Engine::PartitionToOpen partition{.tp = tp_,
+                                            .topic_id = topic_id_,
+                                            .config = config_,
+                                            .replication = Replication::kReplicated};
     Engine::OpenedPartition opened = std::move(engine_->OpenPartitions({&partition, 1}).front());
     engine_->DropUnclaimed(
         [](const Engine::StoredPartition&) { return false; });  // the start is over
@@ -48,7 +50,7 @@ class DamagedCopyTest : public testing::FaultyDiskFixture {
   void StartAsFollower() {
     OpenEngine();
     log_ = OpenCopy().value();
-    ASSERT_TRUE(log_->Follow(kEpoch));
+    ASSERT_TRUE(log_->BecomeFollower(kEpoch));
   }
   // Batch by batch, so that each is a block or a record of its own.
   void FollowTo(int end) {
@@ -141,9 +143,9 @@ TEST_F(DamagedCopyTest, ARepairHasFoundTheOldestFileMissing) {
 TEST_F(DamagedCopyTest, IfItComesToLeadItKeepsAllThatItHas) {
   DieWithADamagedLog();
   StartAsFollower();
-  ASSERT_TRUE(log_->Lead(kEpoch + 1, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kEpoch + 1, Replication::kReplicated));
   EXPECT_EQ(ReadAll().size(), all_.size() - 1);
-  ASSERT_TRUE(log_->Follow(kEpoch + 2));
+  ASSERT_TRUE(log_->BecomeFollower(kEpoch + 2));
   EXPECT_EQ(End(), Offset(kRecords));
   Close();
   StartAsFollower();

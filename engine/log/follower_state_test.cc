@@ -21,13 +21,13 @@ class FollowerLogTest : public testing::LogFixture {
   static constexpr LeaderEpoch kEpoch{1};
 
   FollowerLogTest() {
-    EXPECT_TRUE(log_->Lead(kEpoch));
+    EXPECT_TRUE(log_->BecomeLeader(kEpoch));
     EXPECT_TRUE(OpenFollower());
   }
   Status OpenFollower() {
-    const Engine::PartitionToOpen wanted{replica_, topic_id_, config_, Copies::kSeveral};
+    const Engine::PartitionToOpen wanted{replica_, topic_id_, config_, Replication::kReplicated};
     GNEISS_ASSIGN_OR_RETURN(follower_, std::move(engine_->OpenPartitions({&wanted, 1}).front()));
-    return follower_->Follow(kEpoch);
+    return follower_->BecomeFollower(kEpoch);
   }
   void CatchUp() {
     ASSERT_TRUE(testing::CatchUp(*follower_, *log_, kEpoch, log_->offsets().log_end));
@@ -78,7 +78,7 @@ TEST_F(FollowerLogTest, LongTruncationIsOneRangeDeletion) {
 
   log_ = std::move(follower_);
   tp_ = replica_;
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(2)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(2)));
   EXPECT_EQ(Append({"b", "c"}, {.producer_id = 0, .sequence = 1}), Offset(2));
   EXPECT_EQ(ReadAll(), (testing::Values{"kept", "a", "b", "c"}));
   Abandon();
@@ -88,13 +88,14 @@ TEST_F(FollowerLogTest, LongTruncationIsOneRangeDeletion) {
 
 TEST_F(FollowerLogTest, TruncationDoesNotReopenATransactionWhoseMarkerWasDeleted) {
   Append({"a"}, {.producer_id = 7, .transactional = true});
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(2), Copies::kSeveral));  // takes a snapshot of producers next
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(2),
+                                 Replication::kReplicated));  // takes a snapshot of producers next
   Append(testing::MarkerOf(records::ControlType::kCommit, {.producer_id = 7}));
   Append({"b"});
   log_->ReplicatedTo(LeaderEpoch(2), Offset(3));
   ASSERT_TRUE(AdvanceLogStart(Offset(2)));
   Append({"c"}, {.producer_id = 7, .sequence = 1, .transactional = true});
-  ASSERT_TRUE(log_->Follow(LeaderEpoch(3)));
+  ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(3)));
   ASSERT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(3), Offset(3)));
   EXPECT_EQ(log_->offsets().last_stable, Offset(3));
 }
@@ -178,9 +179,9 @@ TEST_F(FollowerLogTest, LongTruncationInADamagedFileLeavesTheLogWritable) {
   Append({"a"});
   Flush();
   testing::FlipByteAt(testing::FilesWith(store().path(), ".sst").back(), 50'000);
-  ASSERT_TRUE(log_->Follow(LeaderEpoch(2)));
+  ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(2)));
   EXPECT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(2), Offset(500)));
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(3)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(3)));
   EXPECT_EQ(Append({"b"}), Offset(500));
 }
 

@@ -43,8 +43,8 @@ JointWrite::JointWrite(std::vector<JointAppend> appends) {
 std::shared_ptr<Store> JointWrite::StoreOf(const RocksPartitionLog& log) {
   MutexLock lock(log.mutex_);
   // What has other copies waits for them.
-  const bool is_settled =
-      log.family_ != nullptr && log.moving_.next_store == nullptr && log.copies_ == Copies::kOne;
+  const bool is_settled = log.family_ != nullptr && log.moving_.next_store == nullptr &&
+                          log.replication_ == Replication::kNone;
   return is_settled ? log.place_.store : nullptr;
 }
 
@@ -86,7 +86,7 @@ bool JointWrite::CanJoinAll() const {
   const std::shared_ptr<Store>& store = parts_.front().log->place_.store;
   for (const RocksPartitionLog* const log : in_order_) {
     if (!log->CheckOpen() || log->family_ == nullptr) return false;
-    if (log->copies_ != Copies::kOne) return false;
+    if (log->replication_ != Replication::kNone) return false;
     if (log->moving_.next_store != nullptr || log->place_.store != store) return false;
   }
   return true;

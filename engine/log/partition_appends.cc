@@ -299,7 +299,7 @@ RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& 
     CheckContinuesLog(options_.tp, result, log_end_);
     log_end_ = result.last_offset + 1;
     RaiseHighWatermark();
-    if (copies_ == Copies::kSeveral) aftermath.log_end = log_end_;
+    if (replication_ == Replication::kReplicated) aftermath.log_end = log_end_;
     recent_times_.Add(result.base_offset, result.last_offset, batch.max_timestamp, batch.bytes);
     aftermath.too_large = size_.Grow(batch.bytes);
   }
@@ -350,8 +350,8 @@ void RocksPartitionLog::RaiseHighWatermark() {
   high_watermark_ = std::max(high_watermark_, std::min(log_end_, replicated_to_));
   last_stable_ = state_.transactions().LastStable(high_watermark_);
   CheckOffsetOrder(options_.tp, OffsetsLocked(), state_.next_offset());
-  state_.RememberProducers(copies_ == Copies::kSeveral ? std::optional(high_watermark_)
-                                                       : std::nullopt);
+  state_.RememberProducers(replication_ == Replication::kReplicated ? std::optional(high_watermark_)
+                                                                    : std::nullopt);
 }
 
 }  // namespace gneiss::engine

@@ -238,11 +238,11 @@ TEST_F(PartitionLogTest, BatchesThatWaitForTheFamilyKeepTheirOrder) {
 }
 
 TEST_F(PartitionLogTest, BatchesCarryTheLeaderEpoch) {
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(3)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(3)));
   Append({"a", "b"});
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(4)));  // nothing is written in it
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(6)));
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(5)));  // ignored
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(4)));  // nothing is written in it
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(6)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(5)));  // ignored
   Append({"c"});
   const auto check = [&] {
     EXPECT_EQ(log_->leader_epoch(), LeaderEpoch(6));

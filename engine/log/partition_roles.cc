@@ -43,19 +43,19 @@ class RocksPartitionLog::FetchedWrite {
   FetchedDone done_;
 };
 
-Status RocksPartitionLog::Lead(LeaderEpoch epoch, Copies copies) {
+Status RocksPartitionLog::BecomeLeader(LeaderEpoch epoch, Replication replication) {
   Offset log_end;
   {
     const MutexLock lock(mutex_);
     GNEISS_RETURN_IF_ERROR(AwaitCut());
     GNEISS_RETURN_IF_ERROR(CheckThere());
     if (epoch < role_epoch_) return {};
-    if (copies == Copies::kOne) {
+    if (replication == Replication::kNone) {
       replicated_to_ = kEndless;
     } else if (follows_ || role_epoch_ != epoch) {
       replicated_to_ = high_watermark_;
     }
-    copies_ = copies;
+    replication_ = replication;
     follows_ = false;
     role_epoch_ = epoch;
     state_.BeginEpoch(epoch);
@@ -63,7 +63,8 @@ Status RocksPartitionLog::Lead(LeaderEpoch epoch, Copies copies) {
     log_end = log_end_;
   }
   TellReplicated();
-  if (copies == Copies::kSeveral) end_watchers_.Raise(log_end);  // of the only copy nobody tells it
+  if (replication == Replication::kReplicated)
+    end_watchers_.Raise(log_end);  // of the only copy nobody tells it
   return {};
 }
 
@@ -81,7 +82,7 @@ Status RocksPartitionLog::AwaitCut() {
   return {};
 }
 
-Status RocksPartitionLog::Follow(LeaderEpoch epoch) {
+Status RocksPartitionLog::BecomeFollower(LeaderEpoch epoch) {
   std::vector<ReplicaWaits::Wait> waits;
   {
     const MutexLock lock(mutex_);
@@ -91,7 +92,7 @@ Status RocksPartitionLog::Follow(LeaderEpoch epoch) {
     if (!follows_) ++leaderships_ended_;
     if (!follows_ || role_epoch_ != epoch) replicated_to_ = high_watermark_;
     state_.ForgetEmptyEpochs();  // the new leader may have begun its own there
-    copies_ = Copies::kSeveral;
+    replication_ = Replication::kReplicated;
     follows_ = true;
     role_epoch_ = epoch;
     waits = waits_.TakeAll();
@@ -295,7 +296,8 @@ void RocksPartitionLog::Truncate(LeaderEpoch as, Offset to, FetchedDone done) {
   Truncation::Begin(shared_from_this(), {Truncation::Kind::kCut, to, as}, std::move(done));
 }
 
-void RocksPartitionLog::RestartAt(LeaderEpoch as, Offset log_start, FetchedDone done) {
+void RocksPartitionLog::TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start,
+                                                FetchedDone done) {
   // Appends from there on must not overflow.
   if (log_start < Offset(0) || log_start.value() > kEndless.value() / 2) {
     return done(Fail(Errc::kOutOfRange, "the leader's log start offset is not between 0 and 2^62"));

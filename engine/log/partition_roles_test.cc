@@ -62,7 +62,7 @@ class PartitionRolesTest : public testing::LogFixture {
 };
 
 TEST_F(PartitionRolesTest, TheWatermarkWaitsForTheOtherCopies) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   Append({"a", "b"});
   EXPECT_EQ(log_->offsets().high_watermark, Offset(0));
   EXPECT_EQ(log_->offsets().log_end, Offset(2));
@@ -73,7 +73,7 @@ TEST_F(PartitionRolesTest, TheWatermarkWaitsForTheOtherCopies) {
 }
 
 TEST_F(PartitionRolesTest, AnAnswerForAllReplicasComesAtTheWatermark) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   auto answer = StartInSync({"a", "b"}, kProducer);
   Append({"later"});  // is written behind it
   auto retry = StartInSync({"a", "b"}, kProducer);
@@ -87,7 +87,7 @@ TEST_F(PartitionRolesTest, AnAnswerForAllReplicasComesAtTheWatermark) {
 
 // The committer has the later batch while another thread answers the first.
 TEST_F(PartitionRolesTest, AnswersComeInTheOrderOfTheLog) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   std::future<Result<AppendResult>> later;
   bool overtaken = false;
   log_->Append(BatchOf({"a"}), kInSync, [&](const Result<AppendResult>& result) {
@@ -105,17 +105,17 @@ TEST_F(PartitionRolesTest, AnswersComeInTheOrderOfTheLog) {
 TEST_F(PartitionRolesTest, ATransactionThatAnotherLeaderHasTakenDoesNotHoldUpTheNext) {
   const From first{.producer_id = 7, .sequence = 0, .transactional = true};
   const From next{.producer_id = 7, .sequence = 1, .transactional = true};
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   log_->BeginTransaction(BatchOf({"a"}, first).header, FirstSequence::kAny);
-  ASSERT_TRUE(log_->Follow(kSecond));
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
   const auto leader = OpenLeader();
-  ASSERT_TRUE(leader->Lead(kSecond));
+  ASSERT_TRUE(leader->BecomeLeader(kSecond));
   ASSERT_TRUE(testing::AppendAndWait(*leader, BatchOf({"a"}, first)));
   ASSERT_TRUE(
       testing::AppendAndWait(*leader, testing::MarkerOf(records::ControlType::kCommit, first)));
   ASSERT_TRUE(AppendFetched(kSecond, BatchesOf(*leader)));
 
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(5), Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(5), Replication::kReplicated));
   const auto ticket = log_->BeginTransaction(BatchOf({"b"}, next).header, FirstSequence::kAny);
   std::promise<std::string> refusal;
   log_->Append(BatchOf({"b"}, next), {.ticket = ticket}, [&](const Result<AppendResult>& result) {
@@ -125,38 +125,38 @@ TEST_F(PartitionRolesTest, ATransactionThatAnotherLeaderHasTakenDoesNotHoldUpThe
 }
 
 TEST_F(PartitionRolesTest, TheOnlyCopyAnswersAtOnce) {
-  ASSERT_TRUE(log_->Lead(kFirst));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst));
   EXPECT_TRUE(StartInSync({"a"}).get());
   EXPECT_EQ(log_->offsets().high_watermark, Offset(1));
 }
 
 // Else a client would be told of a record that the new leader does not have.
 TEST_F(PartitionRolesTest, WhoWaitsIsRefusedWhenAnotherBrokerLeads) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   auto answer = StartInSync({"a"});
   Append({"b"});
-  ASSERT_TRUE(log_->Follow(kSecond));
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
   EXPECT_EQ(answer.get().error().code, Errc::kNotLeader);
   EXPECT_EQ(CodeOfAppend({}), Errc::kNotLeader);
 }
 
 TEST_F(PartitionRolesTest, AnAppendNamesTheEpochThatItWasMadeFor) {
-  ASSERT_TRUE(log_->Lead(kSecond));
+  ASSERT_TRUE(log_->BecomeLeader(kSecond));
   EXPECT_EQ(CodeOfAppend({.as = kFirst}), Errc::kNotLeader);
   EXPECT_EQ(CodeOfAppend({.as = kSecond}), Errc::kInternal) << "it was taken";
 }
 
 TEST_F(PartitionRolesTest, WhatAnEarlierEpochHasDecidedHasNoEffect) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   Append({"a"});
-  ASSERT_TRUE(log_->Lead(kSecond, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kSecond, Replication::kReplicated));
   log_->ReplicatedTo(kFirst, Offset(1));
   EXPECT_FALSE(log_->HoldAt(kFirst, Offset(1)));
   EXPECT_EQ(log_->offsets().high_watermark, Offset(0));
 }
 
 TEST_F(PartitionRolesTest, AReplicaThatJoinsHoldsTheWatermarkUnlessThatIsPastIt) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   Append({"a"});
   log_->ReplicatedTo(kFirst, Offset(100));
   EXPECT_FALSE(log_->HoldAt(kFirst, Offset(0)));
@@ -167,12 +167,12 @@ TEST_F(PartitionRolesTest, AReplicaThatJoinsHoldsTheWatermarkUnlessThatIsPastIt)
 
 TEST_F(PartitionRolesTest, AFollowerHasTheBatchesOfItsLeaderWithTheirOffsetsAndEpochs) {
   const std::shared_ptr<PartitionLog> leader = OpenLeader();
-  ASSERT_TRUE(leader->Lead(kFirst));
+  ASSERT_TRUE(leader->BecomeLeader(kFirst));
   ASSERT_TRUE(testing::AppendAndWait(*leader, BatchOf({"a", "b"}, kProducer)));
-  ASSERT_TRUE(leader->Lead(kSecond));
+  ASSERT_TRUE(leader->BecomeLeader(kSecond));
   ASSERT_TRUE(testing::AppendAndWait(*leader, BatchOf({"c"}, {.producer_id = 7, .sequence = 2})));
 
-  ASSERT_TRUE(log_->Follow(kSecond));
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
   ASSERT_TRUE(AppendFetched(kSecond, BatchesOf(*leader)));
   EXPECT_EQ(log_->offsets().log_end, Offset(3));
   EXPECT_EQ(log_->offsets().high_watermark, Offset(0)) << "until the leader says so";
@@ -183,7 +183,7 @@ TEST_F(PartitionRolesTest, AFollowerHasTheBatchesOfItsLeaderWithTheirOffsetsAndE
   EXPECT_EQ(ReadAll(), (Values{"a", "b", "c"}));
 
   // When it leads one day it knows the producers, too.
-  ASSERT_TRUE(log_->Lead(LeaderEpoch(5)));
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(5)));
   const auto retry = TryAppend(BatchOf({"c"}, {.producer_id = 7, .sequence = 2}));
   EXPECT_TRUE(retry->duplicate);
   EXPECT_EQ(retry->base_offset, Offset(2));
@@ -191,11 +191,11 @@ TEST_F(PartitionRolesTest, AFollowerHasTheBatchesOfItsLeaderWithTheirOffsetsAndE
 
 TEST_F(PartitionRolesTest, AFollowerRefusesWhatDoesNotFollowItsEnd) {
   const std::shared_ptr<PartitionLog> leader = OpenLeader();
-  ASSERT_TRUE(leader->Lead(kFirst));
+  ASSERT_TRUE(leader->BecomeLeader(kFirst));
   for (const char* value : {"a", "b"}) {
     ASSERT_TRUE(testing::AppendAndWait(*leader, BatchOf({value})));
   }
-  ASSERT_TRUE(log_->Follow(kFirst));
+  ASSERT_TRUE(log_->BecomeFollower(kFirst));
   ASSERT_TRUE(AppendFetched(kFirst, BatchesOf(*leader)));
   EXPECT_EQ(AppendFetched(kFirst, BatchesOf(*leader, Offset(1))).error().code, Errc::kOutOfRange);
   ASSERT_TRUE(testing::AppendAndWait(*leader, BatchOf({"c"})));
@@ -204,7 +204,7 @@ TEST_F(PartitionRolesTest, AFollowerRefusesWhatDoesNotFollowItsEnd) {
 }
 
 TEST_F(PartitionRolesTest, WhoWaitsForTheLogsEndIsWoken) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   std::promise<void> woken;
   const auto watch = log_->WatchLogEnd(Offset(0), [&woken] { woken.set_value(); });
   EXPECT_NE(watch, 0U);
@@ -217,24 +217,24 @@ TEST_F(PartitionRolesTest, WhoWaitsForTheLogsEndIsWoken) {
 
 // A clean stop leaves the watermark that was known; what lies behind it waits for the others again.
 TEST_F(PartitionRolesTest, ARestartBeginsWithTheWatermarkThatWasKnown) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   Append({"a"});
   Append({"b"});
   log_->ReplicatedTo(kFirst, Offset(1));
   Close();
   OpenEngine();
   const Engine::PartitionToOpen partition{
-      .tp = tp_, .topic_id = topic_id_, .config = config_, .copies = Copies::kSeveral};
+      .tp = tp_, .topic_id = topic_id_, .config = config_, .replication = Replication::kReplicated};
   log_ = std::move(engine_->OpenPartitions({&partition, 1}).front()).value();
   EXPECT_EQ(log_->offsets().high_watermark, Offset(1));
-  ASSERT_TRUE(log_->Lead(kSecond, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kSecond, Replication::kReplicated));
   EXPECT_EQ(log_->offsets().high_watermark, Offset(1));
   EXPECT_EQ(log_->offsets().log_end, Offset(2));
 }
 
 // Else consumers could read nothing after a crash of all brokers, until enough of them are back.
 TEST_F(PartitionRolesTest, ACrashLeavesTheWatermarkOfAFewSecondsAgo) {
-  ASSERT_TRUE(log_->Lead(kFirst, Copies::kSeveral));
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
   Append({"a"});
   Append({"b"});
   log_->ReplicatedTo(kFirst, Offset(1));
@@ -242,15 +242,15 @@ TEST_F(PartitionRolesTest, ACrashLeavesTheWatermarkOfAFewSecondsAgo) {
   Abandon();
   OpenEngine();
   const Engine::PartitionToOpen partition{
-      .tp = tp_, .topic_id = topic_id_, .config = config_, .copies = Copies::kSeveral};
+      .tp = tp_, .topic_id = topic_id_, .config = config_, .replication = Replication::kReplicated};
   log_ = std::move(engine_->OpenPartitions({&partition, 1}).front()).value();
   EXPECT_EQ(log_->offsets().high_watermark, Offset(1));
   EXPECT_EQ(log_->offsets().log_end, Offset(2));
 }
 
 TEST_F(PartitionRolesTest, WhatAnOlderEpochSaysOfItsPartIsIgnored) {
-  ASSERT_TRUE(log_->Lead(kSecond, Copies::kSeveral));
-  ASSERT_TRUE(log_->Follow(kFirst));
+  ASSERT_TRUE(log_->BecomeLeader(kSecond, Replication::kReplicated));
+  ASSERT_TRUE(log_->BecomeFollower(kFirst));
   EXPECT_EQ(CodeOfAppend({.as = kSecond}), Errc::kInternal) << "it was taken";
 }
 

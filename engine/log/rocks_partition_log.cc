@@ -45,7 +45,7 @@ RocksPartitionLog::RocksPartitionLog(Options options, const LogConfig& config)
       ref_{options_.topic_id, options_.tp.partition},
       place_{std::move(options_.place)},
       config_(config),
-      copies_(options_.copies),
+      replication_(options_.replication),
       producers_checked_(options_.clock->WallMs()) {}
 
 Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options options,
@@ -66,8 +66,8 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
     }
     if (log->family_ != nullptr) {
       log->FitSegments();
-      GNEISS_RETURN_IF_ERROR(store.RecoverSegments(log->ref_, log->family_, log->copies_));
-      if (log->copies_ == Copies::kSeveral) {
+      GNEISS_RETURN_IF_ERROR(store.RecoverSegments(log->ref_, log->family_, log->replication_));
+      if (log->replication_ == Replication::kReplicated) {
         GNEISS_RETURN_IF_ERROR(store.LookForHole(log->ref_, log->family_));
       }
     }
@@ -83,12 +83,12 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
 Status RocksPartitionLog::ReadBackLocked(Offset ended_at) {
   const auto gaps =
       config_.cleanup_compact ? PartitionState::Gaps::kCompacted : PartitionState::Gaps::kLost;
-  Result<PartitionState> loaded =
-      PartitionState::Load(place_.store->state(), family_.get(), ref_, gaps, ended_at, copies_);
+  Result<PartitionState> loaded = PartitionState::Load(place_.store->state(), family_.get(), ref_,
+                                                       gaps, ended_at, replication_);
   damaged_ = !loaded;
   if (!loaded) return std::unexpected(std::move(loaded.error()));
   state_ = std::move(*loaded);
-  if (copies_ == Copies::kSeveral) state_.EndWhereFound();
+  if (replication_ == Replication::kReplicated) state_.EndWhereFound();
   // An epoch in which nothing was written yet is in memory only.
   if (!follows_) state_.BeginEpoch(role_epoch_);
   if (family_ != nullptr) family_->rules()->DropBelow(state_.log_start());
@@ -96,7 +96,7 @@ Status RocksPartitionLog::ReadBackLocked(Offset ended_at) {
   // A damaged disk may have lost either end of the log.
   high_watermark_ = std::clamp(high_watermark_, state_.log_start(), log_end_);
   recent_times_ = RecentTimes(log_end_);
-  if (copies_ == Copies::kSeveral && role_epoch_ == kNoLeaderEpoch) {
+  if (replication_ == Replication::kReplicated && role_epoch_ == kNoLeaderEpoch) {
     replicated_to_ = KnownHighWatermark();
   }
   RaiseHighWatermark();
@@ -118,7 +118,7 @@ Offset RocksPartitionLog::KnownHighWatermark() const {
 void RocksPartitionLog::FillGap() {
   const Offset from = state_.found_end(), to = state_.next_offset();
   if (family_ == nullptr || from == to || gap_is_being_filled_) return;
-  if (copies_ == Copies::kSeveral) return;                           // the leader has them
+  if (replication_ == Replication::kReplicated) return;              // the leader has them
   if (to - from > std::numeric_limits<std::int32_t>::max()) return;  // no batch is that long
   Commit commit;
   commit.batch = Commit::Batch{.family = family_,

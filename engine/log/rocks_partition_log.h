@@ -46,10 +46,10 @@ class RocksPartitionLog final : public PartitionLog,
   struct Options {
     TopicPartition tp;
     Uuid topic_id;
-    Place place;                   // at first
-    Offset ended_at{0};            // where the log is known to have ended (LogEndWriter)
-    Offset high_watermark{0};      // as it was known then
-    Copies copies = Copies::kOne;  // at first
+    Place place;               // at first
+    Offset ended_at{0};        // where the log is known to have ended (LogEndWriter)
+    Offset high_watermark{0};  // as it was known then
+    Replication replication = Replication::kNone;  // at first
     Clock* clock = &Clock::System();
     std::shared_ptr<AttentionList> attention = nullptr;  // null: no housekeeper
   };
@@ -66,14 +66,14 @@ class RocksPartitionLog final : public PartitionLog,
   RetentionStatus retention_status() const override;
 
   void SetConfig(const LogConfig& config) override;
-  using PartitionLog::Lead;
-  Status Lead(LeaderEpoch epoch, Copies copies) override EXCLUDES(mutex_);
-  Status Follow(LeaderEpoch epoch) override EXCLUDES(mutex_);
+  using PartitionLog::BecomeLeader;
+  Status BecomeLeader(LeaderEpoch epoch, Replication replication) override EXCLUDES(mutex_);
+  Status BecomeFollower(LeaderEpoch epoch) override EXCLUDES(mutex_);
   void ReplicatedTo(LeaderEpoch as, Offset end) override EXCLUDES(mutex_);
   bool HoldAt(LeaderEpoch as, Offset end) override EXCLUDES(mutex_);
   void AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) override;
   void Truncate(LeaderEpoch as, Offset to, FetchedDone done) override;
-  void RestartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override;
+  void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override;
   using PartitionLog::Append;
   void Append(records::ValidatedBatch batch, const AppendTerms& terms, AppendDone done) override;
   TransactionTicket BeginTransaction(const records::BatchHeader& batch,
@@ -283,7 +283,7 @@ class RocksPartitionLog final : public PartitionLog,
   Offset log_end_ GUARDED_BY(mutex_);  // behind the last committed batch
   Offset high_watermark_ GUARDED_BY(mutex_);
   // The part that this broker has in the partition.
-  Copies copies_ GUARDED_BY(mutex_);
+  Replication replication_ GUARDED_BY(mutex_);
   bool follows_ GUARDED_BY(mutex_) = false;
   LeaderEpoch role_epoch_ GUARDED_BY(mutex_) = kNoLeaderEpoch;  // in which it leads or follows
   std::uint64_t leaderships_ended_ GUARDED_BY(mutex_) = 0;      // since Open

@@ -389,7 +389,7 @@ Status Truncation::TakeUpState(Offset end) {
     GNEISS_RETURN_IF_ERROR(log_->CheckThere());
     ended_at = log_->log_end_;
     const Offset old_watermark = log_->high_watermark_;
-    if (log_->copies_ == Copies::kSeveral && log_->follows_) {
+    if (log_->replication_ == Replication::kReplicated && log_->follows_) {
       log_->replicated_to_ =
           begins_anew_ ? end : std::max(std::min(end, old_watermark), log_->state_.log_start());
     }

@@ -26,7 +26,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
  public:
   enum class Kind {
     kCut,      // PartitionLog::Truncate
-    kRestart,  // PartitionLog::RestartAt
+    kRestart,  // PartitionLog::TruncateFullyAndStartAt
   };
   struct Aim {
     Kind kind;

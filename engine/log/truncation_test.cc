@@ -61,9 +61,9 @@ class TruncationTest : public ::testing::TestWithParam<std::size_t> {
     engine_ = std::move(*engine);
   }
 
-  Log OpenLog(int partition, Copies copies) {
+  Log OpenLog(int partition, Replication replication) {
     const Engine::PartitionToOpen wanted{
-        {"cut", PartitionId(partition)}, topic_id_, config_, copies};
+        {"cut", PartitionId(partition)}, topic_id_, config_, replication};
     auto log = std::move(engine_->OpenPartitions({&wanted, 1}).front());
     EXPECT_TRUE(log.has_value()) << log.error().detail;
     return log ? *log : nullptr;
@@ -163,13 +163,13 @@ class TruncationTest : public ::testing::TestWithParam<std::size_t> {
 };
 
 TEST_P(TruncationTest, TheBorderLiesBetweenTwoBatches) {
-  const Log log = OpenLog(0, Copies::kSeveral);
-  ASSERT_TRUE(log->Lead(LeaderEpoch(1), Copies::kSeveral));
+  const Log log = OpenLog(0, Replication::kReplicated);
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1), Replication::kReplicated));
   for (const Values& values : {Values{"a", "b"}, Values{"c", "d", "e"}, Values{"f"}}) {
     ASSERT_TRUE(AppendAndWait(*log, BatchOf(values)));
   }
   EXPECT_EQ(TruncateAndWait(*log, LeaderEpoch(2), Offset(3)).error().code, Errc::kNotLeader);
-  ASSERT_TRUE(log->Follow(LeaderEpoch(2)));
+  ASSERT_TRUE(log->BecomeFollower(LeaderEpoch(2)));
   ASSERT_TRUE(TruncateAndWait(*log, LeaderEpoch(2), Offset(6)));
   EXPECT_EQ(log->offsets().log_end, Offset(6));
   ASSERT_TRUE(TruncateAndWait(*log, LeaderEpoch(2), Offset(4)));
@@ -178,23 +178,23 @@ TEST_P(TruncationTest, TheBorderLiesBetweenTwoBatches) {
   ASSERT_TRUE(TruncateAndWait(*log, LeaderEpoch(2), Offset(0)));
   EXPECT_EQ(log->offsets().log_end, Offset(0));
   EXPECT_EQ(log->leader_epoch(), kNoLeaderEpoch);
-  ASSERT_TRUE(log->Lead(LeaderEpoch(3)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(3)));
   EXPECT_EQ(AppendAndWait(*log, BatchOf({"g"}))->base_offset, Offset(0));
 }
 
 // The cut was in the old leader's interest; a new one may be elected while it waits for its turn.
 TEST_P(TruncationTest, ALogThatIsElectedMeanwhileKeepsItsEnd) {
-  const Log log = OpenLog(0, Copies::kSeveral);
-  ASSERT_TRUE(log->Lead(LeaderEpoch(1)));
+  const Log log = OpenLog(0, Replication::kReplicated);
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1)));
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(AppendAndWait(*log, BatchOf({"a"})));
-  ASSERT_TRUE(log->Follow(LeaderEpoch(2)));
+  ASSERT_TRUE(log->BecomeFollower(LeaderEpoch(2)));
   std::optional<FamilyClaim> claim = FamilyClaim::Try(FamilyOf(*log));
   ASSERT_TRUE(claim.has_value());
   std::future<Status> cut = std::async(
       std::launch::async, [&] { return TruncateAndWait(*log, LeaderEpoch(2), Offset(1)); });
   const auto& stored = static_cast<const RocksPartitionLog&>(*log);
   while (stored.GetView().has_value()) std::this_thread::yield();  // until it is held for the cut
-  ASSERT_TRUE(log->Lead(LeaderEpoch(3)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(3)));
   const bool has_ended = cut.wait_for(std::chrono::seconds(60)) == std::future_status::ready;
   claim.reset();
   EXPECT_TRUE(has_ended) << "producers waited until others were done with the files";
@@ -207,17 +207,17 @@ TEST_P(TruncationTest, ALogThatIsElectedMeanwhileKeepsItsEnd) {
 
 // Else what is about to go would count as replicated.
 TEST_P(TruncationTest, InTheNextEpochNothingMoreIsCutOff) {
-  const Log log = OpenLog(0, Copies::kSeveral);
+  const Log log = OpenLog(0, Replication::kReplicated);
   for (int round = 0; round < 100; ++round) {
     const LeaderEpoch before(3 * round + 1), follows(3 * round + 2), next(3 * round + 3);
-    ASSERT_TRUE(log->Lead(before));
+    ASSERT_TRUE(log->BecomeLeader(before));
     for (int i = 0; i < 3; ++i) ASSERT_TRUE(AppendAndWait(*log, BatchOf({"a"})));
-    ASSERT_TRUE(log->Follow(follows));
+    ASSERT_TRUE(log->BecomeFollower(follows));
     const Offset to = log->offsets().log_end - 2;
     std::future<Status> cut =
         std::async(std::launch::async, [&] { return TruncateAndWait(*log, follows, to); });
     for (int i = 0; i < 20 * round; ++i) std::this_thread::yield();  // at any time during the cut
-    ASSERT_TRUE(round % 2 == 0 ? log->Lead(next) : log->Follow(next));
+    ASSERT_TRUE(round % 2 == 0 ? log->BecomeLeader(next) : log->BecomeFollower(next));
     const Offset end = log->offsets().log_end;
     static_cast<void>(cut.get());  // which may have come too late
     ASSERT_EQ(log->offsets().log_end, end) << "round " << round;
@@ -225,10 +225,10 @@ TEST_P(TruncationTest, InTheNextEpochNothingMoreIsCutOff) {
 }
 
 TEST_P(TruncationTest, ReadersWaitAgainForWhatIsCutOff) {
-  const Log log = OpenLog(0, Copies::kSeveral);
-  ASSERT_TRUE(log->Lead(LeaderEpoch(1)));
+  const Log log = OpenLog(0, Replication::kReplicated);
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1)));
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(AppendAndWait(*log, BatchOf({"a"})));
-  ASSERT_TRUE(log->Follow(LeaderEpoch(2)));
+  ASSERT_TRUE(log->BecomeFollower(LeaderEpoch(2)));
   EXPECT_EQ(log->WatchHighWatermark(Offset(5), [] {}), 0u);
   ASSERT_TRUE(TruncateAndWait(*log, LeaderEpoch(2), Offset(4)));
   EXPECT_EQ(log->offsets().high_watermark, Offset(4));
@@ -238,7 +238,7 @@ TEST_P(TruncationTest, ReadersWaitAgainForWhatIsCutOff) {
   EXPECT_NE(id, 0u);
   EXPECT_NE(end_id, 0u);
   log->Unwatch(end_id);
-  ASSERT_TRUE(log->Lead(LeaderEpoch(3)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(3)));
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(AppendAndWait(*log, BatchOf({"b"})));
   EXPECT_TRUE(woken);
 }
@@ -247,14 +247,14 @@ TEST_P(TruncationTest, ALogBeginsAnewWhereItIsTold) {
   for (const std::int64_t start : {0, 7, 10, 1000}) {
     SCOPED_TRACE(start);
     const int partition = static_cast<int>(start);
-    Log log = OpenLog(partition, Copies::kSeveral);
-    ASSERT_TRUE(log->Lead(LeaderEpoch(1)));
+    Log log = OpenLog(partition, Replication::kReplicated);
+    ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1)));
     for (int i = 0; i < 10; ++i) {
       ASSERT_TRUE(AppendAndWait(*log, BatchOf({"old"}, {.producer_id = 7, .sequence = i})));
       if (i == 5) Flush(*log);
     }
     ASSERT_TRUE(testing::AdvanceLogStartAndWait(*log, Offset(3)));
-    ASSERT_TRUE(log->Follow(LeaderEpoch(2)));
+    ASSERT_TRUE(log->BecomeFollower(LeaderEpoch(2)));
     ASSERT_TRUE(RestartAndWait(*log, LeaderEpoch(2), Offset(start)));
     for (const bool is_again : {false, true}) {
       EXPECT_EQ(log->offsets().log_start, Offset(start));
@@ -266,9 +266,9 @@ TEST_P(TruncationTest, ALogBeginsAnewWhereItIsTold) {
       log.reset();
       engine_.reset();
       OpenEngine();
-      log = OpenLog(partition, Copies::kSeveral);
+      log = OpenLog(partition, Replication::kReplicated);
     }
-    ASSERT_TRUE(log->Lead(LeaderEpoch(3)));
+    ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(3)));
     EXPECT_EQ(AppendAndWait(*log, BatchOf({"new"}))->base_offset, Offset(start));
     Flush(*log);  // whose filter drops what lies below the log start
     EXPECT_EQ(AllOf(*log).size(), 1u);
@@ -276,28 +276,28 @@ TEST_P(TruncationTest, ALogBeginsAnewWhereItIsTold) {
 }
 
 TEST_P(TruncationTest, ALogThatWasNeverWrittenToBeginsWhereItIsTold) {
-  Log log = OpenLog(0, Copies::kSeveral);
-  ASSERT_TRUE(log->Follow(LeaderEpoch(2)));
+  Log log = OpenLog(0, Replication::kReplicated);
+  ASSERT_TRUE(log->BecomeFollower(LeaderEpoch(2)));
   ASSERT_TRUE(TruncateAndWait(*log, LeaderEpoch(2), Offset(0)));
   ASSERT_TRUE(RestartAndWait(*log, LeaderEpoch(2), Offset(50)));
   EXPECT_EQ(log->offsets().log_end, Offset(50));
   log.reset();
   engine_.reset();
   OpenEngine();
-  EXPECT_EQ(OpenLog(0, Copies::kSeveral)->offsets().log_start, Offset(50));
+  EXPECT_EQ(OpenLog(0, Replication::kReplicated)->offsets().log_start, Offset(50));
 }
 
 // What the files say of the log's end is of the time before the cut.
 TEST_P(TruncationTest, YoungRecordsDoNotExpireForOldOnesThatWereCutOff) {
   config_.retention_ms = 3'600'000;
-  const Log log = OpenLog(0, Copies::kSeveral);
-  ASSERT_TRUE(log->Lead(LeaderEpoch(1), Copies::kSeveral));
+  const Log log = OpenLog(0, Replication::kReplicated);
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1), Replication::kReplicated));
   const TimestampMs young = Clock::System().WallMs(), old = young - 7'200'000;
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(AppendAndWait(*log, BatchOf({"old"}, {}, {old})));
   Flush(*log);
-  ASSERT_TRUE(log->Follow(LeaderEpoch(2)));
+  ASSERT_TRUE(log->BecomeFollower(LeaderEpoch(2)));
   ASSERT_TRUE(TruncateAndWait(*log, LeaderEpoch(2), Offset(1)));
-  ASSERT_TRUE(log->Lead(LeaderEpoch(3)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(3)));
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(AppendAndWait(*log, BatchOf({"new"}, {}, {young})));
   for (const bool are_files_cut : {false, true}) {
     if (are_files_cut) AwaitWork();
@@ -313,15 +313,15 @@ TEST_P(TruncationTest, YoungRecordsDoNotExpireForOldOnesThatWereCutOff) {
 // As log compaction leaves a leader's log. A start after a crash takes gaps between segments for
 // lost records.
 TEST_P(TruncationTest, BatchesFromACompactedLogAreAllThereAfterACrash) {
-  const Log leader = OpenLog(1, Copies::kOne);
-  ASSERT_TRUE(leader->Lead(LeaderEpoch(1)));
+  const Log leader = OpenLog(1, Replication::kNone);
+  ASSERT_TRUE(leader->BecomeLeader(LeaderEpoch(1)));
   Values values;
   for (int i = 0; i < 12; ++i) {
     values.push_back(std::to_string(i));
     ASSERT_TRUE(AppendAndWait(*leader, BatchOf({values.back()})));
   }
-  Log follower = OpenLog(0, Copies::kSeveral);
-  ASSERT_TRUE(follower->Follow(LeaderEpoch(1)));
+  Log follower = OpenLog(0, Replication::kReplicated);
+  ASSERT_TRUE(follower->BecomeFollower(LeaderEpoch(1)));
   const auto append = [&](const std::vector<int>& offsets) {
     std::vector<SharedBytes> batches;
     for (const int offset : offsets) {
@@ -341,7 +341,7 @@ TEST_P(TruncationTest, BatchesFromACompactedLogAreAllThereAfterACrash) {
   follower.reset();
   engine_.reset();
   OpenEngine();
-  follower = OpenLog(0, Copies::kSeveral);
+  follower = OpenLog(0, Replication::kReplicated);
   ASSERT_NE(follower, nullptr);
   EXPECT_EQ(follower->offsets().log_start, Offset(0));
   EXPECT_EQ(follower->offsets().log_end, Offset(10));
@@ -358,7 +358,7 @@ class Writer {
   // What is in the log is all there is to go on from.
   void Lead(const Log& log, LeaderEpoch epoch) {
     log_ = log;
-    ASSERT_TRUE(log->Lead(epoch));
+    ASSERT_TRUE(log->BecomeLeader(epoch));
     producers_.clear();
     for (const ActiveProducer& known : log->ActiveProducers()) {
       producers_[known.producer_id.value()] = {known.producer_epoch, known.last_sequence + 1,
@@ -429,10 +429,10 @@ TEST_P(TruncationTest, ACutLogIsLikeOneThatNeverHadMore) {
   std::cout << "seed " << seed << "\n";
   std::mt19937 random(seed);
   Writer writer(random);
-  Log follower = OpenLog(0, Copies::kSeveral), leader = OpenLog(1, Copies::kOne);
+  Log follower = OpenLog(0, Replication::kReplicated), leader = OpenLog(1, Replication::kNone);
   int epoch = 1;
   writer.Lead(leader, LeaderEpoch(epoch));
-  ASSERT_TRUE(follower->Follow(LeaderEpoch(epoch)));
+  ASSERT_TRUE(follower->BecomeFollower(LeaderEpoch(epoch)));
   for (int round = 2; round < (rounds != nullptr ? std::atoi(rounds) : 12); ++round) {
     SCOPED_TRACE("round " + std::to_string(round));
     for (int part = 0; part < 4; ++part) {
@@ -449,15 +449,15 @@ TEST_P(TruncationTest, ACutLogIsLikeOneThatNeverHadMore) {
       leader.reset();
       engine_.reset();
       OpenEngine();
-      follower = OpenLog(0, Copies::kSeveral);
-      leader = OpenLog(round - 1, Copies::kOne);
+      follower = OpenLog(0, Replication::kReplicated);
+      leader = OpenLog(round - 1, Replication::kNone);
     }
     // Most cuts are short.
     const std::int64_t end = follower->offsets().log_end.value();
     const std::int64_t back = random() % 4 == 0 ? end : std::min<std::int64_t>(end, 20);
     const Offset to(end - static_cast<std::int64_t>(random() % static_cast<unsigned>(back + 1)));
-    const Log next = OpenLog(round, Copies::kSeveral);
-    ASSERT_TRUE(next->Follow(LeaderEpoch(epoch)));
+    const Log next = OpenLog(round, Replication::kReplicated);
+    ASSERT_TRUE(next->BecomeFollower(LeaderEpoch(epoch)));
     std::vector<SharedBytes> whole = testing::Fetch(*leader, Offset(0), to);
     if (!whole.empty() && to < Offset(end)) {
       const auto last = records::BatchHeader::Parse(whole.back().view());
@@ -467,7 +467,7 @@ TEST_P(TruncationTest, ACutLogIsLikeOneThatNeverHadMore) {
       next->AppendFetched(LeaderEpoch(epoch), std::move(whole), std::move(done));
     }));
     ++epoch;
-    ASSERT_TRUE(follower->Follow(LeaderEpoch(epoch)));
+    ASSERT_TRUE(follower->BecomeFollower(LeaderEpoch(epoch)));
     const Status cut = TruncateAndWait(*follower, LeaderEpoch(epoch), to);
     ASSERT_TRUE(cut.has_value()) << cut.error().detail;
     ASSERT_NO_FATAL_FAILURE(ExpectAlike(*follower, *next));

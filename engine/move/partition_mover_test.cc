@@ -123,7 +123,7 @@ class PartitionMoverTest : public ::testing::Test {
     const From writer{.producer_id = 7}, aborting{.producer_id = 8, .transactional = true};
     Append({"gone", "gone"}, writer, {1000, 1000});
     Append({"a", "b"}, {.producer_id = 7, .sequence = 2}, {2000, 1000});
-    ASSERT_TRUE(log_->Lead(LeaderEpoch(2)));
+    ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(2)));
     Append({"x"}, aborting);
     Flush();
     ASSERT_TRUE(AppendAndWait(*log_, MarkerOf(records::ControlType::kAbort, aborting)));

@@ -86,7 +86,7 @@ class RebindTest : public ::testing::Test {
 TEST_F(RebindTest, RecordsKeepTheirOffsetsAndBeginAFirstEpoch) {
   const auto before = Partition(old_);
   Append(*before, {"a", "b"});
-  ASSERT_TRUE(before->Lead(kOfAClock));
+  ASSERT_TRUE(before->BecomeLeader(kOfAClock));
   Append(*before, {"c"});
   Append(*Partition(other_), {"x"});
   Close();
@@ -98,9 +98,9 @@ TEST_F(RebindTest, RecordsKeepTheirOffsetsAndBeginAFirstEpoch) {
 
   const auto log = Partition(new_);
   EXPECT_EQ(ReadAll(*log), (Values{"a", "b", "c"}));
-  ASSERT_TRUE(log->Lead(LeaderEpoch(0)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(0)));
   EXPECT_EQ(Append(*log, {"d"}).base_offset, Offset(3));
-  ASSERT_TRUE(log->Lead(LeaderEpoch(1)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1)));
   Append(*log, {"e"});
   EXPECT_THAT(EpochsOf(*log),
               ElementsAre(LeaderEpoch(0), LeaderEpoch(0), LeaderEpoch(0), LeaderEpoch(1)));
@@ -112,13 +112,13 @@ TEST_F(RebindTest, RecordsKeepTheirOffsetsAndBeginAFirstEpoch) {
 // Consumers that were there before ask whether the log has lost what they have read.
 TEST_F(RebindTest, WhoKnowsAnEarlierEpochHasMissedNothing) {
   const auto before = Partition(old_);
-  ASSERT_TRUE(before->Lead(kOfAClock));
+  ASSERT_TRUE(before->BecomeLeader(kOfAClock));
   Append(*before, {"a", "b"});
   Close();
   ASSERT_TRUE(GiveAway());
   Open();
   const auto log = Partition(new_);
-  ASSERT_TRUE(log->Lead(LeaderEpoch(0)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(0)));
   Append(*log, {"c"});
   EXPECT_EQ(log->EndOffsetForEpoch(kOfAClock).end_offset, Offset(2));
   EXPECT_EQ(log->EndOffsetForEpoch(kOfAClock).leader_epoch, LeaderEpoch(0));
@@ -160,7 +160,7 @@ TEST_F(RebindTest, TheSameCallGoesOnWhereItWas) {
 
 TEST_F(RebindTest, NewReplicaDoesNotConfuseEarlierProducersWithThoseOfTheCluster) {
   const auto before = Partition(old_);
-  ASSERT_TRUE(before->Lead(LeaderEpoch(0)));
+  ASSERT_TRUE(before->BecomeLeader(LeaderEpoch(0)));
   Append(*before, {"alone"}, {.producer_id = 0});
   const testing::From aborting{.producer_id = 1, .epoch = 5, .transactional = true};
   Append(*before, {"aborted"}, aborting);
@@ -171,10 +171,10 @@ TEST_F(RebindTest, NewReplicaDoesNotConfuseEarlierProducersWithThoseOfTheCluster
   ASSERT_TRUE(GiveAway());
   Open();
   const auto joined = Partition(new_), replica = Partition(other_);
-  ASSERT_TRUE(replica->Follow(LeaderEpoch(0)));
+  ASSERT_TRUE(replica->BecomeFollower(LeaderEpoch(0)));
   ASSERT_TRUE(testing::CatchUp(*replica, *joined, LeaderEpoch(0), Offset(4)));
   for (const auto& log : {joined, replica}) {
-    ASSERT_TRUE(log->Lead(LeaderEpoch(1)));
+    ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1)));
     EXPECT_EQ(Append(*log, {"cluster"}, {.producer_id = 0}).base_offset, Offset(4));
     EXPECT_TRUE(Append(*log, {"own id"}, {.producer_id = 100}).duplicate);
     EXPECT_EQ(ReadAll(*log).back(), "cluster");  // verifies all CRCs
@@ -189,16 +189,16 @@ TEST_F(RebindTest, NewReplicaDoesNotConfuseEarlierProducersWithThoseOfTheCluster
 
 // A truncation rebuilds producer state from the log.
 TEST_F(RebindTest, TruncationDoesNotBringEarlierProducersBack) {
-  ASSERT_TRUE(Partition(old_)->Lead(LeaderEpoch(0)));
+  ASSERT_TRUE(Partition(old_)->BecomeLeader(LeaderEpoch(0)));
   Append(*Partition(old_), {"alone"}, {.producer_id = 0});
   Close();
   ASSERT_TRUE(GiveAway());
   Open();
   const auto log = Partition(new_);
   Append(*log, {"cluster"}, {.producer_id = 0});
-  ASSERT_TRUE(log->Follow(LeaderEpoch(1)));
+  ASSERT_TRUE(log->BecomeFollower(LeaderEpoch(1)));
   ASSERT_TRUE(testing::TruncateAndWait(*log, LeaderEpoch(1), Offset(1)));
-  ASSERT_TRUE(log->Lead(LeaderEpoch(2)));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(2)));
   EXPECT_FALSE(Append(*log, {"cluster"}, {.producer_id = 0}).duplicate);
 }
 

@@ -544,7 +544,7 @@ class RepairBehindACutTest : public RepairTest {
     engine_ = Open(pristine_.path(), {.busy_bytes = 1, .look_interval = std::chrono::hours(1)});
     ASSERT_NE(engine_, nullptr);
     logs_ = {LogOf(*engine_, 0), LogOf(*engine_, 1)};
-    for (const auto& log : logs_) ASSERT_TRUE(log->Follow(kFollowed));
+    for (const auto& log : logs_) ASSERT_TRUE(log->BecomeFollower(kFollowed));
     ASSERT_TRUE(testing::RestartAndWait(*logs_[0], kFollowed, Offset(0)));
   }
   void TearDown() override { logs_.clear(); }
@@ -552,7 +552,7 @@ class RepairBehindACutTest : public RepairTest {
   void GoOnAndKill() {
     for (int partition = 0; partition < 2; ++partition) {
       PartitionLog& log = *logs_[static_cast<std::size_t>(partition)];
-      ASSERT_TRUE(log.Lead(LeaderEpoch(3)));
+      ASSERT_TRUE(log.BecomeLeader(LeaderEpoch(3)));
       for (auto i = log.offsets().log_end.value(); i < kRecords - 1; ++i) {
         ASSERT_TRUE(testing::AppendAndWait(log, testing::BatchOf({ValueAt(partition, i)})));
       }

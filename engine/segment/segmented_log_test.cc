@@ -94,11 +94,11 @@ TEST_F(SegmentedLogTest, WhatIsWrittenIsReadFromTheSegmentAndLaterFromRocks) {
 TEST_F(SegmentedLogTest, WhatAFollowerFetchesGoesIntoSegmentsToo) {
   const auto leader = engine_->OpenPartition({"leader", PartitionId(0)}, Uuid::Random(), config_);
   ASSERT_TRUE(leader.has_value());
-  ASSERT_TRUE((*leader)->Lead(LeaderEpoch(1)).has_value());
+  ASSERT_TRUE((*leader)->BecomeLeader(LeaderEpoch(1)).has_value());
   for (const char* const value : {"a", "b", "c"}) {
     ASSERT_TRUE(testing::AppendAndWait(**leader, BatchOf({value})).has_value());
   }
-  ASSERT_TRUE(log_->Follow(LeaderEpoch(1)).has_value());
+  ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(1)).has_value());
   ASSERT_TRUE(testing::CatchUp(*log_, **leader, LeaderEpoch(1), Offset(3)).has_value());
   EXPECT_EQ(Segments(), 1u);
   EXPECT_EQ(BatchesInRocks(), 0u);

@@ -266,7 +266,7 @@ Status PartitionState::StartAtFirstBatch(const Family& family) {
 
 Result<PartitionState> PartitionState::Load(const Family& state, const Family* family,
                                             const format::PartitionRef& ref, Gaps gaps,
-                                            Offset ended_at, Copies copies) {
+                                            Offset ended_at, Replication replication) {
   PartitionState loaded(ref);
   GNEISS_RETURN_IF_ERROR(loaded.LoadFacts(
       state, family != nullptr ? family->segments().facts() : SegmentList::Facts()));
@@ -276,7 +276,7 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
     GNEISS_ASSIGN_OR_RETURN(end, EndOfFamily(*family, loaded.checkpoint_));
     // What a clean shutdown has left needs no look at a block of each partition.
     const bool as_left = loaded.checkpoint_ && loaded.checkpoint_->log_end == end;
-    const bool comes_back = loaded.hole_ && copies == Copies::kSeveral;
+    const bool comes_back = loaded.hole_ && replication == Replication::kReplicated;
     if (gaps == Gaps::kLost && !as_left && !comes_back) {
       GNEISS_RETURN_IF_ERROR(loaded.StartAtFirstBatch(*family));
     }
@@ -298,11 +298,11 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
 Status PartitionState::FactsSince(const Family& state, const std::shared_ptr<const Family>& family,
                                   const format::PartitionRef& ref, Offset from, TimestampMs now,
                                   const std::function<void(Offset, StateFacts)>& tell,
-                                  Copies copies) {
+                                  Replication replication) {
   PartitionState replayed(ref);
   GNEISS_RETURN_IF_ERROR(replayed.LoadFacts(state, {}));
   replayed.next_offset_ = from;
-  if (copies == Copies::kSeveral) replayed.RememberProducers(Offset(0));
+  if (replication == Replication::kReplicated) replayed.RememberProducers(Offset(0));
   const auto cursor = BatchCursor::Open(family, ReadTier::kAll, Pinning::kPass);
   GNEISS_RETURN_IF_ERROR(cursor->Seek(from));
   while (cursor->valid()) {

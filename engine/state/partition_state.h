@@ -37,7 +37,8 @@ class PartitionState {
   enum class Gaps { kLost, kCompacted };
   static Result<PartitionState> Load(const Family& state, const Family* family,
                                      const format::PartitionRef& ref, Gaps gaps,
-                                     Offset ended_at = Offset(0), Copies copies = Copies::kOne);
+                                     Offset ended_at = Offset(0),
+                                     Replication replication = Replication::kNone);
 
   // What batches from `from` on have changed of the facts that the state family has. They are told
   // by the batches alone while a partition is segmented. Reads the batches' headers; `tell` gets
@@ -45,7 +46,7 @@ class PartitionState {
   static Status FactsSince(const Family& state, const std::shared_ptr<const Family>& family,
                            const format::PartitionRef& ref, Offset from, TimestampMs now,
                            const std::function<void(Offset, StateFacts)>& tell,
-                           Copies copies = Copies::kOne);
+                           Replication replication = Replication::kNone);
 
   PartitionState() = default;
   explicit PartitionState(const format::PartitionRef& ref) : ref_(ref) {}

@@ -110,7 +110,7 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
 Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
                              const Family& state, const format::PartitionRef& ref,
                              const std::shared_ptr<Family>& family, TimestampMs now,
-                             Copies copies) {
+                             Replication replication) {
   GNEISS_ASSIGN_OR_RETURN(const auto segmented, ReadSegmented(*directory, state, ref, *family));
   if (!segmented) {
     const std::vector<SegmentFile> left = directory->Left(family->id());
@@ -126,7 +126,7 @@ Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
       SegmentList::Segments segments,
       FindWhatIsLeft(directory, *family, segmented->begin,
                      log_start ? log_start->offset : Offset(0),
-                     copies == Copies::kOne ? BehindLoss::kKeep : BehindLoss::kDrop));
+                     replication == Replication::kNone ? BehindLoss::kKeep : BehindLoss::kDrop));
   SegmentList& list = family->segments();
   list.Restore(segments, {}, nullptr);
   // Each segment keeps its own, as if it had been written here: they go into the state family when
@@ -141,7 +141,7 @@ Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
     for (auto& [key, value] : facts) of_rocks.insert_or_assign(std::move(key), std::move(value));
   };
   const Status told =
-      PartitionState::FactsSince(state, family, ref, segmented->facts_end, now, keep, copies);
+      PartitionState::FactsSince(state, family, ref, segmented->facts_end, now, keep, replication);
   if (!told) {  // the partition stays offline, and the files are there for the next start
     list.Remove(segments);
     list.End();

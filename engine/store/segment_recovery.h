@@ -21,6 +21,7 @@ namespace gneiss::engine {
 // which its log does not tell, for it lost its end with the power.
 Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
                              const Family& state, const format::PartitionRef& ref,
-                             const std::shared_ptr<Family>& family, TimestampMs now, Copies copies);
+                             const std::shared_ptr<Family>& family, TimestampMs now,
+                             Replication replication);
 
 }  // namespace gneiss::engine

@@ -139,10 +139,10 @@ Status Store::OpenSegments() {
 }
 
 Status Store::RecoverSegments(const format::PartitionRef& ref,
-                              const std::shared_ptr<Family>& family, Copies copies) {
+                              const std::shared_ptr<Family>& family, Replication replication) {
   if (segments_ == nullptr) return {};
-  const Result<bool> segmented =
-      engine::RecoverSegments(segments_, *state_, ref, family, options_.clock->WallMs(), copies);
+  const Result<bool> segmented = engine::RecoverSegments(segments_, *state_, ref, family,
+                                                         options_.clock->WallMs(), replication);
   if (!segmented) {
     MutexLock lock(mutex_);
     lacks_mends_ = true;

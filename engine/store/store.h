@@ -108,7 +108,7 @@ class Store {
   // Takes up the segments that an earlier process has left of a partition. Called once for each,
   // before anything else is asked of it.
   Status RecoverSegments(const format::PartitionRef& ref, const std::shared_ptr<Family>& family,
-                         Copies copies);
+                         Replication replication);
   // Of one of several copies, behind that: notes where a damaged log has taken records.
   Status LookForHole(const format::PartitionRef& ref, const std::shared_ptr<Family>& family)
       EXCLUDES(mutex_);

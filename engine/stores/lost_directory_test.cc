@@ -42,7 +42,7 @@ class LostDirectoryTest : public ::testing::Test {
     const Engine::PartitionToOpen wanted{{"orders", PartitionId(partition)},
                                          topic_id_,
                                          testing::kForEver,
-                                         Copies::kSeveral,
+                                         Replication::kReplicated,
                                          leader == Leader::kOther};
     return std::move(engine_->OpenPartitions({&wanted, 1}).front());
   }
@@ -53,7 +53,7 @@ class LostDirectoryTest : public ::testing::Test {
   }
   void Append(int partition) {
     const auto log = Open(partition).value();
-    ASSERT_TRUE(log->Lead(LeaderEpoch(0)));
+    ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(0)));
     ASSERT_TRUE(testing::AppendAndWait(*log, testing::BatchOf({"a"})));
   }
 

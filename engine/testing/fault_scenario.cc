@@ -283,17 +283,17 @@ class Scenario {
     int epoch = log.leader_epoch().value();
     const Offset end = log.offsets().log_end;
     Load(id, 0, log, Answers::kKept);
-    CHECK(log.Follow(LeaderEpoch(++epoch)).has_value());
+    CHECK(log.BecomeFollower(LeaderEpoch(++epoch)).has_value());
     const Status cut = TruncateAndWait(log, LeaderEpoch(epoch), end);
     CHECK(cut.has_value()) << cut.error().detail;
     CHECK_EQ(log.offsets().log_end, end);
-    CHECK(log.Lead(LeaderEpoch(++epoch)).has_value());
+    CHECK(log.BecomeLeader(LeaderEpoch(++epoch)).has_value());
     Load(id, 0, log);
-    CHECK(log.Follow(LeaderEpoch(++epoch)).has_value());
+    CHECK(log.BecomeFollower(LeaderEpoch(++epoch)).has_value());
     const Status restarted =
         RestartAndWait(log, LeaderEpoch(epoch), log.offsets().log_end + kBatches);
     CHECK(restarted.has_value()) << restarted.error().detail;
-    CHECK(log.Lead(LeaderEpoch(++epoch)).has_value());
+    CHECK(log.BecomeLeader(LeaderEpoch(++epoch)).has_value());
     Load(id, 0, log);
   }
 

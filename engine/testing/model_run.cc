@@ -205,7 +205,7 @@ class ModelRun {
 
   void BeginEpoch() {
     epoch_ = LeaderEpoch(epoch_.value() + static_cast<std::int32_t>(choices_.Below(3)));
-    CHECK(log_->Lead(epoch_).has_value());
+    CHECK(log_->BecomeLeader(epoch_).has_value());
     model_.BeginEpoch(epoch_);
     if (model_.end() == model_.log_start()) return;
     const std::size_t offset =
@@ -278,7 +278,7 @@ class ModelRun {
     auto log = engine_->OpenPartition({"model", PartitionId(0)}, topic_id_, {.retention_ms = -1});
     CHECK(log.has_value()) << log.error().detail;
     log_ = *log;
-    CHECK(log_->Lead(epoch_).has_value());  // as a broker does that leads it
+    CHECK(log_->BecomeLeader(epoch_).has_value());  // as a broker does that leads it
   }
 
   Choices choices_;

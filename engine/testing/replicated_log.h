@@ -31,8 +31,9 @@ inline Status TruncateAndWait(PartitionLog& log, LeaderEpoch as, Offset to) {
 }
 
 inline Status RestartAndWait(PartitionLog& log, LeaderEpoch as, Offset log_start) {
-  return WaitFor(
-      [&](PartitionLog::FetchedDone done) { log.RestartAt(as, log_start, std::move(done)); });
+  return WaitFor([&](PartitionLog::FetchedDone done) {
+    log.TruncateFullyAndStartAt(as, log_start, std::move(done));
+  });
 }
 
 // Whole batches of `leader` with offsets in [from, to), as they are stored.

@@ -7,11 +7,11 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_readiness.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/part_options.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/way_in.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/bootstrap_access.cc)
 
 gneiss_test(memory_plan_test
   SOURCES cluster_readiness_test.cc idle_trim_test.cc memory_plan_test.cc part_options_test.cc
-          way_in_test.cc
+          bootstrap_access_test.cc
   DEPS gneiss_server gneiss_engine_testing)
 
 gneiss_test(cluster_stop_test

@@ -15,13 +15,13 @@
 #include "server/admin/metrics/security_metrics.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
+#include "server/broker/bootstrap_access.h"
 #include "server/broker/cluster_readiness.h"
 #include "server/broker/data_at_start.h"
 #include "server/broker/join/join_cluster.h"
 #include "server/broker/join/leave_cluster.h"
 #include "server/broker/memory_plan.h"
 #include "server/broker/part_options.h"
-#include "server/broker/way_in.h"
 #include "server/cluster/controller/log_replay.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/lost_placements.h"
@@ -104,7 +104,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
       found_data_(std::move(found_data)),
       http_address_(std::move(options.http_address)),
       listeners_are_final_(options.listeners_are_final),
-      passage_(options.passage),
+      join_mode_(options.join_mode),
       waits_for_room_(options.waits_for_room),
       complaints_(Clock::System()),
       token_logins_(
@@ -126,7 +126,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .failed_login_delay = config_.failed_login_delay,
           .handshakes = &handshakes_,
           .serves_peers_only = &serves_peers_only_,
-          .standstill = &standstill_},
+          .pause_detector = &pause_detector_},
       loops_(MakeLoops(options.event_loops)),
       work_loops_(tasks_, ServedApis()),
       listeners_(
@@ -207,10 +207,10 @@ Status BrokerImpl::CheckSecurity(const std::vector<ListenerConfig>& listeners,
   return http_security_ == nullptr ? Status() : http_security_->Check(settings);
 }
 
-Status BrokerImpl::TakePassage() {
-  if (passage_ == Passage::kNone) return {};
+Status BrokerImpl::ApplyJoinMode() {
+  if (join_mode_ == JoinMode::kNone) return {};
   const engine::EngineOptions engine = EngineOptionsOf(config_, memory_plan_);
-  if (passage_ == Passage::kOutOfCluster) {
+  if (join_mode_ == JoinMode::kOutOfCluster) {
     return LeaveCluster({.config = config_, .engine = engine});
   }
   GNEISS_ASSIGN_OR_RETURN(std::vector<ListenerConfig> open, OpenListeners());
@@ -224,7 +224,7 @@ Status BrokerImpl::TakePassage() {
 }
 
 Status BrokerImpl::OpenData() {
-  GNEISS_RETURN_IF_ERROR(TakePassage());
+  GNEISS_RETURN_IF_ERROR(ApplyJoinMode());
   storage_ = std::make_unique<StoragePool>(limits::kStorageThreads);
   engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
   options.segments.close_time_max = limits::kEngineCloseMax;
@@ -279,7 +279,7 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
                                                        .log = engine_->metadata_log(),
                                                        .listeners = std::move(open),
                                                        .settings = std::move(settings),
-                                                       .standstill = &standstill_,
+                                                       .pause_detector = &pause_detector_,
                                                        .clean_epoch = clean_epoch}));
   metadata_ = &cluster_->member();
   controller_ = &cluster_->controller();
@@ -295,7 +295,7 @@ Status BrokerImpl::OpenOwnMetadata() {
   }
   const MetadataImagePtr image = local_->image();
   ListenAsIn(*image);
-  return CheckWayIn(ResolveBrokerConfig(config_, *image), SettingsIn(*image), *image);
+  return CheckBootstrapAccess(ResolveBrokerConfig(config_, *image), SettingsIn(*image), *image);
 }
 
 Status BrokerImpl::OpenPartitions() {
@@ -536,7 +536,7 @@ Status BrokerImpl::Serve() {
   GNEISS_RETURN_IF_ERROR(listeners_.Listen());
   listeners_.Start();
   if (cluster_ != nullptr) {
-    standstill_.Start();
+    pause_detector_.Start();
     cluster_->Start();
   }
   if (group_move_ != nullptr) {

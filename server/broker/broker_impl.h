@@ -15,7 +15,7 @@
 #include "server/admin/pages.h"
 #include "server/admin/telemetry/client_telemetry.h"
 #include "server/base/loops/live_tasks.h"
-#include "server/base/loops/standstill.h"
+#include "server/base/loops/pause_detector.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/broker/cluster_node.h"
 #include "server/broker/idle_trim.h"
@@ -46,7 +46,7 @@
 namespace gneiss::server {
 
 // What becomes of the data before they are served.
-enum class Passage : std::uint8_t { kNone, kIntoCluster, kOutOfCluster };
+enum class JoinMode : std::uint8_t { kNone, kIntoCluster, kOutOfCluster };
 
 struct BrokerOptions {
   BrokerConfig config;
@@ -54,7 +54,7 @@ struct BrokerOptions {
   std::string http_address{};  // host:port; empty: no HTTP over TCP
   // The command line says what to listen on: what was set while a broker ran is forgotten.
   bool listeners_are_final = false;
-  Passage passage = Passage::kNone;
+  JoinMode join_mode = JoinMode::kNone;
   // The start waits on a full disk. Only for who can end the process meanwhile.
   bool waits_for_room = false;
 };
@@ -112,7 +112,7 @@ class BrokerImpl final : public Broker {
                          WatchedFiles* files = nullptr) const;
   ConfigMap SettingsIn(const MetadataImage& image, WatchedFiles* files = nullptr) const;
   Status OpenData();
-  Status TakePassage();
+  Status ApplyJoinMode();
   // Those that other nodes of a cluster are told of: one at least.
   Result<std::vector<ListenerConfig>> OpenListeners() const;
   // Unless the settings of the file have opened some already.
@@ -139,7 +139,7 @@ class BrokerImpl final : public Broker {
   const engine::FoundData found_data_;
   const std::string http_address_;
   const bool listeners_are_final_;
-  const Passage passage_;
+  const JoinMode join_mode_;
   const bool waits_for_room_;
   std::atomic<bool> lacks_room_ = false;  // for the start
   ComplaintLog complaints_;
@@ -150,7 +150,7 @@ class BrokerImpl final : public Broker {
   mutable DeletedNames deleted_names_{Clock::System()};
   ConnectionCounts connection_counts_;
   std::atomic<bool> serves_peers_only_ = false;
-  Standstill standstill_;
+  PauseDetector pause_detector_;
   ConnectionServices connection_services_;
   // The loops' contexts outlive everything that may still post to them.
   std::vector<std::unique_ptr<LoopWithConnections>> loops_;

@@ -42,7 +42,7 @@ Result<std::unique_ptr<ClusterNode>> ClusterNode::Join(const Parts& parts) {
                            .listeners = parts.listeners,
                            .peers = OptionsFor(parts.config, "to-controller", ways.to_controllers),
                            .clean_epoch = parts.clean_epoch,
-                           .standstill = parts.standstill,
+                           .pause_detector = parts.pause_detector,
                            .to_brokers = OptionsFor(parts.config, "cluster-id", ways.to_brokers)}));
   TakeCleanStop(parts.config.log_dirs);  // the registration has another epoch now
   return std::unique_ptr<ClusterNode>(new ClusterNode(parts, std::move(member), ways));

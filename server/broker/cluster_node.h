@@ -12,7 +12,7 @@
 #include "engine/api/engine.h"
 #include "engine/api/metadata_log.h"
 #include "protocol/base/result.h"
-#include "server/base/loops/standstill.h"
+#include "server/base/loops/pause_detector.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/cluster/member/directory_reports.h"
 #include "server/cluster/member/forwarding_controller.h"
@@ -33,11 +33,11 @@ class ClusterNode {
  public:
   // What it stands on; all of it outlives the node.
   struct Parts {
-    const BrokerConfig& config;             // has a quorum
-    engine::MetadataLog& log;               // keeps who this node is
-    std::vector<ListenerConfig> listeners;  // those that are open, with their ports
-    std::function<ConfigMap()> settings;    // the broker's, as of now; any thread
-    Standstill* standstill = nullptr;       // hears when the metadata are new
+    const BrokerConfig& config;               // has a quorum
+    engine::MetadataLog& log;                 // keeps who this node is
+    std::vector<ListenerConfig> listeners;    // those that are open, with their ports
+    std::function<ConfigMap()> settings;      // the broker's, as of now; any thread
+    PauseDetector* pause_detector = nullptr;  // hears when the metadata are new
     std::optional<std::int64_t> clean_epoch = std::nullopt;  // as in ClusterMember::Parts
   };
 

@@ -88,7 +88,7 @@ TEST_F(DeleteTopicsTest, ADeletedPartitionIsNoLongerServedWhenTheAnswerArrives) 
   DeleteByName("orders", 6);
   EXPECT_EQ(broker_.broker().partitions().Find("orders", PartitionId(0)), nullptr);
   // Who still holds the log is told so.
-  EXPECT_EQ(before->log->Lead(LeaderEpoch(9)).error().code, Errc::kNotFound);
+  EXPECT_EQ(before->log->BecomeLeader(LeaderEpoch(9)).error().code, Errc::kNotFound);
 }
 
 TEST_F(DeleteTopicsTest, ATopicMadeAgainIsAnotherOne) {

@@ -20,8 +20,8 @@
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_pass.h"
-#include "server/replica/fetch/fetch_room.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/fetch/fetch_waiter.h"
 #include "server/replica/partitions/partition_lookup.h"
@@ -300,14 +300,14 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   }
   // A client that is to pause gets nothing now and asks again. Its session goes on.
   response.session_id = scope.session_id;
-  const FetchRoom::Share room(FetchRoom::Own(), scope.targets.size());
-  if (room.grant() == FetchRoom::Grant::kNone) {
+  const FetchMemoryBudget::Share room(FetchMemoryBudget::Own(), scope.targets.size());
+  if (room.grant() == FetchMemoryBudget::Grant::kNone) {
     request = {};  // it waits with none of its partitions
     scope = {};
     co_await TurnAway(ctx);
     co_return response;
   }
-  const bool is_brief = room.grant() == FetchRoom::Grant::kBrief;
+  const bool is_brief = room.grant() == FetchMemoryBudget::Grant::kBrief;
   if (is_brief) terms.bytes_min = 0;
   std::optional<Access> access = AccessOf(ctx);
   Look look = co_await Gather(ctx, access, terms, scope);

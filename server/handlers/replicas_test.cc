@@ -94,7 +94,7 @@ class ReplicasTest : public DataTest {
   void Lead(std::vector<BrokerId> isr, std::int32_t min_insync_replicas = 1) {
     auto partition = std::make_shared<Partition>(*broker_.broker().partitions().Find("t", {}));
     partition->leader_epoch = epoch_;
-    ASSERT_TRUE(partition->log->Lead(epoch_, engine::Copies::kSeveral).has_value());
+    ASSERT_TRUE(partition->log->BecomeLeader(epoch_, engine::Replication::kReplicated).has_value());
     PartitionImage image;
     image.replicas = {kSelf, kFollower};
     image.isr = std::move(isr);
@@ -119,7 +119,7 @@ class ReplicasTest : public DataTest {
     partition->leads = false;
     partition->replicas = nullptr;
     replicas_->Close();
-    ASSERT_TRUE(log_->Follow(epoch_).has_value());
+    ASSERT_TRUE(log_->BecomeFollower(epoch_).has_value());
     table_.Set(std::move(partition));
     log_->WakeAll();
   }
@@ -274,7 +274,7 @@ TEST_F(ReplicasTest, WhoWaitsWhenAnotherTakesOverAsksThere) {
   Lead({kSelf, kFollower});
   auto produced = BeginProduce();
   RunUntilLogEndsAt(1);
-  ASSERT_TRUE(log_->Follow(epoch_ + 1).has_value());
+  ASSERT_TRUE(log_->BecomeFollower(epoch_ + 1).has_value());
   EXPECT_EQ(CodeOf(std::move(produced)), ErrorCode::kNotLeaderOrFollower);
   EXPECT_EQ(CodeOf(BeginProduce()), ErrorCode::kNotLeaderOrFollower) << "looked up before";
 }
@@ -485,7 +485,7 @@ TEST_F(ReplicasTest, ToolsReadWhatIsNotSafeYet) {
 TEST_F(ReplicasTest, ConsumersWithARackMayReadFromAFollower) {
   Append("t", {"a"});
   auto followed = std::make_shared<Partition>(*broker_.broker().partitions().Find("t", {}));
-  ASSERT_TRUE(followed->log->Follow(epoch_).has_value());
+  ASSERT_TRUE(followed->log->BecomeFollower(epoch_).has_value());
   followed->leader_epoch = epoch_;
   followed->leads = false;
   table_.Set(std::move(followed));
@@ -502,7 +502,7 @@ TEST_F(ReplicasTest, ConsumersWithARackMayReadFromAFollower) {
 TEST_F(ReplicasTest, AFollowerTellsOfAWrongLeaderEpochFirst) {
   epoch_ = LeaderEpoch(5);
   auto followed = std::make_shared<Partition>(*broker_.broker().partitions().Find("t", {}));
-  ASSERT_TRUE(followed->log->Follow(epoch_).has_value());
+  ASSERT_TRUE(followed->log->BecomeFollower(epoch_).has_value());
   followed->leader_epoch = epoch_;
   followed->leads = false;
   table_.Set(std::move(followed));

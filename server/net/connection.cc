@@ -261,8 +261,8 @@ bool Connection::IsTooEarlyFor(const Request& request) {
   const bool is_for_peers = services_.serves_peers_only != nullptr &&
                             *services_.serves_peers_only &&
                             !request.client_id().starts_with(kClientIdOfBrokers);
-  const bool has_missed_something =
-      services_.standstill != nullptr && services_.standstill->IsRecent(Standstill::Now());
+  const bool has_missed_something = services_.pause_detector != nullptr &&
+                                    services_.pause_detector->IsRecent(PauseDetector::Now());
   if (!is_for_peers && !has_missed_something) return false;
   HoldRequests(kTooEarlyPause);
   return true;

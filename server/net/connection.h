@@ -22,7 +22,7 @@
 #include "server/base/limits.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/base/loops/loop_event.h"
-#include "server/base/loops/standstill.h"
+#include "server/base/loops/pause_detector.h"
 #include "server/net/complaint_log.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/api_table.h"
@@ -63,7 +63,7 @@ struct ConnectionServices {
   StoragePool* handshakes = nullptr;  // null: upon the loops
   // While it is true, requests of clients wait, and those of other brokers do not.
   const std::atomic<bool>* serves_peers_only = nullptr;
-  const Standstill* standstill = nullptr;  // after one all requests wait for a moment
+  const PauseDetector* pause_detector = nullptr;  // after one all requests wait for a moment
 };
 
 // Connection serves one client's socket.

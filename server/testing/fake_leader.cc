@@ -19,7 +19,7 @@ FakeLeader::FakeLeader(std::string topic, const Uuid& topic_id, int partitions)
   for (int i = 0; i < partitions; ++i) {
     logs_.push_back(
         std::make_unique<MemoryPartitionLog>(TopicPartition{topic_, PartitionId(i)}, topic_id));
-    (void)logs_.back()->Lead(LeaderEpoch(1));
+    (void)logs_.back()->BecomeLeader(LeaderEpoch(1));
   }
   node_.On<Request, Response>(
       [this](const Request& request, std::int16_t) { return Fetch(request); });

@@ -98,15 +98,15 @@ class FakePartitionLog final : public engine::PartitionLog {
   int log_dir_index() const override { return 0; }
   engine::RetentionStatus retention_status() const override { return {}; }
   void SetConfig(const engine::LogConfig&) override {}
-  using PartitionLog::Lead;
-  Status Lead(LeaderEpoch epoch, engine::Copies copies) override {
+  using PartitionLog::BecomeLeader;
+  Status BecomeLeader(LeaderEpoch epoch, engine::Replication replication) override {
     const MutexLock lock(mutex_);
     follows_ = false;
     role_epoch_ = epoch;
-    replicated_to_ = copies == engine::Copies::kOne ? kEndless : HighWatermark();
+    replicated_to_ = replication == engine::Replication::kNone ? kEndless : HighWatermark();
     return {};
   }
-  Status Follow(LeaderEpoch epoch) override {
+  Status BecomeFollower(LeaderEpoch epoch) override {
     const MutexLock lock(mutex_);
     replicated_to_ = HighWatermark();
     follows_ = true;
@@ -146,7 +146,7 @@ class FakePartitionLog final : public engine::PartitionLog {
     }
     done({});
   }
-  void RestartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override {
+  void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override {
     if (!FollowsIn(as)) return done(Fail(Errc::kNotLeader, "it does not follow"));
     {
       const MutexLock lock(mutex_);

@@ -90,10 +90,10 @@ LeaderEpoch MemoryPartitionLog::leader_epoch() const {
   return role_epoch_;
 }
 
-Status MemoryPartitionLog::Lead(LeaderEpoch epoch, engine::Copies copies) {
+Status MemoryPartitionLog::BecomeLeader(LeaderEpoch epoch, engine::Replication replication) {
   {
     const MutexLock lock(mutex_);
-    replicated_to_ = copies == engine::Copies::kOne ? kEndless : high_watermark_;
+    replicated_to_ = replication == engine::Replication::kNone ? kEndless : high_watermark_;
     follows_ = false;
     role_epoch_ = epoch;
     BeginEpoch(epoch, log_end_);
@@ -103,7 +103,7 @@ Status MemoryPartitionLog::Lead(LeaderEpoch epoch, engine::Copies copies) {
   return {};
 }
 
-Status MemoryPartitionLog::Follow(LeaderEpoch epoch) {
+Status MemoryPartitionLog::BecomeFollower(LeaderEpoch epoch) {
   const MutexLock lock(mutex_);
   replicated_to_ = high_watermark_;
   follows_ = true;
@@ -180,7 +180,8 @@ void MemoryPartitionLog::Truncate(LeaderEpoch as, Offset to, FetchedDone done) {
       std::move(done));
 }
 
-void MemoryPartitionLog::RestartAt(LeaderEpoch as, Offset log_start, FetchedDone done) {
+void MemoryPartitionLog::TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start,
+                                                 FetchedDone done) {
   Do(
       [this, as, log_start]() -> Status {
         const MutexLock lock(mutex_);

@@ -64,14 +64,14 @@ class MemoryPartitionLog final : public engine::PartitionLog {
   engine::RetentionStatus retention_status() const override { return {}; }
   void SetConfig(const engine::LogConfig&) override {}
 
-  using PartitionLog::Lead;
-  Status Lead(LeaderEpoch epoch, engine::Copies copies) override;
-  Status Follow(LeaderEpoch epoch) override;
+  using PartitionLog::BecomeLeader;
+  Status BecomeLeader(LeaderEpoch epoch, engine::Replication replication) override;
+  Status BecomeFollower(LeaderEpoch epoch) override;
   void ReplicatedTo(LeaderEpoch as, Offset end) override;
   bool HoldAt(LeaderEpoch as, Offset end) override;
   void AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) override;
   void Truncate(LeaderEpoch as, Offset to, FetchedDone done) override;
-  void RestartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override;
+  void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override;
 
   using PartitionLog::Append;
   // Acks::kInSync is answered as kWritten.

@@ -20,7 +20,7 @@
 #include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/net/memory_budget.h"
 #include "server/quota/client_quotas.h"
-#include "server/replica/fetch/fetch_room.h"
+#include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/partition_table.h"
 
@@ -60,7 +60,7 @@ void BrokerMetrics::AddMemory(MetricFamilies& out) const {
   out.Gauge("gneiss_request_memory_limit_bytes", "What they may take just now.")
       .Add({}, std::uint64_t{memory.limit()});
   out.Counter("gneiss_fetches_without_memory_total", "Fetches that were told to come again.")
-      .Add({}, FetchRoom::Own().refusals());
+      .Add({}, FetchMemoryBudget::Own().refusals());
 }
 
 void BrokerMetrics::AddFetchSessions(MetricFamilies& out) const {

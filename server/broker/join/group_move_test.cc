@@ -13,7 +13,7 @@
 #include "server/broker/cluster_node.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/node_properties.h"
-#include "server/cluster/member/kept_image.h"
+#include "server/cluster/member/metadata_checkpoint.h"
 #include "server/testing/fake_metadata.h"
 #include "server/testing/fake_quorum.h"
 

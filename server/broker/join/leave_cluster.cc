@@ -19,7 +19,7 @@
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/cluster/member/clean_stop.h"
-#include "server/cluster/member/kept_image.h"
+#include "server/cluster/member/metadata_checkpoint.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_records.h"
 

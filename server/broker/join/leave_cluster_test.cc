@@ -12,7 +12,7 @@
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/local_controller.h"
 #include "server/cluster/controller/node_properties.h"
-#include "server/cluster/member/kept_image.h"
+#include "server/cluster/member/metadata_checkpoint.h"
 #include "server/testing/fake_metadata.h"
 
 namespace gneiss::server {

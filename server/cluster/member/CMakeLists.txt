@@ -7,7 +7,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/directory_reports.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/envelope.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/forwarding_controller.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/kept_image.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_checkpoint.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/last_run.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/lost_placements.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_batches.cc
@@ -24,7 +24,7 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(cluster_test
   SOURCES broker_lifecycle_test.cc clean_stop_test.cc cluster_member_test.cc directory_reports_test.cc
-          kept_image_test.cc peer_directories_test.cc quorum_follower_test.cc recovery_plan_test.cc
+          metadata_checkpoint_test.cc peer_directories_test.cc quorum_follower_test.cc recovery_plan_test.cc
           node_identity_test.cc store_watch_test.cc stray_partitions_test.cc
   DEPS gneiss_server_testing)
 

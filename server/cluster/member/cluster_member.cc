@@ -277,7 +277,7 @@ void ClusterMember::Start() {
 void ClusterMember::Run() {
   ::pthread_setname_np(::pthread_self(), "metadata");
   while (true) {
-    const Standstill::Time asked = Standstill::Now();
+    const PauseDetector::Time asked = PauseDetector::Now();
     const Result<MetadataImagePtr> polled = follower_.Poll(kPollMax);
     follower_.TakeRemovedTopics();  // the subscribers see what goes
     {
@@ -288,7 +288,7 @@ void ClusterMember::Run() {
       NoteTrouble(polled.error());
     } else if (follower_.is_caught_up()) {  // while the log is read anew, what was known holds
       Publish(*polled);
-      if (parts_.standstill != nullptr) parts_.standstill->HeardNews(asked);
+      if (parts_.pause_detector != nullptr) parts_.pause_detector->HeardNews(asked);
       NoteNews();
     }
   }

@@ -15,10 +15,10 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
-#include "server/base/loops/standstill.h"
+#include "server/base/loops/pause_detector.h"
 #include "server/cluster/member/broker_lifecycle.h"
 #include "server/cluster/member/directory_reports.h"
-#include "server/cluster/member/kept_image.h"
+#include "server/cluster/member/metadata_checkpoint.h"
 #include "server/cluster/member/peer_directories.h"
 #include "server/cluster/member/quorum_follower.h"
 #include "server/config/broker_config.h"
@@ -44,7 +44,7 @@ class ClusterMember final : public MetadataSource {
     // The epoch of the last registration, if it is certain that no record was lost since. Without
     // it the controllers take this broker out of all in-sync replicas.
     std::optional<std::int64_t> clean_epoch = std::nullopt;
-    Standstill* standstill = nullptr;  // hears when the metadata are new
+    PauseDetector* pause_detector = nullptr;  // hears when the metadata are new
     // For a broker whose data are on their way into the cluster: says whether they may come, before
     // the controllers hear of it. Without it the data directory must be this node's, or new. Errors
     // are sentences for an operator.
@@ -133,7 +133,7 @@ class ClusterMember final : public MetadataSource {
   std::unordered_set<Uuid> removed_topics_;  // complete before Start, as are the subscribers
   std::vector<Subscriber> subscribers_;
   PeerDirectories peer_directories_;
-  KeptImage kept_;                      // of the keeping thread
+  MetadataCheckpoint kept_;             // of the keeping thread
   Trouble trouble_ = Trouble::kNone;    // of the applying thread
   std::string why_unreadable_;          // likewise
   std::uint64_t reported_changes_ = 0;  // likewise

@@ -221,8 +221,8 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   // group_shard_consumer.cc
   ConsumerHeartbeatOutcome Beat(const std::string& name, const ConsumerHeartbeatRequest& request,
                                 Deliveries& out) REQUIRES(mutex_);
-  bool CanGoOver(const std::string& name, const ConsumerGroup* to, ConsumerGroupKeys changes,
-                 Result<CoordinatorRecord> classic) const REQUIRES(mutex_);
+  bool CanMigrate(const std::string& name, const ConsumerGroup* to, ConsumerGroupKeys changes,
+                  Result<CoordinatorRecord> classic) const REQUIRES(mutex_);
 
   // group_shard_writes.cc
   // `answer` with the result, or with why that is not durable.

@@ -95,7 +95,7 @@ ConsumerHeartbeatOutcome GroupShard::Beat(const std::string& name,
   ConsumerHeartbeatOutcome outcome = state->Heartbeat(request, context);
   if (outcome.result.error != ErrorCode::kNone) return outcome;
   if (found != nullptr && !found->is_empty() &&
-      !CanGoOver(name, &*state, outcome.actions.changes, GroupTombstone(name))) {
+      !CanMigrate(name, &*state, outcome.actions.changes, GroupTombstone(name))) {
     return {.result = TooLarge(name), .actions = {}};
   }
   if (found == nullptr) {
@@ -111,8 +111,8 @@ ConsumerHeartbeatOutcome GroupShard::Beat(const std::string& name,
 // Whether a group with members can become one of the other kind in one batch, together with what is
 // still to be written under its name: a log that ends between the two kinds would have lost them.
 // `to`: null for a classic group; `classic`: what its record is to say then.
-bool GroupShard::CanGoOver(const std::string& name, const ConsumerGroup* to,
-                           ConsumerGroupKeys changes, Result<CoordinatorRecord> classic) const {
+bool GroupShard::CanMigrate(const std::string& name, const ConsumerGroup* to,
+                            ConsumerGroupKeys changes, Result<CoordinatorRecord> classic) const {
   changes.merge(writer_.Unwritten(name).consumer);
   EncodedChanges encoded = EncodeChanges(name, to, changes, journal_.record_bytes_max());
   if (!encoded.is_whole || !classic.has_value()) return false;

@@ -113,7 +113,7 @@ void GroupShard::MaybeDowngrade(const std::string& name, Group& group,
   if (!may_downgrade || !consumer.IsAllClassic()) return;
   if (consumer.members().size() > static_cast<std::size_t>(settings_.group.size_max)) return;
   const GroupSnapshot snapshot = consumer.ToClassic(context);
-  if (!CanGoOver(name, nullptr, AllKeys(consumer), GroupRecord(name, snapshot))) return;
+  if (!CanMigrate(name, nullptr, AllKeys(consumer), GroupRecord(name, snapshot))) return;
   Replace(name, group, ClassicGroup::Restore(settings_.group, snapshot, context.now));
   ClassicGroup& classic = *group.classic();
   const bool stays = cause == Downgrade::kMemberReplaced;

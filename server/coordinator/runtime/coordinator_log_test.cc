@@ -14,7 +14,7 @@ class WhenReplicatedTest : public ::testing::Test {
  protected:
   // A log with a record that no other replica has.
   WhenReplicatedTest() {
-    EXPECT_TRUE(log_.Lead(kEpoch, engine::Copies::kSeveral).has_value());
+    EXPECT_TRUE(log_.BecomeLeader(kEpoch, engine::Replication::kReplicated).has_value());
     log_.Put();
   }
   void Wait() {

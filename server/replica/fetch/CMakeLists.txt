@@ -1,6 +1,6 @@
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_pass.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_room.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_memory_budget.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_session.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_session_cache.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_waiter.cc
@@ -10,7 +10,7 @@ target_sources(gneiss_server PRIVATE
 gneiss_test(fetch_test
   SOURCES
     fetch_pass_test.cc
-    fetch_room_test.cc
+    fetch_memory_budget_test.cc
     fetch_session_cache_test.cc
     fetch_session_test.cc
     fetch_waiter_test.cc

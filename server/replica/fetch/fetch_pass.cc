@@ -172,7 +172,7 @@ ErrorCode FetchPass::TellProgress(const FetchItem& item) const {
   if (!names_epoch) return ErrorCode::kNotLeaderOrFollower;
   const std::shared_ptr<ReplicaSet>& replicas = item.partition->replicas;
   if (replicas == nullptr) return ErrorCode::kUnknownLeaderEpoch;  // not assigned, or not yet
-  return replicas->Fetched(*limits_.replica,
+  return replicas->OnFetch(*limits_.replica,
                            {.end = target.fetch_offset, .log_start = target.log_start},
                            Clock::System().Now());
 }

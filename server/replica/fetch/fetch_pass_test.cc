@@ -306,7 +306,7 @@ TEST_F(FetchPassTest, AReplicaThatIsOutOfSyncWaitsWhenTooMuchWasSent) {
   in_sync.SetThrottled(true);
   const ReplicaSet::Fetcher who{
       .id = BrokerId(2), .broker_epoch = 1, .registered_epoch = 1, .may_join = true};
-  ASSERT_EQ(in_sync.Fetched(who, {.end = Offset(0)}, TimePoint()), ErrorCode::kNone);
+  ASSERT_EQ(in_sync.OnFetch(who, {.end = Offset(0)}, TimePoint()), ErrorCode::kNone);
   Lead({BrokerId(1)}).SetThrottled(true);
   Lead({BrokerId(1)});
   for (const auto& log : logs_) log->Put(1, 1000);

@@ -111,7 +111,7 @@ void ReplicaFeed::FindMissed(TimePoint now) {
   for (const auto& [key, entry] : entries_) {
     if (entry->is_due) continue;
     const engine::LogOffsets own = entry->log->offsets();
-    const bool in_sync = entry->replicas != nullptr && entry->replicas->Heard(follower_, now);
+    const bool in_sync = entry->replicas != nullptr && entry->replicas->OnIdleFetch(follower_, now);
     if (in_sync && own.log_start == entry->told_log_start &&
         own.high_watermark == entry->told_watermark) {
       continue;

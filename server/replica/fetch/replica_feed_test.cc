@@ -32,7 +32,7 @@ class ReplicaFeedTest : public ::testing::Test {
     const TopicPartition tp{"t", PartitionId(id)};
     const auto index = static_cast<std::size_t>(id);
     if (logs_.size() <= index) logs_.push_back(std::make_shared<MemoryPartitionLog>(tp));
-    EXPECT_TRUE(logs_[index]->Lead(++epoch_, engine::Copies::kSeveral).has_value());
+    EXPECT_TRUE(logs_[index]->BecomeLeader(++epoch_, engine::Replication::kReplicated).has_value());
     PartitionImage image;
     image.replicas = {BrokerId(1), kFollower};
     image.isr = std::move(isr);
@@ -263,9 +263,9 @@ TEST_F(ReplicaFeedTest, ARequestSpeaksForThePartitionsThatItDoesNotName) {
   now_ = std::max(now_, Clock::System().Now()) + std::chrono::seconds(100);
   Ask({});
   logs_[0]->Put();
-  partitions_[0]->replicas->Look(now_ + std::chrono::seconds(20));
+  partitions_[0]->replicas->MaybeShrinkIsr(now_ + std::chrono::seconds(20));
   EXPECT_FALSE(partitions_[0]->replicas->proposal().has_value()) << "it asked 20 seconds ago";
-  partitions_[0]->replicas->Look(now_ + std::chrono::seconds(40));
+  partitions_[0]->replicas->MaybeShrinkIsr(now_ + std::chrono::seconds(40));
   EXPECT_TRUE(partitions_[0]->replicas->proposal().has_value());
 }
 

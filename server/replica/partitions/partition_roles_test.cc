@@ -31,13 +31,13 @@ constexpr std::int32_t kOwnId = 1;
 // Writes down what it is told: "lead orders-0 of 3", "follow orders-0 by 2", "forget orders-0".
 class NotedRoles final : public ReplicaRoles {
  public:
-  std::shared_ptr<ReplicaSet> Lead(const Partition& partition,
-                                   const PartitionImage& image) override {
+  std::shared_ptr<ReplicaSet> BecomeLeader(const Partition& partition,
+                                           const PartitionImage& image) override {
     notes_.push_back("lead " + partition.tp.ToString() + " of " +
                      std::to_string(image.replicas.size()));
     return nullptr;
   }
-  void Follow(const PartitionPtr& partition, const PartitionImage& image) override {
+  void BecomeFollower(const PartitionPtr& partition, const PartitionImage& image) override {
     notes_.push_back("follow " + partition->tp.ToString() + " by " +
                      std::to_string(image.leader.value()));
   }
@@ -142,7 +142,7 @@ TEST_F(PartitionRolesTest, AReplicaThatGoesToOtherBrokersIsDropped) {
   metadata_.Apply({change});
   EXPECT_THAT(roles_.Take(), ElementsAre("forget orders-0"));
   EXPECT_EQ(FindReplica(0), nullptr);
-  EXPECT_EQ(log->Follow(LeaderEpoch(5)).error().code, Errc::kNotFound);
+  EXPECT_EQ(log->BecomeFollower(LeaderEpoch(5)).error().code, Errc::kNotFound);
 }
 
 // Consumers that wait for records look for the partition anew when they are called.

@@ -197,7 +197,7 @@ class OwnPartitions {
           fresh[i] = MakePartition(draft, i, next);
         } else if (const auto log = draft.KnownLog(i)) {
           // Producers that wait are to hear who leads, not that the partition was deleted.
-          static_cast<void>(log->Follow(draft.topic->partitions[i].leader_epoch));
+          static_cast<void>(log->BecomeFollower(draft.topic->partitions[i].leader_epoch));
           gone.push_back(i);
         } else if (WasHere(draft, i)) {  // and offline
           gone.push_back(i);
@@ -241,7 +241,7 @@ class OwnPartitions {
       missing.push_back({.tp = {topic.name, PartitionId(static_cast<std::int32_t>(i))},
                          .topic_id = topic.id,
                          .config = LogConfigOf(topic.name, *draft.config, topic.partitions[i]),
-                         .copies = CopiesOf(topic.partitions[i]),
+                         .replication = CopiesOf(topic.partitions[i]),
                          .can_refetch = CanRefetch(topic.partitions[i])});
     }
   }
@@ -291,8 +291,9 @@ class OwnPartitions {
     return before != nullptr && index < before->partitions.size() &&
            IsHere(before->partitions[index]);
   }
-  static engine::Copies CopiesOf(const PartitionImage& partition) {
-    return partition.replicas.size() > 1 ? engine::Copies::kSeveral : engine::Copies::kOne;
+  static engine::Replication CopiesOf(const PartitionImage& partition) {
+    return partition.replicas.size() > 1 ? engine::Replication::kReplicated
+                                         : engine::Replication::kNone;
   }
 
   // `next` is the result of opening for the next partition that had no log.
@@ -315,8 +316,8 @@ class OwnPartitions {
       partition->log = *opened;
     }
     const Status begun = partition->leads
-                             ? partition->log->Lead(image.leader_epoch, CopiesOf(image))
-                             : partition->log->Follow(image.leader_epoch);
+                             ? partition->log->BecomeLeader(image.leader_epoch, CopiesOf(image))
+                             : partition->log->BecomeFollower(image.leader_epoch);
     if (!begun) {
       LOG(ERROR) << "partition is not served partition=" << partition->tp
                  << " error=" << begun.error().detail;
@@ -324,12 +325,12 @@ class OwnPartitions {
       return nullptr;
     }
     if (roles_ != nullptr && partition->leads) {
-      partition->replicas = roles_->Lead(*partition, image);
+      partition->replicas = roles_->BecomeLeader(*partition, image);
     } else if (roles_ != nullptr && HasFailedStore(*partition)) {
       // It would fetch in vain, or be taken for in sync while nobody writes.
       roles_->Forget(partition->tp, partition->topic_id);
     } else if (roles_ != nullptr) {
-      roles_->Follow(partition, image);
+      roles_->BecomeFollower(partition, image);
     }
     return partition;
   }

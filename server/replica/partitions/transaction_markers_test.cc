@@ -193,7 +193,7 @@ TEST_F(TransactionMarkersTest, AnEndThatWaitsForReplicasHoldsUpNoOthers) {
   Append("orders", 0, kProducer);
   Append("orders", 1, {.producer_id = 8, .transactional = true});
   const PartitionPtr slow = Find("orders", 0);
-  ASSERT_TRUE(slow->log->Lead(slow->leader_epoch, engine::Copies::kSeveral));
+  ASSERT_TRUE(slow->log->BecomeLeader(slow->leader_epoch, engine::Replication::kReplicated));
   ASSERT_TRUE(slow->log->HoldAt(slow->leader_epoch, Offset(1)));
   std::promise<void> written;
   const auto watch =
@@ -218,7 +218,7 @@ TEST_F(TransactionMarkersTest, AnEndThatWaitsForReplicasHoldsUpNoOthers) {
 // Until the wait ends, the coordinator cannot retry partitions that have a new leader.
 TEST_F(TransactionMarkersTest, TheWaitForAMarkerEndsWithItsTimeoutOrWhenTheIsrIsTooSmall) {
   const PartitionPtr slow = Find("orders", 0);
-  ASSERT_TRUE(slow->log->Lead(slow->leader_epoch, engine::Copies::kSeveral));
+  ASSERT_TRUE(slow->log->BecomeLeader(slow->leader_epoch, engine::Replication::kReplicated));
   ASSERT_TRUE(slow->log->HoldAt(slow->leader_epoch, Offset(0)));
   for (const bool isr_shrinks : {false, true}) {
     int checks = 0;  // the first one comes before the append

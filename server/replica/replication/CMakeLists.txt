@@ -1,6 +1,6 @@
 # Partitions of which several brokers have a copy: the leader's side and the followers'.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_link.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/replica_fetcher.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetched_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/followed_partitions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/follower_state.cc
@@ -16,7 +16,7 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(replication_test
   SOURCES
-    fetch_link_test.cc
+    replica_fetcher_test.cc
     fetched_batches_test.cc
     follower_state_test.cc
     link_session_test.cc

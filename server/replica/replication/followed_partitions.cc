@@ -13,7 +13,8 @@ constexpr int kLinksPerLeaderMax = 16;
 
 }  // namespace
 
-void FollowedPartitions::Follow(const PartitionPtr& partition, const PartitionImage& image) {
+void FollowedPartitions::BecomeFollower(const PartitionPtr& partition,
+                                        const PartitionImage& image) {
   const BrokerId leader = image.leader;
   const PartitionKey key{partition->topic_id, partition->tp.partition};
   const MutexLock lock(mutex_);
@@ -31,9 +32,9 @@ void FollowedPartitions::Follow(const PartitionPtr& partition, const PartitionIm
   }
   auto progress = std::make_shared<FollowProgress>();
   progress->SetThrottle(ThrottleOf(*partition, image));
-  FetchLink* const link = LinkFor(key, leader);
+  ReplicaFetcher* const link = LinkFor(key, leader);
   followed_.insert_or_assign(key, Followed{leader, partition, progress, link});
-  if (link != nullptr) link->Follow(partition, std::move(progress));
+  if (link != nullptr) link->BecomeFollower(partition, std::move(progress));
 }
 
 void FollowedPartitions::Forget(const Uuid& topic_id, PartitionId partition) {
@@ -50,7 +51,7 @@ void FollowedPartitions::SetLinksPerLeader(int links) {
   if (stopped_) return;
   links_per_leader_ = std::clamp(links, 1, kLinksPerLeaderMax);
   for (auto& [key, followed] : followed_) {
-    FetchLink* const before = std::exchange(followed.link, LinkFor(key, followed.leader));
+    ReplicaFetcher* const before = std::exchange(followed.link, LinkFor(key, followed.leader));
     if (followed.link == before || followed.is_with_another) continue;
     followed.is_with_another = true;
     before->LetGo(key, followed.progress);
@@ -65,7 +66,7 @@ void FollowedPartitions::GoOn(const PartitionKey& key, const FollowProgress* pro
   // It may follow anew since, and another link has to let go.
   if (followed.progress.get() != progress || !followed.is_with_another) return;
   followed.is_with_another = false;
-  followed.link->Follow(followed.partition, followed.progress);
+  followed.link->BecomeFollower(followed.partition, followed.progress);
 }
 
 FollowProgress::Throttle FollowedPartitions::ThrottleOf(const Partition& partition,
@@ -77,19 +78,19 @@ FollowProgress::Throttle FollowedPartitions::ThrottleOf(const Partition& partiti
 }
 
 // Partitions of one topic are spread evenly.
-FetchLink* FollowedPartitions::LinkFor(const PartitionKey& key, BrokerId leader) {
+ReplicaFetcher* FollowedPartitions::LinkFor(const PartitionKey& key, BrokerId leader) {
   if (leader < BrokerId(0)) return nullptr;
   const auto links = static_cast<std::size_t>(links_per_leader_);
   const int number = static_cast<int>(PartitionKeyHash()(key) % links);
-  std::unique_ptr<FetchLink>& link = links_[{leader, number}];
+  std::unique_ptr<ReplicaFetcher>& link = links_[{leader, number}];
   if (link == nullptr) link = MakeLink(leader, number);
   return link.get();
 }
 
-std::unique_ptr<FetchLink> FollowedPartitions::MakeLink(BrokerId leader, int number) {
+std::unique_ptr<ReplicaFetcher> FollowedPartitions::MakeLink(BrokerId leader, int number) {
   PeerOptions peer = options_.peer;
   peer.client_id += "-" + std::to_string(number);
-  return std::make_unique<FetchLink>(FetchLink::Options{
+  return std::make_unique<ReplicaFetcher>(ReplicaFetcher::Options{
       .leader = leader,
       .own_id = options_.own_id,
       .broker_epoch = options_.broker_epoch,

@@ -16,7 +16,7 @@
 #include "protocol/base/result.h"
 #include "server/metadata/metadata_image.h"
 #include "server/replica/partitions/partition_table.h"
-#include "server/replica/replication/fetch_link.h"
+#include "server/replica/replication/replica_fetcher.h"
 
 namespace gneiss::server {
 
@@ -47,7 +47,7 @@ class FollowedPartitions {
     PeerOptions peer{};
     std::chrono::milliseconds patience{4000};  // as that of each link
     ReplicationThrottle* throttle = nullptr;   // outlives the links; null: there is none
-    FetchLink::DistrustsLeader distrusts_leader{};
+    ReplicaFetcher::DistrustsLeader distrusts_leader{};
   };
 
   explicit FollowedPartitions(Options options) : options_(std::move(options)) {}
@@ -55,7 +55,7 @@ class FollowedPartitions {
 
   // To be told of each change of the partition, after its log has heard of it. Without a leader
   // (-1) nothing is fetched until there is one.
-  void Follow(const PartitionPtr& partition, const PartitionImage& image) EXCLUDES(mutex_);
+  void BecomeFollower(const PartitionPtr& partition, const PartitionImage& image) EXCLUDES(mutex_);
   // It leads, or is not here any more.
   void Forget(const Uuid& topic_id, PartitionId partition) EXCLUDES(mutex_);
 
@@ -72,14 +72,14 @@ class FollowedPartitions {
     BrokerId leader;
     PartitionPtr partition;
     std::shared_ptr<FollowProgress> progress;
-    FetchLink* link = nullptr;     // null: there is no leader
-    bool is_with_another = false;  // link, which is to let go of it first
+    ReplicaFetcher* link = nullptr;  // null: there is no leader
+    bool is_with_another = false;    // link, which is to let go of it first
   };
 
   FollowProgress::Throttle ThrottleOf(const Partition& partition,
                                       const PartitionImage& image) const;
-  FetchLink* LinkFor(const PartitionKey& key, BrokerId leader) REQUIRES(mutex_);
-  std::unique_ptr<FetchLink> MakeLink(BrokerId leader, int number);
+  ReplicaFetcher* LinkFor(const PartitionKey& key, BrokerId leader) REQUIRES(mutex_);
+  std::unique_ptr<ReplicaFetcher> MakeLink(BrokerId leader, int number);
   // A link has let go of it that followed it with this progress.
   void GoOn(const PartitionKey& key, const FollowProgress* progress) EXCLUDES(mutex_);
 
@@ -88,7 +88,7 @@ class FollowedPartitions {
   std::unordered_map<PartitionKey, Followed, PartitionKeyHash> followed_ GUARDED_BY(mutex_);
   // By leader and number. A link that has lost its partitions stays: it sleeps, and an election may
   // bring them back.
-  using Links = std::map<std::pair<BrokerId, int>, std::unique_ptr<FetchLink>>;
+  using Links = std::map<std::pair<BrokerId, int>, std::unique_ptr<ReplicaFetcher>>;
   Links links_ GUARDED_BY(mutex_);
   int links_per_leader_ GUARDED_BY(mutex_) = 1;
   bool stopped_ GUARDED_BY(mutex_) = false;

@@ -42,7 +42,7 @@ FollowerState::Position FollowerState::Next(const engine::PartitionLog& log) {
 LogWork FollowerState::Answered(const LeaderAnswer& answer, const engine::PartitionLog& log,
                                 TimePoint now) {
   if (answer.error != ErrorCode::kNone) return Refused(answer.error, now);
-  if (answer.diverging) return CutWhereEpochsPart(*answer.diverging, log, now);
+  if (answer.diverging) return TruncateToDivergingEpoch(*answer.diverging, log, now);
   leader_log_start_ = std::max(leader_log_start_, answer.log_start);
   LogWork work = answer.bytes() > 0 ? Append(answer, log, now) : LogWork();
   // The leader has compared the epochs, so all up to the offset that was asked for is what it has
@@ -88,8 +88,8 @@ LogWork FollowerState::Append(const LeaderAnswer& answer, const engine::Partitio
   return {.kind = LogWork::Kind::kAppend, .batches = std::move(*batches)};
 }
 
-LogWork FollowerState::CutWhereEpochsPart(const engine::EpochEnd& leader,
-                                          const engine::PartitionLog& log, TimePoint now) {
+LogWork FollowerState::TruncateToDivergingEpoch(const engine::EpochEnd& leader,
+                                                const engine::PartitionLog& log, TimePoint now) {
   const engine::LogOffsets own = log.offsets();
   Offset to = std::min(leader.end_offset, own.log_end);
   // Without this the rest of a later epoch of ours could stay, which the leader does not have.
@@ -111,8 +111,8 @@ LogWork FollowerState::Cut(Offset to, const engine::LogOffsets& own) {
   return {.kind = nothing_stays ? LogWork::Kind::kRestart : LogWork::Kind::kTruncate, .to = to};
 }
 
-LogWork FollowerState::EndsTold(Offset log_start, Offset log_end, const engine::PartitionLog& log,
-                                TimePoint now) {
+LogWork FollowerState::OnLeaderOffsets(Offset log_start, Offset log_end,
+                                       const engine::PartitionLog& log, TimePoint now) {
   const engine::LogOffsets own = log.offsets();
   if (log_start < Offset(0) || log_end < log_start) {
     return Pause("the leader reports offsets " + Numeral(log_start) + " to " + Numeral(log_end),
@@ -133,7 +133,7 @@ void FollowerState::EndsRefused(ErrorCode error, TimePoint now) {
   Refused(known ? ErrorCode::kUnknownServerError : error, now);
 }
 
-void FollowerState::Worked(const Status& status, TimePoint now) {
+void FollowerState::OnWriteDone(const Status& status, TimePoint now) {
   if (status.has_value()) {
     phase_ = Phase::kFetching;
     failures_ = 0;

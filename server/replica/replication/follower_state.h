@@ -52,8 +52,8 @@ class FollowerState {
  public:
   enum class Phase : std::uint8_t {
     kFetching,        // Next() is asked
-    kWriting,         // until Worked()
-    kLookingForEnds,  // wants to know where the leader's log starts and ends: EndsTold()
+    kWriting,         // until OnWriteDone()
+    kLookingForEnds,  // wants to know where the leader's log starts and ends: OnLeaderOffsets()
     kPausing,         // until pause_end()
     kFenced,          // the leader is in a later epoch: only new metadata help
   };
@@ -80,11 +80,11 @@ class FollowerState {
   // The log has grown since that request, by what was being written when it began to follow.
   void AskedTooEarly(TimePoint now);
   // Where the leader's log starts and ends, or why it does not say.
-  LogWork EndsTold(Offset log_start, Offset log_end, const engine::PartitionLog& log,
-                   TimePoint now);
+  LogWork OnLeaderOffsets(Offset log_start, Offset log_end, const engine::PartitionLog& log,
+                          TimePoint now);
   void EndsRefused(protocol::ErrorCode error, TimePoint now);
   // The last LogWork with a kind is done, or has failed.
-  void Worked(const Status& status, TimePoint now);
+  void OnWriteDone(const Status& status, TimePoint now);
   void EndPause() { phase_ = Phase::kFetching; }
 
   // The leader's log start as far as this log may take it over: never above its own watermark, so
@@ -94,8 +94,8 @@ class FollowerState {
  private:
   LogWork Refused(protocol::ErrorCode error, TimePoint now);
   LogWork Append(const LeaderAnswer& answer, const engine::PartitionLog& log, TimePoint now);
-  LogWork CutWhereEpochsPart(const engine::EpochEnd& leader, const engine::PartitionLog& log,
-                             TimePoint now);
+  LogWork TruncateToDivergingEpoch(const engine::EpochEnd& leader, const engine::PartitionLog& log,
+                                   TimePoint now);
   LogWork Cut(Offset to, const engine::LogOffsets& own);
   LogWork RefuseRecords(const std::string& problem, TimePoint now);
   LogWork Pause(std::string problem, TimePoint now);

@@ -29,11 +29,12 @@ class FollowerStateTest : public ::testing::Test {
     Lead(1, 10);
     Lead(2, 5);
     log_.ReplicatedTo(LeaderEpoch(2), Offset(8));
-    EXPECT_TRUE(log_.Follow(kPresentEpoch).has_value());
+    EXPECT_TRUE(log_.BecomeFollower(kPresentEpoch).has_value());
   }
 
   void Lead(int epoch, int records) {
-    EXPECT_TRUE(log_.Lead(LeaderEpoch(epoch), engine::Copies::kSeveral).has_value());
+    EXPECT_TRUE(
+        log_.BecomeLeader(LeaderEpoch(epoch), engine::Replication::kReplicated).has_value());
     for (int i = 0; i < records; ++i) log_.Put();
   }
 
@@ -41,7 +42,7 @@ class FollowerStateTest : public ::testing::Test {
   SharedBytes Records(int more = 1) {
     MemoryPartitionLog leader(log_.topic_partition());
     leader.Restart(Offset(0), Offset(0));
-    EXPECT_TRUE(leader.Lead(kPresentEpoch).has_value());
+    EXPECT_TRUE(leader.BecomeLeader(kPresentEpoch).has_value());
     const std::int64_t own = log_.offsets().log_end.value();
     if (own > 0) leader.Put(static_cast<int>(own));
     std::string bytes;
@@ -84,7 +85,7 @@ TEST_F(FollowerStateTest, AsksForMoreWhenTheRecordsAreWritten) {
   EXPECT_EQ(work.batches.size(), 2U);
   EXPECT_EQ(work.replicated_to, Offset(12));
   EXPECT_EQ(state_.phase(), Phase::kWriting);
-  state_.Worked({}, now_);
+  state_.OnWriteDone({}, now_);
   EXPECT_EQ(state_.phase(), Phase::kFetching);
 }
 
@@ -97,7 +98,7 @@ TEST_F(FollowerStateTest, AfterARequestThatCameTooEarlyItAsksAgainSoon) {
 
 // ListOffsets reports "unknown" as -1, without an error.
 TEST_F(FollowerStateTest, UnknownLeaderOffsetsTruncateNothing) {
-  EXPECT_EQ(state_.EndsTold(Offset(0), kNoOffset, log_, now_).kind, Kind::kNone);
+  EXPECT_EQ(state_.OnLeaderOffsets(Offset(0), kNoOffset, log_, now_).kind, Kind::kNone);
   EXPECT_EQ(state_.phase(), Phase::kPausing);
 }
 
@@ -137,14 +138,14 @@ TEST_F(FollowerStateTest, OutsideOfTheLeadersLogItAsksWhereThatIs) {
 
 TEST_F(FollowerStateTest, BehindTheLeadersEndItCutsWhatIsTooMuch) {
   Answered({.error = ErrorCode::kOffsetOutOfRange});
-  const LogWork work = state_.EndsTold(Offset(0), Offset(9), log_, now_);
+  const LogWork work = state_.OnLeaderOffsets(Offset(0), Offset(9), log_, now_);
   EXPECT_EQ(work.kind, Kind::kTruncate);
   EXPECT_EQ(work.to, Offset(9));
 }
 
 TEST_F(FollowerStateTest, BeforeTheLeadersStartItBeginsAnewThere) {
   Answered({.error = ErrorCode::kOffsetOutOfRange});
-  const LogWork work = state_.EndsTold(Offset(100), Offset(200), log_, now_);
+  const LogWork work = state_.OnLeaderOffsets(Offset(100), Offset(200), log_, now_);
   EXPECT_EQ(work.kind, Kind::kRestart);
   EXPECT_EQ(work.to, Offset(100));
 }
@@ -176,7 +177,7 @@ TEST_F(FollowerStateTest, PausesGrowUntilAnAnswerIsGood) {
 TEST_F(FollowerStateTest, PausesGrowWhileNothingCanBeWritten) {
   for (const int part : {128, 64, 32}) {
     Answered({.records = Records()});
-    state_.Worked(Fail(Errc::kDiskFull, "the disk is full"), now_);
+    state_.OnWriteDone(Fail(Errc::kDiskFull, "the disk is full"), now_);
     EXPECT_EQ(Pause(), kPauseMax / part);
     state_.EndPause();
   }
@@ -184,7 +185,7 @@ TEST_F(FollowerStateTest, PausesGrowWhileNothingCanBeWritten) {
 
 TEST_F(FollowerStateTest, ALogThatFollowsNoMoreWaitsForTheMetadata) {
   Answered({.records = Records()});
-  state_.Worked(Fail(Errc::kNotLeader, "it leads"), now_);
+  state_.OnWriteDone(Fail(Errc::kNotLeader, "it leads"), now_);
   EXPECT_EQ(state_.phase(), Phase::kFenced);
 }
 

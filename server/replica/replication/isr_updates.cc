@@ -145,7 +145,7 @@ void IsrUpdates::TakeAnswers(const std::vector<Asked>& asked, const Response& re
   for (const auto& [set, proposal] : asked) {
     const auto answer = answers.find({set->topic_id(), set->tp().partition.value()});
     if (answer == answers.end()) continue;
-    const int growth = set->Answered(proposal, answer->second, now);
+    const int growth = set->OnAlterPartitionResponse(proposal, answer->second, now);
     Count(answer->second, growth);
     VLOG(1) << "in-sync replicas partition=" << set->tp() << " growth=" << growth
             << " error=" << ToString(answer->second.error);

@@ -92,7 +92,7 @@ class IsrUpdatesTest : public ::testing::Test {
   std::shared_ptr<ReplicaSet> Lead(int partition) {
     const TopicPartition tp{"t", PartitionId(partition)};
     auto log = std::make_shared<MemoryPartitionLog>(tp, topic_id_);
-    EXPECT_TRUE(log->Lead(LeaderEpoch(4), engine::Copies::kSeveral).has_value());
+    EXPECT_TRUE(log->BecomeLeader(LeaderEpoch(4), engine::Replication::kReplicated).has_value());
     PartitionImage image;
     image.replicas = {kSelf, kFollower};
     image.isr = {kSelf};
@@ -111,7 +111,7 @@ class IsrUpdatesTest : public ::testing::Test {
                                   .broker_epoch = kFollowersEpoch,
                                   .registered_epoch = kFollowersEpoch,
                                   .may_join = true};
-    EXPECT_EQ(set.Fetched(who, {.end = Offset(0)}, Clock::System().Now()), ErrorCode::kNone);
+    EXPECT_EQ(set.OnFetch(who, {.end = Offset(0)}, Clock::System().Now()), ErrorCode::kNone);
   }
   static void AwaitInSync(const ReplicaSet& set, std::size_t count) {
     while (set.in_sync() != count) std::this_thread::yield();

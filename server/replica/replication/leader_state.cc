@@ -65,7 +65,7 @@ bool LeaderState::Counts(BrokerId id) const {
          std::ranges::find(proposal_->isr, id, &IsrProposal::Member::id) != proposal_->isr.end();
 }
 
-ErrorCode LeaderState::Fetched(const Fetcher& who, const Position& at, Offset log_end,
+ErrorCode LeaderState::OnFetch(const Fetcher& who, const Position& at, Offset log_end,
                                TimePoint now) {
   Replica* const replica = Find(who.id);
   if (replica == nullptr) return ErrorCode::kUnknownLeaderEpoch;
@@ -127,13 +127,13 @@ bool LeaderState::Fetches(BrokerId id, TimePoint now) const {
   return replica != nullptr && replica->end && now - replica->asked_at <= kSilenceMax;
 }
 
-void LeaderState::Heard(BrokerId id, Offset log_end, TimePoint now) {
+void LeaderState::OnIdleFetch(BrokerId id, Offset log_end, TimePoint now) {
   Replica* const replica = Find(id);
   if (replica == nullptr || replica->end != log_end) return;
   replica->caught_up_at = std::max(replica->caught_up_at, now);
 }
 
-void LeaderState::Look(Offset log_end, TimePoint now) {
+void LeaderState::MaybeShrinkIsr(Offset log_end, TimePoint now) {
   for (Replica& replica : others_) {
     if (now - replica.caught_up_at > kJoinPatience) replica.awaited = false;
   }
@@ -152,7 +152,8 @@ const IsrProposal* LeaderState::proposal() const {
   return proposal_ && !is_settled_by_metadata_ ? &*proposal_ : nullptr;
 }
 
-void LeaderState::Answered(const IsrProposal& asked, const IsrAnswer& answer, TimePoint now) {
+void LeaderState::OnAlterPartitionResponse(const IsrProposal& asked, const IsrAnswer& answer,
+                                           TimePoint now) {
   if (proposal_ != asked) return;  // the metadata were faster
   switch (answer.error) {
     case ErrorCode::kNone:

@@ -79,7 +79,7 @@ class LeaderState {
   // from ours, so it has all before. kNone: it may read. Else the code for it:
   // UNKNOWN_LEADER_EPOCH: it is not assigned, or we do not know yet.
   // NOT_LEADER_OR_FOLLOWER: an earlier life of its broker (KIP-903).
-  ErrorCode Fetched(const Fetcher& who, const Position& at, Offset log_end, TimePoint now);
+  ErrorCode OnFetch(const Fetcher& who, const Position& at, Offset log_end, TimePoint now);
 
   // Whether the replica may come into the ISR, if the log agrees: its watermark must not have
   // passed the replica's end, and must not do so from now on (PartitionLog::HoldAt). Then Join.
@@ -93,15 +93,15 @@ class LeaderState {
   bool Fetches(BrokerId id, TimePoint now) const;
   // It has asked, and said nothing of this partition. To be called for all such about once a
   // second: one whose requests do not come any more gets no time to fetch what is written then.
-  void Heard(BrokerId id, Offset log_end, TimePoint now);
+  void OnIdleFetch(BrokerId id, Offset log_end, TimePoint now);
 
   // Proposes an ISR without those that have not been at the log's end for lag_max. To be called
   // once a second.
-  void Look(Offset log_end, TimePoint now);
+  void MaybeShrinkIsr(Offset log_end, TimePoint now);
 
   // What is to be sent to the controller, again and again as long as it is there. Null: nothing.
   const IsrProposal* proposal() const;
-  void Answered(const IsrProposal& asked, const IsrAnswer& answer, TimePoint now);
+  void OnAlterPartitionResponse(const IsrProposal& asked, const IsrAnswer& answer, TimePoint now);
 
   // Records below it are safe, for PartitionLog::ReplicatedTo; 0 holds the watermark where it is.
   Offset replicated_to() const;

@@ -44,7 +44,7 @@ class LeaderStateTest : public ::testing::Test {
                                    .registered_epoch = kRegistered,
                                    .may_join = may_join_};
     const ErrorCode error =
-        state_->Fetched(who, {.end = Offset(end), .log_start = Offset(0)}, log_end_, now_);
+        state_->OnFetch(who, {.end = Offset(end), .log_start = Offset(0)}, log_end_, now_);
     if (error == ErrorCode::kNone && state_->MayJoin(id) && holds) state_->Join(id);
     return error;
   }
@@ -54,7 +54,7 @@ class LeaderStateTest : public ::testing::Test {
   }
   void Pass(milliseconds time) {
     now_ += time;
-    state_->Look(log_end_, now_);
+    state_->MaybeShrinkIsr(log_end_, now_);
   }
 
   static Brokers Members(const IsrProposal* proposal) {
@@ -66,14 +66,14 @@ class LeaderStateTest : public ::testing::Test {
   // The controller does what it was asked for.
   void Agree() {
     const IsrProposal asked = *state_->proposal();
-    state_->Answered(asked,
-                     {.leader_epoch = kEpoch,
-                      .partition_epoch = asked.partition_epoch + 1,
-                      .isr = Members(&asked)},
-                     now_);
+    state_->OnAlterPartitionResponse(asked,
+                                     {.leader_epoch = kEpoch,
+                                      .partition_epoch = asked.partition_epoch + 1,
+                                      .isr = Members(&asked)},
+                                     now_);
   }
   void Refuse(ErrorCode error) {
-    state_->Answered(*state_->proposal(), {.error = error, .isr = {}}, now_);
+    state_->OnAlterPartitionResponse(*state_->proposal(), {.error = error, .isr = {}}, now_);
   }
 
   Offset log_end_{10};
@@ -150,7 +150,7 @@ TEST_F(LeaderStateTest, ALargerIsrCountsAtOnce) {
   EXPECT_EQ(state_->replicated_to(), Offset(20));
   now_ += seconds(5);  // nor does anybody wait for its first steps any more
   state_->Changed(Image({kSelf, kB}, 2), 1, now_);
-  state_->Look(log_end_, now_);
+  state_->MaybeShrinkIsr(log_end_, now_);
   EXPECT_EQ(state_->replicated_to(), Offset(30));
 }
 
@@ -277,7 +277,7 @@ TEST_F(LeaderStateTest, AnAnswerOfALaterLeaderEpochChangesNothing) {
   Lead(Image({kSelf, kB}));
   Fetch(kC, 10);
   const IsrAnswer answer{.leader_epoch = kEpoch + 1, .partition_epoch = 2, .isr = {kSelf, kB, kC}};
-  state_->Answered(*state_->proposal(), answer, now_);
+  state_->OnAlterPartitionResponse(*state_->proposal(), answer, now_);
   EXPECT_EQ(state_->isr(), (Brokers{kSelf, kB}));
   EXPECT_EQ(state_->proposal(), nullptr);
 }
@@ -298,7 +298,7 @@ TEST_F(LeaderStateTest, ASilentReplicaStaysInSyncAsLongAsNothingIsWritten) {
   Fetch(kB, 10);
   Pass(seconds(100));
   EXPECT_EQ(state_->proposal(), nullptr) << "whether it lives the controller knows";
-  state_->Heard(kB, log_end_, now_);
+  state_->OnIdleFetch(kB, log_end_, now_);
   log_end_ += 1;
   Pass(seconds(30));
   EXPECT_EQ(state_->proposal(), nullptr) << "it has time to fetch that";

@@ -27,8 +27,8 @@ void LedPartitions::Stop() {
   for (const std::shared_ptr<ReplicaSet>& set : All()) set->Resign();
 }
 
-std::shared_ptr<ReplicaSet> LedPartitions::Lead(const Partition& partition,
-                                                const PartitionImage& image) {
+std::shared_ptr<ReplicaSet> LedPartitions::BecomeLeader(const Partition& partition,
+                                                        const PartitionImage& image) {
   const Key key{partition.topic_id, partition.tp.partition};
   const TimePoint now = Clock::System().Now();
   const std::int32_t min_insync_replicas = partition.config->min_insync_replicas;
@@ -101,7 +101,7 @@ void LedPartitions::Run() {
       if (stopped_) return;
     }
     // The sets are asked without our mutex: those who lead and forget need not wait for all.
-    for (const std::shared_ptr<ReplicaSet>& set : All()) set->Look(Clock::System().Now());
+    for (const std::shared_ptr<ReplicaSet>& set : All()) set->MaybeShrinkIsr(Clock::System().Now());
   }
 }
 

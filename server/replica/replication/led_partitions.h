@@ -20,7 +20,7 @@ namespace gneiss::server {
 
 // LedPartitions holds the ReplicaSets of all partitions that this broker leads and that have other
 // replicas, and looks once a second who of these lags.
-// Threads: any; Lead and Forget one at a time.
+// Threads: any; BecomeLeader and Forget one at a time.
 class LedPartitions {
  public:
   struct Options {
@@ -37,7 +37,7 @@ class LedPartitions {
 
   // This broker leads the partition, or its image or its topic's settings have changed since.
   // Null: there is no other replica. REQUIRES: the log leads in the image's epoch.
-  std::shared_ptr<ReplicaSet> Lead(const Partition& partition, const PartitionImage& image)
+  std::shared_ptr<ReplicaSet> BecomeLeader(const Partition& partition, const PartitionImage& image)
       EXCLUDES(mutex_);
   // It does not lead it any more.
   void Forget(const TopicPartition& tp, const Uuid& topic_id) EXCLUDES(mutex_);

@@ -25,20 +25,21 @@ class LedPartitionsTest : public ::testing::Test {
 
   std::shared_ptr<ReplicaSet> Lead(Brokers replicas, Brokers isr, std::int32_t partition_epoch = 1,
                                    LeaderEpoch epoch = LeaderEpoch(1)) {
-    const auto copies = replicas.size() > 1 ? engine::Copies::kSeveral : engine::Copies::kOne;
-    EXPECT_TRUE(log_->Lead(epoch, copies).has_value());
+    const auto replication =
+        replicas.size() > 1 ? engine::Replication::kReplicated : engine::Replication::kNone;
+    EXPECT_TRUE(log_->BecomeLeader(epoch, replication).has_value());
     PartitionImage image;
     image.replicas = std::move(replicas);
     image.isr = std::move(isr);
     image.leader = kSelf;
     image.leader_epoch = epoch;
     image.partition_epoch = partition_epoch;
-    return led_.Lead(partition_, image);
+    return led_.BecomeLeader(partition_, image);
   }
   static ErrorCode Fetch(ReplicaSet& set, BrokerId id, std::int64_t end) {
     const ReplicaSet::Fetcher who{
         .id = id, .broker_epoch = 1, .registered_epoch = 1, .may_join = true};
-    return set.Fetched(who, {.end = Offset(end)}, Clock::System().Now());
+    return set.OnFetch(who, {.end = Offset(end)}, Clock::System().Now());
   }
   Offset watermark() const { return log_->offsets().high_watermark; }
 

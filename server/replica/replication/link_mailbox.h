@@ -17,8 +17,8 @@
 
 namespace gneiss::server {
 
-// LinkMailbox is what a FetchLink's thread hears of others: changes of the metadata, and logs that
-// have done their work. Threads: any.
+// LinkMailbox is what a ReplicaFetcher's thread hears of others: changes of the metadata, and logs
+// that have done their work. Threads: any.
 class LinkMailbox {
  public:
   // A partition as it was followed at one time.

@@ -41,14 +41,14 @@ void ReplicaSet::Resign() {
     const MutexLock lock(mutex_);
     if (std::exchange(closed_, true)) return;
   }
-  static_cast<void>(options_.log->Follow(leader_epoch_));  // an error: the log is gone
+  static_cast<void>(options_.log->BecomeFollower(leader_epoch_));  // an error: the log is gone
 }
 
-ErrorCode ReplicaSet::Fetched(const Fetcher& who, const Position& at, TimePoint now) {
+ErrorCode ReplicaSet::OnFetch(const Fetcher& who, const Position& at, TimePoint now) {
   const Offset log_end = options_.log->offsets().log_end;
   const MutexLock lock(mutex_);
   if (closed_) return ErrorCode::kFencedLeaderEpoch;
-  const ErrorCode error = state_.Fetched(who, at, log_end, now);
+  const ErrorCode error = state_.OnFetch(who, at, log_end, now);
   if (error != ErrorCode::kNone) return error;
   if (state_.MayJoin(who.id) && options_.log->HoldAt(leader_epoch_, at.end)) {
     CHECK_GE(at.end, epoch_start_) << "a replica joins the ISR without all earlier epochs";
@@ -60,10 +60,10 @@ ErrorCode ReplicaSet::Fetched(const Fetcher& who, const Position& at, TimePoint 
   return error;
 }
 
-void ReplicaSet::Look(TimePoint now) {
+void ReplicaSet::MaybeShrinkIsr(TimePoint now) {
   const Offset log_end = options_.log->offsets().log_end;
   const MutexLock lock(mutex_);
-  state_.Look(log_end, now);
+  state_.MaybeShrinkIsr(log_end, now);
   if (const IsrProposal* proposal = state_.proposal();
       proposal != nullptr && !proposed_ && !closed_) {
     for (const BrokerId id : state_.isr()) {
@@ -85,10 +85,10 @@ bool ReplicaSet::Fetches(BrokerId id, TimePoint now) const {
   return state_.Fetches(id, now);
 }
 
-bool ReplicaSet::Heard(BrokerId id, TimePoint now) {
+bool ReplicaSet::OnIdleFetch(BrokerId id, TimePoint now) {
   const Offset log_end = options_.log->offsets().log_end;
   const MutexLock lock(mutex_);
-  state_.Heard(id, log_end, now);
+  state_.OnIdleFetch(id, log_end, now);
   return !closed_ && state_.IsInSync(id);
 }
 
@@ -108,10 +108,11 @@ std::optional<IsrProposal> ReplicaSet::proposal() const {
   return proposal != nullptr ? std::optional(*proposal) : std::nullopt;
 }
 
-int ReplicaSet::Answered(const IsrProposal& asked, const IsrAnswer& answer, TimePoint now) {
+int ReplicaSet::OnAlterPartitionResponse(const IsrProposal& asked, const IsrAnswer& answer,
+                                         TimePoint now) {
   const MutexLock lock(mutex_);
   const std::size_t before = state_.isr().size();
-  state_.Answered(asked, answer, now);
+  state_.OnAlterPartitionResponse(asked, answer, now);
   Tell();
   return static_cast<int>(state_.isr().size()) - static_cast<int>(before);
 }

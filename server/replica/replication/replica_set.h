@@ -51,14 +51,14 @@ class ReplicaSet : public std::enable_shared_from_this<ReplicaSet> {
   // The same before the epoch is over: the log refuses appends, and those that wait for replicas.
   void Resign() EXCLUDES(mutex_);
 
-  // As LeaderState::Fetched. FENCED_LEADER_EPOCH when the epoch is over.
-  ErrorCode Fetched(const Fetcher& who, const Position& at, TimePoint now) EXCLUDES(mutex_);
-  void Look(TimePoint now) EXCLUDES(mutex_);
+  // As LeaderState::OnFetch. FENCED_LEADER_EPOCH when the epoch is over.
+  ErrorCode OnFetch(const Fetcher& who, const Position& at, TimePoint now) EXCLUDES(mutex_);
+  void MaybeShrinkIsr(TimePoint now) EXCLUDES(mutex_);
   // As LeaderState::IsInSync; false when the epoch is over.
   bool IsInSync(BrokerId id) const EXCLUDES(mutex_);
   bool Fetches(BrokerId id, TimePoint now) const EXCLUDES(mutex_);  // as LeaderState::Fetches
-  // As LeaderState::Heard; whether it is in sync.
-  bool Heard(BrokerId id, TimePoint now) EXCLUDES(mutex_);
+  // As LeaderState::OnIdleFetch; whether it is in sync.
+  bool OnIdleFetch(BrokerId id, TimePoint now) EXCLUDES(mutex_);
 
   // Whether what is sent of the partition counts towards the throttle.
   void SetThrottled(bool throttled) { is_throttled_ = throttled; }
@@ -68,7 +68,8 @@ class ReplicaSet : public std::enable_shared_from_this<ReplicaSet> {
 
   std::optional<IsrProposal> proposal() const EXCLUDES(mutex_);
   // What has come of it: by how many members the ISR has grown.
-  int Answered(const IsrProposal& asked, const IsrAnswer& answer, TimePoint now) EXCLUDES(mutex_);
+  int OnAlterPartitionResponse(const IsrProposal& asked, const IsrAnswer& answer, TimePoint now)
+      EXCLUDES(mutex_);
 
   // Those in sync that have the record at `offset`, the one that is furthest first.
   std::vector<BrokerId> HoldersOf(Offset offset) const EXCLUDES(mutex_);

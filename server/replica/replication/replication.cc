@@ -35,15 +35,15 @@ Replication::Replication(const Parts& parts)
            .throttle = &fetched_,
            .distrusts_leader = parts.distrusts_leader}) {}
 
-std::shared_ptr<ReplicaSet> Replication::Lead(const Partition& partition,
-                                              const PartitionImage& image) {
+std::shared_ptr<ReplicaSet> Replication::BecomeLeader(const Partition& partition,
+                                                      const PartitionImage& image) {
   followed_.Forget(partition.topic_id, partition.tp.partition);
-  return led_.Lead(partition, image);
+  return led_.BecomeLeader(partition, image);
 }
 
-void Replication::Follow(const PartitionPtr& partition, const PartitionImage& image) {
+void Replication::BecomeFollower(const PartitionPtr& partition, const PartitionImage& image) {
   led_.Forget(partition->tp, partition->topic_id);
-  followed_.Follow(partition, image);
+  followed_.BecomeFollower(partition, image);
 }
 
 void Replication::Forget(const TopicPartition& tp, const Uuid& topic_id) {

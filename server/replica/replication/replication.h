@@ -29,16 +29,16 @@ class Replication final : public ReplicaRoles {
     MetadataSource& metadata;
     ActiveController& quorum;
     std::function<std::int64_t()> broker_epoch;  // of our registration
-    FetchLink::DistrustsLeader distrusts_leader{};
+    ReplicaFetcher::DistrustsLeader distrusts_leader{};
     PeerOptions to_controllers{};
     PeerOptions to_brokers{};
   };
   explicit Replication(const Parts& parts);
   ~Replication() override { Stop(); }
 
-  std::shared_ptr<ReplicaSet> Lead(const Partition& partition,
-                                   const PartitionImage& image) override;
-  void Follow(const PartitionPtr& partition, const PartitionImage& image) override;
+  std::shared_ptr<ReplicaSet> BecomeLeader(const Partition& partition,
+                                           const PartitionImage& image) override;
+  void BecomeFollower(const PartitionPtr& partition, const PartitionImage& image) override;
   void Forget(const TopicPartition& tp, const Uuid& topic_id) override;
 
   void SetLimits(const ReplicationLimits& limits);

@@ -178,12 +178,13 @@ class Simulation {
     broker.leads.reset();
     broker.follows.reset();
     if (partition.leader != BrokerId(broker.id)) {
-      EXPECT_TRUE(broker.log.Follow(broker.role_epoch).has_value());
+      EXPECT_TRUE(broker.log.BecomeFollower(broker.role_epoch).has_value());
       broker.follows = std::make_unique<FollowerState>(broker.role_epoch, kBackoff);
       return;
     }
     CheckHasAll("leader ", broker, broker.role_epoch);
-    EXPECT_TRUE(broker.log.Lead(broker.role_epoch, engine::Copies::kSeveral).has_value());
+    EXPECT_TRUE(
+        broker.log.BecomeLeader(broker.role_epoch, engine::Replication::kReplicated).has_value());
     if (Off(Rule::kLeaderKeepsWatermark)) broker.log.ReplicatedTo(broker.role_epoch, kEndless);
     const Offset start = Off(Rule::kJoinsAtEpochStart) ? Offset(0) : EndOf(broker);
     broker.leads = std::make_unique<LeaderState>(
@@ -225,7 +226,7 @@ class Simulation {
       IsrAnswer answer{
           .leader_epoch = asked.leader_epoch, .partition_epoch = asked.partition_epoch, .isr = {}};
       for (const auto& member : asked.isr) answer.isr.push_back(member.id);
-      broker.leads->Answered(asked, answer, now_);
+      broker.leads->OnAlterPartitionResponse(asked, answer, now_);
     }
     SendAtAnyPace([this, &broker, asked, life = broker.epoch] {
       if (IsCut(broker.id, kController)) return Answered(broker, life, asked, std::nullopt);
@@ -248,7 +249,7 @@ class Simulation {
     if (!broker.up || broker.epoch != life || broker.leads == nullptr) return;
     if (asked.leader_epoch != broker.role_epoch) return;
     broker.proposes = false;
-    if (answer) broker.leads->Answered(asked, *answer, now_);
+    if (answer) broker.leads->OnAlterPartitionResponse(asked, *answer, now_);
     Led(broker);
   }
 
@@ -302,7 +303,7 @@ class Simulation {
 
   ErrorCode Progress(Broker& leader, int follower, const Request& request, Offset end) {
     const auto index = static_cast<std::size_t>(follower);
-    const ErrorCode error = leader.leads->Fetched(
+    const ErrorCode error = leader.leads->OnFetch(
         {.id = BrokerId(follower),
          .broker_epoch = request.broker_epoch,
          .registered_epoch = leader.image.broker_epochs.at(index),
@@ -417,14 +418,14 @@ class Simulation {
     if (answer->fetched.error != ErrorCode::kNone) {
       return state.EndsRefused(answer->fetched.error, now_);
     }
-    Perform(broker, state.EndsTold(answer->log_start, answer->log_end, broker.log, now_));
+    Perform(broker, state.OnLeaderOffsets(answer->log_start, answer->log_end, broker.log, now_));
   }
 
   void Perform(Broker& broker, LogWork work) {
     const LeaderEpoch epoch = broker.role_epoch;
     if (work.replicated_to) broker.log.ReplicatedTo(epoch, *work.replicated_to);
     auto done = [this, &broker, epoch](const Status& status) {
-      if (broker.role_epoch == epoch) broker.follows->Worked(status, now_);
+      if (broker.role_epoch == epoch) broker.follows->OnWriteDone(status, now_);
     };
     switch (work.kind) {
       case LogWork::Kind::kNone:
@@ -440,7 +441,7 @@ class Simulation {
         broker.log.Truncate(epoch, work.to, std::move(done));
         break;
       case LogWork::Kind::kRestart:
-        broker.log.RestartAt(epoch, work.to, std::move(done));
+        broker.log.TruncateFullyAndStartAt(epoch, work.to, std::move(done));
         break;
     }
     TakeOverLogStart(broker);
@@ -583,7 +584,7 @@ class Simulation {
       DeleteRecords(broker);
     } else {
       if (broker.leads == nullptr) return;
-      broker.leads->Look(EndOf(broker), now_);
+      broker.leads->MaybeShrinkIsr(EndOf(broker), now_);
       Led(broker);
     }
   }
@@ -784,7 +785,7 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair("JoinsAtWatermark", Rule::kJoinsAtWatermark),
                       std::pair("JoinsAtEpochStart", Rule::kJoinsAtEpochStart),
                       std::pair("ProgressOfTheSameLog", Rule::kProgressOfTheSameLog),
-                      std::pair("CutWhereEpochsPart", Rule::kCutWhereEpochsPart),
+                      std::pair("TruncateToDivergingEpoch", Rule::kCutWhereEpochsPart),
                       std::pair("AppendNamesItsEpoch", Rule::kAppendNamesItsEpoch),
                       std::pair("NoRoleBeforeRegistration", Rule::kNoRoleBeforeRegistration),
                       std::pair("LeaderKeepsWatermark", Rule::kLeaderKeepsWatermark),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/base/loops/standstill.h"
+#include "server/base/loops/pause_detector.h"
 
 #include <glog/logging.h>
 #include <pthread.h>
@@ -11,19 +11,19 @@ namespace {
 
 constexpr std::chrono::milliseconds kTickInterval{200};
 // Sessions with the controllers last longer.
-constexpr std::chrono::seconds kStandstillMin{1};
+constexpr std::chrono::seconds kDetectedPauseMin{1};
 // Without an answer for so long it serves as any broker that is cut off: all but acks=1 is safe
 // then.
 constexpr std::chrono::seconds kAnswerPatience{1};
 
 }  // namespace
 
-void Standstill::Start() {
+void PauseDetector::Start() {
   Tick(Now());
-  thread_ = std::thread(&Standstill::Run, this);
+  thread_ = std::thread(&PauseDetector::Run, this);
 }
 
-void Standstill::Stop() {
+void PauseDetector::Stop() {
   {
     const MutexLock lock(mutex_);
     stopping_ = true;
@@ -33,8 +33,8 @@ void Standstill::Stop() {
   last_tick_ = Time(0);
 }
 
-void Standstill::Run() {
-  ::pthread_setname_np(::pthread_self(), "standstill");
+void PauseDetector::Run() {
+  ::pthread_setname_np(::pthread_self(), "pause-detector");
   const MutexLock lock(mutex_);
   while (!stopping_) {
     Tick(Now());
@@ -42,11 +42,11 @@ void Standstill::Run() {
   }
 }
 
-Standstill::Time Standstill::Now() { return Clock::System().SinceBoot().time_since_epoch(); }
+PauseDetector::Time PauseDetector::Now() { return Clock::System().SinceBoot().time_since_epoch(); }
 
-void Standstill::Tick(Time now) {
+void PauseDetector::Tick(Time now) {
   const Time last = last_tick_;
-  if (last != Time(0) && now - last >= kStandstillMin) {
+  if (last != Time(0) && now - last >= kDetectedPauseMin) {
     // Before the tick: in between requests would pass.
     woke_at_ = now;
     LOG(WARNING) << "this process stood still, and asks the controllers what it has missed ms="
@@ -55,15 +55,15 @@ void Standstill::Tick(Time now) {
   last_tick_ = now;
 }
 
-void Standstill::HeardNews(Time asked) {
+void PauseDetector::HeardNews(Time asked) {
   Time woke_at = woke_at_;
   if (woke_at != Time(0) && asked >= woke_at) woke_at_.compare_exchange_strong(woke_at, Time(0));
 }
 
-bool Standstill::IsRecent(Time now) const {
+bool PauseDetector::IsRecent(Time now) const {
   const Time last = last_tick_;
   if (last == Time(0)) return false;
-  if (now - last >= kStandstillMin) return true;  // the thread has not noticed yet
+  if (now - last >= kDetectedPauseMin) return true;  // the thread has not noticed yet
   const Time woke_at = woke_at_;
   return woke_at != Time(0) && now - woke_at < kAnswerPatience;
 }

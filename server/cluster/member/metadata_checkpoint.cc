@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/cluster/member/kept_image.h"
+#include "server/cluster/member/metadata_checkpoint.h"
 
 #include <chrono>
 #include <string>
@@ -19,16 +19,16 @@ constexpr std::chrono::seconds kInterval{60};
 
 }  // namespace
 
-void KeptImage::Note(const MetadataImagePtr& image, TimePoint now) {
+void MetadataCheckpoint::Note(const MetadataImagePtr& image, TimePoint now) {
   if (now < next_ || !HasChanged(*image)) return;
   if (Keep(image)) next_ = now + kInterval;
 }
 
-void KeptImage::Finish(const MetadataImagePtr& image) {
+void MetadataCheckpoint::Finish(const MetadataImagePtr& image) {
   if (HasChanged(*image)) Keep(image);
 }
 
-bool KeptImage::Keep(const MetadataImagePtr& image) {
+bool MetadataCheckpoint::Keep(const MetadataImagePtr& image) {
   const Result<JoinState> joining = ReadJoinState(log_);
   const Step step = joining ? joining->step : Step::kNone;
   if (step != Step::kNone && step != Step::kKeepImage) return false;
@@ -41,7 +41,7 @@ bool KeptImage::Keep(const MetadataImagePtr& image) {
 }
 
 // The offset moves twice a second. Images share what is the same in them.
-bool KeptImage::HasChanged(const MetadataImage& image) const {
+bool MetadataCheckpoint::HasChanged(const MetadataImage& image) const {
   if (written_ == nullptr) return true;
   const MetadataImage& before = *written_;
   return &image.topics() != &before.topics() || &image.all_configs() != &before.all_configs() ||

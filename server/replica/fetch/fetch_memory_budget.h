@@ -11,13 +11,13 @@
 
 namespace gneiss::server {
 
-// FetchRoom bounds what fetches hold for their partitions while they are read or parked. That is
-// many times their frames, and does not depend on whether there are records.
+// FetchMemoryBudget bounds what fetches hold for their partitions while they are read or parked.
+// That is many times their frames, and does not depend on whether there are records.
 //
 // When there is not room for all, they take turns: some are turned away, and those who get in leave
 // again at once. One at a time gets in even so, for fetches that were parked before may stay as
 // long as their clients like. Threads: any.
-class FetchRoom {
+class FetchMemoryBudget {
  public:
   static constexpr std::size_t kBytesPerPartition = 256;
   // A fetch of so few takes less than its connection does, and is never turned away.
@@ -36,7 +36,7 @@ class FetchRoom {
   // The part of one fetch, until it is destroyed.
   class Share {
    public:
-    Share(FetchRoom& room, std::size_t partitions);
+    Share(FetchMemoryBudget& room, std::size_t partitions);
     ~Share();
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
@@ -44,16 +44,16 @@ class FetchRoom {
     Grant grant() const { return grant_; }
 
    private:
-    friend class FetchRoom;
+    friend class FetchMemoryBudget;
 
-    FetchRoom& room_;
+    FetchMemoryBudget& room_;
     const std::size_t bytes_;  // 0 for few partitions
     Grant grant_ = Grant::kWhole;
   };
 
-  FetchRoom(ProcessMemory& process, Clock& clock) : process_(process), clock_(clock) {}
+  FetchMemoryBudget(ProcessMemory& process, Clock& clock) : process_(process), clock_(clock) {}
   // That of all fetches of this process.
-  static FetchRoom& Own();
+  static FetchMemoryBudget& Own();
 
   std::uint64_t refusals() const EXCLUDES(mutex_);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/cluster/member/kept_image.h"
+#include "server/cluster/member/metadata_checkpoint.h"
 
 #include <chrono>
 #include <cstddef>
@@ -17,7 +17,7 @@ namespace {
 
 using std::chrono::seconds;
 
-class KeptImageTest : public ::testing::Test {
+class MetadataCheckpointTest : public ::testing::Test {
  protected:
   bool HasTopic(const std::string& name) {
     return ReplayLog(log_)->image->FindTopic(name) != nullptr;
@@ -25,11 +25,11 @@ class KeptImageTest : public ::testing::Test {
 
   testing::MemoryMetadataLog log_;
   testing::FakeMetadata metadata_;
-  KeptImage kept_{log_};
+  MetadataCheckpoint kept_{log_};
   const TimePoint begin_ = Clock::System().Now();
 };
 
-TEST_F(KeptImageTest, ChangesAreWrittenOnceAMinuteAndAtTheEnd) {
+TEST_F(MetadataCheckpointTest, ChangesAreWrittenOnceAMinuteAndAtTheEnd) {
   metadata_.AddTopic("first", {1});
   kept_.Note(metadata_.image(), begin_);
   EXPECT_TRUE(HasTopic("first"));
@@ -44,7 +44,7 @@ TEST_F(KeptImageTest, ChangesAreWrittenOnceAMinuteAndAtTheEnd) {
 }
 
 // Records come twice a second that change nothing.
-TEST_F(KeptImageTest, WhatIsAsBeforeIsNotWrittenAgain) {
+TEST_F(MetadataCheckpointTest, WhatIsAsBeforeIsNotWrittenAgain) {
   metadata_.AddTopic("first", {1});
   kept_.Note(metadata_.image(), begin_);
   const std::size_t writes = log_.appends();
@@ -54,7 +54,7 @@ TEST_F(KeptImageTest, WhatIsAsBeforeIsNotWrittenAgain) {
   EXPECT_EQ(log_.appends(), writes);
 }
 
-TEST_F(KeptImageTest, WhatABrokerKnewAloneStaysUntilItsGroupsHaveMoved) {
+TEST_F(MetadataCheckpointTest, WhatABrokerKnewAloneStaysUntilItsGroupsHaveMoved) {
   ASSERT_TRUE(WriteJoinState(
       log_, {.step = JoinState::Step::kMoveGroups, .cluster_id = "c", .node = BrokerId(1)}));
   metadata_.AddTopic("first", {1});
@@ -66,7 +66,7 @@ TEST_F(KeptImageTest, WhatABrokerKnewAloneStaysUntilItsGroupsHaveMoved) {
 }
 
 // Until then the log has topics of ids that the stores do not know any more.
-TEST_F(KeptImageTest, AfterAJoinTheMetadataAreWrittenAtOnce) {
+TEST_F(MetadataCheckpointTest, AfterAJoinTheMetadataAreWrittenAtOnce) {
   JoinState joining{.step = JoinState::Step::kMoveGroups, .cluster_id = "c", .node = BrokerId(1)};
   ASSERT_TRUE(WriteJoinState(log_, joining));
   metadata_.AddTopic("first", {1});
@@ -78,7 +78,7 @@ TEST_F(KeptImageTest, AfterAJoinTheMetadataAreWrittenAtOnce) {
   EXPECT_EQ(ReadJoinState(log_)->step, JoinState::Step::kNone);
 }
 
-TEST_F(KeptImageTest, AJoinEndsOnlyWithMetadataThatAreWritten) {
+TEST_F(MetadataCheckpointTest, AJoinEndsOnlyWithMetadataThatAreWritten) {
   const JoinState joining{
       .step = JoinState::Step::kKeepImage, .cluster_id = "c", .node = BrokerId(1)};
   ASSERT_TRUE(WriteJoinState(log_, joining));

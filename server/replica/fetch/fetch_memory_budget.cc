@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/replica/fetch/fetch_room.h"
+#include "server/replica/fetch/fetch_memory_budget.h"
 
 #include <algorithm>
 
@@ -11,27 +11,27 @@ constexpr std::size_t kLeastShare = 32;
 
 }  // namespace
 
-FetchRoom::Share::Share(FetchRoom& room, std::size_t partitions)
+FetchMemoryBudget::Share::Share(FetchMemoryBudget& room, std::size_t partitions)
     : room_(room), bytes_(partitions <= kFewPartitions ? 0 : partitions * kBytesPerPartition) {
   if (bytes_ > 0) grant_ = room_.Take(*this);
 }
 
-FetchRoom::Share::~Share() {
+FetchMemoryBudget::Share::~Share() {
   if (bytes_ > 0 && grant_ != Grant::kNone) room_.GiveBack(*this);
 }
 
-FetchRoom& FetchRoom::Own() {
-  static auto& own = *new FetchRoom(ProcessMemory::Own(), Clock::System());
+FetchMemoryBudget& FetchMemoryBudget::Own() {
+  static auto& own = *new FetchMemoryBudget(ProcessMemory::Own(), Clock::System());
   return own;
 }
 
-std::uint64_t FetchRoom::refusals() const {
+std::uint64_t FetchMemoryBudget::refusals() const {
   const MutexLock lock(mutex_);
   return refusals_;
 }
 
 // Beyond their least share, fetches leave as much to others as they have themselves.
-FetchRoom::Grant FetchRoom::Take(const Share& share) {
+FetchMemoryBudget::Grant FetchMemoryBudget::Take(const Share& share) {
   const std::size_t most = process_.CanSpare(share.bytes_)
                                ? std::max(process_.limit() / kLeastShare, process_.Headroom())
                                : 0;
@@ -50,7 +50,7 @@ FetchRoom::Grant FetchRoom::Take(const Share& share) {
   return now < crowded_until_ ? Grant::kBrief : Grant::kWhole;
 }
 
-void FetchRoom::GiveBack(const Share& share) {
+void FetchMemoryBudget::GiveBack(const Share& share) {
   const MutexLock lock(mutex_);
   used_ -= share.bytes_;
   if (overdraft_ == &share) overdraft_ = nullptr;

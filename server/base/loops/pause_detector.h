@@ -9,18 +9,18 @@
 
 namespace gneiss::server {
 
-// Standstill notices that this process did not run for a second: it was stopped, or its machine
+// PauseDetector notices that this process did not run for a second: it was stopped, or its machine
 // slept. Others may have been elected meanwhile, and what waits in its sockets would be answered as
 // if it led still. So requests wait until the controllers have told the news, or for a second.
 // Threads: any.
-class Standstill {
+class PauseDetector {
  public:
   using Time = std::chrono::nanoseconds;
 
-  Standstill() = default;
-  ~Standstill() { Stop(); }
-  Standstill(const Standstill&) = delete;
-  Standstill& operator=(const Standstill&) = delete;
+  PauseDetector() = default;
+  ~PauseDetector() { Stop(); }
+  PauseDetector(const PauseDetector&) = delete;
+  PauseDetector& operator=(const PauseDetector&) = delete;
 
   void Start() EXCLUDES(mutex_);  // a thread that ticks
   void Stop() EXCLUDES(mutex_);

@@ -29,15 +29,16 @@
 
 namespace gneiss::server {
 
-// FetchLink fetches partitions that follow one leader on one connection: from a broker of ours by
-// FetchWriteBatches, else, and where that does not work, by Kafka's Fetch.
+// ReplicaFetcher fetches partitions that follow one leader on one connection: from a broker of ours
+// by FetchWriteBatches, else, and where that does not work, by Kafka's Fetch.
 //
 // A round: what the metadata and the logs have reported is taken in; one request names what has
 // changed; each partition's records are checked and go to its log; the next round begins when all
 // have been written, or without those that take longer. So a slow disk, a damaged batch or a
 // partition that the leader refuses holds up nobody else.
-// Threads: Follow, Forget, LetGo and BeginStop any; the rest is done on a thread of the link's own.
-class FetchLink {
+// Threads: BecomeFollower, Forget, LetGo and BeginStop any; the rest is done on a thread of the
+// link's own.
+class ReplicaFetcher {
  public:
   // Asked before committed records are truncated; true keeps them. Empty: never.
   using DistrustsLeader = std::function<bool(const TopicPartition&)>;
@@ -57,14 +58,14 @@ class FetchLink {
     std::function<void(const PartitionKey&, const FollowProgress*)> has_let_go{};
   };
 
-  explicit FetchLink(Options options);
-  ~FetchLink();  // waits for the thread
-  FetchLink(const FetchLink&) = delete;
-  FetchLink& operator=(const FetchLink&) = delete;
+  explicit ReplicaFetcher(Options options);
+  ~ReplicaFetcher();  // waits for the thread
+  ReplicaFetcher(const ReplicaFetcher&) = delete;
+  ReplicaFetcher& operator=(const ReplicaFetcher&) = delete;
 
   // From now on this partition is fetched, in its leader epoch; replaces what was said of it
   // before.
-  void Follow(PartitionPtr partition, std::shared_ptr<FollowProgress> progress);
+  void BecomeFollower(PartitionPtr partition, std::shared_ptr<FollowProgress> progress);
   void Forget(const PartitionKey& key);
   // The partition is to go on by another link in the same epoch. That must not begin before the log
   // has done what it was told here, as a cut that comes late would hit what has been fetched since:

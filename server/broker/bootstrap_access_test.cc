@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/broker/way_in.h"
+#include "server/broker/bootstrap_access.h"
 
 #include <string>
 
@@ -13,14 +13,14 @@ namespace {
 
 using ::testing::HasSubstr;
 
-class WayInTest : public ::testing::Test {
+class BootstrapAccessTest : public ::testing::Test {
  protected:
-  WayInTest() {
+  BootstrapAccessTest() {
     config_.listeners = {{.name = "A", .protocol = SecurityProtocol::kSaslPlaintext, .host = ""}};
     settings_["sasl.enabled.mechanisms"] = "SCRAM-SHA-256,SCRAM-SHA-512";
   }
   std::string Refusal() const {
-    const Status found = CheckWayIn(config_, settings_, *metadata_.image());
+    const Status found = CheckBootstrapAccess(config_, settings_, *metadata_.image());
     return found ? "" : found.error().detail;
   }
   void AddUser() {
@@ -36,13 +36,13 @@ class WayInTest : public ::testing::Test {
   testing::FakeMetadata metadata_;
 };
 
-TEST_F(WayInTest, ScramAloneNeedsAUser) {
+TEST_F(BootstrapAccessTest, ScramAloneNeedsAUser) {
   EXPECT_THAT(Refusal(), HasSubstr("--add_scram="));
   AddUser();
   EXPECT_EQ(Refusal(), "");
 }
 
-TEST_F(WayInTest, AnotherListenerOrMechanismIsAWayIn) {
+TEST_F(BootstrapAccessTest, AnotherListenerOrMechanismIsAWayIn) {
   settings_["listener.name.a.sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256";
   EXPECT_EQ(Refusal(), "");
   settings_.erase("listener.name.a.sasl.enabled.mechanisms");
@@ -50,7 +50,7 @@ TEST_F(WayInTest, AnotherListenerOrMechanismIsAWayIn) {
   EXPECT_EQ(Refusal(), "");
 }
 
-TEST_F(WayInTest, AnAuthorizerNeedsSomebodyWhoMayCreateAcls) {
+TEST_F(BootstrapAccessTest, AnAuthorizerNeedsSomebodyWhoMayCreateAcls) {
   AddUser();
   config_.authorizer.enabled = true;
   EXPECT_THAT(Refusal(), HasSubstr("super.users"));

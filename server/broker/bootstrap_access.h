@@ -10,7 +10,7 @@ namespace gneiss::server {
 // Whether anybody can log in to a broker that runs alone, and may do anything there: the first user
 // and the first ACL have to come from somebody. `settings` are those in force. kInvalidArgument: a
 // sentence that says what to set.
-Status CheckWayIn(const BrokerConfig& config, const ConfigMap& settings,
-                  const MetadataImage& image);
+Status CheckBootstrapAccess(const BrokerConfig& config, const ConfigMap& settings,
+                            const MetadataImage& image);
 
 }  // namespace gneiss::server

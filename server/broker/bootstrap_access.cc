@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/broker/way_in.h"
+#include "server/broker/bootstrap_access.h"
 
 #include "server/config/listener_settings.h"
 
 namespace gneiss::server {
 
-Status CheckWayIn(const BrokerConfig& config, const ConfigMap& settings,
-                  const MetadataImage& image) {
+Status CheckBootstrapAccess(const BrokerConfig& config, const ConfigMap& settings,
+                            const MetadataImage& image) {
   if (image.scram_credentials().empty() && TakeOnlyScramUsers(config.listeners, settings)) {
     return Fail(Errc::kInvalidArgument,
                 "nobody could log in: all listeners want users of SCRAM, and there are none; give "

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/replica/replication/fetch_link.h"
+#include "server/replica/replication/replica_fetcher.h"
 
 #include <algorithm>
 #include <string>
@@ -41,33 +41,34 @@ TimePoint Now() { return Clock::System().Now(); }
 
 }  // namespace
 
-FetchLink::FetchLink(Options options)
+ReplicaFetcher::ReplicaFetcher(Options options)
     : options_(std::move(options)),
       mailbox_(std::make_shared<LinkMailbox>()),
       patience_(options_.patience) {
   thread_ = std::thread([this] { Run(); });
 }
 
-FetchLink::~FetchLink() {
+ReplicaFetcher::~ReplicaFetcher() {
   BeginStop();
   thread_.join();
 }
 
-void FetchLink::Follow(PartitionPtr partition, std::shared_ptr<FollowProgress> progress) {
+void ReplicaFetcher::BecomeFollower(PartitionPtr partition,
+                                    std::shared_ptr<FollowProgress> progress) {
   const PartitionKey key{partition->topic_id, partition->tp.partition};
   mailbox_->Tell({key, std::move(partition), std::move(progress)});
 }
 
-void FetchLink::Forget(const PartitionKey& key) { mailbox_->Tell({key, nullptr, nullptr}); }
+void ReplicaFetcher::Forget(const PartitionKey& key) { mailbox_->Tell({key, nullptr, nullptr}); }
 
-void FetchLink::LetGo(const PartitionKey& key, std::shared_ptr<FollowProgress> progress) {
+void ReplicaFetcher::LetGo(const PartitionKey& key, std::shared_ptr<FollowProgress> progress) {
   mailbox_->Tell(
       {.key = key, .partition = nullptr, .progress = std::move(progress), .goes_elsewhere = true});
 }
 
-void FetchLink::BeginStop() { mailbox_->TellStop(); }
+void ReplicaFetcher::BeginStop() { mailbox_->TellStop(); }
 
-void FetchLink::Run() {
+void ReplicaFetcher::Run() {
   while (Gather()) {
     if (!Connect()) continue;
     if (!without_ends_.empty()) AskForEnds();
@@ -75,7 +76,7 @@ void FetchLink::Run() {
   }
 }
 
-bool FetchLink::Gather() {
+bool ReplicaFetcher::Gather() {
   const TimePoint patience = Now() + kWritePatience;
   while (true) {
     const TimePoint now = Now();
@@ -89,7 +90,7 @@ bool FetchLink::Gather() {
 }
 
 // Without a time: until there is mail.
-std::optional<TimePoint> FetchLink::GatherUntil(TimePoint now, TimePoint patience) {
+std::optional<TimePoint> ReplicaFetcher::GatherUntil(TimePoint now, TimePoint patience) {
   if (HoldsTooMuch()) return std::nullopt;
   if (awaited_ > 0 && now < patience) return patience;
   const bool asks = session_.wanted() > 0 || !without_ends_.empty();
@@ -100,7 +101,7 @@ std::optional<TimePoint> FetchLink::GatherUntil(TimePoint now, TimePoint patienc
   return until;
 }
 
-void FetchLink::TakeIn(LinkMailbox::Mail mail) {
+void ReplicaFetcher::TakeIn(LinkMailbox::Mail mail) {
   for (const auto& [ticket, status] : mail.worked) TakeInWork(ticket, status);
   for (LinkMailbox::Change& change : mail.changes) {
     if (change.goes_elsewhere) {
@@ -125,7 +126,7 @@ void FetchLink::TakeIn(LinkMailbox::Mail mail) {
   }
 }
 
-void FetchLink::TakeInWork(const LinkMailbox::Ticket& ticket, const Status& status) {
+void ReplicaFetcher::TakeInWork(const LinkMailbox::Ticket& ticket, const Status& status) {
   Slot* const slot = Find(ticket);
   if (slot == nullptr) return;
   CHECK_GT(writing_, 0U);
@@ -135,7 +136,7 @@ void FetchLink::TakeInWork(const LinkMailbox::Ticket& ticket, const Status& stat
     LOG_EVERY_T(WARNING, 10) << "replica cannot be written partition=" << slot->partition->tp
                              << " error=\"" << status.error().detail << '"';
   }
-  slot->state.Worked(status, Now());
+  slot->state.OnWriteDone(status, Now());
   if (slot->goes_elsewhere) {
     const std::shared_ptr<FollowProgress> progress = slot->progress;
     Drop(ticket.key);
@@ -147,7 +148,7 @@ void FetchLink::TakeInWork(const LinkMailbox::Ticket& ticket, const Status& stat
   GoOn(ticket.key, *slot);
 }
 
-void FetchLink::EndPauses(TimePoint now) {
+void ReplicaFetcher::EndPauses(TimePoint now) {
   while (!pauses_.empty() && pauses_.begin()->first <= now) {
     const LinkMailbox::Ticket ticket = pauses_.begin()->second;
     pauses_.erase(pauses_.begin());
@@ -159,14 +160,14 @@ void FetchLink::EndPauses(TimePoint now) {
 }
 
 // An answer is kept whole as long as one of its batches waits for a slow disk.
-bool FetchLink::HoldsTooMuch() {
+bool ReplicaFetcher::HoldsTooMuch() {
   std::erase_if(held_, [](const auto& answer) { return answer.first.expired(); });
   std::size_t bytes = 0;
   for (const auto& answer : held_) bytes += answer.second;
   return writing_ > 0 && bytes > std::min(kHeldBytesMax, ProcessMemory::Own().Headroom() / 8);
 }
 
-bool FetchLink::Connect() {
+bool ReplicaFetcher::Connect() {
   // The leader may have been started anew while the link slept.
   if (connection_ != nullptr && connection_->is_closed()) {
     connection_.reset();
@@ -191,7 +192,7 @@ bool FetchLink::Connect() {
 }
 
 // One line when the leader is lost, and one when it is back.
-void FetchLink::Lose(const Error& why) {
+void ReplicaFetcher::Lose(const Error& why) {
   connection_.reset();
   connected_.store(false, std::memory_order_relaxed);
   session_.Lost();
@@ -204,13 +205,13 @@ void FetchLink::Lose(const Error& why) {
       Now() + std::min(kFirstReconnectPause * (1 << doublings), options_.settings.backoff);
 }
 
-void FetchLink::NoteAnswer() {
+void ReplicaFetcher::NoteAnswer() {
   if (failures_ > 0) LOG(INFO) << "leader answers again leader=" << options_.leader;
   failures_ = 0;
   unanswered_ = 0;
 }
 
-void FetchLink::NoteNoAnswer() {
+void ReplicaFetcher::NoteNoAnswer() {
   if (!ships() || ++unanswered_ < kUnansweredMax) return;
   unanswered_ = 0;
   ship_at_ = Now() + kFetchInstead;
@@ -218,7 +219,7 @@ void FetchLink::NoteNoAnswer() {
                << " leader=" << options_.leader;
 }
 
-void FetchLink::AskForEnds() {
+void ReplicaFetcher::AskForEnds() {
   std::vector<std::pair<PartitionKey, Slot*>> slots;
   std::vector<LogEndsWanted> wanted;
   for (const PartitionKey& key : without_ends_) {
@@ -241,14 +242,14 @@ void FetchLink::AskForEnds() {
         continue;
       }
       Perform(key, *slot,
-              slot->state.EndsTold(told->second.log_start, told->second.log_end,
-                                   *slot->partition->log, Now()));
+              slot->state.OnLeaderOffsets(told->second.log_start, told->second.log_end,
+                                          *slot->partition->log, Now()));
     }
   }
   without_ends_.clear();
 }
 
-void FetchLink::Fetch() {
+void ReplicaFetcher::Fetch() {
   const std::chrono::milliseconds wait = WaitMax();
   const auto waits_for =
       wait > kShortWait ? LinkMailbox::WaitsFor::kNews : LinkMailbox::WaitsFor::kAnswer;
@@ -278,7 +279,7 @@ void FetchLink::Fetch() {
   }
 }
 
-std::chrono::milliseconds FetchLink::WaitMax() const {
+std::chrono::milliseconds ReplicaFetcher::WaitMax() const {
   const TimePoint now = Now();
   std::chrono::milliseconds wait = options_.settings.wait_max;
   if (writing_ > 0 || now < hurry_until_) wait = std::min(wait, kShortWait);
@@ -289,8 +290,8 @@ std::chrono::milliseconds FetchLink::WaitMax() const {
   return wait;
 }
 
-Result<LeaderAnswers> FetchLink::Call(const LinkSession::Request& request,
-                                      std::chrono::milliseconds wait) {
+Result<LeaderAnswers> ReplicaFetcher::Call(const LinkSession::Request& request,
+                                           std::chrono::milliseconds wait) {
   const FetchTerms terms{.own_id = options_.own_id,
                          .broker_epoch = options_.broker_epoch(),
                          .wait = wait,
@@ -307,7 +308,7 @@ Result<LeaderAnswers> FetchLink::Call(const LinkSession::Request& request,
 // What was sent over a link that was cut is sent again less and less often, so the link may be
 // whole for long before an answer comes: it comes sooner over a new connection. A leader that is
 // only slow gets more time.
-void FetchLink::LearnPatience(std::chrono::nanoseconds late, bool is_answered) {
+void ReplicaFetcher::LearnPatience(std::chrono::nanoseconds late, bool is_answered) {
   if (late >= patience_) {
     patience_ = std::min(2 * patience_, std::max(options_.patience, options_.peer.timeout));
   } else if (is_answered && late < options_.patience) {
@@ -315,7 +316,7 @@ void FetchLink::LearnPatience(std::chrono::nanoseconds late, bool is_answered) {
   }
 }
 
-void FetchLink::TakeAnswers(const LeaderAnswers& answers) {
+void ReplicaFetcher::TakeAnswers(const LeaderAnswers& answers) {
   if (answers.bytes > 0) held_.emplace_back(answers.frame, answers.bytes);
   // What is little goes into one write with that of other partitions.
   std::optional<engine::CommitBurst> burst;
@@ -330,7 +331,7 @@ void FetchLink::TakeAnswers(const LeaderAnswers& answers) {
   }
 }
 
-void FetchLink::TakeAnswer(const PartitionKey& key, const LeaderAnswer& answer) {
+void ReplicaFetcher::TakeAnswer(const PartitionKey& key, const LeaderAnswer& answer) {
   const auto found = slots_.find(key);
   const std::optional<Offset> asked = session_.OffsetOf(key);
   if (found == slots_.end() || !asked) return;  // nobody has asked for it
@@ -353,12 +354,12 @@ void FetchLink::TakeAnswer(const PartitionKey& key, const LeaderAnswer& answer) 
   Perform(key, slot, slot.state.Answered(answer, log, now));
 }
 
-void FetchLink::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
+void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
   engine::PartitionLog& log = *slot.partition->log;
   const LeaderEpoch epoch = slot.state.epoch();
   if (RefusesTruncation(slot, work)) {
     slot.has_refused_truncation = true;
-    slot.state.Worked(Fail(Errc::kInvalidArgument, "the truncation is refused"), Now());
+    slot.state.OnWriteDone(Fail(Errc::kInvalidArgument, "the truncation is refused"), Now());
     return GoOn(key, slot);
   }
   if (!work.problem.empty()) {
@@ -390,14 +391,14 @@ void FetchLink::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
       if (work.kind == LogWork::Kind::kTruncate) {
         log.Truncate(epoch, work.to, std::move(done));
       } else {
-        log.RestartAt(epoch, work.to, std::move(done));
+        log.TruncateFullyAndStartAt(epoch, work.to, std::move(done));
       }
       break;
   }
   GoOn(key, slot);
 }
 
-bool FetchLink::RefusesTruncation(const Slot& slot, const LogWork& work) const {
+bool ReplicaFetcher::RefusesTruncation(const Slot& slot, const LogWork& work) const {
   if (work.kind != LogWork::Kind::kTruncate && work.kind != LogWork::Kind::kRestart) return false;
   const engine::LogOffsets own = slot.partition->log->offsets();
   // A new replica of a compacted log does not know the epochs that compaction has removed, so it
@@ -422,7 +423,7 @@ bool FetchLink::RefusesTruncation(const Slot& slot, const LogWork& work) const {
   return true;
 }
 
-void FetchLink::ReportCut(const Slot& slot, const LogWork& work) {
+void ReplicaFetcher::ReportCut(const Slot& slot, const LogWork& work) {
   const engine::LogOffsets own = slot.partition->log->offsets();
   if (work.to < own.high_watermark) {
     cut_records_.fetch_add(static_cast<std::uint64_t>(own.high_watermark.value() - work.to.value()),
@@ -439,7 +440,7 @@ void FetchLink::ReportCut(const Slot& slot, const LogWork& work) {
       << " log_end=" << own.log_end;
 }
 
-void FetchLink::GoOn(const PartitionKey& key, Slot& slot) {
+void ReplicaFetcher::GoOn(const PartitionKey& key, Slot& slot) {
   const FollowerState& state = slot.state;
   if (state.phase() != Phase::kFetching) session_.Unwant(key);
   switch (state.phase()) {
@@ -470,14 +471,14 @@ void FetchLink::GoOn(const PartitionKey& key, Slot& slot) {
 }
 
 // A partition that others wait for need not wait itself.
-std::chrono::milliseconds FetchLink::PauseOf(const Slot& slot, TimePoint now) const {
+std::chrono::milliseconds ReplicaFetcher::PauseOf(const Slot& slot, TimePoint now) const {
   const bool may_wait = options_.throttle != nullptr &&
                         slot.progress->throttle() == FollowProgress::Throttle::kWaits &&
                         !slot.progress->is_complete(slot.partition->log->offsets().log_end);
   return may_wait ? options_.throttle->Pause(now) : std::chrono::milliseconds(0);
 }
 
-void FetchLink::Drop(const PartitionKey& key) {
+void ReplicaFetcher::Drop(const PartitionKey& key) {
   const auto found = slots_.find(key);
   if (found == slots_.end()) return;
   if (found->second.state.phase() == Phase::kWriting) {
@@ -488,7 +489,7 @@ void FetchLink::Drop(const PartitionKey& key) {
   slots_.erase(found);
 }
 
-FetchLink::Slot* FetchLink::Find(const LinkMailbox::Ticket& ticket) {
+ReplicaFetcher::Slot* ReplicaFetcher::Find(const LinkMailbox::Ticket& ticket) {
   const auto found = slots_.find(ticket.key);
   if (found == slots_.end() || found->second.number != ticket.number) return nullptr;
   return &found->second;

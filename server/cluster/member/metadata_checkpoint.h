@@ -8,13 +8,14 @@
 
 namespace gneiss::server {
 
-// KeptImage keeps the cluster's metadata in the data directory of a member, which can go on alone
-// with them when there are no controllers any more (server/broker/join/leave_cluster.h). They are
-// the snapshot of its own metadata log, in which a member has nothing else. Threads: one at a time.
-class KeptImage {
+// MetadataCheckpoint keeps the cluster's metadata in the data directory of a member, which can go
+// on alone with them when there are no controllers any more (server/broker/join/leave_cluster.h).
+// They are the snapshot of its own metadata log, in which a member has nothing else. Threads: one
+// at a time.
+class MetadataCheckpoint {
  public:
   // `log` outlives it.
-  explicit KeptImage(engine::MetadataLog& log) : log_(log) {}
+  explicit MetadataCheckpoint(engine::MetadataLog& log) : log_(log) {}
 
   // `image` is the present one. It is written down at once, and then when it has changed and the
   // last time is a minute ago; not while the data are on their way into the cluster, which needs

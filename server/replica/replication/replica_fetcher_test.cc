@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/replica/replication/fetch_link.h"
+#include "server/replica/replication/replica_fetcher.h"
 
 #include <atomic>
 #include <chrono>
@@ -66,19 +66,19 @@ void AwaitWatermark(MemoryPartitionLog& log, std::int64_t end) {
 // How the leaders serve their followers.
 enum class Serves : std::uint8_t { kFetch, kFetchWriteBatches };
 
-class FetchLinkTest : public ::testing::TestWithParam<Serves> {
+class ReplicaFetcherTest : public ::testing::TestWithParam<Serves> {
  protected:
-  FetchLinkTest() {
+  ReplicaFetcherTest() {
     if (GetParam() == Serves::kFetchWriteBatches) {
       for (FakeLeader& leader : leaders_) leader.Ship();
     }
     for (int i = 0; i < kPartitions; ++i) {
       logs_.push_back(
           std::make_shared<MemoryPartitionLog>(TopicPartition{"t", PartitionId(i)}, TopicId()));
-      EXPECT_TRUE(logs_.back()->Follow(kEpoch).has_value());
+      EXPECT_TRUE(logs_.back()->BecomeFollower(kEpoch).has_value());
     }
   }
-  ~FetchLinkTest() override { followed_.Stop(); }
+  ~ReplicaFetcherTest() override { followed_.Stop(); }
 
   PartitionPtr PartitionOf(std::size_t index, LeaderEpoch epoch = kEpoch) {
     TopicConfig config;
@@ -95,7 +95,7 @@ class FetchLinkTest : public ::testing::TestWithParam<Serves> {
     PartitionImage image;
     image.leader = BrokerId(leader);
     image.isr = isr_;
-    followed_.Follow(PartitionOf(index, epoch), image);
+    followed_.BecomeFollower(PartitionOf(index, epoch), image);
   }
   MemoryPartitionLog& log(std::size_t index) { return *logs_.at(index); }
 
@@ -124,7 +124,7 @@ class FetchLinkTest : public ::testing::TestWithParam<Serves> {
                                     }}};
 };
 
-TEST_P(FetchLinkTest, RecordsArriveAsTheLeaderHasThem) {
+TEST_P(ReplicaFetcherTest, RecordsArriveAsTheLeaderHasThem) {
   leader_.Put(0, 3);
   Follow(0);
   AwaitEnd(log(0), 3);
@@ -136,7 +136,7 @@ TEST_P(FetchLinkTest, RecordsArriveAsTheLeaderHasThem) {
   EXPECT_EQ(request.replica_state.replica_epoch, 42);
 }
 
-TEST_P(FetchLinkTest, PartitionsWithoutNewsAreNamedOnce) {
+TEST_P(ReplicaFetcherTest, PartitionsWithoutNewsAreNamedOnce) {
   for (std::size_t i = 0; i < kPartitions; ++i) Follow(i);
   leader_.AwaitWaiting();
   const std::size_t before = leader_.requests().size();
@@ -150,7 +150,7 @@ TEST_P(FetchLinkTest, PartitionsWithoutNewsAreNamedOnce) {
   }
 }
 
-TEST_P(FetchLinkTest, ASlowPartitionDoesNotHoldUpTheOthers) {
+TEST_P(ReplicaFetcherTest, ASlowPartitionDoesNotHoldUpTheOthers) {
   log(0).HoldWork();
   Follow(0);
   Follow(1);
@@ -167,7 +167,7 @@ TEST_P(FetchLinkTest, ASlowPartitionDoesNotHoldUpTheOthers) {
   EXPECT_EQ(log(0).batches(), leader_.log(0).batches());
 }
 
-TEST_P(FetchLinkTest, DamagedRecordsAreFetchedAgainWhileOthersGoOn) {
+TEST_P(ReplicaFetcherTest, DamagedRecordsAreFetchedAgainWhileOthersGoOn) {
   leader_.DamageOnce(0);
   leader_.RefuseOnce(1, ErrorCode::kKafkaStorageError);
   for (std::size_t i = 0; i < kPartitions; ++i) {
@@ -179,7 +179,7 @@ TEST_P(FetchLinkTest, DamagedRecordsAreFetchedAgainWhileOthersGoOn) {
 }
 
 // Else it would wait until something happens in another partition.
-TEST_P(FetchLinkTest, ANewPartitionIsFetchedWhileARequestWaitsForNews) {
+TEST_P(ReplicaFetcherTest, ANewPartitionIsFetchedWhileARequestWaitsForNews) {
   Follow(0);
   leader_.AwaitWaiting();
   leader_.Put(0);
@@ -190,7 +190,7 @@ TEST_P(FetchLinkTest, ANewPartitionIsFetchedWhileARequestWaitsForNews) {
   AwaitEnd(log(1), 1);
 }
 
-TEST_P(FetchLinkTest, GoesOnWhenTheLeaderIsBack) {
+TEST_P(ReplicaFetcherTest, GoesOnWhenTheLeaderIsBack) {
   Follow(0);
   leader_.Put(0);
   AwaitEnd(log(0), 1);
@@ -200,7 +200,7 @@ TEST_P(FetchLinkTest, GoesOnWhenTheLeaderIsBack) {
 }
 
 // As when the leader was started anew while it led nothing that is followed here.
-TEST_P(FetchLinkTest, AConnectionThatWasClosedWhileItSleptIsReplacedBeforeItIsUsed) {
+TEST_P(ReplicaFetcherTest, AConnectionThatWasClosedWhileItSleptIsReplacedBeforeItIsUsed) {
   const testing::CapturedLog lines;
   log(0).HoldWork();
   leader_.Put(0);
@@ -216,14 +216,14 @@ TEST_P(FetchLinkTest, AConnectionThatWasClosedWhileItSleptIsReplacedBeforeItIsUs
 }
 
 // A leader that was replaced has appends on their way.
-TEST_P(FetchLinkTest, ALogThatGrowsAfterTheRequestIsAskedForAnew) {
+TEST_P(ReplicaFetcherTest, ALogThatGrowsAfterTheRequestIsAskedForAnew) {
   constexpr LeaderEpoch kNext{2};
-  EXPECT_TRUE(leader_.log(0).Lead(kNext).has_value());
-  EXPECT_TRUE(log(0).Follow(kNext).has_value());
+  EXPECT_TRUE(leader_.log(0).BecomeLeader(kNext).has_value());
+  EXPECT_TRUE(log(0).BecomeFollower(kNext).has_value());
   Follow(0, 0, kNext);
   leader_.AwaitWaiting();
   MemoryPartitionLog last(log(0).topic_partition());
-  EXPECT_TRUE(last.Lead(kEpoch).has_value());
+  EXPECT_TRUE(last.BecomeLeader(kEpoch).has_value());
   last.Put(5);
   log(0).AppendFetched(kNext, {last.batches().front().bytes},
                        [](const Status& written) { EXPECT_TRUE(written.has_value()); });
@@ -233,25 +233,26 @@ TEST_P(FetchLinkTest, ALogThatGrowsAfterTheRequestIsAskedForAnew) {
   EXPECT_EQ(followed_.Report().at(0).refused, 0U);
 }
 
-TEST_P(FetchLinkTest, WhatTheLeaderDoesNotHaveIsCut) {
-  EXPECT_TRUE(log(0).Lead(LeaderEpoch(0), engine::Copies::kSeveral).has_value());
+TEST_P(ReplicaFetcherTest, WhatTheLeaderDoesNotHaveIsCut) {
+  EXPECT_TRUE(log(0).BecomeLeader(LeaderEpoch(0), engine::Replication::kReplicated).has_value());
   log(0).Put(5);
   log(0).Put(5);
-  EXPECT_TRUE(log(0).Follow(kEpoch).has_value());
-  EXPECT_TRUE(leader_.log(0).Lead(LeaderEpoch(2)).has_value());
+  EXPECT_TRUE(log(0).BecomeFollower(kEpoch).has_value());
+  EXPECT_TRUE(leader_.log(0).BecomeLeader(LeaderEpoch(2)).has_value());
   leader_.Put(0, 3);
-  EXPECT_TRUE(log(0).Follow(LeaderEpoch(2)).has_value());
+  EXPECT_TRUE(log(0).BecomeFollower(LeaderEpoch(2)).has_value());
   Follow(0, 0, LeaderEpoch(2));
   AwaitWatermark(log(0), 3);
   EXPECT_EQ(log(0).batches(), leader_.log(0).batches());
 }
 
-TEST_P(FetchLinkTest, NothingIsTruncatedForADistrustedLeaderUnlessCompactionExplainsIt) {
+TEST_P(ReplicaFetcherTest, NothingIsTruncatedForADistrustedLeaderUnlessCompactionExplainsIt) {
   distrusts_ = true;
   for (const std::size_t index : {std::size_t{0}, kCompacted}) {
-    EXPECT_TRUE(log(index).Lead(LeaderEpoch(0), engine::Copies::kSeveral).has_value());
+    EXPECT_TRUE(
+        log(index).BecomeLeader(LeaderEpoch(0), engine::Replication::kReplicated).has_value());
     log(index).Put(10);
-    EXPECT_TRUE(log(index).Follow(kEpoch).has_value());
+    EXPECT_TRUE(log(index).BecomeFollower(kEpoch).has_value());
     leader_.Put(index, 12);
     Follow(index);
   }
@@ -262,7 +263,7 @@ TEST_P(FetchLinkTest, NothingIsTruncatedForADistrustedLeaderUnlessCompactionExpl
   AwaitEnd(log(0), 12);
 }
 
-TEST_P(FetchLinkTest, ALogThatEndsBeforeTheLeadersBeginsAnew) {
+TEST_P(ReplicaFetcherTest, ALogThatEndsBeforeTheLeadersBeginsAnew) {
   leader_.Put(0, 5);
   leader_.Put(0, 5);
   leader_.log(0).AdvanceLogStart(Offset(7), [](const Result<Offset>&) {});
@@ -272,21 +273,21 @@ TEST_P(FetchLinkTest, ALogThatEndsBeforeTheLeadersBeginsAnew) {
   EXPECT_EQ(log(0).batches(), leader_.log(0).batches());
 }
 
-TEST_P(FetchLinkTest, FollowsTheNextLeader) {
+TEST_P(ReplicaFetcherTest, FollowsTheNextLeader) {
   Follow(0);
   leader_.Put(0);
   AwaitEnd(log(0), 1);
-  EXPECT_TRUE(leaders_[1].log(0).Lead(LeaderEpoch(1)).has_value());
+  EXPECT_TRUE(leaders_[1].log(0).BecomeLeader(LeaderEpoch(1)).has_value());
   leaders_[1].log(0).Put();
-  EXPECT_TRUE(leaders_[1].log(0).Lead(LeaderEpoch(2)).has_value());
+  EXPECT_TRUE(leaders_[1].log(0).BecomeLeader(LeaderEpoch(2)).has_value());
   leaders_[1].log(0).Put();
-  EXPECT_TRUE(log(0).Follow(LeaderEpoch(2)).has_value());
+  EXPECT_TRUE(log(0).BecomeFollower(LeaderEpoch(2)).has_value());
   Follow(0, 1, LeaderEpoch(2));
   AwaitEnd(log(0), 2);
   EXPECT_EQ(log(0).batches(), leaders_[1].log(0).batches());
 }
 
-TEST_P(FetchLinkTest, APartitionThatIsForgottenLeavesTheSession) {
+TEST_P(ReplicaFetcherTest, APartitionThatIsForgottenLeavesTheSession) {
   Follow(0);
   Follow(1);
   leader_.Put(0);
@@ -301,7 +302,7 @@ TEST_P(FetchLinkTest, APartitionThatIsForgottenLeavesTheSession) {
   EXPECT_THAT(leader_.requests(), Contains(::testing::HasSubstr("-1")));
 }
 
-TEST_P(FetchLinkTest, OfThrottledPartitionsThoseOutOfSyncWait) {
+TEST_P(ReplicaFetcherTest, OfThrottledPartitionsThoseOutOfSyncWait) {
   throttle_.SetRate(1);
   throttle_.Count(1'000'000, Clock::System().Now());
   throttled_.some = {PartitionId(0), PartitionId(1)};
@@ -322,7 +323,7 @@ TEST_P(FetchLinkTest, OfThrottledPartitionsThoseOutOfSyncWait) {
   AwaitEnd(log(0), 1);
 }
 
-TEST_P(FetchLinkTest, WhatThrottledPartitionsFetchCounts) {
+TEST_P(ReplicaFetcherTest, WhatThrottledPartitionsFetchCounts) {
   throttle_.SetRate(1);
   throttled_.all = true;
   leader_.Put(0);
@@ -331,7 +332,7 @@ TEST_P(FetchLinkTest, WhatThrottledPartitionsFetchCounts) {
   EXPECT_GT(throttle_.Pause(Clock::System().Now()), milliseconds(0));
 }
 
-TEST_P(FetchLinkTest, SeveralLinksShareTheLeadersPartitions) {
+TEST_P(ReplicaFetcherTest, SeveralLinksShareTheLeadersPartitions) {
   followed_.SetLinksPerLeader(3);
   for (std::size_t i = 0; i < kPartitions; ++i) Follow(i);
   for (int end = 1; end <= 3; ++end) {
@@ -348,7 +349,7 @@ TEST_P(FetchLinkTest, SeveralLinksShareTheLeadersPartitions) {
 }
 
 // Else two links would change one log, each by what it knows.
-TEST_P(FetchLinkTest, APartitionGoesToAnotherLinkWhenItsLogIsAtRest) {
+TEST_P(ReplicaFetcherTest, APartitionGoesToAnotherLinkWhenItsLogIsAtRest) {
   for (std::size_t i = 0; i < kPartitions; ++i) {
     log(i).HoldWork();
     leader_.Put(i);
@@ -377,7 +378,7 @@ TEST_P(FetchLinkTest, APartitionGoesToAnotherLinkWhenItsLogIsAtRest) {
   EXPECT_EQ(followed_.Report().at(0).refused, 0U);
 }
 
-TEST_P(FetchLinkTest, TheReportTellsHowFarThePartitionsAre) {
+TEST_P(ReplicaFetcherTest, TheReportTellsHowFarThePartitionsAre) {
   log(1).HoldWork();
   Follow(0);
   Follow(1);
@@ -393,14 +394,14 @@ TEST_P(FetchLinkTest, TheReportTellsHowFarThePartitionsAre) {
   EXPECT_EQ(report[0].ships, GetParam() == Serves::kFetchWriteBatches);
 }
 
-INSTANTIATE_TEST_SUITE_P(Either, FetchLinkTest,
+INSTANTIATE_TEST_SUITE_P(Either, ReplicaFetcherTest,
                          ::testing::Values(Serves::kFetch, Serves::kFetchWriteBatches),
                          [](const auto& param) {
                            return param.param == Serves::kFetch ? "Fetch" : "FetchWriteBatches";
                          });
 
 // By Kafka's Fetch alone.
-class PlainLinkTest : public FetchLinkTest {};
+class PlainLinkTest : public ReplicaFetcherTest {};
 
 // Its leader does not repeat what was in the answer, such as the last high watermark.
 TEST_P(PlainLinkTest, AfterARequestThatWasGivenUpAllPartitionsAreNamed) {
@@ -420,7 +421,7 @@ TEST_P(PlainLinkTest, AfterARequestThatWasGivenUpAllPartitionsAreNamed) {
 INSTANTIATE_TEST_SUITE_P(Only, PlainLinkTest, ::testing::Values(Serves::kFetch));
 
 // By FetchWriteBatches alone.
-class ShippingLinkTest : public FetchLinkTest {
+class ShippingLinkTest : public ReplicaFetcherTest {
  protected:
   // Of those from the n-th on, the ones that name partitions.
   std::vector<std::string> NamedSince(std::size_t n) const {
@@ -504,7 +505,7 @@ TEST_P(ShippingLinkTest, AConnectionThatHasFallenSilentIsReplacedSoon) {
   leader_.Put(0);
   PartitionImage image;
   image.leader = BrokerId(0);
-  hasty.Follow(PartitionOf(0), image);
+  hasty.BecomeFollower(PartitionOf(0), image);
   AwaitEnd(log(0), 1);
   hasty.Stop();
   over.Open();
