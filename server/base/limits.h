@@ -86,9 +86,6 @@ inline constexpr std::size_t kFetchViewsMax = 1000;
 // Beyond that clients get no session, and name all of their partitions each time.
 inline constexpr std::size_t kFetchSessionPartitionsMax = 1'000'000;
 
-// Fragments for one sendmsg; the kernel's own bound is 1024.
-inline constexpr std::size_t kFragmentsPerWrite = 256;
-
 // What is encrypted before it is sent: a second copy, which should still be in the cache then.
 inline constexpr std::size_t kTlsBytesPerWrite = std::size_t{256} << 10;
 
