@@ -69,7 +69,8 @@ FOLDERS = {
     "server/coordinator/transaction/state": "coordinator/runtime",
     "server/coordinator/runtime": "metadata <boost/asio>",
     "server/replica/fetch":
-        "replica/replication replica/partitions net/counters net/dispatch <boost/asio>",
+        "replica/replication replica/partitions net/counters net/dispatch metadata base/loops "
+        "<boost/asio>",
     "server/replica/replication": "replica/partitions net/client quota config metadata",
     "server/replica/partitions":
         "net/counters security/authorizer config metadata base/loops <boost/asio>",

@@ -43,7 +43,6 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/incremental_alter_configs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/init_producer_id.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/join_group.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/known_brokers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/leave_group.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_config_resources.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_groups.cc
@@ -70,13 +69,10 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/unregister_broker.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unregister_controller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/update_features.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/write_txn_markers.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_messages.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/replica_fetch.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/replica_look.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/write_txn_markers.cc)
 
 gneiss_test(api_versions_test
-  SOURCES api_versions_test.cc common/known_brokers_test.cc
+  SOURCES api_versions_test.cc ../net/dispatch/known_brokers_test.cc
   DEPS gneiss_server_testing)
 
 gneiss_test(config_handlers_test

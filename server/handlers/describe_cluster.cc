@@ -4,10 +4,10 @@
 #include <string>
 
 #include "protocol/error_codes.h"
-#include "server/handlers/common/known_brokers.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/known_brokers.h"
 
 namespace gneiss::server {
 namespace {

@@ -12,12 +12,12 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/topic_name.h"
-#include "server/handlers/common/known_brokers.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/known_brokers.h"
 
 namespace gneiss::server {
 namespace {

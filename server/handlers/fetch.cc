@@ -14,16 +14,16 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/isolation_level.h"
-#include "server/handlers/fetch_messages.h"
-#include "server/handlers/replica_fetch.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
+#include "server/replica/fetch/fetch_messages.h"
 #include "server/replica/fetch/fetch_pass.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/fetch/fetch_waiter.h"
+#include "server/replica/fetch/follower_fetch.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
 
@@ -40,7 +40,7 @@
 //     later.
 //  5. The session tells for which partitions there is news, and only these are sent.
 //
-// Followers are answered by replica_fetch.cc.
+// Followers are answered by server/replica/fetch/follower_fetch.cc.
 
 namespace gneiss::server {
 
@@ -289,7 +289,7 @@ void CountFetched(const FetchItem& item, const FetchedPartition& answer) {
 }  // namespace
 
 asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx, Request request) {
-  if (IsOfReplica(request)) co_return co_await AnswerReplica(ctx, std::move(request));
+  if (IsFromFollower(request)) co_return co_await HandleFollowerFetch(ctx, std::move(request));
   Broker& broker = ctx.broker();
   Response response;
   Terms terms = ReadTerms(ctx, request);

@@ -8,8 +8,8 @@
 
 #include "engine/api/shipped_batches.h"
 #include "server/base/error_mapping.h"
-#include "server/handlers/replica_look.h"
 #include "server/net/dispatch/access_of.h"
+#include "server/replica/fetch/follower_read.h"
 
 namespace gneiss::server {
 
@@ -86,7 +86,7 @@ asio::awaitable<FetchWriteBatchesHandler::Response> FetchWriteBatchesHandler::Ha
   if (!AccessOf(ctx).MayCluster(AclOperation::kClusterAction)) {
     co_return WithError(ErrorCode::kClusterAuthorizationFailed);
   }
-  auto news = co_await AwaitReplicaNews(
+  auto news = co_await ReadForFollower(
       ctx, {.replica = BrokerId(request.replica_id),
             .replica_epoch = request.replica_epoch,
             .session_id = request.session_id,
@@ -98,7 +98,7 @@ asio::awaitable<FetchWriteBatchesHandler::Response> FetchWriteBatchesHandler::Ha
             .max_bytes = request.max_bytes,
             .max_wait_ms = request.max_wait_ms});
   if (!news) co_return WithError(news.error());
-  ReplicaLook& look = news->look;
+  FollowerRead& look = news->look;
   Response response;
   response.session_id = news->session_id;
   response.session_epoch = request.session_epoch;

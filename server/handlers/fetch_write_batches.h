@@ -11,7 +11,7 @@ namespace gneiss::server {
 
 // FetchWriteBatches (key 20000), version 0. Not Kafka's.
 //   By it brokers of ours fetch the partitions that they follow. It is Fetch with a session as
-//   followers have it (replica_look.h), with a request that need not name the partitions whose
+//   followers have it (follower_read.h), with a request that need not name the partitions whose
 //   records have arrived, and with the records as one write batch (engine/api/shipped_batches.h).
 //   Only on the listener among brokers, with CLUSTER_ACTION.
 struct FetchWriteBatchesHandler {

@@ -14,10 +14,10 @@
 #include "server/cluster/controller/internal_topics.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/handlers/common/known_brokers.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/known_brokers.h"
 
 namespace gneiss::server {
 

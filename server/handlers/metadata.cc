@@ -22,13 +22,13 @@
 #include "server/cluster/controller/plan.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/handlers/common/from_client.h"
-#include "server/handlers/common/known_brokers.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/net/dispatch/known_brokers.h"
 
 namespace gneiss::server {
 namespace {

@@ -22,7 +22,6 @@
 #include "server/base/loops/commit_relay.h"
 #include "server/base/loops/completions.h"
 #include "server/base/loops/storage_pool.h"
-#include "server/handlers/common/known_brokers.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/common/replica_wait.h"
 #include "server/handlers/produce_answer.h"
@@ -33,6 +32,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
 #include "server/net/dispatch/encode_response.h"
+#include "server/net/dispatch/known_brokers.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
 

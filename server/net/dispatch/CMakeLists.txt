@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/known_brokers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/access_of.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/api_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/api_table_text.cc

@@ -4,6 +4,9 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_session.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_session_cache.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_waiter.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_messages.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/follower_fetch.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/follower_read.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replica_feed.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/feed_wait.cc)
 

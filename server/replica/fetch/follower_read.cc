@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/handlers/replica_look.h"
+#include "server/replica/fetch/follower_read.h"
 
 #include <algorithm>
 #include <chrono>
@@ -32,14 +32,14 @@ struct Looker {
   bool tells_progress = true;
 };
 
-asio::awaitable<ReplicaLook> LookAtDue(RequestContext& ctx, std::vector<FetchTarget> due,
-                                       std::size_t bytes_max, Looker looker) {
+asio::awaitable<FollowerRead> LookAtDue(RequestContext& ctx, std::vector<FetchTarget> due,
+                                        std::size_t bytes_max, Looker looker) {
   const Broker& broker = ctx.broker();
-  ReplicaLook look{.finder = PartitionFinder(broker.partitions(), broker.metadata().image(),
-                                             broker.config().node_id),
-                   .targets = std::move(due),
-                   .items = {},
-                   .answers = {}};
+  FollowerRead look{.finder = PartitionFinder(broker.partitions(), broker.metadata().image(),
+                                              broker.config().node_id),
+                    .targets = std::move(due),
+                    .items = {},
+                    .answers = {}};
   look.items.reserve(look.targets.size());
   for (const FetchTarget& target : look.targets) {
     PartitionLookup found = look.finder.Find(target.topic->id, target.partition);
@@ -58,7 +58,7 @@ asio::awaitable<ReplicaLook> LookAtDue(RequestContext& ctx, std::vector<FetchTar
 }
 
 // The feed that the request goes on with, or a new one. Null: it is not known.
-std::shared_ptr<ReplicaFeed> FeedFor(ReplicaFeeds& feeds, const ReplicaRequest& request) {
+std::shared_ptr<ReplicaFeed> FeedFor(ReplicaFeeds& feeds, const FollowerRequest& request) {
   const bool is_full =
       request.session_epoch == kInitialFetchEpoch || request.session_epoch == kFinalFetchEpoch;
   if (!is_full) return feeds.Find(request.replica, request.session_id);
@@ -68,7 +68,7 @@ std::shared_ptr<ReplicaFeed> FeedFor(ReplicaFeeds& feeds, const ReplicaRequest& 
 }
 
 // Any client may call itself a broker, by any number, and is refused everything then.
-bool MayBeReplica(const ReplicaRequest& request, const ReplicaLook& look) {
+bool MayBeReplica(const FollowerRequest& request, const FollowerRead& look) {
   const auto is_refused = [](const FetchedPartition& answer) {
     return answer.error != ErrorCode::kNone;
   };
@@ -78,8 +78,8 @@ bool MayBeReplica(const ReplicaRequest& request, const ReplicaLook& look) {
 }
 
 // The session's id as the answer tells it. A new feed gets one.
-std::int32_t IdToTell(ReplicaFeeds& feeds, const ReplicaRequest& request,
-                      const std::shared_ptr<ReplicaFeed>& feed, const ReplicaLook& look) {
+std::int32_t IdToTell(ReplicaFeeds& feeds, const FollowerRequest& request,
+                      const std::shared_ptr<ReplicaFeed>& feed, const FollowerRead& look) {
   if (request.session_epoch == kInitialFetchEpoch) {
     return MayBeReplica(request, look) ? feeds.Add(feed) : kNoFetchSession;
   }
@@ -93,7 +93,7 @@ struct ReplicaTerms {
 };
 
 // When a partition that has to pause may go on.
-std::chrono::nanoseconds ShortestPause(const ReplicaLook& look) {
+std::chrono::nanoseconds ShortestPause(const FollowerRead& look) {
   auto shortest = std::chrono::nanoseconds::max();
   for (const FetchedPartition& answer : look.answers) {
     if (answer.pause.count() == 0) continue;
@@ -103,10 +103,10 @@ std::chrono::nanoseconds ShortestPause(const ReplicaLook& look) {
 }
 
 // What the last look has found is to be told.
-asio::awaitable<ReplicaLook> AwaitNews(RequestContext& ctx, ReplicaFeed& feed,
-                                       ReplicaFeed::Turn turn, ReplicaTerms terms) {
+asio::awaitable<FollowerRead> AwaitNews(RequestContext& ctx, ReplicaFeed& feed,
+                                        ReplicaFeed::Turn turn, ReplicaTerms terms) {
   const Clock& clock = ctx.broker().clock();
-  std::optional<ReplicaLook> look =
+  std::optional<FollowerRead> look =
       co_await LookAtDue(ctx, feed.Due(turn), terms.bytes_max, {.replica = terms.replica});
   while (true) {
     const News news = feed.Judge(turn, look->items, look->answers);
@@ -127,8 +127,8 @@ asio::awaitable<ReplicaLook> AwaitNews(RequestContext& ctx, ReplicaFeed& feed,
 
 }  // namespace
 
-asio::awaitable<std::expected<ReplicaNews, ErrorCode>> AwaitReplicaNews(RequestContext& ctx,
-                                                                        ReplicaRequest request) {
+asio::awaitable<std::expected<FollowerReadResult, ErrorCode>> ReadForFollower(
+    RequestContext& ctx, FollowerRequest request) {
   const TimePoint now = ctx.broker().clock().Now();
   ReplicaFeeds& feeds = ctx.broker().fetch_sessions().replica_feeds();
   const std::shared_ptr<ReplicaFeed> feed = FeedFor(feeds, request);
@@ -137,7 +137,7 @@ asio::awaitable<std::expected<ReplicaNews, ErrorCode>> AwaitReplicaNews(RequestC
       feed->Begin(request.session_epoch, request.wanted, request.forgotten, now, request.last);
   if (!turn) co_return std::unexpected(ErrorCode::kInvalidFetchSessionEpoch);
 
-  ReplicaLook look = co_await AwaitNews(
+  FollowerRead look = co_await AwaitNews(
       ctx, *feed, *turn,
       {.replica =
            FetcherIn(*ctx.broker().metadata().image(), request.replica, request.replica_epoch),
@@ -146,9 +146,9 @@ asio::awaitable<std::expected<ReplicaNews, ErrorCode>> AwaitReplicaNews(RequestC
 
   std::optional<std::vector<bool>> must_send = feed->Tell(*turn, look.answers);
   if (!must_send) co_return std::unexpected(ErrorCode::kInvalidFetchSessionEpoch);
-  co_return ReplicaNews{.session_id = IdToTell(feeds, request, feed, look),
-                        .look = std::move(look),
-                        .must_send = *std::move(must_send)};
+  co_return FollowerReadResult{.session_id = IdToTell(feeds, request, feed, look),
+                               .look = std::move(look),
+                               .must_send = *std::move(must_send)};
 }
 
 }  // namespace gneiss::server

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "protocol/messages/fetch.h"
-#include "server/handlers/common/known_brokers.h"
+#include "server/net/dispatch/known_brokers.h"
 #include "server/net/dispatch/request_context.h"
 #include "server/replica/fetch/fetch_pass.h"
 #include "server/replica/fetch/fetch_session_cache.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/handlers/common/known_brokers.h"
+#include "server/net/dispatch/known_brokers.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/handlers/fetch_messages.h"
+#include "server/replica/fetch/fetch_messages.h"
 
 #include <memory>
 #include <utility>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/handlers/replica_fetch.h"
+#include "server/replica/fetch/follower_fetch.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
-#include "server/handlers/fetch_messages.h"
-#include "server/handlers/replica_look.h"
 #include "server/net/dispatch/access_of.h"
+#include "server/replica/fetch/fetch_messages.h"
+#include "server/replica/fetch/follower_read.h"
 
 namespace gneiss::server {
 
@@ -51,9 +51,9 @@ FetchResponse FetchRefused(ErrorCode error) {
 
 }  // namespace
 
-bool IsOfReplica(const FetchRequest& request) { return ReplicaOf(request) >= BrokerId(0); }
+bool IsFromFollower(const FetchRequest& request) { return ReplicaOf(request) >= BrokerId(0); }
 
-asio::awaitable<FetchResponse> AnswerReplica(RequestContext& ctx, FetchRequest request) {
+asio::awaitable<FetchResponse> HandleFollowerFetch(RequestContext& ctx, FetchRequest request) {
   if (!AccessOf(ctx).MayCluster(AclOperation::kClusterAction)) {
     co_return RefuseAll(request, ErrorCode::kTopicAuthorizationFailed);
   }
@@ -63,16 +63,16 @@ asio::awaitable<FetchResponse> AnswerReplica(RequestContext& ctx, FetchRequest r
     co_return RefuseAll(request, ErrorCode::kNotLeaderOrFollower);
   }
   FetchSessionRequest named = ReadFetchSession(request, ctx.version());
-  auto news = co_await AwaitReplicaNews(ctx, {.replica = ReplicaOf(request),
-                                              .replica_epoch = request.replica_state.replica_epoch,
-                                              .session_id = request.session_id,
-                                              .session_epoch = request.session_epoch,
-                                              .wanted = std::move(named.wanted),
-                                              .forgotten = std::move(named.forgotten),
-                                              .max_bytes = request.max_bytes,
-                                              .max_wait_ms = request.max_wait_ms});
+  auto news = co_await ReadForFollower(ctx, {.replica = ReplicaOf(request),
+                                             .replica_epoch = request.replica_state.replica_epoch,
+                                             .session_id = request.session_id,
+                                             .session_epoch = request.session_epoch,
+                                             .wanted = std::move(named.wanted),
+                                             .forgotten = std::move(named.forgotten),
+                                             .max_bytes = request.max_bytes,
+                                             .max_wait_ms = request.max_wait_ms});
   if (!news) co_return FetchRefused(news.error());
-  ReplicaLook& look = news->look;
+  FollowerRead& look = news->look;
   FetchResponse response;
   response.session_id = news->session_id;
   FetchAnswerWriter writer(ctx, look.finder, response);

@@ -16,7 +16,7 @@
 
 namespace gneiss::server {
 
-struct ReplicaRequest {
+struct FollowerRequest {
   BrokerId replica;
   std::int64_t replica_epoch = 0;
   std::int32_t session_id = kNoFetchSession;
@@ -29,16 +29,16 @@ struct ReplicaRequest {
 };
 
 // One look at what is due, with a metadata image of its own.
-struct ReplicaLook {
+struct FollowerRead {
   PartitionFinder finder;
   std::vector<FetchTarget> targets;
   std::vector<FetchItem> items;  // these point to the targets
   std::vector<FetchedPartition> answers;
 };
 
-struct ReplicaNews {
+struct FollowerReadResult {
   std::int32_t session_id = kNoFetchSession;
-  ReplicaLook look;
+  FollowerRead look;
   std::vector<bool> must_send;  // for each item of the look
 };
 
@@ -46,7 +46,7 @@ struct ReplicaNews {
 // their replica sets how far the follower is: by asking for what is at an offset it says that it
 // has all before. Without records it waits for the logs to call, and a moment longer for others
 // when there is nothing to tell but a new high watermark.
-boost::asio::awaitable<std::expected<ReplicaNews, ErrorCode>> AwaitReplicaNews(
-    RequestContext& ctx, ReplicaRequest request);
+boost::asio::awaitable<std::expected<FollowerReadResult, ErrorCode>> ReadForFollower(
+    RequestContext& ctx, FollowerRequest request);
 
 }  // namespace gneiss::server

@@ -9,10 +9,10 @@
 namespace gneiss::server {
 
 // Whether a broker fetches as a replica, and not a consumer.
-bool IsOfReplica(const protocol::FetchRequest& request);
+bool IsFromFollower(const protocol::FetchRequest& request);
 
 // Answers it: see FetchHandler.
-boost::asio::awaitable<protocol::FetchResponse> AnswerReplica(RequestContext& ctx,
-                                                              protocol::FetchRequest request);
+boost::asio::awaitable<protocol::FetchResponse> HandleFollowerFetch(RequestContext& ctx,
+                                                                    protocol::FetchRequest request);
 
 }  // namespace gneiss::server
