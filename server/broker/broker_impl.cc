@@ -268,7 +268,7 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
   if (LacksDirectories(engine_->metadata_log(), config_.log_dirs)) clean_epoch.reset();
   clean_epoch = ConfirmCleanStop(config_.log_dirs, clean_epoch, engine_->Stats(0).stores);
   const auto replayed = ReplayLog(engine_->metadata_log());
-  LOG_IF(WARNING, !replayed) << "cluster: settings that were made at run time are not known yet: "
+  LOG_IF(WARNING, !replayed) << "cluster: dynamic configs are not available yet: "
                              << replayed.error().detail;
   const MetadataImagePtr kept =
       replayed ? replayed->image : std::make_shared<const MetadataImage>();
@@ -475,7 +475,8 @@ std::string BrokerImpl::MetricsText() const {
 
 Readiness BrokerImpl::CheckReadiness() const {
   if (lacks_room_) {
-    return {.ready = false, .text = "not ready\nthe disk is full, the start waits for room\n"};
+    return {.ready = false,
+            .text = "not ready\nthe disk is full, startup is waiting for disk space\n"};
   }
   if (!listeners_are_open_)
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
@@ -496,6 +497,7 @@ void BrokerImpl::OpenMetrics() {
       .partitions = *partitions_,
       .groups = *groups_,
       .transactions = *transactions_,
+      .fetch_memory = fetch_memory_,
       .fetch_sessions = *fetch_sessions_,
       .quotas = quotas_,
       .request_memory = *connection_services_.request_memory,
@@ -531,7 +533,7 @@ Status BrokerImpl::Serve() {
   // In a cluster other brokers have to hear of some of them, and may start later.
   const bool is_alone = cluster_ == nullptr;
   if (is_alone && !transactions_->WaitUntilSettled(limits::kTransactionSettleMax)) {
-    LOG(WARNING) << "some transactions that had ended before the start are still being ended";
+    LOG(WARNING) << "still writing markers of transactions that were decided before startup";
   }
   GNEISS_RETURN_IF_ERROR(listeners_.Listen());
   listeners_.Start();

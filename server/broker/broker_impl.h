@@ -37,6 +37,7 @@
 #include "server/net/listener_set.h"
 #include "server/net/work_loops.h"
 #include "server/quota/client_quotas.h"
+#include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
@@ -88,6 +89,7 @@ class BrokerImpl final : public Broker {
   PartitionTable& partitions() const override { return *partitions_; }
   GroupCoordinator& groups() const override { return *groups_; }
   TransactionCoordinator& transactions() const override { return *transactions_; }
+  FetchMemoryBudget& fetch_memory() const override { return fetch_memory_; }
   FetchSessionCache& fetch_sessions() const override { return *fetch_sessions_; }
   ProducerIdAllocator& producer_ids() const override { return *producer_ids_; }
   ClientTelemetry& telemetry() const override { return *telemetry_; }
@@ -148,6 +150,7 @@ class BrokerImpl final : public Broker {
   LiveTasks tasks_;
   mutable ClientQuotas quotas_;
   mutable DeletedNames deleted_names_{Clock::System()};
+  mutable FetchMemoryBudget fetch_memory_{ProcessMemory::Own(), Clock::System()};
   ConnectionCounts connection_counts_;
   std::atomic<bool> serves_peers_only_ = false;
   PauseDetector pause_detector_;

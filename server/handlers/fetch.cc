@@ -300,7 +300,7 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   }
   // A client that is to pause gets nothing now and asks again. Its session goes on.
   response.session_id = scope.session_id;
-  const FetchMemoryBudget::Share room(FetchMemoryBudget::Own(), scope.targets.size());
+  const FetchMemoryBudget::Share room(broker.fetch_memory(), scope.targets.size());
   if (room.grant() == FetchMemoryBudget::Grant::kNone) {
     request = {};  // it waits with none of its partitions
     scope = {};

@@ -67,6 +67,7 @@ class BrokerWith final : public Broker {
   PartitionTable& partitions() const override { return partitions_; }
   GroupCoordinator& groups() const override { return other_.groups(); }
   TransactionCoordinator& transactions() const override { return other_.transactions(); }
+  FetchMemoryBudget& fetch_memory() const override { return other_.fetch_memory(); }
   FetchSessionCache& fetch_sessions() const override { return other_.fetch_sessions(); }
   ProducerIdAllocator& producer_ids() const override { return other_.producer_ids(); }
   ClientTelemetry& telemetry() const override { return other_.telemetry(); }

@@ -68,6 +68,7 @@ class ScriptBroker final : public Broker {
   DeletedNames& deleted_names() const override { return Absent<DeletedNames>(); }
   PartitionTable& partitions() const override { return Absent<PartitionTable>(); }
   GroupCoordinator& groups() const override { return Absent<GroupCoordinator>(); }
+  FetchMemoryBudget& fetch_memory() const override { return Absent<FetchMemoryBudget>(); }
   FetchSessionCache& fetch_sessions() const override { return Absent<FetchSessionCache>(); }
   ProducerIdAllocator& producer_ids() const override { return Absent<ProducerIdAllocator>(); }
   ClientTelemetry& telemetry() const override { return Absent<ClientTelemetry>(); }

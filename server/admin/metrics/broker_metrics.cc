@@ -46,7 +46,7 @@ void BrokerMetrics::AddLoops(MetricFamilies& out) const {
   }
   AddRequestMetrics(metrics, parts_.work_loops, out);
   auto lag = out.Gauge("gneiss_event_loop_lag_seconds",
-                       "How long a task waited for the event loop just now.");
+                       "Time a task waited for the event loop during this scrape.");
   const auto lags = MeasureLoopLag(executors, limits::kLoopLagMax);
   for (std::size_t i = 0; i < lags.size(); ++i) {
     lag.Add({{"loop", std::to_string(i)}}, std::chrono::duration<double>(lags[i]).count());
@@ -57,10 +57,10 @@ void BrokerMetrics::AddMemory(MetricFamilies& out) const {
   const MemoryBudget& memory = parts_.request_memory;
   out.Gauge("gneiss_request_memory_bytes", "Memory of large requests that are read or handled.")
       .Add({}, std::uint64_t{memory.used()});
-  out.Gauge("gneiss_request_memory_limit_bytes", "What they may take just now.")
+  out.Gauge("gneiss_request_memory_limit_bytes", "Current memory limit for large requests.")
       .Add({}, std::uint64_t{memory.limit()});
-  out.Counter("gneiss_fetches_without_memory_total", "Fetches that were told to come again.")
-      .Add({}, FetchMemoryBudget::Own().refusals());
+  out.Counter("gneiss_fetches_without_memory_total", "Fetches throttled for lack of memory.")
+      .Add({}, parts_.fetch_memory.refusals());
 }
 
 void BrokerMetrics::AddFetchSessions(MetricFamilies& out) const {
@@ -69,15 +69,15 @@ void BrokerMetrics::AddFetchSessions(MetricFamilies& out) const {
       .Add({}, std::uint64_t{metrics.sessions});
   out.Gauge("gneiss_fetch_session_partitions", "Partitions of all fetch sessions.")
       .Add({}, std::uint64_t{metrics.partitions});
-  out.Counter("gneiss_fetch_session_evictions_total", "Sessions that made room for others.")
+  out.Counter("gneiss_fetch_session_evictions_total", "Fetch sessions evicted from the cache.")
       .Add({}, metrics.evictions);
 }
 
 void BrokerMetrics::AddQuotas(MetricFamilies& out) const {
   auto pauses = out.Counter("gneiss_quota_pauses_total",
-                            "Requests and connections that went beyond a client quota.");
-  auto seconds = out.Counter("gneiss_quota_pause_seconds_total",
-                             "For how long clients were told to pause for their quotas.");
+                            "Requests and connections throttled by a client quota.");
+  auto seconds =
+      out.Counter("gneiss_quota_pause_seconds_total", "Throttle time imposed by client quotas.");
   for (std::size_t i = 0; i < kQuotaKinds; ++i) {
     const auto kind = static_cast<QuotaKind>(i);
     const ClientQuotas::Metrics metrics = parts_.quotas.metrics(kind);

@@ -17,6 +17,7 @@ class Engine;
 namespace gneiss::server {
 
 class ClientQuotas;
+class FetchMemoryBudget;
 class FetchSessionCache;
 class GroupCoordinator;
 class MemoryBudget;
@@ -42,6 +43,7 @@ class BrokerMetrics {
     const PartitionTable& partitions;
     const GroupCoordinator& groups;
     const TransactionCoordinator& transactions;
+    const FetchMemoryBudget& fetch_memory;
     const FetchSessionCache& fetch_sessions;
     const ClientQuotas& quotas;
     const MemoryBudget& request_memory;

@@ -16,6 +16,7 @@ class ClientQuotas;
 class ClientTelemetry;
 class Controller;
 class DeletedNames;
+class FetchMemoryBudget;
 class FetchSessionCache;
 class GroupCoordinator;
 class MetadataSource;
@@ -42,6 +43,7 @@ class Broker {
   virtual PartitionTable& partitions() const = 0;
   virtual GroupCoordinator& groups() const = 0;
   virtual TransactionCoordinator& transactions() const = 0;
+  virtual FetchMemoryBudget& fetch_memory() const = 0;
   virtual FetchSessionCache& fetch_sessions() const = 0;
   virtual ProducerIdAllocator& producer_ids() const = 0;
   virtual ClientTelemetry& telemetry() const = 0;

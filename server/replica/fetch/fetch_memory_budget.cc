@@ -20,11 +20,6 @@ FetchMemoryBudget::Share::~Share() {
   if (bytes_ > 0 && grant_ != Grant::kNone) room_.GiveBack(*this);
 }
 
-FetchMemoryBudget& FetchMemoryBudget::Own() {
-  static auto& own = *new FetchMemoryBudget(ProcessMemory::Own(), Clock::System());
-  return own;
-}
-
 std::uint64_t FetchMemoryBudget::refusals() const {
   const MutexLock lock(mutex_);
   return refusals_;

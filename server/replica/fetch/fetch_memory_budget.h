@@ -52,8 +52,6 @@ class FetchMemoryBudget {
   };
 
   FetchMemoryBudget(ProcessMemory& process, Clock& clock) : process_(process), clock_(clock) {}
-  // That of all fetches of this process.
-  static FetchMemoryBudget& Own();
 
   std::uint64_t refusals() const EXCLUDES(mutex_);
 
