@@ -24,7 +24,7 @@ FOLDERS = {
     "server": "commands broker net/dispatch config",
     "server/commands":
         "broker admin cluster/member net/client net/http security config metadata engine/format "
-        "engine/repair engine/snapshot engine/stores <gflags>",
+        "engine/files engine/repair engine/snapshot engine/stores <gflags>",
     "server/broker":
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
@@ -67,7 +67,7 @@ FOLDERS = {
         "coordinator/transaction/state coordinator/runtime replica/replication replica/partitions "
         "cluster/member cluster/controller config metadata base/loops <boost/asio>",
     "server/coordinator/transaction/state": "coordinator/runtime",
-    "server/coordinator/runtime": "metadata <boost/asio>",
+    "server/coordinator/runtime": "replica/partitions metadata base/loops <boost/asio>",
     "server/replica/fetch":
         "replica/replication replica/partitions net/counters net/dispatch metadata base/loops "
         "<boost/asio>",
@@ -97,7 +97,7 @@ FOLDERS = {
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database files rocks format <rocksdb>",
-    "engine/snapshot": "store metadata segment format <rocksdb>",
+    "engine/snapshot": "store metadata segment files format <rocksdb>",
     "engine/clone": "store database <rocksdb>",
     "engine/log": "store state database rocks format",
     "engine/rebind": "stores store state metadata format <rocksdb>",

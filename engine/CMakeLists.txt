@@ -17,7 +17,7 @@ gneiss_library(gneiss_engine
     database/batch_cursor.cc database/database.cc database/file_cut.cc database/full_disk.cc
     database/left_files.cc database/merge_failures.cc database/partition_reader.cc
     database/direct_reader.cc database/table_list.cc
-    files/data_blocks.cc files/table_mappings.cc
+    files/data_blocks.cc files/store_directories.cc files/table_mappings.cc
     files/current_file.cc files/disk_faults.cc files/failed_sync.cc files/file_mapping.cc
     files/keep_damaged.cc files/log_frame.cc files/manifest_scan.cc
     files/mapped_table.cc files/passing_errors.cc

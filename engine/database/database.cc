@@ -27,7 +27,7 @@ Result<std::vector<std::string>> ListFamilies(const rocksdb::DBOptions& options,
   std::vector<std::string> names;
   if (!options.env->FileExists(path / "CURRENT").ok()) return names;
   GNEISS_RETURN_IF_ERROR(FromRocks(rocksdb::DB::ListColumnFamilies(options, path, &names),
-                                   "list the families of " + path.string()));
+                                   "list the column families of " + path.string()));
   return names;
 }
 
@@ -38,8 +38,9 @@ struct Contents {
 };
 
 std::optional<Contents> ContentsOf(const std::filesystem::path& path) {
-  Contents contents;
-  if (!(std::ifstream(path / "CURRENT") >> contents.manifest)) return std::nullopt;
+  const std::optional<std::string> manifest = CurrentManifest(path);
+  if (!manifest) return std::nullopt;
+  Contents contents{.manifest = *manifest, .files = {}};
   std::error_code error;
   for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
        it.increment(error)) {
@@ -151,7 +152,7 @@ std::vector<std::shared_ptr<Family>> Database::TakeFamilies(
 
 Family::~Family() {
   const rocksdb::Status status = db().DestroyColumnFamilyHandle(handle_);
-  if (!status.ok()) LOG(ERROR) << "release of a family failed error=" << status.ToString();
+  if (!status.ok()) LOG(ERROR) << "cannot release a column family error=" << status.ToString();
 }
 
 }  // namespace gneiss::engine

@@ -24,15 +24,6 @@ constexpr std::string_view kManifestPrefix = "MANIFEST-";
 // RocksDB removes what a killed start has left of it.
 constexpr char kUnfinishedCurrent[] = "000000.dbtmp";
 
-// Whether it names a MANIFEST that is there.
-bool IsCurrentSound(const fs::path& database) {
-  std::ifstream file(database / kCurrent, std::ios::binary);
-  std::string name;
-  const bool has_line = std::getline(file, name) && !file.eof();
-  std::error_code error;
-  return has_line && name.starts_with(kManifestPrefix) && fs::exists(database / name, error);
-}
-
 // The name of the only MANIFEST. Nothing if there are others, or if it is damaged or empty.
 std::optional<std::string> OnlyManifest(const fs::path& database) {
   std::vector<std::string> names;
@@ -67,17 +58,25 @@ rocksdb::IOStatus WriteCurrent(const fs::path& database, const std::string& mani
 
 }  // namespace
 
+std::optional<std::string> CurrentManifest(const fs::path& database) {
+  std::ifstream file(database / kCurrent, std::ios::binary);
+  std::string name;
+  if (!std::getline(file, name) || file.eof() || !name.starts_with(kManifestPrefix)) return {};
+  std::error_code error;
+  return fs::exists(database / name, error) ? std::optional(name) : std::nullopt;
+}
+
 bool HoldsDatabase(const fs::path& directory) {
   std::error_code error;
   return fs::exists(directory / kCurrent, error) || OnlyManifest(directory).has_value();
 }
 
 rocksdb::IOStatus RestoreCurrent(const fs::path& database, rocksdb::FileSystem& files) {
-  if (IsCurrentSound(database)) return rocksdb::IOStatus::OK();
+  if (CurrentManifest(database)) return rocksdb::IOStatus::OK();
   const std::optional<std::string> manifest = OnlyManifest(database);
   if (!manifest) return rocksdb::IOStatus::OK();  // a new database, or one to be repaired
-  LOG(WARNING) << "the file CURRENT was lost or damaged and is written anew path="
-               << database.string() << " manifest=" << *manifest;
+  LOG(WARNING) << "re-creating a missing or damaged CURRENT file path=" << database.string()
+               << " manifest=" << *manifest;
   return WriteCurrent(database, *manifest, files);
 }
 

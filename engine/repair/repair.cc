@@ -19,7 +19,6 @@
 namespace gneiss::engine {
 namespace {
 
-constexpr std::string_view kStorePrefix = "store-";
 // Stands in the new store while it is being built: without it the directory is the old one.
 constexpr char kUnfinished[] = "UNFINISHED";
 
@@ -120,21 +119,6 @@ Result<RepairReport> RepairStore(const RepairOptions& options) {
 
 Status ClearInterruptedRepair(const std::filesystem::path& store) {
   return ClearWorkplace(store, WorkplaceOf(store));
-}
-
-std::vector<std::filesystem::path> FindStores(const std::filesystem::path& data_dir) {
-  std::vector<std::filesystem::path> stores;
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(data_dir, error)) {
-    const std::string name = entry.path().filename();
-    const bool numbered = name.starts_with(kStorePrefix) && name.size() > kStorePrefix.size() &&
-                          std::ranges::all_of(name.substr(kStorePrefix.size()), [](char c) {
-                            return std::isdigit(static_cast<unsigned char>(c)) != 0;
-                          });
-    if (numbered && entry.is_directory()) stores.push_back(entry.path());
-  }
-  std::ranges::sort(stores);
-  return stores;
 }
 
 }  // namespace gneiss::engine

@@ -58,7 +58,4 @@ Result<RepairReport> RepairStore(const RepairOptions& options);
 // among it, which would take up space when the store has deleted them.
 Status ClearInterruptedRepair(const std::filesystem::path& store);
 
-// The stores of a data directory, by name.
-std::vector<std::filesystem::path> FindStores(const std::filesystem::path& data_dir);
-
 }  // namespace gneiss::engine

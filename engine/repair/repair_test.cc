@@ -16,6 +16,7 @@
 #include <random>
 #include <string>
 
+#include "engine/files/store_directories.h"
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/replicated_log.h"
@@ -530,7 +531,7 @@ TEST_F(RepairTest, WithoutAManifestNothingIsGivenToTheWrongPartition) {
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code, Errc::kCorrupt);
   EXPECT_NE(report.error().detail.find("made by a clone"), std::string::npos);
-  EXPECT_EQ(FindStores(pristine_.path()), std::vector<fs::path>{store});
+  EXPECT_EQ(ListStores(pristine_.path()), std::vector<fs::path>{store});
   EXPECT_FALSE(fs::exists(pristine_ / "store-00.repair"));
 }
 
@@ -612,7 +613,7 @@ TEST_F(RepairTest, AnInterruptedRepairIsBegunAgain) {
   std::ofstream(work / "000001.sst").put('x');
   ASSERT_TRUE(RepairStore({.store = store})->damaged);
   EXPECT_FALSE(fs::exists(work));
-  const auto kept = FindStores(pristine_.path());
+  const auto kept = ListStores(pristine_.path());
   EXPECT_EQ(kept, std::vector<fs::path>{store});
 
   fs::create_directory(work);  // a store that was exchanged and not yet renamed

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_directory.h"
 #include "engine/snapshot/staged_directory.h"
@@ -89,10 +90,8 @@ Status CopyDataDir(const fs::path& from, const fs::path& to, FileTransfer& trans
   std::error_code error;
   fs::create_directory(to, error);
   if (error) return Fail(Errc::kStorage, "create " + to.string() + ": " + error.message());
-  for (fs::directory_iterator it(from, error), end; !error && it != end; it.increment(error)) {
-    const std::string name = it->path().filename();
-    if (!it->is_directory() || !format::ParseStoreDirectory(name)) continue;
-    GNEISS_RETURN_IF_ERROR(CopyDatabase(it->path(), to / name, transfer));
+  for (const fs::path& store : ListStores(from, error)) {
+    GNEISS_RETURN_IF_ERROR(CopyDatabase(store, to / store.filename(), transfer));
   }
   if (error) return Fail(Errc::kStorage, "list " + from.string() + ": " + error.message());
   for (const char* const name : format::kDirectoryFiles) {

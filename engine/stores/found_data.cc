@@ -16,6 +16,7 @@
 
 #include "engine/api/membership.h"
 #include "engine/files/current_file.h"
+#include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_scan.h"
 
@@ -74,7 +75,7 @@ Status CheckMetadata(const fs::path& metadata) {
   });
   if (!has_data || HoldsDatabase(metadata)) return {};
   return Fail(Errc::kCorrupt, "The metadata in " + metadata.string() + " has lost its file " +
-                                  kCurrentFile + ": bring it back, or start on a snapshot.");
+                                  kCurrentFile + ": restore it, or start on a snapshot.");
 }
 
 // A log that was cut to nothing, or zeroed, does not.
@@ -97,13 +98,11 @@ Status CheckNotEmptied(const fs::path& metadata, const std::vector<Contents>& di
   if (WasWrittenTo(metadata)) return {};
   for (const Contents& directory : directories) {
     if (!directory.needs_metadata) continue;
-    for (const std::string& name : directory.names) {
-      const fs::path store = directory.path / name;
-      if (!format::ParseStoreDirectory(name)) continue;
+    for (const fs::path& store : ListStores(directory.path)) {
       if (!WasWrittenTo(store) && SegmentsOf(store).empty()) continue;
       return Fail(Errc::kCorrupt, "The metadata in " + metadata.string() +
                                       " has lost all of its records, and " + store.string() +
-                                      " has some: bring its files back, or start on a snapshot.");
+                                      " has some: restore its files, or start on a snapshot.");
     }
   }
   return {};
@@ -141,9 +140,7 @@ Result<Contents> LookInto(const fs::path& path) {
     GNEISS_RETURN_IF_ERROR(CheckMetadata(metadata));
     contents.has_metadata = HoldsDatabase(metadata);
   }
-  contents.has_stores = std::ranges::any_of(contents.names, [&](const std::string& name) {
-    return format::ParseStoreDirectory(name) && HoldsDatabase(path / name);
-  });
+  contents.has_stores = std::ranges::any_of(ListStores(path), HoldsDatabase);
   if (!contents.IsOurs()) GNEISS_RETURN_IF_ERROR(CheckNotForeign(contents));
   return contents;
 }
@@ -195,12 +192,12 @@ Result<const Contents*> ChooseMetadata(const std::vector<Contents>& directories,
     return Fail(Errc::kInvalidArgument, "metadata.log.dir=" + directories.front().path.string() +
                                             " has no metadata, but there is some in " +
                                             ListOf(with_metadata) +
-                                            ": name that directory, or take the setting out.");
+                                            ": name that directory, or remove the setting.");
   }
   if (with_metadata.size() > 1) {
     return Fail(Errc::kInvalidArgument, "There is metadata of several clusters, in " +
                                             ListOf(with_metadata) +
-                                            ": say by metadata.log.dir which one is to be served.");
+                                            ": select one with metadata.log.dir.");
   }
   return &*std::ranges::find_if(directories, &Contents::has_metadata);
 }
@@ -247,10 +244,9 @@ Result<FoundData> FindData(const std::vector<fs::path>& data_dirs,
 std::uint64_t StoredBytes(const std::vector<fs::path>& data_dirs) {
   std::uint64_t bytes = 0;
   for (const fs::path& directory : data_dirs) {
-    for (const std::string& name : List(directory).names) {
-      if (!format::ParseStoreDirectory(name)) continue;
+    for (const fs::path& store : ListStores(directory)) {
       std::error_code error;
-      for (fs::recursive_directory_iterator it(directory / name, error), end; !error && it != end;
+      for (fs::recursive_directory_iterator it(store, error), end; !error && it != end;
            it.increment(error)) {
         std::error_code gone;  // deleted meanwhile, or a directory
         const std::uintmax_t size = it->is_regular_file(gone) ? it->file_size(gone) : 0;

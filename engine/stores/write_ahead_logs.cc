@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_scan.h"
 
@@ -24,14 +25,6 @@ std::vector<std::filesystem::path> SortedPathsIn(const std::filesystem::path& di
   return paths;
 }
 
-std::vector<std::filesystem::path> SortedStoresIn(const std::filesystem::path& data_dir) {
-  std::vector<std::filesystem::path> stores = SortedPathsIn(data_dir);
-  std::erase_if(stores, [](const std::filesystem::path& path) {
-    return !format::ParseStoreDirectory(path.filename().string());
-  });
-  return stores;
-}
-
 }  // namespace
 
 std::string ListWriteAheadLogs(const std::filesystem::path& data_dir) {
@@ -41,7 +34,7 @@ std::string ListWriteAheadLogs(const std::filesystem::path& data_dir) {
     const auto bytes = std::filesystem::file_size(data_dir / relative, error);
     if (!error) text += relative.string() + " " + std::to_string(bytes) + "\n";
   };
-  for (const std::filesystem::path& store : SortedStoresIn(data_dir)) {
+  for (const std::filesystem::path& store : ListStores(data_dir)) {
     for (const std::filesystem::path& file : SortedPathsIn(store)) {
       if (file.extension() == ".log") add(store.filename() / file.filename());
     }
@@ -53,7 +46,7 @@ std::string ListWriteAheadLogs(const std::filesystem::path& data_dir) {
 }
 
 bool AreSegmentsIntact(const std::filesystem::path& data_dir) {
-  for (const std::filesystem::path& store : SortedStoresIn(data_dir)) {
+  for (const std::filesystem::path& store : ListStores(data_dir)) {
     for (const SegmentFile& file : SegmentsOf(store)) {
       const std::filesystem::path path = store / format::kSegmentsDirectory / file.Name();
       if (IsCompleteSegment(path, file)) continue;

@@ -7,6 +7,7 @@
 #include <system_error>
 #include <vector>
 
+#include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/repair/repair.h"
 #include "engine/snapshot/directory_copy.h"
@@ -56,7 +57,7 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
                                        engine::format::kFormatFile + ".");
     }
     GNEISS_ASSIGN_OR_RETURN(const auto claim, engine::DataDirectory::Claim(directory));
-    for (const auto& path : engine::FindStores(directory)) {
+    for (const auto& path : engine::ListStores(directory)) {
       if (!store.empty() && path.filename() != store) continue;
       found = true;
       const auto report = engine::RepairStore({.store = path, .dry_run = dry_run});
