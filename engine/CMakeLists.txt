@@ -71,7 +71,7 @@ gneiss_library(gneiss_engine_testing
 gneiss_test(engine_test
   SOURCES
     engine_test.cc model_test.cc stored_bytes_test.cc
-    api/shipped_batches_test.cc base/sync_directory_test.cc
+    api/shipped_batches_test.cc base/rocks_status_test.cc base/sync_directory_test.cc
     clone/clone_test.cc
     format/format_test.cc
     housekeeping/housekeeper_test.cc housekeeping/merge_plan_test.cc

@@ -13,6 +13,15 @@ bool Tells(const rocksdb::Status& status, int number) {
   return status.IsIOError() && status.ToString().ends_with(std::generic_category().message(number));
 }
 
+// RocksDB keeps no errno, and wraps one status in the text of another (PassingErrors).
+int OsErrorOf(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  for (const int number : {EMFILE, ENFILE, EDQUOT, ENOSPC}) {
+    if (text.contains(": " + std::generic_category().message(number))) return number;
+  }
+  return 0;
+}
+
 }  // namespace
 
 Errc CodeOf(const rocksdb::Status& status) {
@@ -34,7 +43,11 @@ Errc CodeOf(const rocksdb::Status& status) {
 
 Status FromRocks(const rocksdb::Status& status, std::string_view doing) {
   if (status.ok()) return {};
-  return Fail(CodeOf(status), std::string(doing) + ": " + status.ToString());
+  return Fail(CodeOf(status), std::string(doing) + ": " + status.ToString(), OsErrorOf(status));
+}
+
+std::unexpected<Error> FromSystem(std::error_code error, const std::string& doing) {
+  return Fail(Errc::kStorage, doing + ": " + error.message(), error.value());
 }
 
 rocksdb::IOStatus ToRocks(const Error& error) {
@@ -55,12 +68,6 @@ bool LacksDescriptors(const rocksdb::Status& status) {
   return Tells(status, EMFILE) || Tells(status, ENFILE);
 }
 
-// By its text: RocksDB hears of a log that cannot be made as of any other error (PassingErrors).
-bool IsFullDisk(const Error& error) {
-  const auto tells = [&](int number) {
-    return error.detail.contains(std::generic_category().message(number));
-  };
-  return (tells(ENOSPC) || tells(EDQUOT)) && !LacksDescriptors(ToRocks(error));
-}
+bool IsFullDisk(const Error& error) { return error.os_error == ENOSPC || error.os_error == EDQUOT; }
 
 }  // namespace gneiss::engine

@@ -6,7 +6,9 @@
 #include <rocksdb/status.h>
 
 #include <span>
+#include <string>
 #include <string_view>
+#include <system_error>
 
 #include "protocol/base/result.h"
 
@@ -17,6 +19,8 @@ Errc CodeOf(const rocksdb::Status& status);
 
 // RocksDB's Status never leaves the engine: this adds what we were doing ("append to orders-0").
 Status FromRocks(const rocksdb::Status& status, std::string_view doing);
+// The same for a failed call of std::filesystem: kStorage.
+std::unexpected<Error> FromSystem(std::error_code error, const std::string& doing);
 // The way back, for code that RocksDB calls, or that answers as it does.
 rocksdb::IOStatus ToRocks(const Error& error);
 

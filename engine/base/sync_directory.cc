@@ -14,8 +14,10 @@ Status SyncDirectory(const std::filesystem::path& path) {
   const int error = directory >= 0 && ::fsync(directory) == 0 ? 0 : errno;
   if (directory >= 0) ::close(directory);
   if (error == 0) return {};
-  return Fail(Errc::kStorage, "The directory " + path.string() + " cannot be synced: " +
-                                  std::generic_category().message(error) + ".");
+  return Fail(Errc::kStorage,
+              "The directory " + path.string() +
+                  " cannot be synced: " + std::generic_category().message(error) + ".",
+              error);
 }
 
 }  // namespace gneiss::engine

@@ -93,7 +93,7 @@ Result<std::shared_ptr<Database>> Database::Open(
 
   // The data directory may be a volume that is open to all.
   const std::error_code error = CreatePrivateDirectory(path, 0750);
-  if (error) return Fail(Errc::kStorage, "create " + path.string() + ": " + error.message());
+  if (error) return FromSystem(error, "create " + path.string());
   GNEISS_RETURN_IF_ERROR(
       FromRocks(RestoreCurrent(path, *base), "write CURRENT of " + path.string()));
   GNEISS_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListFamilies(options, path));

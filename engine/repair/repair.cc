@@ -12,6 +12,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
 #include "engine/repair/store_salvage.h"
 #include "protocol/base/private_directory.h"
@@ -45,7 +46,7 @@ std::filesystem::path AsideName(const std::filesystem::path& store) {
 Status Move(const std::filesystem::path& from, const std::filesystem::path& to) {
   std::error_code error;
   std::filesystem::rename(from, to, error);
-  if (error) return Fail(Errc::kStorage, "rename " + from.string() + ": " + error.message());
+  if (error) return FromSystem(error, "rename " + from.string());
   return {};
 }
 
@@ -56,7 +57,7 @@ Status ClearWorkplace(const std::filesystem::path& store, const std::filesystem:
   if (!std::filesystem::exists(work, error)) return {};
   if (!std::filesystem::exists(work / kUnfinished, error)) return Move(work, AsideName(store));
   std::filesystem::remove_all(work, error);
-  if (error) return Fail(Errc::kStorage, "remove " + work.string() + ": " + error.message());
+  if (error) return FromSystem(error, "remove " + work.string());
   return {};
 }
 
@@ -73,12 +74,12 @@ Status Exchange(const std::filesystem::path& store, const std::filesystem::path&
                 const std::filesystem::path& aside) {
   std::error_code error;
   std::filesystem::remove(work / kUnfinished, error);
-  if (error) return Fail(Errc::kStorage, "finish " + work.string() + ": " + error.message());
+  if (error) return FromSystem(error, "finish " + work.string());
   GNEISS_RETURN_IF_ERROR(SyncDirectory(work));
   if (::renameat2(AT_FDCWD, work.c_str(), AT_FDCWD, store.c_str(), RENAME_EXCHANGE) != 0) {
-    const std::string reason = std::generic_category().message(errno);
+    error.assign(errno, std::generic_category());
     std::ofstream(work / kUnfinished).flush();  // so that it is not taken for the damaged one
-    return Fail(Errc::kStorage, "exchange " + store.string() + ": " + reason);
+    return FromSystem(error, "exchange " + store.string());
   }
   GNEISS_RETURN_IF_ERROR(Move(work, aside));
   return SyncDirectory(store.parent_path());

@@ -277,7 +277,7 @@ Status StoreSalvage::NoteOwner(const std::filesystem::path& file, TableScan& sca
   } else if (scan.imported) {
     return Fail(Errc::kCorrupt,
                 file.string() +
-                    " was made by a clone, and the MANIFEST, which alone tells of which partition, "
+                    " was made by a clone, and the MANIFEST, the only record of its partition, "
                     "cannot be read: restore this store from a snapshot.");
   }
   return {};
@@ -304,7 +304,7 @@ Status StoreSalvage::LinkTables() {
   std::error_code error;
   for (const std::filesystem::path& file : whole_) {
     std::filesystem::create_hard_link(file, target_ / file.filename(), error);
-    if (error) return Fail(Errc::kStorage, "link " + file.string() + ": " + error.message());
+    if (error) return FromSystem(error, "link " + file.string());
   }
   if (whole_.empty()) return {};
   rocksdb::DBOptions options = QuietOptions();
@@ -469,7 +469,7 @@ Result<std::shared_ptr<Family>> StoreSalvage::FamilyNamed(const std::string& nam
   rocksdb::ColumnFamilyHandle* handle = nullptr;
   GNEISS_RETURN_IF_ERROR(FromRocks(
       database_->db().CreateColumnFamily(PartitionFamilyOptions(StoreBudget()), name, &handle),
-      "make family " + name));
+      "create column family " + name));
   return families_.emplace(name, std::make_shared<Family>(database_, handle)).first->second;
 }
 

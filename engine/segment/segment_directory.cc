@@ -78,7 +78,7 @@ Result<std::unique_ptr<SegmentDirectory>> SegmentDirectory::Open(
   std::error_code error;
   fs::create_directories(directory->path_, error);
   if (error) {
-    return Fail(Errc::kStorage, "create " + directory->path_.string() + ": " + error.message());
+    return FromSystem(error, "create " + directory->path_.string());
   }
   for (fs::directory_iterator it(directory->path_, error), end; !error && it != end;
        it.increment(error)) {
@@ -91,7 +91,7 @@ Result<std::unique_ptr<SegmentDirectory>> SegmentDirectory::Open(
     }
   }
   if (error) {
-    return Fail(Errc::kStorage, "list " + directory->path_.string() + ": " + error.message());
+    return FromSystem(error, "list " + directory->path_.string());
   }
   for (auto& [family, files] : directory->left_) std::ranges::sort(files);
   GNEISS_RETURN_IF_ERROR(
@@ -175,7 +175,7 @@ Result<std::unique_ptr<SegmentDirectory>> SegmentDirectory::OpenWorkplace(
   const fs::path workplace = path_ / (std::string(kWorkplace) + std::to_string(family_id));
   std::error_code error;
   fs::remove_all(workplace, error);
-  if (error) return Fail(Errc::kStorage, "clear " + workplace.string() + ": " + error.message());
+  if (error) return FromSystem(error, "clear " + workplace.string());
   return Open(workplace, file_system_);
 }
 

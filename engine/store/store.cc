@@ -82,7 +82,8 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
                       {format::kStateFamily, StateFamilyOptions()}},
                      opened.file_system);
   if (!database) {
-    return Fail(CodeOfFailedOpen(database.error(), opened.path), database.error().detail);
+    return Fail(CodeOfFailedOpen(database.error(), opened.path), database.error().detail,
+                database.error().os_error);
   }
   store->database_ = std::move(*database);
   RemoveOptionsFiles(opened.path);

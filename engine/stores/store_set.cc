@@ -64,7 +64,7 @@ Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
   const Status cleared = ClearInterruptedRepair(options.path);
   LOG_IF(WARNING, !cleared) << cleared.error().detail;
   Result<std::shared_ptr<Store>> opened = HasCutManifest(options.path)
-                                              ? Fail(Errc::kCorrupt, "the MANIFEST was cut short")
+                                              ? Fail(Errc::kCorrupt, "the MANIFEST is truncated")
                                               : Store::Open(options);
   if (opened || opened.error().code != Errc::kCorrupt) return opened;
   LOG(ERROR) << "a store is repaired before it is served path=" << options.path.string()
@@ -72,7 +72,8 @@ Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
   const Result<RepairReport> report = RepairStore({.store = options.path, .is_automatic = true});
   if (!report) {
     return Fail(Errc::kStorage,
-                opened.error().detail + "; the repair has failed: " + report.error().detail);
+                opened.error().detail + "; the repair has failed: " + report.error().detail,
+                report.error().os_error);
   }
   for (const LostRange& lost : report->lost) {
     LOG(ERROR) << "records are lost family=" << lost.partition << " from=" << lost.from
@@ -123,7 +124,7 @@ Status StoreSet::OpenExisting() {
   MutexLock lock(mutex_);
   slots_ = std::move(found);
   for (const auto& slot : slots_) {
-    if (slot->lacks_room) return Fail(Errc::kDiskFull, slot->cause);
+    if (slot->lacks_room) return Fail(Errc::kDiskFull, slot->cause, ENOSPC);
   }
   return {};
 }
@@ -285,7 +286,7 @@ bool StoreSet::AdoptFamily(const format::PartitionRef& ref, StoreSlot& slot) {
   if (placed != placed_.end() && placed->second == &slot) return false;
   if (moves_->HasCopy({.partition = ref, .place = slot.id})) return false;
   if (placed != placed_.end() && placed->second->directory != kNoDirectory) {
-    LOG(ERROR) << "family is not used: its partition is placed elsewhere store="
+    LOG(ERROR) << "column family is not used: its partition is placed elsewhere store="
                << slot.path.string() << " topic_id=" << ref.topic_id
                << " partition=" << ref.partition << " placed_in=" << placed->second->path.string();
     return false;
@@ -327,12 +328,12 @@ void StoreSet::ReportOffline() const {
   MutexLock lock(mutex_);
   for (const auto& slot : slots_) {
     if (slot->store != nullptr || slot->is_forgotten()) continue;
-    const char* remedy = "stop the broker, bring the directory back or run gneiss repair";
-    if (slot->lacks_room) remedy = "make room, then restart the broker";
+    const char* remedy = "stop the broker, restore the directory or run gneiss repair";
+    if (slot->lacks_room) remedy = "free disk space, then restart the broker";
     if (slot->is_lost && options_.is_in_cluster) {
       remedy =
-          "partitions that another broker leads are fetched again; for the others bring the "
-          "directory back, or delete their topics";
+          "partitions that another broker leads are fetched again; for the others restore the "
+          "directory, or delete their topics";
     }
     LOG(ERROR) << "store is offline, the others are served store=" << slot->path.string()
                << " partitions=" << slot->partitions << " cause=\"" << slot->cause << "\" remedy=\""
@@ -356,7 +357,7 @@ void StoreSet::OpenPlanned(std::vector<std::unique_ptr<StoreSlot>> planned,
     MutexLock lock(mutex_);
     for (std::unique_ptr<StoreSlot>& slot : planned) {
       if (slot->store == nullptr) {
-        LOG(ERROR) << "no further store can be made store=" << slot->path.string()
+        LOG(ERROR) << "cannot create another store store=" << slot->path.string()
                    << " error=" << slot->cause;
         continue;
       }
@@ -641,7 +642,7 @@ Result<StoreSet::MoveDestination> StoreSet::FindStoreIn(std::size_t directory) {
 Status StoreSet::CheckRoom(std::size_t directory, std::int64_t bytes) const {
   const auto& disk = disks_[directory];
   if (disk == nullptr || disk->HasRoomFor(static_cast<std::uint64_t>(bytes))) return {};
-  return Fail(Errc::kDiskFull, directories_[directory].path.string() + " has no room for " +
+  return Fail(Errc::kDiskFull, directories_[directory].path.string() + " has no disk space for " +
                                    std::to_string(bytes) + " bytes more");
 }
 

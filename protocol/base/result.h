@@ -44,6 +44,7 @@ std::string_view ToString(Errc code);
 struct Error {
   Errc code = Errc::kInternal;
   std::string detail;  // for the log, never for the wire
+  int os_error = 0;    // the errno that caused it, where that is known
 };
 
 // Result carries a value or an Error. It cannot be dropped silently (nodiscard).
@@ -56,8 +57,8 @@ class [[nodiscard]] Result : public std::expected<T, Error> {
 
 using Status = Result<void>;
 
-inline std::unexpected<Error> Fail(Errc code, std::string detail) {
-  return std::unexpected<Error>(Error{code, std::move(detail)});
+inline std::unexpected<Error> Fail(Errc code, std::string detail, int os_error = 0) {
+  return std::unexpected<Error>(Error{code, std::move(detail), os_error});
 }
 
 }  // namespace gneiss
