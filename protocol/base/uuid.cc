@@ -4,14 +4,15 @@
 #include <sys/random.h>
 
 #include <cerrno>
+#include <cstring>
 
 #include <glog/logging.h>
+
+#include "protocol/base/base64.h"
 
 namespace gneiss {
 namespace {
 
-constexpr std::string_view kAlphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 constexpr std::size_t kTextLength = 22;  // 128 bits in groups of six, without padding
 
 bool IsReserved(const Uuid& id) {
@@ -24,20 +25,7 @@ bool IsReserved(const Uuid& id) {
 }  // namespace
 
 std::string Uuid::ToString() const {
-  std::string text;
-  text.reserve(kTextLength);
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const std::uint8_t byte : bytes) {
-    bits = (bits << 8) | byte;
-    count += 8;
-    while (count >= 6) {
-      count -= 6;
-      text.push_back(kAlphabet[(bits >> count) & 63]);
-    }
-  }
-  text.push_back(kAlphabet[(bits << (6 - count)) & 63]);
-  return text;
+  return Base64Url({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 Uuid Uuid::Random() {
@@ -58,22 +46,12 @@ Result<Uuid> Uuid::Parse(std::string_view text) {
   if (text.size() != kTextLength) {
     return Fail(Errc::kInvalidArgument, "an id has 22 characters, not " + std::string(text));
   }
-  Uuid id;
-  std::uint32_t bits = 0;
-  int count = 0;
-  std::size_t next = 0;
-  for (const char c : text) {
-    const std::size_t digit = kAlphabet.find(c);
-    if (digit == std::string_view::npos) {
-      return Fail(Errc::kInvalidArgument, "an id is base64url, not " + std::string(text));
-    }
-    bits = (bits << 6) | static_cast<std::uint32_t>(digit);
-    count += 6;
-    if (count >= 8 && next < id.bytes.size()) {
-      count -= 8;
-      id.bytes[next++] = static_cast<std::uint8_t>(bits >> count);
-    }
+  const std::optional<std::string> decoded = FromBase64Url(text);
+  if (!decoded) {
+    return Fail(Errc::kInvalidArgument, "an id is base64url, not " + std::string(text));
   }
+  Uuid id;
+  std::memcpy(id.bytes.data(), decoded->data(), id.bytes.size());
   return id;
 }
 

@@ -9,6 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "protocol/base/base64.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/create_delegation_token.h"
 #include "protocol/messages/describe_delegation_token.h"

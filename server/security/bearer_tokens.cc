@@ -14,6 +14,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
+#include "protocol/base/base64.h"
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
 #include "server/security/hashes.h"
@@ -25,15 +26,6 @@ namespace json = boost::json;
 
 std::unexpected<Error> BadToken(std::string why) {
   return Fail(Errc::kInvalidArgument, std::move(why));
-}
-
-// Base64 with the letters of URLs, and without padding.
-std::optional<std::string> FromBase64Url(std::string_view text) {
-  std::string usual(text);
-  std::ranges::replace(usual, '-', '+');
-  std::ranges::replace(usual, '_', '/');
-  usual.append((4 - usual.size() % 4) % 4, '=');
-  return text.ends_with('=') ? std::nullopt : FromBase64(usual);
 }
 
 std::optional<json::object> ParseObject(std::string_view text) {
@@ -61,7 +53,7 @@ std::size_t CountMembers(std::string_view text) {
 
 // Header or claims. Duplicate names are refused (RFC 7515 4, RFC 7519 4).
 std::optional<json::object> ParseTokenPart(std::string_view part) {
-  const std::optional<std::string> text = FromBase64Url(part);
+  const std::optional<std::string> text = FromUnpaddedBase64(part);
   std::optional<json::object> object = text ? ParseObject(*text) : std::nullopt;
   if (object && object->size() != CountMembers(*text)) return std::nullopt;
   return object;
@@ -110,7 +102,7 @@ PrivateKey KeyWith(const char* type, OSSL_PARAM_BLD* builder) {
 // Some issuers pad the numbers of their keys.
 std::optional<std::string> KeyNumber(const json::object& jwk, std::string_view name) {
   const std::string text = TextOf(jwk, name);
-  return FromBase64Url(text.substr(0, text.find_last_not_of('=') + 1));
+  return FromUnpaddedBase64(text.substr(0, text.find_last_not_of('=') + 1));
 }
 
 PrivateKey RsaKey(const json::object& jwk) {
@@ -150,7 +142,7 @@ Result<PrivateKey> VerificationKey(const json::object& jwk) {
   }
   const std::string type = TextOf(jwk, "kty");
   PrivateKey key = type == "RSA" ? RsaKey(jwk) : type == "EC" ? EcKey(jwk) : nullptr;
-  if (key == nullptr) return BadToken("it is no valid key of RSA, P-256, P-384 or P-521");
+  if (key == nullptr) return BadToken("it is not a valid RSA, P-256, P-384 or P-521 key");
   if (type == "RSA" && EVP_PKEY_get_bits(key.get()) < kRsaBitsMin) {
     return BadToken("it has fewer than 2048 bits");
   }
@@ -231,7 +223,7 @@ Result<BearerToken> CheckClaims(const json::object& claims, const TokenRules& ru
                                 TimestampMs now) {
   for (const char* const name : {"nbf", "iat"}) {  // RFC 7519 4.1.5, 4.1.6
     if (claims.contains(name) && NumberOf(claims, name).value_or(-1) < 0) {
-      return BadToken("its " + std::string(name) + " is no time in seconds");
+      return BadToken("its " + std::string(name) + " is not a time in seconds");
     }
   }
   if (rules.requires_issued_at && !claims.contains("iat")) return BadToken("it has no iat");
@@ -247,7 +239,7 @@ Result<BearerToken> CheckClaims(const json::object& claims, const TokenRules& ru
     return BadToken("it is not for sasl.oauthbearer.expected.audience");
   }
   const std::string user = TextOf(claims, rules.user_claim);
-  if (Trim(user).empty()) return BadToken("it does not say who it is for");
+  if (Trim(user).empty()) return BadToken("it has no subject");
   constexpr double kSecondsMax = 1e9;
   // The session of a token that is accepted thanks to the skew lasts for the rest of that.
   const double ends = *expires - seconds < 1 ? *expires + skew : *expires;
@@ -278,7 +270,7 @@ Result<BearerTokens::Keys> BearerTokens::Read(std::string_view keys) {
   Keys read;
   const std::optional<json::object> set = ParseObject(keys);
   const json::value* const list = set ? set->if_contains("keys") : nullptr;
-  if (list == nullptr || !list->is_array()) return BadToken("it is no JSON Web Key Set");
+  if (list == nullptr || !list->is_array()) return BadToken("it is not a JSON Web Key Set");
   for (const json::value& one : list->get_array()) {
     if (!one.is_object()) continue;
     const json::object& jwk = one.get_object();
@@ -295,10 +287,10 @@ Result<BearerTokens::Keys> BearerTokens::Read(std::string_view keys) {
 }
 
 Result<BearerToken> BearerTokens::Check(std::string_view token, TimestampMs now) const {
-  if (std::ranges::count(token, '.') != 2) return BadToken("it has not three parts");
+  if (std::ranges::count(token, '.') != 2) return BadToken("it does not have three parts");
   const std::vector<std::string_view> parts = Split(token, '.');
   const auto header = ParseTokenPart(parts[0]);
-  const auto signature = FromBase64Url(parts[2]);
+  const auto signature = FromUnpaddedBase64(parts[2]);
   if (!header || !signature) return BadToken("it cannot be read");
   // RFC 7515 4.1.11: no extension is understood here, RFC 7797's unencoded payload among them.
   const json::value* const is_encoded = header->if_contains("b64");
@@ -306,7 +298,7 @@ Result<BearerToken> BearerTokens::Check(std::string_view token, TimestampMs now)
     return BadToken("its header requires an extension");
   }
   if (header->contains("kid") && !header->at("kid").is_string()) {
-    return BadToken("its kid is no string");
+    return BadToken("its kid is not a string");
   }
   const std::string name = TextOf(*header, "alg"), id = TextOf(*header, "kid");
   const auto* const algorithm = std::ranges::find(kAlgorithms, name, &Algorithm::name);

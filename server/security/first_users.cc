@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "protocol/base/base64.h"
 #include "server/security/hashes.h"
 #include "server/security/sasl_login.h"
 
@@ -45,7 +46,7 @@ Result<std::vector<ScramUser>> ReadFirstUsers(const std::filesystem::path& direc
     const bool is_whole = hash && !user.name.empty() && !user.credential.salt.empty() &&
                           user.credential.stored_key.size() == HashBytes(*hash) &&
                           user.credential.server_key.size() == HashBytes(*hash);
-    if (!is_whole) return Fail(Errc::kCorrupt, path.string() + " is not of kafka-storage");
+    if (!is_whole) return Fail(Errc::kCorrupt, path.string() + " was not written by kafka-storage");
     users.push_back(std::move(user));
   }
   if (!file.eof()) return Fail(Errc::kStorage, path.string() + " cannot be read");

@@ -23,9 +23,6 @@ unsigned char* UnsignedBytes(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
 }
 
-constexpr std::string_view kLetters =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
 }  // namespace
 
 std::size_t HashBytes(HashKind kind) {
@@ -72,38 +69,6 @@ bool EqualsSecretly(std::string_view secret, std::string_view given) {
 std::string RandomBytes(std::size_t count) {
   std::string bytes(count, '\0');
   CHECK_EQ(RAND_bytes(UnsignedBytes(bytes), static_cast<int>(count)), 1) << "no random numbers";
-  return bytes;
-}
-
-std::string Base64(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');  // OpenSSL puts a zero behind it
-  const int length =
-      EVP_EncodeBlock(UnsignedBytes(text), UnsignedBytes(bytes), static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(length));
-  return text;
-}
-
-std::optional<std::string> FromBase64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  std::size_t padding = 0;
-  while (padding < 2 && text.ends_with('=')) {
-    text.remove_suffix(1);
-    ++padding;
-  }
-  std::string bytes;
-  bytes.reserve(text.size() * 3 / 4);
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char c : text) {
-    const std::size_t value = kLetters.find(c);
-    if (value == std::string_view::npos) return std::nullopt;
-    bits = (bits << 6) | static_cast<std::uint32_t>(value);
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    bytes += static_cast<char>(bits >> count & 0xff);
-  }
-  if ((bits & ((1U << count) - 1)) != 0) return std::nullopt;
   return bytes;
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,9 +23,5 @@ bool EqualsSecretly(std::string_view secret, std::string_view given);
 
 // Nobody can guess them.
 std::string RandomBytes(std::size_t count);
-
-std::string Base64(std::string_view bytes);
-// nullopt for what is not canonical: wrong letters, a wrong length, blanks.
-std::optional<std::string> FromBase64(std::string_view text);
 
 }  // namespace gneiss::server

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 #include <openssl/pkcs12.h>
 
+#include "protocol/base/base64.h"
 #include "server/security/distinguished_name.h"
 #include "server/security/hashes.h"
 #include "server/testing/certificates.h"

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/base/base64.h"
 #include "server/base/text.h"
 #include "server/security/hashes.h"
 #include "server/security/scram.h"

@@ -5,11 +5,13 @@
 #include <cstddef>
 #include <utility>
 
+#include "protocol/base/base64.h"
+
 namespace gneiss::server {
 namespace {
 
 std::unexpected<Error> NoScram(const char* why) {
-  return Fail(Errc::kMalformed, std::string("no message of SCRAM: ") + why);
+  return Fail(Errc::kMalformed, std::string("invalid SCRAM message: ") + why);
 }
 
 // Takes what is before the next comma, and the comma.
@@ -79,7 +81,7 @@ Result<ScramClientFirst> ParseScramClientFirst(std::string_view message) {
   if (message.size() > kBytesMax) return NoScram("more than 4096 bytes");
   // RFC 5802 6: with "y" the client supports channel binding and rightly thinks that we do not.
   const std::string_view binding = TakeAttribute(rest);
-  if (binding != "n" && binding != "y") return NoScram("channel binding is not served");
+  if (binding != "n" && binding != "y") return NoScram("channel binding is not supported");
   const std::string_view authorization = TakeAttribute(rest);
   if (!authorization.empty()) {
     const auto id =

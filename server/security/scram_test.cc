@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/base64.h"
 #include "server/testing/scram_client.h"
 
 namespace gneiss::server {
@@ -51,17 +52,6 @@ TEST(ScramTest, MessagesThatCannotBeReadAreRefused) {
   for (const char* message : {"", "c=biws,r=a", "c=biws,r=a,p=x", "c=!,r=a,p=AAAA", "r=a,p=AAAA",
                               "c=biws,p=AAAA", "c=biws,r=,p=AAAA"}) {
     EXPECT_FALSE(ParseScramClientFinal(message)) << message;
-  }
-}
-
-TEST(ScramTest, Base64IsReadOnlyInItsOneForm) {
-  for (const char* text : {"", "Zg==", "Zm8=", "Zm9v", "Zm9vYg==", "+/+/"}) {
-    const auto bytes = FromBase64(text);
-    ASSERT_TRUE(bytes) << text;
-    EXPECT_EQ(Base64(*bytes), text);
-  }
-  for (const char* text : {"Z", "Zg", "Zg=", "Zh==", "Zm9=", "Z===", "Zg==Zg==", "Zm 9", "===="}) {
-    EXPECT_EQ(FromBase64(text), std::nullopt) << text;
   }
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "protocol/base/base64.h"
 #include "server/base/text.h"
 #include "server/security/hashes.h"
 #include "server/security/sasl_login.h"

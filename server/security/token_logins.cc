@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/security/token_logins.h"
 
+#include "protocol/base/base64.h"
 #include "server/security/hashes.h"
 #include "server/security/scram.h"
 

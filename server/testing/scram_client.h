@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "protocol/base/base64.h"
 #include "server/base/text.h"
 #include "server/security/hashes.h"
 #include "server/security/scram.h"

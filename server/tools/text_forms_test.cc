@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "server/security/hashes.h"
+#include "protocol/base/base64.h"
 #include "server/tools/client_settings.h"
 #include "server/tools/failure.h"
 #include "server/tools/feature_levels.h"
@@ -154,7 +154,7 @@ constexpr const char* kJks =
 
 TEST(ClientSettingsTest, KeyStoresOfAJvmBecomeTexts) {
   const std::string path = ::testing::TempDir() + "gneiss_tools_test.jks";
-  std::ofstream(path, std::ios::binary) << server::FromBase64(kJks).value();
+  std::ofstream(path, std::ios::binary) << FromBase64(kJks).value();
   std::vector<std::string> unused;
   const Settings java = {{"security.protocol", "SSL"},
                          {"ssl.truststore.location", path + " "},

@@ -8,6 +8,7 @@
 
 #include <prometheus/text_serializer.h>
 
+#include "protocol/base/base64.h"
 #include "protocol/base/utf8.h"
 #include "server/security/hashes.h"
 

@@ -16,6 +16,7 @@
 #include <openssl/x509v3.h>
 #include <poll.h>
 
+#include "protocol/base/base64.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
 #include "server/base/text.h"

@@ -8,6 +8,7 @@
 
 #include <glog/logging.h>
 
+#include "protocol/base/base64.h"
 #include "server/base/limits.h"
 #include "server/base/text.h"
 #include "server/config/listener_config.h"

@@ -20,6 +20,7 @@
 
 #include "engine/testing/manual_clock.h"
 #include "engine/testing/temp_dir.h"
+#include "protocol/base/base64.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/net/http/http_client.h"
 #include "server/net/http/http_server.h"

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/base/base64.h"
 #include "server/security/jaas_config.h"
 #include "server/security/sasl_exchange.h"
 #include "server/security/scram.h"

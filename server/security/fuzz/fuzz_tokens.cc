@@ -14,6 +14,7 @@
 #include <openssl/core_names.h>
 #include <openssl/rsa.h>
 
+#include "protocol/base/base64.h"
 #include "protocol/messages/create_delegation_token.h"
 #include "protocol/messages/renew_delegation_token.h"
 #include "protocol/wire/reader.h"
@@ -33,12 +34,6 @@ const DelegationTokenConfig kTokenConfig{.secret_key = "hush"};
 
 void Require(bool holds) {
   if (!holds) std::abort();
-}
-
-std::string Base64Url(std::string_view bytes) {
-  std::string text = Base64(bytes);
-  for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
-  return text.substr(0, text.find('='));
 }
 
 // Issuer signs tokens, for what a token claims is read only if somebody known has signed it. A
