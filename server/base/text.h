@@ -13,12 +13,12 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/text.h"
+
 namespace gneiss::server {
 
 // Small pieces of text work that config files and flags need. The results borrow from the argument.
 
-std::string_view Trim(std::string_view text);  // on both sides, blanks and control characters
-std::vector<std::string_view> Split(std::string_view text, char separator);
 // Kafka's lists: comma-separated, blanks around elements dropped; "" is an empty list.
 std::vector<std::string_view> SplitList(std::string_view text);
 bool Contains(const std::vector<std::string_view>& parts, std::string_view part);
@@ -27,10 +27,7 @@ template <std::size_t n>
 bool IsAmong(const std::string_view (&names)[n], std::string_view name) {
   return std::ranges::find(names, name) != std::end(names);
 }
-std::string Join(const std::vector<std::string_view>& parts, std::string_view separator);
 bool EqualsIgnoringCase(std::string_view a, std::string_view b);
-std::string UpperCase(std::string_view text);  // of ASCII letters
-std::string LowerCase(std::string_view text);  // likewise
 
 // The whole number that `text` is. None: it is something else, has more behind it, or does not fit.
 template <std::integral Int>

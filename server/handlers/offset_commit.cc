@@ -44,10 +44,10 @@ asio::awaitable<OffsetCommitHandler::Response> OffsetCommitHandler::Handle(Reque
   std::erase_if(request.topics, [&](const auto& topic) {  // Kafka names these only if unknown
     return topic.partitions.empty() && FindTopic(*image, topic, naming) != nullptr;
   });
-  auto split = Split<Response>(*image, access, std::move(request.topics), naming,
-                               access.MayGroup(AclOperation::kRead, group)
-                                   ? ErrorCode::kNone
-                                   : ErrorCode::kGroupAuthorizationFailed);
+  auto split = SplitOffsetCommit<Response>(*image, access, std::move(request.topics), naming,
+                                           access.MayGroup(AclOperation::kRead, group)
+                                               ? ErrorCode::kNone
+                                               : ErrorCode::kGroupAuthorizationFailed);
   if (split.slots.empty()) co_return std::move(split.response);
   CommitRequest commit = ToCommit(std::move(request), ctx.version());
   commit.items = std::move(split.items);

@@ -64,8 +64,8 @@ asio::awaitable<TxnOffsetCommitHandler::Response> TxnOffsetCommitHandler::Handle
   const Access access = AccessOf(ctx);
   const auto naming =
       version >= kFirstCommitWithTopicIds ? CommitNaming::kById : CommitNaming::kByName;
-  auto split = Split<Response>(*image, access, std::move(request.topics), naming,
-                               CheckAccess(access, request));
+  auto split = SplitOffsetCommit<Response>(*image, access, std::move(request.topics), naming,
+                                           CheckAccess(access, request));
   if (split.slots.empty()) co_return std::move(split.response);
   TransactionEntry entry;
   entry.partition = PartitionOf(broker, request.group_id);

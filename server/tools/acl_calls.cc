@@ -39,7 +39,7 @@ std::string_view TypeName(AclResourceType type) {
 
 std::optional<AclOperation> ParseOperation(std::string_view name) {
   const auto plain = [](std::string_view text) {
-    std::string letters = Upper(text);
+    std::string letters = UpperCase(text);
     std::erase(letters, '_');
     return letters;
   };

@@ -109,7 +109,7 @@ AclPatternType ReadPattern(const Options& options) {
       {"prefixed", AclPatternType::kPrefixed},
   };
   for (const auto& [name, pattern] : kPatternNames) {
-    if (name == Lower(text)) return pattern;
+    if (name == LowerCase(text)) return pattern;
   }
   options.Refuse("Cannot parse argument '" + text + "' of option resource-pattern-type");
 }
@@ -126,7 +126,7 @@ std::set<AclResource> ReadResources(const Options& options) {
   };
   for (const auto& [option, type] : kNamed) {
     for (const std::string& name : options.All(option)) {
-      resources.insert({type, std::string(Trim(name)), pattern});
+      resources.insert({type, std::string(TrimWhitespace(name)), pattern});
     }
   }
   if (pattern == AclPatternType::kLiteral &&
@@ -137,7 +137,7 @@ std::set<AclResource> ReadResources(const Options& options) {
 }
 
 std::string Principal(const Options& options, const std::string& text) {
-  const std::string_view principal = Trim(text);
+  const std::string_view principal = TrimWhitespace(text);
   if (principal.find(':') == std::string_view::npos || principal.ends_with(':')) {
     options.Refuse("expected a string in format principalType:principalName but got " + text);
   }
@@ -152,8 +152,8 @@ std::set<AclEntry> Entries(const Options& options, const std::set<AclOperation>&
     for (const std::string& principal : options.All(word + "-principal")) {
       for (const std::string& host : hosts) {
         for (const AclOperation operation : operations) {
-          entries.insert(
-              {Principal(options, principal), std::string(Trim(host)), operation, permission});
+          entries.insert({Principal(options, principal), std::string(TrimWhitespace(host)),
+                          operation, permission});
         }
       }
     }
@@ -184,7 +184,7 @@ std::set<AclOperation> RoleOperations(const Options& options, AclResourceType ty
 std::set<AclOperation> AskedOperations(const Options& options) {
   std::set<AclOperation> operations;
   for (const std::string& name : options.All("operation")) {
-    const std::optional<AclOperation> operation = ParseOperation(Trim(name));
+    const std::optional<AclOperation> operation = ParseOperation(TrimWhitespace(name));
     operations.insert(operation.value_or(AclOperation{}));
   }
   if (operations.empty()) operations.insert(AclOperation::kAll);
@@ -225,7 +225,7 @@ void AddAcls(Cluster& cluster, const Options& options) {
   const AclPatternType pattern = ReadPattern(options);
   if (pattern == AclPatternType::kAny || pattern == AclPatternType::kMatch) {
     options.Refuse("A '--resource-pattern-type' value of '" +
-                   Upper(options.Get("resource-pattern-type")) +
+                   UpperCase(options.Get("resource-pattern-type")) +
                    "' is not valid when adding acls.");
   }
   const Acls acls = ReadAcls(options);
@@ -257,7 +257,7 @@ bool Confirm(const Options& options, const std::string& question) {
   std::cout << question << std::endl;
   std::string answer;
   std::getline(std::cin, answer);
-  return Lower(answer) == "y";
+  return LowerCase(answer) == "y";
 }
 
 void RemoveAcls(Cluster& cluster, const Options& options) {

@@ -85,13 +85,13 @@ Properties ResolveClientSettings(const Properties& given) {
   Properties settings = ValidConfig(server::ResolveVariables(given), "config.providers");
   std::erase_if(settings,
                 [](const auto& one) { return one.first.starts_with("config.providers"); });
-  for (auto& [name, value] : settings) value = std::string(Trim(value));
+  for (auto& [name, value] : settings) value = std::string(TrimWhitespace(value));
   return settings;
 }
 
 server::SecurityProtocol ProtocolOf(const Properties& settings) {
   const std::string name = ValueOf(settings, "security.protocol", "PLAINTEXT");
-  if (const auto protocol = server::SecurityProtocolNamed(Upper(name))) return *protocol;
+  if (const auto protocol = server::SecurityProtocolNamed(UpperCase(name))) return *protocol;
   throw BadClientConfig("Invalid value " + name +
                         " for configuration security.protocol: String must be one of (case "
                         "insensitive): SASL_SSL, PLAINTEXT, SSL, SASL_PLAINTEXT");
@@ -102,7 +102,7 @@ server::SaslLogin LoginOf(const Properties& settings) {
   return {.mechanism = ValueOf(settings, "sasl.mechanism"),
           .user = ValueOf(options, "username"),
           .password = ValueOf(options, "password"),
-          .by_token = Lower(ValueOf(options, "tokenauth")) == "true"};
+          .by_token = LowerCase(ValueOf(options, "tokenauth")) == "true"};
 }
 
 Properties StoresOf(const Properties& settings) {

@@ -47,7 +47,7 @@ std::string Assignors(const std::string& classes) {
     } else if (name.ends_with("CooperativeStickyAssignor")) {
       names.emplace_back("cooperative-sticky");
     } else {
-      names.emplace_back(name.ends_with("Assignor") ? "range" : Trim(name));
+      names.emplace_back(name.ends_with("Assignor") ? "range" : TrimWhitespace(name));
     }
   }
   // Cooperative members and others do not go together, and Java's default names both.

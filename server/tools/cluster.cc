@@ -28,7 +28,7 @@ std::chrono::milliseconds TimeSetting(const Settings& settings, const std::strin
                                       std::chrono::milliseconds fallback) {
   const auto found = settings.find(name);
   if (found == settings.end()) return fallback;
-  const std::optional<std::int64_t> ms = ParseLong(Trim(found->second));
+  const std::optional<std::int64_t> ms = ParseLong(TrimWhitespace(found->second));
   if (!ms || *ms < 0) {
     throw Failure("org.apache.kafka.common.config.ConfigException",
                   "Invalid value " + found->second + " for configuration " + name);
@@ -46,7 +46,7 @@ std::string SettingOr(const Settings& settings, const std::string& name,
 std::string CallName(std::string_view request) {
   request.remove_suffix(std::string_view("Request").size());
   if (request == "Metadata") return "listTopics";
-  return Lower(request.substr(0, 1)) + std::string(request.substr(1));
+  return LowerCase(request.substr(0, 1)) + std::string(request.substr(1));
 }
 
 // CREATE_TOPICS for a CreateTopicsRequest, which is what Java calls the API.
@@ -57,7 +57,7 @@ std::string KeyName(std::string_view request) {
     if (c >= 'A' && c <= 'Z' && !name.empty()) name += '_';
     name += c;
   }
-  return Upper(name);
+  return UpperCase(name);
 }
 
 }  // namespace
@@ -70,7 +70,7 @@ std::string Node::ToString() const {
 std::vector<std::pair<std::string, std::int32_t>> ParseServers(std::string_view text) {
   std::vector<std::pair<std::string, std::int32_t>> servers;
   for (const std::string_view part : Split(text, ',')) {
-    std::string_view address = Trim(part);
+    std::string_view address = TrimWhitespace(part);
     if (address.empty()) continue;
     if (const std::size_t scheme = address.find("://"); scheme != std::string_view::npos) {
       address.remove_prefix(scheme + 3);

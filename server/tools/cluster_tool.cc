@@ -57,7 +57,7 @@ void Unregister(Cluster& cluster, const Request& request, const std::string& wha
   try {
     const auto response = cluster.Ask<Response>(request);
     Check(response.error_code, response.error_message);
-    std::cout << Upper(what.substr(0, 1)) << what.substr(1) << " " << id
+    std::cout << UpperCase(what.substr(0, 1)) << what.substr(1) << " " << id
               << " is no longer registered.\n";
   } catch (const Failure& failure) {
     if (failure.ShortClass() != "UnsupportedVersionException") throw;

@@ -98,10 +98,9 @@ void CheckTypes(const Options& options, const Entities& entities) {
   }
   for (const std::string& type : entities.types) {
     if (std::ranges::count(kEntityTypes, type) == 0) {
-      throw IllegalArgument(
-          "Invalid entity type " + type + ", the entity type must be one of " +
-          Join(kEntityTypes, ", ", [](std::string_view known) { return std::string(known); }) +
-          " with a --bootstrap-server or --bootstrap-controller argument");
+      throw IllegalArgument("Invalid entity type " + type + ", the entity type must be one of " +
+                            Join(kEntityTypes, ", ") +
+                            " with a --bootstrap-server or --bootstrap-controller argument");
     }
   }
   if (types.empty()) throw IllegalArgument("At least one entity type must be specified");
@@ -178,7 +177,7 @@ std::map<std::string, std::string> ParseAddedConfigs(std::string_view text) {
           "Invalid entity config: all configs to be added must be in the format \"key=val\" or  "
           "\"key=[val1,val2]\" to group values which contain commas.");
     }
-    added[std::string(Trim(pair[0]))] = Trim(pair[1]);
+    added[std::string(TrimWhitespace(pair[0]))] = TrimWhitespace(pair[1]);
     pair.assign(1, "");
   };
   for (const char c : text) {
@@ -209,7 +208,8 @@ ConfigChanges ReadChanges(const Options& options) {
     }
   }
   for (const std::string& names : options.All("delete-config")) {
-    for (const std::string_view name : Split(names, ',')) changes.deleted.emplace_back(Trim(name));
+    for (const std::string_view name : Split(names, ','))
+      changes.deleted.emplace_back(TrimWhitespace(name));
   }
   return changes;
 }

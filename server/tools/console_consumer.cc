@@ -143,7 +143,7 @@ Settings ConsumerSettings(const Options& options, std::string& group) {
 // request for metadata: the last one may come to a broker that has just deleted the topic.
 void CreateTopic(const std::string& topic, const Settings& settings) {
   const auto allowed = settings.find("allow.auto.create.topics");
-  if (topic.empty() || (allowed != settings.end() && Lower(allowed->second) != "true")) return;
+  if (topic.empty() || (allowed != settings.end() && LowerCase(allowed->second) != "true")) return;
   try {
     Cluster cluster(settings.at("bootstrap.servers"), settings);
     cluster.set_impatient();
@@ -160,8 +160,8 @@ std::int64_t FirstOffset(const Options& options, const Settings& settings) {
                                                    : settings.at("auto.offset.reset") == "earliest";
     return earliest ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
   }
-  if (Lower(text) == "earliest") return RD_KAFKA_OFFSET_BEGINNING;
-  if (Lower(text) == "latest") return RD_KAFKA_OFFSET_END;
+  if (LowerCase(text) == "earliest") return RD_KAFKA_OFFSET_BEGINNING;
+  if (LowerCase(text) == "latest") return RD_KAFKA_OFFSET_END;
   const std::optional<std::int64_t> offset = ParseLong(text);
   if (!offset || *offset < 0) {
     options.Refuse(

@@ -147,13 +147,14 @@ std::set<std::string> ReadFilter(const Options& options, std::string_view name,
   std::set<std::string> wanted;
   const std::string text = options.Get(name);
   if (text.empty()) return wanted;
-  for (const std::string_view part : Split(text, ',')) wanted.insert(Lower(Trim(part)));
+  for (const std::string_view part : Split(text, ','))
+    wanted.insert(LowerCase(TrimWhitespace(part)));
   for (const std::string& part : wanted) {
-    if (std::ranges::none_of(valid, [&](std::string_view known) { return Lower(known) == part; })) {
+    if (std::ranges::none_of(valid,
+                             [&](std::string_view known) { return LowerCase(known) == part; })) {
       const std::string word = name == "state" ? "state" : "types";
-      throw IllegalArgument(
-          "Invalid " + word + " list '" + text + "'. Valid " + std::string(name) +
-          "s are: " + Join(valid, ", ", [](std::string_view known) { return std::string(known); }));
+      throw IllegalArgument("Invalid " + word + " list '" + text + "'. Valid " + std::string(name) +
+                            "s are: " + Join(valid, ", "));
     }
   }
   return wanted;
@@ -184,8 +185,8 @@ void PrintGroups(Cluster& cluster, const Options& options) {
   }
   std::size_t width = 15;
   std::erase_if(groups, [&](const Group& group) {
-    return (!types.empty() && !types.contains(Lower(group.type))) ||
-           (!states.empty() && !states.contains(Lower(group.state)));
+    return (!types.empty() && !types.contains(LowerCase(group.type))) ||
+           (!states.empty() && !states.contains(LowerCase(group.state)));
   });
   for (const Group& group : groups) width = std::max(width, group.id.size());
   const auto print = [&](const std::string& id, const std::string& type, const std::string& state) {

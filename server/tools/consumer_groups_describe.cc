@@ -146,10 +146,8 @@ std::string AssignmentText(const std::vector<TopicPartition>& partitions) {
   for (const TopicPartition& partition : partitions) {
     topics[partition.topic].insert(partition.partition);
   }
-  return TextOr(Join(topics, ";", [](const auto& topic) {
-    return topic.first + ":" +
-           Join(topic.second, ",", [](std::int32_t index) { return std::to_string(index); });
-  }));
+  return TextOr(Join(
+      topics, ";", [](const auto& topic) { return topic.first + ":" + Join(topic.second, ","); }));
 }
 
 struct MemberWidths {

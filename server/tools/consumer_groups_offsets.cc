@@ -159,10 +159,10 @@ Offsets FromFile(Cluster& cluster, const Options& options, const std::string& gr
   const std::string content = ReadFile(options.Get("from-file"));
   Offsets offsets;
   for (const std::string_view line : Split(content, '\n')) {
-    if (Trim(line).empty()) continue;
+    if (TrimWhitespace(line).empty()) continue;
     std::vector<std::string> fields;
-    for (const std::string_view field : Split(Trim(line), ',')) {
-      fields.emplace_back(Trim(field));
+    for (const std::string_view field : Split(TrimWhitespace(line), ',')) {
+      fields.emplace_back(TrimWhitespace(field));
       if (fields.back().size() > 1 && fields.back().front() == '"') {
         fields.back() = fields.back().substr(1, fields.back().size() - 2);
       }

@@ -55,9 +55,7 @@ std::optional<std::string_view> MetadataLevelName(std::int16_t level) {
   return kMetadataLevels[at];
 }
 
-std::string MetadataLevelNames() {
-  return Join(kMetadataLevels, ", ", [](std::string_view name) { return std::string(name); });
-}
+std::string MetadataLevelNames() { return Join(kMetadataLevels, ", "); }
 
 std::int16_t LatestMetadataLevel() { return kLatestProduction; }
 

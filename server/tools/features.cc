@@ -118,12 +118,12 @@ std::pair<std::string, std::int16_t> ReadFeatureLevel(const std::string& text) {
   const std::size_t equals = text.find('=');
   const std::string mistake = "Can't parse feature=level string " + text + ": ";
   if (equals == std::string::npos) GiveUp(mistake + "equals sign not found.");
-  const std::string level(Trim(std::string_view(text).substr(equals + 1)));
+  const std::string level(TrimWhitespace(std::string_view(text).substr(equals + 1)));
   const std::optional<std::int32_t> number = ParseInt(level);
   if (!number || !std::in_range<std::int16_t>(*number)) {
     GiveUp(mistake + "unable to parse " + level + " as a short.");
   }
-  return {std::string(Trim(text.substr(0, equals))), static_cast<std::int16_t>(*number)};
+  return {std::string(TrimWhitespace(text.substr(0, equals))), static_cast<std::int16_t>(*number)};
 }
 
 void AddFeature(FeatureLevels& levels, const std::string& name, std::int16_t level) {

@@ -134,7 +134,7 @@ GroupDescription Describe(Cluster& cluster, const std::string& id, std::int32_t 
 
 // "classic" as Java's enumeration prints it.
 std::string Capitalised(const std::string& text) {
-  return text.empty() ? "Unknown" : Upper(text.substr(0, 1)) + text.substr(1);
+  return text.empty() ? "Unknown" : UpperCase(text.substr(0, 1)) + text.substr(1);
 }
 
 }  // namespace

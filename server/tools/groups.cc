@@ -31,7 +31,7 @@ void CheckGroupsOptions(const Options& options) {
   if (!options.Has("list")) options.Refuse("Command must include exactly one action: --list.");
   if (options.Has("group-type")) {
     constexpr std::string_view kTypes[] = {"classic", "consumer", "share", "streams"};
-    if (std::ranges::count(kTypes, Lower(options.Get("group-type"))) == 0) {
+    if (std::ranges::count(kTypes, LowerCase(options.Get("group-type"))) == 0) {
       throw IllegalArgument("--group-type must be a valid group type.");
     }
   }
@@ -47,7 +47,8 @@ bool IsAskedFor(const Group& group, const Options& options) {
   }
   if (options.Has("share")) return group.type == "Share";
   if (options.Has("streams")) return group.type == "Streams";
-  return (!options.Has("group-type") || Lower(group.type) == Lower(options.Get("group-type"))) &&
+  return (!options.Has("group-type") ||
+          LowerCase(group.type) == LowerCase(options.Get("group-type"))) &&
          (!options.Has("protocol") || group.protocol_type == options.Get("protocol"));
 }
 

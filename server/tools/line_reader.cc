@@ -9,7 +9,7 @@ namespace gneiss::tools {
 namespace {
 
 bool IsTrue(const Properties& properties, const std::string& name) {
-  return Lower(Trim(ValueOf(properties, name))) == "true";
+  return LowerCase(TrimWhitespace(ValueOf(properties, name))) == "true";
 }
 
 Failure WrongLine(std::string message) {

@@ -45,9 +45,7 @@ std::set<std::string> ListedIn(const std::string& text) {
   return elements;
 }
 
-std::string IdsText(const std::set<std::int32_t>& brokers) {
-  return Join(brokers, ",", [](std::int32_t broker) { return std::to_string(broker); });
-}
+std::string IdsText(const std::set<std::int32_t>& brokers) { return Join(brokers, ","); }
 
 std::set<std::int32_t> ChosenBrokers(Cluster& cluster, const Options& options) {
   std::set<std::int32_t> existing;

@@ -112,7 +112,7 @@ int MakeLinks(const std::filesystem::path& dir) {
 // Every user sees `argv` in the process list, and a console consumer may run for days.
 void HideSecrets(int argc, char** argv) {
   for (int i = 1; i < argc; ++i) {
-    const std::string word = Lower(argv[i]);
+    const std::string word = LowerCase(argv[i]);
     for (const char* const mark :
          {"password", "secret", "jaas.config", "keystore.key", "key.pem"}) {
       const std::size_t equals = word.find('=', word.find(mark));

@@ -12,7 +12,7 @@ namespace {
 
 server::TopicPattern Parse(std::string_view text) {
   std::string regex;
-  for (const char c : Trim(text)) {
+  for (const char c : TrimWhitespace(text)) {
     if (c != ' ') regex += c == ',' ? '|' : c;
   }
   const std::size_t begin = regex.find_first_not_of("\"'");  // property files may bring quotes

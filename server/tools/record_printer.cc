@@ -16,7 +16,7 @@ namespace {
 
 bool IsTrue(const Properties& properties, const std::string& name, bool otherwise) {
   const auto found = properties.find(name);
-  return found == properties.end() ? otherwise : Lower(Trim(found->second)) == "true";
+  return found == properties.end() ? otherwise : LowerCase(TrimWhitespace(found->second)) == "true";
 }
 
 template <class Int>

@@ -57,7 +57,7 @@ std::set<std::filesystem::path> DataDirs(const Settings& settings) {
     const auto found = settings.find(name);
     if (found == settings.end()) return;
     for (const std::string_view dir : Split(found->second, ',')) {
-      if (!Trim(dir).empty()) dirs.insert(Trim(dir));
+      if (!TrimWhitespace(dir).empty()) dirs.insert(TrimWhitespace(dir));
     }
   };
   add(settings.contains("log.dirs") ? "log.dirs" : "log.dir");

@@ -17,47 +17,6 @@ namespace gneiss::tools {
 
 const std::string_view kVersionText = "4.4.0 (Gneiss " GNEISS_VERSION ")";
 
-std::vector<std::string_view> Split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const std::size_t end = text.find(separator);
-    parts.push_back(text.substr(0, end));
-    if (end == std::string_view::npos) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
-
-std::string_view Trim(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const std::size_t begin = text.find_first_not_of(kBlanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kBlanks) - begin + 1);
-}
-
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
-}
-
-std::string Upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-  }
-  return out;
-}
-
-std::string Join(const std::vector<std::string>& items, std::string_view separator) {
-  return Join(items, separator, [](const std::string& item) { return item; });
-}
-
-std::string Join(const std::vector<std::int32_t>& items, std::string_view separator) {
-  return Join(items, separator, [](std::int32_t item) { return std::to_string(item); });
-}
-
 std::string ForTerminal(std::string_view text) {
   static const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
   return is_terminal ? PrintableText(text) : std::string(text);

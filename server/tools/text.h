@@ -7,32 +7,14 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/text.h"
+
 namespace gneiss::tools {
 
 // The texts that the tools print, in the forms that Java gives them.
 
 // What --version prints: the release of Kafka whose tools these are like, then our own.
 extern const std::string_view kVersionText;
-
-std::vector<std::string_view> Split(std::string_view text, char separator);
-std::string_view Trim(std::string_view text);
-std::string Lower(std::string_view text);  // of ASCII letters
-std::string Upper(std::string_view text);
-
-// Elements as Java's streams join them: "a, b".
-template <class Items, class Text>
-std::string Join(const Items& items, std::string_view separator, Text text) {
-  std::string joined;
-  bool first = true;
-  for (const auto& item : items) {
-    if (!first) joined += separator;
-    first = false;
-    joined += text(item);
-  }
-  return joined;
-}
-std::string Join(const std::vector<std::string>& items, std::string_view separator);
-std::string Join(const std::vector<std::int32_t>& items, std::string_view separator);
 
 // A name that some client has chosen. For a terminal its line ends and escape codes are spelled
 // out; scripts get it as it is.

@@ -118,10 +118,10 @@ std::vector<std::vector<std::int32_t>> ReadAssignment(const Options& options) {
   for (const std::string_view partition : Split(text, ',')) {
     std::vector<std::int32_t>& brokers = assignment.emplace_back();
     for (const std::string_view broker : Split(partition, ':')) {
-      const std::optional<std::int32_t> id = ParseInt(Trim(broker));
+      const std::optional<std::int32_t> id = ParseInt(TrimWhitespace(broker));
       if (!id) {
         throw Failure("java.lang.NumberFormatException",
-                      "For input string: \"" + std::string(Trim(broker)) + "\"");
+                      "For input string: \"" + std::string(TrimWhitespace(broker)) + "\"");
       }
       brokers.push_back(*id);
     }
@@ -149,7 +149,8 @@ CreateTopicsRequest::CreatableTopic NewTopic(const Options& options) {
           "requirement failed: Invalid topic config: all configs to be added must be in the format "
           "\"key=val\".");
     }
-    topic.configs.push_back({std::string(Trim(parts[0])), std::string(Trim(parts[1]))});
+    topic.configs.push_back(
+        {std::string(TrimWhitespace(parts[0])), std::string(TrimWhitespace(parts[1]))});
   }
   const std::optional<std::int32_t> factor = options.FindInt("replication-factor");
   if (factor && (*factor < 1 || *factor > std::numeric_limits<std::int16_t>::max())) {

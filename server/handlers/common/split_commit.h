@@ -50,8 +50,9 @@ std::shared_ptr<const TopicImage> FindTopic(const MetadataImage& image, const To
 
 // `refusal`: why nothing of the request may be done; kNone if something may.
 template <class Response, class Topics>
-SplitCommit<Response> Split(const MetadataImage& image, const Access& access, Topics topics,
-                            CommitNaming naming, protocol::ErrorCode refusal) {
+SplitCommit<Response> SplitOffsetCommit(const MetadataImage& image, const Access& access,
+                                        Topics topics, CommitNaming naming,
+                                        protocol::ErrorCode refusal) {
   using protocol::ErrorCode;
   SplitCommit<Response> split;
   const ErrorCode unknown_topic = naming == CommitNaming::kById
