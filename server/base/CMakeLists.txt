@@ -3,12 +3,14 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/address_range.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/address_text.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/burst_log.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/error_mapping.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/security_protocol.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/text.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/version.cc)
-set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/version.cc
-  TARGET_DIRECTORY gneiss_server
+  ${CMAKE_CURRENT_SOURCE_DIR}/error_mapping.cc)
+
+# The part that clients need too: without Asio and the engine.
+gneiss_library(gneiss_common
+  SOURCES host_port.cc security_protocol.cc text.cc version.cc
+  DEPS gneiss_base)
+set_source_files_properties(version.cc
   PROPERTIES COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
+target_link_libraries(gneiss_server PUBLIC gneiss_common)
 
 gneiss_test(server_base_test SOURCES burst_log_test.cc DEPS gneiss_server)

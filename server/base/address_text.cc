@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/base/address_text.h"
 
-#include <cstdint>
-#include <string_view>
-
-#include "server/base/text.h"
+#include <charconv>
+#include <cstddef>
 
 namespace gneiss::server {
 
@@ -13,24 +11,6 @@ asio::ip::address Unmapped(const asio::ip::address& address) {
     return asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
   }
   return address;
-}
-
-std::string HostAndPort(const std::string& host, std::uint16_t port) {
-  const bool brackets = host.find(':') != std::string::npos;
-  return (brackets ? "[" + host + "]" : host) + ":" + std::to_string(port);
-}
-
-Result<HostPort> ParseHostAndPort(const std::string& text) {
-  const std::size_t colon = text.rfind(':');
-  const auto port = ParseNumber<std::uint16_t>(std::string_view(text).substr(colon + 1));
-  if (colon == std::string::npos || !port) {
-    return Fail(Errc::kInvalidArgument, text + ": expected host:port");
-  }
-  HostPort parsed{.host = text.substr(0, colon), .port = *port};
-  if (parsed.host.starts_with('[') && parsed.host.ends_with(']')) {
-    parsed.host = parsed.host.substr(1, parsed.host.size() - 2);
-  }
-  return parsed;
 }
 
 std::string JavaAddress(const asio::ip::address& address) {

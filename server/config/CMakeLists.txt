@@ -8,7 +8,6 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_metrics_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_change.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/config_providers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_schema.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/effective_config.cc
@@ -19,7 +18,6 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/log_dirs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_levels.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/per_ip_overrides.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/properties_file.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_limits.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/security_keys.cc
@@ -27,6 +25,12 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/setting_hints.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_keys.cc)
 target_link_libraries(gneiss_server PRIVATE ${GNEISS_RE2})
+
+# Properties files and config providers, for the broker and its tools.
+gneiss_library(gneiss_properties
+  SOURCES config_providers.cc properties_file.cc
+  DEPS gneiss_common gneiss_messages gneiss_frame ${GNEISS_RE2})
+target_link_libraries(gneiss_server PUBLIC gneiss_properties)
 
 gneiss_test(config_test
   SOURCES broker_config_parser_test.cc config_change_test.cc config_providers_test.cc

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/client/blocking_client.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/complaint_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_counts.cc
@@ -15,11 +14,10 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/listening_sockets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_budget.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/response_queue.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/client/secure_client.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/work_loops.cc)
 
 gneiss_test(server_net_test
-  SOURCES bad_input_test.cc client/blocking_client_test.cc
+  SOURCES bad_input_test.cc
           connection_counts_test.cc connection_test.cc fragment_writer_test.cc handshakes_test.cc
           listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
           response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc

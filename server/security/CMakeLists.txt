@@ -3,18 +3,11 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/authentication_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/bearer_tokens.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/distinguished_name.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/first_users.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/hashes.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/jaas_config.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/java_key_store.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/key_store.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_security.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/principal_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_exchange.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_session.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_settings.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/scram.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/scram_user.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/static_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tls_context.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tls_stream.cc
@@ -23,6 +16,13 @@ target_sources(gneiss_server PRIVATE
 # Boost.JSON, for the broker and its tools.
 gneiss_library(gneiss_json SOURCES json_library.cc DEPS Boost::boost)
 target_link_libraries(gneiss_server PRIVATE gneiss_json OpenSSL::SSL OpenSSL::Crypto)
+
+# Key stores, JAAS and SCRAM, for listeners and clients.
+gneiss_library(gneiss_credentials
+  SOURCES first_users.cc hashes.cc jaas_config.cc java_key_store.cc key_store.cc scram.cc
+          scram_user.cc
+  DEPS gneiss_common gneiss_messages gneiss_frame OpenSSL::SSL OpenSSL::Crypto)
+target_link_libraries(gneiss_server PUBLIC gneiss_credentials)
 
 gneiss_test(security_test
   SOURCES bearer_tokens_test.cc distinguished_name_test.cc first_users_test.cc jaas_config_test.cc

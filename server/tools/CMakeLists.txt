@@ -14,13 +14,7 @@ gneiss_library(gneiss_kafka_tools
     name_filter.cc offsets_file.cc options.cc rdkafka_client.cc record_printer.cc sasl.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc tls.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
-    # Compiled once more, since the broker's library would bring the store along.
-    ../base/text.cc ../config/properties_file.cc ../coordinator/group/protocol/topic_pattern.cc
-    ../base/security_protocol.cc ../config/config_providers.cc ../security/jaas_config.cc
-    ../net/client/blocking_client.cc ../net/client/secure_client.cc
-    ../security/first_users.cc ../security/hashes.cc ../security/java_key_store.cc
-    ../security/key_store.cc ../security/scram.cc ../security/scram_user.cc
-  DEPS gneiss_messages gneiss_frame gneiss_base gneiss_json rdkafka ssl crypto ${GNEISS_RE2})
+  DEPS gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json rdkafka)
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 

@@ -11,16 +11,16 @@ gneiss_library(gneiss_groups
     consumer/consumer_group_target.cc consumer/consumer_group_writes.cc
     consumer/group_subscriptions.cc consumer/member_reconciliation.cc consumer/regex_resolution.cc
     offsets/offset_store.cc
-    protocol/consumer_protocol.cc ../runtime/java_string.cc protocol/topic_pattern.cc
+    protocol/consumer_protocol.cc
     records/consumer_group_records.cc records/group_records.cc records/group_replay.cc
-  DEPS gneiss_messages gneiss_frame gneiss_records gneiss_base)
-target_link_libraries(gneiss_groups PRIVATE ${GNEISS_RE2})
+  DEPS gneiss_java_string gneiss_messages gneiss_frame gneiss_records gneiss_base)
+# A library of its own, since the tools use it too.
+gneiss_library(gneiss_topic_pattern SOURCES protocol/topic_pattern.cc DEPS gneiss_base ${GNEISS_RE2})
+target_link_libraries(gneiss_groups PUBLIC gneiss_topic_pattern)
 target_link_libraries(gneiss_server PUBLIC gneiss_groups)
 
 # The shells: storage, timers, metadata.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/../runtime/coordinator_log.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/../runtime/loop_alarm.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_journal.cc
@@ -38,7 +38,7 @@ gneiss_test(classic_group_test
     group_backlog_test.cc classic/group_join_test.cc classic/group_membership_test.cc
     classic/group_rebalance_test.cc classic/group_simulation_test.cc classic/classic_group_test.cc
     classic/group_timers_test.cc classic/static_member_test.cc offsets/offset_store_test.cc
-    ../runtime/java_string_test.cc protocol/topic_pattern_test.cc
+    protocol/topic_pattern_test.cc
     records/consumer_group_records_test.cc records/group_records_test.cc
   DEPS gneiss_groups)
 
@@ -55,7 +55,6 @@ gneiss_test(assignor_test SOURCES assignor/assignor_test.cc DEPS gneiss_groups)
 gneiss_test(group_shard_test
   SOURCES group_shard_consumer_test.cc group_shard_simulation_test.cc group_shard_test.cc
           group_shard_transactions_test.cc group_shard_writes_test.cc
-          ../runtime/coordinator_log_test.cc ../runtime/loop_alarm_test.cc
   DEPS gneiss_server)
 
 gneiss_test(group_coordinator_test

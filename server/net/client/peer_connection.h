@@ -15,7 +15,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/messages/api_versions.h"
-#include "server/base/address_text.h"
+#include "server/base/host_port.h"
 #include "server/net/client/blocking_client.h"
 
 namespace gneiss::server {
