@@ -20,11 +20,14 @@ Rows = dict[str, set[str]]
 FOLDERS = {
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
-        "<librdkafka> <openssl>",
+        "<librdkafka>",
     "server": "commands broker net/dispatch config",
     "server/commands":
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "engine/files engine/repair engine/snapshot engine/stores <gflags>",
+    "server/embed": "broker replica/partitions cluster/controller config metadata <boost/asio>",
+    "server/embed/example": "",
+    "server/embed/include/gneiss": "",
     "server/broker":
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "

@@ -7,7 +7,7 @@ target_sources(gneiss_server PRIVATE
 
 # The part that clients need too: without Asio and the engine.
 gneiss_library(gneiss_common
-  SOURCES host_port.cc security_protocol.cc text.cc version.cc
+  SOURCES host_port.cc read_file.cc security_protocol.cc text.cc version.cc
   DEPS gneiss_base)
 set_source_files_properties(version.cc
   PROPERTIES COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")

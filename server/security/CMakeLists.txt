@@ -20,7 +20,7 @@ target_link_libraries(gneiss_server PRIVATE gneiss_json OpenSSL::SSL OpenSSL::Cr
 # Key stores, JAAS and SCRAM, for listeners and clients.
 gneiss_library(gneiss_credentials
   SOURCES first_users.cc hashes.cc jaas_config.cc java_key_store.cc key_store.cc scram.cc
-          scram_user.cc
+          scram_user.cc tls_setup.cc
   DEPS gneiss_common gneiss_messages gneiss_frame OpenSSL::SSL OpenSSL::Crypto)
 target_link_libraries(gneiss_server PUBLIC gneiss_credentials)
 

@@ -10,6 +10,7 @@
 #include "server/base/text.h"
 #include "server/security/distinguished_name.h"
 #include "server/security/key_store.h"
+#include "server/security/tls_setup.h"
 
 namespace gneiss::server {
 namespace {
@@ -26,8 +27,6 @@ int VersionNamed(std::string_view name) {
 }
 
 }  // namespace
-
-void TlsContext::Free::operator()(ssl_ctx_st* ssl) const { SSL_CTX_free(ssl); }
 
 bool TlsContext::demands_certificate() const {
   return (SSL_CTX_get_verify_mode(ssl_.get()) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0;
@@ -64,14 +63,8 @@ class TlsContext::Reader {
     if (store.key == nullptr || store.chain.empty()) {
       return settings_.Wrong(key, "it must hold a key and its certificate");
     }
-    // OpenSSL has a slot for each type of key, and compares only within one.
-    if (X509_check_private_key(store.chain.front().get(), store.key.get()) != 1 ||
-        SSL_CTX_use_certificate(ssl_, store.chain.front().get()) != 1 ||
-        SSL_CTX_use_PrivateKey(ssl_, store.key.get()) != 1) {
+    if (!UseKeyStore(ssl_, store)) {
       return settings_.Wrong(key, "key and certificate cannot be used: " + OpenSslError());
-    }
-    for (std::size_t i = 1; i < store.chain.size(); ++i) {
-      SSL_CTX_add1_chain_cert(ssl_, store.chain[i].get());
     }
     const X509* const own = store.chain.front().get();
     if (X509_cmp_current_time(X509_get0_notAfter(own)) < 0) {
@@ -83,7 +76,6 @@ class TlsContext::Reader {
 
   // Whoever has an own certificate among the trusted ones needs no other that vouches for it.
   Status ReadTrust() {
-    X509_STORE* const trusted = SSL_CTX_get_cert_store(ssl_);
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl_), X509_V_FLAG_PARTIAL_CHAIN);
     GNEISS_ASSIGN_OR_RETURN(const std::string_view key,
                             StoreSetting("ssl.truststore.certificates", "ssl.truststore.location"));
@@ -94,10 +86,8 @@ class TlsContext::Reader {
     GNEISS_ASSIGN_OR_RETURN(const std::string bytes, StoreBytes(key));
     const auto store = ReadTrustStore(bytes, Text(settings_.Find("ssl.truststore.password")));
     if (!store) return settings_.Wrong(key, store.error().detail);
-    for (const Certificate& one : *store) {
-      X509_STORE_add_cert(trusted, one.get());
-      SSL_CTX_add_client_CA(ssl_, one.get());
-    }
+    TrustCertificates(ssl_, *store);
+    for (const Certificate& one : *store) SSL_CTX_add_client_CA(ssl_, one.get());
     return {};
   }
 
@@ -208,7 +198,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Read(const ListenerSetting
   Result<PrincipalRules> rules = PrincipalRules::Parse(settings.Text(kRules));
   if (!rules) return settings.Wrong(kRules, rules.error().detail);
   const std::shared_ptr<TlsContext> context(new TlsContext(std::move(*rules)));
-  context->ssl_.reset(SSL_CTX_new(TLS_server_method()));
+  context->ssl_.reset(SSL_CTX_new(TLS_server_method()), &SSL_CTX_free);
   if (context->ssl_ == nullptr) return Fail(Errc::kInternal, "no TLS: " + OpenSslError());
   ssl_ctx_st* const ssl = context->ssl_.get();
   SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
@@ -229,11 +219,9 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::ReadForClient(
   GNEISS_ASSIGN_OR_RETURN(PrincipalRules rules, PrincipalRules::Parse("DEFAULT"));
   const std::shared_ptr<TlsContext> context(new TlsContext(std::move(rules)));
   context->checks_host_ = !settings.IsBlank(kNames) && settings.Text(kNames) != "none";
-  context->ssl_.reset(SSL_CTX_new(TLS_client_method()));
-  if (context->ssl_ == nullptr) return Fail(Errc::kInternal, "no TLS: " + OpenSslError());
+  GNEISS_ASSIGN_OR_RETURN(context->ssl_, NewTlsClientContext());
   ssl_ctx_st* const ssl = context->ssl_.get();
-  SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-  SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_options(ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
   Reader reader(settings, files, ssl);
   GNEISS_RETURN_IF_ERROR(reader.ReadVersions());
   GNEISS_RETURN_IF_ERROR(reader.ReadCiphers());

@@ -45,14 +45,11 @@ class TlsContext {
   }
 
  private:
-  struct Free {
-    void operator()(ssl_ctx_st* ssl) const;
-  };
   class Reader;
 
   explicit TlsContext(PrincipalRules rules) : rules_(std::move(rules)) {}
 
-  std::unique_ptr<ssl_ctx_st, Free> ssl_;
+  std::shared_ptr<ssl_ctx_st> ssl_;
   PrincipalRules rules_;
   bool checks_host_ = false;
 };

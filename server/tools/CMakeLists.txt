@@ -4,15 +4,15 @@
 
 gneiss_library(gneiss_kafka_tools
   SOURCES
-    acl_calls.cc acls.cc broker_api_versions.cc client_security.cc client_settings.cc
+    acl_calls.cc acls.cc broker_api_versions.cc client_settings.cc
     cluster.cc cluster_calls.cc
     cluster_tool.cc config_calls.cc configs.cc configs_options.cc configs_quotas.cc
     console_consumer.cc console_producer.cc console_source.cc consumer_groups.cc
     consumer_groups_describe.cc consumer_groups_offsets.cc coordinators.cc delete_records.cc
     failure.cc feature_levels.cc features.cc files.cc get_offsets.cc group_calls.cc groups.cc
     input_lines.cc kafka_apis.cc line_reader.cc log_dirs.cc metadata_quorum.cc
-    name_filter.cc offsets_file.cc options.cc rdkafka_client.cc record_printer.cc sasl.cc
-    stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc tls.cc topic_calls.cc
+    name_filter.cc offsets_file.cc options.cc rdkafka_client.cc record_printer.cc
+    stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
   DEPS gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json rdkafka)
 set_source_files_properties(text.cc PROPERTIES

@@ -5,7 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "server/tools/client_security.h"
+#include "server/config/config_providers.h"
+#include "server/net/client/client_properties.h"
 #include "server/tools/options.h"
 #include "server/tools/properties.h"
 #include "server/tools/text.h"
@@ -56,7 +57,7 @@ std::string Assignors(const std::string& classes) {
 }
 
 void AddCredentials(const Settings& java, Settings& settings) {
-  const server::SaslLogin login = LoginOf(java);
+  const server::SaslLogin login = ValueOrThrow(server::ReadClientCredentials(java));
   if (login.user.empty() && !login.by_token) return;  // librdkafka says if its mechanism needs one
   if (login.by_token) {
     throw Failure("org.apache.kafka.common.config.ConfigException",
@@ -68,9 +69,20 @@ void AddCredentials(const Settings& java, Settings& settings) {
 
 }  // namespace
 
+Settings ResolveClientSettings(const Settings& given) {
+  Result<Settings> settings = server::ResolveVariables(given);
+  if (!settings) {
+    throw ConfigFailure({Errc::kInvalidArgument, "config.providers: " + settings.error().detail});
+  }
+  std::erase_if(*settings,
+                [](const auto& one) { return one.first.starts_with("config.providers"); });
+  for (auto& [name, value] : *settings) value = std::string(TrimWhitespace(value));
+  return std::move(*settings);
+}
+
 Settings ForRdKafka(const Settings& java_settings, std::vector<std::string>& unused) {
   const Settings java = ResolveClientSettings(java_settings);
-  const server::SecurityProtocol protocol = ProtocolOf(java);
+  const server::SecurityProtocol protocol = ValueOrThrow(server::ReadClientProtocol(java));
   Settings settings;
   for (const auto& [name, value] : java) {
     if (std::ranges::count(kSilent, name) > 0 || name.starts_with("ssl.truststore.") ||
@@ -97,7 +109,7 @@ Settings ForRdKafka(const Settings& java_settings, std::vector<std::string>& unu
       settings[name] = value;
     }
   }
-  if (UsesTls(protocol)) settings.merge(StoresOf(java));
+  if (UsesTls(protocol)) settings.merge(ValueOrThrow(server::ReadClientStoresAsPem(java)));
   if (UsesSasl(protocol)) AddCredentials(java, settings);
   return settings;
 }

@@ -5,11 +5,11 @@
 
 #include "protocol/messages/api_versions.h"
 #include "server/config/properties_file.h"
-#include "server/tools/client_security.h"
+#include "server/net/client/client_properties.h"
+#include "server/tools/client_settings.h"
 #include "server/tools/options.h"
-#include "server/tools/sasl.h"
+#include "server/tools/properties.h"
 #include "server/tools/text.h"
-#include "server/tools/tls.h"
 
 namespace gneiss::tools {
 namespace {
@@ -36,10 +36,27 @@ std::chrono::milliseconds TimeSetting(const Settings& settings, const std::strin
   return std::chrono::milliseconds(*ms);
 }
 
-std::string SettingOr(const Settings& settings, const std::string& name,
-                      std::string_view otherwise) {
-  const auto found = settings.find(name);
-  return found == settings.end() ? std::string(otherwise) : found->second;
+// This and the next turn the client library's errors into the exceptions of Java's tools.
+void BeginTlsOrThrow(server::BlockingClient& client, const std::string& host,
+                     const Settings& settings) {
+  const server::ClientTls tls = ValueOrThrow(server::ReadClientTls(settings));
+  const Status begun = server::BeginTls(client, tls.context, host, tls.host_check);
+  if (begun) return;
+  if (begun.error().code == Errc::kTimedOut) throw TimedOut(begun.error().detail);
+  throw KafkaError("SslAuthenticationException", "SSL handshake failed: " + begun.error().detail);
+}
+
+// Returns connection errors, which are retriable.
+Status AuthenticateOrThrow(server::BlockingClient& client, const Settings& settings) {
+  const server::SaslLogin login = ValueOrThrow(server::ReadClientCredentials(settings));
+  if (login.mechanism != "PLAIN" && !server::ScramHashOf(login.mechanism)) {
+    throw KafkaError("SaslAuthenticationException",
+                     "sasl.mechanism=" + login.mechanism +
+                         ": this tool supports PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512");
+  }
+  GNEISS_ASSIGN_OR_RETURN(const server::LoginAnswer response, server::LogIn(client, login));
+  Check(ToWire(response.code), response.message);
+  return {};
 }
 
 // "createTopics" for a CreateTopicsRequest, which is what Java calls the call.
@@ -126,7 +143,7 @@ void Cluster::WaitOrGiveUp(Patience& patience, const Error& error, std::string_v
 }
 
 Result<Cluster::Connection> Cluster::ConnectTo(const std::string& host, std::int32_t port) {
-  const server::SecurityProtocol security = ProtocolOf(settings_);
+  const server::SecurityProtocol security = ValueOrThrow(server::ReadClientProtocol(settings_));
   const std::string address = host + ":" + std::to_string(port);
   Result<server::BlockingClient> client =
       server::BlockingClient::Connect(host, static_cast<std::uint16_t>(port), request_time_);
@@ -134,15 +151,15 @@ Result<Cluster::Connection> Cluster::ConnectTo(const std::string& host, std::int
     return Fail(client.error().code,
                 "Connection to " + address + " could not be established: " + client.error().detail);
   }
-  if (UsesTls(security)) BeginTls(*client, host, settings_);
-  client->set_client_id(SettingOr(settings_, "client.id", "adminclient-1"));
+  if (UsesTls(security)) BeginTlsOrThrow(*client, host, settings_);
+  client->set_client_id(ValueOf(settings_, "client.id", "adminclient-1"));
   // Version 0 is served by all, and has what is needed here.
   auto versions = client->Call<ApiVersionsRequest, ApiVersionsResponse>({}, 0);
   if (!versions) {
     return Fail(versions.error().code, address + ": " + versions.error().detail);
   }
   Check(versions->error_code);
-  if (UsesSasl(security)) GNEISS_RETURN_IF_ERROR(LogIn(*client, settings_));
+  if (UsesSasl(security)) GNEISS_RETURN_IF_ERROR(AuthenticateOrThrow(*client, settings_));
   Connection connection{std::move(*client), {}};
   for (const ApiVersionsResponse::ApiVersion& api : versions->api_keys) {
     connection.versions.push_back({api.api_key, api.min_version, api.max_version});

@@ -147,6 +147,14 @@ Failure KafkaError(std::string_view name, std::string message) {
   return {"org.apache.kafka.common.errors." + std::string(name), std::move(message)};
 }
 
+Failure ConfigFailure(const Error& error) {
+  if (error.code == Errc::kNotFound) return {"java.nio.file.NoSuchFileException", error.detail};
+  if (error.code == Errc::kInvalidArgument) {
+    return {"org.apache.kafka.common.config.ConfigException", error.detail};
+  }
+  return KafkaError("SslAuthenticationException", error.detail);
+}
+
 void GiveUp(const std::string& message) {
   std::cout.flush();
   std::cerr << message << "\n";

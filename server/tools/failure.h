@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "protocol/base/result.h"
 #include "protocol/error_codes.h"
 
 namespace gneiss::tools {
@@ -49,6 +50,15 @@ void Check(std::int16_t code, const std::optional<std::string>& message = std::n
 Failure IllegalArgument(std::string message);
 Failure KafkaError(std::string_view name, std::string message);  // of common.errors
 Failure TimedOut(std::string message);
+
+// Java's exception for an error in reading client properties or a file.
+Failure ConfigFailure(const Error& error);
+
+template <class T>
+T ValueOrThrow(Result<T> result) {
+  if (!result) throw ConfigFailure(result.error());
+  return std::move(*result);
+}
 
 // Exit ends a tool whose last words are printed already.
 struct Exit {

@@ -13,7 +13,7 @@
 #include <system_error>
 
 #include "server/commands/tool_command.h"
-#include "server/tools/client_security.h"
+#include "server/security/tls_setup.h"
 #include "server/tools/failure.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
@@ -61,7 +61,7 @@ const Tool* ToolCalled(std::string_view name) {
 
 int Run(const Tool& tool, const Arguments& arguments) {
   try {
-    TrustPartialChains();
+    server::TrustPartialChains();
     return tool.run(arguments);
   } catch (const Exit& exit) {
     return exit.code;

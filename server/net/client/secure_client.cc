@@ -2,7 +2,6 @@
 #include "server/net/client/secure_client.h"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstddef>
@@ -22,6 +21,7 @@
 #include "server/base/text.h"
 #include "server/security/hashes.h"
 #include "server/security/scram.h"
+#include "server/security/tls_setup.h"
 
 namespace gneiss::server {
 namespace {
@@ -83,16 +83,12 @@ void ExpectHost(SSL* connection, const std::string& host, HostCheck check) {
 
 std::string WhyNoTls(const SSL* connection) {
   const long verified = SSL_get_verify_result(connection);
-  const unsigned long code = ERR_get_error();
-  ERR_clear_error();
+  const std::optional<std::string> error = TakeOpenSslErrorLine();
   if (verified != X509_V_OK) {
     return std::string("its certificate is not accepted: ") +
            X509_verify_cert_error_string(verified);
   }
-  if (code == 0) return "the other side has ended the connection";
-  std::array<char, 256> text{};
-  ERR_error_string_n(code, text.data(), text.size());
-  return text.data();
+  return error.value_or("the peer closed the connection");
 }
 
 Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
