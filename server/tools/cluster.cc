@@ -160,11 +160,7 @@ Result<Cluster::Connection> Cluster::ConnectTo(const std::string& host, std::int
   }
   Check(versions->error_code);
   if (UsesSasl(security)) GNEISS_RETURN_IF_ERROR(AuthenticateOrThrow(*client, settings_));
-  Connection connection{std::move(*client), {}};
-  for (const ApiVersionsResponse::ApiVersion& api : versions->api_keys) {
-    connection.versions.push_back({api.api_key, api.min_version, api.max_version});
-  }
-  return connection;
+  return Connection{std::move(*client), std::move(versions->api_keys)};
 }
 
 Result<Cluster::Connection*> Cluster::Connect(std::int32_t node) {
@@ -186,19 +182,16 @@ Result<Cluster::Connection*> Cluster::Connect(std::int32_t node) {
 
 std::int16_t Cluster::ChooseVersion(const std::vector<Versions>& served, std::int16_t api_key,
                                     std::int16_t min, std::int16_t max, std::string_view name) {
-  const std::string refusal = "The node does not support " + KeyName(name);
-  const auto api = std::ranges::find(served, api_key, &Versions::api_key);
-  if (api == served.end()) throw KafkaError("UnsupportedVersionException", refusal);
-  const std::int16_t version = std::min(max, api->max);
-  if (version < std::max(min, api->min)) {
+  if (const auto version = server::LatestUsableVersion(served, api_key, min, max)) return *version;
+  std::string refusal = "The node does not support " + KeyName(name);
+  if (const Versions* const api = server::FindSupportedApi(served, api_key)) {
     const auto range = [](std::int16_t first, std::int16_t last) {
       return "[" + std::to_string(first) + "," + std::to_string(last) + "].";
     };
-    throw KafkaError("UnsupportedVersionException",
-                     refusal + " with version in range " + range(min, max) +
-                         " The supported range is " + range(api->min, api->max));
+    refusal += " with version in range " + range(min, max) + " The supported range is " +
+               range(api->min_version, api->max_version);
   }
-  return version;
+  throw KafkaError("UnsupportedVersionException", refusal);
 }
 
 std::vector<Cluster::Versions> Cluster::VersionsOf(std::int32_t node) {
@@ -211,9 +204,7 @@ std::vector<Cluster::Versions> Cluster::VersionsOf(std::int32_t node) {
 }
 
 bool Cluster::Serves(std::int16_t api_key, std::int16_t version) {
-  return std::ranges::any_of(VersionsOf(kAny), [&](const Versions& api) {
-    return api.api_key == api_key && api.min <= version && version <= api.max;
-  });
+  return server::LatestUsableVersion(VersionsOf(kAny), api_key, version, version).has_value();
 }
 
 MetadataResponse Cluster::Metadata(const std::optional<std::vector<std::string>>& topics) {

@@ -13,6 +13,7 @@
 
 #include "protocol/base/result.h"
 #include "protocol/messages/metadata.h"
+#include "server/net/client/api_versions.h"
 #include "server/net/client/blocking_client.h"
 #include "server/tools/failure.h"
 
@@ -103,11 +104,7 @@ class Cluster {
   void set_call_time(std::chrono::milliseconds time) { call_time_ = time; }
   std::int32_t timeout_ms() const { return static_cast<std::int32_t>(request_time_.count()); }
 
-  struct Versions {
-    std::int16_t api_key;
-    std::int16_t min;
-    std::int16_t max;
-  };
+  using Versions = server::SupportedApi;
   // What a broker says that it speaks.
   std::vector<Versions> VersionsOf(std::int32_t node);
 

@@ -122,12 +122,12 @@ std::string Describe(const Cluster::Versions& served) {
   const auto key = static_cast<std::size_t>(served.api_key);
   const Api* api = key < std::size(kApis) ? &kApis[key] : nullptr;
   std::string text(api == nullptr ? "UNKNOWN" : api->name);
-  text += "(" + std::to_string(served.api_key) + "): " + std::to_string(served.min);
-  if (served.min != served.max) text += " to " + std::to_string(served.max);
+  text += "(" + std::to_string(served.api_key) + "): " + std::to_string(served.min_version);
+  if (served.min_version != served.max_version) text += " to " + std::to_string(served.max_version);
   if (api == nullptr) return text;
-  if (api->latest < served.min) return text + " [unusable: node too new]";
-  if (served.max < api->oldest) return text + " [unusable: node too old]";
-  return text + " [usable: " + std::to_string(std::min(api->latest, served.max)) + "]";
+  if (api->latest < served.min_version) return text + " [unusable: node too new]";
+  if (served.max_version < api->oldest) return text + " [unusable: node too old]";
+  return text + " [usable: " + std::to_string(std::min(api->latest, served.max_version)) + "]";
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 # The Kafka client of peers, the health check and the tools. It links neither the engine nor Asio.
 gneiss_library(gneiss_client
-  SOURCES blocking_client.cc client_properties.cc peer_connection.cc secure_client.cc
+  SOURCES api_versions.cc blocking_client.cc client_properties.cc peer_connection.cc
+          secure_client.cc
   DEPS gneiss_credentials gneiss_common gneiss_messages gneiss_frame)
 target_link_libraries(gneiss_server PUBLIC gneiss_client)
 
@@ -12,5 +13,6 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_calls.cc)
 
 gneiss_test(peers_test
-  SOURCES blocking_client_test.cc client_properties_test.cc peers_test.cc peer_security_test.cc
+  SOURCES api_versions_test.cc blocking_client_test.cc client_properties_test.cc peers_test.cc
+          peer_security_test.cc
   DEPS gneiss_server_testing)

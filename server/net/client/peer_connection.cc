@@ -10,6 +10,7 @@
 #include "protocol/error_codes.h"
 #include "server/base/software_name.h"
 #include "server/base/version.h"
+#include "server/net/client/api_versions.h"
 
 namespace gneiss::server {
 namespace {
@@ -64,13 +65,10 @@ Result<std::unique_ptr<PeerConnection>> PeerConnection::Open(const HostPort& add
 
 Result<std::int16_t> PeerConnection::ChooseVersion(std::int16_t api_key, std::string_view name,
                                                    std::int16_t min, std::int16_t max) const {
-  for (const auto& served : versions_.api_keys) {
-    if (served.api_key != api_key) continue;
-    const std::int16_t version = std::min(served.max_version, max);
-    if (version >= std::max(served.min_version, min)) return version;
-  }
+  const auto version = LatestUsableVersion(versions_.api_keys, api_key, min, max);
+  if (version) return *version;
   return Fail(Errc::kUnsupportedVersion,
-              "the other side does not serve a version of " + std::string(name) + " that is known");
+              "the node supports no usable version of " + std::string(name));
 }
 
 void PeerConnection::NoteLogin(std::chrono::milliseconds renew_after) {
