@@ -68,7 +68,7 @@ class TlsContext::Reader {
     }
     const X509* const own = store.chain.front().get();
     if (X509_cmp_current_time(X509_get0_notAfter(own)) < 0) {
-      LOG(WARNING) << "the certificate of a listener has expired, and clients will not take it: "
+      LOG(WARNING) << "the certificate of a listener has expired, and clients will reject it: "
                    << DistinguishedName(X509_get_subject_name(own));
     }
     return {};
@@ -124,7 +124,8 @@ class TlsContext::Reader {
     for (const std::string_view name : SplitList(settings_.Text(kKey))) {
       const int version = VersionNamed(name);
       if (version == 0) {
-        return settings_.Wrong(kKey, "there are TLSv1.3, TLSv1.2, TLSv1.1 and TLSv1");
+        return settings_.Wrong(kKey,
+                               "the supported protocols are TLSv1.3, TLSv1.2, TLSv1.1 and TLSv1");
       }
       lowest = lowest == 0 ? version : std::min(lowest, version);
       highest = std::max(highest, version);
@@ -149,7 +150,7 @@ class TlsContext::Reader {
     }
     if (old.empty() && modern.empty()) {
       if (settings_.Text(kKey).empty()) return {};
-      return settings_.Wrong(kKey, "none of these is known here");
+      return settings_.Wrong(kKey, "none of these cipher suites is supported");
     }
     if ((!old.empty() && SSL_CTX_set_cipher_list(ssl_, old.c_str()) != 1) ||
         (!modern.empty() && SSL_CTX_set_ciphersuites(ssl_, modern.c_str()) != 1)) {
@@ -199,7 +200,8 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Read(const ListenerSetting
   if (!rules) return settings.Wrong(kRules, rules.error().detail);
   const std::shared_ptr<TlsContext> context(new TlsContext(std::move(*rules)));
   context->ssl_.reset(SSL_CTX_new(TLS_server_method()), &SSL_CTX_free);
-  if (context->ssl_ == nullptr) return Fail(Errc::kInternal, "no TLS: " + OpenSslError());
+  if (context->ssl_ == nullptr)
+    return Fail(Errc::kInternal, "cannot initialize TLS: " + OpenSslError());
   ssl_ctx_st* const ssl = context->ssl_.get();
   SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                SSL_OP_PRIORITIZE_CHACHA | SSL_OP_IGNORE_UNEXPECTED_EOF);

@@ -16,7 +16,7 @@ constexpr std::string_view kAboutBrokerApiVersions =
     "This tool helps to retrieve broker version information.";
 
 constexpr OptionSpec kBrokerApiVersionsOptions[] = {
-    {"bootstrap-server", Takes::kValue, "host:port,...", "The brokers to ask first. Required."},
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
     {"command-config", Takes::kValue, "file", "A properties file with settings of the client."},
 };
 

@@ -61,7 +61,7 @@ void AddCredentials(const Settings& java, Settings& settings) {
   if (login.user.empty() && !login.by_token) return;  // librdkafka says if its mechanism needs one
   if (login.by_token) {
     throw Failure("org.apache.kafka.common.config.ConfigException",
-                  "tokenauth=true: this tool cannot log in with a delegation token");
+                  "tokenauth=true: this tool cannot authenticate with a delegation token");
   }
   settings["sasl.username"] = login.user;
   settings["sasl.password"] = login.password;

@@ -13,7 +13,7 @@ namespace gneiss::tools {
 // Where the tools that ask brokers or controllers connect to, and what they ask of all of them.
 
 inline constexpr OptionSpec kBootstrapServer = {"bootstrap-server", Takes::kValue, "host:port,...",
-                                                "The brokers to ask first."};
+                                                "The bootstrap brokers."};
 inline constexpr OptionSpec kBootstrapController = {"bootstrap-controller", Takes::kValue,
                                                     "host:port,...", "Or the controllers."};
 inline constexpr OptionSpec kCommandConfig = {"command-config", Takes::kValue, "file",

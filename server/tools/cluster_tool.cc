@@ -28,7 +28,7 @@ constexpr OptionSpec kWithId[] = {kBootstrapServer,
                                   kBootstrapController,
                                   kCommandConfig,
                                   kConfig,
-                                  {"id", Takes::kValue, "id", "What to forget."}};
+                                  {"id", Takes::kValue, "id", "The id to unregister."}};
 constexpr OptionSpec kWithFenced[] = {
     kBootstrapServer,
     kBootstrapController,
@@ -40,14 +40,14 @@ constexpr std::string_view kLetters = "b=bootstrap-server C=bootstrap-controller
 
 constexpr Subcommand kClusterSubcommands[] = {
     {"cluster-id", "Print the id of the cluster.", kPlain, kConnection, kLetters},
-    {"unregister", "Forget a broker that is gone for good.", kWithId,
+    {"unregister", "Unregister a decommissioned broker.", kWithId,
      "bootstrap-server|bootstrap-controller id",
      "b=bootstrap-server C=bootstrap-controller c=command-config i=id"},
-    {"unregister-controller", "Forget a controller that is gone for good.", kWithId,
+    {"unregister-controller", "Unregister a removed controller.", kWithId,
      "bootstrap-server|bootstrap-controller id",
      "b=bootstrap-server C=bootstrap-controller c=command-config i=id"},
-    {"list-endpoints", "List where brokers are reached.", kWithFenced, kConnection, kLetters},
-    {"api-versions", "Print what each broker speaks.", kPlain, kConnection, kLetters},
+    {"list-endpoints", "List the endpoints of brokers.", kWithFenced, kConnection, kLetters},
+    {"api-versions", "Print the API versions of each broker.", kPlain, kConnection, kLetters},
 };
 
 // `what` is a broker or a controller, which `request` names.

@@ -26,7 +26,7 @@ constexpr std::string_view kConsumerLogger = "org.apache.kafka.tools.consumer.Co
 constexpr std::chrono::milliseconds kPause{100};  // between looks for a signal and a reader
 
 constexpr OptionSpec kConsoleConsumerOptions[] = {
-    {"bootstrap-server", Takes::kValue, "host:port,...", "The brokers to ask first. Required."},
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
     {"command-config", Takes::kValue, "file", "A properties file with settings of the consumer."},
     {"command-property", Takes::kValue, "name=value", "A setting of the consumer."},
     {"consumer-property", Takes::kValue, "name=value", "Old name of --command-property."},

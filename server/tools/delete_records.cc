@@ -15,7 +15,7 @@ constexpr std::string_view kAboutDeleteRecords =
     "This tool helps to delete records of the given partitions down to the specified offset.";
 
 constexpr OptionSpec kDeleteRecordsOptions[] = {
-    {"bootstrap-server", Takes::kValue, "host:port,...", "The brokers to ask first. Required."},
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
     {"command-config", Takes::kValue, "file", "A properties file with settings of the client."},
     {"offset-json-file", Takes::kValue, "file",
      "What to delete: {\"version\":1, \"partitions\":[{\"topic\":\"foo\", \"partition\":1, "

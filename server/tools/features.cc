@@ -61,12 +61,13 @@ constexpr OptionSpec kDependencies[] = {kBootstrapServer, kBootstrapController, 
 
 constexpr Subcommand kFeaturesSubcommands[] = {
     {"describe", "Show the levels of features.", kDescribeFeatures, kConnection, ""},
-    {"upgrade", "Raise features.", kUpgradeFeatures, kConnection, ""},
-    {"downgrade", "Lower features.", kDowngradeFeatures, kConnection, ""},
+    {"upgrade", "Upgrade feature levels.", kUpgradeFeatures, kConnection, ""},
+    {"downgrade", "Downgrade feature levels.", kDowngradeFeatures, kConnection, ""},
     {"disable", "Lower features to 0.", kDisableFeatures, kConnection, ""},
     {"version-mapping", "Show the levels that belong to a release.", kMapping, "",
      "r=release-version"},
-    {"feature-dependencies", "Show what a level needs.", kDependencies, "feature", "f=feature"},
+    {"feature-dependencies", "Show the dependencies of a feature level.", kDependencies, "feature",
+     "f=feature"},
 };
 
 enum class FeatureChange : std::int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3 };

@@ -19,7 +19,7 @@ constexpr std::string_view kAboutGetOffsets =
     "An interactive shell for getting topic-partition offsets.";
 
 constexpr OptionSpec kGetOffsetsOptions[] = {
-    {"bootstrap-server", Takes::kValue, "host:port,...", "The brokers to ask first. Required."},
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
     {"command-config", Takes::kValue, "file", "A properties file with settings of the client."},
     {"exclude-internal-topics", Takes::kNothing, "", "Leave out internal topics."},
     {"partitions", Takes::kValue, "number,...", "Only these partitions."},

@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view kAboutGroups = "This tool helps to list groups of all types.";
 
 constexpr OptionSpec kGroupsOptions[] = {
-    {"bootstrap-server", Takes::kValue, "host:port,...", "The brokers to ask first. Required."},
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
     {"command-config", Takes::kValue, "file", "A properties file with settings of the client."},
     {"consumer", Takes::kNothing, "", "Only groups of consumers, of either protocol."},
     {"group-type", Takes::kValue, "type", "Only classic, consumer, share or streams groups."},

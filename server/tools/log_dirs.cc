@@ -29,7 +29,7 @@ constexpr std::string_view kAboutLogDirs =
     "This tool helps to query log directory usage on the specified brokers.";
 
 constexpr OptionSpec kLogDirsOptions[] = {
-    {"bootstrap-server", Takes::kValue, "host:port,...", "The brokers to ask first. Required."},
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
     {"broker-list", Takes::kValue, "id,...", "Only these brokers."},
     {"command-config", Takes::kValue, "file", "A properties file with settings of the client."},
     {"describe", Takes::kNothing, "", "Show log directories with their partitions. Required."},

@@ -33,8 +33,8 @@ constexpr OptionSpec kDescribeQuorumOptions[] = {
     kBootstrapController,
     kCommandConfig,
     {"human-readable", Takes::kNothing, "", "With --replication: how long ago, instead of times."},
-    {"replication", Takes::kNothing, "", "How far each node has come."},
-    {"status", Takes::kNothing, "", "Who leads, and who else there is."},
+    {"replication", Takes::kNothing, "", "The replication status of each node."},
+    {"status", Takes::kNothing, "", "The leader, voters and observers."},
 };
 constexpr OptionSpec kRemoveControllerOptions[] = {
     kBootstrapServer,
@@ -43,7 +43,7 @@ constexpr OptionSpec kRemoveControllerOptions[] = {
     {"controller-directory-id", Takes::kValue, "id", "The id of its metadata directory. Required."},
     {"controller-id", Takes::kValue, "id", "The id of the controller. Required."},
     {"dry-run", Takes::kNothing, "", "Say what would be done, and do nothing."},
-    {"unregister", Takes::kNothing, "", "Forget the controller, too."},
+    {"unregister", Takes::kNothing, "", "Also unregister the controller."},
 };
 
 // A controller is added from its own machine, by its settings and directories: with Kafka's tool.
@@ -62,7 +62,7 @@ DescribeQuorumResponse DescribeQuorum(Cluster& cluster) {
     auto response = cluster.Ask<DescribeQuorumResponse>(request);
     Check(response.error_code, response.error_message);
     if (response.topics.size() != 1 || response.topics.front().partitions.size() != 1) {
-      throw KafkaError("UnknownServerException", "The answer lacks the quorum.");
+      throw KafkaError("UnknownServerException", "The response has no quorum information.");
     }
     const QuorumState& quorum = response.topics.front().partitions.front();
     Check(quorum.error_code, quorum.error_message);

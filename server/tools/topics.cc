@@ -33,8 +33,8 @@ constexpr std::string_view kSeeConfigs =
 constexpr OptionSpec kTopicsOptions[] = {
     {"alter", Takes::kNothing, "", "Give a topic more partitions."},
     {"at-min-isr-partitions", Takes::kNothing, "",
-     "With --describe: only partitions with just as many in-sync replicas as they need."},
-    {"bootstrap-server", Takes::kValue, "host:port,...", "The brokers to ask first. Required."},
+     "With --describe: only partitions whose ISR is at min.insync.replicas."},
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
     {"command-config", Takes::kValue, "file", "A properties file with settings of the client."},
     {"config", Takes::kValue, "name=value",
      "With --create: a setting of the topic. May be given several times."},
@@ -47,10 +47,10 @@ constexpr OptionSpec kTopicsOptions[] = {
     {"if-not-exists", Takes::kNothing, "", "No error if the topic exists."},
     {"list", Takes::kNothing, "", "List the names of topics."},
     {"partition-size-limit-per-response", Takes::kValue, "number",
-     "With --describe: the most partitions in one answer of the broker."},
+     "With --describe: the maximum number of partitions per response."},
     {"partitions", Takes::kValue, "number", "The number of partitions; default: the broker's."},
     {"replica-assignment", Takes::kValue, "id:id,id:id,...",
-     "The brokers of each partition, instead of a choice by the cluster."},
+     "A manual replica assignment for each partition."},
     {"replication-factor", Takes::kValue, "number",
      "With --create: the number of replicas; default: the broker's."},
     {"topic", Takes::kValue, "topic",
@@ -61,9 +61,9 @@ constexpr OptionSpec kTopicsOptions[] = {
     {"unavailable-partitions", Takes::kNothing, "",
      "With --describe: only partitions without a live leader."},
     {"under-min-isr-partitions", Takes::kNothing, "",
-     "With --describe: only partitions with fewer in-sync replicas than they need."},
+     "With --describe: only partitions whose ISR is below min.insync.replicas."},
     {"under-replicated-partitions", Takes::kNothing, "",
-     "With --describe: only partitions with replicas that are not in sync."},
+     "With --describe: only under-replicated partitions."},
 };
 
 void CheckTopicsOptions(const Options& options) {

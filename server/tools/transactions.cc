@@ -20,7 +20,7 @@ constexpr std::string_view kAboutTransactions =
     "used to detect and recover from hanging transactions.";
 
 constexpr OptionSpec kBrokers = {"bootstrap-server", Takes::kValue, "host:port,...",
-                                 "The brokers to ask first. Required."};
+                                 "The bootstrap brokers. Required."};
 constexpr OptionSpec kClientConfig = {"command-config", Takes::kValue, "file",
                                       "A properties file with settings of the client."};
 constexpr OptionSpec kTopic = {"topic", Takes::kValue, "topic", "The topic."};
@@ -73,11 +73,10 @@ constexpr Subcommand kTransactionsSubcommands[] = {
     {"list", "List transactions.", kList, "bootstrap-server", ""},
     {"describe", "Describe the transaction of an id.", kDescribe,
      "bootstrap-server transactional-id", ""},
-    {"describe-producers", "Describe the producers that a partition knows.", kDescribeProducers,
+    {"describe-producers", "Describe the active producers of a partition.", kDescribeProducers,
      "bootstrap-server topic partition", ""},
     {"abort", "Abort a hanging transaction.", kAbort, "bootstrap-server topic partition", ""},
-    {"find-hanging", "Find transactions that nobody is going to end.", kFindHanging,
-     "bootstrap-server", ""},
+    {"find-hanging", "Find hanging transactions.", kFindHanging, "bootstrap-server", ""},
     {"forceTerminateTransaction", "Abort the transaction of an id, and fence off its producer.",
      kForceTerminate, "bootstrap-server transactionalId", ""},
 };

@@ -57,7 +57,7 @@ Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
                   "no active controller was found (" + std::move(answer.error().detail) + ")");
     }
   }
-  return Fail(Errc::kShuttingDown, "the broker stops");
+  return Fail(Errc::kShuttingDown, "the broker is shutting down");
 }
 
 Result<ActiveController::Found> ActiveController::Ask(const HostPort& server) {
@@ -125,7 +125,7 @@ Result<ActiveController::Found> ActiveController::TakeIn(QuorumView view) {
   }
   // The others name one that has died until they have missed it for a while.
   if (found->id == forgotten_ && Clock::System().Now() < forgotten_at_ + kPause) {
-    return Fail(Errc::kNotFound, "the active controller that it names has not answered");
+    return Fail(Errc::kNotFound, "the active controller that it reports has not responded");
   }
   return *found;
 }

@@ -34,7 +34,7 @@ Status Await(int fd, short events, Deadline deadline) {
   while (true) {
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
         deadline - std::chrono::steady_clock::now());
-    if (left.count() < 0) return Fail(Errc::kTimedOut, "no answer in time");
+    if (left.count() < 0) return Fail(Errc::kTimedOut, "timed out waiting for a response");
     pollfd poll_fd{fd, events, 0};
     const int ready = ::poll(&poll_fd, 1, static_cast<int>(left.count()) + 1);
     if (ready > 0) return {};

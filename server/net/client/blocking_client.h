@@ -19,8 +19,9 @@
 
 namespace gneiss::server {
 
-// BlockingClient speaks Kafka's protocol over one plain socket, one call at a time, without an
-// event loop: for `gneiss health` and, as RawClient, for tests.
+// BlockingClient speaks Kafka's protocol over one connection, without an event loop: for peers,
+// `gneiss health`, the tools and tests. secure_client.h adds TLS and SASL to it, and api_versions.h
+// chooses the version of a request.
 // Errors: kTimedOut when the deadline passes, kShuttingDown when the peer has closed.
 // Threads: one at a time.
 class BlockingClient {

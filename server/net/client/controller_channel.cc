@@ -15,7 +15,7 @@ Result<PeerConnection*> ControllerChannel::Connect(TimePoint deadline) {
   while (true) {
     {
       const MutexLock lock(mutex_);
-      if (stopped_) return Fail(Errc::kShuttingDown, "the broker stops");
+      if (stopped_) return Fail(Errc::kShuttingDown, "the broker is shutting down");
       if (connection_ != nullptr && !connection_->is_closed()) return connection_.get();
       connection_.reset();
     }

@@ -92,9 +92,11 @@ Status PeerConnection::AwaitAnswer() const {
         ::poll(&poll_fd, 1, static_cast<int>(std::min(wait, client_.timeout()).count()));
     if (ready > 0 || (ready < 0 && errno != EINTR)) return {};
     const TimePoint now = Clock::System().Now();
-    if (now - begin >= client_.timeout()) return Fail(Errc::kTimedOut, "no answer in time");
+    if (now - begin >= client_.timeout())
+      return Fail(Errc::kTimedOut, "timed out waiting for a response");
     if (now - begin < kDoubtAfter) continue;
-    if (is_in_vain_()) return Fail(Errc::kTimedOut, "no answer, and it is not needed any more");
+    if (is_in_vain_())
+      return Fail(Errc::kTimedOut, "request abandoned: its response is no longer needed");
     wait = kDoubtInterval;
   }
 }

@@ -58,7 +58,7 @@ class PeerEntrance {
     GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, *login));
     if (answer.code == protocol::ErrorCode::kNone) return TimeToRenew(answer.lifetime);
     return Fail(Errc::kInvalidArgument,
-                "it does not let " + login->user + " log in by " + login->mechanism + ": " +
+                "cannot authenticate as " + login->user + " with " + login->mechanism + ": " +
                     answer.message.value_or(std::string(ToString(answer.code))));
   }
 

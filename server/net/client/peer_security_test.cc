@@ -134,7 +134,7 @@ TEST_F(PeerSecurityTest, ARefusedLoginSaysWhose) {
       "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"b\" "
       "password=\"wrong\";";
   EXPECT_THAT(SpeakTo(broker.port(), "SASL_PLAINTEXT", settings),
-              HasSubstr("does not let b log in by PLAIN: Authentication failed"));
+              HasSubstr("cannot authenticate as b with PLAIN: Authentication failed"));
 }
 
 // Calls go on for longer than two logins last.

@@ -104,7 +104,7 @@ Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     if (left.count() <= 0 || ::poll(&ready, 1, static_cast<int>(left.count())) == 0) {
-      return Fail(Errc::kTimedOut, "no answer to the TLS handshake");
+      return Fail(Errc::kTimedOut, "TLS handshake timed out");
     }
   }
 }
@@ -162,7 +162,7 @@ Result<LoginAnswer> SayScram(BlockingClient& client, const SaslLogin& login, Has
   }
   const std::string salt = FromBase64(Field(answer, 's')).value_or("");
   if (!both_nonces.starts_with(nonce) || both_nonces == nonce || salt.empty()) {
-    return Denied("the broker's answer to the login does not fit");
+    return Denied("the broker's SCRAM challenge has an invalid nonce or salt");
   }
   const std::string salted = StretchedKey(hash, login.password, salt, iterations);
   const std::string without_proof = "c=biws,r=" + both_nonces;
@@ -177,7 +177,7 @@ Result<LoginAnswer> SayScram(BlockingClient& client, const SaslLogin& login, Has
   if (last.error_code != 0) return Told(last);
   const std::string server_key = HmacOf(hash, salted, "Server Key");
   if (Field(last.auth_bytes.text(), 'v') != Base64(HmacOf(hash, server_key, exchanged))) {
-    return Denied("the broker does not know the password itself");
+    return Denied("the broker's SCRAM server signature is invalid");
   }
   return Told(last);
 }
@@ -188,7 +188,7 @@ Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
                 const std::string& host, HostCheck check) {
   SslPointer connection(SSL_new(context.get()), &SSL_free);
   if (connection == nullptr || SSL_set_fd(connection.get(), client.fd()) != 1) {
-    return Fail(Errc::kInternal, "no TLS");
+    return Fail(Errc::kInternal, "cannot initialize TLS");
   }
   ExpectHost(connection.get(), host, check);
   // A write may go on with other bytes of the same content.
