@@ -106,7 +106,9 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
     EngineOptions options, std::shared_ptr<rocksdb::FileSystem> file_system) {
   std::unique_ptr<RocksEngine> engine(new RocksEngine(std::move(options)));
   for (const auto priority : {rocksdb::Env::Priority::LOW, rocksdb::Env::Priority::HIGH}) {
-    rocksdb::Env::Default()->SetBackgroundThreads(engine->options_.background_threads, priority);
+    // Never fewer: a program that embeds the engine shares these pools.
+    rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(engine->options_.background_threads,
+                                                          priority);
   }
   GNEISS_ASSIGN_OR_RETURN(auto directories, engine->ClaimDirectories());
   std::size_t stores = 0;
@@ -169,8 +171,8 @@ Status RocksEngine::OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& fi
     const bool could_serve = has_metadata && !stores().empty();
     if (could_serve && waits_beside_open_stores++ == kWaitsBesideOpenStores) return {};
     if (!has_metadata) stores_->FoundFull(options_.metadata_dir);
-    LOG(ERROR) << "the disk is full, the start waits for room cause=\"" << opened.error().detail
-               << "\"";
+    LOG(ERROR) << "the disk is full, startup is waiting for disk space cause=\""
+               << opened.error().detail << "\"";
     options_.on_wait_for_room();
     std::this_thread::sleep_for(options_.disk_check_interval *
                                 (1 << std::min(waits, kDoublingsOfTheWait)));
@@ -548,7 +550,8 @@ Result<SnapshotReport> RocksEngine::Snapshot(const std::filesystem::path& to) {
                                 .stores = [this] { return stores_->AllOnline(); },
                                 .is_interrupted = [this] { return snapshots_have_ended_.load(); }};
   Result<SnapshotReport> report = TakeSnapshot(sources, to);
-  if (!report && snapshots_have_ended_) report = Fail(Errc::kShuttingDown, "The broker stops.");
+  if (!report && snapshots_have_ended_)
+    report = Fail(Errc::kShuttingDown, "The broker is shutting down.");
   {
     MutexLock lock(mutex_);
     ++(report ? snapshots_.taken : snapshots_.failed);

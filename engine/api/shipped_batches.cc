@@ -77,7 +77,7 @@ std::optional<ShippedBatch> TakeEntry(Parts& parts) {
 }
 
 std::unexpected<Error> Broken() {
-  return Fail(Errc::kCorrupt, "what is to be a write batch of record batches is none");
+  return Fail(Errc::kCorrupt, "malformed WriteBatch of record batches");
 }
 
 }  // namespace

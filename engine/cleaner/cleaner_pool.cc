@@ -181,9 +181,8 @@ void CleanerPool::ReportFailure(const RocksPartitionLog& log, const Error& error
   if (error.code == Errc::kWouldBlock) return;  // its files are being compacted: soon
   if (!entry.status) return;                    // its policy has changed meanwhile
   if (entry.status->uncleanable != error.detail) {
-    LOG(ERROR) << "partition cannot be compacted and is tried again partition="
-               << log.topic_partition() << " first_dirty=" << entry.status->first_dirty
-               << " error=" << error.detail;
+    LOG(ERROR) << "log compaction failed, will retry partition=" << log.topic_partition()
+               << " first_dirty=" << entry.status->first_dirty << " error=" << error.detail;
   }
   entry.status->uncleanable = error.detail;
 }
@@ -195,7 +194,7 @@ void CleanerPool::ReportClean(const RocksPartitionLog& log, const LogCleaner::St
   counters_.bytes_written += stats.bytes_written;
   if (std::optional<CleaningStatus>& status = entries_[&log].status; status) {
     if (!std::exchange(status->uncleanable, {}).empty()) {
-      LOG(INFO) << "partition can be compacted again partition=" << log.topic_partition();
+      LOG(INFO) << "log compaction resumed partition=" << log.topic_partition();
     }
     status->first_dirty = stats.first_dirty;
     status->dirty_bytes = 0;

@@ -232,7 +232,7 @@ Status LogCleaner::FillKeyMap(Run& run, const CleanableRange& range) {
 }
 
 Status LogCleaner::CheckGoingOn() const {
-  if (throttle_.stopped()) return Fail(Errc::kShuttingDown, "log compaction stops");
+  if (throttle_.stopped()) return Fail(Errc::kShuttingDown, "the log cleaner is shutting down");
   return {};
 }
 
@@ -329,10 +329,10 @@ Status LogCleaner::Rewrite(Run& run, const RocksPartitionLog& log, const Piece& 
                            const std::shared_ptr<CleaningJudge>& judge) {
   const std::optional<FamilyClaim> claim = FamilyClaim::Try(run.family);
   if (!claim || run.family->rules()->cleaning_paused()) {
-    return Fail(Errc::kWouldBlock, "others work on the files of " + run.family->name());
+    return Fail(Errc::kWouldBlock, "another task is using the files of " + run.family->name());
   }
   // Older records must not go for newer ones that were cut off. Who cuts has the claim.
-  if (log.cuts() != run.cuts) return Fail(Errc::kNotFound, "the log was cut meanwhile");
+  if (log.cuts() != run.cuts) return Fail(Errc::kNotFound, "the log was truncated concurrently");
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kNoCompression;
   options.output_file_size_limit = run.piece_bytes_max;

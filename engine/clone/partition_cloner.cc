@@ -101,7 +101,8 @@ Status TakeFact(const format::FactKey& key, std::string_view value, Source& sour
     case FactKind::kHole:
       return {};
   }
-  return Fail(Errc::kUnsupportedVersion, "fact kind " + std::to_string(static_cast<int>(key.kind)));
+  return Fail(Errc::kUnsupportedVersion,
+              "state entry kind " + std::to_string(static_cast<int>(key.kind)));
 }
 
 Result<Source> ReadSource(const Moment& moment, const Store& store, const Family& family,
@@ -115,7 +116,8 @@ Result<Source> ReadSource(const Moment& moment, const Store& store, const Family
     GNEISS_RETURN_IF_ERROR(TakeFact(key, ToText(facts->value()), source));
     source.facts.push_back({facts->key().ToString(), facts->value().ToString()});
   }
-  GNEISS_RETURN_IF_ERROR(FromRocks(facts->status(), "read the facts of " + family.name()));
+  GNEISS_RETURN_IF_ERROR(
+      FromRocks(facts->status(), "read the partition state of " + family.name()));
   const auto batches = moment.Iterate(family);
   batches->SeekToLast();
   GNEISS_RETURN_IF_ERROR(FromRocks(batches->status(), "find the end of " + family.name()));
@@ -148,10 +150,9 @@ Result<Offset> Resolve(const ClonePoint& at, const Source& source, const Partiti
                                        std::to_string(source.log_start.value()) + ".");
   }
   if (end < source.last_stable && end < source.transactions_end) {
-    return Fail(Errc::kInvalidArgument,
-                log.topic_partition().ToString() +
-                    " holds transactions, of which an earlier point could cut one in two: only "
-                    "its latest state can be cloned.");
+    return Fail(Errc::kInvalidArgument, log.topic_partition().ToString() +
+                                            " holds transactions, which an earlier point could "
+                                            "split: only its latest state can be cloned.");
   }
   return end;
 }
@@ -161,7 +162,7 @@ Result<Offset> BorderAt(const Moment& moment, const Family& family, Offset end) 
   const auto it = moment.Iterate(family);
   const format::BatchKey key = format::EncodeBatchKey(end);
   it->Seek(rocksdb::Slice(key.data(), key.size()));
-  GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "look for a border in " + family.name()));
+  GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "find a batch boundary in " + family.name()));
   if (!it->Valid()) return end;
   GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(ToBytes(it->value())));
   return std::min(end, batch.header().base_offset);
@@ -224,7 +225,8 @@ Result<std::optional<std::string>> FactAt(const format::FactKey& key, const std:
       return format::EncodeFirstDirty(std::min(first_dirty, end));
     }
   }
-  return Fail(Errc::kUnsupportedVersion, "fact kind " + std::to_string(static_cast<int>(key.kind)));
+  return Fail(Errc::kUnsupportedVersion,
+              "state entry kind " + std::to_string(static_cast<int>(key.kind)));
 }
 
 Result<std::vector<format::StateFact>> FactsOfClone(const Source& source, Offset end,

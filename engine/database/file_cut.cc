@@ -53,7 +53,7 @@ bool CanRewriteAtCut(const Family& family, Offset end) {
 }
 
 Status RewriteAtCut(const Family& family, Offset end) {
-  const std::string doing = "cut the files of " + family.name();
+  const std::string doing = "truncate the files of " + family.name();
   const format::BatchKey key = format::EncodeBatchKey(end);
   const rocksdb::Slice from = SliceOf(key);
   rocksdb::CompactRangeOptions options;

@@ -71,7 +71,7 @@ Status NoteDamagedLog(const fs::path& database, rocksdb::FileSystem& files) {
 // Every record that can be read, into a new file: where the old one lies the disk may be bad.
 Status ReplaceLog(const fs::path& log, const std::string& anew, bool damaged,
                   rocksdb::FileSystem& files) {
-  const std::string doing = "write anew " + log.string();
+  const std::string doing = "rewrite " + log.string();
   std::unique_ptr<rocksdb::FSWritableFile> file;
   GNEISS_RETURN_IF_ERROR(
       FromRocks(files.NewWritableFile(anew, rocksdb::FileOptions(), &file, nullptr), doing));
@@ -116,8 +116,8 @@ bool IsDamaged(const std::vector<DamagedBytes>& damage, bool newest) {
 // take what it holds.
 bool LacksRoom(const Status& written, const fs::path& database) {
   if (written || written.error().code != Errc::kDiskFull) return false;
-  LOG(ERROR) << "after a failed fsync there is no room to write files anew: make room and restart "
-                "before the power goes path="
+  LOG(ERROR) << "no disk space to rewrite files after a failed fsync: free space and restart, or a "
+                "power cut loses data path="
              << database.string() << " error=" << written.error().detail;
   return true;
 }
@@ -127,7 +127,7 @@ bool IsInDoubt(const fs::path& log, rocksdb::FileSystem& files) {
   if (HasFailedSync(log.parent_path())) return true;
   const Status synced = SyncLog(log, files);
   if (synced) return false;
-  LOG(WARNING) << "a write-ahead log is written anew error=" << synced.error().detail;
+  LOG(WARNING) << "rewriting a write-ahead log error=" << synced.error().detail;
   NoteFailedSync(log.parent_path());  // a second fsync would say OK, now or at the next start
   return true;
 }

@@ -11,8 +11,7 @@ void MergeFailures::OnBackgroundError(rocksdb::BackgroundErrorReason reason,
                                       rocksdb::Status* error) {
   if (reason != rocksdb::BackgroundErrorReason::kCompaction) return;
   if (!error->IsCorruption() && !TellsOfTable(*error)) return;
-  LOG_EVERY_N(ERROR, 100) << "files are not merged, for one of them is damaged error="
-                          << error->ToString();
+  LOG_EVERY_N(ERROR, 100) << "cannot merge files: one is damaged error=" << error->ToString();
   *error = rocksdb::Status::OK();
 }
 

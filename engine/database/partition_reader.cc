@@ -33,7 +33,7 @@ Result<Offset> EndOfFiles(const Family& family) {
 void MoveDown(const Family& family) {
   const rocksdb::Status moving =
       family.db().SetOptions(family.handle(), {{"level0_file_num_compaction_trigger", "1"}});
-  LOG_IF(WARNING, !moving.ok()) << "damage may hide sound records family=" << family.name()
+  LOG_IF(WARNING, !moving.ok()) << "damage may hide intact records family=" << family.name()
                                 << " error=" << moving.ToString();
 }
 

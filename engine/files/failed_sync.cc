@@ -19,8 +19,7 @@ void NoteFailedSync(const std::filesystem::path& database) {
   std::ofstream mark(MarkIn(database));
   mark << "Some of the files here are in memory only. The next start writes them anew.\n";
   if (mark.flush()) return;
-  LOG(ERROR) << "an fsync has failed and cannot be noted down: restart the machine, not only the "
-                "broker path="
+  LOG(ERROR) << "cannot record a failed fsync: restart the machine, not only the broker path="
              << database.string();
 }
 

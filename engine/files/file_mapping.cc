@@ -36,7 +36,7 @@ Result<std::shared_ptr<const FileMapping>> FileMapping::OpenWhole(
     const std::filesystem::path& path) {
   std::error_code error;
   const std::uintmax_t size = std::filesystem::file_size(path, error);
-  if (error) return Fail(Errc::kStorage, "look at " + path.string() + ": " + error.message());
+  if (error) return Fail(Errc::kStorage, "stat " + path.string() + ": " + error.message());
   if (size == 0)
     return std::shared_ptr<const FileMapping>(new FileMapping(std::span<const std::byte>()));
   return Open(path, size);

@@ -163,7 +163,7 @@ bool RocksFileSystem::ReplaceUnreadableTables(const rocksdb::Status& failure) {
   for (const std::string& table : tables) {
     if (!unreadable_tables_.insert(table).second) continue;
     LOG(ERROR) << (Exists(table) ? "an SST is damaged at its end" : "an SST is missing")
-               << ", only who reads it will fail path=" << table;
+               << ", reads of it will fail path=" << table;
     is_any_new = true;
   }
   return is_any_new;
@@ -206,7 +206,7 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
   if (!options_allowed_ && NameStartsWith(name, "OPTIONS-")) {
     return rocksdb::IOStatus::NotSupported("written at clean shutdown only");
   }
-  if (gives_up_) return rocksdb::IOStatus::IOError("the database closes");
+  if (gives_up_) return rocksdb::IOStatus::IOError("the database is closing");
   if (name.ends_with(".log") && fail_next_wal_.exchange(false)) {
     rocksdb::IOStatus played = rocksdb::IOStatus::IOError("played, to be recovered from");
     played.SetRetryable(true);

@@ -175,9 +175,9 @@ Result<FactKey> DecodeFactKey(std::string_view key) {
   fact.partition.topic_id = in.ReadUuid();
   fact.partition.partition = PartitionId(in.Read<std::int32_t>());
   fact.kind = static_cast<FactKind>(in.Read<std::uint8_t>());
-  GNEISS_RETURN_IF_ERROR(in.Finish("fact key"));
+  GNEISS_RETURN_IF_ERROR(in.Finish("state entry key"));
   if (space != static_cast<std::uint8_t>(KeySpace::kPartition)) {
-    return Fail(Errc::kCorrupt, "fact key: wrong key space");
+    return Fail(Errc::kCorrupt, "state entry key: wrong key space");
   }
   fact.rest = key.substr(kFactKeyBytes);
   return fact;
@@ -456,7 +456,7 @@ Result<Producers> DecodeProducers(std::string_view value) {
     const std::size_t size = head.Read<std::uint16_t>();
     GNEISS_RETURN_IF_ERROR(head.Finish("producers"));
     value.remove_prefix(kHeadBytes);
-    if (value.size() < size) return Fail(Errc::kCorrupt, "producers: cut short");
+    if (value.size() < size) return Fail(Errc::kCorrupt, "producers: truncated");
     GNEISS_ASSIGN_OR_RETURN(ProducerFact fact, DecodeProducer(value.substr(0, size)));
     producers.emplace_back(id, std::move(fact));
     value.remove_prefix(size);

@@ -28,7 +28,7 @@ TimestampMs RetentionClock::Now() {
   };
   const bool keeps_to_it = parted_ && goes_on_from(*parted_);
   if (goes_on_from(trusted_) || (keeps_to_it && now.steady - parted_->steady >= kJumpPatience)) {
-    LOG_IF(INFO, parted_.has_value()) << "retention.ms goes by the clock again";
+    LOG_IF(INFO, parted_.has_value()) << "retention.ms follows the system clock again";
     trusted_ = now;
     parted_.reset();
     return now.wall;
@@ -36,7 +36,7 @@ TimestampMs RetentionClock::Now() {
   const TimestampMs expected = trusted_.At(now.steady);
   if (!keeps_to_it) {
     parted_ = now;
-    LOG(WARNING) << "the clock has jumped; for an hour retention goes on as if it had not ahead_s="
+    LOG(WARNING) << "the clock has jumped; retention ignores the jump for an hour ahead_s="
                  << (now.wall - expected) / 1000;
   }
   return std::min(now.wall, expected);

@@ -17,7 +17,9 @@ Mutex& VisibilityMutex() {
   return mutex;
 }
 
-Error NotTogether() { return {Errc::kWouldBlock, "the others of the write were refused"}; }
+Error NotTogether() {
+  return {Errc::kWouldBlock, "another append of the atomic write was refused"};
+}
 
 }  // namespace
 

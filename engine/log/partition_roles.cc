@@ -76,7 +76,7 @@ Status RocksPartitionLog::AwaitCut() {
   const TimePoint end = Clock::System().Now() + kCutMax;
   while (cut_is_final_ && !closed_) {
     const auto left = end - Clock::System().Now();
-    if (left.count() <= 0) return Fail(Errc::kStorage, "the log's end is still being cut off");
+    if (left.count() <= 0) return Fail(Errc::kStorage, "the log is still being truncated");
     cut_is_over_.WaitFor(mutex_, left);
   }
   return {};
@@ -221,13 +221,13 @@ Status RocksPartitionLog::TakeFetched(LeaderEpoch as, SharedBytes bytes,
   GNEISS_RETURN_IF_ERROR(CheckOpen());
   if (!follows_ || as != role_epoch_) {
     return Fail(Errc::kNotLeader,
-                "this log does not follow in epoch " + std::to_string(as.value()));
+                "this replica is not a follower in epoch " + std::to_string(as.value()));
   }
   // A leader's log may start within its first batch.
   const bool is_empty = state_.log_start() == state_.next_offset();
   if (is_empty ? header.next_offset() <= state_.next_offset()
                : header.base_offset < state_.next_offset()) {
-    return Fail(Errc::kOutOfRange, "the batch does not lie behind the log's end");
+    return Fail(Errc::kOutOfRange, "the batch starts below the log end offset");
   }
   GNEISS_RETURN_IF_ERROR(FillGapBefore(header, write));
   SharedBytes records =

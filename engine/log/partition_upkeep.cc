@@ -133,7 +133,7 @@ Status RocksPartitionLog::RecordClean(Offset first_dirty,
   {
     MutexLock lock(mutex_);
     GNEISS_RETURN_IF_ERROR(CheckOpen());
-    if (cuts != cuts_) return Fail(Errc::kWouldBlock, "the log was cut meanwhile");
+    if (cuts != cuts_) return Fail(Errc::kWouldBlock, "the log was truncated concurrently");
     GNEISS_ASSIGN_OR_RETURN(const Admission admission, committer().Admit(0));
     size_.Forget();
     Commit commit;

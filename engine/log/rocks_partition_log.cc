@@ -213,7 +213,7 @@ void RocksPartitionLog::FitSegments() {
 Status RocksPartitionLog::CheckOpen() const {
   GNEISS_RETURN_IF_ERROR(CheckThere());
   if (!is_being_cut_ && state_.left_in_files() != format::LeftInFiles::kDeletedRange) return {};
-  return Fail(Errc::kStorage, "the end of the log is being cut off");
+  return Fail(Errc::kStorage, "the log is being truncated");
 }
 
 Status RocksPartitionLog::CheckThere() const {

@@ -114,7 +114,7 @@ Status Truncation::Run() {
     }
     log_->AskForAttention(AttentionList::Look::kRetention);
   }
-  LOG_IF(WARNING, !done) << "the end of a log is not cut off partition=" << log_->topic_partition()
+  LOG_IF(WARNING, !done) << "log truncation failed partition=" << log_->topic_partition()
                          << " to=" << aim_.offset << " error=" << done.error().detail;
   return done;
 }
@@ -137,12 +137,13 @@ Status Truncation::Hold() {
 // what others are to have.
 Status Truncation::CheckFollows() const {
   if (log_->follows_ && log_->role_epoch_ == aim_.as) return {};
-  return Fail(Errc::kNotLeader, "this log does not follow in that epoch");
+  return Fail(Errc::kNotLeader, "this replica is not a follower in that epoch");
 }
 
 // From here on nothing can stop it: the next epoch waits for it (RocksPartitionLog::AwaitCut).
 Status Truncation::BeginWrite() {
-  CHECK(log_->is_being_cut_) << "truncation beside appends partition=" << log_->topic_partition();
+  CHECK(log_->is_being_cut_) << "truncation concurrent with appends partition="
+                             << log_->topic_partition();
   GNEISS_RETURN_IF_ERROR(CheckFollows());
   log_->cut_is_final_ = true;
   return {};
@@ -164,7 +165,7 @@ Result<bool> Truncation::TryHold(std::move_only_function<void(const Status&)>& h
   }
   if (log_->family_ == nullptr && aim_.kind == Kind::kRestart) {
     if (std::exchange(asked_for_family_, true)) {
-      return Fail(Errc::kStorage, "its column family could not be made");
+      return Fail(Errc::kStorage, "its column family could not be created");
     }
     log_->RequestFamily();  // where the log begins is known by that of its family
     return false;
@@ -406,7 +407,7 @@ Status Truncation::TakeUpState(Offset end) {
   log_->watchers_.Raise(watermark);  // a log that begins anew may have passed who waits
   log_->end_watchers_.Lower(end);
   log_->end_watchers_.Raise(end);
-  LOG(INFO) << (begins_anew_ ? "log begins anew" : "end of a log is cut off")
+  LOG(INFO) << (begins_anew_ ? "log fully truncated" : "log truncated")
             << " partition=" << log_->topic_partition() << " end=" << end
             << " ended_at=" << ended_at;
   return {};
@@ -478,7 +479,7 @@ Status Truncation::NoteFilesAreCut() {
 // ---- Waiting ----
 
 Status Truncation::Wait(std::chrono::nanoseconds time) {
-  if (!store_->work_thread().Pause(time)) return Fail(Errc::kShuttingDown, "the engine closes");
+  if (!store_->work_thread().Pause(time)) return Fail(Errc::kShuttingDown, "the engine is closing");
   const MutexLock lock(log_->mutex_);
   return log_->CheckThere();
 }
@@ -492,7 +493,7 @@ Status Truncation::WaitForOthers() {
 Status Truncation::AwaitBetterTimes(const Error& failure) {
   if (failure.code == Errc::kCorrupt) {
     LOG(ERROR)
-        << "retention and log compaction leave a partition alone, for it was cut where a file "
+        << "retention and log compaction are suspended: the log was truncated in a file that "
         << "is damaged partition=" << log_->topic_partition() << " error=" << failure.detail;
     return std::unexpected(failure);
   }

@@ -34,7 +34,7 @@ Status LogEndWriter::Load() {
     GNEISS_ASSIGN_OR_RETURN(const auto end, format::DecodeLogEnd(ToText(it->value())));
     entries_[ref].end = end;
   }
-  return FromRocks(it->status(), "read the ends of logs");
+  return FromRocks(it->status(), "read log end offsets");
 }
 
 format::Checkpoint LogEndWriter::EndOf(const format::PartitionRef& ref) const {
@@ -57,7 +57,7 @@ void LogEndWriter::Forget(const format::PartitionRef& ref) {
   batch.Delete(format::LogEndKey(ref)).PermitUncheckedError();  // it cannot be too large
   // One that stays is replaced when a later replica of the partition is written to.
   // Without an fsync: a topic may have thousands, and they go one by one.
-  if (const Status erased = metadata_.Write(batch, "forget a log's end", false); !erased) {
+  if (const Status erased = metadata_.Write(batch, "delete a log end offset", false); !erased) {
     VLOG(1) << erased.error().detail;
   }
 }
@@ -78,10 +78,10 @@ Status LogEndWriter::RecordNow() {
   if (moved.empty()) return {};
   rocksdb::WriteBatch batch;
   for (const auto& [ref, end] : moved) {
-    GNEISS_RETURN_IF_ERROR(
-        FromRocks(batch.Put(format::LogEndKey(ref), format::EncodeLogEnd(end)), "frame log ends"));
+    GNEISS_RETURN_IF_ERROR(FromRocks(batch.Put(format::LogEndKey(ref), format::EncodeLogEnd(end)),
+                                     "encode log end offsets"));
   }
-  GNEISS_RETURN_IF_ERROR(metadata_.Write(batch, "record the ends of logs"));
+  GNEISS_RETURN_IF_ERROR(metadata_.Write(batch, "checkpoint log end offsets"));
   MutexLock lock(mutex_);
   for (const auto& [ref, end] : moved) {
     if (const auto entry = entries_.find(ref); entry != entries_.end()) entry->second.end = end;
@@ -97,7 +97,7 @@ void LogEndWriter::Run() {
       if (stopping_) return;
     }
     if (const Status recorded = RecordNow(); !recorded) {
-      LOG_EVERY_T(WARNING, 60) << "the ends of logs are not recorded error="
+      LOG_EVERY_T(WARNING, 60) << "cannot checkpoint log end offsets error="
                                << recorded.error().detail;
     }
   }

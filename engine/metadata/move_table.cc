@@ -68,7 +68,7 @@ std::map<format::PartitionRef, Uuid> MoveTable::Wanted() const {
 Status MoveTable::AddCopy(const format::Copy& copy) {
   rocksdb::WriteBatch batch;
   Put(batch, format::CopyKey(copy), format::EncodeCopy());
-  GNEISS_RETURN_IF_ERROR(metadata_.Write(batch, "record a copy"));
+  GNEISS_RETURN_IF_ERROR(metadata_.Write(batch, "record a future replica"));
   MutexLock lock(mutex_);
   copies_.insert(copy);
   return {};
@@ -77,8 +77,10 @@ Status MoveTable::AddCopy(const format::Copy& copy) {
 void MoveTable::ForgetCopy(const format::Copy& copy) {
   rocksdb::WriteBatch batch;
   Delete(batch, format::CopyKey(copy));
-  if (const Status written = metadata_.Write(batch, "forget a copy", false); !written) {
-    LOG(WARNING) << "a copy that is gone stays on record error=" << written.error().detail;
+  if (const Status written = metadata_.Write(batch, "delete the entry of a future replica", false);
+      !written) {
+    LOG(WARNING) << "cannot delete the entry of a dropped future replica error="
+                 << written.error().detail;
   }
   MutexLock lock(mutex_);
   copies_.erase(copy);

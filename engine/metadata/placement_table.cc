@@ -52,7 +52,7 @@ Status PlacementTable::Record(std::span<const format::PartitionRef> partitions,
 Status PlacementTable::Erase(const format::PartitionRef& partition) {
   rocksdb::WriteBatch batch;
   GNEISS_RETURN_IF_ERROR(
-      FromRocks(batch.Delete(format::PlacementKey(partition)), "frame a placement"));
+      FromRocks(batch.Delete(format::PlacementKey(partition)), "encode a placement"));
   return metadata_.Write(batch, "write placements", false);
 }
 

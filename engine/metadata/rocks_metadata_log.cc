@@ -121,7 +121,7 @@ Status RocksMetadataLog::ReplaySnapshot(const format::MetadataSnapshot& snapshot
 }
 
 Status RocksMetadataLog::WriteSnapshot(Offset end, const SnapshotSource& source) {
-  CHECK_LE(end, log_end()) << "a snapshot of what is not there";
+  CHECK_LE(end, log_end()) << "snapshot offset is out of range";
   const Offset before = snapshot_end();
   if (end <= before) return {};
   GNEISS_RETURN_IF_ERROR(DropStaged(before));
@@ -143,7 +143,7 @@ Status RocksMetadataLog::DropStaged(Offset present_end) {
   GNEISS_RETURN_IF_ERROR(
       FromRocks(batch.DeleteRange(RecordsOf(present_end + 1),
                                   format::PrefixEnd(format::MetadataSnapshotRecordsBegin())),
-                "frame the end of staged metadata"));
+                "encode the deletion of staged metadata"));
   return Write(batch, "drop staged metadata");
 }
 
@@ -155,7 +155,7 @@ Result<std::int64_t> RocksMetadataLog::Stage(Offset end, const SnapshotSource& s
     const std::string key = format::MetadataSnapshotRecordKey(next);
     ++next.index;
     GNEISS_RETURN_IF_ERROR(FromRocks(piece.Put(key, rocksdb::Slice(record.data(), record.size())),
-                                     "frame a snapshot"));
+                                     "encode a snapshot"));
     if (piece.GetDataSize() < kPieceBytes) return {};
     const Status written = Write(piece, "stage a metadata snapshot");
     piece.Clear();
@@ -170,12 +170,12 @@ Status RocksMetadataLog::SwitchTo(const format::MetadataSnapshot& snapshot, Offs
   rocksdb::WriteBatch batch;
   GNEISS_RETURN_IF_ERROR(
       FromRocks(batch.Put(format::MetadataSnapshotKey(), format::EncodeMetadataSnapshot(snapshot)),
-                "frame a snapshot"));
+                "encode a snapshot"));
   GNEISS_RETURN_IF_ERROR(FromRocks(
       batch.DeleteRange(format::MetadataRecordKey(before), format::MetadataRecordKey(snapshot.end)),
-      "frame the end of old metadata"));
+      "encode the deletion of old metadata"));
   GNEISS_RETURN_IF_ERROR(FromRocks(batch.DeleteRange(RecordsOf(before), RecordsOf(before + 1)),
-                                   "frame the end of an old snapshot"));
+                                   "encode the deletion of an old snapshot"));
   GNEISS_RETURN_IF_ERROR(Write(batch, "switch to a metadata snapshot"));
   snapshot_end_ = snapshot.end;
   return {};
@@ -187,7 +187,7 @@ void RocksMetadataLog::GiveBackSpace() {
   options.exclusive_manual_compaction = false;
   const rocksdb::Status compacted = database_->db().CompactRange(options, nullptr, nullptr);
   LOG_IF(WARNING, !compacted.ok())
-      << "metadata log: space is given back later error=" << compacted.ToString();
+      << "metadata log: disk space will be reclaimed later error=" << compacted.ToString();
 }
 
 Result<std::string> RocksMetadataLog::GetProperty(const std::string& name) {
@@ -201,7 +201,7 @@ Result<std::string> RocksMetadataLog::GetProperty(const std::string& name) {
 Status RocksMetadataLog::SetProperty(const std::string& name, const std::string& value) {
   rocksdb::WriteBatch batch;
   GNEISS_RETURN_IF_ERROR(
-      FromRocks(batch.Put(format::MetadataPropertyKey(name), value), "frame property " + name));
+      FromRocks(batch.Put(format::MetadataPropertyKey(name), value), "encode property " + name));
   return Write(batch, "write a property");
 }
 
@@ -224,8 +224,10 @@ Status RocksMetadataLog::Write(rocksdb::WriteBatch& batch, const char* doing, bo
   if (!written) {
     const bool full = written.error().code == Errc::kDiskFull;
     (full ? full_ : failed_) = true;
-    LOG(ERROR) << "metadata cannot be written error=" << written.error().detail
-               << (full ? " until there is room" : " until the broker is restarted");
+    LOG(ERROR) << "metadata cannot be written"
+               << (full ? " until disk space or file descriptors are free"
+                        : " until the broker is restarted")
+               << " error=" << written.error().detail;
   }
   return written;
 }

@@ -24,7 +24,7 @@ Status CopyCheck::ReadBack(const std::shared_ptr<const Family>& copy) {
     GNEISS_RETURN_IF_ERROR(cursor->Next());
   }
   if (crc != crc_) {
-    return Fail(Errc::kCorrupt, "the copy differs from its source between the offsets " +
+    return Fail(Errc::kCorrupt, "the future replica differs from its source between the offsets " +
                                     std::to_string(checked_end_.value()) + " and " +
                                     std::to_string(end_.value()));
   }
@@ -44,8 +44,9 @@ Status CopyCheck::FindEachFile(const Family& source, const std::shared_ptr<const
       if (!last || *last < from || *last >= to) continue;
       GNEISS_RETURN_IF_ERROR(cursor->Seek(*last));
       if (cursor->valid() && cursor->last_offset() == *last) continue;
-      return Fail(Errc::kCorrupt, "the copy lacks offset " + std::to_string(last->value()) +
-                                      ", which is in " + file.db_path + file.name);
+      return Fail(Errc::kCorrupt, "the future replica lacks offset " +
+                                      std::to_string(last->value()) + ", which is in " +
+                                      file.db_path + file.name);
     }
   }
   return {};

@@ -15,7 +15,8 @@ Result<std::shared_ptr<Family>> LogMove::PauseCleaning() {
     MutexLock lock(log_->mutex_);
     GNEISS_RETURN_IF_ERROR(log_->CheckOpen());
     GNEISS_RETURN_IF_ERROR(log_->committer().health());  // or all would be copied in vain
-    if (log_->family_requested_) return Fail(Errc::kWouldBlock, "its family is being made");
+    if (log_->family_requested_)
+      return Fail(Errc::kWouldBlock, "its column family is being created");
     log_->moving_.cleaning_paused = true;
     cuts_ = log_->cuts_;
     family = log_->family_;
@@ -47,9 +48,9 @@ Result<LogMove::Held> LogMove::HoldWrites(const std::shared_ptr<Store>& next,
     MutexLock lock(log_->mutex_);
     GNEISS_RETURN_IF_ERROR(log_->CheckOpen());
     if (log_->family_requested_ || log_->family_ != copied) {
-      return Fail(Errc::kWouldBlock, "its family was made meanwhile");
+      return Fail(Errc::kWouldBlock, "its column family was created concurrently");
     }
-    if (log_->cuts_ != cuts_) return Fail(Errc::kWouldBlock, "its end was cut off meanwhile");
+    if (log_->cuts_ != cuts_) return Fail(Errc::kWouldBlock, "the log was truncated concurrently");
     if (!log_->moving_.noted_facts) return Fail(Errc::kWouldBlock, "its store has lost writes");
     Commit last;  // of nothing: done when all before it is
     GNEISS_ASSIGN_OR_RETURN(last.admission, log_->committer().Admit(0));
@@ -124,7 +125,7 @@ void LogMove::GoOnAsBefore() {
   }
   RocksPartitionLog::FailAll(std::move(failed), next->committer(),
                              dropped ? Fail(Errc::kNotFound, "the partition was deleted")
-                                     : Fail(Errc::kStorage, "the partition's move was given up"));
+                                     : Fail(Errc::kStorage, "the partition's move was aborted"));
   if (dropped) home->Erase(log_->ref_);
 }
 
@@ -133,9 +134,8 @@ void LogMove::GoOffline() {
     MutexLock lock(log_->mutex_);
     log_->moving_.misplaced = true;
   }
-  LOG(ERROR)
-      << "partition is offline until the next start, which finds out where it lies partition="
-      << log_->options_.tp;
+  LOG(ERROR) << "partition is offline until a restart determines its log directory partition="
+             << log_->options_.tp;
   GoOnAsBefore();
 }
 

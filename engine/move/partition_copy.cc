@@ -62,7 +62,7 @@ Status CommitAll(Committer& committer, std::vector<Commit> commits) {
 }  // namespace
 
 Status PartitionCopy::CheckWanted() const {
-  if (throttle_.stopped()) return Fail(Errc::kShuttingDown, "the engine closes");
+  if (throttle_.stopped()) return Fail(Errc::kShuttingDown, "the engine is closing");
   if (progress_.cancelled) return Fail(Errc::kShuttingDown, "the move was cancelled");
   return {};
 }
@@ -169,7 +169,7 @@ Status PartitionCopy::CopyFacts() {
     if (facts.size() < kFactsPerCommit) continue;
     GNEISS_RETURN_IF_ERROR(Write(std::exchange(facts, {}), /*sync=*/false));
   }
-  GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "read the facts of " + source_->name()));
+  GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "read the partition state of " + source_->name()));
   // With the fsync of all that was copied, or it would have to be made while writes are held.
   return Write(std::move(facts), /*sync=*/true);
 }
@@ -220,7 +220,7 @@ Result<std::chrono::microseconds> PartitionCopy::HandOver(
       return Fail(Errc::kStorage, "the placement could not be recorded");
     case Switched::kUnknown:
       log_move_.GoOffline();
-      return Fail(Errc::kStorage, "nobody knows whether the placement was recorded");
+      return Fail(Errc::kStorage, "it is unknown whether the placement was recorded");
     case Switched::kYes:
       break;
   }

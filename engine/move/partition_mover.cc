@@ -112,7 +112,7 @@ void PartitionMover::Resume(const FindLog& find,
     if (log == nullptr && is_gone(ref)) {
       Forget(ref);
     } else if (log != nullptr && directory) {
-      LOG(INFO) << "partition is still to be moved partition=" << log->topic_partition()
+      LOG(INFO) << "resuming move to another log directory partition=" << log->topic_partition()
                 << " directory=" << *directory;
       wishes.push_back({std::move(log), *directory});
     }  // else one of the two is offline: at the start that finds both
@@ -131,8 +131,9 @@ void PartitionMover::Forget(const format::PartitionRef& ref) {
 
 void PartitionMover::ForgetWish(const format::PartitionRef& ref) {
   const Status forgotten = table_.Record({{ref, std::nullopt}});
-  LOG_IF(WARNING, !forgotten) << "a move that is over stays on record until the next start error="
-                              << forgotten.error().detail;
+  LOG_IF(WARNING, !forgotten)
+      << "cannot delete the entry of a finished move until the next start error="
+      << forgotten.error().detail;
 }
 
 std::vector<PartitionMove> PartitionMover::List() const {
@@ -209,7 +210,8 @@ Status PartitionMover::Begin(Move& move) {
     GNEISS_RETURN_IF_ERROR(table_.AddCopy(copy));
     target.Erase(copy.partition);
   }
-  if (table_.HasCopy(copy)) return Fail(Errc::kWouldBlock, "an earlier copy is being dropped");
+  if (table_.HasCopy(copy))
+    return Fail(Errc::kWouldBlock, "an earlier future replica is being dropped");
   move.copy =
       std::make_unique<PartitionCopy>(move.log, move.target.place, throttle_, move.progress);
   GNEISS_RETURN_IF_ERROR(move.copy->TakeSource());
@@ -306,7 +308,7 @@ void PartitionMover::GiveUpCopy(Move& move) {
 void PartitionMover::Report(Move& move, const Error& error) const {
   if (error.code == Errc::kWouldBlock) return;
   if (std::exchange(move.failure, error.detail) == error.detail) return;
-  LOG(ERROR) << "partition cannot be moved and is tried again partition="
+  LOG(ERROR) << "move to another log directory failed, will retry partition="
              << move.log->topic_partition() << " directory=" << move.directory
              << " error=" << error.detail;
 }

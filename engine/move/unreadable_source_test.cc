@@ -121,7 +121,8 @@ TEST_F(UnreadableSourceTest, AMoveWaitsUntilAllOfThePartitionCanBeRead) {
   const PartitionPlaces::PartitionToMove to{tp_, topic_id_, static_cast<std::size_t>(1 - here)};
   ASSERT_TRUE(engine_->MovePartitions({&to, 1}).front());
   WaitUntil([&] {
-    return errors.Count("partition cannot be moved") > 0 || log_->log_dir_index() != here;
+    return errors.Count("move to another log directory failed") > 0 ||
+           log_->log_dir_index() != here;
   });
   EXPECT_EQ(log_->log_dir_index(), here);
   EXPECT_EQ(errors.Count(file), 1) << "it is tried again and again, and told once";

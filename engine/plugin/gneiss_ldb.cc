@@ -27,13 +27,13 @@ constexpr char kHelp[] =
     "gneiss-ldb: RocksDB's ldb for the stores of Gneiss\n\n"
     "Besides what is below:\n"
     "  --db=DATA_DIR finds the store of --column_family\n"
-    "  scan, get, dump, idump, dump_wal and manifest_dump print batches and facts in words\n"
+    "  scan, get, dump, idump, dump_wal and manifest_dump decode batches and partition state\n"
     "  scan, get, dump and idump include the batches that are still in segments\n"
     "  --decode : print the records of batches, too\n"
     "  --raw : print what RocksDB's ldb prints; so do --hex, --key_hex and --value_hex\n"
-    "  --partition=NAME scan : what is known of a partition: producers, transactions, log start\n"
-    "  --from, --to and the key of get may be an offset, or in the family state the name of a\n"
-    "  partition; get OFFSET prints the batch that holds it\n"
+    "  --partition=NAME scan : the state of a partition: producers, transactions, log start\n"
+    "  --from, --to and the key of get may be an offset, or in the column family state the\n"
+    "  name of a partition; get OFFSET prints the batch that holds it\n"
     "A file is described by gneiss-sst-dump.\n";
 
 int Fail(const std::string& why) {

@@ -21,7 +21,7 @@ constexpr char kProgram[] = "gneiss-sst-dump";
 constexpr char kHelp[] =
     "gneiss-sst-dump: RocksDB's sst_dump for the stores of Gneiss\n\n"
     "Besides what is below:\n"
-    "  --command=scan prints batches and facts in words, --show_properties the properties\n"
+    "  --command=scan decodes batches and partition state, --show_properties the properties\n"
     "  --decode : print the records of batches, too\n"
     "  --raw : print what RocksDB's sst_dump prints; so does --output_hex\n"
     "  --from and --to may be offsets\n"

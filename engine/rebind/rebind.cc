@@ -101,7 +101,7 @@ class StoreRebinding {
       Put(batch_, facts_, format::PartitionPrefix(to) + key.substr(prefix.size()),
           ToText(it->value()));
     }
-    return FromRocks(it->status(), "read the facts of a partition");
+    return FromRocks(it->status(), "read partition state");
   }
 
   Result<bool> HoldsOn(const format::FactKey& fact) const {
@@ -126,8 +126,8 @@ class StoreRebinding {
     }
     return Fail(Errc::kStorage,
                 store_.path().string() +
-                    " was not closed in order: start the broker as it was before, "
-                    "run gneiss flush, stop it with SIGTERM, and repeat the command");
+                    " was not shut down cleanly: start the broker as it was before, run gneiss "
+                    "flush, stop it with SIGTERM, and repeat the command");
   }
 
   const RebindOptions& options_;
@@ -179,7 +179,7 @@ class MetadataRebinding {
       const std::string key = format::MetadataPropertyKey(name);
       value ? Put(batch_, family(), key, *value) : Delete(batch_, family(), key);
     }
-    return log_.Write(batch_, "give partitions to other topics");
+    return log_.Write(batch_, "rebind partitions to new topic ids");
   }
 
  private:
@@ -202,7 +202,7 @@ class MetadataRebinding {
       Delete(batch_, family(), key);
       Put(batch_, family(), encode(named), ToText(it->value()));
     }
-    return FromRocks(it->status(), "read where partitions are");
+    return FromRocks(it->status(), "read partition placements");
   }
 
   const RebindOptions& options_;

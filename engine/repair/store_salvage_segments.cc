@@ -128,10 +128,10 @@ Status StoreSalvage::BringFactsUp(const std::shared_ptr<Family>& family,
   for (const auto& [key, value] : facts) {
     const rocksdb::Status added =
         value ? batch.Put(state->handle(), key, *value) : batch.Delete(state->handle(), key);
-    GNEISS_RETURN_IF_ERROR(FromRocks(added, "tell the facts of " + family->name()));
+    GNEISS_RETURN_IF_ERROR(FromRocks(added, "rebuild the partition state of " + family->name()));
   }
   return FromRocks(state->db().Write(rocksdb::WriteOptions(), &batch),
-                   "write the facts of " + family->name());
+                   "write the partition state of " + family->name());
 }
 
 }  // namespace gneiss::engine

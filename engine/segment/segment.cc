@@ -329,8 +329,8 @@ Result<Segment::Contents> Segment::ReadBack(const FileMapping& file, const Segme
       GNEISS_ASSIGN_OR_RETURN(const Offset last,
                               format::DecodeBatchKey(AsText(std::as_bytes(std::span(entry.key)))));
       if (!batch || batch->base_offset != next || batch->last_offset() != last) {
-        return Fail(Errc::kCorrupt, "the segment " + of.Name() + " holds what is no batch at " +
-                                        std::to_string(at));
+        return Fail(Errc::kCorrupt,
+                    "the segment " + of.Name() + " has an invalid batch at " + std::to_string(at));
       }
       contents.entries.push_back({last, Narrow(at), entry.value_bytes});
       contents.properties.Add({next, last, batch->max_timestamp, entry.value_bytes});

@@ -62,7 +62,7 @@ class SegmentCopy {
 
  private:
   Status Append(std::span<const Segment::Batch> batches) {
-    return FromRocks(target_.Append(batches), "write anew " + target_.file().Name());
+    return FromRocks(target_.Append(batches), "rewrite " + target_.file().Name());
   }
 
   Segment& target_;

@@ -40,7 +40,7 @@ Result<std::unique_ptr<DatabaseCut>> DatabaseCut::Prepare(rocksdb::DB& db,
 
 DatabaseCut::~DatabaseCut() {
   const rocksdb::Status status = EnableFileDeletions(db_);
-  LOG_IF(ERROR, !status.ok()) << "files are not deleted any more store=" << db_.GetName()
+  LOG_IF(ERROR, !status.ok()) << "cannot re-enable file deletions store=" << db_.GetName()
                               << " error=" << status.ToString();
 }
 

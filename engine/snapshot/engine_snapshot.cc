@@ -165,7 +165,7 @@ Status CheckPlace(const SnapshotSources& sources, const fs::path& to) {
   for (const fs::path& directory : directories) {
     const fs::path within = place.lexically_relative(fs::weakly_canonical(directory, error));
     if (within.empty() || !IsOfTheBroker(*within.begin())) continue;
-    return Fail(Errc::kInvalidArgument, to.string() + " lies where the broker keeps its own data.");
+    return Fail(Errc::kInvalidArgument, to.string() + " is inside the broker's own data.");
   }
   return {};
 }
@@ -200,7 +200,7 @@ Result<SnapshotReport> TakeSnapshot(const SnapshotSources& sources, const fs::pa
   }
   Result<SnapshotReport> report = TryToTakeSnapshot(sources, to);
   for (int i = 1; !report && report.error().code == Errc::kNotFound && i < kAttempts; ++i) {
-    LOG(WARNING) << "a snapshot begins again path=" << to.string()
+    LOG(WARNING) << "retrying a snapshot path=" << to.string()
                  << " error=" << report.error().detail;
     report = TryToTakeSnapshot(sources, to);
   }

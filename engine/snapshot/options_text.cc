@@ -34,7 +34,7 @@ Result<std::string> OptionsText(const rocksdb::DBOptions& options,
     body.clear();
     GNEISS_RETURN_IF_ERROR(
         FromRocks(rocksdb::GetStringFromColumnFamilyOptions(config, kind.options, &body),
-                  "print the options of a family"));
+                  "print the options of a column family"));
     std::string table;
     GNEISS_RETURN_IF_ERROR(FromRocks(kind.options.table_factory->GetOptionString(config, &table),
                                      "print the options of tables"));

@@ -169,7 +169,7 @@ TEST_F(SnapshotTest, NamesThatWouldHarmSomethingAreRefused) {
   EXPECT_THAT(Refusal(dir_ / std::string("a\0b", 3)), HasSubstr("zero byte"));
   const fs::path data = data_dirs_.front();
   for (const char* const name : {"store-00/snap", "store-07", "metadata/snap"}) {
-    EXPECT_THAT(Refusal(data / name), HasSubstr("its own data")) << name;
+    EXPECT_THAT(Refusal(data / name), HasSubstr("broker's own data")) << name;
   }
   EXPECT_TRUE(engine_->Snapshot(data / "snap"));
 }
@@ -200,7 +200,7 @@ TEST_F(SnapshotTest, ABrokerThatStopsTakesNone) {
   Open();
   ASSERT_TRUE(AppendAndWait(*Partition(*engine_, 0), BatchOf({"a"})));
   engine_->EndSnapshots();
-  EXPECT_EQ(Refusal(dir_ / "snap"), "The broker stops.");
+  EXPECT_EQ(Refusal(dir_ / "snap"), "The broker is shutting down.");
   EXPECT_FALSE(fs::exists(dir_ / "snap"));
   EXPECT_FALSE(fs::exists(dir_ / "snap.partial"));
 }

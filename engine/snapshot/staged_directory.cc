@@ -30,7 +30,7 @@ Status CheckTarget(const fs::path& target) {
   }
   if (target.extension() == kStagingSuffix) {
     return Fail(Errc::kInvalidArgument,
-                target.string() + " is what an unfinished snapshot would be called.");
+                target.string() + " is a name reserved for unfinished snapshots.");
   }
   std::error_code error;
   if (!fs::is_directory(target.parent_path(), error)) {

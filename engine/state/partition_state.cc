@@ -224,7 +224,7 @@ Result<format::Producers> PartitionState::ProducersAt(const Family& state,
   std::string value;
   const rocksdb::Status status = state.db().Get(rocksdb::ReadOptions(), state.handle(),
                                                 format::ProducersAtKey(ref, end), &value);
-  GNEISS_RETURN_IF_ERROR(FromRocks(status, "read what producers there were"));
+  GNEISS_RETURN_IF_ERROR(FromRocks(status, "read earlier producer state"));
   return format::DecodeProducers(value);
 }
 
@@ -332,7 +332,7 @@ Status PartitionState::LoadFacts(const Family& state, const SegmentList::Facts& 
     if (newer != told.end() && newer->first == key) continue;
     GNEISS_RETURN_IF_ERROR(TakeFact(key, ToText(it->value())));
   }
-  GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "read the facts of a partition"));
+  GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "read partition state"));
   return take_newer({});
 }
 
@@ -392,7 +392,8 @@ Status PartitionState::TakeFact(std::string_view key_text, std::string_view valu
     case FactKind::kSegmented:  // SegmentRecovery has acted on it
       return {};
   }
-  return Fail(Errc::kUnsupportedVersion, "fact kind " + std::to_string(static_cast<int>(key.kind)));
+  return Fail(Errc::kUnsupportedVersion,
+              "state entry kind " + std::to_string(static_cast<int>(key.kind)));
 }
 
 }  // namespace gneiss::engine

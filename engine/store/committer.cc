@@ -503,9 +503,10 @@ void Committer::Refuse(const rocksdb::Status& status) {
   const bool known = passes && health_ == Health::kDiskFull;
   health_ = passes ? Health::kDiskFull : Health::kFailed;
   failure_ = status.ToString();
-  LOG_IF(ERROR, !known) << "store refuses writes path=" << state_->db().GetName()
-                        << " error=" << failure_
-                        << (passes ? " until there is room" : " until it is reopened");
+  LOG_IF(ERROR, !known) << "store is read-only"
+                        << (passes ? " until disk space or file descriptors are free"
+                                   : " until it is reopened")
+                        << " path=" << state_->db().GetName() << " error=" << failure_;
   if (passes && options_.disk != nullptr && !LacksDescriptors(status)) options_.disk->FoundFull();
   WakeThread();  // somebody else may have found it out while it sleeps
 }
@@ -530,7 +531,7 @@ void Committer::TryResume() {
   GNEISS_FAULT_POINT("commit.before_read_back");
   if (options_.on_resume) options_.on_resume();
   if (!GoOn(generation)) return;
-  LOG(INFO) << "store takes writes again path=" << state_->db().GetName();
+  LOG(INFO) << "store is writable again path=" << state_->db().GetName();
   if (options_.on_writable) options_.on_writable();
 }
 

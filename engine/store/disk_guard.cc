@@ -135,7 +135,7 @@ void DiskGuard::SetLow(bool low, std::uint64_t free_bytes) {
                << " free_bytes=" << free_bytes << " free_bytes_min=" << options_.free_bytes_min
                << (LacksInodes() ? " cause=\"too few inodes\"" : "");
   } else {
-    LOG(INFO) << "disk has room again, appends go on dir=" << options_.directory.string()
+    LOG(INFO) << "disk space is available again, appends resume dir=" << options_.directory.string()
               << " free_bytes=" << free_bytes;
   }
 }
@@ -144,7 +144,7 @@ void DiskGuard::GiveUpReserve(std::uint64_t free_bytes) {
   const rocksdb::IOStatus removed =
       options_.file_system->DeleteFile(reserve_, rocksdb::IOOptions(), nullptr);
   has_reserve_ = !removed.ok();
-  LOG(ERROR) << "disk is full, the reserve is given up so that data can be removed dir="
+  LOG(ERROR) << "disk is full, the reserve is released so that data can be removed dir="
              << options_.directory.string() << " free_bytes=" << free_bytes
              << " reserve_bytes=" << options_.reserve_bytes
              << (removed.ok() ? "" : " error=" + removed.ToString());
@@ -163,7 +163,7 @@ void DiskGuard::MakeReserve() {
     look_now_ = true;  // appends may go on
   }
   if (!error) return;
-  LOG_EVERY_T(WARNING, 600) << "no reserve can be kept dir=" << options_.directory.string()
+  LOG_EVERY_T(WARNING, 600) << "cannot create the reserve file dir=" << options_.directory.string()
                             << " error=" << error.message();
 }
 

@@ -44,7 +44,7 @@ Result<std::optional<format::Segmented>> ReadSegmented(const SegmentDirectory& d
     options.sync = true;  // the next start finds no damage any more
     GNEISS_RETURN_IF_ERROR(
         FromRocks(state.db().Put(options, state.handle(), key, format::EncodeSegmented(*segmented)),
-                  "say that a partition has segments"));
+                  "record that a partition has segments"));
   }
   segmented->begin = Offset(0);  // batches before it may be lost as well
   return segmented;
@@ -78,7 +78,7 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
       continue;
     }
     if (file.begin < next) {
-      Drop(*directory, file, family, "what it holds is in the one before");
+      Drop(*directory, file, family, "the previous segment has its records");
       dropped = true;
       continue;
     }
@@ -115,7 +115,7 @@ Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
   if (!segmented) {
     const std::vector<SegmentFile> left = directory->Left(family->id());
     for (const SegmentFile& file : left) {
-      Drop(*directory, file, *family, "the log that told of it was lost with the power");
+      Drop(*directory, file, *family, "its write-ahead log entry was lost in a power cut");
     }
     if (!left.empty()) GNEISS_RETURN_IF_ERROR(directory->SyncNames());
     return false;

@@ -40,7 +40,7 @@ std::size_t CostOf(const Segment& segment) {
 
 void Report(const Status& status) {
   LOG_IF_EVERY_N(WARNING, !status, 100)
-      << "segments stay as they are for now error=" << status.error().detail;
+      << "segment ingestion postponed error=" << status.error().detail;
 }
 
 // Whether RocksDB takes no more writes. That a partition was deleted is no such failure.
@@ -462,7 +462,7 @@ Status SegmentSealer::CheckRoom(const std::vector<Item>& items) const {
     }
   }
   if (bytes == 0 || disk_->CanStillTake(bytes)) return {};
-  return Fail(Errc::kDiskFull, "no room for the indexes of segments");
+  return Fail(Errc::kDiskFull, "no disk space for the indexes of segments");
 }
 
 Status SegmentSealer::TakeOver(const std::vector<Item>& items) {
@@ -538,7 +538,7 @@ Status SegmentSealer::FlushOlder(const std::vector<Item>& items) {
   const rocksdb::Status flushed = database_->db().Flush(FlushAtOnce(), handles);
   // Who writes into open segments alone would not hear of it from RocksDB.
   if (HasStopped(flushed)) committer_.ReportFailure(flushed);
-  GNEISS_RETURN_IF_ERROR(FromRocks(flushed, "flush before segments are taken over"));
+  GNEISS_RETURN_IF_ERROR(FromRocks(flushed, "flush before segment ingestion"));
   for (const auto& [list, turn] : turns) list->SetFlushed(turn);
   return {};
 }
@@ -597,7 +597,7 @@ Status SegmentSealer::Ingest(const std::vector<Item>& items) {
   // Writers wait while RocksDB writes its MANIFEST, but not for the fsync.
   MutexLock turn(database_->file_system().faults().manifest_turn());
   rocksdb::DB& db = database_->db();
-  GNEISS_RETURN_IF_ERROR(FromRocks(db.DisableFileDeletions(), "take segments over"));
+  GNEISS_RETURN_IF_ERROR(FromRocks(db.DisableFileDeletions(), "ingest segments"));
   database_->file_system().DeferManifestSyncs();
   rocksdb::Status taken = db.IngestExternalFiles(args);
   if (taken.IsInvalidArgument()) {
@@ -611,13 +611,13 @@ Status SegmentSealer::Ingest(const std::vector<Item>& items) {
     // Nobody knows what the MANIFEST on disk says, so nothing that it may name is deleted.
     if (!full) committer_.ReportFailure(taken);
     if (std::exchange(deletions_held_, true)) EnableFileDeletions(db).PermitUncheckedError();
-    return FromRocks(taken, "take segments over");
+    return FromRocks(taken, "ingest segments");
   }
   EnableFileDeletions(db).PermitUncheckedError();
   if (taken.ok() && std::exchange(deletions_held_, false)) {
     EnableFileDeletions(db).PermitUncheckedError();
   }
-  return FromRocks(taken, "take segments over");
+  return FromRocks(taken, "ingest segments");
 }
 
 // No file may lie where a range was deleted (the end of a clone's source) as long as that is noted.
@@ -656,7 +656,7 @@ Status SegmentSealer::SayTaken(const std::vector<Item>& items) {
   GNEISS_RETURN_IF_ERROR(committer_.health());
   const rocksdb::Status synced = database_->db().SyncWAL();
   if (!synced.ok()) committer_.ReportFailure(synced);
-  return FromRocks(synced, "sync the log after taking segments over");
+  return FromRocks(synced, "sync the WAL after segment ingestion");
 }
 
 }  // namespace gneiss::engine

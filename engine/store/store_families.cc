@@ -72,7 +72,7 @@ Result<std::shared_ptr<Family>> Store::ClaimFamily(const TopicPartition& tp,
   // would begin anew.
   const rocksdb::Status bound = db().Put(options, state_->handle(), binding.key, *binding.value);
   if (!bound.ok()) lacks_mends_ = true;
-  LOG(WARNING) << "family is taken for that of the partition of its name family=" << found.key()
+  LOG(WARNING) << "column family is bound to a partition by its name family=" << found.key()
                << " topic_id=" << ref.topic_id << (bound.ok() ? "" : " error=" + bound.ToString());
   families_.emplace(ref, family);
   filters_->SetRules(family->id(), family->rules());
@@ -97,7 +97,7 @@ void Store::EndClaims() {
   }
   for (const auto& [name, family] : left) {
     LOG_IF(ERROR, !IsEmpty(*family))
-        << "family without an owner stays offline store=" << options_.path.string()
+        << "column family without an owner stays offline store=" << options_.path.string()
         << " family=" << name;
   }
 }
@@ -263,7 +263,7 @@ void Store::DropFamily(const format::PartitionRef& ref, std::shared_ptr<Family> 
     } else if (dropped.error().code == Errc::kDiskFull) {
       EraseWhenWritable(ref, family);
     } else {
-      LOG(WARNING) << "family stays until the next start family=" << name
+      LOG(WARNING) << "column family is not dropped until the next start family=" << name
                    << " error=" << dropped.error().detail;
     }
   });

@@ -29,19 +29,19 @@ std::string Reason(int error) { return std::generic_category().message(error); }
 Result<std::unique_ptr<DataDirectory>> DataDirectory::Claim(const std::filesystem::path& path) {
   const std::error_code error = CreatePrivateDirectory(path);
   if (error) {
-    return Fail(Errc::kStorage, "has a FORMAT file that gneiss did not write. " + path.string() +
+    return Fail(Errc::kStorage, "The data directory " + path.string() +
                                     " cannot be created: " + error.message() + ".");
   }
   const std::filesystem::path name = path / format::kFormatFile;
   const int file = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
   if (file < 0) {
-    return Fail(Errc::kStorage, "has a FORMAT file that gneiss did not write. " + path.string() +
-                                    " is not writable: " + Reason(errno) + ".");
+    return Fail(Errc::kStorage,
+                "The data directory " + path.string() + " is not writable: " + Reason(errno) + ".");
   }
   std::unique_ptr<DataDirectory> directory(new DataDirectory(path, file));
   if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
-    return Fail(Errc::kAlreadyExists, "has a FORMAT file that gneiss did not write. " +
-                                          path.string() + " is in use by another broker.");
+    return Fail(Errc::kAlreadyExists,
+                "The data directory " + path.string() + " is in use by another broker.");
   }
   GNEISS_RETURN_IF_ERROR(directory->CheckFormat());
   GNEISS_RETURN_IF_ERROR(directory->TakeId());
@@ -55,20 +55,20 @@ Status DataDirectory::CheckFormat() {
   std::array<char, 256> text;
   const ssize_t size = ::pread(file_, text.data(), text.size(), 0);
   if (size < 0) {
-    return Fail(Errc::kStorage, "has a FORMAT file that gneiss did not write. " + path_.string() +
+    return Fail(Errc::kStorage, "The data directory " + path_.string() +
                                     " is not readable: " + Reason(errno) + ".");
   }
   if (size == 0) return WriteFormat();  // new; a store is made only after this is written
   const Result<int> format = format::ParseFormatFile({text.data(), static_cast<std::size_t>(size)});
   if (!format) {
-    return Fail(Errc::kCorrupt, "has a FORMAT file that gneiss did not write. " + path_.string() +
-                                    " has a FORMAT file that is not of gneiss.");
+    return Fail(Errc::kCorrupt, "The data directory " + path_.string() +
+                                    " has a FORMAT file that gneiss did not write.");
   }
   if (*format > format::kDirectoryFormat) {
-    return Fail(Errc::kUnsupportedVersion,
-                "has a FORMAT file that gneiss did not write. " + path_.string() + " has format " +
-                    std::to_string(*format) + ", and this version knows formats up to " +
-                    std::to_string(format::kDirectoryFormat) + ".");
+    return Fail(Errc::kUnsupportedVersion, "The data directory " + path_.string() + " has format " +
+                                               std::to_string(*format) +
+                                               ", and this version knows formats up to " +
+                                               std::to_string(format::kDirectoryFormat) + ".");
   }
   format_ = *format;
   return {};
@@ -78,7 +78,7 @@ Status DataDirectory::WriteFormat() {
   const std::string text = format::FormatFileText(format::kDirectoryFormat);
   const ssize_t written = ::pwrite(file_, text.data(), text.size(), 0);
   if (written != static_cast<ssize_t>(text.size()) || ::fsync(file_) != 0) {
-    return Fail(Errc::kStorage, "has a FORMAT file that gneiss did not write. " + path_.string() +
+    return Fail(Errc::kStorage, "The data directory " + path_.string() +
                                     " cannot be written to: " + Reason(errno) + ".");
   }
   return {};
@@ -91,7 +91,7 @@ Status DataDirectory::TakeId() {
   if (text) {
     const Result<Uuid> id = format::ParseDirectoryId(*text);
     if (!id) {
-      return Fail(Errc::kCorrupt, "has a FORMAT file that gneiss did not write. " + path_.string() +
+      return Fail(Errc::kCorrupt, "The data directory " + path_.string() +
                                       " has a DIRECTORY_ID file that gneiss did not write.");
     }
     id_ = *id;
@@ -109,7 +109,7 @@ Status DataDirectory::FindStores() {
     stores_.push_back(*format::ParseStoreDirectory(store.filename().string()));
   }
   if (error) {
-    return Fail(Errc::kStorage, "has a FORMAT file that gneiss did not write. " + path_.string() +
+    return Fail(Errc::kStorage, "The data directory " + path_.string() +
                                     " is not readable: " + error.message() + ".");
   }
   std::ranges::sort(stores_);

@@ -111,7 +111,7 @@ TEST_F(FoundDataTest, OfSeveralClustersTheOneInTheFirstDirectoryIsServed) {
   PutCluster("b");
   EXPECT_EQ(FindData({a_, b_}, std::nullopt)->metadata_dir, a_);
   EXPECT_EQ(FindData({a_, b_}, b_)->metadata_dir, b_);
-  EXPECT_THAT(Refusal({c_, a_, b_}), HasSubstr("say by metadata.log.dir"));
+  EXPECT_THAT(Refusal({c_, a_, b_}), HasSubstr("select one with metadata.log.dir"));
 }
 
 TEST_F(FoundDataTest, ALogDirectoryOfApacheKafkaIsRefused) {

@@ -93,7 +93,7 @@ bool InstallHandler() {
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTART;
   ::sigemptyset(&action.sa_mask);
   const bool installed = ::sigaction(SIGBUS, &action, &handler_before) == 0;
-  LOG_IF(ERROR, !installed) << "a mapped file that is cut short will end the process";
+  LOG_IF(ERROR, !installed) << "truncation of a mapped file will crash the process";
   return installed;
 }
 

@@ -33,7 +33,7 @@ Result<ControlType> ParseControlType(const RecordView& record) {
 Result<TransactionMarker> TransactionMarker::Parse(const RecordView& record) {
   GNEISS_ASSIGN_OR_RETURN(const ControlType type, ParseControlType(record));
   if (type != ControlType::kAbort && type != ControlType::kCommit) {
-    return Fail(Errc::kInvalidRecord, "control record is no transaction marker");
+    return Fail(Errc::kInvalidRecord, "control record is not a transaction marker");
   }
   if (!record.value.has_value() || record.value->size() < kMarkerValueBytes ||
       LoadBigEndian<std::int16_t>(record.value->data()) < 0) {

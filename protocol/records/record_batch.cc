@@ -46,7 +46,7 @@ Status CheckHeader(const BatchHeader& header, std::int8_t magic) {
 Result<BatchHeader> BatchHeader::Parse(std::span<const std::byte> bytes) {
   if (bytes.size() < kHeaderBytes) {
     return Fail(Errc::kMalformed,
-                "record batch header cut to " + std::to_string(bytes.size()) + " bytes");
+                "record batch header truncated to " + std::to_string(bytes.size()) + " bytes");
   }
   BatchHeader header;
   header.base_offset = Offset(Load<std::int64_t>(bytes, kBaseOffsetAt));
@@ -116,7 +116,7 @@ Result<RecordBatchView> RecordBatchView::Parse(std::span<const std::byte> bytes)
   GNEISS_ASSIGN_OR_RETURN(const BatchHeader header, BatchHeader::Parse(bytes));
   if (header.size_in_bytes() > bytes.size()) {
     return Fail(Errc::kMalformed, "record batch of " + std::to_string(header.size_in_bytes()) +
-                                      " bytes cut to " + std::to_string(bytes.size()));
+                                      " bytes truncated to " + std::to_string(bytes.size()));
   }
   return RecordBatchView(header, bytes.first(header.size_in_bytes()));
 }

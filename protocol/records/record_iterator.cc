@@ -71,7 +71,7 @@ Result<std::optional<RecordView>> RecordIterator::Next() {
   if (index_ >= header_.record_count) {
     if (header_.record_count >= 0 && position_ == plain_.size()) return std::nullopt;
     return Fail(Errc::kInvalidRecord, std::to_string(plain_.size() - position_) +
-                                          " bytes behind record count " +
+                                          " bytes after record count " +
                                           std::to_string(header_.record_count));
   }
   SpanSource source(plain_, position_);

@@ -74,7 +74,7 @@ std::expected<RecordBatchView, ValidationFailure> FindBatch(std::span<const std:
 Failure CheckNoSecondBatch(std::span<const std::byte> rest) {
   auto size = BatchSizeAt(rest);
   if (!size.has_value()) {
-    return Refuse(size.error().code, "behind the batch: " + size.error().detail);
+    return Refuse(size.error().code, "after the batch: " + size.error().detail);
   }
   if (!size->has_value() || **size > rest.size()) return std::nullopt;
   return Refuse(Errc::kInvalidRecord, "more than one record batch");
@@ -184,7 +184,7 @@ class RecordCheck {
 
   void AddTimestampError(std::int32_t index, TimestampMs timestamp) {
     timestamp_error_ = true;
-    AddError(index, "timestamp " + std::to_string(timestamp) + " lies outside " +
+    AddError(index, "timestamp " + std::to_string(timestamp) + " is outside " +
                         std::to_string(earliest_) + " to " + std::to_string(latest_));
   }
 

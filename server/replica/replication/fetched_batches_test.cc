@@ -126,7 +126,7 @@ TEST(ShippedBatchesTest, AreOneBatchEach) {
   shipped[0].bytes = SharedBytes::CopyOf(whole + Batch(12, 5));
   EXPECT_THAT(WhyNot(shipped), HasSubstr("more behind"));
   shipped[0].bytes = SharedBytes::CopyOf(whole.substr(0, whole.size() - 1));
-  EXPECT_THAT(WhyNot(shipped), HasSubstr("cut"));
+  EXPECT_THAT(WhyNot(shipped), HasSubstr("truncated"));
 }
 
 // Base offset and epoch are not under the CRC: what the leader says besides, and the log, have to
