@@ -10,13 +10,13 @@ namespace {
 
 constexpr Figure<GroupCounters> kCounterMetrics[] = {
     {MetricType::Counter, "gneiss_group_rebalances_total",
-     "Generations of classic groups that became stable.", &GroupCounters::rebalances},
+     "Completed rebalances of classic groups.", &GroupCounters::rebalances},
     {MetricType::Counter, "gneiss_offsets_committed_total", "Offsets that groups committed.",
      &GroupCounters::offsets_committed},
     {MetricType::Counter, "gneiss_offsets_expired_total",
-     "Committed offsets that went by offsets.retention.minutes.", &GroupCounters::offsets_expired},
+     "Committed offsets expired by offsets.retention.minutes.", &GroupCounters::offsets_expired},
     {MetricType::Counter, "gneiss_groups_expired_total",
-     "Groups that went with the last of their offsets.", &GroupCounters::groups_expired},
+     "Groups deleted when their last offset expired.", &GroupCounters::groups_expired},
 };
 
 void AddTotals(const CoordinatorMetrics& all, std::size_t shown, MetricFamilies& out) {
@@ -34,8 +34,7 @@ void AddTotals(const CoordinatorMetrics& all, std::size_t shown, MetricFamilies&
       .Add({}, std::uint64_t{shown});
   out.Gauge("gneiss_group_partitions", "Partitions that groups have committed offsets for.")
       .Add({}, partitions);
-  out.Gauge("gneiss_group_shards_loading",
-            "Partitions of __consumer_offsets that are still being read.")
+  out.Gauge("gneiss_group_shards_loading", "Partitions of __consumer_offsets that are loading.")
       .Add({}, std::uint64_t{all.shards_loading});
   auto parked = out.Gauge("gneiss_group_parked_requests",
                           "JoinGroup and SyncGroup that wait for other members.");
@@ -44,9 +43,10 @@ void AddTotals(const CoordinatorMetrics& all, std::size_t shown, MetricFamilies&
 }
 
 void AddGroups(std::span<const GroupMetrics> shown, MetricFamilies& out) {
-  auto state = out.Gauge("gneiss_group_state", "Always 1; the labels tell protocol and state.");
+  auto state = out.Gauge("gneiss_group_state", "Always 1; the labels give protocol and state.");
   auto members = out.Gauge("gneiss_group_members", "Members of the group.");
-  auto epoch = out.Gauge("gneiss_group_epoch", "Its epoch; of a classic group the generation.");
+  auto epoch =
+      out.Gauge("gneiss_group_epoch", "Group epoch, or the generation of a classic group.");
   for (const GroupMetrics& group : shown) {
     const Labels labels{{"group", group.group}};
     state.Add(
@@ -58,12 +58,12 @@ void AddGroups(std::span<const GroupMetrics> shown, MetricFamilies& out) {
 }
 
 void AddLag(const GroupLag& lag, MetricFamilies& out) {
-  out.Gauge("gneiss_group_partitions_shown", "Those that have metrics of their own.")
+  out.Gauge("gneiss_group_partitions_shown", "Group partitions that have metrics of their own.")
       .Add({}, std::uint64_t{lag.partitions.size()});
   out.Gauge("gneiss_group_partitions_unread",
-            "Of these, those whose lag in seconds there was no time to look up.")
+            "Group partitions whose lag in seconds was skipped at the scrape's time limit.")
       .Add({}, std::uint64_t{lag.unread});
-  auto committed = out.Gauge("gneiss_group_committed_offset", "Where the group has come to.");
+  auto committed = out.Gauge("gneiss_group_committed_offset", "Committed offset of the group.");
   auto records = out.Gauge("gneiss_group_lag_records",
                            "Records from the committed offset to the high watermark.");
   auto seconds = out.Gauge("gneiss_group_lag_seconds",

@@ -17,11 +17,12 @@ Labels LabelsOf(const PartitionStats& partition) {
 // Why a log starts where it does, and what goes next.
 void AddRetention(const std::vector<PartitionStats>& partitions, MetricFamilies& out) {
   auto reason = out.Gauge("gneiss_partition_log_start_reason",
-                          "Always 1; the label tells why the log starts where it does.");
+                          "Always 1; the label gives the reason for the log start offset.");
   auto expiry = out.Gauge("gneiss_partition_next_expiry_seconds",
-                          "Unix time at which retention.ms hides the next records.");
-  auto room = out.Gauge("gneiss_partition_bytes_until_expiry",
-                        "Bytes that come in before retention.bytes hides the next records.");
+                          "Unix time at which retention.ms expires the next records.");
+  auto room =
+      out.Gauge("gneiss_partition_bytes_until_expiry",
+                "Bytes that can be appended before retention.bytes expires the next records.");
   for (const PartitionStats& partition : partitions) {
     const engine::RetentionStatus& status = partition.retention;
     Labels why = LabelsOf(partition);
@@ -39,11 +40,11 @@ void AddRetention(const std::vector<PartitionStats>& partitions, MetricFamilies&
 // How much of a compacted log is waiting, and what stands in the way.
 void AddCleaning(const std::vector<PartitionStats>& partitions, MetricFamilies& out) {
   auto bytes =
-      out.Gauge("gneiss_partition_dirty_bytes", "Bytes that log compaction may take and has not.");
+      out.Gauge("gneiss_partition_dirty_bytes", "Cleanable bytes that are not yet compacted.");
   auto ratio = out.Gauge("gneiss_partition_dirty_ratio",
-                         "Their share; min.cleanable.dirty.ratio is compared with it.");
-  auto uncleanable =
-      out.Gauge("gneiss_partition_uncleanable", "1: the last try failed; the label tells why.");
+                         "Dirty ratio, as compared with min.cleanable.dirty.ratio.");
+  auto uncleanable = out.Gauge("gneiss_partition_uncleanable",
+                               "1: the last log compaction failed; the label gives the reason.");
   for (const PartitionStats& partition : partitions) {
     if (!partition.cleaning) continue;
     bytes.Add(LabelsOf(partition), partition.cleaning->dirty_bytes);
@@ -67,9 +68,9 @@ constexpr TrafficMetric kTrafficMetrics[] = {
      &TopicTraffic::produced_batches},
     {"gneiss_topic_produced_records_total", "Records that producers appended.",
      &TopicTraffic::produced_records},
-    {"gneiss_topic_fetched_bytes_total", "Bytes of the batches that fetches were answered.",
+    {"gneiss_topic_fetched_bytes_total", "Bytes of the batches in fetch responses.",
      &TopicTraffic::fetched_bytes},
-    {"gneiss_topic_fetched_batches_total", "Batches that fetches were answered.",
+    {"gneiss_topic_fetched_batches_total", "Batches in fetch responses.",
      &TopicTraffic::fetched_batches},
 };
 
@@ -82,7 +83,7 @@ void AddPartitionMetrics(const engine::EngineStats& stats, MetricFamilies& out) 
       .Add({}, std::uint64_t{stats.partitions.size()});
   auto start = out.Gauge("gneiss_partition_log_start_offset", "The first offset that can be read.");
   auto high = out.Gauge("gneiss_partition_high_watermark",
-                        "The offset behind the last record that consumers see.");
+                        "The offset after the last record that consumers see.");
   auto size = out.Gauge("gneiss_partition_size_bytes",
                         "Bytes of the batches from the log start to the end.");
   for (const PartitionStats& partition : stats.partitions) {

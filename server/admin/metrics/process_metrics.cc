@@ -97,7 +97,7 @@ void AddProcessMetrics(MetricFamilies& out) {
       .Add({{"version", kVersion}}, 1.0);
   AddStat(out);
   out.Gauge("process_open_fds", "Open file descriptors.").Add({}, CountOpenFiles());
-  auto max = out.Gauge("process_max_fds", "How many there may be.");
+  auto max = out.Gauge("process_max_fds", "Maximum number of open file descriptors.");
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
     max.Add({}, static_cast<double>(limit.rlim_cur));

@@ -13,8 +13,8 @@ namespace {
 void AddLed(const Replication* replication, MetricFamilies& out) {
   auto partitions = out.Gauge("gneiss_replicated_partitions",
                               "Partitions led here that have other replicas, by state.");
-  auto changes = out.Counter("gneiss_isr_changes_total",
-                             "Changes of in-sync replicas that the controller was asked for.");
+  auto changes =
+      out.Counter("gneiss_isr_changes_total", "ISR changes requested from the controller.");
   if (replication == nullptr) return;
   const LedPartitions::Figures led = replication->led().figures();
   partitions.Add({{"state", "all"}}, std::uint64_t{led.partitions});
@@ -29,21 +29,23 @@ void AddLed(const Replication* replication, MetricFamilies& out) {
 void AddFollowed(const std::vector<FollowedLeader>& leaders, MetricFamilies& out) {
   auto connected =
       out.Gauge("gneiss_leader_connected", "1: this broker fetches from the leader. By leader.");
-  auto protocol = out.Gauge("gneiss_leader_api",
-                            "1: by this API records come from the leader. By leader and API.");
-  auto refused = out.Counter("gneiss_replica_refused_total",
-                             "Answers of a leader whose records were refused. By leader.");
-  auto cut = out.Counter("gneiss_replica_cut_records_total",
-                         "Committed records that were lost to an unclean election. By leader.");
+  auto protocol =
+      out.Gauge("gneiss_leader_api", "1: the replica fetcher uses this API. By leader and API.");
+  auto refused =
+      out.Counter("gneiss_replica_refused_total",
+                  "Fetch responses whose records the replica fetcher rejected. By leader.");
+  auto cut =
+      out.Counter("gneiss_replica_cut_records_total",
+                  "Committed records truncated after an unclean leader election. By leader.");
   auto followed =
-      out.Gauge("gneiss_followed_partitions", "Partitions that follow another broker. By leader.");
+      out.Gauge("gneiss_followed_partitions", "Follower replicas on this broker. By leader.");
   auto behind = out.Gauge("gneiss_followed_partitions_behind",
-                          "Of these, those that lack committed records. By leader.");
-  auto records =
-      out.Gauge("gneiss_replica_lag_records",
-                "Committed records that the partition furthest behind lacks. By leader.");
-  auto seconds = out.Gauge("gneiss_replica_lag_seconds",
-                           "For how long a partition has lacked some. By leader.");
+                          "Follower replicas that lack committed records. By leader.");
+  auto records = out.Gauge("gneiss_replica_lag_records",
+                           "Maximum replica lag in committed records. By leader.");
+  auto seconds =
+      out.Gauge("gneiss_replica_lag_seconds",
+                "Longest time that a follower replica has lacked committed records. By leader.");
   for (const FollowedLeader& leader : leaders) {
     const Labels labels = {{"leader", std::to_string(leader.leader.value())}};
     connected.Add(labels, std::uint64_t{leader.connected ? 1U : 0U});

@@ -65,15 +65,17 @@ std::vector<ApiSums> AskedApis(Loops loops) {
 }
 
 void AddApis(const std::vector<ApiSums>& apis, MetricFamilies& out) {
-  auto requests = out.Counter("gneiss_requests_total", "Requests that were taken up.");
+  auto requests = out.Counter("gneiss_requests_total", "Requests whose handling has started.");
   auto in_flight = out.Gauge("gneiss_requests_in_flight", "Requests that are being handled.");
   auto bytes_in = out.Counter("gneiss_request_bytes_total", "Bytes of the requests.");
   auto bytes_out = out.Counter("gneiss_response_bytes_total", "Bytes of the responses.");
   auto queue = out.Counter("gneiss_request_queue_seconds_total",
                            "Time that requests waited for earlier ones of their connection.");
-  auto handling = out.Histogram("gneiss_request_handling_seconds", "From taken up to answered.");
-  auto total = out.Histogram("gneiss_request_duration_seconds",
-                             "From wholly read to its response wholly written to the socket.");
+  auto handling = out.Histogram("gneiss_request_handling_seconds",
+                                "Time from the start of handling until the response is ready.");
+  auto total = out.Histogram(
+      "gneiss_request_duration_seconds",
+      "Time from the request being read until its response is written to the socket.");
   for (const ApiSums& api : apis) {
     const Labels labels = api.labels();
     // In this order, for the loops go on counting.
@@ -107,8 +109,8 @@ void AddErrors(const std::vector<ApiSums>& apis, MetricFamilies& out) {
 void AddConnections(Loops loops, MetricFamilies& out) {
   auto open = out.Gauge("gneiss_connections", "Open connections of clients, by event loop.");
   auto opened = out.Counter("gneiss_connections_accepted_total", "Connections that were accepted.");
-  auto refused = out.Counter("gneiss_connections_refused_total",
-                             "Connections of addresses that had max.connections.per.ip already.");
+  auto refused =
+      out.Counter("gneiss_connections_refused_total", "Connections refused by a per-IP limit.");
   auto closed =
       out.Counter("gneiss_connections_closed_total", "Connections that ended, by reason.");
   std::uint64_t opened_sum = 0;
@@ -138,7 +140,7 @@ void AddRequestMetrics(Loops loops, Loops work_loops, MetricFamilies& out) {
   AddApis(apis, out);
   AddErrors(apis, out);
   AddConnections(loops, out);
-  out.Gauge("gneiss_parked_fetches", "Fetches that wait for records to come.")
+  out.Gauge("gneiss_parked_fetches", "Delayed fetches that are waiting for records.")
       .Add({}, Sum(all, [](const LoopMetrics& loop) { return loop.parked_fetches.value(); }));
 }
 

@@ -48,9 +48,9 @@ constexpr Figure<StoreStats> kStoreMetrics[] = {
     {MetricType::Counter, "gneiss_store_write_stalls_total",
      "Times that RocksDB began to slow or stop writers.", &StoreStats::write_stalls},
     {MetricType::Gauge, "gneiss_store_delayed_write_rate_bytes",
-     "Bytes a second that RocksDB lets in while it slows writers; 0 when it does not.",
+     "RocksDB's delayed write rate in bytes per second; 0 without a write stall.",
      &StoreStats::delayed_write_rate},
-    {MetricType::Gauge, "gneiss_store_writes_stopped", "1: RocksDB lets nobody write now.",
+    {MetricType::Gauge, "gneiss_store_writes_stopped", "1: RocksDB has stopped writes.",
      &StoreStats::writes_stopped},
     {MetricType::Counter, "gneiss_store_commits_total", "Appends and other atomic changes.",
      &StoreStats::commits},
@@ -67,14 +67,15 @@ constexpr Figure<StoreStats> kStoreMetrics[] = {
 };
 
 constexpr Figure<HousekeepingStats> kHousekeepingMetrics[] = {
-    {MetricType::Counter, "gneiss_retention_expired_bytes_total",
-     "Bytes that retention has hidden.", &HousekeepingStats::bytes_expired},
+    {MetricType::Counter, "gneiss_retention_expired_bytes_total", "Bytes expired by retention.",
+     &HousekeepingStats::bytes_expired},
     {MetricType::Counter, "gneiss_retention_dropped_bytes_total",
-     "Bytes of files that were given back.", &HousekeepingStats::bytes_dropped},
+     "Bytes of files deleted by retention.", &HousekeepingStats::bytes_dropped},
     {MetricType::Counter, "gneiss_retention_read_bytes_total",
-     "Bytes that were read to give them back.", &HousekeepingStats::drop_bytes_read},
+     "Bytes read to reclaim the space of expired records.", &HousekeepingStats::drop_bytes_read},
     {MetricType::Counter, "gneiss_retention_written_bytes_total",
-     "Bytes that were written to give them back.", &HousekeepingStats::drop_bytes_written},
+     "Bytes written to reclaim the space of expired records.",
+     &HousekeepingStats::drop_bytes_written},
     {MetricType::Counter, "gneiss_merge_read_bytes_total", "Bytes read to merge small files.",
      &HousekeepingStats::merge_bytes_read},
     {MetricType::Counter, "gneiss_merge_written_bytes_total", "Bytes written to merge small files.",
@@ -96,17 +97,17 @@ constexpr Figure<SnapshotStats> kSnapshotMetrics[] = {
     {MetricType::Counter, "gneiss_snapshots_failed_total", "Snapshots that failed.",
      &SnapshotStats::failed},
     {MetricType::Gauge, "gneiss_snapshot_last_pause_seconds",
-     "For how long nothing could be written during the last snapshot.",
-     &SnapshotStats::last_pause_us, kMicrosecond},
+     "Time that writes were paused during the last snapshot.", &SnapshotStats::last_pause_us,
+     kMicrosecond},
     {MetricType::Gauge, "gneiss_snapshot_last_duration_seconds",
      "How long the last snapshot took in all.", &SnapshotStats::last_duration_us, kMicrosecond},
 };
 
 constexpr Figure<MoveStats> kMoveMetrics[] = {
     {MetricType::Gauge, "gneiss_partition_moves",
-     "Partitions on their way to another data directory.", &MoveStats::under_way},
-    {MetricType::Counter, "gneiss_partition_moves_finished_total", "Partitions that have arrived.",
-     &MoveStats::finished},
+     "Partitions being moved to another log directory.", &MoveStats::under_way},
+    {MetricType::Counter, "gneiss_partition_moves_finished_total",
+     "Completed moves between log directories.", &MoveStats::finished},
     {MetricType::Counter, "gneiss_partition_moves_copied_bytes_total",
      "Bytes of batches copied to move partitions.", &MoveStats::copied_bytes},
 };
@@ -116,7 +117,8 @@ constexpr Figure<EngineStats> kLossMetrics[] = {
      "Records that were missing at the ends of logs when these were opened.",
      &EngineStats::records_lost},
     {MetricType::Gauge, "gneiss_partitions_with_losses",
-     "Partitions in which records were missing then.", &EngineStats::partitions_with_losses},
+     "Partitions in which records were missing when the log was opened.",
+     &EngineStats::partitions_with_losses},
     {MetricType::Gauge, "gneiss_damaged_stores_kept",
      "Damaged stores that repairs have left beside the present ones.",
      &EngineStats::damaged_stores_kept},
@@ -124,7 +126,7 @@ constexpr Figure<EngineStats> kLossMetrics[] = {
 
 void AddDirectories(const std::vector<LogDirUsage>& directories, MetricFamilies& out) {
   auto online = out.Gauge("gneiss_data_dir_online", "1: in use; 0: its partitions are offline.");
-  auto low = out.Gauge("gneiss_low_on_space", "1: appends are refused until there is room.");
+  auto low = out.Gauge("gneiss_low_on_space", "1: appends are refused until disk space is free.");
   auto size = out.Gauge("gneiss_data_dir_size_bytes", "Size of the directory's volume.");
   auto free = out.Gauge("gneiss_data_dir_free_bytes", "Free space of the directory's volume.");
   for (const LogDirUsage& directory : directories) {
@@ -140,7 +142,7 @@ void AddDirectories(const std::vector<LogDirUsage>& directories, MetricFamilies&
 void AddStores(const std::vector<StoreStats>& stores, MetricFamilies& out) {
   auto online = out.Gauge("gneiss_store_online", "1: open; 0: its partitions are offline.");
   auto writable = out.Gauge("gneiss_store_writable",
-                            "1: takes writes; 0: the disk is full, or a write has failed.");
+                            "1: writable; 0: the disk is full, or a write has failed.");
   auto offline =
       out.Gauge("gneiss_store_offline_partitions", "Partitions of the store that are not served.");
   const auto labels_of = [](const StoreStats& store) { return Labels{{"store", store.path}}; };
@@ -159,13 +161,12 @@ void AddStorageMetrics(const EngineStats& stats, MetricFamilies& out) {
   AddDirectories(stats.directories, out);
   AddStores(stats.stores, out);
   AddMetrics(kHousekeepingMetrics, stats.housekeeping, out);
-  out.Gauge("gneiss_cleaner_uncleanable_partitions",
-            "Partitions whose last try of log compaction failed.")
+  out.Gauge("gneiss_cleaner_uncleanable_partitions", "Partitions whose last log compaction failed.")
       .Add({}, std::uint64_t{stats.cleaner.uncleanable});
   AddMetrics(kCleanerMetrics, stats.cleaner, out);
   AddMetrics(kSnapshotMetrics, stats.snapshots, out);
   auto taken = out.Gauge("gneiss_snapshot_last_taken_timestamp_seconds",
-                         "Unix time of the last snapshot; without a figure: none since the start.");
+                         "Unix time of the last snapshot; absent if there was none since startup.");
   if (stats.snapshots.last_taken_ms != kNoTimestamp) {
     taken.Add({}, static_cast<double>(stats.snapshots.last_taken_ms) / 1000);
   }

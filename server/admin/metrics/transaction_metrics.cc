@@ -15,20 +15,19 @@ constexpr Figure<TransactionCounters> kTransactionCounters[] = {
     {MetricType::Counter, "gneiss_transactions_aborted_total", "Transactions that were aborted.",
      &TransactionCounters::aborted},
     {MetricType::Counter, "gneiss_transactions_timed_out_total",
-     "Of these, those that were open for longer than their timeout.",
-     &TransactionCounters::timed_out},
+     "Transactions aborted because they exceeded their timeout.", &TransactionCounters::timed_out},
     {MetricType::Counter, "gneiss_transactional_ids_expired_total",
-     "Ids that went by transactional.id.expiration.ms.", &TransactionCounters::ids_expired},
+     "Transactional ids expired by transactional.id.expiration.ms.",
+     &TransactionCounters::ids_expired},
     {MetricType::Counter, "gneiss_transaction_marker_retries_total",
-     "Partitions that could not be told at once how a transaction has ended.",
-     &TransactionCounters::marker_retries},
+     "Transaction marker writes that had to be retried.", &TransactionCounters::marker_retries},
 };
 
 }  // namespace
 
 void AddTransactionMetrics(TransactionMetrics all, TimestampMs now, MetricFamilies& out) {
   out.Gauge("gneiss_transaction_shards_loading",
-            "Partitions of __transaction_state that are still being read.")
+            "Partitions of __transaction_state that are loading.")
       .Add({}, std::uint64_t{all.shards_loading});
   auto ids = out.Gauge("gneiss_transactional_ids", "Transactional ids by state.");
   for (const auto& [phase, count] : all.ids) {
@@ -37,9 +36,7 @@ void AddTransactionMetrics(TransactionMetrics all, TimestampMs now, MetricFamili
   const std::size_t shown = std::min(all.open.size(), limits::kMetricTransactionsMax);
   const auto end = all.open.begin() + static_cast<std::ptrdiff_t>(shown);
   std::ranges::partial_sort(all.open, end, {}, &OpenTransaction::started);
-  auto age =
-      out.Gauge("gneiss_transaction_open_seconds",
-                "For how long a transaction has been open; those that have been for longest.");
+  auto age = out.Gauge("gneiss_transaction_open_seconds", "Age of the oldest open transactions.");
   for (auto one = all.open.begin(); one != end; ++one) {
     age.Add(
         {{"transactional_id", one->transactional_id}, {"state", std::string(ToString(one->phase))}},
@@ -56,7 +53,7 @@ void AddHeldPartitions(std::vector<engine::HeldPartition> held,
   std::ranges::sort(held, {}, &engine::HeldPartition::last_written);
   if (held.size() > limits::kMetricTransactionsMax) held.resize(limits::kMetricTransactionsMax);
   auto age = out.Gauge("gneiss_partition_held_seconds",
-                       "How long ago the producer has written whose open transaction holds up "
+                       "Time since the last write of a producer whose open transaction blocks "
                        "read_committed consumers.");
   const auto known = held.empty() ? std::vector<ListedTransaction>() : list_ids();
   for (const engine::HeldPartition& one : held) {

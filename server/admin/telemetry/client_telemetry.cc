@@ -71,9 +71,10 @@ ErrorCode ClientTelemetry::Post(const TelemetryGrant& grant, const std::string& 
 std::string ClientTelemetry::MetricsText() {
   MetricFamilies families;
   MetricFamilies::Family instances =
-      families.Gauge("gneiss_client_instances", "Clients that have asked what to push.");
-  MetricFamilies::Family dropped = families.Counter("gneiss_client_metrics_dropped_total",
-                                                    "Pushed numbers that found no room here.");
+      families.Gauge("gneiss_client_instances",
+                     "Client instances that have requested their telemetry subscriptions.");
+  MetricFamilies::Family dropped = families.Counter(
+      "gneiss_client_metrics_dropped_total", "Pushed data points dropped at the broker's limit.");
   MetricFamilies::Family gauges =
       families.Gauge("gneiss_client_metric", "The last value that a client pushed (KIP-714).");
   MetricFamilies::Family counters =

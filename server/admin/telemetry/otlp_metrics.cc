@@ -153,7 +153,7 @@ class OtlpDecoder {
 Result<std::vector<OtlpPoint>> DecodeOtlpMetrics(Bytes bytes, std::size_t points_max) {
   OtlpDecoder decoder(points_max);
   if (!decoder.ReadMetricsData(bytes)) {
-    return Fail(Errc::kMalformed, "the pushed metrics are no OTLP message");
+    return Fail(Errc::kMalformed, "the pushed metrics are not a valid OTLP message");
   }
   return decoder.TakePoints();
 }
