@@ -82,8 +82,8 @@ void Announce(const BrokerImpl& broker) {
     data_dirs += (data_dirs.empty() ? "" : ",") + dir.string();
   }
   if (broker.config().advertised_listeners.empty()) {
-    LOG(INFO) << "clients are told the address that they connected to; if a port is remapped on "
-                 "the way here (as Docker can do), set advertised.listeners";
+    LOG(INFO) << "advertising the address that each client connected to; if a port is remapped (as "
+                 "Docker can do), set advertised.listeners";
   }
   LOG(INFO) << DataLine(broker.found_data(), broker);
   LOG(INFO) << "started version=" << kVersion << " cluster_id=" << broker.cluster_id()
@@ -131,7 +131,7 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, bool as_kafk
   LOG(INFO) << "stopping signal=" << signal;
   ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // a second one ends the process at once
   const Status stopped = [&] {
-    const SlowWork slow([] { return std::string("stopping: what is in memory becomes files"); });
+    const SlowWork slow([] { return std::string("stopping: flushing data to disk"); });
     return (*broker)->Stop();
   }();
   if (!stopped) {

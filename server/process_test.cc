@@ -71,7 +71,7 @@ TEST_F(ProcessTest, HealthIsAsked) {
   EXPECT_EQ(broker.Wait(), 0);
   const Finished dead = RunToTheEnd({"health", "--address=" + address});
   EXPECT_EQ(dead.exit_code, 1);
-  EXPECT_TRUE(dead.errors.starts_with("gneiss: no broker answers on " + address)) << dead.errors;
+  EXPECT_TRUE(dead.errors.starts_with("gneiss: no broker responds on " + address)) << dead.errors;
 }
 
 TEST_F(ProcessTest, HttpIsServedWhenItIsAskedFor) {
@@ -122,12 +122,12 @@ TEST_F(ProcessTest, WrongCommandLinesAreOneSentence) {
       {"a service manager keeps it running", {"-daemon"}},
       {"--set=num.partitions=...", {"--num.partitions=3"}},
       {"give --to=DIR", {"snapshot"}},
-      {"--to goes with snapshot only", {"--to=/x"}},
-      {"--scratch_dir goes with --from only", {"--scratch_dir=/tmp"}},
-      {"--from makes a data directory of its own", {"--from=/x"}},
+      {"--to is only valid with snapshot", {"--to=/x"}},
+      {"--scratch_dir is only valid with --from", {"--scratch_dir=/tmp"}},
+      {"--from creates its own data directory", {"--from=/x"}},
       {"--join needs process.roles=broker", {"--join"}},
-      {"--join leads into a cluster", {"--join", "--standalone"}},
-      {"--join and --standalone go with run only", {"repair", "--standalone"}},
+      {"--standalone are mutually exclusive", {"--join", "--standalone"}},
+      {"--join and --standalone are only valid with run", {"repair", "--standalone"}},
       {"--http_address=9000: expected host:port", {"--http_address=9000"}},
       {"--set=abc", {"--set=abc"}},
       {"--event_loops=-1", {"--event_loops=-1"}},
@@ -329,7 +329,7 @@ TEST_F(ProcessTest, ListenersThatWereSetAtRunTimeAreKeptUnlessTheCommandLineName
   };
   run({config}, true);
   EXPECT_NE(run({config}, false).find(",SECOND://127.0.0.1:"), std::string::npos);
-  EXPECT_NE(run({config, kAnyPort}, false).find("forgetting what was set"), std::string::npos);
+  EXPECT_NE(run({config, kAnyPort}, false).find("deleting the dynamic config"), std::string::npos);
   EXPECT_EQ(run({config}, false).find("SECOND"), std::string::npos);
 }
 

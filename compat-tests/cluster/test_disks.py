@@ -90,14 +90,14 @@ class DisksTest(ClusterCase):
             self.assertEqual(self.without_it(topic), lost)
         self.assertFalse(self.without_it(self.kept))
         self.write(self.kept, {0})
-        self.assertIn("left to other brokers until a restart", page(self.broker, "/readyz"))
+        self.assertIn("failed over to other brokers until a restart", page(self.broker, "/readyz"))
 
         self.broker.kill()
         pulled.rename(self.disk)
         self.broker.start()
         self.cluster.wait_until_complete()
         self.write(topic, lost)
-        self.assertNotIn("left to other brokers", page(self.broker, "/readyz"))
+        self.assertNotIn("failed over to other brokers", page(self.broker, "/readyz"))
         wrong = records.stop() + records.check()
         self.assert_nothing_wrong(wrong + differences(self.cluster, [topic, records.topic]))
 
@@ -122,7 +122,7 @@ class FullDiskTest(ClusterCase):
         broker.kill()
         with disk.being(State.FULL):
             broker.start()
-            self.cluster.wait_for(lambda: "waits for room" in broker.log_tail(), "it to say so")
+            self.cluster.wait_for(lambda: "waiting for disk space" in broker.log_tail(), "the line")
         self.cluster.wait_until_complete()
         wrong = records.stop() + records.check()
         self.assert_nothing_wrong(wrong + differences(self.cluster, [records.topic]))

@@ -68,12 +68,12 @@ class FollowersTest(ClusterCase):
         self.cluster.wait_for(lambda: under_replicated(self.leader), "the metric to rise")
         self.assertRegex(
             page(self.leader, "/readyz"),
-            f"broker {self.follower.id} does not run.*: out of sync in",
+            f"broker {self.follower.id} is fenced.*: not in the ISR of",
         )
         self.follower.start()
         self.cluster.wait_until_complete()
         self.cluster.wait_for(lambda: not under_replicated(self.leader), "the metric to fall")
-        self.assertNotIn("out of sync", page(self.leader, "/readyz"))
+        self.assertNotIn("not in the ISR", page(self.leader, "/readyz"))
 
     def test_a_follower_that_is_cut_off_from_the_leader_is_not_said_to_catch_up(self) -> None:
         if not has_stores(self.leader):

@@ -213,7 +213,7 @@ class OneBrokerTest(PageCase):
         node = self.make_node(place, flags)
         node.start()
         self.cluster.wait_for(
-            lambda: b"topics are made in the cluster" in node.log.read_bytes(), "the first step"
+            lambda: b"topics created in the cluster" in node.log.read_bytes(), "the first step"
         )
         node.kill()
 

@@ -114,7 +114,7 @@ class TlsTest(SecurityCase):
         self.start({"ssl.keystore.location": store}, ["SSL"])
         certificate = openssl("x509", "-in", str(store)).decode()
         self.write(store.name, (self.folder / "broker.key").read_text() + certificate)
-        self.wait_until(lambda: self.accepts() and "going on with the old" in self.log())
+        self.wait_until(lambda: self.accepts() and "keeping the previous" in self.log())
 
     def test_a_client_cannot_name_a_pipe_or_a_huge_file_as_a_key_store(self) -> None:
         self.start({}, ["PLAINTEXT", "SSL"])

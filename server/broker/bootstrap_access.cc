@@ -8,16 +8,17 @@ namespace gneiss::server {
 Status CheckBootstrapAccess(const BrokerConfig& config, const ConfigMap& settings,
                             const MetadataImage& image) {
   if (image.scram_credentials().empty() && TakeOnlyScramUsers(config.listeners, settings)) {
-    return Fail(Errc::kInvalidArgument,
-                "nobody could log in: all listeners want users of SCRAM, and there are none; give "
-                "the first one with --add_scram='SCRAM-SHA-256=[name=NAME,password=PASSWORD]'");
+    return Fail(
+        Errc::kInvalidArgument,
+        "no client could authenticate: all listeners require SCRAM, and there are no users; add "
+        "the first one with --add_scram='SCRAM-SHA-256=[name=NAME,password=PASSWORD]'");
   }
   const AuthorizerConfig& authorizer = config.authorizer;
   if (authorizer.enabled && authorizer.super_users.empty() && !authorizer.allow_without_acl &&
       image.acls().size() == 0) {
     return Fail(Errc::kInvalidArgument,
-                "authorizer.class.name: nobody could do anything, for there are no ACLs and nobody "
-                "may create them; name who may in super.users, as User:NAME");
+                "authorizer.class.name: every request would be denied, since there are no ACLs and "
+                "no user may create them; add one to super.users, as User:NAME");
   }
   return {};
 }

@@ -159,7 +159,7 @@ void ClusterNode::Start() {
   recovery_.Start();
   member_->Start();
   if (!member_->WaitUntilServing(kServingMax)) {
-    LOG(WARNING) << "the controllers do not let this broker serve yet";
+    LOG(WARNING) << "the broker is still fenced";
   }
 }
 

@@ -27,8 +27,8 @@ std::string_view Why(const MetadataImage& image, const PartitionImage& partition
                      bool fetches) {
   const auto broker = image.brokers().find(id);
   if (broker == image.brokers().end()) return "is not registered";
-  if (broker->second.fenced) return "does not run, or cannot reach the controllers";
-  if (IsLost(partition, id)) return "has a store that takes no records";
+  if (broker->second.fenced) return "is fenced: it is down, or cannot reach the controllers";
+  if (IsLost(partition, id)) return "has a store that is not writable";
   return fetches ? "is catching up" : "does not fetch, see its log and its /readyz";
 }
 
@@ -59,26 +59,28 @@ Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId 
   if (!standing.is_serving) {
     if (readiness.ready) readiness.text.replace(0, kReady.size(), "not ready\n");
     readiness.ready = false;
-    readiness.text += "the controllers do not let this broker serve: the log says why\n";
+    readiness.text += "the broker is fenced: see the log\n";
   }
   if (!standing.is_heard) {
-    readiness.text += "no controller answers: nothing can be created, and no leader be replaced\n";
+    readiness.text +=
+        "no controller is reachable: metadata changes and leader elections are unavailable\n";
   }
   if (standing.lacks_most) {
     readiness.text +=
-        "the cluster's metadata lack most of what is on the disks: it stays there, offline\n";
+        "most partitions on disk are not in the cluster metadata: they are kept, offline\n";
   }
   if (const std::size_t lost = CountLost(image, self); lost > 0) {
     const bool is_one = lost == 1;
-    readiness.text += std::to_string(lost) + (is_one ? " partition is" : " partitions are") +
-                      " left to other brokers until a restart: " + (is_one ? "its" : "their") +
-                      " store takes no records\n";
+    readiness.text +=
+        std::to_string(lost) + (is_one ? " partition is" : " partitions are") +
+        " failed over to other brokers until a restart: " + (is_one ? "its" : "their") +
+        " store is not writable\n";
   }
   for (const auto& [whose, missing] : OutOfSync(image, self, fetches)) {
     const auto& [id, why] = whose;
     const bool is_one = missing.partitions == 1;
     readiness.text += "broker " + std::to_string(id.value()) + " " + std::string(why) +
-                      ": out of sync in " + std::to_string(missing.partitions) +
+                      ": not in the ISR of " + std::to_string(missing.partitions) +
                       (is_one ? " partition" : " partitions") + " led here: " + missing.names +
                       (missing.partitions > kNamedMax ? ", ...\n" : "\n");
   }

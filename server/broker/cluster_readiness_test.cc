@@ -71,49 +71,50 @@ TEST_F(ClusterReadinessTest, WhoIsOutOfSyncIsNamedWithTheReason) {
   EXPECT_TRUE(Look().ready);
   EXPECT_EQ(Look().text,
             "ready\n"
-            "broker 2 does not fetch, see its log and its /readyz: out of sync in 1 partition "
+            "broker 2 does not fetch, see its log and its /readyz: not in the ISR of 1 partition "
             "led here: a-1\n"
-            "broker 2 is catching up: out of sync in 1 partition led here: a-0\n"
-            "broker 3 is not registered: out of sync in 7 partitions led here: "
-            "b-0, b-1, b-2, b-3, b-4, ...\n");
+            "broker 2 is catching up: not in the ISR of 1 partition led here: a-0\n"
+            "broker 3 is not registered: not in the ISR of 7 partitions led here: b-0, b-1, b-2, "
+            "b-3, b-4, ...\n");
 }
 
 TEST_F(ClusterReadinessTest, WhatAFailedStoreHasLeftToOthersIsCounted) {
   AddLostReplica(2, 1);
   EXPECT_TRUE(Look().ready);
-  EXPECT_EQ(Look().text,
-            "ready\n"
-            "1 partition is left to other brokers until a restart: its store takes no records\n");
+  EXPECT_EQ(
+      Look().text,
+      "ready\n"
+      "1 partition is failed over to other brokers until a restart: its store is not writable\n");
 }
 
 TEST_F(ClusterReadinessTest, TheFailedStoreOfAFollowerIsNamed) {
   AddLostReplica(1, 2);
-  EXPECT_EQ(Look().text,
-            "ready\n"
-            "broker 2 has a store that takes no records: out of sync in 1 partition led here: "
-            "a-0\n");
+  EXPECT_EQ(
+      Look().text,
+      "ready\n"
+      "broker 2 has a store that is not writable: not in the ISR of 1 partition led here: a-0\n");
 }
 
 TEST_F(ClusterReadinessTest, WhomTheControllersDoNotLetServeIsNotReady) {
   const Readiness readiness = Look({.is_serving = false, .is_heard = true});
   EXPECT_FALSE(readiness.ready);
-  EXPECT_EQ(readiness.text,
-            "not ready\nthe controllers do not let this broker serve: the log says why\n");
+  EXPECT_EQ(readiness.text, "not ready\nthe broker is fenced: see the log\n");
 }
 
 TEST_F(ClusterReadinessTest, WithoutControllersItServesOn) {
   const Readiness readiness = Look({.is_serving = true, .is_heard = false});
   EXPECT_TRUE(readiness.ready);
-  EXPECT_EQ(readiness.text,
-            "ready\nno controller answers: nothing can be created, and no leader be replaced\n");
+  EXPECT_EQ(
+      readiness.text,
+      "ready\nno controller is reachable: metadata changes and leader elections are unavailable\n");
 }
 
 TEST_F(ClusterReadinessTest, ControllersThatKnowNothingOfTheDataAreNamed) {
   const Readiness readiness = Look({.is_serving = true, .is_heard = true, .lacks_most = true});
   EXPECT_TRUE(readiness.ready);
-  EXPECT_EQ(readiness.text,
-            "ready\n"
-            "the cluster's metadata lack most of what is on the disks: it stays there, offline\n");
+  EXPECT_EQ(
+      readiness.text,
+      "ready\nmost partitions on disk are not in the cluster metadata: they are kept, offline\n");
 }
 
 }  // namespace

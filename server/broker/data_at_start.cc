@@ -57,7 +57,7 @@ void AddFirstUsers(BrokerConfig& config) {
   if (config.metadata_log_dir) directories.insert(*config.metadata_log_dir);
   for (const std::filesystem::path& directory : directories) {
     Result<std::vector<ScramUser>> users = ReadFirstUsers(directory);
-    LOG_IF(WARNING, !users) << "users of kafka-storage are not known error="
+    LOG_IF(WARNING, !users) << "cannot read the SCRAM users added by kafka-storage error="
                             << users.error().detail;
     if (users) std::ranges::move(*users, std::back_inserter(config.first_scram_users));
   }
@@ -65,7 +65,7 @@ void AddFirstUsers(BrokerConfig& config) {
 
 std::string DataLine(const engine::FoundData& found, const Broker& broker) {
   const std::string data_dirs = AbsoluteNames(broker.config().log_dirs);
-  if (found.is_new) return "no data found, a new data directory is begun data_dir=" + data_dirs;
+  if (found.is_new) return "no data found, creating a new data directory data_dir=" + data_dirs;
   const MetadataImagePtr image = broker.metadata().image();
   std::size_t partitions = 0;
   for (const auto& [name, topic] : image->topics()) partitions += topic->partitions.size();

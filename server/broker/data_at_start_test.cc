@@ -58,7 +58,7 @@ class DataAtStartTest : public ::testing::Test {
 };
 
 TEST_F(DataAtStartTest, OneLineTellsANewDirectoryFromData) {
-  EXPECT_THAT(Fill(), HasSubstr("no data found, a new data directory is begun data_dir=" +
+  EXPECT_THAT(Fill(), HasSubstr("no data found, creating a new data directory data_dir=" +
                                 Path("a") + "," + Path("b") + "\n"));
   Process broker({"--data_dir=" + Path("a") + "," + Path("b"), kAnyPort});
   Connect(broker);

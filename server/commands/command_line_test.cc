@@ -25,7 +25,7 @@ TEST(CommandLineTest, TheDirectoryOfTheFlagIsNamedWhereTheFileHasAnother) {
   EXPECT_THAT(broker.ReadLine(), HasSubstr("ready"));
   broker.Signal(SIGTERM);
   EXPECT_EQ(broker.Wait(), 0);
-  EXPECT_THAT(broker.Errors(), HasSubstr("--data_dir=" + data + ", which wins over log.dirs"));
+  EXPECT_THAT(broker.Errors(), HasSubstr("--data_dir=" + data + ", which overrides log.dirs"));
 }
 
 TEST(CommandLineTest, AnOverrideInTwoWordsIsToldItsForm) {

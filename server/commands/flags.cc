@@ -35,7 +35,7 @@ DEFINE_string(address, "", "host:port of the broker to ask; default: its first l
 DEFINE_string(
     http_address, "",
     "host:port for /metrics, /healthz, /readyz; empty: not served; port 0: the system picks");
-DEFINE_string(to, "", "the directory to make");
+DEFINE_string(to, "", "the snapshot directory to create");
 DEFINE_string(
     from, "",
     "run on a throw-away copy of this snapshot or stopped broker's directory, made by hard "
@@ -44,13 +44,14 @@ DEFINE_string(scratch_dir, "", "with --from: where the copy is made; default: be
 DEFINE_string(cluster_id, "",
               "the cluster id of a new data directory; default: the controllers', or a random one");
 DEFINE_bool(join, false,
-            "take the data of a broker that ran alone into the cluster of --config, and go on as "
-            "its member");
-DEFINE_bool(standalone, false,
-            "run alone on the data of a cluster's member, with the topics that it has copies of");
-DEFINE_bool(as_kafka, false, "print the lines by which programs know that Kafka has started");
-DEFINE_string(store, "", "the one to look at, e.g. store-00; default: all of them");
-DEFINE_bool(dry_run, false, "only say what is damaged and what would be lost");
+            "migrate the data of a standalone broker into the cluster of --config, then run in "
+            "that cluster");
+DEFINE_bool(
+    standalone, false,
+    "run standalone on the data of a cluster's broker, with the topics that it has replicas of");
+DEFINE_bool(as_kafka, false, "print Kafka's startup log lines, for programs that wait for them");
+DEFINE_string(store, "", "the store to check, e.g. store-00; default: all of them");
+DEFINE_bool(dry_run, false, "only report what is damaged and what would be lost");
 DEFINE_bool(print_api_table, false, "print the served APIs and versions as a table, and exit");
 // Repeatable, which gflags cannot do: SortArguments reads it. Defined here for the help.
 DEFINE_string(set, "", "a setting by Kafka's name, name=value; may be given many times");
@@ -86,7 +87,7 @@ const std::vector<CommandInfo>& Commands() {
        {"set", "add_scram", "add_scram_file", "http_address", "event_loops"}},
       {"health",
        kHealth,
-       "health                   exit with 0 if the broker answers",
+       "health                   exit with 0 if the broker responds",
        {"address", "listeners", "config", "set"}},
       {"snapshot",
        kSnapshot,
@@ -218,7 +219,7 @@ void TellWhereDataIs(const ConfigMap& properties) {
     const auto other = properties.find(name);
     if (other == properties.end()) continue;
     if (Trim(other->second) != FLAGS_data_dir) {
-      std::cerr << "gneiss: the data is in --data_dir=" << FLAGS_data_dir << ", which wins over "
+      std::cerr << "gneiss: the data is in --data_dir=" << FLAGS_data_dir << ", which overrides "
                 << name << "=" << Quotable(other->second) << "\n";
     }
     return;
@@ -253,15 +254,15 @@ Status AddPaths(CommandLine& line) {
   const bool snapshot = line.command == CommandLine::Command::kSnapshot;
   if (snapshot && FLAGS_to.empty()) return Fail(Errc::kInvalidArgument, "snapshot: give --to=DIR");
   if (!snapshot && !FLAGS_to.empty()) {
-    return Fail(Errc::kInvalidArgument, "--to goes with snapshot only");
+    return Fail(Errc::kInvalidArgument, "--to is only valid with snapshot");
   }
   if (!FLAGS_from.empty() && (snapshot || WasGiven("data_dir"))) {
     return Fail(Errc::kInvalidArgument,
-                "--from makes a data directory of its own, so it goes with run and not with "
-                "--data_dir; --scratch_dir says where");
+                "--from creates its own data directory, so it is only valid with run and without "
+                "--data_dir; --scratch_dir sets its location");
   }
   if (FLAGS_from.empty() && !FLAGS_scratch_dir.empty()) {
-    return Fail(Errc::kInvalidArgument, "--scratch_dir goes with --from only");
+    return Fail(Errc::kInvalidArgument, "--scratch_dir is only valid with --from");
   }
   line.snapshot_to = FLAGS_to;
   line.from = FLAGS_from;
@@ -275,13 +276,13 @@ Status AddPassage(CommandLine& line) {
   line.standalone = FLAGS_standalone;
   if (!line.join && !line.standalone) return {};
   if (line.command != CommandLine::Command::kRun) {
-    return Fail(Errc::kInvalidArgument, "--join and --standalone go with run only");
+    return Fail(Errc::kInvalidArgument, "--join and --standalone are only valid with run");
   }
   if (line.join && line.standalone) {
-    return Fail(Errc::kInvalidArgument, "--join leads into a cluster and --standalone out of it");
+    return Fail(Errc::kInvalidArgument, "--join and --standalone are mutually exclusive");
   }
   if (line.join && !FLAGS_from.empty()) {
-    return Fail(Errc::kInvalidArgument, "--join takes the data themselves, not a copy of --from");
+    return Fail(Errc::kInvalidArgument, "--join cannot be combined with --from");
   }
   // The file may be the one of the cluster's member.
   if (line.standalone) line.properties["process.roles"] = "broker,controller";
@@ -291,7 +292,7 @@ Status AddPassage(CommandLine& line) {
 Status AddRepair(CommandLine& line) {
   const bool repair = line.command == CommandLine::Command::kRepair;
   if (!repair && (FLAGS_dry_run || !FLAGS_store.empty())) {
-    return Fail(Errc::kInvalidArgument, "--store and --dry_run go with repair only");
+    return Fail(Errc::kInvalidArgument, "--store and --dry_run are only valid with repair");
   }
   line.repair_store = FLAGS_store;
   line.dry_run = FLAGS_dry_run;

@@ -60,8 +60,9 @@ Status CheckHealth(const BrokerConfig& config, const std::string& address) {
                    request, kMetadataRequestVersion)
              : std::unexpected(client.error());
   if (answer) return {};
-  return Fail(answer.error().code, "no broker answers on " + HostAndPort(target.host, target.port) +
-                                       ": " + answer.error().detail);
+  return Fail(answer.error().code, "no broker responds on " +
+                                       HostAndPort(target.host, target.port) + ": " +
+                                       answer.error().detail);
 }
 
 }  // namespace gneiss::server

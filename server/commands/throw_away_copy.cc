@@ -31,7 +31,7 @@ Result<std::unique_ptr<ThrowAwayCopy>> ThrowAwayCopy::Make(const std::string& fr
   const fs::path original = fs::canonical(from, error);
   if (error) return Fail(Errc::kNotFound, "--from=" + from + ": " + error.message());
   const fs::path scratch = ScratchFor(original, scratch_dir, error);
-  if (error) return Fail(Errc::kNotFound, "no place for a copy: " + error.message());
+  if (error) return Fail(Errc::kNotFound, "no scratch directory for the copy: " + error.message());
   const StopRequest stop;
   std::string root = scratch / "gneiss-run-XXXXXX";
   if (::mkdtemp(root.data()) == nullptr) {

@@ -179,7 +179,7 @@ ConfigResult<void> CheckListeners(const ConfigMap& before, const ConfigMap& afte
   for (const ListenerConfig& listener : told) {
     if (FindListener(*wanted, listener.name) != nullptr) continue;
     return Forbid("The listener " + listener.name +
-                  " is told to clients by the broker's file and cannot be taken away");
+                  " is advertised by the static config and cannot be removed");
   }
   const auto present = ListenersWith(broker, before);
   if (!present) return {};
@@ -187,7 +187,7 @@ ConfigResult<void> CheckListeners(const ConfigMap& before, const ConfigMap& afte
     const ListenerConfig* next = FindListener(*wanted, listener.name);
     if (next == nullptr || next->protocol == listener.protocol) continue;
     return Forbid("The listener " + listener.name +
-                  " keeps its security protocol: make another one");
+                  " cannot change its security protocol: add another listener");
   }
   return {};
 }

@@ -37,7 +37,7 @@ Result<std::vector<ListenerConfig>> BrokerListeners(const Properties& properties
   for (ListenerConfig& listener : all) {
     if (std::ranges::find(controllers, listener.name) != controllers.end()) {
       warnings.push_back(std::string(key) + ": " + listener.name +
-                         " is a controller's listener and is ignored: this broker runs alone");
+                         " is a controller's listener and is ignored: this broker is standalone");
       continue;
     }
     if (!protocols.contains(listener.name)) {
@@ -84,7 +84,7 @@ Status CheckListenerNames(const Properties& properties, const BrokerConfig& conf
   const auto protocol = properties.Find("security.inter.broker.protocol");
   if (among_brokers && protocol) {
     return WrongSetting("security.inter.broker.protocol", *protocol,
-                        "it does not go with inter.broker.listener.name: set one of them");
+                        "it conflicts with inter.broker.listener.name: set one of them");
   }
   const std::vector<ListenerConfig>& told =
       config.advertised_listeners.empty() ? config.listeners : config.advertised_listeners;

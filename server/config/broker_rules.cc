@@ -41,7 +41,7 @@ class Rules {
     }
     if (Integer("socket.request.max.bytes") < kRequestBytesMin) {
       return Wrong("socket.request.max.bytes",
-                   "nobody can connect with requests as short (allowed: 100 and more)");
+                   "it is too small for any client to connect (allowed: 100 and more)");
     }
     const std::string overrides = text_("max.connections.per.ip.overrides");
     GNEISS_ASSIGN_OR_RETURN(const auto by_address, ParsePerIpOverrides(overrides));
@@ -49,7 +49,7 @@ class Rules {
         std::ranges::any_of(by_address, [](const auto& one) { return one.second > 0; });
     if (Integer("max.connections.per.ip") == 0 && !lets_some_in) {
       return Wrong("max.connections.per.ip",
-                   "it may be 0 only beside max.connections.per.ip.overrides that let somebody in");
+                   "it may be 0 only if max.connections.per.ip.overrides allows some address");
     }
     const std::int64_t idle = Integer("connections.max.idle.ms");
     if (idle >= 0 && idle <= Integer("connection.failed.authentication.delay.ms")) {

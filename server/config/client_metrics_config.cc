@@ -17,7 +17,7 @@ using protocol::ErrorCode;
 
 constexpr ConfigKey kKeys[] = {
     {"interval.ms", ConfigType::kInt, "300000", "", true, "", "How often clients push"},
-    {"match", ConfigType::kList, "", "", true, "", "Patterns that clients must be like"},
+    {"match", ConfigType::kList, "", "", true, "", "Patterns that clients must match"},
     {"metrics", ConfigType::kList, "", "", true, "", "Prefixes of the metrics that clients push"},
 };
 

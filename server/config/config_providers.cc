@@ -57,7 +57,7 @@ class EnvironmentProvider final : public Provider {
       : allowed_(pattern.empty() ? ".*" : pattern, re2::RE2::Quiet) {}
 
   Result<std::string> Get(const Variable& variable) const override {
-    if (!variable.path.empty()) return NoSuchValue("variables of the environment have no path");
+    if (!variable.path.empty()) return NoSuchValue("environment variables have no path");
     const std::string name(variable.key);
     if (!re2::RE2::FullMatch(name, allowed_))
       return NoSuchValue("allowlist.pattern does not allow it");

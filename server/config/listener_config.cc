@@ -69,7 +69,7 @@ Result<ProtocolMap> ParseProtocolMap(std::string_view value) {
     // The same name again replaces the first, as in Kafka; in other letters it is another entry.
     const bool is_new_spelling = spellings.insert(name).second;
     if (is_new_spelling && protocols.contains(UpperCase(name))) {
-      return wrong("the name " + UpperCase(name) + " stands in it twice");
+      return wrong("the name " + UpperCase(name) + " appears twice");
     }
     protocols[UpperCase(name)] = *known;
   }
@@ -83,7 +83,7 @@ Result<std::vector<ListenerConfig>> ParseListeners(std::string_view key, std::st
   for (const std::string_view text : Distinct(SplitList(value))) {
     GNEISS_ASSIGN_OR_RETURN(ListenerConfig listener, ParseListener(key, text, protocols));
     if (!names.insert(listener.name).second) {
-      return WrongSetting(key, value, "the name " + listener.name + " stands in it twice");
+      return WrongSetting(key, value, "the name " + listener.name + " appears twice");
     }
     listeners.push_back(std::move(listener));
   }

@@ -98,7 +98,7 @@ Status ReadQuorum(const Properties& properties, BrokerConfig& config) {
       SplitList(properties.Text("process.roles", "broker,controller"));
   if (Contains(roles, "controller")) return ReadListenerAmongBrokers(properties, config);
   if (!properties.Find("node.id") && !properties.Find("broker.id")) {
-    return WrongSetting("node.id", "", "each member of a cluster needs a number of its own");
+    return WrongSetting("node.id", "", "each broker of a cluster needs a unique id");
   }
   QuorumConfig& quorum = config.quorum.emplace();
   GNEISS_RETURN_IF_ERROR(ReadServers(properties, config.node_id, quorum));

@@ -69,7 +69,7 @@ TEST(QuorumConfigTest, WhatCannotWorkIsRefusedWithAReason) {
               HasSubstr("ID@HOST:PORT"));
   EXPECT_THAT(RefusalOfQuorum({{"controller.quorum.voters", "7@c1:9093"}}),
               HasSubstr("another node.id"));
-  EXPECT_THAT(RefusalOfQuorum({{"node.id", ""}}), HasSubstr("a number of its own"));
+  EXPECT_THAT(RefusalOfQuorum({{"node.id", ""}}), HasSubstr("needs a unique id"));
   EXPECT_THAT(RefusalOfQuorum({{"inter.broker.listener.name", "INTERNAL"}}),
               HasSubstr("no such listener"));
   EXPECT_THAT(RefusalOfQuorum({{"broker.heartbeat.interval.ms", "5000"}}),

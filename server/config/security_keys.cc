@@ -50,7 +50,7 @@ Status CheckSecuritySetting(std::string_view name, std::string_view value) {
     if (!is_foreign || !name.ends_with(plugin)) continue;
     return WrongSetting(
         name, value,
-        "this broker runs no Java classes, so it cannot check logins as this one does");
+        "this broker runs no Java classes, so it cannot authenticate clients with this one");
   }
   if (!IsSecurityKey(name)) return {};
   const std::string why = WhyRefused(BrokerKeyOf(WithoutPrefixes(name)), value);

@@ -24,8 +24,8 @@ bool IsHostAndPort(std::string_view text) {
 }
 
 constexpr const char* kOnlyController =
-    "a broker that is its own controller is the only one; with process.roles=broker it joins the "
-    "cluster of these";
+    "a standalone broker must be the only voter; set process.roles=broker to join the cluster of "
+    "these controllers";
 
 // A node that is its own quorum may name itself as the only voter, as Kafka demands it.
 Status CheckVoters(const Properties& properties, BrokerId self) {
@@ -61,9 +61,10 @@ Status CheckQuorum(const Properties& properties, BrokerId self) {
   if (const auto roles = properties.Find("process.roles")) {
     const std::vector<std::string_view> list = SplitList(*roles);
     if (!Contains(list, "broker")) {
-      return WrongSetting("process.roles", *roles,
-                          "this is no controller for others: it is \"broker\" in a cluster whose "
-                          "controllers are Apache Kafka's, or \"broker,controller\" alone");
+      return WrongSetting(
+          "process.roles", *roles,
+          "this node cannot be a controller for others: use \"broker\" in a cluster with Apache "
+          "Kafka's controllers, or \"broker,controller\" for a standalone broker");
     }
     if (!Contains(list, "controller")) return {};  // ReadQuorum looks at the rest
   } else if (servers && !servers->empty()) {
@@ -81,7 +82,8 @@ Status CheckQuorum(const Properties& properties, BrokerId self) {
 Status CheckServed(const Properties& properties, BrokerId self) {
   GNEISS_RETURN_IF_ERROR(CheckQuorum(properties, self));
   if (ConfigBoolean(properties.Text("remote.log.storage.system.enable", "false"))) {
-    return WrongSetting("remote.log.storage.system.enable", "true", "tiered storage is not served");
+    return WrongSetting("remote.log.storage.system.enable", "true",
+                        "tiered storage is not supported");
   }
   return {};
 }

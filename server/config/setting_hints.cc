@@ -111,12 +111,11 @@ bool NamesClasses(const ConfigKey& key) {
 
 // What a shell would have made of a path, or another system: "~/data", "$HOME/data", "C:/data".
 std::string_view MistakenPath(std::string_view path) {
-  if (path.contains(";/") || path.contains(" /"))
-    return "two directories have a comma between them";
+  if (path.contains(";/") || path.contains(" /")) return "directories are separated by commas";
   if (path.starts_with('/') || path.substr(0, path.find('/')).find_first_of("~$:") == path.npos) {
     return "";
   }
-  return "it is a name below the directory that the broker is started in; write the whole path";
+  return "it is relative to the broker's working directory; use an absolute path";
 }
 
 // Of a value that is taken; MistakenPart is also said of one that is refused.
@@ -140,19 +139,19 @@ void AddHintAbout(const std::string& name, std::string_view value,
   }
   if (name == "authorizer.class.name" && IsFormerAuthorizer(value)) {
     hints.push_back(name + "=" + Quotable(value) +
-                    " is StandardAuthorizer since Kafka 4; ACLs in ZooKeeper are not taken over");
+                    " is StandardAuthorizer since Kafka 4; ACLs in ZooKeeper are not migrated");
   }
   if (IsSensitive(key)) {
     // config.providers has replaced those that it names. What else is in a secret is nobody's
     // business.
     constexpr std::string_view kVariables[] = {"${env:", "${file:", "${directory:"};
     if (std::ranges::any_of(kVariables, [value](auto one) { return value.contains(one); })) {
-      hints.push_back(name + " is taken as it stands: " + std::string(kUnfilled));
+      hints.push_back(name + " is taken literally: " + std::string(kUnfilled));
     }
     return;
   }
   if (const std::string_view why = Misunderstanding(key, value); !why.empty()) {
-    hints.push_back(name + "=" + Quotable(value) + " is taken as it stands: " + std::string(why));
+    hints.push_back(name + "=" + Quotable(value) + " is taken literally: " + std::string(why));
   }
 }
 
@@ -189,7 +188,7 @@ std::vector<std::string> SettingHints(const ConfigMap& settings) {
     }
   }
   if (unnamed > 0) {
-    hints.push_back("lines that are no settings: " + std::to_string(unnamed) +
+    hints.push_back("lines that are not settings: " + std::to_string(unnamed) +
                     " (not shown, they may be secret); a value of several lines needs a backslash "
                     "at the end of each");
   }

@@ -80,9 +80,9 @@ TEST(SettingHintsTest, QuotationMarksArePartOfAValue) {
 
 TEST(SettingHintsTest, APathIsNoneOfAShellOrOfWindows) {
   for (const char* path : {"~/data", "$HOME/data", "C:/data", "/a,~/b"}) {
-    EXPECT_THAT(HintAt("log.dirs", path), HasSubstr("write the whole path"));
+    EXPECT_THAT(HintAt("log.dirs", path), HasSubstr("use an absolute path"));
   }
-  EXPECT_THAT(HintAt("log.dirs", "/a;/b"), HasSubstr("a comma between"));
+  EXPECT_THAT(HintAt("log.dirs", "/a;/b"), HasSubstr("separated by commas"));
   EXPECT_THAT(HintAt("log.dirs", "${KAFKA_HOME}/data"), HasSubstr("config.providers"));
   EXPECT_THAT(SettingHints({{"log.dirs", "data,./b,../c,/d:1/~"}}), IsEmpty());
 }

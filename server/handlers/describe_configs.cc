@@ -98,7 +98,7 @@ DescribedResource Elsewhere(const Asked& asked, BrokerId self, const std::string
 DescribedResource TooMany(const Asked& asked) {
   return Refused(AnswerTo(asked), ErrorCode::kInvalidRequest,
                  "The request asks about more resources of this kind than the " +
-                     std::to_string(limits::kGroupsDescribedMax) + " that one may.");
+                     std::to_string(limits::kGroupsDescribedMax) + " allowed.");
 }
 
 DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRequest& request,

@@ -91,7 +91,7 @@ TEST_F(LargeRequestsTest, ARequestThatNamesMoreThanItMayChangeIsRefusedWhole) {
   EXPECT_EQ(response.topics.back().name, "new-10000");
   EXPECT_EQ(response.topics.back().error_code, ToWire(protocol::ErrorCode::kPolicyViolation));
   EXPECT_EQ(response.topics.back().error_message,
-            "The request changes more than the 10000 that one may.");
+            "The request changes more than the 10000 allowed.");
 }
 
 TEST_F(LargeRequestsTest, OffsetsAndSizesOfAllPartitionsAreTold) {

@@ -304,8 +304,8 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
   const protocol::CreateTopicsResponse response =
       co_await broker.controller().CreateTopics(who, std::move(request));
   for (const auto& topic : response.topics) {
-    LOG_IF(INFO, topic.error_code == 0) << "created on demand topic=" << topic.name;
-    VLOG_IF(1, topic.error_code != 0) << "not created on demand topic=" << topic.name
+    LOG_IF(INFO, topic.error_code == 0) << "auto-created topic=" << topic.name;
+    VLOG_IF(1, topic.error_code != 0) << "auto-creation failed topic=" << topic.name
                                       << " error=" << topic.error_message.value_or("");
   }
 }

@@ -25,7 +25,7 @@ boost::asio::awaitable<RemoveRaftVoterHandler::Response> RemoveRaftVoterHandler:
     response.error_message = std::move(message);
   };
   if (request.cluster_id && *request.cluster_id != ctx.broker().cluster_id()) {
-    refuse(ErrorCode::kInconsistentClusterId, "This cluster has another id.");
+    refuse(ErrorCode::kInconsistentClusterId, "The cluster id does not match.");
   } else if (request.voter_id < 0 || request.voter_directory_id.IsZero()) {
     refuse(ErrorCode::kInvalidRequest, "The voter is not described in full.");
   } else {

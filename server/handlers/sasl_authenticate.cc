@@ -40,7 +40,7 @@ boost::asio::awaitable<SaslAuthenticateHandler::Response> SaslAuthenticateHandle
   response.error_code = ToWire(progress.error);
   if (progress.error == ErrorCode::kSaslAuthenticationFailed) {
     co_await AwaitDelay(ctx);
-    ctx.CloseAfterResponse("it could not log in: " + progress.message);
+    ctx.CloseAfterResponse("SASL authentication failed: " + progress.message);
   }
   response.error_message = std::move(progress.message);
   response.auth_bytes = SharedBytes::CopyOf(progress.token);

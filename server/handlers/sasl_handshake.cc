@@ -20,7 +20,7 @@ boost::asio::awaitable<SaslHandshakeHandler::Response> SaslHandshakeHandler::Han
   if (!ctx.sasl()->is_unknown() && ctx.sasl()->current_settings()) {
     auto settings = co_await ctx.broker().storage().Run(ctx.sasl()->current_settings());
     if (settings == nullptr) {
-      ctx.CloseConnection("its listener authenticates nobody any more");
+      ctx.CloseConnection("its listener no longer accepts authentication");
       co_return response;
     }
     ctx.sasl()->UseSettings(std::move(settings));

@@ -95,20 +95,23 @@ void MetadataFold::ForgetCopies() {
 }
 
 Status MetadataFold::Fold(Offset, const protocol::BeginTransactionRecord&) {
-  if (before_group_ != nullptr) return Contradiction("a group of records begins within another");
+  if (before_group_ != nullptr)
+    return Contradiction("a metadata transaction begins within another");
   before_group_ = Publish();
   removed_before_group_ = removed_topics_.size();
   return {};
 }
 
 Status MetadataFold::Fold(Offset, const protocol::EndTransactionRecord&) {
-  if (before_group_ == nullptr) return Contradiction("a group of records ends that never began");
+  if (before_group_ == nullptr)
+    return Contradiction("a metadata transaction ends that never began");
   before_group_.reset();
   return {};
 }
 
 Status MetadataFold::Fold(Offset, const protocol::AbortTransactionRecord&) {
-  if (before_group_ == nullptr) return Contradiction("a group of records ends that never began");
+  if (before_group_ == nullptr)
+    return Contradiction("a metadata transaction ends that never began");
   ForgetCopies();
   image_ = *before_group_;
   before_group_.reset();

@@ -26,7 +26,8 @@ void ComplaintLog::Closing(const std::string& peer, const std::string& listener,
     ++written_;
     left_out = std::exchange(left_out_, 0);
   }
-  if (left_out > 0) LOG(WARNING) << "more connections were closed for cause count=" << left_out;
+  if (left_out > 0)
+    LOG(WARNING) << "more connections were closed because of errors count=" << left_out;
   LOG(WARNING) << "closing a connection peer=" << peer << " listener=" << listener << ": "
                << reason;
 }

@@ -121,7 +121,7 @@ void Connection::Retire() {
 void Connection::CloseForMemory() {
   services_.complaints.Closing(
       peer_, info_.listener,
-      paused_ ? "it is beyond its quota, and its next request takes memory, which is short"
+      paused_ ? "it is throttled by a quota, and its next request holds memory, which is low"
               : "it sends a large request too slowly while memory is short");
   Close(CloseReason::kMemory);
 }
@@ -229,12 +229,12 @@ Result<std::unique_ptr<Connection::Request>> Connection::Identify(SharedBytes fr
   }
   const ServedApi* api = FindApi(services_.apis, header->api_key);
   if (api == nullptr || !IsOffered(*api, info_, services_.broker)) {
-    return Fail(Errc::kMalformed,
-                "a request with API key " + std::to_string(header->api_key) + ", not served here");
+    return Fail(Errc::kMalformed, "a request with API key " + std::to_string(header->api_key) +
+                                      ", which is not supported");
   }
   if (!api->served.Contains(header->api_version) && api->refuse_version == nullptr) {
     return Fail(Errc::kMalformed, "a request " + std::string(api->name) + " of version " +
-                                      std::to_string(header->api_version) + ", served are " +
+                                      std::to_string(header->api_version) + ", supported are " +
                                       std::to_string(api->served.min) + " to " +
                                       std::to_string(api->served.max));
   }

@@ -65,7 +65,7 @@ Status Connection::TakeCertificate() {
   std::optional<std::string> user = tls_context_->UserOf(*name);
   if (!user) {
     return Fail(Errc::kMalformed,
-                "no rule of ssl.principal.mapping.rules is for its certificate, " + *name);
+                "no rule of ssl.principal.mapping.rules matches its certificate, " + *name);
   }
   LogAuthentication({info_.listener, peer_, "SSL", *user});
   info_.principal.name = std::move(*user);

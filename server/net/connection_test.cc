@@ -401,7 +401,7 @@ TEST(ConnectionTest, AnUnknownKeyOrVersionOrAShortBodyClosesWithOneLine) {
     EXPECT_TRUE(client.ClosedByPeer());
   }
   EXPECT_EQ(log.Count("API key 999"), 1);
-  EXPECT_EQ(log.Count("of version 9, served are 0 to 3"), 1);
+  EXPECT_EQ(log.Count("of version 9, supported are 0 to 3"), 1);
   EXPECT_EQ(log.Count("closing a connection"), 4);
 }
 

@@ -108,7 +108,7 @@ Status Listener::Listen() {
 
 void Listener::Start() {
   if (!options_.security.demands_login() && AreReachable(acceptors_)) {
-    LOG(WARNING) << "other machines can connect without a login listener=" << Uri();
+    LOG(WARNING) << "other machines can connect without authentication listener=" << Uri();
   }
   for (const std::unique_ptr<Acceptor>& acceptor : acceptors_) {
     Supervise(services_.tasks, acceptor->get_executor(), "listener",
@@ -165,8 +165,8 @@ asio::awaitable<void> Listener::AwaitRoom() {
     if (counts_.HasRoom(name)) {
       wait = counts_.DelayOfNext(name, services_.clock.Now());
     } else {
-      LOG_EVERY_T(WARNING, 60) << "connections wait until others are closed, as many as may be are "
-                                  "open (max.connections, LimitNOFILE) listener="
+      LOG_EVERY_T(WARNING, 60) << "connection limit reached, new connections wait "
+                                  "(max.connections, LimitNOFILE) listener="
                                << name;
     }
     if (wait.count() <= 0) co_return;
@@ -196,7 +196,7 @@ void Listener::RefreshSecurity() {
   if (!reread && !security().NeedsRenewal()) return;
   ListenerSecurity renewed = options_.renew_security(security());
   LOG_IF(INFO, !reread && !renewed.retry_at)
-      << "renewed files were read listener=" << options_.listen.name;
+      << "reloaded changed security files listener=" << options_.listen.name;
   renewed.current_sasl = [weak = weak_from_this()]() -> std::shared_ptr<const SaslSettings> {
     const std::shared_ptr<Listener> self = weak.lock();
     if (self == nullptr) return nullptr;

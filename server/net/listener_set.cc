@@ -46,7 +46,7 @@ Result<std::shared_ptr<Listener>> ListenerSet::Open(const ListenerConfig& config
 Result<ListenerSet::Listeners> ListenerSet::Bind(const std::vector<ListenerConfig>& wanted,
                                                  const ConfigMap& settings) {
   MutexLock lock(mutex_);
-  if (closed_) return Fail(Errc::kShuttingDown, "the broker stops");
+  if (closed_) return Fail(Errc::kShuttingDown, "the broker is shutting down");
   std::erase_if(bound_, [](const std::weak_ptr<Listener>& waiting) { return waiting.expired(); });
   Listeners bound;
   for (const ListenerConfig& config : wanted) {
@@ -69,7 +69,7 @@ void ListenerSet::Become(const std::vector<ListenerConfig>& wanted, const Config
     if (listener == nullptr) {
       Result<std::shared_ptr<Listener>> opened = Open(config, wanted, settings);
       if (!opened) {
-        LOG(ERROR) << "going on without a listener: " << opened.error().detail;
+        LOG(ERROR) << "continuing without a listener: " << opened.error().detail;
         continue;
       }
       listener = std::move(*opened);

@@ -79,7 +79,7 @@ TEST_F(BearerTokensTest, ATokenIsForATimeAnIssuerAndAnAudience) {
   EXPECT_THAT(Refusal(rules), HasSubstr("audience"));
   rules = OfJoe();
   rules.user_claim = "sub";
-  EXPECT_THAT(Refusal(rules), HasSubstr("who it is for"));
+  EXPECT_THAT(Refusal(rules), HasSubstr("no subject"));
 }
 
 TEST_F(BearerTokensTest, AFileWithoutUsableKeysIsRefused) {

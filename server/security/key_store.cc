@@ -234,7 +234,7 @@ Result<std::vector<Certificate>> ReadPkcs12Trust(std::string_view bytes, const c
 
 std::unexpected<Error> UnknownStoreType() {
   return Unreadable(
-      "it is no key store of type JKS, PKCS12 or PEM; convert it by keytool -importkeystore "
+      "it is not a key store of type JKS, PKCS12 or PEM; convert it by keytool -importkeystore "
       "-srckeystore OLD -destkeystore NEW.p12 -deststoretype PKCS12");
 }
 

@@ -50,7 +50,7 @@ ListenerSecurity RenewListenerSecurity(ListenerSecurity old, const ListenerConfi
   security.retry_at.reset();
   const auto succeeded = [&](const auto& result) {
     if (result) return true;
-    LOG_BURST(WARNING, "going on with the old certificates and logins")
+    LOG_BURST(WARNING, "keeping the previous certificates and credentials")
         << " listener=" << listener.name << ": " << result.error().detail;
     security.retry_at = Clock::System().Now() + kRetryInterval;
     return false;

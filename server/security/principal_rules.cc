@@ -20,7 +20,7 @@ struct PrincipalRules::Rule {
 namespace {
 
 constexpr std::string_view kForm =
-    "each rule is RULE:pattern/replacement/, with L or U behind it if wanted, or DEFAULT";
+    "each rule is RULE:pattern/replacement/, with L or U after it if wanted, or DEFAULT";
 
 std::unexpected<Error> NoRule(std::string_view why) {
   return Fail(Errc::kInvalidArgument, std::string(why));

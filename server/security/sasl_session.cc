@@ -38,7 +38,7 @@ Status SaslSession::CheckRequest(ApiKey api) {
       break;
     case Stage::kReady:
       if (is_handshake || !ends_ || clock_.Now() < *ends_) return {};
-      return Fail(Errc::kInvalidArgument, "its login has ended, and it has not renewed it");
+      return Fail(Errc::kInvalidArgument, "its SASL session expired without re-authentication");
     case Stage::kFailed:
       return Fail(Errc::kInvalidArgument, "it could not authenticate");
   }

@@ -252,7 +252,7 @@ Result<SaslLogin> ReadSaslLogin(const ListenerSettings& settings, std::string_vi
   const std::optional<SaslMechanism> mechanism = SaslMechanismNamed(settings.Text(mechanism_key));
   if (!mechanism || *mechanism == SaslMechanism::kOauthBearer) {
     return settings.Wrong(mechanism_key,
-                          "brokers can log in by PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512");
+                          "brokers can authenticate with PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512");
   }
   GNEISS_ASSIGN_OR_RETURN(const std::vector<JaasEntry> entries,
                           ReadModules(settings, listener, *mechanism, files));
@@ -267,8 +267,8 @@ Result<SaslLogin> ReadSaslLogin(const ListenerSettings& settings, std::string_vi
   }
   return Fail(Errc::kInvalidArgument,
               settings.OwnName(JaasConfigOf(*mechanism)) +
-                  ": this broker needs a user to log in with; give it as org.apache.kafka.common."
-                  "security." +
+                  ": this broker needs a user to authenticate as; give it as "
+                  "org.apache.kafka.common.security." +
                   (*mechanism == SaslMechanism::kPlain ? "plain." : "scram.") +
                   std::string(module) + " required username=\"NAME\" password=\"PASSWORD\";");
 }

@@ -104,7 +104,7 @@ Error TlsStream::ErrorOf(int result) {
     return {Errc::kMalformed, std::string("its certificate is not accepted: ") +
                                   X509_verify_cert_error_string(verified)};
   }
-  return {Errc::kMalformed, "no TLS connection comes about: " + OpenSslError()};
+  return {Errc::kMalformed, "TLS handshake failed: " + OpenSslError()};
 }
 
 Status TlsStream::Handshake() {

@@ -49,7 +49,7 @@ void PauseDetector::Tick(Time now) {
   if (last != Time(0) && now - last >= kDetectedPauseMin) {
     // Before the tick: in between requests would pass.
     woke_at_ = now;
-    LOG(WARNING) << "this process stood still, and asks the controllers what it has missed ms="
+    LOG(WARNING) << "process was paused, catching up with the controllers ms="
                  << std::chrono::duration_cast<std::chrono::milliseconds>(now - last).count();
   }
   last_tick_ = now;

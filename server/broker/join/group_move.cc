@@ -51,7 +51,7 @@ Result<BrokerId> FindCoordinator(const GroupMove::Cluster& cluster, const std::s
   request.coordinator_keys = {group};
   GNEISS_ASSIGN_OR_RETURN(const auto response,
                           Ask<FindCoordinatorResponse>(cluster.brokers, cluster.self, request));
-  if (response.coordinators.empty()) return Fail(Errc::kMalformed, "no coordinator is named");
+  if (response.coordinators.empty()) return Fail(Errc::kMalformed, "no coordinator was found");
   const auto& found = response.coordinators.front();
   if (found.error_code == 0) return BrokerId(found.node_id);
   return Fail(Errc::kNotFound,
@@ -116,9 +116,10 @@ Status Commit(const GroupMove::Cluster& cluster, const OffsetCommitRequest& requ
   const TimePoint deadline = Clock::System().Now() + kCoordinatorMax;
   while (const auto why = TryToCommit(cluster, request)) {
     if (Clock::System().Now() >= deadline) {
-      return Fail(Errc::kTimedOut, "the offsets of group " + request.group_id +
-                                       " cannot be committed in the cluster (" + *why +
-                                       "): start the broker again when its coordinator is there");
+      return Fail(Errc::kTimedOut,
+                  "the offsets of group " + request.group_id +
+                      " cannot be committed in the cluster (" + *why +
+                      "): start the broker again when its coordinator is available");
     }
     std::this_thread::sleep_for(kNoCoordinatorPause);
   }

@@ -143,8 +143,7 @@ Status Joining::MakeTopics() {
                            .to_brokers = options_.brokers}));
   member->Start();
   if (!member->WaitUntilServing(kUnfencedMax)) {
-    return Fail(Errc::kTimedOut,
-                "the controllers do not let this broker serve: their log says why");
+    return Fail(Errc::kTimedOut, "the broker is still fenced: see the controllers' log");
   }
   GNEISS_RETURN_IF_ERROR(MapTopics(*member->image()));
   GNEISS_RETURN_IF_ERROR(TakeProducerIds(member->broker_epoch()));
@@ -183,13 +182,13 @@ Status Joining::CheckCluster(const std::string& cluster_id, const MetadataImage&
   GNEISS_RETURN_IF_ERROR(CheckInternalTopics(cluster));
   if (state_.step == Step::kMakeTopics) {
     if (state_.cluster_id == cluster_id && state_.node == self_) return {};
-    return CannotJoin("the data are on their way to node " + std::to_string(state_.node.value()) +
+    return CannotJoin("the data are being migrated to node " + std::to_string(state_.node.value()) +
                       " of cluster " + state_.cluster_id +
                       ": correct node.id or controller.quorum.bootstrap.servers");
   }
   if (cluster.brokers().contains(self_)) {
     return CannotJoin("node.id=" + std::to_string(self_.value()) +
-                      " is that of a broker of the cluster: give this one an id of its own");
+                      " is in use by a broker of the cluster: give this one a unique id");
   }
   for (const auto& topic : TopicsToMove(*local_)) {
     if (cluster.FindTopic(topic->name) == nullptr) continue;
@@ -207,8 +206,8 @@ Status Joining::CheckCluster(const std::string& cluster_id, const MetadataImage&
 Status Joining::CheckInternalTopics(const MetadataImage& cluster) const {
   for (const auto& [name, topic] : local_->topics()) {
     if (!IsInternalTopic(name) || cluster.FindTopic(topic->id) == nullptr) continue;
-    return CannotJoin("this broker was a member of the cluster, and both go on with the same " +
-                      name + ": delete that topic there, or on this broker before it joins");
+    return CannotJoin("this broker was part of the cluster, and both still have the same " + name +
+                      ": delete that topic there, or on this broker before it joins");
   }
   return {};
 }
@@ -252,7 +251,7 @@ Status Joining::CheckSettings(const MetadataImage& cluster) {
     const ErrorCode code = protocol::ErrorCodeFromWire(topic.error_code);
     // There may be no broker that could have a partition.
     if (code == ErrorCode::kNone || code == ErrorCode::kInvalidReplicationFactor) continue;
-    return CannotJoin("the cluster does not take topic " + topic.name + ": " +
+    return CannotJoin("the cluster rejects topic " + topic.name + ": " +
                       topic.error_message.value_or(std::string(ToString(code))));
   }
   return {};
@@ -293,7 +292,7 @@ Status Joining::MapTopics(const MetadataImage& cluster) {
             return partition.replicas == std::vector<BrokerId>{self_};
           });
       if (!is_ours) {
-        return CannotJoin("somebody has made topic " + topic->name +
+        return CannotJoin("another client has created topic " + topic->name +
                           " in the cluster meanwhile: delete it there, and repeat the command");
       }
       state_.topics[topic->id] = made->id;
@@ -315,16 +314,16 @@ Status Joining::Create(const CreateTopicsRequest& request) {
   for (const auto& made : response.topics) {
     if (made.error_code != 0) {
       const ErrorCode code = protocol::ErrorCodeFromWire(made.error_code);
-      return CannotJoin("topic " + made.name + " cannot be made in the cluster: " +
+      return CannotJoin("topic " + made.name + " cannot be created in the cluster: " +
                         made.error_message.value_or(std::string(ToString(code))));
     }
     const auto topic = local_->FindTopic(made.name);
     if (topic == nullptr || made.topic_id.IsZero()) {
-      return CannotJoin("the controllers do not say which id topic " + made.name + " has");
+      return CannotJoin("the controllers do not report which id topic " + made.name + " has");
     }
     state_.topics[topic->id] = made.topic_id;
   }
-  LOG(INFO) << "joining: topics are made in the cluster count=" << response.topics.size();
+  LOG(INFO) << "joining: topics created in the cluster count=" << response.topics.size();
   return {};
 }
 
@@ -338,7 +337,7 @@ Status Joining::TakeProducerIds(std::int64_t broker_epoch) {
     GNEISS_ASSIGN_OR_RETURN(const auto block, channel_.Call<protocol::AllocateProducerIdsResponse>(
                                                   request, kJoinCallMax));
     if (block.error_code != 0 || block.producer_id_len <= 0) {
-      return CannotJoin("the controllers give no producer ids: " +
+      return CannotJoin("cannot allocate producer ids: " +
                         std::string(ToString(protocol::ErrorCodeFromWire(block.error_code))));
     }
     // What lies between was given to others.
@@ -357,9 +356,9 @@ void Joining::TellWhatStays() const {
   const std::size_t users = local_->scram_credentials().size();
   const std::size_t quotas = local_->client_quotas().size();
   if (acls + users + quotas == 0) return;
-  LOG(WARNING) << "joining: what the broker alone knew of its clients is to be set up in the "
-                  "cluster acls="
-               << acls << " scram_credentials=" << users << " quotas=" << quotas;
+  LOG(WARNING)
+      << "joining: ACLs, SCRAM credentials and quotas must be re-created in the cluster acls="
+      << acls << " scram_credentials=" << users << " quotas=" << quotas;
 }
 
 Status Joining::MoveData() const {

@@ -231,7 +231,7 @@ TEST_F(JoinClusterTest, AnOpenTransactionIsRefused) {
 
 TEST_F(JoinClusterTest, ASettingThatTheClusterDoesNotKnowIsRefused) {
   validation_ = ToWire(ErrorCode::kInvalidConfig);
-  EXPECT_THAT(Refusal(), HasSubstr("does not take topic orders: Unknown topic config name"));
+  EXPECT_THAT(Refusal(), HasSubstr("rejects topic orders: Unknown topic config name"));
 }
 
 // Some would come from the cluster, and some have come from the broker alone.
@@ -267,7 +267,7 @@ TEST_F(JoinClusterTest, AnInternalTopicThatTheClusterHasByTheSameIdIsRefused) {
   protocol::TopicRecord same = testing::Topic(kTopicOfOffsets);
   same.topic_id = alone_.broker().partitions().Find(kTopicOfOffsets, PartitionId(0))->topic_id;
   quorum_.Write({same});
-  EXPECT_THAT(Refusal(), HasSubstr("this broker was a member of the cluster"));
+  EXPECT_THAT(Refusal(), HasSubstr("this broker was part of the cluster"));
 
   protocol::DeleteTopicsRequest request;
   request.topics.emplace_back().name = kTopicOfOffsets;

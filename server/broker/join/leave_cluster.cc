@@ -107,7 +107,7 @@ void TellWhatIsLeftOut(const MetadataImage& cluster, BrokerId self) {
       missing += (missing.empty() ? "" : ",") + std::to_string(i);
     }
     LOG_IF(WARNING, !missing.empty())
-        << "standalone: left out, since there is no copy here topic=" << name
+        << "standalone: skipping partitions without a local replica topic=" << name
         << " partitions=" << missing;
   }
 }
@@ -117,11 +117,11 @@ Status TakeBack(engine::MetadataLog& log) {
   GNEISS_ASSIGN_OR_RETURN(const JoinState joining, ReadJoinState(log));
   if (joining.step == JoinState::Step::kNone) return {};
   if (joining.step != JoinState::Step::kMakeTopics) {
-    return CannotLeave("the data are being given to cluster " + joining.cluster_id +
+    return CannotLeave("the data are being migrated to cluster " + joining.cluster_id +
                        ": let gneiss run --join finish that first");
   }
-  LOG(WARNING) << "standalone: the way into cluster " << joining.cluster_id
-               << " is given up; topics that were made there already are empty";
+  LOG(WARNING) << "standalone: the migration to cluster " << joining.cluster_id
+               << " is aborted; topics already created there are empty";
   return WriteJoinState(log, {});
 }
 
@@ -129,9 +129,10 @@ Status TakeBack(engine::MetadataLog& log) {
 Status MakeLogOfOneAlone(engine::MetadataLog& log, BrokerId self) {
   GNEISS_ASSIGN_OR_RETURN(const JoinState joining, ReadJoinState(log));
   if (joining.step != JoinState::Step::kNone) {
-    const std::string why = joining.step == JoinState::Step::kKeepImage
-                                ? "the data directory has no copy yet of the metadata of cluster "
-                                : "the offsets of groups are on their way into cluster ";
+    const std::string why =
+        joining.step == JoinState::Step::kKeepImage
+            ? "the data directory has no checkpoint yet of the metadata of cluster "
+            : "group offsets are being migrated to cluster ";
     return CannotLeave(why + joining.cluster_id + ": start the broker there once more");
   }
   GNEISS_ASSIGN_OR_RETURN(const std::string node, log.GetProperty(kNodeIdProperty));
@@ -141,8 +142,8 @@ Status MakeLogOfOneAlone(engine::MetadataLog& log, BrokerId self) {
   GNEISS_ASSIGN_OR_RETURN(const MetadataSnapshots::Replayed kept, ReplayLog(log));
   if (!kept.image->brokers().contains(self)) {
     return CannotLeave(
-        "the data directory has no copy of the cluster's metadata yet: start this version as a "
-        "member of the cluster once");
+        "the data directory has no checkpoint of the cluster metadata yet: start this version in "
+        "the cluster once");
   }
   GNEISS_ASSIGN_OR_RETURN(const MetadataImagePtr alone, ImageOfOneAlone(*kept.image, self));
   TellWhatIsLeftOut(*kept.image, self);

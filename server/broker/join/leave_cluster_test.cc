@@ -103,7 +103,7 @@ TEST_F(LeaveClusterTest, ABrokerThatRunsAloneFindsItsTopics) {
 
 TEST_F(LeaveClusterTest, WithoutACopyOfTheMetadataThereIsNoWay) {
   BecomeMember(MetadataImage());
-  EXPECT_THAT(Leave().error().detail, HasSubstr("no copy of the cluster's metadata"));
+  EXPECT_THAT(Leave().error().detail, HasSubstr("no checkpoint of the cluster metadata"));
 }
 
 // The log has the topics as they were alone, with ids of that time.
@@ -116,7 +116,7 @@ TEST_F(LeaveClusterTest, RightAfterAJoinThereIsNoWayEither) {
                        {.step = JoinState::Step::kKeepImage, .cluster_id = "c", .node = kLeaver}));
     ASSERT_TRUE(engine->Close());
   }
-  EXPECT_THAT(Leave().error().detail, HasSubstr("no copy yet of the metadata of cluster c"));
+  EXPECT_THAT(Leave().error().detail, HasSubstr("no checkpoint yet of the metadata of cluster c"));
 }
 
 TEST_F(LeaveClusterTest, AnotherNodesDataStayWhereTheyAre) {

@@ -71,13 +71,11 @@ std::optional<Refusal> CheckEligibleLeaders(const MetadataImage& image,
   const auto is_it = [](const auto& config) { return config.name == kName; };
   if (!broker.empty() && std::ranges::any_of(wire.configs, is_it)) {
     return Refusal{ErrorCode::kInvalidConfig,
-                   "A broker has no min.insync.replicas of its own while eligible leader replicas "
-                   "are kept."};
+                   "Broker-level min.insync.replicas cannot be altered while ELR is enabled."};
   }
   if (broker.empty() && !after.contains(kName)) {
     return Refusal{ErrorCode::kInvalidConfig,
-                   "The cluster's min.insync.replicas cannot go while eligible leader replicas "
-                   "are kept."};
+                   "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."};
   }
   return std::nullopt;
 }

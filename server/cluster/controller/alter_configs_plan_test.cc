@@ -200,8 +200,7 @@ TEST_F(AlterConfigsPlanTest, ARequestThatChangesTooMuchChangesNothing) {
   EXPECT_THAT(plan.records, IsEmpty());
   for (const auto& answer : plan.response.responses) {
     EXPECT_EQ(answer.error_code, ToWire(ErrorCode::kPolicyViolation));
-    EXPECT_EQ(answer.error_message,
-              "The request changes more settings than the 10000 that one may.");
+    EXPECT_EQ(answer.error_message, "The request changes more settings than the 10000 allowed.");
   }
 }
 

@@ -55,10 +55,11 @@ std::optional<Refusal> CheckEntity(const QuotaEntity& entity) {
   const auto ip = entity.find(kIpEntity);
   if (ip == entity.end()) return std::nullopt;
   if (entity.size() > 1) {
-    return Invalid("Invalid quota entity combination: an IP has its quota alone.");
+    return Invalid(
+        "Invalid quota entity combination: an IP cannot be combined with a user or client id.");
   }
   if (ip->second && !PlainAddress(*ip->second)) {
-    return Invalid(*ip->second + " is not a valid IP. Names of hosts are not looked up.");
+    return Invalid(*ip->second + " is not a valid IP. Host names are not resolved.");
   }
   return std::nullopt;
 }
@@ -69,7 +70,7 @@ constexpr double kTolerance = 1e-6;
 std::optional<Refusal> CheckValue(const QuotaEntity& entity, const std::string& key, double value) {
   const auto* const known = std::ranges::find(kQuotaKeys, key, &QuotaKey::name);
   if (known == std::end(kQuotaKeys) || known->of_addresses != entity.contains(kIpEntity)) {
-    return Invalid("'" + key + "' is no quota of such an entity.");
+    return Invalid("'" + key + "' is not a valid quota for this entity type.");
   }
   if (!std::isfinite(value)) return Invalid(key + " must be a number.");
   if (value <= 0) return Invalid(key + " must be greater than 0.");
@@ -127,7 +128,7 @@ std::optional<Refusal> CheckComponent(const Component& component) {
     return Invalid("There is no match type " + std::to_string(component.match_type) + ".");
   }
   if ((component.match_type == kMatchExactly) != component.match.has_value()) {
-    return Invalid("A name belongs to an exact match, and only there.");
+    return Invalid("A name is required for an exact match, and not allowed otherwise.");
   }
   return std::nullopt;
 }
@@ -142,7 +143,7 @@ std::optional<Refusal> CheckFilter(const std::vector<Component>& components) {
   }
   if (types.contains(kIpEntity) && types.size() > 1) {
     return Invalid(
-        "Invalid entity filter component combination: an IP has its quota alone, without user or "
+        "Invalid entity filter component combination: an IP cannot be combined with a user or "
         "client id.");
   }
   return std::nullopt;

@@ -26,7 +26,7 @@ Refusal WhyNoElection(const MetadataImage& image, const std::string& topic,
     return {ErrorCode::kUnknownTopicOrPartition,
             "No such partition as " + topic + "-" + std::to_string(partition)};
   }
-  return {ErrorCode::kElectionNotNeeded, "The partition is led as it should be."};
+  return {ErrorCode::kElectionNotNeeded, "Leader election not needed for topic partition."};
 }
 
 // The same refusal for the request and for each partition that it names.
@@ -55,7 +55,7 @@ ElectLeadersResponse AnswerElectLeaders(const MetadataImage& image,
     return RefuseAll(request, {ErrorCode::kInvalidRequest, "The election type is unknown."});
   }
   if (request.timeout_ms <= 0) {  // as Kafka: nothing is tried
-    return RefuseAll(request, {ErrorCode::kRequestTimedOut, "No time was given."});
+    return RefuseAll(request, {ErrorCode::kRequestTimedOut, "The request timed out."});
   }
   ElectLeadersResponse response;
   if (!request.topic_partitions) {

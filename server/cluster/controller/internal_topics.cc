@@ -60,7 +60,7 @@ boost::asio::awaitable<Status> EnsureInternalTopic(Controller& controller,
                       result.error_code == ToWire(protocol::ErrorCode::kTopicAlreadyExists);
   if (exists) co_return Status();
   co_return Fail(Errc::kInternal,
-                 name + " could not be made: " + result.error_message.value_or(""));
+                 name + " could not be created: " + result.error_message.value_or(""));
 }
 
 }  // namespace gneiss::server

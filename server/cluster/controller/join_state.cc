@@ -28,9 +28,7 @@ Result<std::string> Find(engine::MetadataLog& log, const char* name) {
 }
 
 std::unexpected<Error> DamagedState(const std::string& text) {
-  return Fail(
-      Errc::kCorrupt,
-      "what the data directory says of its way into a cluster is damaged: " + Quotable(text));
+  return Fail(Errc::kCorrupt, "the join state in the data directory is damaged: " + Quotable(text));
 }
 
 bool TakeField(std::string_view name, std::string_view value, JoinState& state) {

@@ -22,7 +22,7 @@ Result<std::int32_t> LastEpoch(engine::MetadataLog& log) {
   if (!text) return std::unexpected(text.error());
   const auto epoch = ParseNumber<std::int32_t>(*text);
   if (!epoch || *epoch < 0) {
-    return Fail(Errc::kCorrupt, "the leader epoch in the metadata is no number: " + *text);
+    return Fail(Errc::kCorrupt, "the leader epoch in the metadata is not a number: " + *text);
   }
   return *epoch;
 }

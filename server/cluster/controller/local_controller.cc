@@ -77,7 +77,7 @@ Refusal RefusalOfClone(const Error& error) {
     case Errc::kNotFound:
       return {ErrorCode::kInvalidConfig, error.detail};
     default:
-      return {ErrorCode::kKafkaStorageError, "The clone could not be made."};
+      return {ErrorCode::kKafkaStorageError, "The clone could not be created."};
   }
 }
 
@@ -127,13 +127,13 @@ Status LocalController::LoadClusterId() {
   GNEISS_ASSIGN_OR_RETURN(const JoinState joining, ReadJoinState(log_));
   if (joining.step != JoinState::Step::kNone) {
     return Fail(Errc::kInvalidArgument,
-                "the data directory is on its way into cluster " + joining.cluster_id +
-                    ": go on with gneiss run --join, or name another data directory");
+                "the data directory is being migrated to cluster " + joining.cluster_id +
+                    ": resume with gneiss run --join, or name another data directory");
   }
   Result<std::string> known = log_.GetProperty(kClusterIdProperty);
   if (known && log_.GetProperty(kNodeIdProperty)) {
     return Fail(Errc::kInvalidArgument,
-                "the data directory belongs to a member of cluster " + *known +
+                "the data directory belongs to a broker of cluster " + *known +
                     ": set process.roles=broker and controller.quorum.bootstrap.servers, take it "
                     "out of the cluster with gneiss run --standalone, or name another data "
                     "directory");
@@ -190,9 +190,8 @@ Status LocalController::ForgetOwnSettings(std::span<const char* const> names) {
   for (const char* name : names) {
     const auto set = own.find(name);
     if (set == own.end()) continue;
-    LOG(WARNING) << "the command line has the last word; forgetting what was set while the broker "
-                    "ran: "
-                 << name << "=" << set->second;
+    LOG(WARNING) << "the command line takes precedence; deleting the dynamic config: " << name
+                 << "=" << set->second;
     protocol::ConfigRecord record;
     record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
     record.resource_name = self;
@@ -446,7 +445,8 @@ void LocalController::Commit(std::vector<std::unique_ptr<Change>>& group) {
     Offset offset = first + static_cast<std::int64_t>(kept);
     for (const MetadataRecord& record : planned) {
       const Status applied = fold.Apply(offset, record);
-      CHECK(applied.has_value()) << "a plan broke the image: " << applied.error().detail;
+      CHECK(applied.has_value()) << "cannot apply planned records to the metadata image: "
+                                 << applied.error().detail;
       if (const auto* removal = std::get_if<protocol::RemoveTopicRecord>(&record)) {
         removed.push_back(removal->topic_id);
       }

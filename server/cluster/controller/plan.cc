@@ -13,8 +13,7 @@ std::optional<Refusal> PlanContext::CheckQuota(std::size_t partitions) const {
 
 Refusal AboveRecordsMax(const std::string& what) {
   return {ErrorCode::kPolicyViolation, "The request " + what + " than the " +
-                                           std::to_string(kRecordsPerRequestMax) +
-                                           " that one may."};
+                                           std::to_string(kRecordsPerRequestMax) + " allowed."};
 }
 
 }  // namespace gneiss::server

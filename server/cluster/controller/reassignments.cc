@@ -26,7 +26,8 @@ std::optional<Refusal> Check(
     const MetadataImage& image, const BrokerConfig& config,
     const AlterPartitionReassignmentsRequest& request, const std::string& topic,
     const AlterPartitionReassignmentsRequest::ReassignablePartition& wanted) {
-  if (request.timeout_ms <= 0) return Refusal{ErrorCode::kRequestTimedOut, "No time was given."};
+  if (request.timeout_ms <= 0)
+    return Refusal{ErrorCode::kRequestTimedOut, "The request timed out."};
   const std::shared_ptr<const TopicImage> found = image.FindTopic(topic);
   if (found == nullptr) {
     return Refusal{ErrorCode::kUnknownTopicOrPartition, "There is no such topic."};

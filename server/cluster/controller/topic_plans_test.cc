@@ -278,7 +278,7 @@ TEST_F(TopicPlansTest, ARequestThatNeedsMoreThanTenThousandRecordsIsRefusedWhole
   constexpr auto kTooMany = ErrorCode::kPolicyViolation;
   const auto refused = Create({Topic("a", 10'000)}).topics;
   EXPECT_THAT(Codes(refused), ElementsAre(kTooMany));
-  EXPECT_THAT(refused.front().error_message.value_or(""), HasSubstr("than the 10000 that one may"));
+  EXPECT_THAT(refused.front().error_message.value_or(""), HasSubstr("than the 10000 allowed"));
   EXPECT_THAT(Codes(Create({Topic("a", 5000), Topic("b", 5000)}).topics),
               ElementsAre(kTooMany, kTooMany));
   EXPECT_THAT(Codes(Create({Topic("a", 2'147'483'647), Topic("b")}).topics),
@@ -358,7 +358,7 @@ TEST_F(TopicPlansTest, GrowingByMoreThanTenThousandIsRefused) {
   const auto together = Grow({grown("orders", 5'001), grown("nope", 2), grown("bills", 5'002)});
   EXPECT_THAT(Codes(together.results), Each(ErrorCode::kPolicyViolation));
   EXPECT_THAT(together.results.front().error_message.value_or(""),
-              HasSubstr("than the 10000 that one may"));
+              HasSubstr("than the 10000 allowed"));
   EXPECT_EQ(PartitionsOf("orders"), 1U);
   EXPECT_EQ(GrowOne("orders", 10'002), ErrorCode::kPolicyViolation);
   EXPECT_EQ(GrowOne("orders", 2'147'483'647), ErrorCode::kPolicyViolation);

@@ -100,7 +100,7 @@ class BatchedCalls {
         done(std::move(answered));
       }
     }
-    const Error error = response ? Error{Errc::kInternal, "the broker has not answered this"}
+    const Error error = response ? Error{Errc::kInternal, "missing from the broker's response"}
                                  : std::move(response.error());
     for (auto& [key, done] : callers) done(std::unexpected(error));
   }

@@ -78,7 +78,7 @@ Status BrokerLifecycle::Register(LastRun last_run) {
                         : "")
                 << " answer=" << ToString(code);
     }
-    if (!Pause(kRegistrationPause)) return Fail(Errc::kShuttingDown, "the broker stops");
+    if (!Pause(kRegistrationPause)) return Fail(Errc::kShuttingDown, "the broker is shutting down");
   }
 }
 
@@ -90,7 +90,7 @@ void BrokerLifecycle::ReportDeath() {
   const auto response = channel_.Call<protocol::UnregisterBrokerResponse>(
       request, config_.session_timeout / 2, ControllerChannel::Repeat::kNo);
   LOG_IF(INFO, response && response->error_code == 0)
-      << "cluster: the controllers know that this node's last run has died";
+      << "cluster: the session of this broker's previous run has been ended";
 }
 
 Result<ErrorCode> BrokerLifecycle::TryToRegister(milliseconds time_max) {
@@ -110,20 +110,20 @@ std::string BrokerLifecycle::WhyRefused(ErrorCode code) const {
   switch (code) {
     case ErrorCode::kDuplicateBrokerRegistration:
       return node +
-             ": another broker of this id is running in the cluster: give this one an id of "
-             "its own, or stop the other";
+             ": another broker of this id is running in the cluster: give this one a unique id, or "
+             "stop the other";
     case ErrorCode::kInconsistentClusterId:
-      return "the controllers are not those of cluster " + registration_.cluster_id +
+      return "the controllers do not belong to cluster " + registration_.cluster_id +
              ": correct controller.quorum.bootstrap.servers";
     case ErrorCode::kUnsupportedVersion:
       return "the cluster uses a feature at a level that this broker does not have: run a newer "
              "version of it, or lower the feature with kafka-features downgrade";
     case ErrorCode::kClusterAuthorizationFailed:
-      return "the controllers do not let this broker register: its user needs ClusterAction on the "
-             "cluster, or must be one of their super.users";
+      return "this broker is not authorized to register with the controllers: its user needs "
+             "ClusterAction on the cluster, or must be one of their super.users";
     default:
       return "the controllers refuse the registration of " + node + " with " +
-             std::string(ToString(code)) + ": their log says why";
+             std::string(ToString(code)) + ": see their log";
   }
 }
 
@@ -172,7 +172,7 @@ BrokerHeartbeatRequest BrokerLifecycle::MakeHeartbeat() {
 
 void BrokerLifecycle::Note(const BrokerHeartbeatResponse& response) {
   const MutexLock lock(mutex_);
-  if (!is_heard_) LOG(INFO) << "cluster: the controllers are back";
+  if (!is_heard_) LOG(INFO) << "cluster: heartbeats to the controller resumed";
   is_heard_ = true;
   SetFenced(response.is_fenced);
   if (wanted_ == Wanted::kGone && response.should_shut_down) {
@@ -185,7 +185,7 @@ void BrokerLifecycle::Note(const BrokerHeartbeatResponse& response) {
 
 void BrokerLifecycle::NoteRefusal(ErrorCode code) {
   if (code == ErrorCode::kBrokerIdNotRegistered) {
-    LOG(WARNING) << "cluster: the controllers do not know this broker any more; registering again";
+    LOG(WARNING) << "cluster: this broker is no longer registered; registering again";
     const auto registered = TryToRegister(config_.session_timeout / 2);
     if (!registered) NoteSilence(registered.error());
     const MutexLock lock(mutex_);
@@ -197,7 +197,7 @@ void BrokerLifecycle::NoteRefusal(ErrorCode code) {
   if (code == ErrorCode::kStaleBrokerEpoch) {
     if (is_heard_) {
       LOG(ERROR) << "cluster: another broker has registered as node " << registration_.broker_id
-                 << "; this one is not asked any more: stop it, or give it another node.id";
+                 << "; this one is superseded: stop it, or give it another node.id";
     }
     SetFenced(true);
   } else if (is_heard_) {
@@ -209,7 +209,8 @@ void BrokerLifecycle::NoteRefusal(ErrorCode code) {
 void BrokerLifecycle::NoteSilence(const Error& error) {
   const MutexLock lock(mutex_);
   if (is_heard_ && !stopping_) {
-    LOG(WARNING) << "cluster: no controller answers; serving goes on error=" << error.detail;
+    LOG(WARNING) << "cluster: no controller is reachable; still serving clients error="
+                 << error.detail;
   }
   is_heard_ = false;
   next_heartbeat_ = Clock::System().Now() + kEagerPause;
@@ -254,7 +255,7 @@ void BrokerLifecycle::Leave(milliseconds time_max) {
     const auto wait_max = is_heard_ ? time_max : std::min(time_max, kElectionMax);
     const auto left = begin + wait_max - Clock::System().Now();
     if (left.count() <= 0) {
-      LOG(WARNING) << "cluster: leaving before the controllers have moved all leadership away";
+      LOG(WARNING) << "cluster: stopping before the controlled shutdown has moved all leadership";
       return;
     }
     changed_.WaitFor(mutex_, left);

@@ -150,7 +150,7 @@ TEST_F(BrokerLifecycleTest, ItDoesNotWaitForEverToLeave) {
   quorum_.HoldShutdowns(true);
   testing::CapturedLog log;
   lifecycle_.Leave(kShort);
-  EXPECT_EQ(log.Count("leaving before"), 1);
+  EXPECT_EQ(log.Count("stopping before"), 1);
 }
 
 TEST_F(BrokerLifecycleTest, WithoutControllersItGoesOnAsItWas) {

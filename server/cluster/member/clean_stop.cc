@@ -84,7 +84,7 @@ std::optional<std::int64_t> ConfirmCleanStop(std::span<const std::filesystem::pa
   if (!std::ranges::all_of(log_dirs, engine::AreSegmentsIntact)) return std::nullopt;
   for (const std::filesystem::path& directory : log_dirs) {
     const Status written = Write(directory, *taken, "");  // the logs of open stores change
-    LOG_IF(WARNING, !written) << "the last clean stop counts for this start alone error="
+    LOG_IF(WARNING, !written) << "the clean-shutdown marker is valid for this start only error="
                               << written.error().detail;
   }
   return taken;

@@ -130,9 +130,9 @@ Status ClusterMember::FindQuorum() {
   }
   const BrokerId self = parts_.config.node_id;
   if (quorum_.IsController(self)) {
-    return Fail(Errc::kInvalidArgument, "node.id=" + std::to_string(self.value()) +
-                                            " is that of a controller: give this broker an id of "
-                                            "its own");
+    return Fail(Errc::kInvalidArgument,
+                "node.id=" + std::to_string(self.value()) +
+                    " is in use by a controller: give this broker a unique id");
   }
   cluster_id_ = quorum_.cluster_id();
   return {};
@@ -145,7 +145,7 @@ Status ClusterMember::RefuseForeignCluster(const std::string& theirs) const {
         CheckOwner(parts_.log, parts_.config.log_dirs, name, parts_.config.node_id));
   }
   return Fail(Errc::kInvalidArgument, "the given cluster id is " + quorum_.cluster_id() +
-                                          ", but the controllers are those of " + name +
+                                          ", but the controllers belong to " + name +
                                           ": correct it, or controller.quorum.bootstrap.servers");
 }
 
@@ -183,10 +183,10 @@ Status ClusterMember::ReadUpTo(Offset offset) {
     }
     const bool is_over = Clock::System().Now() >= deadline;
     if (is_over || (!polled && !MayPass(polled.error()))) {
-      return Fail(
-          polled ? Errc::kTimedOut : polled.error().code,
-          "the cluster's metadata cannot be read: " +
-              (polled ? "the controllers do not get to what is committed" : polled.error().detail));
+      return Fail(polled ? Errc::kTimedOut : polled.error().code,
+                  "the cluster's metadata cannot be read: " +
+                      (polled ? "cannot catch up with the high watermark of the metadata log"
+                              : polled.error().detail));
     }
   }
 }
@@ -338,7 +338,7 @@ void ClusterMember::ReportPlaces(const MetadataImage& before, const MetadataImag
 
 void ClusterMember::NoteNews() {
   if (trouble_ == Trouble::kNone) return;
-  LOG(INFO) << "metadata: the controllers tell news again";
+  LOG(INFO) << "metadata fetch resumed";
   trouble_ = Trouble::kNone;
   why_unreadable_.clear();
   lifecycle_->Serve();
@@ -350,7 +350,7 @@ void ClusterMember::NoteTrouble(const Error& error) {
     // A log that could not be read stays one until it has been.
     if (before != Trouble::kNone) return;
     trouble_ = Trouble::kSilence;
-    LOG(WARNING) << "metadata: no news from the controllers error=" << error.detail;
+    LOG(WARNING) << "metadata fetch failed error=" << error.detail;
     return;
   }
   trouble_ = Trouble::kUnreadable;

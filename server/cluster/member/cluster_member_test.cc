@@ -187,7 +187,7 @@ TEST_F(ClusterMemberTest, ADirectoryBelongsToOneNodeOfOneCluster) {
 
 TEST_F(ClusterMemberTest, ANewDirectoryWhoseIdIsInUseMayTakeAnother) {
   quorum_.AnswerRegistrations(ErrorCode::kDuplicateBrokerRegistration);
-  EXPECT_THAT(Refusal(), HasSubstr("give this one an id of its own"));
+  EXPECT_THAT(Refusal(), HasSubstr("give this one a unique id"));
   quorum_.AnswerRegistrations(ErrorCode::kNone);
   config_.node_id = BrokerId(8);
   EXPECT_EQ(Refusal(), "joined");
@@ -198,13 +198,13 @@ TEST_F(ClusterMemberTest, ADirectoryOfABrokerAloneIsRefusedAndTheOtherWayRound) 
   ASSERT_TRUE(LocalController::Open(alone, config_));
   const auto joined = ClusterMember::Join({.config = config_, .log = alone, .listeners = {}});
   ASSERT_FALSE(joined.has_value());
-  EXPECT_THAT(joined.error().detail, HasSubstr("a broker that ran alone"));
+  EXPECT_THAT(joined.error().detail, HasSubstr("a standalone broker"));
   EXPECT_THAT(joined.error().detail, HasSubstr("add --join"));
 
   ASSERT_TRUE(Join());
   const auto opened = LocalController::Open(log_, config_);
   ASSERT_FALSE(opened.has_value());
-  EXPECT_THAT(opened.error().detail, HasSubstr("a member of cluster the-cluster"));
+  EXPECT_THAT(opened.error().detail, HasSubstr("a broker of cluster the-cluster"));
 }
 
 // Who has the directory of the last run knows that it has died. Of any other broker nobody may say
@@ -295,7 +295,7 @@ TEST_F(ClusterMemberTest, AnEmptyDirectoryDoesNotChooseBetweenTwoClusters) {
 
 TEST_F(ClusterMemberTest, AControllersIdIsRefused) {
   config_.node_id = BrokerId(FakeQuorum::kNodeId);
-  EXPECT_THAT(Refusal(), HasSubstr("is that of a controller"));
+  EXPECT_THAT(Refusal(), HasSubstr("is in use by a controller"));
 }
 
 TEST_F(ClusterMemberTest, AFeatureThatThisBuildLacksIsNamed) {
@@ -303,7 +303,7 @@ TEST_F(ClusterMemberTest, AFeatureThatThisBuildLacksIsNamed) {
   feature.name = "share.version";
   feature.feature_level = 9;
   quorum_.Write({feature});
-  EXPECT_THAT(Refusal(), HasSubstr("share.version 9 and this broker goes up to 2"));
+  EXPECT_THAT(Refusal(), HasSubstr("share.version 9 and this broker supports up to 2"));
   EXPECT_TRUE(quorum_.registrations().empty());
 }
 

@@ -120,13 +120,13 @@ void DirectoryReports::Some::Add(const TopicImage& topic, PartitionId partition)
 
 void DirectoryReports::Log(const Found& found, bool is_of_all) {
   if (found.handed_over.count > 0) {
-    LOG(WARNING) << "partitions go to other brokers, for their store takes no records partitions="
+    LOG(WARNING) << "partitions fail over to other brokers: their store is not writable partitions="
                  << found.handed_over.count << " first=" << found.handed_over.first;
   }
   if (!is_of_all || std::exchange(kept_, found.kept.count) == found.kept.count) return;
   LOG_IF(WARNING, found.kept.count > 0)
-      << "partitions can only be read, for their store takes no records and no other broker is in"
-      << " sync partitions=" << found.kept.count << " first=" << found.kept.first;
+      << "partitions are read-only: their store is not writable and no other replica is in"
+      << " the ISR partitions=" << found.kept.count << " first=" << found.kept.first;
 }
 
 void DirectoryReports::Run() {
@@ -177,7 +177,7 @@ bool DirectoryReports::Send(const Places& places) {
   if (!response) return false;
   // Refusals of single replicas are of those that are gone by now: metadata will say so.
   if (response->error_code == 0) return true;
-  LOG(WARNING) << "cluster: the controllers refuse to hear of log directories answer="
+  LOG(WARNING) << "cluster: the controller rejected AssignReplicasToDirs answer="
                << ToString(protocol::ErrorCodeFromWire(response->error_code));
   return false;
 }

@@ -28,7 +28,7 @@ Result<SharedBytes> PrincipalBytes(const Principal& principal) {
 Result<SharedBytes> AddressBytes(const std::string& host) {
   boost::system::error_code error;
   const auto address = boost::asio::ip::make_address(host, error);
-  if (error) return Fail(Errc::kInvalidArgument, "\"" + host + "\" is no address");
+  if (error) return Fail(Errc::kInvalidArgument, "\"" + host + "\" is not a valid address");
   if (address.is_v4()) {
     const auto bytes = address.to_v4().to_bytes();
     return SharedBytes::CopyOf(std::as_bytes(std::span(bytes)));

@@ -57,7 +57,7 @@ void KeepOrder(const protocol::IncrementalAlterConfigsRequest& request,
     answers[{answer.resource_type, answer.resource_name}] = &answer;
   }
   protocol::IncrementalAlterConfigsResponse ordered = server::Refused(
-      request, {ErrorCode::kUnknownServerError, "The controller has not answered this."});
+      request, {ErrorCode::kUnknownServerError, "Missing from the controller's response."});
   for (Answer& answer : ordered.responses) {
     const auto found = answers.find({answer.resource_type, answer.resource_name});
     if (found != answers.end()) answer = *found->second;
@@ -69,13 +69,13 @@ void KeepOrder(const protocol::IncrementalAlterConfigsRequest& request,
 Refusal RefusalOf(const Error& error) {
   switch (error.code) {
     case Errc::kUnsupportedVersion:
-      return {ErrorCode::kUnsupportedVersion, "The controller does not serve this version."};
+      return {ErrorCode::kUnsupportedVersion, "The controller does not support this version."};
     case Errc::kInvalidArgument:
     case Errc::kMalformed:
-      return {ErrorCode::kUnknownServerError, "The controller has not taken the request."};
+      return {ErrorCode::kUnknownServerError, "The controller did not accept the request."};
     default:
       return {ErrorCode::kRequestTimedOut,
-              "The controller has not answered: the request may have been carried out or not."};
+              "The controller did not respond: the request may or may not have been applied."};
   }
 }
 
@@ -120,13 +120,13 @@ void ForwardingController::Stop() {
     const MutexLock lock(mutex_);
     left.swap(waiting_);
   }
-  for (Waiting& one : left) one.call(Fail(Errc::kShuttingDown, "the broker stops"));
+  for (Waiting& one : left) one.call(Fail(Errc::kShuttingDown, "the broker is shutting down"));
 }
 
 // --- the threads ---
 
 void ForwardingController::Enqueue(Call call) {
-  Error refusal{Errc::kShuttingDown, "the broker stops"};
+  Error refusal{Errc::kShuttingDown, "the broker is shutting down"};
   {
     const MutexLock lock(mutex_);
     if (!stopping_ && waiting_.size() < limits::kForwardedCallsMax) {
@@ -134,7 +134,7 @@ void ForwardingController::Enqueue(Call call) {
       filled_.NotifyOne();
       return;
     }
-    if (!stopping_) refusal = {Errc::kResourceExhausted, "too many calls wait"};
+    if (!stopping_) refusal = {Errc::kResourceExhausted, "too many requests are queued"};
   }
   call(std::unexpected(std::move(refusal)));
 }
@@ -170,7 +170,7 @@ asio::awaitable<Response> ForwardingController::Forward(ControllerRequest who, R
         KeepOrder(request, *answer);
         return done(std::move(*answer));
       }
-      LOG_EVERY_T(WARNING, 10) << "no answer from the controller request=" << Request::kName
+      LOG_EVERY_T(WARNING, 10) << "no response from the controller request=" << Request::kName
                                << " error=" << answer.error().detail;
       done(RefusedAnswer<Response>(request, RefusalOf(answer.error())));
     });
@@ -397,10 +397,10 @@ Result<std::int64_t> ForwardingController::TakeProducerIds(const Line& line) {
   const ErrorCode error = protocol::ErrorCodeFromWire(block.error_code);
   if (error != ErrorCode::kNone) {
     return Fail(Errc::kInvalidArgument,
-                "the controller gives no producer ids: " + std::string(ToString(error)));
+                "cannot allocate producer ids: " + std::string(ToString(error)));
   }
   if (block.producer_id_len < kProducerIdBlockLength) {
-    return Fail(Errc::kInvalidArgument, "the controller gives only " +
+    return Fail(Errc::kInvalidArgument, "the controller allocates only " +
                                             std::to_string(block.producer_id_len) +
                                             " producer ids at once");
   }

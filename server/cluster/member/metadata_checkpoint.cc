@@ -35,7 +35,7 @@ bool MetadataCheckpoint::Keep(const MetadataImagePtr& image) {
   Status written = joining ? ReplaceLog(log_, *image) : std::unexpected(joining.error());
   if (written && step == Step::kKeepImage) written = WriteJoinState(log_, {});
   if (written) written_ = image;
-  LOG_IF(WARNING, !written) << "the cluster's metadata are not kept in the data directory error="
+  LOG_IF(WARNING, !written) << "cannot write the metadata checkpoint error="
                             << written.error().detail;
   return true;
 }

@@ -59,11 +59,11 @@ Status CheckOwner(engine::MetadataLog& log, LogDirPaths log_dirs, const std::str
   GNEISS_ASSIGN_OR_RETURN(const auto known_node, FindProperty(log, kNodeIdProperty));
   if (known_cluster && !known_node) {
     return Foreign(
-        "a broker that ran alone",
-        "add --join to take its data into the cluster, set process.roles=broker,controller,");
+        "a standalone broker",
+        "add --join to migrate its data into the cluster, set process.roles=broker,controller,");
   }
   if (known_cluster && *known_cluster != cluster_id) {
-    return Foreign("cluster " + *known_cluster + ", but the controllers are those of " + cluster_id,
+    return Foreign("cluster " + *known_cluster + ", but the controllers belong to " + cluster_id,
                    "correct controller.quorum.bootstrap.servers");
   }
   const std::string node = std::to_string(self.value());
@@ -94,7 +94,7 @@ Status ClaimForMember(engine::MetadataLog& log, LogDirPaths log_dirs, const std:
     if (!found || !*found || !(*found)->cluster_id.empty()) continue;
     const Status written =
         engine::WriteMembership(log_dir, {(*found)->directory_id, cluster_id, node});
-    LOG_IF(WARNING, !written) << "cluster: a log directory does not name its broker yet error="
+    LOG_IF(WARNING, !written) << "cluster: cannot record the node id in a log directory error="
                               << written.error().detail;
   }
   return {};

@@ -50,9 +50,9 @@ void PeerCalls::Peer::Enqueue(Job job) {
   {
     const MutexLock lock(mutex_);
     if (stopping_) {
-      refusal = Error{Errc::kShuttingDown, "the broker stops"};
+      refusal = Error{Errc::kShuttingDown, "the broker is shutting down"};
     } else if (waiting_.size() >= limits::kPeerCallsMax) {
-      refusal = Error{Errc::kResourceExhausted, "too many calls wait for the broker"};
+      refusal = Error{Errc::kResourceExhausted, "too many requests are queued for the broker"};
     } else {
       waiting_.push_back(std::move(job));
       filled_.NotifyOne();
@@ -76,7 +76,7 @@ void PeerCalls::Peer::Stop() {
     thread.swap(thread_);
   }
   if (thread.joinable()) thread.join();
-  FailAll({Errc::kShuttingDown, "the broker stops"});
+  FailAll({Errc::kShuttingDown, "the broker is shutting down"});
 }
 
 void PeerCalls::Peer::Run() {
@@ -127,7 +127,7 @@ Result<PeerConnection*> PeerCalls::Peer::Connect() {
                           PeerConnection::Open(address, options));
   connection->set_timeout(parts_.options.timeout);
   const MutexLock lock(mutex_);
-  if (stopping_) return Fail(Errc::kShuttingDown, "the broker stops");
+  if (stopping_) return Fail(Errc::kShuttingDown, "the broker is shutting down");
   connection_ = std::move(connection);
   return connection_.get();
 }
@@ -162,7 +162,7 @@ void PeerCalls::Enqueue(BrokerId to, Job job) {
     }
   }
   if (peer != nullptr) return peer->Enqueue(std::move(job));
-  job(Fail(Errc::kShuttingDown, "the broker stops"));
+  job(Fail(Errc::kShuttingDown, "the broker is shutting down"));
 }
 
 void PeerCalls::Stop() {

@@ -37,18 +37,17 @@ std::unexpected<Error> RefusedWith(std::int16_t error_code) {
   if (code == ErrorCode::kClusterAuthorizationFailed ||
       code == ErrorCode::kTopicAuthorizationFailed) {
     return Fail(Errc::kInvalidArgument,
-                "the controllers do not let this broker read them: its user needs ClusterAction on "
-                "the cluster, or must be one of their super.users");
+                "this broker is not authorized to fetch from the controllers: its user needs "
+                "ClusterAction on the cluster, or must be one of their super.users");
   }
-  return Fail(Errc::kInternal, "a controller answers " + std::string(ToString(code)));
+  return Fail(Errc::kInternal, "a controller returned " + std::string(ToString(code)));
 }
 
 std::unexpected<Error> LostLog() {
-  return Fail(
-      Errc::kCorrupt,
-      "the controllers lack metadata that were committed and applied here, as if they were "
-      "brought back from a backup; this broker deletes nothing: see that they are the right "
-      "ones, and restart it");
+  return Fail(Errc::kCorrupt,
+              "the controllers lack metadata that were committed and applied here, as if they were "
+              "restored from a backup; this broker deletes nothing: check that they are the right "
+              "ones, and restart it");
 }
 
 PeerOptions Bounded(PeerOptions options) {
@@ -96,7 +95,7 @@ Status QuorumFollower::Take(const FetchResponse& response) {
   if (response.error_code == ToWire(ErrorCode::kInconsistentClusterId)) channel_.Disconnect();
   if (response.error_code != 0) return RefusedWith(response.error_code);
   if (response.responses.empty() || response.responses.front().partitions.empty()) {
-    return Fail(Errc::kMalformed, "a controller's answer lacks the metadata log");
+    return Fail(Errc::kMalformed, "a controller's response lacks the metadata log");
   }
   const FetchResponse::PartitionData& log = response.responses.front().partitions.front();
   NoteLeader(response, log);
@@ -112,8 +111,8 @@ Status QuorumFollower::Take(const FetchResponse& response) {
       // One that others have replaced without its knowledge would tell an older state.
       channel_.Disconnect();
       return Fail(Errc::kUnknownLeaderEpoch,
-                  "the controller is behind what this broker knows; if the controllers were set up "
-                  "anew, restart the broker");
+                  "the controller is behind this broker's metadata; if the controllers were "
+                  "reformatted, restart the broker");
     default:
       return RefusedWith(log.error_code);
   }
@@ -136,7 +135,7 @@ Status QuorumFollower::NoteOtherLog() {
     has_lost_log_ = true;
     return LostLog();
   }
-  LOG(WARNING) << "metadata: the controllers have another log than before; reading it anew";
+  LOG(WARNING) << "metadata: the controllers have a different log than before; reloading it";
   BeginAnew();
   known_end_ = Offset(0);
   return {};
@@ -218,7 +217,7 @@ Result<std::optional<FetchSnapshotResponse::PartitionSnapshot>> QuorumFollower::
                           channel_.Call<FetchSnapshotResponse>(request, kSilenceMax));
   if (response.error_code != 0 || response.topics.empty() ||
       response.topics.front().partitions.empty()) {
-    return Fail(Errc::kMalformed, "a controller's answer lacks the snapshot");
+    return Fail(Errc::kMalformed, "a controller's response lacks the snapshot");
   }
   const auto& piece = response.topics.front().partitions.front();
   if (piece.error_code == 0) return piece;

@@ -75,7 +75,7 @@ std::optional<std::string> WhyNotToBeTaken(const MetadataImage& image) {
       return "the cluster has " + has + " and this broker needs " + std::to_string(min) +
              " or more: raise it with kafka-features upgrade";
     }
-    return "the cluster has " + has + " and this broker goes up to " + std::to_string(max) +
+    return "the cluster has " + has + " and this broker supports up to " + std::to_string(max) +
            ": run a newer version of it, or lower the feature with kafka-features downgrade";
   }
   return std::nullopt;

@@ -39,8 +39,9 @@ void WriteMissed(engine::MetadataLog& log, const Since& since) {
     text += (text.empty() ? "" : ",") + missed + ":" + std::to_string(ms);
   }
   const Status written = log.SetProperty(kStrayTopicsProperty, text);
-  LOG_IF(WARNING, !written) << "cluster: the day of stray partitions begins later error="
-                            << written.error().detail;
+  LOG_IF(WARNING, !written)
+      << "cluster: cannot record when stray partitions were found, so they are kept longer error="
+      << written.error().detail;
 }
 
 }  // namespace
@@ -61,8 +62,9 @@ StrayPartitions::StrayPartitions(Parts parts, std::span<const Stored> unclaimed)
     given_up_ = std::move(for_long);
     return;
   }
-  LOG(ERROR) << "cluster: most partitions on the disks are not this broker's by the metadata, so "
-                "they stay, offline; are the controllers the right ones, and whole? strays="
+  LOG(ERROR) << "cluster: most partitions on disk are not assigned to this broker, so they are "
+                "kept, offline; check that the controllers are the right ones and their metadata "
+                "is intact strays="
              << strays << " others=" << here;
 }
 

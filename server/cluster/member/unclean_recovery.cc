@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds kRecoveryCallMax{3000};
 constexpr std::size_t kElectionsPerRequestMax = 1000;
 
 constexpr const char* kManualRecovery =
-    "To go on with the first running replica that has its disk, run kafka-leader-election "
+    "To elect the first running replica that has its disk, run kafka-leader-election "
     "--election-type unclean; records that it lacks are lost";
 
 template <class Response>
@@ -140,7 +140,8 @@ void UncleanRecovery::Recover(const MetadataImage& image) {
   Offlines offlines = FindOffline(image);
   for (const auto& [id, broker] : image.brokers()) {
     const Status added = broker.fenced ? Status() : AddLogEnds(image, id, offlines);
-    VLOG_IF(1, !added) << "no log ends broker=" << id << " error=" << added.error().detail;
+    VLOG_IF(1, !added) << "cannot get log end offsets broker=" << id
+                       << " error=" << added.error().detail;
   }
   Offlines elections;
   for (Offline& offline : offlines) {
@@ -243,10 +244,10 @@ Status UncleanRecovery::Elect(const Offlines& offlines) {
     } else if (state.adding_replicas.empty() && state.removing_replicas.empty()) {
       to_reorder.push_back(offline);
     } else {
-      LOG_EVERY_T(WARNING, 30) << "partition is offline: a reassignment is in the way of electing "
-                                  "the longest log partition="
-                               << offline.tp << " replica=" << offline.longest
-                               << ". Reassign it with that replica first";
+      LOG_EVERY_T(WARNING, 30)
+          << "partition is offline: a reassignment prevents electing the longest log partition="
+          << offline.tp << " replica=" << offline.longest
+          << ". Reassign it with that replica first";
     }
   }
   GNEISS_RETURN_IF_ERROR(ElectFirstReplicas(in_place));

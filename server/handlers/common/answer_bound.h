@@ -23,7 +23,7 @@ class AnswerBound {
     if (is_exceeded() || !share_.Take(bytes / kElementBytes)) return false;
     bytes_ += bytes;
     const bool is_too_large = bytes_ > limits::kAnswerBytesMax;
-    if (is_too_large) ctx_.CloseConnection("it asks for an answer that is too large");
+    if (is_too_large) ctx_.CloseConnection("the response to its request would be too large");
     return !is_too_large;
   }
   // A topic with so many partitions, each of which is answered by a few numbers or words.

@@ -28,7 +28,7 @@ void ReplicaWait::Begin(std::chrono::milliseconds time) {
 
 void ReplicaWait::End(const Appends& appends) {
   for (const std::shared_ptr<Append>& append : appends) {
-    append->Call(Fail(Errc::kTimedOut, "the other replicas do not have it yet"));
+    append->Call(Fail(Errc::kTimedOut, "not yet replicated to the ISR"));
   }
 }
 

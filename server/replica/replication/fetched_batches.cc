@@ -23,11 +23,11 @@ Status CheckPlace(const records::BatchHeader& batch, const LogTail& tail,
   const Offset begins = tail.empty ? batch.last_offset() : batch.base_offset;
   if (begins < tail.log_end) {
     return Fail(Errc::kCorrupt, "a batch begins at " + Digits(batch.base_offset) +
-                                    ", where the log has got to " + Digits(tail.log_end));
+                                    ", but the log end offset is " + Digits(tail.log_end));
   }
   if (batch.leader_epoch < tail.last_epoch || batch.leader_epoch > leader_epoch) {
     return Fail(Errc::kCorrupt, "the batch at " + Digits(batch.base_offset) + " is of epoch " +
-                                    Digits(batch.leader_epoch) + ", behind one of " +
+                                    Digits(batch.leader_epoch) + ", after one of " +
                                     Digits(tail.last_epoch) + " in epoch " + Digits(leader_epoch));
   }
   return {};
@@ -64,7 +64,7 @@ Result<std::vector<SharedBytes>> CheckShippedBatches(std::span<const engine::Shi
     const records::BatchHeader& header = batch.header();
     if (batch.bytes().size() != one.bytes.size()) {
       return Fail(Errc::kCorrupt,
-                  "there is more behind the batch at " + Digits(header.base_offset));
+                  "trailing bytes after the batch at " + Digits(header.base_offset));
     }
     GNEISS_RETURN_IF_ERROR(CheckPlace(header, tail, leader_epoch));
     // The CRC does not cover the base offset.

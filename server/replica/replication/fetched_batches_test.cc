@@ -124,7 +124,7 @@ TEST(ShippedBatchesTest, AreOneBatchEach) {
   auto shipped = Shipped({Batch(10, 5)});
   const std::string whole(shipped[0].bytes.text());
   shipped[0].bytes = SharedBytes::CopyOf(whole + Batch(12, 5));
-  EXPECT_THAT(WhyNot(shipped), HasSubstr("more behind"));
+  EXPECT_THAT(WhyNot(shipped), HasSubstr("trailing bytes"));
   shipped[0].bytes = SharedBytes::CopyOf(whole.substr(0, whole.size() - 1));
   EXPECT_THAT(WhyNot(shipped), HasSubstr("truncated"));
 }

@@ -68,7 +68,7 @@ LogWork FollowerState::Refused(ErrorCode error, TimePoint now) {
       phase_ = Phase::kLookingForEnds;
       return {};
     default:
-      return Pause("the leader answers " + std::string(ToString(error)), now);
+      return Pause("the leader returned " + std::string(ToString(error)), now);
   }
 }
 
@@ -83,7 +83,7 @@ LogWork FollowerState::Append(const LeaderAnswer& answer, const engine::Partitio
           : CheckShippedBatches(answer.shipped, answer.has_gaps ? Gaps::kSome : Gaps::kNone, tail,
                                 epoch_);
   if (!batches) return RefuseRecords(batches.error().detail, now);
-  if (batches->empty()) return RefuseRecords("not even one whole batch", now);
+  if (batches->empty()) return RefuseRecords("no complete batch", now);
   phase_ = Phase::kWriting;
   return {.kind = LogWork::Kind::kAppend, .batches = std::move(*batches)};
 }
@@ -96,7 +96,7 @@ LogWork FollowerState::TruncateToDivergingEpoch(const engine::EpochEnd& leader,
   const engine::EpochEnd ours = log.EndOffsetForEpoch(leader.leader_epoch);
   if (ours.end_offset != kNoOffset) to = std::min(to, ours.end_offset);
   if (to < Offset(0) || to == own.log_end) {
-    return Pause("the logs part at " + Numeral(leader.end_offset) + ", but this one ends at " +
+    return Pause("the logs diverge at " + Numeral(leader.end_offset) + ", but this one ends at " +
                      Numeral(own.log_end),
                  now);
   }
@@ -123,8 +123,8 @@ LogWork FollowerState::OnLeaderOffsets(Offset log_start, Offset log_end,
     phase_ = Phase::kWriting;
     return {.kind = LogWork::Kind::kRestart, .to = log_start};
   }
-  return Pause("the leader has from " + Numeral(log_start) + " to " + Numeral(log_end) +
-                   " and does not go on at " + Numeral(own.log_end),
+  return Pause("the leader has offsets " + Numeral(log_start) + " to " + Numeral(log_end) +
+                   " but rejects a fetch at " + Numeral(own.log_end),
                now);
 }
 

@@ -116,11 +116,10 @@ bool IsrUpdates::Ask(const std::vector<Asked>& asked) {
   const Result<Response> response = channel_.Call<Response>(MakeRequest(asked), kCallMax);
   if (!response) {
     if (response.error().code == Errc::kShuttingDown) return true;
-    LOG_EVERY_T(WARNING, 10) << "in-sync replicas cannot be changed partitions=" << asked.size()
+    LOG_EVERY_T(WARNING, 10) << "ISR update failed partitions=" << asked.size()
                              << " error=" << response.error().detail;
   } else if (response->error_code != 0) {
-    LOG_EVERY_T(WARNING, 10) << "in-sync replicas cannot be changed partitions=" << asked.size()
-                             << " error="
+    LOG_EVERY_T(WARNING, 10) << "ISR update failed partitions=" << asked.size() << " error="
                              << ToString(protocol::ErrorCodeFromWire(response->error_code));
   } else {
     TakeAnswers(asked, *response);
@@ -147,7 +146,7 @@ void IsrUpdates::TakeAnswers(const std::vector<Asked>& asked, const Response& re
     if (answer == answers.end()) continue;
     const int growth = set->OnAlterPartitionResponse(proposal, answer->second, now);
     Count(answer->second, growth);
-    VLOG(1) << "in-sync replicas partition=" << set->tp() << " growth=" << growth
+    VLOG(1) << "ISR update partition=" << set->tp() << " growth=" << growth
             << " error=" << ToString(answer->second.error);
   }
 }

@@ -105,7 +105,7 @@ Result<LeaderAnswers> CallFetch(PeerConnection& leader, const FetchTerms& terms,
                                 const LinkSession::Request& request) {
   GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, leader.VersionOf<FetchRequest>());
   if (version < kFirstVersionWithTopicIds) {
-    return Fail(Errc::kUnsupportedVersion, "it does not know topics by their ids");
+    return Fail(Errc::kUnsupportedVersion, "it does not support topic ids");
   }
   GNEISS_ASSIGN_OR_RETURN(const FetchResponse response,
                           leader.Call<FetchResponse>(MakeFetch(version, terms, request)));
@@ -136,7 +136,7 @@ Result<LeaderAnswers> CallFetchWriteBatches(PeerConnection& leader, const FetchT
                         .session_id = response.session_id};
   if (answers.error != protocol::ErrorCode::kNone) return answers;
   if (response.session_epoch != request.epoch) {
-    return Fail(Errc::kCorrupt, "it answers another request");
+    return Fail(Errc::kCorrupt, "the response is for another request");
   }
   const SharedBytes write_batch = response.write_batch.Contiguous();
   answers.bytes = write_batch.size();
@@ -147,7 +147,7 @@ Result<LeaderAnswers> CallFetchWriteBatches(PeerConnection& leader, const FetchT
   for (const FetchWriteBatchesResponse::ToldPartition& partition : response.partitions) {
     const PartitionKey* const key = session.Find(partition.slot);
     if (key == nullptr) {
-      return Fail(Errc::kCorrupt, "it answers for a partition that nobody has asked for");
+      return Fail(Errc::kCorrupt, "the response has a partition that was not requested");
     }
     const auto end = std::find_if(next, shipped.end(), [&](const engine::ShippedBatch& batch) {
       return batch.slot != partition.slot;
@@ -159,7 +159,7 @@ Result<LeaderAnswers> CallFetchWriteBatches(PeerConnection& leader, const FetchT
     answers.partitions.emplace_back(*key, std::move(answer));
   }
   if (next != shipped.end()) {
-    return Fail(Errc::kCorrupt, "it sends records of a partition that it does not name");
+    return Fail(Errc::kCorrupt, "the response has records of a partition that it does not list");
   }
   return answers;
 }

@@ -197,8 +197,8 @@ void ReplicaFetcher::Lose(const Error& why) {
   connected_.store(false, std::memory_order_relaxed);
   session_.Lost();
   if (failures_ == 0 && !mailbox_->stopped()) {
-    LOG(WARNING) << "leader does not answer leader=" << options_.leader << " error=\"" << why.detail
-                 << '"';
+    LOG(WARNING) << "replica fetcher disconnected leader=" << options_.leader << " error=\""
+                 << why.detail << '"';
   }
   const int doublings = std::min(failures_++, 10);
   connect_at_ =
@@ -206,7 +206,7 @@ void ReplicaFetcher::Lose(const Error& why) {
 }
 
 void ReplicaFetcher::NoteAnswer() {
-  if (failures_ > 0) LOG(INFO) << "leader answers again leader=" << options_.leader;
+  if (failures_ > 0) LOG(INFO) << "replica fetcher reconnected leader=" << options_.leader;
   failures_ = 0;
   unanswered_ = 0;
 }
@@ -215,7 +215,7 @@ void ReplicaFetcher::NoteNoAnswer() {
   if (!ships() || ++unanswered_ < kUnansweredMax) return;
   unanswered_ = 0;
   ship_at_ = Now() + kFetchInstead;
-  LOG(WARNING) << "leader does not answer FetchWriteBatches as it should, Fetch takes its place"
+  LOG(WARNING) << "invalid FetchWriteBatches responses, falling back to Fetch"
                << " leader=" << options_.leader;
 }
 
@@ -266,7 +266,7 @@ void ReplicaFetcher::Fetch() {
     } else if (request.epoch == 0) {
       // There was no session that it could have forgotten.
       NoteNoAnswer();
-      return Lose({Errc::kInternal, "it answers " + std::string(ToString(answers->error))});
+      return Lose({Errc::kInternal, "it returned " + std::string(ToString(answers->error))});
     }
   }
   if (given_up) {
@@ -363,7 +363,7 @@ void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) 
     return GoOn(key, slot);
   }
   if (!work.problem.empty()) {
-    LOG_EVERY_T(WARNING, 10) << "cannot follow for the moment partition=" << slot.partition->tp
+    LOG_EVERY_T(WARNING, 10) << "replica fetch failed, will retry partition=" << slot.partition->tp
                              << " leader=" << options_.leader << " why=\"" << work.problem << '"';
   }
   // A diverged log must not take the leader's high watermark for its own records.
@@ -418,7 +418,7 @@ bool ReplicaFetcher::RefusesTruncation(const Slot& slot, const LogWork& work) co
                          << slot.partition->tp << " leader=" << options_.leader << " to=" << work.to
                          << " log_end=" << own.log_end
                          << ". To keep them, stop the brokers in the ISR and run "
-                            "kafka-leader-election --election-type unclean. To give them up, set "
+                            "kafka-leader-election --election-type unclean. To discard them, set "
                             "the topic's unclean.leader.election.enable=true";
   return true;
 }

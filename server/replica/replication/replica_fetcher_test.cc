@@ -212,7 +212,8 @@ TEST_P(ReplicaFetcherTest, AConnectionThatWasClosedWhileItSleptIsReplacedBeforeI
   log(0).AwaitWork();
   log(0).FinishWork();
   EXPECT_EQ(log(0).batches(), leader_.log(0).batches());
-  EXPECT_EQ(lines.Count("leader does not answer"), 0);
+  EXPECT_EQ(lines.Count("replica fetcher disconnected"), 0);
+  EXPECT_EQ(lines.Count("falling back to Fetch"), 0);
 }
 
 // A leader that was replaced has appends on their way.
