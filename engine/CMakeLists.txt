@@ -1,7 +1,7 @@
 # Durable partitions on RocksDB. Nothing else in the project sees RocksDB's headers.
 
-# Must reach executables as an object file (rocks/rocksdb_crc32c.cc says why), so it travels as an
-# interface source of the library: whoever links gneiss_engine compiles it in.
+# Replacements for functions of RocksDB. They act on the whole process, so only our own executables
+# get them, and as object files (rocks/rocksdb_crc32c.cc says why).
 add_library(gneiss_rocksdb_crc32c OBJECT rocks/rocksdb_file_locks.cc rocks/rocksdb_crc32c.cc)
 target_link_libraries(gneiss_rocksdb_crc32c PUBLIC gneiss_base)
 
@@ -54,7 +54,8 @@ gneiss_library(gneiss_engine
     stores/membership.cc stores/small_files.cc stores/write_ahead_logs.cc
     repair/wal_cuts.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
-target_sources(gneiss_engine INTERFACE $<TARGET_OBJECTS:gneiss_rocksdb_crc32c>)
+target_sources(gneiss_engine INTERFACE
+  $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
 
 add_subdirectory(plugin)
 
