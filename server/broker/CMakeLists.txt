@@ -7,6 +7,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_readiness.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/part_options.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/standalone_partitions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/bootstrap_access.cc)
 
 gneiss_test(memory_plan_test

@@ -22,6 +22,7 @@
 #include "server/broker/join/leave_cluster.h"
 #include "server/broker/memory_plan.h"
 #include "server/broker/part_options.h"
+#include "server/broker/standalone_partitions.h"
 #include "server/cluster/controller/log_replay.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/lost_placements.h"
@@ -57,18 +58,6 @@ std::vector<LoopWithConnections*> Pointers(
   std::vector<LoopWithConnections*> pointers;
   for (const auto& loop : loops) pointers.push_back(loop.get());
   return pointers;
-}
-
-std::vector<engine::PartitionToClone> PartitionsOf(const TopicClone& clone) {
-  std::vector<engine::PartitionToClone> partitions;
-  for (std::int32_t p = 0; p < clone.partitions; ++p) {
-    partitions.push_back({.source = {clone.source, PartitionId(p)},
-                          .source_id = clone.source_id,
-                          .target = {clone.target, PartitionId(p)},
-                          .target_id = clone.target_id,
-                          .at = clone.at});
-  }
-  return partitions;
 }
 
 }  // namespace
@@ -308,11 +297,7 @@ Status BrokerImpl::OpenPartitions() {
     cluster_->Watch(*engine_, *partitions_);
     return {};
   }
-  partitions_ = PartitionTable::Open(*engine_, *metadata_, config_);
-  engine_->DropRemoved([this](const Uuid& topic_id) { return local_->IsRemoved(topic_id); });
-  local_->SetMayHold([this](const Uuid& topic_id) { return engine_->MayHold(topic_id); });
-  local_->SetCloner(
-      [this](const TopicClone& clone) { return engine_->ClonePartitions(PartitionsOf(clone)); });
+  partitions_ = OpenStandalonePartitions(*engine_, *local_, config_);
   return {};
 }
 

@@ -28,6 +28,7 @@
 #include "server/handlers/produce_batch.h"
 #include "server/handlers/produce_transaction.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/validation_rules.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
@@ -99,41 +100,6 @@ bool IsTransactional(const ProduceRequest& request) {
     }
   }
   return false;
-}
-
-int LevelOf(const TopicConfig& config) {
-  switch (config.codec) {
-    case records::Codec::kGzip:
-      return config.gzip_level;
-    case records::Codec::kLz4:
-      return config.lz4_level;
-    case records::Codec::kZstd:
-      return config.zstd_level;
-    case records::Codec::kNone:
-    case records::Codec::kSnappy:
-      break;
-  }
-  return 0;
-}
-
-records::ValidationRules RulesOf(const TopicConfig& config, std::int16_t version) {
-  records::ValidationRules rules{
-      .max_message_bytes = config.max_message_bytes,
-      .segment_bytes = config.segment_bytes,
-      .record_bytes_max = config.max_decompressed_message_bytes,
-      .keys = config.cleanup_compact ? records::KeyRule::kRequired : records::KeyRule::kOptional,
-      .timestamp_type = config.timestamp_type,
-      .timestamp_before_ms_max = config.timestamp_before_max_ms,
-      .timestamp_after_ms_max = config.timestamp_after_max_ms,
-      .codec = std::nullopt,
-      .level = std::nullopt,
-      .zstd = version < kFirstVersionWithZstd ? records::ZstdSupport::kRefused
-                                              : records::ZstdSupport::kAllowed};
-  if (!config.keep_producer_codec) {
-    rules.codec = config.codec;
-    rules.level = LevelOf(config);
-  }
-  return rules;
 }
 
 // Of the entries that name one partition only the last counts.
@@ -260,7 +226,8 @@ enum class Unpacking { kLittle, kAny };
 bool Validate(std::vector<Batch>& batches, std::int16_t version, TimestampMs now,
               Unpacking unpacking) {
   for (Batch& batch : batches) {
-    records::ValidationRules rules = RulesOf(*batch.partition->config, version);
+    records::ValidationRules rules = ValidationRulesOf(*batch.partition->config);
+    if (version < kFirstVersionWithZstd) rules.zstd = records::ZstdSupport::kRefused;
     const bool little = unpacking == Unpacking::kLittle;
     if (little) rules.decompressed_bytes_max = limits::kUnpackedBytesOnLoopMax;
     batch.validated = records::ValidateForAppend(batch.records, rules, now);
