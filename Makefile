@@ -38,7 +38,8 @@ deps-long:
 
 build: deps-build
 	$(CONFIGURE) -DGNEISS_TESTS=OFF
-	$(BUILD) build -j $(JOBS) --target gneiss gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin
+	$(BUILD) build -j $(JOBS) --target gneiss gneiss-tools gneiss-ldb gneiss-sst-dump \
+	  gneiss_rocksdb_plugin gneiss_embed
 
 # build/packages: a .deb and a tar.gz
 package: build

@@ -32,6 +32,7 @@ add_compile_options(
 if(GNEISS_WERROR)
   add_compile_options(-Werror)
 endif()
+add_compile_options(-ffunction-sections -fdata-sections)  # libgneiss.so drops what it does not use
 add_link_options(-fuse-ld=lld-19)
 if(GNEISS_SANITIZE)
   add_compile_options(-fsanitize=${GNEISS_SANITIZE} -fno-omit-frame-pointer

@@ -11,7 +11,7 @@ cpack --config "$1/CPackConfig.cmake" -B "$made" >/dev/null
 dpkg-deb -x "$made"/*.deb "$made/deb"
 dpkg-deb -e "$made"/*.deb "$made/control"
 for file in usr/bin/gneiss usr/bin/gneiss-ldb usr/share/man/man1/gneiss.1 \
-  usr/share/man/man1/gneiss-tools.1 etc/gneiss/server.properties \
+  usr/include/gneiss/database.h usr/share/man/man1/gneiss-tools.1 etc/gneiss/server.properties \
   lib/systemd/system/gneiss.service usr/share/bash-completion/completions/gneiss; do
   [ -s "$made/deb/$file" ] || { echo "the .deb lacks $file"; exit 1; }
 done

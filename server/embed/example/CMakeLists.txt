@@ -1,0 +1,6 @@
+cmake_minimum_required(VERSION 3.16)
+project(readings CXX)
+
+find_package(Gneiss 0.3 REQUIRED)
+add_executable(readings main.cc)
+target_link_libraries(readings PRIVATE gneiss::engine)

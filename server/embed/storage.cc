@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/embed/storage.h"
+
+#include <mutex>
+#include <utility>
+
+#include "server/broker/data_at_start.h"
+#include "server/broker/part_options.h"
+#include "server/broker/standalone_partitions.h"
+#include "server/config/broker_config_parser.h"
+#include "server/config/config_schema.h"
+
+namespace gneiss::server {
+namespace {
+
+embed::Status::Code ToPublicCode(Errc code) {
+  using enum embed::Status::Code;
+  switch (code) {
+    case Errc::kInvalidArgument:
+      return kInvalidArgument;
+    case Errc::kNotFound:
+      return kNotFound;
+    case Errc::kAlreadyExists:
+      return kAlreadyExists;
+    case Errc::kOutOfRange:
+      return kOutOfRange;
+    case Errc::kCorrupt:
+    case Errc::kInvalidRecord:
+      return kCorrupt;
+    case Errc::kDiskFull:
+    case Errc::kResourceExhausted:
+      return kTryAgain;
+    case Errc::kShuttingDown:
+      return kClosed;
+    default:
+      return kStorage;
+  }
+}
+
+Result<BrokerConfig> EmbeddedConfig(const std::string& directory, const ConfigMap& settings) {
+  if (directory.empty()) return Fail(Errc::kInvalidArgument, "The directory name is empty.");
+  // A broker only warns of these, but nobody reads the log of a library.
+  for (const auto& [name, value] : settings) {
+    if (FindBrokerKey(name) != nullptr) continue;
+    return Fail(Errc::kInvalidArgument, name + " is not a broker setting.");
+  }
+  GNEISS_ASSIGN_OR_RETURN(ParsedBrokerConfig parsed, ParseBrokerConfig(settings));
+  if (parsed.config.quorum || parsed.config.log_dirs.size() > 1) {
+    return Fail(Errc::kInvalidArgument, "The library opens one directory of a standalone broker.");
+  }
+  parsed.config.log_dirs = {directory};
+  GNEISS_RETURN_IF_ERROR(FindDataOf(parsed.config));
+  return std::move(parsed.config);
+}
+
+}  // namespace
+
+embed::Status ToPublicStatus(const Status& status) {
+  if (status) return {};
+  return {ToPublicCode(status.error().code), status.error().detail};
+}
+
+Result<std::shared_ptr<EmbeddedStorage>> EmbeddedStorage::Open(const std::string& directory,
+                                                               const ConfigMap& settings) {
+  auto parts = std::make_unique<Parts>();
+  GNEISS_ASSIGN_OR_RETURN(parts->config, EmbeddedConfig(directory, settings));
+  const BrokerConfig& config = parts->config;
+  GNEISS_ASSIGN_OR_RETURN(parts->engine,
+                          engine::Engine::Open(EngineOptionsOf(config, PlanOf(config))));
+  GNEISS_ASSIGN_OR_RETURN(parts->controller,
+                          LocalController::Open(parts->engine->metadata_log(), config));
+  parts->partitions = OpenStandalonePartitions(*parts->engine, *parts->controller, config);
+  return std::make_shared<EmbeddedStorage>(std::move(parts));
+}
+
+embed::Status EmbeddedStorage::Use(const std::function<Status(const Parts&)>& call) const {
+  if (!is_closing_) {
+    const std::shared_lock lock(mutex_);
+    if (parts_ != nullptr) return ToPublicStatus(call(*parts_));
+  }
+  return {embed::Status::Code::kClosed, "The database is closed."};
+}
+
+Status EmbeddedStorage::Close() {
+  is_closing_ = true;
+  const std::unique_lock lock(mutex_);
+  const std::unique_ptr<Parts> parts = std::move(parts_);
+  if (parts == nullptr) return {};
+  parts->controller->Stop();
+  return parts->engine->Close();
+}
+
+}  // namespace gneiss::server
