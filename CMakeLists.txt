@@ -60,6 +60,10 @@ if(GNEISS_TESTS)
   add_test(NAME protocol_support_is_current
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/protocol_support.py
             $<TARGET_FILE:gneiss> --check)
+  gneiss_test_program(print_settings SOURCES server/config/testing/print_settings.cc DEPS gneiss_server)
+  add_test(NAME settings_page_is_current
+    COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/settings.py
+            $<TARGET_FILE:print_settings> --check)
   add_test(NAME image_has_the_libraries
     COMMAND ${PROJECT_SOURCE_DIR}/packaging/library_packages_test.sh $<TARGET_FILE:gneiss>
             $<TARGET_FILE:gneiss-tools> $<TARGET_FILE:gneiss-ldb> $<TARGET_FILE:gneiss-sst-dump>)

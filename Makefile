@@ -90,7 +90,10 @@ fuzz: deps-test
 	cmake --preset fuzz -DGNEISS_TESTS=ON
 	$(BUILD) build-fuzz -j $(JOBS)
 
-docs: build
+docs: deps-test
+	$(CONFIGURE) -DGNEISS_TESTS=ON
+	$(BUILD) build -j $(JOBS) --target gneiss print_settings
+	docs/settings.py build/tests/print_settings
 	docs/protocol_support.py build/bin/gneiss
 
 format:

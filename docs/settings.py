@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""settings.py PRINT_SETTINGS [--check]: writes the tables of docs/settings.md from the schema."""
+
+import pathlib
+import re
+import subprocess
+import sys
+import textwrap
+from typing import NamedTuple
+
+from generated_page import update
+
+DOC = pathlib.Path(__file__).resolve().with_name("settings.md")
+SERVER = DOC.parents[1] / "server"
+# By ConfigType.
+TYPES = ["", "boolean", "string", "int", "short", "long", "double", "list", "class", "password"]
+# A setting has an effect if the broker's code names it. These files only declare or check names.
+NOT_A_USE = re.compile(
+    r"_test\.cc|(testing|fuzz|tools|commands|embed)/"
+    r"|config/(\w+_keys|\w+_change|broker_rules|config_schema|served_check|setting_hints)"
+)
+ONLY_CHECKED = re.compile(
+    r"(group\.)?(share|streams)\.|errors\.deadletterqueue\.|log\.roll\.jitter"
+)
+
+
+class Setting(NamedTuple):
+    scope: str
+    name: str
+    type: str
+    default: str
+    allowed: str
+    dynamic: str
+    broker_name: str
+    meaning: str
+
+
+def names_with_effect(settings: list[Setting]) -> set[str]:
+    names: set[str] = set()
+    for path in SERVER.rglob("*"):
+        if path.suffix in {".cc", ".h"} and not NOT_A_USE.search(str(path.relative_to(SERVER))):
+            names.update(re.findall(r'"\.?([a-z0-9.]+)"', path.read_text()))
+    names |= {setting.broker_name for setting in settings if setting.name in names}
+    return {name for name in names if not ONLY_CHECKED.match(name)}
+
+
+def code(text: str) -> str:
+    return f"`{text}`" if text else ""
+
+
+def row(setting: Setting) -> str:
+    allowed = ", ".join(map(code, re.split("[|,]", setting.allowed)))
+    cells = [
+        code(setting.name),
+        code(setting.default),
+        TYPES[int(setting.type)] + (f": {allowed}" if allowed else ""),
+        setting.dynamic if setting.scope == "Broker" else code(setting.broker_name),
+        setting.meaning.replace("|", "\\|"),
+    ]
+    return f"| {' | '.join(cells)} |\n"
+
+
+def section(scope: str, settings: list[Setting], with_effect: set[str]) -> str:
+    own = [setting for setting in settings if setting.scope == scope]
+    fourth = "dynamic" if scope == "Broker" else "default from the broker's"
+    ignored = ", ".join(code(one.name) for one in own if one.name not in with_effect)
+    return (
+        f"\n## {scope} settings\n\n"
+        f"| name | default | type and values | {fourth} | meaning |\n|---|---|---|---|---|\n"
+        + "".join(row(one) for one in own if one.name in with_effect)
+        + f"\n{textwrap.fill(f'**Without effect:** {ignored}.', 120)}\n"
+    )
+
+
+def main() -> int:
+    lines = subprocess.check_output([sys.argv[1]], text=True).splitlines()
+    settings = [Setting(*line.split("\t")) for line in lines]
+    with_effect = names_with_effect(settings)
+    text = "".join(section(scope, settings, with_effect) for scope in ("Topic", "Broker", "Group"))
+    return update(DOC, "make docs", text, only_check="--check" in sys.argv)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
