@@ -2,7 +2,8 @@
 
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 find_package(Threads REQUIRED)
-find_package(Boost 1.81 CONFIG REQUIRED)
+set(Boost_USE_STATIC_LIBS ON)  # the programs need no Boost package at run time
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
 find_package(gflags REQUIRED)
 find_package(glog REQUIRED)
 find_package(RocksDB REQUIRED)

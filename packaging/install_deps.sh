@@ -4,12 +4,13 @@
 # Debian 12 or 13. Does nothing, and needs no root, when all are there.
 set -euo pipefail
 
-boost=libboost1.83-dev jdk=openjdk-21-jdk-headless
+boost=1.83 jdk=openjdk-21-jdk-headless
 if grep -qx 'VERSION_ID="12"' /etc/os-release; then
-  boost=libboost1.81-dev jdk=openjdk-17-jdk-headless
+  boost=1.81 jdk=openjdk-17-jdk-headless
 fi
 build=(
-  ca-certificates ccache clang-19 cmake git "$boost" libgflags-dev libgoogle-glog-dev
+  ca-certificates ccache clang-19 cmake git "libboost$boost-dev" "libboost-url$boost-dev"
+  libgflags-dev libgoogle-glog-dev
   libisal-dev liblz4-dev librdkafka-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev lld-19 make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
 )
