@@ -44,7 +44,8 @@ FOLDERS = {
     "server/handlers/common":
         "coordinator/group/protocol coordinator/transaction replica/partitions cluster/controller "
         "net/dispatch security config metadata base/loops <boost/asio>",
-    "server/admin": "admin/metrics coordinator/group coordinator/transaction net/http net",
+    "server/admin":
+        "admin/metrics coordinator/group coordinator/transaction net/http net <boost/json>",
     "server/admin/telemetry": "admin/metrics config metadata",
     "server/admin/metrics":
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
@@ -82,7 +83,8 @@ FOLDERS = {
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
     "server/net/client": "security config metadata <openssl>",
     "server/net/http":
-        "net security security/authorizer config metadata base/loops <boost/asio> <openssl>",
+        "net security security/authorizer config metadata base/loops <boost/asio> <boost/json> "
+        "<boost/url> <openssl>",
     "server/net": "net/counters net/dispatch quota security config base/loops <boost/asio>",
     "server/net/counters": "net/dispatch",
     "server/net/dispatch": "quota security/authorizer config metadata <boost/asio>",

@@ -18,11 +18,11 @@ using engine::StoreStats;
 const char* NameOf(StoreHealth health) {
   switch (health) {
     case StoreHealth::kWritable:
-      return "takes writes";
+      return "accepts writes";
     case StoreHealth::kDiskFull:
       return "refuses writes: the disk is full";
     case StoreHealth::kFailed:
-      return "refuses writes: one has failed";
+      return "refuses writes: a write has failed";
     case StoreHealth::kOffline:
       return "offline";
   }
@@ -46,7 +46,7 @@ Readiness ReadinessOf(const engine::Engine& engine, const GroupCoordinator& grou
   readiness.text = readiness.ready ? "ready\n" : "not ready\n";
   if (groups_load) readiness.text += "groups are being loaded\n";
   if (transactions_load) readiness.text += "transactions are being loaded\n";
-  if (full) readiness.text += "as many clients are connected as may be\n";
+  if (full) readiness.text += "the connection limit is reached\n";
   for (const StoreStats& store : stores) {
     if (!IsWritable(store)) readiness.text += store.path + " " + NameOf(store.health) + "\n";
   }

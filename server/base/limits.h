@@ -152,8 +152,12 @@ inline constexpr int kHttpConnectionsMax = 32;
 // their own: they must not keep health checks out.
 inline constexpr int kHttpAuthenticationsMax = 64;
 inline constexpr std::uint32_t kHttpHeaderBytesMax = 16384;
-inline constexpr std::uint32_t kHttpBodyBytesMax = 65536;
+inline constexpr std::uint32_t kHttpBodyBytesMax = 65536;  // unless the route has its own limit
 inline constexpr std::chrono::seconds kHttpTimeout{30};
+// How much of a rejected body is discarded before closing, so that the client sees the response.
+inline constexpr std::size_t kHttpLingerBytesMax = std::size_t{16} << 20;
+// A streamed response without data holds no thread, and is polled this often.
+inline constexpr std::chrono::milliseconds kHttpStreamPollInterval{50};
 // One for a snapshot, which may take minutes to another volume, and one for what must not wait for
 // it.
 inline constexpr std::size_t kHttpThreads = 2;

@@ -412,11 +412,7 @@ Status BrokerImpl::OpenHttp() {
     options.security = http_security_.get();
     options.failed_login_delay = config_.failed_login_delay;
   }
-  pages_ = std::make_unique<Pages>(Sources());
-  options.pages = [pages = pages_.get()](const HttpRequest& request) {
-    return pages->Answer(request);
-  };
-  options.at_once = &Pages::AnswerAtOnce;
+  options.routes = AdminRoutes(Sources());
   GNEISS_ASSIGN_OR_RETURN(http_, HttpServer::Start(std::move(options)));
   return {};
 }

@@ -177,7 +177,6 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<BrokerMetrics> metrics_;
   std::atomic<bool> data_is_open_ = false;  // what is above may be asked
   std::atomic<bool> listeners_are_open_ = false;
-  std::unique_ptr<Pages> pages_;
   std::unique_ptr<HttpSecurity> http_security_;
   std::unique_ptr<HttpServer> http_;
   ListenerSet listeners_;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/commands/flush_command.h"
 
-#include "server/admin/pages.h"
 #include "server/broker/data_at_start.h"
 #include "server/net/http/control_client.h"
+#include "server/net/http/http_json.h"
 
 namespace gneiss::server {
 

@@ -10,6 +10,8 @@
 #include "server/broker/data_at_start.h"
 #include "server/commands/stop_request.h"
 #include "server/net/http/control_client.h"
+#include "server/net/http/http_json.h"
+#include "server/net/http/http_url.h"
 
 namespace gneiss::server {
 

@@ -30,7 +30,8 @@ Result<HttpResponse> AskBroker(const std::filesystem::path& data_dir, const std:
   if (!error) socket.connect(Local::endpoint(path->name()), error);
   if (error == boost::system::errc::no_such_file_or_directory ||
       error == boost::system::errc::connection_refused) {
-    return Fail(Errc::kNotFound, "no broker listens in " + data_dir.string());
+    return Fail(Errc::kNotFound,
+                "no broker is listening on the control socket in " + data_dir.string());
   }
   if (error) {
     return Fail(Errc::kStorage, "The broker on " + data_dir.string() +
@@ -52,8 +53,8 @@ Result<HttpResponse> AskBroker(const std::filesystem::path& data_dir, const std:
   http::response<http::string_body> response;
   if (!error) http::read(socket, buffer, response, error);
   if (error) {
-    return Fail(Errc::kStorage,
-                "The broker on " + data_dir.string() + " did not answer: " + error.message() + ".");
+    return Fail(Errc::kStorage, "The broker on " + data_dir.string() +
+                                    " did not respond: " + error.message() + ".");
   }
   return HttpResponse{.status = static_cast<int>(response.result_int()),
                       .body = std::move(response.body())};

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/http/http_client.h"
 
-#include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <exception>
 #include <memory>
@@ -25,6 +23,7 @@
 #include "server/base/version.h"
 #include "server/net/http/beast.h"
 #include "server/net/http/http_stream.h"
+#include "server/net/http/http_url.h"
 
 namespace gneiss::server {
 namespace {
@@ -42,39 +41,11 @@ constexpr int kRedirectsMax = 5;
 
 using Fetched = http::response<http::string_body>;
 
-struct Url {
-  bool is_encrypted = false;
-  std::string authority;  // "host:8080", for the header
-  std::string host, port, target;
-};
-
-std::optional<Url> ParseUrl(std::string_view text) {
-  Url url;
-  url.is_encrypted = text.starts_with("https://");
-  if (!url.is_encrypted && !text.starts_with("http://")) return std::nullopt;
-  text.remove_prefix(url.is_encrypted ? 8 : 7);
-  const std::size_t path = std::min(text.find_first_of("/?"), text.size());
-  url.authority = text.substr(0, path);
-  url.target = text.substr(path, text.find('#') - path);
-  if (!url.target.starts_with('/')) url.target.insert(0, "/");
-  std::string_view host = url.authority;
-  url.port = url.is_encrypted ? "443" : "80";
-  const std::size_t colon = host.rfind(':');
-  if (colon != std::string_view::npos && host.find(']', colon) == std::string_view::npos) {
-    url.port = host.substr(colon + 1);
-    host = host.substr(0, colon);
-  }
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  url.host = host;
-  if (url.host.empty() || url.port.empty() || url.authority.contains('@')) return std::nullopt;
-  return url;
-}
-
 std::unexpected<Error> NoAnswer(const std::string& why) {
-  return Fail(Errc::kNotFound, "it cannot be fetched: " + why);
+  return Fail(Errc::kNotFound, "HTTP request failed: " + why);
 }
 
-asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const Url& url) {
+asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const HttpUrl& url) {
   http::request<http::empty_body> request(http::verb::get, url.target, 11);
   request.set(http::field::host, url.authority);
   request.set(http::field::accept, "application/json");
@@ -83,7 +54,7 @@ asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const Url& url) {
   std::ostringstream text;
   text << request;
   const std::string sent = std::move(text).str();
-  const error_code write_error = co_await stream.Write({asio::buffer(sent), {}});
+  const error_code write_error = co_await stream.Write({asio::buffer(sent), {}, {}});
   if (write_error) co_return NoAnswer(write_error.message());
   beast::flat_buffer buffer;
   http::response_parser<http::string_body> parser;
@@ -108,7 +79,7 @@ void Trust(asio::ssl::context& context, const std::vector<std::string>& certific
   context.set_verify_mode(asio::ssl::verify_peer);
 }
 
-asio::awaitable<Result<Fetched>> Fetch(const Url& url, const HttpGet& get) {
+asio::awaitable<Result<Fetched>> Fetch(const HttpUrl& url, const HttpGet& get) {
   const auto executor = co_await asio::this_coro::executor;
   tcp::resolver resolver(executor);
   const auto [unknown, addresses] = co_await resolver.async_resolve(url.host, url.port, kNoThrow);
@@ -117,7 +88,7 @@ asio::awaitable<Result<Fetched>> Fetch(const Url& url, const HttpGet& get) {
   stream.expires_after(get.timeout);  // for all of it
   const auto [refused, endpoint] = co_await stream.async_connect(addresses, kNoThrow);
   if (refused) co_return NoAnswer(refused.message());
-  if (!url.is_encrypted) {
+  if (!url.uses_tls) {
     HttpStreamOver plain(stream);
     co_return co_await Ask(plain, url);
   }
@@ -133,18 +104,7 @@ asio::awaitable<Result<Fetched>> Fetch(const Url& url, const HttpGet& get) {
   co_return co_await Ask(bytes, url);
 }
 
-std::optional<Url> RedirectTarget(const Url& from, const std::string& location) {
-  const std::string scheme = from.is_encrypted ? "https:" : "http:";
-  const std::string origin = scheme + "//" + from.authority;
-  const std::string path = from.target.substr(0, from.target.find('?'));
-  if (location.find(':') < location.find_first_of("/?")) return ParseUrl(location);
-  if (location.starts_with("//")) return ParseUrl(scheme + location);
-  if (location.starts_with('/')) return ParseUrl(origin + location);
-  if (location.starts_with('?')) return ParseUrl(origin + path + location);
-  return ParseUrl(origin + path.substr(0, path.rfind('/') + 1) + location);
-}
-
-asio::awaitable<Result<std::string>> FollowRedirects(Url url, const HttpGet& get) {
+asio::awaitable<Result<std::string>> FollowRedirects(HttpUrl url, const HttpGet& get) {
   for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
     GNEISS_CO_ASSIGN_OR_RETURN(Fetched response, co_await Fetch(url, get));
     if (response.result() == http::status::ok) co_return std::move(response.body());
@@ -152,10 +112,10 @@ asio::awaitable<Result<std::string>> FollowRedirects(Url url, const HttpGet& get
     if (response.result_int() / 100 != 3 || location.empty()) {
       co_return NoAnswer("HTTP status " + std::to_string(response.result_int()));
     }
-    std::optional<Url> next = RedirectTarget(url, location);
-    if (!next) co_return NoAnswer("it redirects to something that is no HTTP URL");
-    if (url.is_encrypted && !next->is_encrypted) {
-      co_return NoAnswer("it redirects from https to http");
+    std::optional<HttpUrl> next = ResolveHttpUrl(url, location);
+    if (!next) co_return NoAnswer("redirect to an invalid HTTP URL");
+    if (url.uses_tls && !next->uses_tls) {
+      co_return NoAnswer("refused a redirect from https to http");
     }
     url = std::move(*next);
   }
@@ -165,10 +125,10 @@ asio::awaitable<Result<std::string>> FollowRedirects(Url url, const HttpGet& get
 }  // namespace
 
 Result<std::string> FetchBody(const HttpGet& get) {
-  const std::optional<Url> url = ParseUrl(get.url);
-  if (!url) return Fail(Errc::kInvalidArgument, "it is no address of HTTP");
+  const std::optional<HttpUrl> url = ParseHttpUrl(get.url);
+  if (!url) return Fail(Errc::kInvalidArgument, "not a valid HTTP URL");
   asio::io_context context(1);
-  Result<std::string> body = NoAnswer("it takes too long");
+  Result<std::string> body = NoAnswer("timed out");
   asio::co_spawn(context, FollowRedirects(*url, get),
                  [&body](const std::exception_ptr& error, Result<std::string> result) {
                    if (error == nullptr) body = std::move(result);

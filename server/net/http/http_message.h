@@ -1,43 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
-#include <string_view>
+
+#include "protocol/base/result.h"
+#include "server/net/http/http_caller.h"
+#include "server/net/http/http_url.h"
 
 namespace gneiss::server {
 
-// What who asks may do. A stranger has not logged in where that is demanded, or may do nothing; a
-// visitor may look; the operator may also act.
-enum class HttpTrust { kStranger, kVisitor, kOperator };
+using HttpHeaders = std::map<std::string, std::string>;
 
-// What a page needs to know of a request.
 struct HttpRequest {
-  std::string method;  // "GET"; a HEAD is a GET whose body is not sent
-  std::string path;    // decoded, without the query
-  std::map<std::string, std::string> query;
-  HttpTrust trust = HttpTrust::kVisitor;
-  bool is_from_control_socket = false;
-  // Of whoever asks over TCP.
-  std::string host{};           // his address
-  std::string authorization{};  // the header by which he logs in; may be empty
-  std::string user{};           // whom he has proved to be; empty: nobody
-  bool is_from_page = false;    // a browser asks on behalf of some page
-  bool failed_authentication = false;
+  std::string method;  // "GET"; a HEAD is a GET whose response body is not sent
+  HttpTarget target{};
+  HttpParameters path_parameters{};  // by the names in the route's path
+  HttpHeaders headers{};             // by lower-case name; the first of repeated ones
+  HttpPeer peer{};
+  HttpCaller caller{};
+  std::string body{};  // empty unless the route accepts a body
 };
+
+// The next part of a streamed body. Empty: no data yet, ask again shortly. None: the body is
+// complete. An error closes the connection without the final chunk.
+using HttpChunk = Result<std::optional<std::string>>;
 
 struct HttpResponse {
   int status = 200;
-  std::string body;
+  std::string body{};  // in text and JSON, invalid UTF-8 is replaced
   std::string content_type = "text/plain; charset=utf-8";
-  std::string allow{};  // with 405: the methods that there are
-  std::string login{};  // with 401: how to log in
+  HttpHeaders headers{};
+  // If set, it supplies the body. It is called on a handler thread each time the previous chunk has
+  // been written, and must not wait for data. It outlives the request, and is destroyed when the
+  // body ends, the client disconnects or the server stops.
+  std::function<HttpChunk()> next_chunk{};
 };
-
-// Splits "/snapshot?to=%2Fbackup" into path and query. False: it is not well formed.
-bool ParseHttpTarget(std::string_view target, HttpRequest& request);
-
-// The other way: a value that may stand in a query.
-std::string EncodeForQuery(std::string_view text);
 
 }  // namespace gneiss::server

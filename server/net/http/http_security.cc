@@ -58,18 +58,19 @@ Status CheckKeepsAuthentication(const ListenerSecurity& present, const ListenerS
 }
 
 // Whom the Authorization header proves; "" after a failure, which is logged.
-std::string AuthenticateHeader(const HttpRequest& request, const SaslSettings& sasl,
-                               const MetadataImage& image, TimestampMs now) {
-  const auto fail = [&request](const char* scheme, std::string_view user, std::string_view why) {
-    LogFailedAuthentication({kHttpListener, request.host, scheme, user}, why);
+std::string AuthenticateHeader(const std::string& listener, const HttpPeer& peer,
+                               const SaslSettings& sasl, const MetadataImage& image,
+                               TimestampMs now) {
+  const auto fail = [&](const char* scheme, std::string_view user, std::string_view why) {
+    LogFailedAuthentication({listener, peer.host, scheme, user}, why);
     return std::string();
   };
-  if (const auto token = After("bearer", request.authorization); token && sasl.tokens != nullptr) {
+  if (const auto token = After("bearer", peer.authorization); token && sasl.tokens != nullptr) {
     const Result<BearerToken> checked = sasl.tokens->Check(*token, now);
     if (checked) return checked->user;
     return fail("Bearer", sasl.tokens->ClaimedUser(*token), checked.error().detail);
   }
-  const auto basic = After("basic", request.authorization);
+  const auto basic = After("basic", peer.authorization);
   const std::optional<std::string> pair = basic ? FromBase64(*basic) : std::nullopt;
   const std::size_t colon = pair ? pair->find(':') : std::string::npos;
   if (colon == 0 || colon == std::string::npos) return fail("Basic", "", "malformed credentials");
@@ -105,7 +106,7 @@ HttpSecurity::~HttpSecurity() {
 
 Result<ListenerConfig> HttpSecurity::PortIn(const ConfigMap& settings) const {
   ListenerConfig port;
-  port.name = kHttpListener;
+  port.name = listener_name();
   if (const auto map = settings.find("listener.security.protocol.map"); map != settings.end()) {
     GNEISS_ASSIGN_OR_RETURN(const ProtocolMap protocols, ParseProtocolMap(map->second));
     const auto own = protocols.find(port.name);
@@ -164,8 +165,9 @@ void HttpSecurity::Renew(ConfigMap settings) {
     settings_ = std::move(settings);
     security_ = std::move(*renewed);
   } else {
-    LOG_EVERY_T(WARNING, 10) << "HTTP goes on with the old certificates and logins: "
-                             << renewed.error().detail;
+    LOG_EVERY_T(WARNING, 10)
+        << "failed to reload the HTTP security settings, keeping the previous ones error="
+        << renewed.error().detail;
   }
   is_renewing_ = false;
   renewed_.NotifyAll();
@@ -176,40 +178,32 @@ ListenerSecurity HttpSecurity::Current() const {
   return security_;
 }
 
-void HttpSecurity::Identify(HttpRequest& request) {
+HttpCaller HttpSecurity::Authenticate(const HttpPeer& peer) {
   tls();  // renews: a connection that is kept alive may outlast a user
   const ListenerSecurity security = Current();
-  if (security.refuses_clients) {
-    request.user.clear();
-    request.trust = HttpTrust::kStranger;
-    return;
-  }
+  if (security.refuses_clients) return {};
   if (!security.demands_login()) {
-    request.user.clear();
-    if (parts_.authorizer.enabled ||
-        (request.method == "POST" && parts_.listeners_authenticate())) {
-      request.trust = HttpTrust::kVisitor;
-    }
-    return;
+    return AnonymousCaller(
+        peer, [this] { return parts_.authorizer.enabled || parts_.listeners_authenticate(); });
   }
-  request.trust = HttpTrust::kStranger;
-  if (security.sasl != nullptr) request.user.clear();  // with SASL_SSL a certificate names nobody
   const MetadataImagePtr image = parts_.image();
-  if (image == nullptr) return;  // who there is stands in the data
-  if (security.sasl != nullptr && !request.authorization.empty()) {
-    request.user = AuthenticateHeader(request, *security.sasl, *image, parts_.clock.WallMs());
-    request.failed_authentication = request.user.empty();
+  if (image == nullptr) return {};  // users and ACLs are not loaded yet
+  // With SASL_SSL the password names the user, never the certificate.
+  std::string user = security.sasl == nullptr ? peer.certificate_user : "";
+  if (security.sasl != nullptr && !peer.authorization.empty()) {
+    user = AuthenticateHeader(listener_name(), peer, *security.sasl, *image, parts_.clock.WallMs());
+    if (user.empty()) return {.authentication = HttpCaller::Authentication::kFailed};
   }
-  if (request.user.empty()) return;
-  const Access access(parts_.authorizer, Principal{.name = request.user}, request.host, image);
-  if (request.method == "POST") {
-    if (access.MayCluster(AclOperation::kAlter) && !request.is_from_page) {
-      request.trust = HttpTrust::kOperator;
-    }
-  } else if (access.MayCluster(AclOperation::kDescribe)) {
-    const bool may_act = access.AllowsCluster(AclOperation::kAlter) && !request.is_from_page;
-    request.trust = may_act ? HttpTrust::kOperator : HttpTrust::kVisitor;
-  }
+  if (user.empty()) return {};
+  // A browser sends its user's credentials with the requests of any site.
+  auto may = [access = Access(parts_.authorizer, Principal{.name = user}, peer.host, image),
+              is_browser = peer.is_browser](const HttpAction& action) {
+    return access.May(action.operation, action.type, action.name) &&
+           (!is_browser || action.is_monitoring());
+  };
+  return {.authentication = HttpCaller::Authentication::kSucceeded,
+          .user = std::move(user),
+          .may = std::move(may)};
 }
 
 }  // namespace gneiss::server

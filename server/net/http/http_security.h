@@ -12,7 +12,7 @@
 #include "server/config/authorizer_config.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_config.h"
-#include "server/net/http/http_message.h"
+#include "server/net/http/http_caller.h"
 #include "server/security/listener_security.h"
 
 namespace gneiss::server {
@@ -36,6 +36,7 @@ class HttpSecurity {
     FetchTokens fetch_tokens{};  // see ReadSaslSettings
     // Whether one of the broker's listeners authenticates its clients.
     std::function<bool()> listeners_authenticate = [] { return false; };
+    std::string listener_name = kHttpListener;  // each service has its own settings
   };
   // An error is a sentence for an operator.
   static Result<std::unique_ptr<HttpSecurity>> Read(Parts parts);
@@ -48,10 +49,11 @@ class HttpSecurity {
   std::shared_ptr<const TlsContext> tls() EXCLUDES(mutex_);
   bool demands_login() const EXCLUDES(mutex_) { return Current().demands_login(); }
 
-  // Where a login is demanded: finds out who asks, and what he may do. Takes milliseconds. `user`
-  // of the request may be known already, by a certificate.
-  // Elsewhere nobody is the operator of a broker that has authentication or ACLs.
-  void Identify(HttpRequest& request) EXCLUDES(mutex_);
+  const std::string& listener_name() const { return parts_.listener_name; }
+
+  // Who the peer is and what it may do. Takes milliseconds. The result must not outlive this
+  // object.
+  HttpCaller Authenticate(const HttpPeer& peer) EXCLUDES(mutex_);
 
   // Whether the port could work with these settings. Blocks.
   Status Check(const ConfigMap& settings) const EXCLUDES(mutex_);

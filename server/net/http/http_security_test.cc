@@ -55,6 +55,10 @@ class HttpSecurityTest : public ::testing::Test {
         Offset(1),
         AclRecord(Uuid::Random(), {.type = AclResourceType::kCluster, .name = "kafka-cluster"},
                   {.principal = "User:alice", .host = "*", .operation = AclOperation::kDescribe})));
+    EXPECT_TRUE(fold.Apply(
+        Offset(2),
+        AclRecord(Uuid::Random(), {.type = AclResourceType::kTopic, .name = "orders"},
+                  {.principal = "User:alice", .host = "*", .operation = AclOperation::kRead})));
     image_ = fold.Publish();
   }
 
@@ -72,21 +76,41 @@ class HttpSecurityTest : public ::testing::Test {
     ASSERT_TRUE(security) << security.error().detail;
     security_ = std::move(*security);
     auto server = HttpServer::Start({.address = HttpServerOptions::Address{"localhost", 0},
-                                     .pages = [this](const HttpRequest& r) { return Answer(r); },
+                                     .routes = Routes(),
                                      .security = security_.get()});
     ASSERT_TRUE(server) << server.error().detail;
     server_ = std::move(*server);
   }
-  HttpResponse Answer(const HttpRequest& request) const {
-    if (request.path == "/keys") return {.body = keys_.load()};
-    const char* const trust[] = {"stranger", "visitor", "operator"};
-    return {.body = request.user + " " + trust[static_cast<int>(request.trust)]};
+  RouteTable Routes() const {
+    const auto handler = [this](const HttpRequest& request) { return Handle(request); };
+    RouteTable routes;
+    routes.Add({.method = "GET",
+                .path = "/{name}",
+                .permission = HttpPermission::Public(),
+                .handler = handler});
+    routes.Add({.method = "GET",
+                .path = "/topics/{topic}",
+                .permission = HttpPermission::OnResource(AclOperation::kRead,
+                                                         AclResourceType::kTopic, "topic"),
+                .handler = handler});
+    return routes;
+  }
+  HttpResponse Handle(const HttpRequest& request) const {
+    if (request.target.segments.at(0) == "keys") return {.body = keys_.load()};
+    const HttpCaller& caller = request.caller;
+    if (caller.may({.operation = AclOperation::kAlter})) return {.body = caller.user + " operator"};
+    const bool may_describe = caller.may({.operation = AclOperation::kDescribe});
+    return {.body = caller.user + (may_describe ? " visitor" : " stranger")};
   }
   std::string AskAs(const std::string& credentials, const std::string& more = "") {
+    return GetAs(credentials, "/x", more);
+  }
+  std::string GetAs(const std::string& credentials, const std::string& path,
+                    const std::string& more = "") {
     asio::io_context context;
     tcp::socket socket(context);
     socket.connect({asio::ip::address_v4::loopback(), server_->port()});
-    std::string request = "GET /x HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + more;
+    std::string request = "GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + more;
     if (!credentials.empty()) request += "Authorization: Basic " + Base64(credentials) + "\r\n";
     asio::write(socket, asio::buffer(request + "\r\n"));
     std::string answer;
@@ -125,6 +149,36 @@ TEST_F(HttpSecurityTest, UsersLogInWithTheirPasswordsAndMayWhatTheirAclsSay) {
        {"alice:wander", "alice:", "alice", ":wonder", "nobody:wonder", "bob:"}) {
     EXPECT_EQ(AskAs(wrong), " stranger") << wrong;
   }
+}
+
+TEST_F(HttpSecurityTest, RouteRequiresTheAclOfTheResourceInItsPath) {
+  Start("SASL_PLAINTEXT");
+  EXPECT_EQ(GetAs("alice:wonder", "/topics/%6Frders"), "alice visitor");
+  EXPECT_EQ(GetAs("alice:wonder", "/topics/wages"), "User:alice may not READ topic wages\n");
+  EXPECT_EQ(GetAs("alice:wander", "/topics/orders"), "authentication required\n");
+  EXPECT_EQ(GetAs("", "/topics/orders"), "authentication required\n");
+  EXPECT_THAT(GetAs("alice:wonder", "/topics/orders", "Origin: null\r\n"),
+              HasSubstr("not from a browser"));
+}
+
+TEST_F(HttpSecurityTest, SecondServiceHasItsOwnSecurityProtocolAndRoutes) {
+  Start("SASL_SSL,OTHER:PLAINTEXT");
+  const auto security = HttpSecurity::Read({.settings = [this] { return settings_; },
+                                            .authorizer = authorizer_,
+                                            .image = [this] { return image_; },
+                                            .clock = Clock::System(),
+                                            .listener_name = "OTHER"});
+  const auto other = HttpServer::Start({.address = HttpServerOptions::Address{"127.0.0.1", 0},
+                                        .routes = {},
+                                        .handler_threads = 1,
+                                        .security = security.value().get()});
+  const auto body =
+      FetchBody({.url = "http://127.0.0.1:" + std::to_string(other.value()->port()) + "/x",
+                 .trusted = {},
+                 .timeout = std::chrono::minutes(1)});
+  ASSERT_FALSE(body);
+  EXPECT_THAT(body.error().detail, HasSubstr("status 404"));
+  EXPECT_EQ(Fetch("/x").value(), " stranger");
 }
 
 // A browser sends what its user has typed in once with the requests of any page.

@@ -2,15 +2,16 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "protocol/base/result.h"
-#include "server/net/http/http_message.h"
+#include "server/base/limits.h"
+#include "server/net/http/route_table.h"
 
 namespace gneiss::server {
 
@@ -22,20 +23,16 @@ struct HttpServerOptions {
     std::uint16_t port = 0;
   };
   std::optional<Address> address;  // none: no TCP
-  // Answers one request; may block. Runs on threads of the server's own, several at a time.
-  std::function<HttpResponse(const HttpRequest&)> pages;
-  // Answers what needs no thread, and so waits for no other answer; else nothing. May be none.
-  std::function<std::optional<HttpResponse>(const HttpRequest&)> at_once{};
+  RouteTable routes;
+  std::size_t handler_threads = limits::kHttpThreads;
   // Of TCP; outlives the server. None: plain text, and nobody logs in.
   HttpSecurity* security = nullptr;
   // How long who could not log in waits for his answer.
   std::chrono::milliseconds failed_login_delay{0};
 };
 
-// HttpServer serves what people and their tools ask of a broker: over TCP, when that is wanted, and
-// on a Unix socket in the data directory. Whoever can open the socket is the operator. Over TCP
-// that is who logs in and may alter the cluster or, where no login is demanded, a peer on this
-// machine, unless a browser or a proxy sent it or the broker is secured (HttpSecurity).
+// HttpServer serves the routes of one service, over TCP, on a Unix socket in the data directory, or
+// both. Each service has a server of its own: they share no threads and no connection limit.
 //
 // It has threads of its own, one for the connections and some for the answers, so that it neither
 // disturbs the event loops nor is kept from answering by them. What a peer may send, and how

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/http/http_server.h"
 
+#include <algorithm>
 #include <future>
 #include <new>
 #include <string>
@@ -29,26 +30,70 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
+constexpr std::size_t kEchoBytesMax = 0x40000;
+constexpr char kGetStream[] = "GET /stream HTTP/1.1\r\n\r\n";
+
 class HttpServerTest : public ::testing::Test {
  protected:
   void Start() { Start(dir_.path()); }
   void Start(const std::filesystem::path& directory) {
-    auto server = HttpServer::Start({.address = HttpServerOptions::Address{"127.0.0.1", 0},
-                                     .pages = [this](const HttpRequest& request) {
-                                       if (request.path == "/wait") gate_.get_future().wait();
-                                       if (request.path == "/throw") throw std::bad_alloc();
-                                       if (request.path == "/large") {
-                                         return HttpResponse{.body = std::string(8'000'000, 'x')};
-                                       }
-                                       return HttpResponse{.body = Describe(request)};
-                                     }});
+    auto server = HttpServer::Start(
+        {.address = HttpServerOptions::Address{"127.0.0.1", 0}, .routes = Routes()});
     ASSERT_TRUE(server) << server.error().detail;
     server_ = std::move(*server);
     server_->OpenControlSocket(directory);
   }
-  static std::string Describe(const HttpRequest& request) {
-    const bool trusted = request.trust == HttpTrust::kOperator;
-    return request.method + " " + request.path + (trusted ? " operator" : " visitor");
+  RouteTable Routes() {
+    RouteTable routes;
+    routes.Add({.method = "POST",
+                .path = "/echo",
+                .permission = HttpPermission::OnCluster(AclOperation::kAlter),
+                .handler =
+                    [](const HttpRequest& request) {
+                      return HttpResponse{.body = request.body,
+                                          .content_type = "application/octet-stream"};
+                    },
+                .body_bytes_max = kEchoBytesMax});
+    for (const char* const method : {"GET", "POST"}) {
+      for (const char* const path : {"/", "/{name}"}) {
+        routes.Add({.method = method,
+                    .path = path,
+                    .permission = HttpPermission::Public(),
+                    .handler = [this](const HttpRequest& request) { return Handle(request); }});
+      }
+    }
+    return routes;
+  }
+  HttpResponse Handle(const HttpRequest& request) {
+    const std::string path = "/" + request.target.segments.at(0);
+    if (path == "/wait") gate_.get_future().wait();
+    if (path == "/throw") throw std::bad_alloc();
+    if (path == "/large") return {.body = std::string(8'000'000, 'x')};
+    if (path == "/stream") return {.next_chunk = make_stream_()};
+    const bool trusted = request.caller.may({.operation = AclOperation::kAlter});
+    return {.body =
+                request.method + " " + path + (trusted ? " operator" : " visitor") + request.body};
+  }
+  // /stream repeats the last one for ever.
+  void StartWithChunks(const std::vector<HttpChunk>& chunks) {
+    make_stream_ = [chunks] {
+      return [chunks, next = std::size_t{0}]() mutable {
+        return chunks[std::min(next++, chunks.size() - 1)];
+      };
+    };
+    Start();
+  }
+  static std::string SendAndReadUntil(tcp::socket& socket, const std::string& bytes,
+                                      const std::string& end) {
+    asio::write(socket, asio::buffer(bytes));
+    std::string response;
+    asio::read_until(socket, asio::dynamic_buffer(response), end);
+    return response;
+  }
+  static std::string PostHeader(const std::string& path, std::size_t size,
+                                const std::string& more = "") {
+    return "POST " + path + " HTTP/1.1\r\n" + more + "Content-Length: " + std::to_string(size) +
+           "\r\n\r\n";
   }
   tcp::socket Connect() {
     tcp::socket socket(context_);
@@ -69,6 +114,7 @@ class HttpServerTest : public ::testing::Test {
   engine::testing::TempDir dir_;
   asio::io_context context_;
   std::promise<void> gate_;
+  std::function<std::function<HttpChunk()>()> make_stream_;
   std::unique_ptr<HttpServer> server_;
 };
 
@@ -125,7 +171,6 @@ TEST_F(HttpServerTest, AForwardedRequestIsAVisitors) {
 TEST_F(HttpServerTest, BadInputIsAnsweredOrCutAndHarmsNobody) {
   Start();
   const std::string long_name(limits::kHttpHeaderBytesMax, 'a');
-  const std::string length = std::to_string(limits::kHttpBodyBytesMax + 1);
   const std::vector<std::string> inputs = {
       "",
       "\r\n\r\n",
@@ -136,11 +181,9 @@ TEST_F(HttpServerTest, BadInputIsAnsweredOrCutAndHarmsNobody) {
       "GET /%zz HTTP/1.1\r\n\r\n",
       "GET / HTTP/1.1\r\n" + long_name + ": x\r\n\r\n",
       "GET /" + long_name + " HTTP/1.1\r\n\r\n",
-      "POST / HTTP/1.1\r\nContent-Length: " + length + "\r\n\r\n" +
-          std::string(limits::kHttpBodyBytesMax + 1, 'x'),
       "POST / HTTP/1.1\r\nContent-Length: 99999999999999999999\r\n\r\n",
       "POST / HTTP/1.1\r\nContent-Length: -1\r\n\r\n",
-      "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nffffffffffffffff\r\n",
+      "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n",
       "POST / HTTP/1.1\r\nContent-Length: 10\r\n\r\nshort",
   };
   for (const std::string& input : inputs) {
@@ -148,6 +191,105 @@ TEST_F(HttpServerTest, BadInputIsAnsweredOrCutAndHarmsNobody) {
     if (!answer.empty()) EXPECT_THAT(answer, StartsWith("HTTP/1.1 400 ")) << input.substr(0, 60);
   }
   EXPECT_THAT(Exchange("GET /ok HTTP/1.1\r\nHost: x\r\n\r\n"), EndsWith("GET /ok operator"));
+}
+
+TEST_F(HttpServerTest, BodyUpToTheLimitReachesTheHandlerUnchanged) {
+  Start();
+  const std::string body(kEchoBytesMax, '\xff');
+  EXPECT_TRUE(Exchange(PostHeader("/echo", body.size()) + body).ends_with("\r\n\r\n" + body));
+  EXPECT_THAT(Exchange("POST /echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"
+                       "2\r\nab\r\n1\r\nc\r\n0\r\n\r\n"),
+              EndsWith("\r\n\r\nabc"));
+}
+
+TEST_F(HttpServerTest, BodyOverTheLimitGets413) {
+  Start();
+  const std::string chunked = "POST /echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (const std::string& request :
+       {PostHeader("/echo", kEchoBytesMax + 1),
+        PostHeader("/echo", kEchoBytesMax + 1, "Expect: 100-continue\r\n"),
+        PostHeader("/x", limits::kHttpBodyBytesMax + 1), chunked + "ffffffffffffffff\r\n",
+        chunked + "40000\r\n" + std::string(kEchoBytesMax, 'x') + "\r\n1\r\nx\r\n0\r\n\r\n"}) {
+    const std::string response = Exchange(request);
+    EXPECT_THAT(response, StartsWith("HTTP/1.1 413 ")) << request.substr(0, 80);
+    EXPECT_THAT(response, HasSubstr("Connection: close"));
+  }
+}
+
+TEST_F(HttpServerTest, ClientThatSendsAllOfAnOversizedBodySeesThe413) {
+  Start();
+  tcp::socket socket = Connect();
+  const std::string body(8'000'000, 'x');
+  EXPECT_THAT(SendAndReadUntil(socket, PostHeader("/echo", body.size()) + body, "\r\n"),
+              StartsWith("HTTP/1.1 413 "));
+}
+
+TEST_F(HttpServerTest, PermittedRequestGets100Continue) {
+  Start();
+  tcp::socket socket = Connect();
+  EXPECT_EQ(
+      SendAndReadUntil(socket, PostHeader("/echo", 3, "Expect: 100-Continue\r\n"), "\r\n\r\n"),
+      "HTTP/1.1 100 Continue\r\n\r\n");
+  EXPECT_THAT(SendAndReadUntil(socket, "abc", "abc"), StartsWith("HTTP/1.1 200 "));
+}
+
+TEST_F(HttpServerTest, RequestIsDeniedBeforeItsBodyIsSent) {
+  Start();
+  for (const std::string& header :
+       {PostHeader("/echo", kEchoBytesMax, "Via: proxy\r\n"),
+        PostHeader("/echo", 3, "Via: proxy\r\nExpect: 100-continue\r\n")}) {
+    tcp::socket socket = Connect();
+    EXPECT_THAT(SendAndReadUntil(socket, header, "\r\n"), StartsWith("HTTP/1.1 403 "));
+  }
+}
+
+TEST_F(HttpServerTest, UnwantedBodyIsDiscardedAndNotTakenForARequest) {
+  Start();
+  const std::string body = "GET /inner HTTP/1.1\r\n\r\n";
+  for (const char* const path : {"/echo", "/x", "/no/route", "/%"}) {
+    const std::string responses = Exchange(PostHeader(path, body.size(), "Via: proxy\r\n") + body +
+                                           "GET /ok HTTP/1.1\r\n\r\n");
+    EXPECT_FALSE(responses.contains("inner")) << path;
+    EXPECT_THAT(responses, EndsWith("GET /ok operator"));
+  }
+}
+
+TEST_F(HttpServerTest, StreamIsChunkedAcrossPausesAndKeepsItsConnection) {
+  StartWithChunks({"0123456789", "", "b", std::nullopt});
+  tcp::socket socket = Connect();
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_THAT(
+        SendAndReadUntil(socket, kGetStream, "0\r\n\r\n"),
+        EndsWith("Transfer-Encoding: chunked\r\n\r\na\r\n0123456789\r\n1\r\nb\r\n0\r\n\r\n"));
+  }
+}
+
+TEST_F(HttpServerTest, StreamHasNoChunksForHttp10OrHead) {
+  StartWithChunks({"a", "b", std::nullopt});
+  EXPECT_THAT(Exchange("GET /stream HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"),
+              EndsWith("utf-8\r\n\r\nab"));
+  EXPECT_THAT(Exchange("HEAD /stream HTTP/1.1\r\n\r\n"), EndsWith("chunked\r\n\r\n"));
+}
+
+TEST_F(HttpServerTest, FailedStreamLacksTheFinalChunk) {
+  StartWithChunks({"a", Fail(Errc::kStorage, "unreadable")});
+  EXPECT_THAT(Exchange(kGetStream), EndsWith("\r\n1\r\na\r\n"));
+}
+
+TEST_F(HttpServerTest, IdleStreamEndsWhenItsClientCloses) {
+  StartWithChunks({"a", ""});
+  EXPECT_THAT(Exchange(kGetStream), EndsWith("\r\n1\r\na\r\n"));
+}
+
+TEST_F(HttpServerTest, IdleStreamsHoldUpNeitherOtherRequestsNorShutdown) {
+  StartWithChunks({"first", ""});
+  std::vector<tcp::socket> streams;
+  for (std::size_t i = 0; i < 2 * limits::kHttpThreads; ++i) {
+    SendAndReadUntil(streams.emplace_back(Connect()), kGetStream, "first\r\n");
+  }
+  EXPECT_THAT(Exchange("GET /ok HTTP/1.1\r\n\r\n"), EndsWith("GET /ok operator"));
+  server_.reset();
+  EXPECT_THROW(SendAndReadUntil(streams.front(), "", "\n"), boost::system::system_error);
 }
 
 // An orchestrator that gets no answer restarts the broker.

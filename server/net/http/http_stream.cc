@@ -14,11 +14,13 @@ using boost::system::error_code;
 
 constexpr std::size_t kReadAtOnceBytesMax = std::size_t{64} << 10;
 
+enum class HttpExtent { kHeader, kMessage };
+
 template <bool kIsRequest>
 asio::awaitable<error_code> ReadWith(HttpStream& stream, beast::flat_buffer& buffer,
-                                     http::basic_parser<kIsRequest>& parser) {
-  parser.eager(true);
-  while (!parser.is_done()) {
+                                     http::basic_parser<kIsRequest>& parser, HttpExtent extent) {
+  parser.eager(extent == HttpExtent::kMessage);
+  while (extent == HttpExtent::kMessage ? !parser.is_done() : !parser.is_header_done()) {
     error_code error = http::error::need_more;
     if (buffer.size() != 0) buffer.consume(parser.put(buffer.data(), error));
     if (!error) continue;
@@ -42,12 +44,17 @@ asio::awaitable<error_code> ReadWith(HttpStream& stream, beast::flat_buffer& buf
 
 asio::awaitable<error_code> ReadMessage(HttpStream& stream, beast::flat_buffer& buffer,
                                         http::basic_parser<true>& request) {
-  return ReadWith(stream, buffer, request);
+  return ReadWith(stream, buffer, request, HttpExtent::kMessage);
 }
 
 asio::awaitable<error_code> ReadMessage(HttpStream& stream, beast::flat_buffer& buffer,
                                         http::basic_parser<false>& response) {
-  return ReadWith(stream, buffer, response);
+  return ReadWith(stream, buffer, response, HttpExtent::kMessage);
+}
+
+asio::awaitable<error_code> ReadMessageHeader(HttpStream& stream, beast::flat_buffer& buffer,
+                                              http::basic_parser<true>& request) {
+  return ReadWith(stream, buffer, request, HttpExtent::kHeader);
 }
 
 }  // namespace gneiss::server

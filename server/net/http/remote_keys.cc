@@ -123,8 +123,8 @@ void RemoteKeys::Renew(Source& source, const Result<std::string>& keys) {
     source.next = source.asked + source.address.refresh_interval;
     return;
   }
-  LOG_EVERY_T(WARNING, 60) << "going on with the old keys of tokens url=" << source.address.url
-                           << " error=" << renewed.error().detail;
+  LOG_EVERY_T(WARNING, 60) << "failed to refresh the JWKS, keeping the previous keys url="
+                           << source.address.url << " error=" << renewed.error().detail;
   source.next = source.asked + source.retry;
   source.retry = std::min(2 * source.retry, source.address.retry_max);
 }

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/http/http_dispatcher.h"
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include <glog/logging.h>
+#include <boost/asio/steady_timer.hpp>
+
+#include "server/base/limits.h"
+#include "server/net/http/http_security.h"
+
+namespace gneiss::server {
+namespace {
+
+std::optional<HttpResponse> ResponseToFailedRead(HttpExchange::ReadResult result) {
+  if (result == HttpExchange::ReadResult::kDisconnected) return std::nullopt;
+  if (result == HttpExchange::ReadResult::kTooLarge) {
+    return HttpResponse{.status = 413, .body = "request body too large\n"};
+  }
+  return HttpResponse{.status = 400, .body = "malformed HTTP request\n"};
+}
+
+// Discards a small body, so that the connection stays usable, such as for a retry with credentials.
+asio::awaitable<std::optional<HttpResponse>> RejectHttpRequest(HttpExchange& exchange,
+                                                               HttpResponse response) {
+  if (exchange.expects_continue()) co_return response;
+  const HttpExchange::ReadResult result = co_await exchange.ReadBody(0);
+  if (result == HttpExchange::ReadResult::kDisconnected) co_return std::nullopt;
+  co_return response;
+}
+
+}  // namespace
+
+void HttpDispatcher::Stop() {
+  is_stopping_ = true;
+  threads_.Join();
+}
+
+asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer) {
+  boost::beast::flat_buffer buffer(limits::kHttpHeaderBytesMax + limits::kHttpBodyBytesMax);
+  for (bool keeps_alive = true; keeps_alive;) {
+    HttpExchange exchange(stream, buffer, slots_);
+    MaybeResponse response = co_await Respond(exchange, peer);
+    if (!response) break;
+    if (!co_await Send(exchange, std::move(*response))) break;
+    keeps_alive = co_await exchange.Finish();
+  }
+}
+
+asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExchange& exchange,
+                                                                       const HttpPeer& peer) {
+  const HttpExchange::ReadResult header = co_await exchange.ReadHeader();
+  if (header != HttpExchange::ReadResult::kOk) co_return ResponseToFailedRead(header);
+  std::optional<HttpRequest> request = exchange.ToRequest(peer);
+  if (!request) {
+    HttpResponse malformed{.status = 400, .body = "malformed path or query\n"};
+    co_return co_await RejectHttpRequest(exchange, std::move(malformed));
+  }
+  auto match = options_.routes.Find(*request);
+  if (!match) {  // wrong credentials are logged and delayed on any path
+    const MaybeResponse denial = co_await CheckAccess(*request, HttpPermission::Public());
+    co_return co_await RejectHttpRequest(exchange, denial.value_or(match.error()));
+  }
+  const HttpRoute& route = *match->route;
+  request->path_parameters = std::move(match->path_parameters);
+  if (!route.runs_on_loop) {
+    MaybeResponse denial = co_await CheckAccess(*request, route.permission);
+    if (denial) co_return co_await RejectHttpRequest(exchange, std::move(*denial));
+  }
+  const HttpExchange::ReadResult body = co_await exchange.ReadBody(route.body_bytes_max);
+  if (body != HttpExchange::ReadResult::kOk) co_return ResponseToFailedRead(body);
+  request->body = exchange.TakeBody();
+  co_return co_await RunHandler(route, *request);
+}
+
+asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::CheckAccess(
+    HttpRequest& request, HttpPermission permission) {
+  auto check = [&] {
+    request.caller = Authenticate(request.peer);
+    return permission.DenialOf(request);
+  };
+  if (request.peer.authorization.empty()) co_return co_await threads_.Run(check);
+  if (!slots_.admits_credentials()) {
+    co_return HttpResponse{.status = 503, .body = "too many concurrent authentications\n"};
+  }
+  const HttpSlots::Slot slot = slots_.ForCredentials();
+  MaybeResponse denial = co_await threads_.Run(check);
+  if (request.caller.authentication == HttpCaller::Authentication::kFailed) {
+    asio::steady_timer pause(co_await asio::this_coro::executor, options_.failed_login_delay);
+    co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
+  }
+  co_return denial;
+}
+
+HttpCaller HttpDispatcher::Authenticate(const HttpPeer& peer) const {
+  if (peer.is_control_socket || options_.security == nullptr) {
+    return AnonymousCaller(peer, [] { return false; });
+  }
+  return options_.security->Authenticate(peer);
+}
+
+asio::awaitable<HttpResponse> HttpDispatcher::RunHandler(const HttpRoute& route,
+                                                         const HttpRequest& request) {
+  auto handle = [&] { return route.handler(request); };
+  if (route.runs_on_loop) co_return handle();
+  if (request.peer.authorization.empty()) co_return co_await threads_.Run(handle);
+  const HttpSlots::Slot slot = slots_.ForCredentials();
+  co_return co_await threads_.Run(handle);
+}
+
+asio::awaitable<bool> HttpDispatcher::Send(HttpExchange& exchange, HttpResponse response) {
+  bool is_connected = co_await exchange.WriteResponse(response);
+  if (!response.next_chunk || exchange.is_head()) co_return is_connected;
+  while (is_connected && !is_stopping_) {
+    const HttpChunk chunk = co_await threads_.Run(std::ref(response.next_chunk));
+    if (!chunk) {
+      LOG_EVERY_T(WARNING, 10) << "streamed HTTP response failed error=" << chunk.error().detail;
+      break;
+    }
+    const std::optional<std::string>& bytes = *chunk;
+    if (!bytes) co_return co_await exchange.WriteChunk("");
+    if (bytes->empty()) {
+      is_connected = co_await exchange.PauseStream();
+    } else {
+      is_connected = co_await exchange.WriteChunk(*bytes);
+    }
+  }
+  co_return false;
+}
+
+}  // namespace gneiss::server

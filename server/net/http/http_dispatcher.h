@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <optional>
+
+#include <boost/asio/awaitable.hpp>
+
+#include "server/base/loops/storage_pool.h"
+#include "server/net/http/http_exchange.h"
+#include "server/net/http/http_server.h"
+#include "server/net/http/http_slots.h"
+
+namespace gneiss::server {
+
+// HttpDispatcher takes each request through its steps: find the route, authenticate, authorize,
+// read the body, run the handler, write the response. Threads: the server's loop, except Stop.
+class HttpDispatcher {
+ public:
+  // Both outlive it, and so does the loop.
+  HttpDispatcher(const HttpServerOptions& options, HttpSlots& slots)
+      : options_(options), slots_(slots), threads_(options.handler_threads) {}
+
+  // All requests of one connection.
+  asio::awaitable<void> Serve(HttpStream& stream, HttpPeer peer);
+
+  // Ends streamed responses and waits for running handlers.
+  void Stop();
+
+ private:
+  using MaybeResponse = std::optional<HttpResponse>;
+
+  // None: the client has disconnected.
+  asio::awaitable<MaybeResponse> Respond(HttpExchange& exchange, const HttpPeer& peer);
+  // Sets the request's caller, and returns the denial if there is one.
+  asio::awaitable<MaybeResponse> CheckAccess(HttpRequest& request, HttpPermission permission);
+  HttpCaller Authenticate(const HttpPeer& peer) const;
+  asio::awaitable<HttpResponse> RunHandler(const HttpRoute& route, const HttpRequest& request);
+  // False: the response is incomplete.
+  asio::awaitable<bool> Send(HttpExchange& exchange, HttpResponse response);
+
+  const HttpServerOptions& options_;
+  HttpSlots& slots_;
+  std::atomic<bool> is_stopping_ = false;
+  StoragePool threads_;
+};
+
+}  // namespace gneiss::server

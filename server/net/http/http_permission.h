@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "server/metadata/acl.h"
+#include "server/net/http/http_message.h"
+
+namespace gneiss::server {
+
+// HttpPermission is what a route requires of its caller. It has no default, so a route without one
+// does not compile. Threads: any.
+class HttpPermission {
+ public:
+  // Everybody, even without credentials. The handler can still ask HttpCaller::may.
+  static HttpPermission Public();
+  // Over TCP the route does not exist.
+  static HttpPermission ControlSocketOnly();
+  static HttpPermission OnCluster(AclOperation operation);
+  // On the resource whose name is the value of this path parameter.
+  static HttpPermission OnResource(AclOperation operation, AclResourceType type,
+                                   std::string path_parameter);
+
+  bool is_public() const { return kind_ == Kind::kPublic; }
+  const std::optional<std::string>& path_parameter() const { return path_parameter_; }
+  bool IsVisibleTo(const HttpPeer& peer) const {
+    return kind_ != Kind::kControlSocket || peer.is_control_socket;
+  }
+
+  // The 401 or 403 response; none if the request is permitted. May block.
+  std::optional<HttpResponse> DenialOf(const HttpRequest& request) const;
+
+ private:
+  enum class Kind { kPublic, kControlSocket, kAcl };
+
+  HttpPermission(Kind kind, HttpAction action) : kind_(kind), action_(action) {}
+
+  Kind kind_;
+  HttpAction action_;
+  std::optional<std::string> path_parameter_;
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "server/base/limits.h"
+#include "server/net/http/http_stream.h"
+
+namespace gneiss::server {
+
+// HttpSlots bounds the connections of one server. Requests with credentials have slots of their
+// own, so that they cannot keep health checks out. Threads: the server's loop.
+class HttpSlots {
+ public:
+  // Occupies a slot while it lives.
+  class Slot {
+   public:
+    explicit Slot(int& count) : count_(count) { ++count_; }
+    ~Slot() { --count_; }
+    Slot(const Slot&) = delete;
+    Slot& operator=(const Slot&) = delete;
+
+   private:
+    int& count_;
+  };
+
+  // While it lives the connection is idle or waits for its peer: it can time out or be evicted.
+  class Wait {
+   public:
+    Wait(HttpSlots& slots, HttpStream& stream) : slots_(slots), number_(++slots.waits_) {
+      stream.ExpireAfter(limits::kHttpTimeout);
+      slots_.waiting_.emplace(number_, &stream);
+    }
+    ~Wait() { slots_.waiting_.erase(number_); }
+    Wait(const Wait&) = delete;
+    Wait& operator=(const Wait&) = delete;
+
+   private:
+    HttpSlots& slots_;
+    const std::uint64_t number_;
+  };
+
+  // At the limit it evicts the connection that has waited longest. False: all are being served.
+  bool AdmitConnection() {
+    if (connections_ - with_credentials_ < limits::kHttpConnectionsMax) return true;
+    if (waiting_.empty()) return false;
+    waiting_.extract(waiting_.begin()).mapped()->Cancel();
+    return true;
+  }
+  bool admits_credentials() const { return with_credentials_ < limits::kHttpAuthenticationsMax; }
+
+  Slot ForConnection() { return Slot(connections_); }
+  Slot ForCredentials() { return Slot(with_credentials_); }
+
+ private:
+  int connections_ = 0;
+  int with_credentials_ = 0;                      // of connections_
+  std::map<std::uint64_t, HttpStream*> waiting_;  // oldest first
+  std::uint64_t waits_ = 0;
+};
+
+}  // namespace gneiss::server
