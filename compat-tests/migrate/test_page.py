@@ -138,7 +138,7 @@ class SharedControllersTest(PageCase):
         follower = committed.Follower(self.cluster.bootstrap, [records.topic], PARTITIONS)
         self.addCleanup(follower.stop)
         kafka = self.cluster.brokers[KAFKA]
-        for command in self.steps("From Kafka's brokers to ours"):
+        for command in self.steps("From Kafka to Gneiss"):
             if "unregister" in command:
                 kafka.stop()
             self.page.run(command)
@@ -147,7 +147,7 @@ class SharedControllersTest(PageCase):
 
         kafka.start()
         self.cluster.wait_for(lambda: self.cluster.metadata(KAFKA), "Kafka's broker to be back")
-        for command in self.steps("Back to Kafka's brokers"):
+        for command in self.steps("From Gneiss to Kafka"):
             if "unregister" in command:
                 self.cluster.brokers.pop(OURS).stop()
             self.page.run(command)
@@ -183,7 +183,7 @@ class OneBrokerTest(PageCase):
         # There are groups in the cluster.
         self.wait_for_offsets(self.cluster.bootstrap, {OFFSET_INVALID})
 
-        join, *copies = self.page.commands("From one broker to a cluster")
+        join, *copies = self.page.commands("From standalone to a cluster")
         self.kill_on_the_way(alone, shlex.split(join)[1:])
         broker = self.start(alone, shlex.split(join)[1:])
         self.cluster.brokers[ALONE] = broker
@@ -202,7 +202,7 @@ class OneBrokerTest(PageCase):
         self.assertEqual(values(self.cluster.bootstrap, "orders"), both)
         self.cluster.brokers.pop(ALONE).stop()
 
-        (leave,) = self.page.commands("Back to one broker")
+        (leave,) = self.page.commands("From a cluster to standalone")
         broker = self.start(alone, shlex.split(leave)[1:])
         self.assertEqual(values(alone.address, "orders"), both)
         self.wait_for_offsets(alone.address, {COMMITTED})
@@ -233,7 +233,7 @@ class MirrorMakerTest(PageCase):
         written = self.write(self.cluster.bootstrap, "orders")
         self.commit(self.cluster.bootstrap)
 
-        (mirror,) = self.page.commands("By MirrorMaker")
+        (mirror,) = self.page.commands("With MirrorMaker")
         with open(self.folder / "mirror.properties", "a", encoding="utf-8") as settings:
             for what in ("emit.checkpoints", "sync.group.offsets", "refresh.groups"):
                 settings.write(f"{what}.interval.seconds=1\n")
