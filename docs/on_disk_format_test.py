@@ -30,7 +30,7 @@ RECORDS = b"k1:v1\nk2:v2\nk3:v3\n"
 COMPLAINTS = re.compile(r"^(Failed|Error|Corruption|IO error|Invalid)", re.MULTILINE)
 
 # What the page calls key spaces of another name in the code.
-SPACES = {"Partition": "fact"}
+SPACES = {"Partition": "partition state entry"}
 
 
 def blocks():
