@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/group/group_shard.h"
 
 namespace gneiss::server {
 namespace {
@@ -75,36 +75,6 @@ std::size_t GroupShard::CountOffsets(const std::string& group) const {
   const MutexLock lock(mutex_);
   const Group* found = Find(group);
   return found == nullptr ? 0 : found->offsets.size();
-}
-
-CoordinatorMetrics GroupCoordinator::Metrics() const {
-  CoordinatorMetrics metrics;
-  for (const auto& shard : shards()->by_partition) shard->AddMetrics(metrics);
-  return metrics;
-}
-
-std::vector<GroupPosition> GroupCoordinator::Positions(const std::string& group,
-                                                       std::size_t positions_max) const {
-  const Route route = RouteTo(group, GroupName::kMayBeEmpty);
-  if (route.error != ErrorCode::kNone) return {};
-  return route.shard->Positions(group, positions_max);
-}
-
-std::size_t GroupCoordinator::CountGroups() const {
-  std::size_t count = 0;
-  for (const auto& shard : shards()->by_partition) count += shard->CountGroups();
-  return count;
-}
-
-std::size_t GroupCoordinator::CountOffsets(const std::string& group) const {
-  const Route route = RouteTo(group, GroupName::kMayBeEmpty);
-  return route.error == ErrorCode::kNone ? route.shard->CountOffsets(group) : 0;
-}
-
-bool GroupCoordinator::IsLoading() const {
-  const ShardsPtr present = shards();
-  return std::ranges::any_of(present->by_partition,
-                             [](const auto& shard) { return shard->IsLoading(); });
 }
 
 }  // namespace gneiss::server

@@ -4,15 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include <glog/logging.h>
-
 #include "engine/api/partition_log.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/config/group_config.h"
 #include "server/coordinator/group/image_topics.h"
 #include "server/coordinator/runtime/coordinator_log.h"
-#include "server/coordinator/runtime/java_string.h"
-#include "server/coordinator/runtime/loop_alarm.h"
+#include "server/coordinator/runtime/coordinator_runtime.h"
 #include "server/metadata/metadata_source.h"
 #include "server/replica/partitions/partition_table.h"
 
@@ -65,10 +62,16 @@ std::optional<std::string> WhyNoAssignor(const std::vector<const Assignor*>& ass
   return "ServerAssignor " + *wanted + " is not supported. Supported assignors: " + names + ".";
 }
 
-// The partition of the offsets topic, if this broker leads it in that epoch.
-PartitionPtr FindLed(const PartitionTable& partitions, PartitionId id, LeaderEpoch epoch) {
-  PartitionPtr found = partitions.Find(kOffsetsTopic, id);
-  return found != nullptr && found->leader_epoch == epoch ? found : nullptr;
+CoordinatorRuntime<GroupShard>::Loader GroupLoader(const MetadataSource& metadata,
+                                                   const std::shared_ptr<GroupShard>& shard) {
+  return [shard, &metadata](const engine::PartitionLog& log) {
+    shard->Load([&log] { return ReadGroups(log); },
+                // The current image, not one from before the log was read: a topic may be created
+                // and committed to in between.
+                [&metadata](const TopicPartition& tp, const CommittedOffset& offset) {
+                  return IsOrphan(*metadata.image(), tp, offset);
+                });
+  };
 }
 
 }  // namespace
@@ -77,157 +80,52 @@ GroupCoordinator::GroupCoordinator(const Parts& parts)
     : parts_(parts),
       assignors_(AssignorsOf(parts.config)),
       settings_(SettingsOf(parts.config)),
-      shards_(std::make_shared<const Shards>()) {}
+      runtime_(std::make_unique<Runtime>(Runtime::Parts{
+          .topic = kOffsetsTopic,
+          .node_id = parts.config.node_id,
+          .clock = parts.clock,
+          .metadata = parts.metadata,
+          .partitions = parts.partitions,
+          .storage = parts.storage,
+          .timers = parts.timers,
+          .make_shard = std::bind_front(&GroupCoordinator::MakeShard, this),
+          .make_loader = std::bind_front(GroupLoader, std::cref(parts.metadata))})) {}
 
 GroupCoordinator::~GroupCoordinator() = default;
 
 // --- start, stop, metadata ---
 
 void GroupCoordinator::Start() {
-  FollowOffsetsTopic(*parts_.metadata.image());
-  parts_.metadata.Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
-    FollowMetadata(before, after);
-  });
-  expiry_alarm_ = std::make_unique<LoopAlarm>(parts_.timers, [this] {
-    parts_.storage.Post([shards = shards()] {
-      for (const auto& shard : shards->by_partition) shard->ExpireOffsets();
-    });
-    ScheduleExpiry();
-  });
-  ScheduleExpiry();
+  runtime_->Start();
+  parts_.metadata.Subscribe(std::bind_front(&GroupCoordinator::ForgetDeletedTopics, this));
+  runtime_->RunEvery(parts_.config.offsets_retention_check_interval, &GroupShard::ExpireOffsets);
 }
 
-void GroupCoordinator::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    if (std::exchange(stopped_, true)) return;
-  }
-  if (expiry_alarm_ != nullptr) expiry_alarm_->Cancel();
-  for (const auto& shard : shards()->by_partition) {
-    shard->Close(ErrorCode::kCoordinatorNotAvailable);
-  }
-}
+void GroupCoordinator::Stop() { runtime_->Stop(); }
 
-void GroupCoordinator::ScheduleExpiry() {
-  expiry_alarm_->WakeAt(parts_.clock.Now() + parts_.config.offsets_retention_check_interval);
-}
-
-void GroupCoordinator::FollowMetadata(const MetadataImage& before, const MetadataImage& after) {
+void GroupCoordinator::ForgetDeletedTopics(const MetadataImage& before,
+                                           const MetadataImage& after) {
   TopicNameSet deleted;
   for (const TopicChange& change : ChangedTopics(before, after)) {
-    const bool is_deleted = change.after == nullptr;
-    const std::string& name = is_deleted ? change.before->name : change.after->name;
-    if (name == kOffsetsTopic) {
-      FollowOffsetsTopic(after);
-    } else if (is_deleted) {
-      deleted.insert(name);
+    if (change.after == nullptr && change.before->name != kOffsetsTopic) {
+      deleted.insert(change.before->name);
     }
   }
   if (deleted.empty()) return;
-  for (const auto& shard : shards()->by_partition) shard->ForgetTopics(deleted);
+  for (const auto& shard : runtime_->Shards()) shard->ForgetTopics(deleted);
 }
 
-// Makes the shards when the topic appears, and a new one whenever this broker begins to lead a
-// partition of it, if only in another epoch: somebody else may have led in between.
-void GroupCoordinator::FollowOffsetsTopic(const MetadataImage& image) {
-  const std::shared_ptr<const TopicImage> topic = image.FindTopic(kOffsetsTopic);
-  const ShardsPtr before = shards();
-  if (topic == nullptr && before->by_partition.empty()) return;
-  ShardsPtr after = std::make_shared<const Shards>();
-  if (topic != nullptr) {
-    after = MakeShards(*topic, *before);
-  } else {
-    LOG(WARNING) << "the offsets topic was deleted, and with it all groups";
-  }
-  ReplaceShards(after);
-  const auto has = [](const Shards& shards, std::size_t i, const auto& shard) {
-    return i < shards.by_partition.size() && shards.by_partition[i] == shard;
-  };
-  for (std::size_t i = 0; i < before->by_partition.size(); ++i) {
-    const std::shared_ptr<GroupShard>& shard = before->by_partition[i];
-    if (!has(*after, i, shard)) shard->Close(ErrorCode::kNotCoordinator);
-  }
-  // Not before markers find them: one that came when the log had been read already would be lost,
-  // and the offsets of its transaction would be pending for ever.
-  for (std::size_t i = 0; i < after->by_partition.size(); ++i) {
-    const std::shared_ptr<GroupShard>& shard = after->by_partition[i];
-    if (!has(*before, i, shard) && shard->IsLoading()) {
-      LoadShard(shard, PartitionId(static_cast<std::int32_t>(i)), after->epochs[i]);
-    }
-  }
-}
-
-void GroupCoordinator::ReplaceShards(ShardsPtr shards) {
-  const MutexLock lock(mutex_);
-  if (!stopped_) shards_ = std::move(shards);
-}
-
-GroupCoordinator::ShardsPtr GroupCoordinator::MakeShards(const TopicImage& topic,
-                                                         const Shards& before) {
-  const bool is_same = !before.by_partition.empty() && before.topic_id == topic.id;
-  std::size_t count = topic.partitions.size();
-  if (is_same && count != before.by_partition.size()) {
-    LOG(WARNING) << "the offsets topic has got more partitions, which are not used until a restart";
-    count = before.by_partition.size();
-  }
-  auto shards = std::make_shared<Shards>();
-  shards->topic_id = topic.id;
-  for (std::size_t i = 0; i < count; ++i) {
-    const PartitionImage& partition = topic.partitions[i];
-    const bool is_led = partition.leader == parts_.config.node_id;
-    shards->epochs.push_back(is_led ? partition.leader_epoch : kNoLeaderEpoch);
-    const bool is_kept = is_same && shards->epochs[i] == before.epochs[i];
-    shards->by_partition.push_back(
-        is_kept ? before.by_partition[i]
-                : MakeShard(PartitionId(static_cast<std::int32_t>(i)), shards->epochs[i]));
-  }
-  return shards;
-}
-
-// One that is led elsewhere (kNoLeaderEpoch) is closed, and tells clients so. One that has data is
-// to be loaded.
-std::shared_ptr<GroupShard> GroupCoordinator::MakeShard(PartitionId partition, LeaderEpoch epoch) {
-  auto find = [&partitions = parts_.partitions, partition, epoch] {
-    return FindLed(partitions, partition, epoch);
-  };
-  const PartitionPtr found = find();
+std::shared_ptr<GroupShard> GroupCoordinator::MakeShard(
+    GroupJournal::FindPartition find_partition) {
   ConsumerGroupSources sources{
       .topics = [&metadata = parts_.metadata] { return MakeGroupTopics(metadata.image()); },
       .settings = [this](const std::string& group) { return ConsumerSettings(group); },
       .post = [&storage =
                    parts_.storage](std::function<void()> work) { storage.Post(std::move(work)); }};
-  auto shard =
-      std::make_shared<GroupShard>(settings_, std::move(find), std::move(sources), parts_.clock);
-  const auto alarm = [this, weak = std::weak_ptr<GroupShard>(shard)] {
-    return std::make_unique<LoopAlarm>(parts_.timers, [weak] {
-      if (const std::shared_ptr<GroupShard> alive = weak.lock()) alive->Tick();
-    });
-  };
-  shard->set_alarms(alarm(), alarm());
-  if (found == nullptr) {
-    shard->Close(ErrorCode::kNotCoordinator);
-  } else if (const engine::LogOffsets offsets = found->log->offsets();
-             offsets.log_start == offsets.log_end) {
-    shard->StartEmpty();
-  }
+  auto shard = std::make_shared<GroupShard>(settings_, std::move(find_partition),
+                                            std::move(sources), parts_.clock);
+  shard->set_alarms(runtime_->MakeAlarm(shard), runtime_->MakeAlarm(shard));
   return shard;
-}
-
-void GroupCoordinator::LoadShard(const std::shared_ptr<GroupShard>& shard, PartitionId partition,
-                                 LeaderEpoch epoch) {
-  const PartitionPtr found = FindLed(parts_.partitions, partition, epoch);
-  if (found == nullptr) return shard->Close(ErrorCode::kNotCoordinator);
-  auto load = [shard, log = found->log, &metadata = parts_.metadata] {
-    shard->Load([&log] { return ReadGroups(*log); },
-                // The image of now, not of before the log was read: a topic may be made and
-                // committed to in between.
-                [&metadata](const TopicPartition& tp, const CommittedOffset& offset) {
-                  return IsOrphan(*metadata.image(), tp, offset);
-                });
-  };
-  WhenReplicated(*found->log, [&storage = parts_.storage, load = std::move(load)]() mutable {
-    storage.Post(std::move(load));
-  });
 }
 
 ConsumerGroupSettings GroupCoordinator::ConsumerSettings(const std::string& group) const {
@@ -242,27 +140,17 @@ ConsumerGroupSettings GroupCoordinator::ConsumerSettings(const std::string& grou
 
 // --- routing ---
 
-GroupCoordinator::ShardsPtr GroupCoordinator::shards() const {
-  const MutexLock lock(mutex_);
-  return shards_;
-}
-
 std::optional<PartitionId> GroupCoordinator::PartitionOf(const std::string& group) const {
-  const ShardsPtr present = shards();
-  if (present->by_partition.empty()) return std::nullopt;
-  return PartitionId(
-      CoordinatorPartition(group, static_cast<std::int32_t>(present->by_partition.size())));
+  return runtime_->PartitionOf(group);
 }
 
 GroupCoordinator::Route GroupCoordinator::RouteTo(const std::string& group, GroupName rule) const {
   const bool is_valid =
       group.size() <= kGroupNameBytesMax && (rule == GroupName::kMayBeEmpty || !group.empty());
   if (!is_valid) return {ErrorCode::kInvalidGroupId, nullptr};
-  const ShardsPtr present = shards();
-  if (present->by_partition.empty()) return {ErrorCode::kNotCoordinator, nullptr};
-  const std::int32_t partition =
-      CoordinatorPartition(group, static_cast<std::int32_t>(present->by_partition.size()));
-  return {ErrorCode::kNone, present->by_partition[static_cast<std::size_t>(partition)]};
+  std::shared_ptr<GroupShard> shard = runtime_->ShardOf(group);
+  if (shard == nullptr) return {ErrorCode::kNotCoordinator, nullptr};
+  return {ErrorCode::kNone, std::move(shard)};
 }
 
 // --- members ---
@@ -353,7 +241,7 @@ GroupDescription GroupCoordinator::Describe(const std::string& group) const {
 
 GroupList GroupCoordinator::List() const {
   GroupList list;
-  for (const auto& shard : shards()->by_partition) {
+  for (const auto& shard : runtime_->Shards()) {
     GroupList part = shard->List();
     // A shard that is led elsewhere is listed there.
     if (part.error != ErrorCode::kNone && part.error != ErrorCode::kNotCoordinator) {
@@ -387,11 +275,7 @@ void GroupCoordinator::CommitOffsets(const std::string& group, CommitRequest req
 
 void GroupCoordinator::EndTransaction(PartitionId partition, ProducerId producer,
                                       TransactionEnd end) {
-  const ShardsPtr present = shards();
-  const auto index = static_cast<std::size_t>(partition.value());
-  if (index < present->by_partition.size()) {
-    present->by_partition[index]->EndTransaction(producer, end);
-  }
+  if (const auto shard = runtime_->ShardAt(partition)) shard->EndTransaction(producer, end);
 }
 
 FetchedOffsets GroupCoordinator::FetchOffsets(const std::string& group,
@@ -419,5 +303,33 @@ void GroupCoordinator::DeleteOffsets(const std::string& group,
   }
   route.shard->DeleteOffsets(group, partitions, std::move(answer));
 }
+
+// --- metrics ---
+
+CoordinatorMetrics GroupCoordinator::Metrics() const {
+  CoordinatorMetrics metrics;
+  for (const auto& shard : runtime_->Shards()) shard->AddMetrics(metrics);
+  return metrics;
+}
+
+std::vector<GroupPosition> GroupCoordinator::Positions(const std::string& group,
+                                                       std::size_t positions_max) const {
+  const Route route = RouteTo(group, GroupName::kMayBeEmpty);
+  if (route.error != ErrorCode::kNone) return {};
+  return route.shard->Positions(group, positions_max);
+}
+
+std::size_t GroupCoordinator::CountGroups() const {
+  std::size_t count = 0;
+  for (const auto& shard : runtime_->Shards()) count += shard->CountGroups();
+  return count;
+}
+
+std::size_t GroupCoordinator::CountOffsets(const std::string& group) const {
+  const Route route = RouteTo(group, GroupName::kMayBeEmpty);
+  return route.error == ErrorCode::kNone ? route.shard->CountOffsets(group) : 0;
+}
+
+bool GroupCoordinator::IsLoading() const { return runtime_->IsLoading(); }
 
 }  // namespace gneiss::server

@@ -11,23 +11,21 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
-#include "protocol/base/mutex.h"
-#include "protocol/base/uuid.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/group/group_shard.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
 
-class LoopAlarm;
+template <class Shard>
+class CoordinatorRuntime;
 class MetadataSource;
 class PartitionTable;
 class StoragePool;
 
 inline constexpr char kOffsetsTopic[] = "__consumer_offsets";
 
-// GroupCoordinator serves the groups of consumers, of the classic protocol and of the new one
-// (KIP-848), and the offsets of all groups.
+// GroupCoordinator serves classic groups, consumer groups (KIP-848) and their committed offsets.
 //
 // A group belongs to a partition of __consumer_offsets, by the hash of its name, and is served by
 // whoever leads that partition. Each such partition is a shard of its own. Those that have data are
@@ -79,8 +77,7 @@ class GroupCoordinator {
   std::size_t CountOffsets(const std::string& group) const;
   void DeleteGroup(const std::string& group, Answer<ErrorCode> answer);
 
-  // coordinator_metrics.cc: for people and metrics. They go through all groups: not for event
-  // loops.
+  // Goes through all groups: not for event loops.
   CoordinatorMetrics Metrics() const;
   // Where a group has come to: the first partitions by name. Nothing for a group that is not served
   // here.
@@ -101,39 +98,22 @@ class GroupCoordinator {
                      Answer<OffsetDeleteResult> answer);
 
  private:
-  // As many as the topic had partitions when it appeared: groups would lose their place if that
-  // changed.
-  struct Shards {
-    Uuid topic_id;
-    std::vector<std::shared_ptr<GroupShard>> by_partition;  // never null
-    std::vector<LeaderEpoch> epochs;  // in which each is led here; kNoLeaderEpoch: elsewhere
-  };
-  using ShardsPtr = std::shared_ptr<const Shards>;
+  using Runtime = CoordinatorRuntime<GroupShard>;
   enum class GroupName { kMayBeEmpty, kNotEmpty };
   struct Route {
     ErrorCode error = ErrorCode::kNone;
     std::shared_ptr<GroupShard> shard;  // set if there is no error
   };
 
-  ShardsPtr shards() const EXCLUDES(mutex_);
   Route RouteTo(const std::string& group, GroupName rule) const;
-  void FollowMetadata(const MetadataImage& before, const MetadataImage& after);
-  void FollowOffsetsTopic(const MetadataImage& image);
-  ShardsPtr MakeShards(const TopicImage& topic, const Shards& before);
-  std::shared_ptr<GroupShard> MakeShard(PartitionId partition, LeaderEpoch epoch);
+  void ForgetDeletedTopics(const MetadataImage& before, const MetadataImage& after);
+  std::shared_ptr<GroupShard> MakeShard(GroupJournal::FindPartition find_partition);
   ConsumerGroupSettings ConsumerSettings(const std::string& group) const;
-  void LoadShard(const std::shared_ptr<GroupShard>& shard, PartitionId partition,
-                 LeaderEpoch epoch);
-  void ReplaceShards(ShardsPtr shards) EXCLUDES(mutex_);
-  void ScheduleExpiry();
 
   const Parts parts_;
   const std::vector<const Assignor*> assignors_;  // the default one first
   const ShardSettings settings_;
-  std::unique_ptr<LoopAlarm> expiry_alarm_;
-  mutable Mutex mutex_;
-  ShardsPtr shards_ GUARDED_BY(mutex_);  // never null
-  bool stopped_ GUARDED_BY(mutex_) = false;
+  const std::unique_ptr<Runtime> runtime_;
 };
 
 }  // namespace gneiss::server

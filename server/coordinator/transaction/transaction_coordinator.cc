@@ -14,8 +14,7 @@
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/coordinator/runtime/coordinator_log.h"
-#include "server/coordinator/runtime/java_string.h"
-#include "server/coordinator/runtime/loop_alarm.h"
+#include "server/coordinator/runtime/coordinator_runtime.h"
 #include "server/coordinator/transaction/state/transaction_records.h"
 #include "server/coordinator/transaction/transaction_calls.h"
 #include "server/metadata/metadata_source.h"
@@ -57,60 +56,33 @@ ErrorCode ForPartition(ErrorCode error) {
 }  // namespace
 
 TransactionCoordinator::TransactionCoordinator(const Parts& parts)
-    : parts_(parts), shards_(std::make_shared<const Shards>()) {}
+    : parts_(parts),
+      runtime_(std::make_unique<Runtime>(Runtime::Parts{
+          .topic = kTransactionTopic,
+          .node_id = parts.config.node_id,
+          .clock = parts.clock,
+          .metadata = parts.metadata,
+          .partitions = parts.partitions,
+          .storage = parts.storage,
+          .timers = parts.loop,
+          .make_shard = std::bind_front(&TransactionCoordinator::MakeShard, this),
+          .make_loader = std::bind_front(&TransactionCoordinator::MakeLoader, this)})) {}
 
 TransactionCoordinator::~TransactionCoordinator() = default;
 
 // --- start and stop ---
 
 void TransactionCoordinator::Start() {
-  const MetadataImagePtr image = parts_.metadata.image();
-  FollowVersion(*image);
-  FollowTopic(image->FindTopic(kTransactionTopic).get());
-  parts_.metadata.Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
-    FollowVersion(after);
-    const std::shared_ptr<const TopicImage> topic = after.FindTopic(kTransactionTopic);
-    if (topic != before.FindTopic(kTransactionTopic)) FollowTopic(topic.get());
-  });
-  abort_alarm_ = std::make_unique<LoopAlarm>(parts_.loop, [this] {
-    parts_.storage.Post([shards = shards()] {
-      for (const ShardPtr& shard : shards->by_partition) {
-        if (shard != nullptr) shard->AbortLate();
-      }
-    });
-    ScheduleAborts();
-  });
-  expiry_alarm_ = std::make_unique<LoopAlarm>(parts_.loop, [this] {
-    parts_.storage.Post([shards = shards()] {
-      for (const ShardPtr& shard : shards->by_partition) {
-        if (shard != nullptr) shard->ExpireIdle();
-      }
-    });
-    ScheduleExpiry();
-  });
-  ScheduleAborts();
-  ScheduleExpiry();
+  // Ahead of the runtime, so that a new shard sees the version of the image that created it.
+  FollowVersion(*parts_.metadata.image());
+  parts_.metadata.Subscribe(
+      [this](const MetadataImage&, const MetadataImage& after) { FollowVersion(after); });
+  runtime_->Start();
+  runtime_->RunEvery(parts_.config.transaction_abort_interval, &TransactionShard::AbortLate);
+  runtime_->RunEvery(parts_.config.transaction_expiry_interval, &TransactionShard::ExpireIdle);
 }
 
-void TransactionCoordinator::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    if (std::exchange(stopped_, true)) return;
-  }
-  if (abort_alarm_ != nullptr) abort_alarm_->Cancel();
-  if (expiry_alarm_ != nullptr) expiry_alarm_->Cancel();
-  for (const ShardPtr& shard : shards()->by_partition) {
-    if (shard != nullptr) shard->Close(ErrorCode::kCoordinatorNotAvailable);
-  }
-}
-
-void TransactionCoordinator::ScheduleAborts() {
-  abort_alarm_->WakeAt(parts_.clock.Now() + parts_.config.transaction_abort_interval);
-}
-
-void TransactionCoordinator::ScheduleExpiry() {
-  expiry_alarm_->WakeAt(parts_.clock.Now() + parts_.config.transaction_expiry_interval);
-}
+void TransactionCoordinator::Stop() { runtime_->Stop(); }
 
 // --- metadata ---
 
@@ -119,64 +91,23 @@ void TransactionCoordinator::FollowVersion(const MetadataImage& image) {
   cluster_version_ = version == image.features().end() ? kTransactionV0 : version->second;
 }
 
-void TransactionCoordinator::FollowTopic(const TopicImage* topic) {
-  const ShardsPtr before = shards();
-  const bool is_same =
-      topic != nullptr && !before->by_partition.empty() && before->topic_id == topic->id;
-  if (topic == nullptr && before->by_partition.empty()) return;
-  auto after = std::make_shared<Shards>();
-  if (topic != nullptr) {
-    after->topic_id = topic->id;
-    after->by_partition.resize(is_same ? before->by_partition.size() : topic->partitions.size());
-    after->epochs.resize(after->by_partition.size(), kNoLeaderEpoch);
-  }
-  bool is_changed = !is_same;
-  for (std::size_t i = 0; i < after->by_partition.size(); ++i) {
-    const PartitionImage& partition = topic->partitions[i];
-    if (partition.leader == parts_.config.node_id) after->epochs[i] = partition.leader_epoch;
-    if (is_same && after->epochs[i] == before->epochs[i]) {
-      after->by_partition[i] = before->by_partition[i];
-      continue;
-    }
-    is_changed = true;
-    if (after->epochs[i] == kNoLeaderEpoch) continue;
-    after->by_partition[i] = MakeShard(PartitionId(static_cast<std::int32_t>(i)), after->epochs[i]);
-  }
-  if (!is_changed) return;
-  {
-    const MutexLock lock(mutex_);
-    if (!stopped_) shards_ = after;
-  }
-  for (const ShardPtr& shard : before->by_partition) {
-    const bool is_kept = std::ranges::find(after->by_partition, shard) != after->by_partition.end();
-    if (shard != nullptr && !is_kept) shard->Close(ErrorCode::kNotCoordinator);
-  }
-}
-
-TransactionCoordinator::ShardPtr TransactionCoordinator::MakeShard(PartitionId partition,
-                                                                   LeaderEpoch epoch) {
+TransactionCoordinator::ShardPtr TransactionCoordinator::MakeShard(
+    Runtime::FindPartition find_partition) {
   // Longer than the failover of a follower, shorter than a client's request.timeout.ms.
   constexpr std::chrono::seconds kWriteTimeout{15};
   TransactionShard::Settings settings{.wait_max = parts_.config.transaction_wait_max,
                                       .idle_max = parts_.config.transactional_id_expiration};
   if (parts_.config.quorum) settings.write_timeout = kWriteTimeout;
-  auto shard = std::make_shared<TransactionShard>(settings, PartsOfShard(partition, epoch));
-  shard->set_alarm(
-      std::make_unique<LoopAlarm>(parts_.loop, [weak = std::weak_ptr<TransactionShard>(shard)] {
-        if (const ShardPtr alive = weak.lock()) alive->Tick();
-      }));
-  LoadShard(shard, partition);
+  auto shard =
+      std::make_shared<TransactionShard>(settings, PartsOfShard(std::move(find_partition)));
+  shard->set_alarm(runtime_->MakeAlarm(shard));
   return shard;
 }
 
-TransactionShard::Parts TransactionCoordinator::PartsOfShard(PartitionId partition,
-                                                             LeaderEpoch epoch) {
+TransactionShard::Parts TransactionCoordinator::PartsOfShard(
+    Runtime::FindPartition find_partition) {
   return {.clock = parts_.clock,
-          .partition =
-              [&partitions = parts_.partitions, partition, epoch] {
-                PartitionPtr found = partitions.Find(kTransactionTopic, partition);
-                return found != nullptr && found->leader_epoch == epoch ? found : nullptr;
-              },
+          .partition = std::move(find_partition),
           .cluster_version = [this] { return cluster_version_.load(); },
           .exists =
               [&metadata = parts_.metadata](const TopicPartition& tp) {
@@ -200,28 +131,21 @@ TransactionShard::Parts TransactionCoordinator::PartsOfShard(PartitionId partiti
               }};
 }
 
-void TransactionCoordinator::LoadShard(const ShardPtr& shard, PartitionId partition) {
-  const PartitionPtr found = parts_.partitions.Find(kTransactionTopic, partition);
-  if (found == nullptr) return shard->Close(ErrorCode::kNotCoordinator);
-  const engine::LogOffsets offsets = found->log->offsets();
-  if (offsets.log_start == offsets.log_end) return shard->Start({});
+TransactionCoordinator::Runtime::Loader TransactionCoordinator::MakeLoader(const ShardPtr& shard) {
   {
     const MutexLock lock(mutex_);
     ++unsettled_;
   }
-  auto load = [this, shard, partition, log = found->log] {
-    Result<TransactionShard::Snapshots> stored = ReadTransactions(*log);
+  return [this, shard](const engine::PartitionLog& log) {
+    Result<TransactionShard::Snapshots> stored = ReadTransactions(log);
     if (!stored.has_value()) {
       LOG(ERROR) << "transactions could not be loaded partition=" << kTransactionTopic << '-'
-                 << partition << " error=" << stored.error().detail;
+                 << log.topic_partition().partition << " error=" << stored.error().detail;
       shard->Close(ErrorCode::kNotCoordinator);
       stored = TransactionShard::Snapshots();
     }
     shard->Start(std::move(*stored), [this] { EndSettling(); });
   };
-  WhenReplicated(*found->log, [&storage = parts_.storage, load = std::move(load)]() mutable {
-    storage.Post(std::move(load));
-  });
 }
 
 void TransactionCoordinator::EndSettling() {
@@ -242,27 +166,15 @@ bool TransactionCoordinator::WaitUntilSettled(std::chrono::milliseconds timeout)
 
 // --- routing ---
 
-TransactionCoordinator::ShardsPtr TransactionCoordinator::shards() const {
-  const MutexLock lock(mutex_);
-  return shards_;
-}
-
 std::optional<PartitionId> TransactionCoordinator::PartitionOf(
     const std::string& transactional_id) const {
-  const ShardsPtr present = shards();
-  if (present->by_partition.empty()) return std::nullopt;
-  return PartitionId(CoordinatorPartition(transactional_id,
-                                          static_cast<std::int32_t>(present->by_partition.size())));
+  return runtime_->PartitionOf(transactional_id);
 }
 
 TransactionCoordinator::Route TransactionCoordinator::RouteTo(
     const std::string& transactional_id) const {
   if (transactional_id.empty()) return {ErrorCode::kInvalidRequest, nullptr};
-  const ShardsPtr present = shards();
-  if (present->by_partition.empty()) return {ErrorCode::kNotCoordinator, nullptr};
-  const std::int32_t partition = CoordinatorPartition(
-      transactional_id, static_cast<std::int32_t>(present->by_partition.size()));
-  ShardPtr shard = present->by_partition[static_cast<std::size_t>(partition)];
+  ShardPtr shard = runtime_->ShardOf(transactional_id);
   if (shard == nullptr) return {ErrorCode::kNotCoordinator, nullptr};
   return {ErrorCode::kNone, std::move(shard)};
 }
@@ -373,8 +285,7 @@ TransactionDescription TransactionCoordinator::Describe(const std::string& trans
 
 TransactionList TransactionCoordinator::List() const {
   TransactionList list;
-  for (const ShardPtr& shard : shards()->by_partition) {
-    if (shard == nullptr) continue;
+  for (const ShardPtr& shard : runtime_->Shards()) {
     TransactionList part = shard->List();
     // A shard that was closed just now is listed elsewhere.
     if (part.error != ErrorCode::kNone && part.error != ErrorCode::kNotCoordinator) {
@@ -387,25 +298,16 @@ TransactionList TransactionCoordinator::List() const {
 
 std::size_t TransactionCoordinator::Count() const {
   std::size_t count = 0;
-  for (const ShardPtr& shard : shards()->by_partition) {
-    if (shard != nullptr) count += shard->Count();
-  }
+  for (const ShardPtr& shard : runtime_->Shards()) count += shard->Count();
   return count;
 }
 
 TransactionMetrics TransactionCoordinator::Metrics() const {
   TransactionMetrics metrics;
-  for (const ShardPtr& shard : shards()->by_partition) {
-    if (shard != nullptr) shard->AddMetrics(metrics);
-  }
+  for (const ShardPtr& shard : runtime_->Shards()) shard->AddMetrics(metrics);
   return metrics;
 }
 
-bool TransactionCoordinator::IsLoading() const {
-  const ShardsPtr present = shards();
-  return std::ranges::any_of(present->by_partition, [](const ShardPtr& shard) {
-    return shard != nullptr && shard->IsLoading();
-  });
-}
+bool TransactionCoordinator::IsLoading() const { return runtime_->IsLoading(); }
 
 }  // namespace gneiss::server

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,7 +15,6 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "protocol/base/mutex.h"
-#include "protocol/base/uuid.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/transaction/transaction_admission.h"
 #include "server/coordinator/transaction/transaction_shard.h"
@@ -22,8 +22,9 @@
 
 namespace gneiss::server {
 
+template <class Shard>
+class CoordinatorRuntime;
 class LiveTasks;
-class LoopAlarm;
 class MetadataSource;
 class PartitionTable;
 class ProducerIdAllocator;
@@ -111,41 +112,28 @@ class TransactionCoordinator {
   bool IsLoading() const;
 
  private:
-  // Immutable: a change replaces it. By partition; null: it is led elsewhere. As many as the topic
-  // had when it appeared: ids would lose their place if that changed.
-  struct Shards {
-    Uuid topic_id;
-    std::vector<std::shared_ptr<TransactionShard>> by_partition;
-    std::vector<LeaderEpoch> epochs;  // in which each is led here; kNoLeaderEpoch: elsewhere
-  };
-  using ShardsPtr = std::shared_ptr<const Shards>;
-
+  using Runtime = CoordinatorRuntime<TransactionShard>;
   using ShardPtr = std::shared_ptr<TransactionShard>;
   struct Route {
     ErrorCode error = ErrorCode::kNone;
     ShardPtr shard;  // set if there is no error
   };
 
-  ShardsPtr shards() const EXCLUDES(mutex_);
   Route RouteTo(const std::string& transactional_id) const;
   // The other broker that serves the id; none: this one does, or nobody.
   std::optional<BrokerId> FindElsewhere(const std::string& transactional_id) const;
   void FollowVersion(const MetadataImage& image);
-  void FollowTopic(const TopicImage* topic);
-  ShardPtr MakeShard(PartitionId partition, LeaderEpoch epoch);
-  TransactionShard::Parts PartsOfShard(PartitionId partition, LeaderEpoch epoch);
-  void LoadShard(const ShardPtr& shard, PartitionId partition) EXCLUDES(mutex_);
+  ShardPtr MakeShard(std::function<PartitionPtr()> find_partition);
+  TransactionShard::Parts PartsOfShard(std::function<PartitionPtr()> find_partition);
+  // The shard counts as unsettled from this call on.
+  std::function<void(const engine::PartitionLog&)> MakeLoader(const ShardPtr& shard)
+      EXCLUDES(mutex_);
   void EndSettling() EXCLUDES(mutex_);
-  void ScheduleAborts();
-  void ScheduleExpiry();
 
   const Parts parts_;
   std::atomic<std::int16_t> cluster_version_ = kTransactionV0;  // transaction.version
-  std::unique_ptr<LoopAlarm> abort_alarm_;
-  std::unique_ptr<LoopAlarm> expiry_alarm_;
+  const std::unique_ptr<Runtime> runtime_;
   mutable Mutex mutex_;
-  ShardsPtr shards_ GUARDED_BY(mutex_);  // never null
-  bool stopped_ GUARDED_BY(mutex_) = false;
   std::size_t unsettled_ GUARDED_BY(mutex_) = 0;  // shards
   mutable CondVar all_settled_;
 };

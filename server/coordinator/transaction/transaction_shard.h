@@ -90,6 +90,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   // that an earlier coordinator may not have told are told again; `settled` runs once all of them
   // know, or when the shard is closed before.
   void Start(Snapshots stored, std::move_only_function<void()> settled = {}) EXCLUDES(mutex_);
+  void StartEmpty() EXCLUDES(mutex_) { Start({}); }
   // Answers everybody who waits, and every later call, with `error`.
   void Close(ErrorCode error) EXCLUDES(mutex_);
 

@@ -1,0 +1,12 @@
+# What all coordinators share: shards and their leadership, the internal topic's log, alarms.
+target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/loop_alarm.cc)
+
+# The pure state machines use this, too.
+gneiss_library(gneiss_java_string SOURCES java_string.cc DEPS gneiss_base)
+target_link_libraries(gneiss_server PUBLIC gneiss_java_string)
+
+gneiss_test(coordinator_runtime_test
+  SOURCES coordinator_log_test.cc coordinator_runtime_test.cc java_string_test.cc loop_alarm_test.cc
+  DEPS gneiss_server)
