@@ -50,17 +50,20 @@ FOLDERS = {
     "server/admin/metrics":
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
-        "<boost/asio>",
+        "coordinator/group/protocol <boost/asio>",
     "server/coordinator/group":
-        "coordinator/group/consumer coordinator/group/classic coordinator/group/records "
-        "coordinator/group/offsets coordinator/group/protocol coordinator/runtime "
-        "replica/replication replica/partitions config metadata base/loops <boost/asio>",
+        "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
+        "coordinator/group/protocol coordinator/runtime replica/partitions config metadata "
+        "base/loops <boost/asio>",
     "server/coordinator/group/consumer":
-        "coordinator/group/classic coordinator/group/records coordinator/group/protocol "
-        "coordinator/group/assignor coordinator/runtime",
+        "coordinator/group/classic coordinator/group/common coordinator/group/records "
+        "coordinator/group/protocol coordinator/group/assignor config",
     "server/coordinator/group/classic":
+        "coordinator/group/common coordinator/group/records coordinator/group/offsets "
+        "coordinator/group/protocol coordinator/runtime",
+    "server/coordinator/group/common":
         "coordinator/group/records coordinator/group/offsets coordinator/group/protocol "
-        "coordinator/runtime",
+        "coordinator/runtime replica/replication replica/partitions",
     "server/coordinator/group/records":
         "coordinator/group/offsets coordinator/group/protocol coordinator/group/assignor "
         "coordinator/runtime",

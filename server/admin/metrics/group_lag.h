@@ -10,7 +10,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
-#include "server/coordinator/group/coordinator_metrics.h"
+#include "server/coordinator/group/protocol/coordinator_metrics.h"
 
 namespace gneiss::server {
 

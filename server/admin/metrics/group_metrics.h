@@ -5,7 +5,7 @@
 
 #include "server/admin/metrics/group_lag.h"
 #include "server/admin/metrics/metric_families.h"
-#include "server/coordinator/group/coordinator_metrics.h"
+#include "server/coordinator/group/protocol/coordinator_metrics.h"
 
 namespace gneiss::server {
 

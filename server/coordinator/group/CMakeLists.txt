@@ -1,7 +1,7 @@
 # The group coordinator. Its cores are pure and link neither the engine nor Asio.
 gneiss_library(gneiss_groups
   SOURCES
-    group_backlog.cc
+    common/group_backlog.cc
     assignor/assignor.cc assignor/load_balancer.cc assignor/partition_owners.cc
     assignor/range_assignor.cc assignor/subscriptions.cc assignor/uniform_assignor.cc
     classic/group_join.cc classic/group_membership.cc classic/group_rebalance.cc
@@ -21,21 +21,21 @@ target_link_libraries(gneiss_server PUBLIC gneiss_groups)
 
 # The shells: storage, timers, metadata.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/classic/classic_group_type.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/group_journal.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/group_offsets.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/group_table.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/group_writer.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/rebalance_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/consumer/consumer_group_type.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/consumer/group_migration.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_coordinator.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_journal.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_shard.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_consumer.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_migration.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_offsets.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_shard_writes.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_writer.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/image_topics.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/rebalance_log.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/image_topics.cc)
 
 gneiss_test(classic_group_test
   SOURCES
-    group_backlog_test.cc classic/group_join_test.cc classic/group_membership_test.cc
+    common/group_backlog_test.cc classic/group_join_test.cc classic/group_membership_test.cc
     classic/group_rebalance_test.cc classic/group_simulation_test.cc classic/classic_group_test.cc
     classic/group_timers_test.cc classic/static_member_test.cc offsets/offset_store_test.cc
     protocol/topic_pattern_test.cc
@@ -54,7 +54,7 @@ gneiss_test(assignor_test SOURCES assignor/assignor_test.cc DEPS gneiss_groups)
 
 gneiss_test(group_shard_test
   SOURCES group_shard_consumer_test.cc group_shard_simulation_test.cc group_shard_test.cc
-          group_shard_transactions_test.cc group_shard_writes_test.cc
+          group_shard_transactions_test.cc group_shard_writes_test.cc common/group_type_test.cc
   DEPS gneiss_server)
 
 gneiss_test(group_coordinator_test

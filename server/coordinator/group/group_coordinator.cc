@@ -36,8 +36,7 @@ std::vector<const Assignor*> AssignorsOf(const BrokerConfig& config) {
 }
 
 // Reads a partition of the offsets topic from its start to its end. Blocks.
-Result<ReplayedGroups> ReadGroups(const engine::PartitionLog& log) {
-  GroupReplay replay;
+Result<ReplayedGroups> ReadGroups(const engine::PartitionLog& log, GroupReplay replay) {
   GNEISS_RETURN_IF_ERROR(ForEachBatch(
       log, [&replay](const records::RecordBatchView& batch) { return replay.Add(batch); }));
   return replay.Take();
@@ -65,7 +64,7 @@ std::optional<std::string> WhyNoAssignor(const std::vector<const Assignor*>& ass
 CoordinatorRuntime<GroupShard>::Loader GroupLoader(const MetadataSource& metadata,
                                                    const std::shared_ptr<GroupShard>& shard) {
   return [shard, &metadata](const engine::PartitionLog& log) {
-    shard->Load([&log] { return ReadGroups(log); },
+    shard->Load([&] { return ReadGroups(log, shard->NewReplay()); },
                 // The current image, not one from before the log was read: a topic may be created
                 // and committed to in between.
                 [&metadata](const TopicPartition& tp, const CommittedOffset& offset) {
@@ -164,25 +163,14 @@ void GroupCoordinator::Join(const std::string& group, JoinRequest request,
   if (route.error != ErrorCode::kInvalidGroupId && !timeout_is_valid) {
     route.error = ErrorCode::kInvalidSessionTimeout;
   }
-  if (route.error != ErrorCode::kNone) {
-    JoinResult result;
-    result.error = route.error;
-    result.member_id = request.identity.member_id;
-    answer(std::move(result));
-    return;
-  }
+  if (route.error != ErrorCode::kNone) return answer(JoinError(route.error, request));
   route.shard->Join(group, std::move(request), std::move(answer));
 }
 
 void GroupCoordinator::Sync(const std::string& group, const SyncRequest& request,
                             Answer<SyncResult> answer) {
   const Route route = RouteTo(group, GroupName::kNotEmpty);
-  if (route.error != ErrorCode::kNone) {
-    SyncResult result;
-    result.error = route.error;
-    answer(std::move(result));
-    return;
-  }
+  if (route.error != ErrorCode::kNone) return answer(ErrorResult<SyncResult>(route.error));
   route.shard->Sync(group, request, std::move(answer));
 }
 
@@ -226,17 +214,13 @@ void GroupCoordinator::ConsumerHeartbeat(const std::string& group,
 ConsumerGroupDescription GroupCoordinator::DescribeConsumerGroup(const std::string& group) const {
   const Route route = RouteTo(group, GroupName::kNotEmpty);
   if (route.error == ErrorCode::kNone) return route.shard->DescribeConsumerGroup(group);
-  ConsumerGroupDescription description;
-  description.error = route.error;
-  return description;
+  return ErrorResult<ConsumerGroupDescription>(route.error);
 }
 
 GroupDescription GroupCoordinator::Describe(const std::string& group) const {
   const Route route = RouteTo(group, GroupName::kMayBeEmpty);
   if (route.error == ErrorCode::kNone) return route.shard->Describe(group);
-  GroupDescription description;
-  description.error = route.error;
-  return description;
+  return ErrorResult<GroupDescription>(route.error);
 }
 
 GroupList GroupCoordinator::List() const {
@@ -270,7 +254,7 @@ void GroupCoordinator::CommitOffsets(const std::string& group, CommitRequest req
     answer(std::vector<ErrorCode>(request.items.size(), route.error));
     return;
   }
-  route.shard->Commit(group, std::move(request), std::move(answer));
+  route.shard->Commit(group, request, std::move(answer));
 }
 
 void GroupCoordinator::EndTransaction(PartitionId partition, ProducerId producer,

@@ -34,7 +34,7 @@ inline constexpr char kOffsetsTopic[] = "__consumer_offsets";
 class GroupCoordinator {
  public:
   template <class T>
-  using Answer = GroupShard::Answer<T>;
+  using Answer = Responder<T>;
 
   // What it stands on; all of it outlives the coordinator.
   struct Parts {

@@ -22,8 +22,8 @@
 
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_batch.h"
+#include "server/coordinator/group/common/group_backlog.h"
 #include "server/coordinator/group/consumer/consumer_group_writes.h"
-#include "server/coordinator/group/group_backlog.h"
 #include "server/coordinator/group/records/group_replay.h"
 #include "server/coordinator/group/testing/consumer_group_harness.h"
 #include "server/coordinator/group/testing/consumer_group_watch.h"
@@ -132,14 +132,15 @@ class SimulatedCoordinator {
   }
 
   void Write(ConsumerGroupKeys changes, GroupBacklog::Done done) {
-    backlog_.Note({.consumer = std::move(changes)});
+    backlog_.Note({.records = ToRecordKeys(changes)});
     if (backlog_.Wait(done)) return WriteDue();
     done(ErrorCode::kNone);
   }
   void WriteDue() {
     const GroupBacklog::WritePtr write = backlog_.Begin();
     if (write == nullptr) return;
-    Records records = EncodeChanges(kGroup, &group_, write->facts.consumer, SIZE_MAX).records;
+    Records records =
+        EncodeChanges(kGroup, &group_, ToConsumerKeys(write->facts.records), SIZE_MAX).records;
     const std::size_t batch_size = random_() % 4 == 0 ? 1 + random_() % 4 : records.size();
     WriteBatch(write, std::move(records), 0, batch_size);
   }

@@ -115,6 +115,24 @@ bool Fits(const Result<CoordinatorRecord>& record, std::size_t record_bytes_max)
 
 }  // namespace
 
+GroupRecordKeys ToRecordKeys(const ConsumerGroupKeys& keys) {
+  GroupRecordKeys converted;
+  for (const ConsumerGroupKey& key : keys) {
+    converted.insert(converted.end(),
+                     GroupRecordKey{kConsumerGroupType, std::to_underlying(key.kind), key.name});
+  }
+  return converted;
+}
+
+ConsumerGroupKeys ToConsumerKeys(const GroupRecordKeys& keys) {
+  ConsumerGroupKeys converted;
+  for (const GroupRecordKey& key : keys) {
+    if (key.type != kConsumerGroupType) continue;
+    converted.insert(converted.end(), ConsumerGroupKey{static_cast<Kind>(key.kind), key.name});
+  }
+  return converted;
+}
+
 EncodedChanges EncodeChanges(const std::string& group, const ConsumerGroup* state,
                              const ConsumerGroupKeys& changes, std::size_t record_bytes_max) {
   Encoder out(record_bytes_max);

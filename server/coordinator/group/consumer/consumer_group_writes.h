@@ -6,16 +6,13 @@
 #include <vector>
 
 #include "server/coordinator/group/consumer/consumer_group.h"
-#include "server/coordinator/runtime/coordinator_record.h"
+#include "server/coordinator/group/records/group_record_key.h"
 
 namespace gneiss::server {
 
-struct EncodedChanges {
-  std::vector<CoordinatorRecord> records;
-  // Facts that no record of the given size can hold are left out. What has gone and has such a name
-  // was never written, and needs none.
-  bool is_whole = true;
-};
+GroupRecordKeys ToRecordKeys(const ConsumerGroupKeys& keys);
+// Skips the keys of other group types.
+ConsumerGroupKeys ToConsumerKeys(const GroupRecordKeys& keys);
 
 // The records that bring the log up to date with the group, in an order in which each beginning of
 // them leaves a group that can go on: the group epoch first, so that the rest is assigned anew if

@@ -19,7 +19,8 @@
 
 #include <gtest/gtest.h>
 
-#include "server/coordinator/group/group_backlog.h"
+#include "server/coordinator/group/common/group_backlog.h"
+#include "server/coordinator/group/consumer/consumer_group_writes.h"
 #include "server/coordinator/group/testing/consumer_group_harness.h"
 #include "server/coordinator/group/testing/timeline.h"
 #include "server/testing/simulation_seeds.h"
@@ -97,7 +98,7 @@ class MixedCoordinator {
     for (const auto& [id, member] : group_.members().all()) {
       EXPECT_LE(member.current.member_epoch, group_.target_epoch().epoch);
     }
-    backlog_.Note({.consumer = std::move(actions.changes)});
+    backlog_.Note({.records = ToRecordKeys(actions.changes)});
     if (backlog_.Wait(done)) return WriteDue();
     done(ErrorCode::kNone);
   }
@@ -108,7 +109,7 @@ class MixedCoordinator {
     timeline_.After(Ms(reliable_ ? 0 : random_() % 100), [this, write, fails, snapshot = Snapshot(),
                                                           incarnation = incarnation_] {
       if (incarnation != incarnation_) return;  // the crash came first
-      for (const ConsumerGroupKey& key : write->facts.consumer) {
+      for (const ConsumerGroupKey& key : ToConsumerKeys(write->facts.records)) {
         if (!fails) Store(key, snapshot);
       }
       EndWrite(write, fails ? ErrorCode::kCoordinatorNotAvailable : ErrorCode::kNone);

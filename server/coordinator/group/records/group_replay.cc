@@ -5,7 +5,7 @@
 
 #include <glog/logging.h>
 
-#include "protocol/records/record_iterator.h"
+#include "protocol/wire/reader.h"
 
 namespace gneiss::server {
 namespace {
@@ -60,6 +60,10 @@ class ConsumerGroupFold {
   std::optional<ConsumerGroupSnapshot>& group_;
 };
 
+void LogSkippedGroupRecord(Offset offset, const Error& error) {
+  LOG(WARNING) << "group record is left out offset=" << offset << " error=" << error.detail;
+}
+
 }  // namespace
 
 Status GroupReplay::Add(const records::RecordBatchView& batch) {
@@ -77,11 +81,10 @@ Status GroupReplay::Add(const records::RecordBatchView& batch) {
     if (record->value) value = AsBytes(*record->value);
     Result<StoredRecord> parsed = ParseRecord(AsBytes(*record->key), value);
     if (!parsed.has_value()) {
-      LOG(WARNING) << "group record is left out offset=" << record->offset
-                   << " error=" << parsed.error().detail;
+      LogSkippedGroupRecord(record->offset, parsed.error());
       continue;
     }
-    const Position position{.batch = batch.header(), .offset = record->offset};
+    const Position position{.batch = batch.header(), .record = *record};
     std::visit([&](auto& stored) { Apply(std::move(stored), position); }, *parsed);
   }
 }
@@ -89,7 +92,7 @@ Status GroupReplay::Add(const records::RecordBatchView& batch) {
 ReplayedGroups GroupReplay::Take() {
   std::erase_if(groups_, [](const auto& entry) {
     const ReplayedGroup& group = entry.second;
-    return !group.snapshot && !group.consumer && group.offsets.empty();
+    return !group.snapshot && !group.consumer && group.raw_records.empty() && group.offsets.empty();
   });
   return std::exchange(groups_, {});
 }
@@ -97,13 +100,20 @@ ReplayedGroups GroupReplay::Take() {
 // A group is of the kind that was written last: tombstones of the other one may have been refused.
 void GroupReplay::Apply(StoredGroup record, const Position&) {
   ReplayedGroup& group = groups_[record.group];
-  if (record.snapshot) group.consumer.reset();
+  if (record.snapshot) {
+    group.consumer.reset();
+    group.raw_records.clear();
+  }
   group.snapshot = std::move(record.snapshot);
 }
 
 void GroupReplay::Apply(StoredConsumerRecord record, const Position&) {
   const auto* const epoch = std::get_if<StoredConsumerEpoch>(&record);
-  if (epoch != nullptr && epoch->value) groups_[epoch->group].snapshot.reset();
+  if (epoch != nullptr && epoch->value) {
+    ReplayedGroup& group = groups_[epoch->group];
+    group.snapshot.reset();
+    group.raw_records.clear();
+  }
   std::visit(
       [this](auto& stored) {
         ConsumerGroupFold fold(groups_[stored.group].consumer);
@@ -112,16 +122,35 @@ void GroupReplay::Apply(StoredConsumerRecord record, const Position&) {
       record);
 }
 
+// Every key in __consumer_offsets starts with the record type and the group id.
+void GroupReplay::Apply(ForeignRecord record, const Position& position) {
+  if (!raw_types_.contains(record.type)) return;
+  const std::string key(*position.record.key);
+  wire::Reader in(AsBytes(key).subspan(sizeof record.type));
+  const std::string name = in.ReadString(wire::Form::kClassic);
+  if (const Status read = in.status(); !read.has_value()) {
+    return LogSkippedGroupRecord(position.record.offset, read.error());
+  }
+  ReplayedGroup& group = groups_[name];
+  if (position.record.value) {
+    group.raw_records[key] = *position.record.value;
+    group.snapshot.reset();
+    group.consumer.reset();
+  } else {
+    group.raw_records.erase(key);
+  }
+}
+
 void GroupReplay::Apply(StoredOffset record, const Position& position) {
   OffsetStore& offsets = groups_[record.group].offsets;
   if (!record.offset) {
     offsets.Erase(record.tp);
   } else if (position.batch.is_transactional()) {
     const ProducerId producer = position.batch.producer_id;
-    offsets.SetPending(record.tp, producer, std::move(*record.offset), position.offset);
+    offsets.SetPending(record.tp, producer, std::move(*record.offset), position.record.offset);
     transactions_[producer].insert(std::move(record.group));
   } else {
-    offsets.Set(record.tp, std::move(*record.offset), position.offset);
+    offsets.Set(record.tp, std::move(*record.offset), position.record.offset);
   }
 }
 

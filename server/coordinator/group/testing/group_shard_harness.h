@@ -55,7 +55,7 @@ class GroupShardHarness : public ::testing::Test {
   }
   // What the log tells that ends behind so many batches.
   Result<ReplayedGroups> ReadLog(std::size_t batches_max = SIZE_MAX) {
-    GroupReplay replay;
+    GroupReplay replay = shard_->NewReplay();
     for (const SharedBytes& bytes : Batches()) {
       if (batches_max-- == 0) break;
       GNEISS_RETURN_IF_ERROR(replay.Add(records::RecordBatchView::Parse(bytes.view()).value()));
@@ -136,7 +136,7 @@ class GroupShardHarness : public ::testing::Test {
   std::shared_ptr<std::optional<std::vector<ErrorCode>>> Send(const std::string& group,
                                                               CommitRequest request) {
     auto result = std::make_shared<std::optional<std::vector<ErrorCode>>>();
-    shard_->Commit(group, std::move(request),
+    shard_->Commit(group, request,
                    [result](std::vector<ErrorCode> codes) { *result = std::move(codes); });
     return result;
   }

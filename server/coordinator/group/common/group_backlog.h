@@ -8,17 +8,16 @@
 
 #include "protocol/base/ids.h"
 #include "server/base/error_mapping.h"
-#include "server/coordinator/group/records/consumer_group_snapshot.h"
+#include "server/coordinator/group/records/group_record_key.h"
 
 namespace gneiss::server {
 
 // Facts that the log may not have as they are now: what they are about, not what they say.
 struct GroupFacts {
-  ConsumerGroupKeys consumer{};
-  bool classic = false;  // the record of a classic group
+  GroupRecordKeys records{};
   std::set<TopicPartition> offsets{};
 
-  bool empty() const { return consumer.empty() && !classic && offsets.empty(); }
+  bool empty() const { return records.empty() && offsets.empty(); }
   void Add(GroupFacts other);
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/coordinator/group/group_journal.h"
+#include "server/coordinator/group/common/group_journal.h"
 
 #include <algorithm>
 #include <atomic>

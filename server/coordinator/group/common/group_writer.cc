@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/coordinator/group/group_writer.h"
+#include "server/coordinator/group/common/group_writer.h"
 
 #include <atomic>
 #include <utility>
@@ -147,15 +147,16 @@ void GroupWriter::Append(const std::string& group, std::vector<CoordinatorRecord
 
 // In front of it comes what was noted: the tombstones of the other kind of group that it was
 // before.
-void GroupWriter::WriteSnapshot(const std::string& group, CoordinatorRecord snapshot,
+void GroupWriter::WriteSnapshot(const std::string& group, const GroupRecordKey& key,
+                                CoordinatorRecord snapshot,
                                 std::move_only_function<void(ErrorCode, Deliveries&)> ended) {
   const GroupBacklog::WritePtr write = backlogs_[group].BeginAtOnce();
   GroupFacts& facts = write->facts;
   WriteOffsetsAgain(group, std::exchange(facts.offsets, {}));
-  facts.classic = false;  // it comes at the end
+  facts.records.erase(key);  // it comes at the end
   std::vector<CoordinatorRecord> records = shard_.encode(group, facts).records;
   records.push_back(std::move(snapshot));
-  facts.classic = true;
+  facts.records.insert(key);
   Append(group, std::move(records),
          [this, under_mutex = shard_.under_mutex(), group, write,
           ended = std::move(ended)](ErrorCode error) mutable {

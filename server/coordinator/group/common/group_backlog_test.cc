@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/coordinator/group/group_backlog.h"
+#include "server/coordinator/group/common/group_backlog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,14 +7,15 @@
 namespace gneiss::server {
 namespace {
 
-using Kind = ConsumerGroupKey::Kind;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using Errors = std::vector<ErrorCode>;
 
 class GroupBacklogTest : public ::testing::Test {
  protected:
-  void Note(const std::string& member) { backlog_.Note({.consumer = {{Kind::kMember, member}}}); }
+  void Note(const std::string& member) {
+    backlog_.Note({.records = {{.type = "consumer", .name = member}}});
+  }
   void Wait() {
     GroupBacklog::Done done = [this](ErrorCode error) { told_.push_back(error); };
     if (!backlog_.Wait(done)) done(ErrorCode::kNone);
@@ -25,7 +26,7 @@ class GroupBacklogTest : public ::testing::Test {
   }
   static std::vector<std::string> Members(const GroupBacklog::WritePtr& write) {
     std::vector<std::string> members;
-    for (const ConsumerGroupKey& key : write->facts.consumer) members.push_back(key.name);
+    for (const GroupRecordKey& key : write->facts.records) members.push_back(key.name);
     return members;
   }
 

@@ -10,9 +10,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "server/coordinator/group/consumer/consumer_group_writes.h"
-#include "server/coordinator/group/group_backlog.h"
-#include "server/coordinator/group/group_journal.h"
+#include "server/coordinator/group/common/group_backlog.h"
+#include "server/coordinator/group/common/group_journal.h"
+#include "server/coordinator/group/common/group_responses.h"
 
 namespace gneiss::server {
 
@@ -21,7 +21,7 @@ namespace gneiss::server {
 //
 //   Note             the log may not have these facts as they are now
 //   TellWhenDurable  writes what was noted, if it is not on its way yet
-//   WriteSnapshot    writes a classic group at once, and what was noted in front of it
+//   WriteSnapshot    writes a group's only record at once, and what was noted in front of it
 //   WriteRemoval     writes at once that a group is gone
 //   WriteCommit      writes offsets at once, and what was noted in front of them
 //   Append           queues records as they are
@@ -33,8 +33,6 @@ namespace gneiss::server {
 class GroupWriter {
  public:
   using Done = GroupBacklog::Done;
-  // What is to be run without the mutex.
-  using Deliveries = std::vector<std::move_only_function<void()>>;
 
   struct Shard {
     // What the log is to say of these facts, as of now.
@@ -52,7 +50,8 @@ class GroupWriter {
   void TellWhenDurable(const std::string& group, Done done, Deliveries& out);
 
   // `ended` runs under the mutex, when others have been told.
-  void WriteSnapshot(const std::string& group, CoordinatorRecord snapshot,
+  void WriteSnapshot(const std::string& group, const GroupRecordKey& key,
+                     CoordinatorRecord snapshot,
                      std::move_only_function<void(ErrorCode, Deliveries&)> ended);
   // `ended` runs under the mutex, before `done` and all others are told. `is_last`: nobody has
   // taken the name since, and the tombstones along.

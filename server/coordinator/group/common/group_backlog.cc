@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/coordinator/group/group_backlog.h"
+#include "server/coordinator/group/common/group_backlog.h"
 
 #include <algorithm>
 #include <iterator>
@@ -8,8 +8,7 @@
 namespace gneiss::server {
 
 void GroupFacts::Add(GroupFacts other) {
-  consumer.merge(other.consumer);
-  classic |= other.classic;
+  records.merge(other.records);
   offsets.merge(other.offsets);
 }
 
