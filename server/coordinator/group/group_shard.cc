@@ -57,7 +57,7 @@ void GroupShard::StartEmpty() {
 void GroupShard::Load(const ReadGroups& read, const IsOrphan& is_orphan) {
   Result<ReplayedGroups> groups = read();
   if (!groups.has_value()) {
-    LOG(ERROR) << "groups could not be loaded error=" << groups.error().detail;
+    LOG(ERROR) << "failed to load group metadata and offsets error=" << groups.error().detail;
     Close(ErrorCode::kNotCoordinator);
     return;
   }

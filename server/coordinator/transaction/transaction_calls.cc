@@ -69,9 +69,8 @@ void TransactionCalls::WriteMarkers(BrokerId leader, const TransactionMarker& ma
                [leader, partitions,
                 done = std::move(done)](const Result<MarkerBatch::Answered>& answer) mutable {
                  if (!answer) {
-                   LOG_EVERY_T(WARNING, 10)
-                       << "transactions could not be ended at another broker id=" << leader
-                       << " error=" << answer.error().detail;
+                   LOG_EVERY_T(WARNING, 10) << "WriteTxnMarkers request failed id=" << leader
+                                            << " error=" << answer.error().detail;
                    return done(Codes(partitions.size(), ErrorCode::kNotEnoughReplicas));
                  }
                  std::map<TopicPartition, std::int16_t> codes;
@@ -118,8 +117,9 @@ asio::awaitable<Codes> TransactionCalls::AskToAdmit(BrokerId coordinator,
   };
   const Answer answer = co_await AwaitCallback<Answer>(std::move(start));
   if (!answer) {
-    LOG_EVERY_T(WARNING, 10) << "no answer from a transaction coordinator id=" << coordinator
-                             << " error=" << answer.error().detail;
+    LOG_EVERY_T(WARNING, 10)
+        << "AddPartitionsToTxn request to the transaction coordinator failed id=" << coordinator
+        << " error=" << answer.error().detail;
     co_return Codes(partitions.size(), ErrorCode::kCoordinatorNotAvailable);
   }
   std::map<TopicPartition, std::int16_t> codes;

@@ -139,7 +139,7 @@ TransactionCoordinator::Runtime::Loader TransactionCoordinator::MakeLoader(const
   return [this, shard](const engine::PartitionLog& log) {
     Result<TransactionShard::Snapshots> stored = ReadTransactions(log);
     if (!stored.has_value()) {
-      LOG(ERROR) << "transactions could not be loaded partition=" << kTransactionTopic << '-'
+      LOG(ERROR) << "failed to load transaction state partition=" << kTransactionTopic << '-'
                  << log.topic_partition().partition << " error=" << stored.error().detail;
       shard->Close(ErrorCode::kNotCoordinator);
       stored = TransactionShard::Snapshots();

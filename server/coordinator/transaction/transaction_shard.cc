@@ -196,9 +196,8 @@ void TransactionShard::MakeLocked(Call call, Deliveries& out) {
       } else {
         // It ends the producer, whose own error does not say why.
         if (step.answer.error == ErrorCode::kInvalidTxnState) {
-          LOG_EVERY_T(WARNING, 10)
-              << "a producer ends a transaction that is not open id=" << entry->first
-              << " state=" << ToString(transaction.state().phase);
+          LOG_EVERY_T(WARNING, 10) << "EndTxn in an invalid transaction state id=" << entry->first
+                                   << " state=" << ToString(transaction.state().phase);
         }
         if (step.answer.error == ErrorCode::kProducerFenced) {
           LOG_BURST(INFO, "producer fenced")
@@ -228,7 +227,7 @@ void TransactionShard::GetProducerId(Call call) {
           call.fresh_id = *id;
           return self->Make(std::move(call));
         }
-        LOG_EVERY_T(WARNING, 10) << "no producer id error=" << id.error().detail;
+        LOG_EVERY_T(WARNING, 10) << "failed to allocate a producer id error=" << id.error().detail;
         call.answer({.error = ErrorCode::kCoordinatorLoadInProgress});  // clients try again
       });
 }
@@ -302,7 +301,7 @@ void TransactionShard::AbortLate() {
     for (auto& [id, entry] : entries_) {
       if (!entry.transaction.AbortIfLate(context)) continue;
       ++counters_.timed_out;
-      LOG_EVERY_T(WARNING, 10) << "transaction is aborted, it has been open for too long id=" << id
+      LOG_EVERY_T(WARNING, 10) << "aborting transaction after transaction.timeout.ms id=" << id
                                << " timeout_ms=" << entry.transaction.state().timeout.count();
       Store({id}, [](ErrorCode) {}, deliveries);
     }

@@ -50,9 +50,9 @@ void TransactionShard::Store(const std::vector<std::string>& transactional_ids, 
 void TransactionShard::Append(const std::vector<CoordinatorRecord>& records,
                               std::move_only_function<void(Status)> done) {
   const PartitionPtr partition = parts_.partition();
-  if (partition == nullptr) return done(Fail(Errc::kNotFound, "the partition is not served here"));
+  if (partition == nullptr) return done(Fail(Errc::kNotFound, "not the partition leader"));
   if (LacksReplicas(partition->replicas)) {
-    return done(Fail(Errc::kResourceExhausted, "too few replicas are in sync"));
+    return done(Fail(Errc::kResourceExhausted, "ISR is smaller than min.insync.replicas"));
   }
   Result<records::ValidatedBatch> batch =
       MakeCoordinatorBatch(records, *partition->config, parts_.clock.WallMs());
@@ -73,8 +73,8 @@ void TransactionShard::EndStore(const std::vector<std::string>& transactional_id
     const bool is_serving = error == ErrorCode::kNone;
     if (is_serving && !status.has_value()) {
       error = CoordinatorWriteError(status.error().code);
-      LOG_EVERY_T(WARNING, 10) << "transaction could not be stored id=" << transactional_ids.front()
-                               << " error=" << status.error().detail;
+      LOG_EVERY_T(WARNING, 10) << "failed to write transaction state id="
+                               << transactional_ids.front() << " error=" << status.error().detail;
     }
     // The caller first: what comes next may take it another step on.
     deliveries.push_back([done = std::move(done), error]() mutable { done(error); });
@@ -139,7 +139,7 @@ void TransactionShard::WriteMarkers(Entries::iterator entry, Deliveries& out) {
 
 void TransactionShard::SendEnding(Ending ending) {
   const PartitionPtr partition = parts_.partition();
-  Result<records::ValidatedBatch> batch = Fail(Errc::kNotFound, "the partition is not served here");
+  Result<records::ValidatedBatch> batch = Fail(Errc::kNotFound, "not the partition leader");
   if (partition != nullptr && ending.completion.has_value()) {
     batch = MakeCoordinatorBatch({std::move(*ending.completion)}, *partition->config,
                                  parts_.clock.WallMs());
@@ -181,8 +181,8 @@ void TransactionShard::EndMarkers(const std::string& transactional_id,
       if (!done.empty()) {
         WriteMarkers(entry, deliveries);
       } else {
-        LOG_EVERY_T(WARNING, 10) << "end of a transaction could not be written id="
-                                 << transactional_id << " error=" << ToString(codes.front());
+        LOG_EVERY_T(WARNING, 10) << "failed to write transaction markers id=" << transactional_id
+                                 << " error=" << ToString(codes.front());
         entry->second.markers_again = parts_.clock.Now() + kMarkerRetryInterval;
         SetWake(entry, *entry->second.markers_again);
       }

@@ -80,11 +80,11 @@ void GroupJournal::Append(Entry entry) {
   }
   const PartitionPtr partition = find_partition_();
   if (partition == nullptr) {
-    entry.done(Fail(Errc::kNotFound, "the partition is not served here"));
+    entry.done(Fail(Errc::kNotFound, "not the partition leader"));
     return;
   }
   if (LacksReplicas(partition->replicas)) {
-    entry.done(Fail(Errc::kResourceExhausted, "too few replicas are in sync"));
+    entry.done(Fail(Errc::kResourceExhausted, "ISR is smaller than min.insync.replicas"));
     return;
   }
   Result<records::ValidatedBatch> batch = MakeCoordinatorBatch(
@@ -129,7 +129,7 @@ void GroupJournal::GiveUpLate() {
     if (alarm_is_set_) alarm_->WakeAt(waits_.front()->until());
   }
   for (const std::shared_ptr<Wait>& wait : late) {
-    wait->End(Fail(Errc::kTimedOut, "other replicas did not take it in time"));
+    wait->End(Fail(Errc::kTimedOut, "timed out waiting for replication"));
   }
 }
 

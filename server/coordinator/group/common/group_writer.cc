@@ -13,7 +13,7 @@ namespace {
 
 ErrorCode ToError(const std::string& group, const Result<Offset>& written) {
   if (written.has_value()) return ErrorCode::kNone;
-  LOG_EVERY_T(WARNING, 10) << "group could not be stored group=" << group
+  LOG_EVERY_T(WARNING, 10) << "failed to write group metadata group=" << group
                            << " error=" << written.error().detail;
   return CoordinatorWriteError(written.error().code);
 }

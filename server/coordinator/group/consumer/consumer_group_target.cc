@@ -104,8 +104,8 @@ void ConsumerGroup::Assign(const ConsumerGroupContext& context) {
     return AssignmentBytesMax(entry.second) <= context.settings.record_bytes_max;
   });
   if (!fits) {
-    LOG_EVERY_T(ERROR, 10) << "a member's part is more than one record of the offsets topic can "
-                              "hold (max.message.bytes); the group goes on with what it has group="
+    LOG_EVERY_T(ERROR, 10) << "member assignment exceeds max.message.bytes of __consumer_offsets, "
+                              "keeping the previous target assignment group="
                            << context.group;
     target_epoch_.assigned_at = context.now.wall_ms;  // not again at each heartbeat
     return;

@@ -35,8 +35,8 @@ class ConsumerGroupState final : public MachineState<ConsumerGroup> {
 };
 
 ConsumerHeartbeatOutcome HeartbeatTooLarge(const std::string& group) {
-  LOG_EVERY_T(ERROR, 10) << "a heartbeat asks for more than the offsets topic can hold "
-                            "(max.message.bytes) group="
+  LOG_EVERY_T(ERROR, 10) << "group metadata exceeds max.message.bytes of __consumer_offsets, "
+                            "rejecting heartbeat group="
                          << group;
   return {.result = ErrorResult<ConsumerHeartbeatResult>(ErrorCode::kUnknownServerError),
           .actions = {}};

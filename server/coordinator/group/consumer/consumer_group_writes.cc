@@ -198,9 +198,9 @@ void KeepToRecords(const std::string& group, const ConsumerGroup& state, Resolve
                    std::size_t record_bytes_max) {
   for (auto& [regex, found] : resolved) {
     if (Fits(ConsumerRegexRecord(group, regex, found), record_bytes_max)) continue;
-    LOG_EVERY_T(ERROR, 10) << "a regular expression stands for more topics than one record of the "
-                              "offsets topic can hold (max.message.bytes) group="
-                           << group << " regex=" << regex << " topics=" << found.topics.size();
+    LOG_EVERY_T(ERROR, 10)
+        << "resolved regular expression exceeds max.message.bytes of __consumer_offsets group="
+        << group << " regex=" << regex << " topics=" << found.topics.size();
     const auto known = state.regexes().find(regex);
     found.topics =
         known == state.regexes().end() ? std::vector<std::string>() : known->second.topics;

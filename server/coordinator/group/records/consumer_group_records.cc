@@ -127,7 +127,7 @@ Result<EpochsByTopic> FromValue(const std::vector<AssignmentValue::TopicPartitio
   for (const auto& topic : topics) {
     const bool known = topic.assignment_epochs && !topic.assignment_epochs->empty();
     if (known && topic.assignment_epochs->size() != topic.partitions.size()) {
-      return Fail(Errc::kMalformed, "as many assignment epochs as partitions are expected");
+      return Fail(Errc::kMalformed, "assignment epoch count differs from partition count");
     }
     if (topic.partitions.empty()) continue;
     PartitionEpochs& epochs = result[topic.topic_id];
@@ -351,7 +351,7 @@ Result<StoredConsumerRecord> ParseConsumerRecord(std::int16_t type, wire::Reader
       return ParseRegex(key, value);
     default:
       return Fail(Errc::kUnsupportedVersion,
-                  "no record of a consumer group: type " + std::to_string(type));
+                  "unknown consumer group record type " + std::to_string(type));
   }
 }
 

@@ -61,7 +61,8 @@ class ConsumerGroupFold {
 };
 
 void LogSkippedGroupRecord(Offset offset, const Error& error) {
-  LOG(WARNING) << "group record is left out offset=" << offset << " error=" << error.detail;
+  LOG(WARNING) << "skipping unreadable __consumer_offsets record offset=" << offset
+               << " error=" << error.detail;
 }
 
 }  // namespace

@@ -113,7 +113,7 @@ Status TransactionReplay::Add(const records::RecordBatchView& batch) {
     if (!record->key) continue;
     Result<std::optional<StoredTransaction>> stored = Parse(*record);
     if (!stored.has_value()) {
-      LOG(WARNING) << "transaction record is left out offset=" << record->offset
+      LOG(WARNING) << "skipping unreadable __transaction_state record offset=" << record->offset
                    << " error=" << stored.error().detail;
     } else if (stored->has_value() && (*stored)->snapshot) {
       snapshots_.insert_or_assign(std::move((*stored)->transactional_id),
