@@ -76,6 +76,18 @@ TEST_F(EmbedTest, RetentionDeletesExpiredRecords) {
   EXPECT_TRUE(engine::testing::ComesTrue([&] { return Offsets().start == 1; }));
 }
 
+TEST_F(EmbedTest, OldRecordsStayUnlessRetentionIsSet) {
+  Append({.value = "of 1970", .timestamp_ms = 42});
+  ASSERT_TRUE(database_->CreateTopic("brief", 1, {{"retention.ms", "1"}}).ok());
+  ASSERT_TRUE(database_->OpenLog("brief", 0, &log_).ok());
+  for (const std::int64_t start : {1, 2}) {  // retention has run twice
+    Append({"k", "v"});
+    ASSERT_TRUE(engine::testing::ComesTrue([&] { return Offsets().start == start; }));
+  }
+  OpenLog();
+  EXPECT_THAT(Values(), ElementsAre("of 1970"));
+}
+
 TEST_F(EmbedTest, CompactionKeepsTheNewestRecordOfAKey) {
   const Settings compacted{{"cleanup.policy", "compact"}, {"max.compaction.lag.ms", "1"}};
   ASSERT_TRUE(database_->AlterTopic("t", compacted).ok());

@@ -37,19 +37,25 @@ embed::Status::Code ToPublicCode(Errc code) {
   }
 }
 
-Result<BrokerConfig> EmbeddedConfig(const std::string& directory, const ConfigMap& settings) {
+Result<BrokerConfig> EmbeddedConfig(const std::string& directory, ConfigMap settings) {
   if (directory.empty()) return Fail(Errc::kInvalidArgument, "The directory name is empty.");
   // A broker only warns of these, but nobody reads the log of a library.
   for (const auto& [name, value] : settings) {
     if (FindBrokerKey(name) != nullptr) continue;
     return Fail(Errc::kInvalidArgument, name + " is not a broker setting.");
   }
+  // Kafka's seven days would delete records that the directory's broker is configured to keep. The
+  // settings in minutes and milliseconds take precedence over this one.
+  settings.try_emplace("log.retention.hours", "-1");
   GNEISS_ASSIGN_OR_RETURN(ParsedBrokerConfig parsed, ParseBrokerConfig(settings));
-  if (parsed.config.quorum || parsed.config.log_dirs.size() > 1) {
-    return Fail(Errc::kInvalidArgument, "The library opens one directory of a standalone broker.");
+  if (parsed.config.quorum || settings.contains("log.dirs") || settings.contains("log.dir")) {
+    return Fail(Errc::kInvalidArgument,
+                "The library opens one directory of a standalone broker: leave out log.dirs and "
+                "the settings of a cluster.");
   }
   parsed.config.log_dirs = {directory};
   GNEISS_RETURN_IF_ERROR(FindDataOf(parsed.config));
+  AddFirstUsers(parsed.config);
   return std::move(parsed.config);
 }
 

@@ -19,8 +19,7 @@ using Settings = std::map<std::string, std::string>;
 class Database {
  public:
   // Opens or creates `directory`, and locks it against other processes. `broker_settings` are those
-  // of server.properties. As in Kafka, records are DELETED AFTER SEVEN DAYS unless these settings
-  // or the topic's say otherwise.
+  // of server.properties. Unlike in a broker, records do not expire by default.
   static Status Open(const std::string& directory, const Settings& broker_settings,
                      std::unique_ptr<Database>* database);
 
