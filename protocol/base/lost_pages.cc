@@ -74,15 +74,24 @@ bool ReplaceWithZeros(void* touched) {
   return ::mmap(page, page_bytes, PROT_READ, kInItsPlace, -1, 0) != MAP_FAILED;
 }
 
-// Where the page is none of ours, what would have happened without this handler happens as soon as
-// it returns and the page is touched again.
-void OnBusError(int signal, siginfo_t* info, void*) {
+// A host's own handler may let the process go on, so ours stays installed. Without one the default
+// action follows as soon as the page is touched again.
+void PassOn(int signal, siginfo_t* info, void* context) {
+  if (handler_before.sa_handler == SIG_DFL || handler_before.sa_handler == SIG_IGN ||
+      (static_cast<unsigned>(handler_before.sa_flags) & SA_RESETHAND) != 0) {
+    ::sigaction(signal, &handler_before, nullptr);
+    if (info->si_code <= 0) ::raise(signal);
+  } else if ((handler_before.sa_flags & SA_SIGINFO) != 0) {
+    handler_before.sa_sigaction(signal, info, context);
+  } else {
+    handler_before.sa_handler(signal);
+  }
+}
+
+void OnBusError(int signal, siginfo_t* info, void* context) {
   const int error = errno;
   const bool touched = info->si_code > 0;  // else somebody has sent the signal
-  if (!touched || !ReplaceWithZeros(info->si_addr)) {
-    ::sigaction(signal, &handler_before, nullptr);
-    if (!touched) ::raise(signal);
-  }
+  if (!touched || !ReplaceWithZeros(info->si_addr)) PassOn(signal, info, context);
   errno = error;
 }
 
