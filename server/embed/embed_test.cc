@@ -27,7 +27,8 @@ class EmbedTest : public ::testing::Test {
   }
   void OpenDatabase() {
     const Settings eager{{"log.retention.check.interval.ms", "10"},
-                         {"log.cleaner.backoff.ms", "10"}};
+                         {"log.cleaner.backoff.ms", "10"},
+                         {"gneiss.memory.max.bytes", "268435456"}};
     EXPECT_EQ(Database::Open(directory_.path(), eager, &database_).message, "");
   }
   void OpenLog() { EXPECT_EQ(database_->OpenLog("t", 0, &log_).message, ""); }
@@ -166,6 +167,19 @@ TEST_F(EmbedTest, ClosingUnderWritersKeepsEveryAcknowledgedRecord) {
   OpenDatabase();
   OpenLog();
   EXPECT_EQ(Values().size(), acknowledged);
+}
+
+// Destroyed after main: the exit code of this program is part of the test.
+std::optional<engine::testing::TempDir> global_directory;
+std::unique_ptr<Database> global_database;
+
+TEST(EmbedExitTest, DatabaseInAGlobalVariableIsClosedAtExit) {
+  ASSERT_TRUE(Database::Open(global_directory.emplace().path(), {}, &global_database).ok());
+  ASSERT_TRUE(global_database->CreateTopic("t", 1, {}).ok());
+  std::unique_ptr<Log> log;
+  ASSERT_TRUE(global_database->OpenLog("t", 0, &log).ok());
+  for (int i = 0; i < 4; ++i)
+    EXPECT_TRUE(log->Append({Record{"k", std::string(200'000, 'v')}}).ok());
 }
 
 }  // namespace

@@ -81,6 +81,7 @@ class EmbeddedDatabase final : public embed::Database {
   embed::Status DeleteTopic(const std::string& topic) override {
     protocol::DeleteTopicsRequest request;
     request.topics.emplace_back().name = topic;
+    request.timeout_ms = INT32_MAX;
     return UseFor(topic, [&](const Parts& parts) {
       const ControllerRequest newest{.version = protocol::DeleteTopicsRequest::kMaxVersion};
       return StatusOfTopic(

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/embed/storage.h"
 
+#include <unistd.h>
+
 #include <mutex>
 #include <utility>
+#include <vector>
 
 #include "server/broker/data_at_start.h"
 #include "server/broker/part_options.h"
@@ -41,7 +44,7 @@ Result<BrokerConfig> EmbeddedConfig(const std::string& directory, ConfigMap sett
   if (directory.empty()) return Fail(Errc::kInvalidArgument, "The directory name is empty.");
   // A broker only warns of these, but nobody reads the log of a library.
   for (const auto& [name, value] : settings) {
-    if (FindBrokerKey(name) != nullptr) continue;
+    if (BrokerKeyOf(name).type != ConfigType::kUnknown) continue;
     return Fail(Errc::kInvalidArgument, name + " is not a broker setting.");
   }
   // Kafka's seven days would delete records that the directory's broker is configured to keep. The
@@ -58,6 +61,30 @@ Result<BrokerConfig> EmbeddedConfig(const std::string& directory, ConfigMap sett
   AddFirstUsers(parsed.config);
   return std::move(parsed.config);
 }
+
+// A Database in a global variable is destroyed after the statics that its Open has constructed,
+// RocksDB's thread pools among them. This is constructed after those, and so closes it in time.
+class CloseAtExit {
+ public:
+  ~CloseAtExit() {
+    if (::getpid() != process_) return;  // a forked child has none of the threads
+    const MutexLock lock(mutex_);
+    for (const auto& weak : open_) {
+      if (const auto storage = weak.lock()) static_cast<void>(storage->Close());
+    }
+  }
+
+  void Add(const std::shared_ptr<EmbeddedStorage>& storage) {
+    const MutexLock lock(mutex_);
+    std::erase_if(open_, [](const auto& weak) { return weak.expired(); });
+    open_.push_back(storage);
+  }
+
+ private:
+  const pid_t process_ = ::getpid();
+  Mutex mutex_;
+  std::vector<std::weak_ptr<EmbeddedStorage>> open_ GUARDED_BY(mutex_);
+};
 
 }  // namespace
 
@@ -76,7 +103,10 @@ Result<std::shared_ptr<EmbeddedStorage>> EmbeddedStorage::Open(const std::string
   GNEISS_ASSIGN_OR_RETURN(parts->controller,
                           LocalController::Open(parts->engine->metadata_log(), config));
   parts->partitions = OpenStandalonePartitions(*parts->engine, *parts->controller, config);
-  return std::make_shared<EmbeddedStorage>(std::move(parts));
+  auto storage = std::make_shared<EmbeddedStorage>(std::move(parts));
+  static CloseAtExit at_exit;
+  at_exit.Add(storage);
+  return storage;
 }
 
 embed::Status EmbeddedStorage::Use(const std::function<Status(const Parts&)>& call) const {

@@ -20,7 +20,7 @@ struct Record {
   std::optional<std::string> key{};
   std::optional<std::string> value{};  // none: a tombstone
   std::vector<Header> headers{};
-  std::int64_t timestamp_ms = -1;  // Append takes -1 for now
+  std::int64_t timestamp_ms = -1;  // -1: Append uses the current time
   std::int64_t offset = -1;        // set by Read
 };
 
@@ -31,7 +31,7 @@ struct ReadResult {
 
 struct OffsetRange {
   std::int64_t start = 0;  // the log start offset
-  std::int64_t end = 0;    // behind the last readable record: the last stable offset
+  std::int64_t end = 0;    // the last stable offset (exclusive)
 };
 
 // Log is one partition of a topic. It may outlive its Database, and then returns kClosed.

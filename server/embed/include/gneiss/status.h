@@ -14,7 +14,7 @@ struct [[nodiscard]] Status {
     kAlreadyExists,    // the topic; from Open: the directory is in use
     kOutOfRange,       // an offset outside the log
     kCorrupt,
-    kTryAgain,  // the disk is full, or the write queue is
+    kTryAgain,  // the disk or the write queue is full
     kStorage,   // an I/O error, or an offline partition
     kClosed,
   };
