@@ -36,6 +36,7 @@ add_subdirectory(replica/replication)
 if(GNEISS_TESTS)
   add_subdirectory(testing)
 endif()
+gneiss_unity_by_folder(gneiss_server)
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc
