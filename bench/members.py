@@ -20,6 +20,7 @@ sys.path[:0] = [str(SUITE), str(SUITE / "cluster")]
 import machine
 import nodes
 from harness.wire import Value, WireClient
+from nodes import Node
 
 CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMQ"
 CONTROLLER = 3001
@@ -41,44 +42,25 @@ def parse_flags(doc: str, **defaults: int) -> argparse.Namespace:
     return flags
 
 
-def _place(directory: str, node: int) -> nodes.Place:
+def new_place(directory: str, node: int) -> nodes.Place:
     folder = pathlib.Path(directory) / str(node)
-    folder.mkdir(parents=True)
+    folder.mkdir(parents=True, exist_ok=True)
     port = free_port()
     return nodes.Place(node, folder, HOST, port, port)  # no relay between
 
 
-class Members:
+class ThreeBrokers:
     """What the load needs to know of three brokers; see brokers.Broker."""
 
-    def __init__(
-        self, command: Command, directory: str, settings: Mapping[str, object] = nodes.USUAL
-    ) -> None:
-        kind = "java" if command[0] == "env" else "gneiss"
-        self.name = f"three brokers ({kind})"
-        controller, *places = (_place(directory, node) for node in (CONTROLLER, 1, 2, 3))
-        self.controller = nodes.controller(controller, controller.address)
-        nodes.format_controllers([controller], CLUSTER_ID)
-        self.nodes = []
-        for place in places:
-            if kind == "java":
-                nodes.format_broker(place, CLUSTER_ID)
-                self.nodes.append(
-                    nodes.java_broker(place, controller.address, settings, jvm=JAVA_BROKER)
-                )
-            else:
-                os.environ["COMPAT_BROKER"] = shlex.join(command)
-                self.nodes.append(nodes.gneiss_broker(place, controller.address, settings))
-        for node in (self.controller, *self.nodes):
-            atexit.register(node.kill)
-            node.start()
-        self.port = places[0].port
+    name: str
+    nodes: list[Node]
+    port: int
 
     def cpu_seconds(self) -> float:
         return sum(self.cpu_seconds_of(node) for node in self.nodes)
 
     @staticmethod
-    def cpu_seconds_of(node: nodes.Node) -> float:
+    def cpu_seconds_of(node: Node) -> float:
         among = machine.processes()
         return sum(process.cpu_ticks for process in machine.tree(node.pid, among)) / machine.TICKS
 
@@ -136,7 +118,7 @@ class Members:
             time.sleep(0.2)
         sys.exit(f"the {self.name} do not get in sync")
 
-    def _metadata(self, topics: Value, of: nodes.Node | None = None) -> Any:
+    def _metadata(self, topics: Value, of: Node | None = None) -> Any:
         port = of.place.port if of else self.port
         with contextlib.closing(WireClient(f"{HOST}:{port}", "bench")) as client:
             return client.call("Metadata", 12, Topics=topics)
@@ -162,8 +144,37 @@ class Members:
         sys.exit(f"{topic} does not get to {replicas}: {found}")
 
     def kill(self) -> None:
-        for node in (*self.nodes, self.controller):
+        for node in self.nodes:
             node.kill()
+
+
+class Members(ThreeBrokers):
+    def __init__(
+        self, command: Command, directory: str, settings: Mapping[str, object] = nodes.USUAL
+    ) -> None:
+        kind = "java" if command[0] == "env" else "gneiss"
+        self.name = f"three brokers ({kind})"
+        controller, *places = (new_place(directory, node) for node in (CONTROLLER, 1, 2, 3))
+        self.controller = nodes.java_controller(controller, controller.address)
+        nodes.format_controllers([controller], CLUSTER_ID)
+        self.nodes = []
+        for place in places:
+            if kind == "java":
+                nodes.format_broker(place, CLUSTER_ID)
+                self.nodes.append(
+                    nodes.java_broker(place, controller.address, settings, jvm=JAVA_BROKER)
+                )
+            else:
+                os.environ["COMPAT_BROKER"] = shlex.join(command)
+                self.nodes.append(nodes.gneiss_broker(place, controller.address, settings))
+        for node in (self.controller, *self.nodes):
+            atexit.register(node.kill)
+            node.start()
+        self.port = places[0].port
+
+    def kill(self) -> None:
+        super().kill()
+        self.controller.kill()
 
 
 def wait_until_complete(flags: argparse.Namespace, members: Members) -> None:

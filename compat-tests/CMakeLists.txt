@@ -39,6 +39,7 @@ compat_suite(cleanup 30 PART topics ARGUMENTS test_compaction test_retention)
 compat_suite(exactly-once 30 PART librdkafka ARGUMENTS librdkafka)
 compat_suite(crash 20 PART short ENVIRONMENT COMPAT_KILLS=8)
 compat_suite(cluster 40 PART fast_failover ARGUMENTS test_fast_failover)
+compat_suite(cluster 20 PART quorum_short ARGUMENTS test_quorum.BootstrapTest test_quorum.FencingTest)
 compat_suite(released 60)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
@@ -55,6 +56,9 @@ compat_suite(crash 40 LONG)
 compat_suite(cluster 700 LONG)
 compat_suite(cluster 350 LONG PART operations ARGUMENTS test_operations test_secured
   ENVIRONMENT COMPAT_IPV6=1)
+compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java)
+compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_failover
+  ENVIRONMENT COMPAT_CONTROLLERS=java)
 compat_suite(migrate 250 LONG)
 compat_suite(security 450 LONG)
 compat_suite(containers 400 LONG)

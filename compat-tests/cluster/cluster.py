@@ -1,12 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster on this machine: real KRaft controllers, and brokers of either kind.
+"""A cluster on this machine: controllers and brokers, Gneiss's or Kafka's.
 
     with Cluster(folder, ["gneiss", "gneiss", "java"]) as cluster:
         cluster.brokers[1].kill()
 
 Brokers have the ids 1, 2..., controllers 3001, 3002... Nothing outlives the process that made it.
+The kinds of controllers:
+
+    gneiss       processes of their own
+    combined     the first brokers, whose Node is in both `brokers` and `controllers`
+    java         Kafka's, as a dynamic quorum
+    java-static  Kafka's, with controller.quorum.voters
 """
 
+import contextlib
+import dataclasses
 import functools
 import itertools
 import os
@@ -20,9 +28,10 @@ from types import TracebackType
 from typing import Any, Self
 
 import nodes
+from control import why_not_ready
 from disks import Disk
 from harness.wire import WireClient
-from network import Network
+from network import Network, reserve_port
 from nodes import Node, Place
 
 CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMQ"
@@ -44,7 +53,8 @@ class Cluster:
         controllers: int = 3,
         settings: Mapping[str, object] = nodes.USUAL,
         controller_settings: Mapping[str, object] = nodes.USUAL,
-        cluster_id: str = CLUSTER_ID,
+        cluster_id: str | None = CLUSTER_ID,
+        controller_kind: str | None = None,
     ) -> None:
         """`settings`: of the brokers, besides those of all tests. Nodes start on the data that
         `folder` has in node-ID/data. With COMPAT_IPV6=1 those with odd ids are on [::1]."""
@@ -52,21 +62,23 @@ class Cluster:
         self._held_ports: list[socket.socket] = []
         self.folder = folder
         self._settings = settings
+        self._controller_settings = controller_settings
+        self.controller_kind = controller_kind or default_controller_kind()
         self.network = Network()
         self.brokers: dict[int, Node] = {}
         self.in_flight_max = 5  # requests of an idempotent producer that may have to be retried
-        # Addresses of its own: a port stays free for a node that is away, though the system gives
-        # ports to others' connections meanwhile.
         self._hosts = "127.%d.%d." % tuple(random.SystemRandom().choices(range(1, 255), k=2))
         self._numbers = itertools.count(1)
-        places = [self.place(FIRST_CONTROLLER + i) for i in range(controllers)]
-        self.quorum = ",".join(place.relay for place in places)
-        self.controllers = {
-            place.node: nodes.controller(place, self.quorum, controller_settings)
-            for place in places
-        }
-        nodes.format_controllers(places, cluster_id)
-        for kind in kinds:
+        self._kinds = dict(enumerate(kinds, 1))
+        self.controllers: dict[int, Node] = {}
+        first = 1 if self.is_combined else FIRST_CONTROLLER
+        places = [self._controller_place(first + i) for i in range(controllers)]
+        for place in places:
+            self._make_controller(place, places)
+        if self.has_java_controllers:
+            is_static = self.controller_kind == "java-static"
+            nodes.format_controllers(places, cluster_id or CLUSTER_ID, is_static)
+        for kind in kinds[len(self.brokers) :]:
             self.add(kind)
 
     def __enter__(self) -> Self:
@@ -74,11 +86,13 @@ class Cluster:
             for node in self.controllers.values():
                 node.start()
             # They need their processors to agree on one of them.
-            self.wait_for(self._quorum_leader, "an active controller", START_SECONDS)
+            self.wait_for(self._describe_quorum, "an active controller", START_SECONDS)
             for node in self.brokers.values():
-                node.start()
+                if node.id not in self.controllers:
+                    node.start()
             self.wait_until_complete(START_SECONDS)
         except BaseException:
+            self.print_logs()
             self.end()
             raise
         return self
@@ -98,25 +112,65 @@ class Cluster:
         for held in self._held_ports:
             held.close()
 
+    def print_logs(self) -> None:
+        for node in self.everyone():
+            if node.log.exists():
+                print(f"--- the end of the log of node {node.id}:\n{node.log_tail()}", flush=True)
+
+    @property
+    def is_combined(self) -> bool:
+        return self.controller_kind == "combined"
+
+    @property
+    def has_java_controllers(self) -> bool:
+        return self.controller_kind.startswith("java")
+
+    @property
+    def quorum(self) -> str:
+        """All controllers, as bootstrap servers."""
+        return ",".join(place.controller.relay for place in self._voter_places())
+
+    @property
+    def voters(self) -> str:
+        return nodes.voters(self._voter_places())
+
     def add(self, kind: str, settings: Mapping[str, object] = nodes.USUAL) -> Node:
         """A further broker, which is not started yet."""
-        place = self.place(len(self.brokers) + 1)
+        place = self.place(max(self.brokers, default=0) + 1)
         if kind == "java":
             # Its producer snapshots keep one batch. After a restart it responds to the retry of an
             # earlier one with OUT_OF_ORDER_SEQUENCE_NUMBER, which is fatal to librdkafka.
             self.in_flight_max = 1
-            nodes.format_broker(place, self._cluster_id)
-        broker = nodes.BROKERS[kind](place, self.quorum, {**self._settings, **settings})
+            nodes.format_broker(place, self._cluster_id or CLUSTER_ID)
+        # A Java broker can use bootstrap servers only with a dynamic quorum.
+        quorum = self.voters if kind == "java" and self.controller_kind != "java" else self.quorum
+        broker = nodes.BROKERS[kind](place, quorum, {**self._settings, **settings})
         self.brokers[place.node] = broker
         return broker
 
+    def add_controller(self) -> Node:
+        """A further one of ours, which is not started yet. Its voters are the others and itself."""
+        taken = self.brokers if self.is_combined else self.controllers
+        place = self._controller_place(max(taken) + 1)
+        return self._make_controller(place, [*self._voter_places(), place])
+
+    def remove(self, node: Node) -> None:
+        node.kill()
+        self.brokers.pop(node.id, None)
+        self.controllers.pop(node.id, None)
+
+    def replace_controllers(self, kind: str) -> None:
+        """With the same ids, addresses and folders; not started. REQUIRES: all are down."""
+        self.controller_kind = kind
+        places = self._voter_places()
+        for place in places:
+            self._make_controller(place, places)
+
     def replace_disk(self, broker: Node) -> None:
         """By an empty one. REQUIRES: the broker is down."""
-        data = broker.place.folder / "data"
-        is_java = not any(data.glob("store-*")) and (data / "meta.properties").exists()
-        shutil.rmtree(data)
-        if is_java:
-            nodes.format_broker(broker.place, self._cluster_id)
+        shutil.rmtree(broker.place.folder / "data")
+        if broker.is_java:
+            nodes.format_broker(broker.place, self._cluster_id or CLUSTER_ID)
 
     def start_and_wait(self, broker: Node) -> None:
         """Until it is unfenced."""
@@ -137,7 +191,7 @@ class Cluster:
         return disk
 
     def everyone(self) -> list[Node]:
-        return [*self.controllers.values(), *self.brokers.values()]
+        return list((self.controllers | self.brokers).values())
 
     @property
     def bootstrap(self) -> str:
@@ -160,15 +214,13 @@ class Cluster:
         places = {one.id: one.place for one in self.everyone()}
         for one in asked:
             try:
-                # Not through its relay: that may be cut.
-                client = WireClient(places[one].address, "test", ASK_SECONDS)
-                try:
-                    return client.call(api, version, **fields)
-                finally:
-                    client.close()
-            except (OSError, EOFError) as error:
+                return _ask(places[one], api, version, fields)
+            except ConnectionError as error:
                 failure = error
         raise ConnectionError(f"{asked} do not answer {api}: {failure}")
+
+    def ask_controller(self, api: str, version: int, node: int, **fields: Any) -> Any:
+        return _ask(self.controllers[node].place.controller, api, version, fields)
 
     def metadata(self, broker: int | None = None) -> Any:
         """All topics, as this broker sees them."""
@@ -193,13 +245,21 @@ class Cluster:
         return int(self.wait_for(found, f"a leader of {topic}-{partition}"))
 
     def active_controller(self) -> int:
-        return int(self.wait_for(self._quorum_leader, "an active controller"))
+        return int(self.describe_quorum()["LeaderId"])
+
+    def has_active_controller(self) -> bool:
+        return self._describe_quorum() is not None
+
+    def describe_quorum(self) -> Any:
+        """The active controller's DescribeQuorum response for the metadata partition."""
+        return self.wait_for(self._describe_quorum, "an active controller")
 
     def wait_until_complete(self, seconds: float = SETTLE_SECONDS) -> None:
-        """Each broker sees all others, and every replica in sync."""
+        """Each broker sees all others, and every replica in sync. Our controllers all vote."""
 
         def missing() -> list[str]:
-            return [what for node in self.brokers for what in self._missing(node)]
+            wrong = [what for node in self.brokers for what in self._missing(node)]
+            return wrong + self._unready_controllers()
 
         self.wait_for(lambda: not missing(), lambda: "\n".join(missing()), seconds)
 
@@ -241,17 +301,48 @@ class Cluster:
                 raise AssertionError(f"gave up after {seconds} s waiting for {text} {failure}")
             time.sleep(0.05)
 
-    def _quorum_leader(self) -> int:
-        """As one of the controllers knows; 0 for none."""
+    def _voter_places(self) -> list[Place]:
+        return [node.place for node in self.controllers.values()]
+
+    def _controller_place(self, node: int) -> Place:
+        place = self.place(node)
+        return dataclasses.replace(place, second=self.place(node)) if self.is_combined else place
+
+    def _make_controller(self, place: Place, voters: Sequence[Place]) -> Node:
+        quorum = nodes.voters(voters)
+        if self.controller_kind == "java":
+            quorum = ",".join(one.relay for one in voters)
+        settings = {**(self._settings if self.is_combined else {}), **self._controller_settings}
+        if self.has_java_controllers:
+            node = nodes.java_controller(place, quorum, settings)
+        else:
+            program = nodes.PROGRAMS[self._kinds.get(place.node, "gneiss")]
+            node = nodes.gneiss_controller(place, quorum, settings, self._cluster_id, program)
+        self.controllers[node.id] = node
+        if self.is_combined:
+            self.brokers[node.id] = node
+        return node
+
+    def _describe_quorum(self) -> Any:
+        """None without an active controller."""
         topic = {"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}
-        for node in self.controllers.values():
-            if node.running:
-                answer = self.ask("DescribeQuorum", 2, node.id, Topics=[topic])
-                ((told,),) = [one["Partitions"] for one in answer["Topics"]]
-                # Only the leader itself answers without an error.
-                if not told["ErrorCode"]:
-                    return int(told["LeaderId"])
-        return 0
+        running = [node.id for node in self.controllers.values() if node.running]
+        if not running:
+            raise AssertionError("no controller is running")
+        for node in running:
+            with contextlib.suppress(ConnectionError):
+                for one in self.ask_controller("DescribeQuorum", 2, node, Topics=[topic])["Topics"]:
+                    # Only the leader itself responds without an error.
+                    if not one["Partitions"][0]["ErrorCode"]:
+                        return one["Partitions"][0]
+        return None
+
+    def _unready_controllers(self) -> list[str]:
+        return [
+            f"controller {node.id} to be ready: {reason}"
+            for node in self.controllers.values()
+            if not node.is_java and (reason := why_not_ready(node))
+        ]
 
     def _elected(self, topic: str, replicas: Sequence[int]) -> bool:
         partitions = self.partitions(topic)
@@ -286,19 +377,19 @@ class Cluster:
         """For a further node, which the caller starts."""
         folder = self.folder / f"node-{node}"
         folder.mkdir(parents=True, exist_ok=True)
-        if node % 2 == 1 and _uses_ipv6():
-            # There is one such address, so the port is held while the node is down.
-            held = socket.socket(socket.AF_INET6)
-            held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            held.bind(("::1", 0))
-            self._held_ports.append(held)
-            port = int(held.getsockname()[1])
-            return Place(node, folder, "::1", port, self.network.add(node, "::1", port))
-        host = self._hosts + str(next(self._numbers))
-        with socket.socket() as probe:
-            probe.bind((host, 0))
-            port = int(probe.getsockname()[1])
-            return Place(node, folder, host, port, self.network.add(node, host, port))
+        host = "::1" if node % 2 == 1 and _uses_ipv6() else self._hosts + str(next(self._numbers))
+        self._held_ports.append(reserve_port(host))
+        port = int(self._held_ports[-1].getsockname()[1])
+        return Place(node, folder, host, port, self.network.add(node, host, port), self.network)
+
+
+def _ask(place: Place, api: str, version: int, fields: Mapping[str, Any]) -> Any:
+    """Not through the relay: that may be cut."""
+    try:
+        with contextlib.closing(WireClient(place.address, "test", ASK_SECONDS)) as client:
+            return client.call(api, version, **fields)
+    except (OSError, EOFError) as error:
+        raise ConnectionError(f"node {place.node}: {error!r}") from error
 
 
 @functools.cache
@@ -318,6 +409,12 @@ def broker_kinds() -> list[str]:
     return os.environ.get("COMPAT_CLUSTER", "gneiss gneiss gneiss").split()
 
 
+def default_controller_kind() -> str:
+    """Kafka's brokers alone are the reference, so they get Kafka's controllers."""
+    is_reference = set(broker_kinds()) == {"java"}
+    return os.environ.get("COMPAT_CONTROLLERS", "java" if is_reference else "gneiss")
+
+
 def links(one: int, others: Iterable[int]) -> list[tuple[int, int]]:
     """Both ways between them."""
-    return [link for other in others for link in ((one, other), (other, one))]
+    return [link for other in others if other != one for link in ((one, other), (other, one))]

@@ -3,13 +3,16 @@
 
 import os
 import pathlib
+import shutil
 import tempfile
+import unittest
 from collections.abc import Mapping, Sequence
 from typing import Protocol, TypeVar
 
 from confluent_kafka import Producer
 
 from cluster import SETTLE_SECONDS, Cluster, broker_kinds
+from nodes import Node
 from tools import ToolCase  # of console-tools/
 
 SHOWN = 20
@@ -29,15 +32,36 @@ class ClusterCase(ToolCase):
 
     @classmethod
     def start_own_cluster(
-        cls, controller_settings: Mapping[str, object], controllers: int = 1
+        cls,
+        controller_settings: Mapping[str, object],
+        controllers: int = 1,
+        controller_kind: str | None = None,
+        kinds: Sequence[str] | None = None,
     ) -> None:
         """In place of the shared one; for setUpClass."""
         scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
         folder = pathlib.Path(cls.enterClassContext(scratch))
         cluster = Cluster(
-            folder, broker_kinds(), controllers, controller_settings=controller_settings
+            folder,
+            broker_kinds() if kinds is None else kinds,
+            controllers,
+            controller_settings=controller_settings,
+            controller_kind=controller_kind,
         )
         cls.cluster = cls.enterClassContext(cluster)
+
+    def run(self, result: unittest.TestResult | None = None) -> unittest.TestResult | None:
+        """After a failure it keeps the nodes' logs."""
+        result = result or self.defaultTestResult()
+        before = len(result.failures + result.errors)
+        super().run(result)
+        if len(result.failures + result.errors) > before and hasattr(self, "cluster"):
+            kept = tempfile.mkdtemp(prefix="failed-", dir=os.environ["COMPAT_WORK_DIR"])
+            for log in self.cluster.folder.glob("node-*/log"):
+                shutil.copy(log, f"{kept}/{log.parent.name}.log")
+            self.cluster.print_logs()
+            self.say(f"the logs are in {kept}")
+        return result
 
     def setUp(self) -> None:
         """Whatever an earlier test has left behind."""
@@ -56,6 +80,9 @@ class ClusterCase(ToolCase):
         for value in values:
             producer.produce(topic, value, partition=0)
         self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
+
+    def await_log(self, node: Node, text: str) -> None:
+        self.cluster.wait_for(lambda: text.encode() in node.log.read_bytes(), text)
 
     def assert_nothing_wrong(self, wrong: Sequence[str]) -> None:
         for what in wrong[:SHOWN]:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What one of our brokers says of itself by its control socket."""
 
+import contextlib
 import http.client
 import socket
 
@@ -21,8 +22,20 @@ class ControlSocket(http.client.HTTPConnection):
 
 
 def page(broker: Node, path: str) -> str:
-    connection = ControlSocket(broker)
-    connection.request("GET", path)
-    text = connection.getresponse().read().decode()
-    connection.close()
-    return text
+    return _get(broker, path)[1]
+
+
+def why_not_ready(node: Node) -> str:
+    """Empty if /readyz responds with 200."""
+    try:
+        status, text = _get(node, "/readyz")
+    except OSError as error:
+        return repr(error)
+    return "" if status == http.HTTPStatus.OK else f"{status} {text}"
+
+
+def _get(node: Node, path: str) -> tuple[int, str]:
+    with contextlib.closing(ControlSocket(node)) as connection:
+        connection.request("GET", path)
+        response = connection.getresponse()
+        return response.status, response.read().decode()

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <string>
 
@@ -19,7 +20,13 @@
 namespace gneiss::compat {
 namespace {
 
-enum class DiskState : char { kSound = '.', kSlow = 's', kFull = 'f', kBroken = 'b' };
+enum class DiskState : char {
+  kSound = '.',
+  kSlow = 's',
+  kFull = 'f',
+  kFullUntilFreed = 'u',
+  kBroken = 'b'
+};
 
 constexpr const char* kSyncedAttribute = "user.synced";
 constexpr useconds_t kSlowMicroseconds = 300'000;
@@ -42,18 +49,42 @@ off_t SizeOnDisk(int fd) {
   return fd > STDERR_FILENO && ::fstat(fd, &file) == 0 && S_ISREG(file.st_mode) ? file.st_size : -1;
 }
 
+// In the state kFullUntilFreed.
+std::atomic<off_t>& FreeBytes() {
+  static std::atomic<off_t> bytes = 0;
+  return bytes;
+}
+
+void FreeSpace(off_t bytes) {
+  if (bytes > 0 && CurrentState() == DiskState::kFullUntilFreed) FreeBytes() += bytes;
+}
+
+void FreeSpaceOf(const char* path) {
+  struct stat file = {};
+  if (::stat(path, &file) == 0 && S_ISREG(file.st_mode)) FreeSpace(file.st_size);
+}
+
+bool TakeSpace(off_t bytes) {
+  off_t available = FreeBytes();
+  while (available >= bytes) {
+    if (FreeBytes().compare_exchange_weak(available, available - bytes)) return true;
+  }
+  return false;
+}
+
 // Takes the disk's time. The errno for whoever needs room on it, or 0.
-int Refusal(int fd) {
+int Refusal(int fd, off_t bytes) {
   const DiskState state = CurrentState();
   if (state == DiskState::kSound || SizeOnDisk(fd) < 0) return 0;
   if (state == DiskState::kFull) return ENOSPC;
+  if (state == DiskState::kFullUntilFreed) return TakeSpace(bytes) ? 0 : ENOSPC;
   if (state == DiskState::kBroken) return EIO;
   ::usleep(kSlowMicroseconds);
   return 0;
 }
 
-bool Refuses(int fd) {
-  const int error = Refusal(fd);
+bool Refuses(int fd, size_t bytes) {
+  const int error = Refusal(fd, static_cast<off_t>(bytes));
   if (error != 0) errno = error;
   return error != 0;
 }
@@ -72,7 +103,7 @@ void SetSyncedSize(int fd, off_t size) {
 // What is appended while the fsync is under way need not be safe.
 int SyncAndNote(int fd, int (*sync)(int)) {
   const off_t size = SizeOnDisk(fd);
-  if (CurrentState() != DiskState::kFull && Refuses(fd)) return -1;
+  if (CurrentState() != DiskState::kFull && Refuses(fd, 0)) return -1;
   const int result = sync(fd);
   if (result == 0 && size > SyncedSize(fd)) SetSyncedSize(fd, size);
   return result;
@@ -90,24 +121,37 @@ extern "C" {
 
 ssize_t write(int fd, const void* data, size_t size) {
   static auto* const original = Original<decltype(::write)>("write");
-  return Refuses(fd) ? -1 : original(fd, data, size);
+  return Refuses(fd, size) ? -1 : original(fd, data, size);
 }
 
 ssize_t pwrite(int fd, const void* data, size_t size, off_t offset) {
   static auto* const original = Original<decltype(::pwrite)>("pwrite");
-  return Refuses(fd) ? -1 : original(fd, data, size, offset);
+  return Refuses(fd, size) ? -1 : original(fd, data, size, offset);
 }
 
 int posix_fallocate(int fd, off_t offset, off_t size) {
   static auto* const original = Original<decltype(::posix_fallocate)>("posix_fallocate");
-  const int error = Refusal(fd);
+  const int error = Refusal(fd, size);
   return error != 0 ? error : original(fd, offset, size);
 }
 
 int ftruncate(int fd, off_t size) noexcept {
   static auto* const original = Original<int(int, off_t)>("ftruncate");
   if (size < SyncedSize(fd)) SetSyncedSize(fd, size);
+  FreeSpace(SizeOnDisk(fd) - size);
   return original(fd, size);
+}
+
+int unlink(const char* path) noexcept {
+  static auto* const original = Original<int(const char*)>("unlink");
+  FreeSpaceOf(path);
+  return original(path);
+}
+
+int remove(const char* path) noexcept {
+  static auto* const original = Original<int(const char*)>("remove");
+  FreeSpaceOf(path);
+  return original(path);
 }
 
 int fsync(int fd) {
@@ -124,6 +168,9 @@ int statvfs(const char* path, struct statvfs* volume) noexcept {
   static auto* const original = Original<int(const char*, struct statvfs*)>("statvfs");
   const int result = original(path, volume);
   if (result == 0 && CurrentState() == DiskState::kFull) volume->f_bfree = volume->f_bavail = 0;
+  if (result == 0 && CurrentState() == DiskState::kFullUntilFreed) {
+    volume->f_bfree = volume->f_bavail = static_cast<fsblkcnt_t>(FreeBytes()) / volume->f_frsize;
+  }
   return result;
 }
 

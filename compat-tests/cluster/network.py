@@ -9,7 +9,10 @@ for the link, as packets do that are sent again and again.
 import asyncio
 import collections
 import contextlib
+import dataclasses
+import functools
 import re
+import socket
 import struct
 import threading
 from collections.abc import Coroutine, Iterable, Iterator
@@ -24,6 +27,7 @@ PEER = re.compile(r"(?:raft-client-|broker-)?(\d+)(?:-|$)")
 CLIENTS = -1  # whoever is not a node
 
 Link: TypeAlias = tuple[int, int]  # from, to
+Address: TypeAlias = tuple[str, int]
 
 
 def peer_of(client_id: str) -> int:
@@ -32,23 +36,48 @@ def peer_of(client_id: str) -> int:
     return int(found.group(1)) if found else CLIENTS
 
 
+def reserve_port(host: str) -> socket.socket:
+    """While it is open, a server can listen on its port, and the system gives it to nobody else."""
+    reserved = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET)
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind((host, 0))
+    return reserved
+
+
+@dataclasses.dataclass
+class _Relay:
+    node: int
+    target: Address
+    reserved: socket.socket
+    is_node_up: bool = True
+    redirect: tuple[Address, bool] | None = None  # and whether clients are redirected too
+    server: asyncio.Server | None = None
+
+
 class Network:
     """All relays of a cluster. Threads: the test's; what is sent moves on a thread of its own."""
 
     def __init__(self) -> None:
         self.callers: set[str] = set()  # all client ids that were seen
         self._open: dict[Link, asyncio.Event] = collections.defaultdict(_open_event)
-        self._servers: list[asyncio.Server] = []
+        self._relays: dict[Address, _Relay] = {}  # by target
         self._tasks: set[asyncio.Task[None]] = set()
         self._openers: dict[asyncio.Task[None], int] = {}  # of those, as far as they are known
-        self._redirects: dict[int, tuple[tuple[str, int], bool]] = {}
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._thread.start()
 
     def add(self, node: int, host: str, port: int) -> int:
         """A relay for the node that listens there, or will. Returns the relay's port."""
-        return int(self._run(self._listen(node, host, port)))
+        relay = self._relays[host, port] = _Relay(node, (host, port), reserve_port(host))
+        self._run(self._update(relay))
+        return int(relay.reserved.getsockname()[1])
+
+    def set_up(self, listener: Address, is_up: bool) -> None:
+        """The relay of a listener that is down refuses connections, as the listener's port does."""
+        if relay := self._relays.get(listener):
+            relay.is_node_up = is_up
+            self._run(self._update(relay))
 
     def cut(self, links: Iterable[Link]) -> None:
         self._run(self._set(list(links), is_open=False))
@@ -62,13 +91,16 @@ class Network:
         self._run(self._drop(peer))
 
     @contextlib.contextmanager
-    def redirect(self, node: int, target: tuple[str, int], for_clients: bool) -> Iterator[None]:
-        """Meanwhile new connections to the node's relay lead to another process."""
-        self._redirects[node] = target, for_clients
+    def redirect(self, listener: Address, target: Address, for_clients: bool) -> Iterator[None]:
+        """Meanwhile new connections to the listener's relay lead to another process."""
+        relay = self._relays[listener]
+        relay.redirect = target, for_clients
+        self._run(self._update(relay))
         try:
             yield
         finally:
-            del self._redirects[node]
+            relay.redirect = None
+            self._run(self._update(relay))
 
     def close(self) -> None:
         self._run(self._cancel())
@@ -93,36 +125,46 @@ class Network:
         await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _cancel(self) -> None:
-        for server in self._servers:
-            server.close()
+        for relay in self._relays.values():
+            relay.reserved.close()
+            if relay.server:
+                relay.server.close()
+        self._relays.clear()
         for task in self._tasks:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
-    async def _listen(self, node: int, host: str, port: int) -> int:
-        async def accepted(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            task = asyncio.current_task()
-            assert task is not None
-            self._tasks.add(task)
-            try:
-                with contextlib.suppress(OSError, EOFError, asyncio.CancelledError):
-                    await self._relay(node, (host, port), reader, writer)
-            finally:
-                self._tasks.discard(task)
-                self._openers.pop(task, None)
-                writer.close()
+    async def _update(self, relay: _Relay) -> None:
+        listens = relay.is_node_up or relay.redirect is not None
+        if listens and not relay.server:
+            host, port, *_ = relay.reserved.getsockname()
+            accepted = functools.partial(self._accepted, relay)
+            relay.server = await asyncio.start_server(accepted, host, port, limit=CHUNK)
+        elif relay.server and not listens:
+            # asyncio leaks a connection that it has accepted but not set up when its server closes.
+            self._loop.remove_reader(relay.server.sockets[0])
+            await asyncio.sleep(0)
+            relay.server.close()
+            relay.server = None
 
-        server = await asyncio.start_server(accepted, host, 0, limit=CHUNK)
-        self._servers.append(server)
-        return int(server.sockets[0].getsockname()[1])
+    async def _accepted(
+        self, relay: _Relay, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        task = asyncio.current_task()
+        assert task is not None
+        self._tasks.add(task)
+        try:
+            with contextlib.suppress(OSError, EOFError, asyncio.CancelledError):
+                await self._relay(relay, reader, writer)
+        finally:
+            self._tasks.discard(task)
+            self._openers.pop(task, None)
+            writer.close()
 
     async def _relay(
-        self,
-        node: int,
-        target: tuple[str, int],
-        reader: asyncio.StreamReader,
-        writer: asyncio.StreamWriter,
+        self, relay: _Relay, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> None:
+        node, target = relay.node, relay.target
         head = await reader.readexactly(HEAD.size)
         client_id = await reader.readexactly(max(0, HEAD.unpack(head)[-1]))
         self.callers.add(client_id.decode())
@@ -131,7 +173,7 @@ class Network:
         assert task is not None
         self._openers[task] = peer
         await self._open[peer, node].wait()
-        other, for_clients = self._redirects.get(node, (target, True))
+        other, for_clients = relay.redirect or (target, True)
         if for_clients or peer != CLIENTS:
             target = other
         other_reader, other_writer = await asyncio.open_connection(*target, limit=CHUNK)

@@ -41,6 +41,7 @@ def echo() -> Iterator[int]:
 class NetworkTest(unittest.TestCase):
     def setUp(self) -> None:
         port = self.enterContext(echo())
+        self.listener = HOST, port
         self.network = Network()
         self.addCleanup(self.network.close)
         self.port = self.network.add(2, HOST, port)
@@ -93,6 +94,12 @@ class NetworkTest(unittest.TestCase):
         connection = self.connect(b"1")
         connection.shutdown(socket.SHUT_WR)
         self.assertEqual(connection.recv(1), b"")
+
+    def test_connections_are_refused_while_the_node_is_down(self) -> None:
+        self.network.set_up(self.listener, False)
+        self.assertRaises(ConnectionRefusedError, self.connect, b"1")
+        self.network.set_up(self.listener, True)
+        self.connect(b"1")
 
     def test_a_node_that_is_away_closes_the_connection(self) -> None:
         with socket.create_server((HOST, 0)) as gone:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The processes of a cluster: Kafka's controllers, and brokers of either kind."""
+"""The processes of a cluster: controllers, brokers and combined nodes, Gneiss's or Kafka's."""
 
 import base64
 import dataclasses
@@ -10,15 +10,17 @@ import shutil
 import signal
 import subprocess
 import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from harness import packages
 from harness.child import WITH_PARENT
+from network import Address, Network
 
 HERE = pathlib.Path(__file__).resolve().parent
 STOP_SECONDS = 60
 IN_ORDER = (0, 128 + signal.SIGTERM)  # the latter is a JVM's
 SESSION_MS = 3000
+PROGRAMS = {"gneiss": "COMPAT_BROKER", "other": "COMPAT_OTHER_BROKER"}
 
 # Of JVMs that start fast and share a small machine.
 FRUGAL_JVM = ("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
@@ -52,6 +54,11 @@ BROKER = {
     "replica.lag.time.max.ms": 6000,
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
 }
+LISTENER_NAMES = {
+    "controller.listener.names": "CONTROLLER",
+    "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
+}
+# A node's own settings override those above. The value None restores a default.
 USUAL: Mapping[str, object] = {}
 JAVA_BROKER = {
     "share.coordinator.state.topic.replication.factor": 1,
@@ -69,6 +76,17 @@ class Place:
     host: str
     port: int
     relay_port: int
+    network: Network | None = None  # that has the relay
+    second: "Place | None" = None  # the controller listener of a combined node
+
+    @property
+    def controller(self) -> "Place":
+        """Of the node's controller listener."""
+        return self.second or self
+
+    @property
+    def listener(self) -> Address:
+        return self.host, self.port
 
     @property
     def address(self) -> str:
@@ -82,6 +100,12 @@ class Place:
     def relay(self) -> str:
         return self._with_port(self.relay_port)
 
+    def set_up(self, is_up: bool) -> None:
+        if self.network:
+            self.network.set_up(self.listener, is_up)
+        if self.second:
+            self.second.set_up(is_up)
+
     def _with_port(self, port: int) -> str:
         return f"[{self.host}]:{port}" if ":" in self.host else f"{self.host}:{port}"
 
@@ -93,6 +117,7 @@ class Node:
     def __init__(self, place: Place, command: list[str]) -> None:
         self.place = place
         self.id = place.node
+        self.is_java = command[0] == "java"
         self.log = place.folder / "log"
         self.environment: Mapping[str, str] = {}  # besides the test's own
         self._command = [*WITH_PARENT, *command]
@@ -104,6 +129,7 @@ class Node:
 
     def start(self, *more_flags: str) -> None:
         """Does not wait until it serves."""
+        self.place.set_up(True)
         with open(self.log, "ab") as log:
             self._process = subprocess.Popen(
                 [*self._command, *more_flags],
@@ -115,25 +141,29 @@ class Node:
 
     def stop(self) -> None:
         """In order, which may take a while: leadership moves away first."""
-        self._signal(signal.SIGTERM)
+        stop_together([self])
+
+    def wait(self) -> int:
+        """Until it has ended. Returns the exit code."""
         assert self._process is not None
         code = self._process.wait(STOP_SECONDS)
-        if code not in IN_ORDER:
-            raise AssertionError(f"node {self.id} stopped with exit code {code}")
+        self.place.set_up(False)
+        return code
 
     def kill(self) -> None:
         """kill -9: what a crash looks like from outside."""
         if self._process is not None:
+            self.place.set_up(False)
             self._process.kill()
             self._process.wait()
 
     def sleep(self) -> None:
         """Returns when all of its threads stand still, which takes a while on a busy machine."""
-        self._signal(signal.SIGSTOP)
+        self.send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, self.pid, os.WSTOPPED)
 
     def wake(self) -> None:
-        self._signal(signal.SIGCONT)
+        self.send_signal(signal.SIGCONT)
 
     def set_flag(self, name: str, value: object) -> None:
         """One that it has got already; from the next start on."""
@@ -150,91 +180,93 @@ class Node:
     def log_tail(self, bytes_max: int = 3000) -> str:
         return self.log.read_bytes()[-bytes_max:].decode(errors="replace")
 
-    def _signal(self, number: int) -> None:
+    def send_signal(self, number: int) -> None:
         if self._process is None or self._process.poll() is not None:
             raise AssertionError(f"node {self.id} is not running:\n{self.log_tail()}")
         self._process.send_signal(number)
 
 
-def controller(place: Place, bootstrap: str, settings: Mapping[str, object] = USUAL) -> Node:
-    """`bootstrap`: the controllers' addresses."""
-    settings = {
-        **COMMON,
-        **CONTROLLER,
-        **settings,
-        "process.roles": "controller",
-        "node.id": place.node,
-        "controller.quorum.bootstrap.servers": bootstrap,
-        "listeners": f"CONTROLLER://{place.address}",
-        "advertised.listeners": f"CONTROLLER://{place.relay}",
-    }
-    return Node(place, _kafka(place, settings, CONTROLLER_JVM))
+def stop_together(stopped: Collection[Node]) -> None:
+    for node in stopped:
+        node.send_signal(signal.SIGTERM)
+    for node in stopped:
+        if (code := node.wait()) not in IN_ORDER:
+            raise AssertionError(f"node {node.id} stopped with code {code}:\n{node.log_tail()}")
+
+
+def kill_together(killed: Collection[Node]) -> None:
+    """None of them has time to react to the end of another."""
+    for node in killed:
+        node.send_signal(signal.SIGSTOP)
+    for node in killed:
+        node.kill()
+
+
+def voters(places: Collection[Place]) -> str:
+    """The value of controller.quorum.voters."""
+    return ",".join(f"{place.node}@{place.controller.relay}" for place in places)
+
+
+def java_controller(
+    place: Place,
+    quorum: str,
+    settings: Mapping[str, object] = USUAL,
+    jvm: Sequence[str] = CONTROLLER_JVM,
+) -> Node:
+    """A combined node if the place has two listeners. `quorum`: bootstrap servers, or voters."""
+    settings = _controller_settings(place, quorum, settings)
+    return Node(place, _kafka(place, {**JAVA_BROKER, **settings}, jvm))
+
+
+def gneiss_controller(
+    place: Place,
+    quorum: str,
+    settings: Mapping[str, object] = USUAL,
+    cluster_id: str | None = None,
+    program: str = "COMPAT_BROKER",
+) -> Node:
+    """Likewise. `program`: the variable with its command line."""
+    command = _gneiss(place, _controller_settings(place, quorum, settings), program)
+    return Node(place, [*command, f"--cluster_id={cluster_id}"] if cluster_id else command)
 
 
 def java_broker(
     place: Place,
-    bootstrap: str,
+    quorum: str,
     settings: Mapping[str, object] = USUAL,
     jvm: Sequence[str] = BROKER_JVM,
 ) -> Node:
-    settings = {
-        **COMMON,
-        **BROKER,
-        **JAVA_BROKER,
-        **settings,
-        "process.roles": "broker",
-        "node.id": place.node,
-        "broker.rack": place.rack,
-        "controller.quorum.bootstrap.servers": bootstrap,
-        "listeners": f"PLAINTEXT://{place.address}",
-        "advertised.listeners": f"PLAINTEXT://{place.relay}",
-    }
-    return Node(place, _kafka(place, settings, jvm))
+    settings = _broker_settings(place, quorum, settings)
+    return Node(place, _kafka(place, {**JAVA_BROKER, **settings}, jvm))
 
 
 def gneiss_broker(
     place: Place,
-    bootstrap: str,
+    quorum: str,
     settings: Mapping[str, object] = USUAL,
     program: str = "COMPAT_BROKER",
 ) -> Node:
-    """`program`: the variable with its command line."""
-    settings = {
-        **COMMON,
-        **BROKER,
-        **settings,
-        "process.roles": "broker",
-        "node.id": place.node,
-        "broker.rack": place.rack,
-        "controller.quorum.bootstrap.servers": bootstrap,
-        "advertised.listeners": f"PLAINTEXT://{place.relay}",
-    }
-    command = [
-        *shlex.split(os.environ[program]),
-        f"--data_dir={place.folder / 'data'}",
-        f"--listeners=PLAINTEXT://{place.address}",
-        *(f"--set={name}={value}" for name, value in settings.items()),
-    ]
-    return Node(place, command)
+    return Node(place, _gneiss(place, _broker_settings(place, quorum, settings), program))
 
 
-def other_broker(place: Place, bootstrap: str, settings: Mapping[str, object] = USUAL) -> Node:
+def other_broker(place: Place, quorum: str, settings: Mapping[str, object] = USUAL) -> Node:
     """Another build of ours, as halfway through an upgrade."""
-    return gneiss_broker(place, bootstrap, settings, "COMPAT_OTHER_BROKER")
+    return gneiss_broker(place, quorum, settings, PROGRAMS["other"])
 
 
 BROKERS = {"gneiss": gneiss_broker, "other": other_broker, "java": java_broker}
 
 
-def format_controllers(places: Sequence[Place], cluster_id: str) -> None:
+def format_controllers(places: Sequence[Place], cluster_id: str, static: bool = False) -> None:
     """What `kafka-storage format` does to each. It runs once, since a JVM is slow to start: but for
     the ids of the node, what it writes is the same. Data that are there already stay."""
     if _data(places[0]).exists():
         return
     directories = {place.node: new_uuid() for place in places}
-    voters = ",".join(f"{one.node}@{one.relay}:{directories[one.node]}" for one in places)
+    initial = ",".join(f"{one.node}@{one.relay}:{directories[one.node]}" for one in places)
     first, *others = places
-    tool = ["kafka.tools.StorageTool", "format", "-t", cluster_id, "--initial-controllers", voters]
+    tool = ["kafka.tools.StorageTool", "format", "-t", cluster_id]
+    tool += [] if static else ["--initial-controllers", initial]
     command = [*_java(CONTROLLER_JVM), *tool, "-c", str(first.folder / "server.properties")]
     with open(first.folder / "log", "ab") as log:
         code = subprocess.run(command, check=False, stdout=log, stderr=log).returncode
@@ -266,15 +298,55 @@ def _data(place: Place) -> pathlib.Path:
     return place.folder / "data"
 
 
-def _kafka(place: Place, settings: Mapping[str, object], jvm: Sequence[str]) -> list[str]:
-    settings = {
-        "controller.listener.names": "CONTROLLER",
-        "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
-        **settings,
-        "log.dirs": _data(place),
+def _broker_settings(place: Place, quorum: str, own: Mapping[str, object]) -> dict[str, object]:
+    return {
+        **COMMON,
+        **BROKER,
+        **own,
+        "process.roles": "broker",
+        "broker.rack": place.rack,
+        **_addresses(place.node, quorum, {"PLAINTEXT": place}),
     }
+
+
+def _controller_settings(place: Place, quorum: str, own: Mapping[str, object]) -> dict[str, object]:
+    listeners = {"PLAINTEXT": place} if place.second else {}
+    return {
+        **(_broker_settings(place, quorum, USUAL) if place.second else COMMON),
+        **CONTROLLER,
+        **LISTENER_NAMES,
+        **own,
+        "process.roles": "broker,controller" if place.second else "controller",
+        **_addresses(place.node, quorum, {**listeners, "CONTROLLER": place.controller}),
+    }
+
+
+def _addresses(node: int, quorum: str, listeners: Mapping[str, Place]) -> dict[str, object]:
+    return {
+        "node.id": node,
+        f"controller.quorum.{'voters' if '@' in quorum else 'bootstrap.servers'}": quorum,
+        "listeners": ",".join(f"{name}://{at.address}" for name, at in listeners.items()),
+        "advertised.listeners": ",".join(f"{name}://{at.relay}" for name, at in listeners.items()),
+    }
+
+
+def _assignments(settings: Mapping[str, object]) -> list[str]:
+    return [f"{name}={value}" for name, value in settings.items() if value is not None]
+
+
+def _gneiss(place: Place, settings: Mapping[str, object], program: str) -> list[str]:
+    return [
+        *shlex.split(os.environ[program]),
+        f"--data_dir={_data(place)}",
+        f"--listeners={settings['listeners']}",
+        *(f"--set={one}" for one in _assignments({**settings, "listeners": None})),
+    ]
+
+
+def _kafka(place: Place, settings: Mapping[str, object], jvm: Sequence[str]) -> list[str]:
+    lines = _assignments({**LISTENER_NAMES, **settings, "log.dirs": _data(place)})
     path = place.folder / "server.properties"
-    path.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
+    path.write_text("".join(f"{line}\n" for line in lines))
     return [*_java(jvm), "kafka.Kafka", str(path)]
 
 

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import time
 import uuid
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from confluent_kafka import Producer
 
@@ -40,6 +40,7 @@ class Operations:
     def kinds(self) -> list[Callable[[], str]]:
         return [
             self.replace_disk,
+            self.mount_old_disk_again,
             self.kill_all_and_replace_disk,
             self.kill_all_and_return_in_any_order,
             self.cancel_reassignment,
@@ -56,6 +57,19 @@ class Operations:
         self._cluster.replace_disk(broker)
         broker.start()
         return self._end(f"broker {broker.id} got an empty disk")
+
+    def mount_old_disk_again(self) -> str:
+        broker = self._begin()
+        data = broker.place.folder / "data"
+        self._random.choice([broker.kill, broker.stop])()
+        old = data.rename(data.with_name("old-disk"))
+        broker.start()
+        self._cluster.wait_until_complete(START_SECONDS)
+        self._random.choice([broker.kill, broker.stop])()
+        self._cluster.replace_disk(broker)
+        old.rename(data)
+        broker.start()
+        return self._end(f"broker {broker.id} got an empty disk, and then its old one")
 
     def kill_all_and_replace_disk(self) -> str:
         broker = self._begin()
@@ -92,7 +106,7 @@ class Operations:
         topic = f"recreated-{uuid.uuid4().hex[:8]}"
         self._create_with(topic, [b"old"] * 20)
         broker.kill()
-        self._delete(topic)
+        delete_with_retries(self._cluster, topic)
         self._create_with(topic, [b"new"] * 10)
         broker.start()
         wrong = differences(self._cluster, [topic])
@@ -101,7 +115,7 @@ class Operations:
         values = [value for _, value in read_partitions(self._cluster.bootstrap, topic, 1)[0]]
         if wrong or values != [b"new"] * 10:
             raise AssertionError(f"{topic} has {values} at broker {broker.id}; {wrong}")
-        self._delete(topic)
+        delete_with_retries(self._cluster, topic)
         return self._end(f"a topic was deleted and recreated while broker {broker.id} was down")
 
     def start_backup_beside_original(self) -> str:
@@ -117,27 +131,35 @@ class Operations:
         one, other = self._random.sample(self._ours, 2)
         redirect = self._cluster.network.redirect
         with (
-            redirect(one.id, (other.place.host, other.place.port), for_clients=True),
-            redirect(other.id, (one.place.host, one.place.port), for_clients=True),
+            redirect(one.place.listener, other.place.listener, for_clients=True),
+            redirect(other.place.listener, one.place.listener, for_clients=True),
         ):
             self._restart_advertising({one: other, other: one})
         self._restart_advertising({one: one, other: other})
         return f"brokers {one.id} and {other.id} swapped their addresses, and back"
 
     def give_address_to_other_cluster(self) -> str:
-        broker = self._begin()
+        self._begin()
         cluster, topic = self._cluster, f"both-{uuid.uuid4().hex[:8]}"
-        _create(cluster, topic)
+        create_with_retries(cluster, topic)
         with (
             tempfile.TemporaryDirectory(dir=cluster.folder) as folder,
-            Cluster(pathlib.Path(folder), ["gneiss"], 1, cluster_id=OTHER_CLUSTER_ID) as other,
+            Cluster(
+                pathlib.Path(folder),
+                ["gneiss"],
+                1,
+                cluster_id=OTHER_CLUSTER_ID,
+                controller_kind="java" if cluster.has_java_controllers else "gneiss",
+            ) as other,
         ):
-            _create(other, topic)
+            create_with_retries(other, topic)
             (foreign,) = (node.place for node in other.controllers.values())
             gone = cluster.controllers[cluster.active_controller()]
-            with cluster.network.redirect(gone.id, (foreign.host, foreign.port), for_clients=False):
+            broker = self._random.choice([one for one in self._ours if one is not gone])
+            address = gone.place.controller.listener
+            with cluster.network.redirect(address, foreign.listener, for_clients=False):
                 gone.kill()
-                self._delete(topic, broker)
+                delete_with_retries(self._cluster, topic, broker)
             if not other.partitions(topic):
                 raise AssertionError(f"{topic} was deleted in the other cluster")
         gone.start()
@@ -156,8 +178,7 @@ class Operations:
     def _kill_all(self) -> list[Node]:
         """Returns the nodes in a random order."""
         everyone = self._cluster.everyone()
-        for node in everyone:
-            node.kill()
+        nodes.kill_together(everyone)
         return self._random.sample(everyone, len(everyone))
 
     def _start_in(self, order: Sequence[Node]) -> str:
@@ -173,22 +194,13 @@ class Operations:
         return f"kill -9 of all nodes, back in the order {[node.id for node in order]}"
 
     def _create_with(self, topic: str, values: Sequence[bytes]) -> None:
-        _create(self._cluster, topic)
+        create_with_retries(self._cluster, topic)
         settings = {"enable.idempotence": True, "log_level": 0}
         producer = Producer({"bootstrap.servers": self._cluster.bootstrap, **settings})
         for value in values:
             producer.produce(topic, value, partition=0)
         if producer.flush(SETTLE_SECONDS):
             raise AssertionError(f"{topic} takes no records")
-
-    def _delete(self, topic: str, through: Node | None = None) -> None:
-        def is_deleted() -> bool:
-            node = through.id if through else None
-            self._cluster.ask("DeleteTopics", 5, node, TopicNames=[topic], TimeoutMs=4000)
-            running = [one.id for one in self._cluster.brokers.values() if one.running]
-            return not any(self._cluster.partitions(topic, one) for one in running)
-
-        self._cluster.wait_for(is_deleted, f"{topic} to be deleted")
 
     def _copy_volume(self, broker: Node, to: pathlib.Path) -> None:
         broker.sleep()
@@ -200,8 +212,13 @@ class Operations:
         self._cluster.wait_until_complete()
 
     def _start_twin(self, broker: Node, folder: pathlib.Path) -> None:
-        place = dataclasses.replace(broker.place, folder=folder, port=0)
-        twin = nodes.gneiss_broker(place, self._cluster.quorum)
+        place = dataclasses.replace(broker.place, folder=folder, port=0, network=None)
+        if place.second:
+            second = dataclasses.replace(place.second, port=0, network=None)
+            place = dataclasses.replace(place, second=second)
+            twin = nodes.gneiss_controller(place, self._cluster.voters)
+        else:
+            twin = nodes.gneiss_broker(place, self._cluster.quorum)
 
         def is_refused() -> bool:
             log = twin.log.read_text(errors="replace")
@@ -219,21 +236,34 @@ class Operations:
         for broker in whose_address:
             broker.kill()
         for broker, owner in whose_address.items():
-            broker.set_flag("set=advertised.listeners", f"PLAINTEXT://{owner.place.relay}")
+            advertised = f"PLAINTEXT://{owner.place.relay}"
+            if broker.place.second:
+                advertised += f",CONTROLLER://{broker.place.second.relay}"
+            broker.set_flag("set=advertised.listeners", advertised)
             broker.start()
         self._cluster.wait_until_complete()
 
 
-def _create(cluster: Cluster, topic: str) -> None:
-    """Also while a broker is down or fenced."""
+def create_with_retries(cluster: Cluster, topic: str, through: Collection[Node] = ()) -> None:
+    """Also during a failover. Returns when these brokers know it; by default, all that run."""
     wanted = {"Name": topic, "NumPartitions": 1, "ReplicationFactor": min(3, len(cluster.brokers))}
+    asked = [one.id for one in through or cluster.brokers.values() if one.running]
 
     def is_created() -> bool:
-        cluster.ask("CreateTopics", 7, Topics=[wanted])
-        running = [one.id for one in cluster.brokers.values() if one.running]
-        return all(cluster.partitions(topic, one) for one in running)
+        cluster.ask("CreateTopics", 7, asked[0], Topics=[wanted])
+        return all(cluster.partitions(topic, one) for one in asked)
 
     cluster.wait_for(is_created, f"{topic} to be created")
+
+
+def delete_with_retries(cluster: Cluster, topic: str, through: Node | None = None) -> None:
+    def is_deleted() -> bool:
+        node = through.id if through else None
+        cluster.ask("DeleteTopics", 5, node, TopicNames=[topic], TimeoutMs=4000)
+        running = [one.id for one in cluster.brokers.values() if one.running]
+        return not any(cluster.partitions(topic, one) for one in running)
+
+    cluster.wait_for(is_deleted, f"{topic} to be deleted")
 
 
 def _snapshot(broker: Node, to: pathlib.Path) -> None:

@@ -2,7 +2,8 @@
 """run_cluster.py MODULE...: runs these tests on one cluster.
 
 COMPAT_CLUSTER names the kinds of its brokers: gneiss (of COMPAT_BROKER), other (another build, of
-COMPAT_OTHER_BROKER) or java.
+COMPAT_OTHER_BROKER) or java. COMPAT_CONTROLLERS names the kind of its controllers; see cluster.py.
+Modules that are not in ALL start clusters of their own.
 """
 
 import os
@@ -35,7 +36,15 @@ ALL = [
 SKIPPED = 77
 
 
+def run(names: list[str]) -> bool:
+    tests = unittest.defaultTestLoader.loadTestsFromNames(names)
+    return unit.Runner(verbosity=2).run(tests).wasSuccessful()
+
+
 def main() -> int:
+    names = sys.argv[1:] or ALL
+    if not any(name.partition(".")[0] in ALL for name in names):
+        return 0 if run(names) else 1
     if not java_programs.is_installed():
         return SKIPPED
     kinds = broker_kinds()
@@ -44,11 +53,7 @@ def main() -> int:
     with Cluster(folder, kinds) as cluster:
         print(f"{kinds} serve after {time.monotonic() - began:.1f} s; logs in {folder}", flush=True)
         ClusterCase.cluster = cluster
-        tests = unittest.defaultTestLoader.loadTestsFromNames(sys.argv[1:] or ALL)
-        passed = unit.Runner(verbosity=2).run(tests).wasSuccessful()
-        if not passed:
-            for node in cluster.everyone():
-                print(f"--- the end of what node {node.id} says:\n{node.log_tail()}")
+        passed = run(names)
     if not passed:
         print(f"FAILED; data and logs are in {folder}")
         return 1

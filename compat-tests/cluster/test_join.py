@@ -83,7 +83,7 @@ class JoinTest(ClusterCase):
         tools = NativeRunner(f"{os.environ['COMPAT_BUILD_DIR']}/bin/gneiss-tools")
         active = self.cluster.active_controller()
         for node, controller in self.cluster.controllers.items():
-            there = ["--bootstrap-controller", controller.place.relay]
+            there = ["--bootstrap-controller", controller.place.controller.relay]
             for tool, command, told in (
                 ("metadata-quorum", ["describe", "--status"], rf"LeaderId: +{active}\n"),
                 ("features", ["upgrade", "--feature", "group.version=1", "--dry-run"], "can be"),

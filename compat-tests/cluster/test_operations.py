@@ -2,6 +2,7 @@
 """Replaced disks, backups, addresses that change hands, configs set at a controller."""
 
 import itertools
+import os
 import unittest
 from collections.abc import Sequence
 
@@ -35,13 +36,17 @@ class UnderLoadTest(TroubleCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.start_own_cluster({}, controllers=3)
+        cls.start_own_cluster(
+            {}, controllers=3, controller_kind=os.environ.get("COMPAT_CONTROLLERS", "combined")
+        )
 
 
 class OperationsCase(ClusterCase):
+    controller_kind = "gneiss"
+
     @classmethod
     def setUpClass(cls) -> None:
-        cls.start_own_cluster({})
+        cls.start_own_cluster({}, controller_kind=cls.controller_kind)
 
     def topic_on(self, replicas: Sequence[Node], **configs: str) -> str:
         topic = self.unique("placed")
@@ -55,9 +60,6 @@ class OperationsCase(ClusterCase):
         stored = [value for _, value in read_partitions(self.bootstrap, topic, 1)[0]]
         self.assertEqual(len(stored), len(values))
         self.assertEqual(stored, values)
-
-    def await_log(self, broker: Node, text: str) -> None:
-        self.cluster.wait_for(lambda: text.encode() in broker.log.read_bytes(), text)
 
     def await_isr(self, topic: str, *isr: Node) -> None:
         wanted = {one.id for one in isr}
@@ -95,7 +97,8 @@ class OurBrokersTest(OperationsCase):
         for broker in (short, empty):
             self.cluster.start_and_wait(broker)
         self.assertEqual(self.cluster.partitions(topic, empty.id)[0]["LeaderId"], -1)
-        self.await_log(empty, "its last leader has lost its log directory")
+        if self.cluster.has_java_controllers:
+            self.await_log(empty, "its last leader has lost its log directory")
         self.assertRegex(page(short, "/metrics"), r"\ngneiss_offline_partitions [1-9]")
         empty.stop()  # it must not forget
         for broker in (empty, complete):
@@ -167,6 +170,12 @@ class OurBrokersTest(OperationsCase):
         )
 
 
+class OurBrokersUnderKafkaTest(OurBrokersTest):
+    """Under Kafka's controller the brokers themselves have to get the longest log elected."""
+
+    controller_kind = "java"
+
+
 class BesideJavaTest(OperationsCase):
     java: Node
 
@@ -214,3 +223,7 @@ class BesideJavaTest(OperationsCase):
         self.cluster.wait_for(lambda: is_elected(follower), "our broker to lead")
         self.java.wake()
         self.assert_has(topic, VALUES)
+
+
+class BesideJavaUnderKafkaTest(BesideJavaTest):
+    controller_kind = "java"

@@ -48,7 +48,12 @@ class SecuredTest(unittest.TestCase):
         # The controller accepts a second removal of a token until the first one is committed.
         slow_commits = {**settings_of("admin"), "controller.quorum.append.linger.ms": 300}
         self.cluster = Cluster(
-            pathlib.Path(scratch), ["gneiss"] * 2, 1, settings_of("broker"), slow_commits
+            pathlib.Path(scratch),
+            ["gneiss"] * 2,
+            1,
+            settings_of("broker"),
+            slow_commits,
+            controller_kind="java",
         )
         self.addCleanup(self.cluster.end)
         (self.controller,) = self.cluster.controllers.values()

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """What happens to a cluster, one thing after another, from a seed."""
 
+import contextlib
 import random
 import time
 from collections.abc import Callable, Collection, Mapping
 
 from cluster import START_SECONDS, Cluster, links
 from disks import Disk, State
+from nodes import kill_together, stop_together
 from operations import Operations
 
 # Around the session of a broker, which is 3 s: some are missed, others are not.
@@ -36,7 +38,11 @@ class Trouble:
             self.cut_one_way: 3,
             self.cut_off_from_controllers: 2,
             self.restart_all_nodes: 1,
+            self.cut_off_controller: 1,
+            self.cut_between_voters: 2,
         }
+        if cluster.is_combined:
+            self._kinds |= {self.stop_all_brokers: 1, self.kill_majority: 1, self.fill_all_disks: 1}
         if disks:
             self._kinds |= {
                 self.cut_power: 3,
@@ -115,9 +121,36 @@ class Trouble:
         cut = links(broker, self._cluster.controllers)
         return self._cut(cut, f"broker {broker} was cut off from the controllers")
 
+    def cut_off_controller(self) -> str:
+        active = self._cluster.active_controller()
+        cut = links(active, self._cluster.controllers)
+        return self._cut(cut, f"the active controller {active} was cut off from the other voters")
+
+    def cut_between_voters(self) -> str:
+        active = self._cluster.active_controller()
+        other = self._random.choice(sorted(set(self._cluster.controllers) - {active}))
+        cut = self._random.sample(links(active, [other]), self._random.randint(1, 2))
+        return self._cut(cut, f"the links {cut} of the active controller {active} were cut")
+
+    def kill_majority(self) -> str:
+        voters = list(self._cluster.controllers.values())
+        killed = self._random.sample(voters, len(voters) // 2 + 1)
+        kill_together(killed)
+        seconds = self._wait()
+        for node in killed:
+            node.start()
+        return f"kill -9 of voters {[node.id for node in killed]}, away for {seconds:.1f} s"
+
+    def stop_all_brokers(self) -> str:
+        self._cluster.wait_until_complete()
+        began = time.monotonic()
+        stop_together(self._cluster.brokers.values())
+        seconds = time.monotonic() - began
+        self._cluster.mend()
+        return f"clean stop of all brokers at once, which took {seconds:.1f} s"
+
     def restart_all_nodes(self) -> str:
-        for node in self._cluster.everyone():
-            node.kill()
+        kill_together(self._cluster.everyone())
         for node in self._cluster.everyone():
             node.start()
         self._cluster.wait_until_complete(START_SECONDS)
@@ -141,6 +174,15 @@ class Trouble:
             seconds = self._wait(DISK_LENGTHS)
         self._cluster.wait_until_complete()  # by itself
         return f"the disk of broker {broker} was full for {seconds:.1f} s"
+
+    def fill_all_disks(self) -> str:
+        self._cluster.wait_until_complete()
+        with contextlib.ExitStack() as full:
+            for disk in self._disks.values():
+                full.enter_context(disk.being(State.FULL))
+            seconds = self._wait(DISK_LENGTHS)
+        self._cluster.wait_until_complete()
+        return f"all disks were full for {seconds:.1f} s"
 
     def slow_disk_down(self) -> str:
         broker, disk = self._disk()

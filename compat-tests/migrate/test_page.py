@@ -43,7 +43,9 @@ class PageCase(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
-        self.cluster = Cluster(self.folder, ["java"], controllers=1, settings=SOLE)
+        self.cluster = Cluster(
+            self.folder, ["java"], controllers=1, settings=SOLE, controller_kind="java"
+        )
         self.enterContext(self.cluster)
         (controller,) = self.cluster.controllers.values()
         self.ours = self.cluster.place(OURS)

@@ -77,7 +77,7 @@ def store_standalone(folder):
 
 
 def stored_cluster(folder):
-    return Cluster(folder, ["gneiss"] * 3, 1, AUTHORIZER, AUTHORIZER)
+    return Cluster(folder, ["gneiss"] * 3, 1, AUTHORIZER, AUTHORIZER, controller_kind="java")
 
 
 def store_cluster(folder):

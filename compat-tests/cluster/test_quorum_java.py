@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Kafka's brokers and Kafka's tools with a quorum of three Gneiss controllers."""
+
+import re
+
+from cluster import CLUSTER_ID
+from cluster_case import ClusterCase
+from nodes import Node
+from operations import create_with_retries
+from tools import table  # of console-tools/
+from workload import Records, differences
+
+
+class JavaTest(ClusterCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.start_own_cluster({}, 3, "gneiss", kinds=["java", "java", "gneiss"])
+
+    def tearDown(self) -> None:
+        self.assert_nothing_wrong(
+            [
+                f"broker {broker.id}: {line}"
+                for broker in self.cluster.brokers.values()
+                if broker.is_java
+                for line in re.findall(r".*\] ERROR .*", broker.log.read_text())
+            ]
+        )
+
+    def at_controller(self, tool: str, *arguments: str, command: tuple[str, ...] = ()) -> str:
+        """Through a standby, so the tool has to find the active controller."""
+        there = ["--bootstrap-controller", self.standby().place.relay]
+        return str(self.run_locally(tool, *command, *there, *arguments))
+
+    def standby(self) -> Node:
+        active = self.cluster.active_controller()
+        return next(one for one in self.cluster.controllers.values() if one.id != active)
+
+    def finish(self, records: Records) -> None:
+        wrong = records.stop() + records.check()
+        self.assert_nothing_wrong(wrong + differences(self.cluster, [records.topic]))
+
+    def test_brokers_follow_controller_failovers(self) -> None:
+        records = self.run_beside(Records(self.cluster, self.unique("failover")))
+        for end, replicas in ((Node.kill, [1, 3]), (Node.stop, [2, 1, 3])):
+            active = self.cluster.controllers[self.cluster.active_controller()]
+            end(active)
+            create_with_retries(self.cluster, self.unique(f"after-{end.__name__}"))
+            self.cluster.move_leader(records.topic, replicas)
+            records.wait_for_progress()
+            active.start()
+            self.cluster.wait_until_complete()
+        self.finish(records)
+
+    def test_an_empty_broker_starts_from_a_snapshot(self) -> None:
+        records = self.run_beside(Records(self.cluster, self.unique("snapshot")))
+        broker, voter = self.cluster.brokers[2], self.standby()
+        # A change of the voter set takes a snapshot.
+        for node in (voter, broker):
+            node.stop()
+            self.cluster.replace_disk(node)
+            node.start()
+            self.cluster.wait_until_complete()
+        self.assertTrue(any(broker.place.folder.glob("data/__cluster_metadata-0/*.checkpoint")))
+        self.cluster.move_leader(records.topic, [2, 1, 3])
+        records.wait_for_progress()
+        self.finish(records)
+
+    def test_tools_describe_the_quorum_and_the_features(self) -> None:
+        self.bootstrap = self.cluster.brokers[1].place.relay
+        active = self.cluster.active_controller()
+        roles = dict.fromkeys(self.cluster.controllers, "Follower") | {active: "Leader"}
+        roles |= dict.fromkeys(self.cluster.brokers, "Observer")
+        for run in (self.run_tool, self.at_controller):
+            self.assertRegex(run("metadata-quorum", "describe", "--status"), f"LeaderId: +{active}")
+            rows = table(run("metadata-quorum", "describe", "--replication"))
+            self.assertEqual({int(row["NodeId"]): row["Status"] for row in rows}, roles)
+            self.assertIn(CLUSTER_ID, run("cluster", command=("cluster-id",)))
+            for change, level in (("downgrade", 0), ("upgrade", 1)):
+                printed = run("features", change, "--feature", f"group.version={level}")
+                self.assertIn(f"{change}d to {level}", printed)
+            self.assertRegex(run("features", "describe"), r"metadata.version.*Level: 4\.")
+        rows = table(self.at_controller("cluster", command=("list-endpoints",)))
+        self.assertEqual(
+            {int(row["ID"]): int(row["PORT"]) for row in rows},
+            {one.id: one.place.relay_port for one in self.cluster.controllers.values()},
+        )
+
+    def test_tools_change_configs_at_a_controller(self) -> None:
+        topic = self.unique("configured")
+        create_with_retries(self.cluster, topic)
+        default = ["--entity-type", "brokers", "--entity-default"]
+        self.at_controller(
+            "configs", *default, "--alter", "--add-config", "log.retention.ms=777000"
+        )
+        self.assertIn("=777000", self.at_controller("configs", *default, "--describe"))
+        self.cluster.wait_for(
+            lambda: "=777000" in self.run_tool("configs", "--topic", topic, "--describe", "--all"),
+            "the brokers to have the config",
+        )
+        self.assertIn(
+            "No partition reassignments", self.at_controller("reassign-partitions", "--list")
+        )
+
+    def test_tools_elect_the_preferred_leader_through_a_java_broker(self) -> None:
+        self.bootstrap = self.cluster.brokers[1].place.relay
+        topic = self.unique("preferred")
+        self.run_tool("topics", "--create", "--topic", topic, "--replica-assignment", "1:2:3")
+        self.cluster.reassign(topic, [2, 1, 3])
+        partition = ["--topic", topic, "--partition", "0"]
+        printed = self.run_tool("leader-election", "--election-type", "preferred", *partition)
+        self.assertIn("Successfully completed", printed)
+        self.cluster.wait_for(lambda: self.cluster.leader(topic) == 2, "broker 2 to lead")
