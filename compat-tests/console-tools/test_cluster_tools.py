@@ -2,6 +2,7 @@
 """The tools that look at a cluster and change it: what a single node answers them."""
 
 import json
+import pathlib
 import re
 import tempfile
 import unittest
@@ -219,6 +220,27 @@ class FeaturesTest(ClusterCase):
 
 
 class MetadataQuorumTest(ClusterCase):
+    def test_a_new_controller_is_read_from_its_files(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        identity = "Z25laXNzLWNvbXBhdC0wMQ"
+        config = folder / "controller.properties"
+        config.write_text(
+            f"node.id=4\nprocess.roles=controller\nlog.dirs={folder},{folder}/second\n"
+            "controller.listener.names=one,TWO\nlisteners=ONE://:9093,TWO://:9094\n"
+            "advertised.listeners=TWO://[::1]:9095\n"
+        )
+        add = ["metadata-quorum", "--command-config", str(config), "add-controller", "--dry-run"]
+        self.run_tool(*add, expect=1)
+        self.assertIn(f"Unable to read meta.properties from {folder}", self.stderr)
+        (folder / "meta.properties").write_text(
+            f"version=1\nnode.id=4\ncluster.id={identity}\ndirectory.id={identity}\n"
+        )
+        self.assertEqual(
+            self.run_tool(*add),
+            f"DRY RUN of adding controller 4 with directory id {identity} and endpoints: "
+            "ONE://localhost:9093, TWO://[::1]:9095\n",
+        )
+
     def test_the_quorum_is_this_node(self):
         node = self.node()
         out = self.run_tool("metadata-quorum", "describe", "--status")

@@ -478,6 +478,55 @@ def _load():
     )
 
 
+def _moves():
+    """The output and the input checks of the tools that move replicas, leaders and voters."""
+    move = "reassign-partitions" + ADDRESS
+    planned = move + "--reassignment-json-file FILE "
+    entry = '{"topic":"one","partition":%d,"replicas":%s}'
+    first = entry % (0, "[1]")
+    elsewhere = entry % (0, '[1],"log_dirs":["/absent"]')
+    for title, options, entries in [
+        ("throttled", "--execute --throttle 9000 --replica-alter-log-dirs-throttle 8000", first),
+        ("throttles stay", "--verify --preserve-throttles", first),
+        ("other replicas", "--verify --preserve-throttles", entry % (0, "[2,1]")),
+        ("nothing to cancel", "--cancel --preserve-throttles", first),
+        ("two", "--execute --additional", entry % (1, "[1]") + "," + first),
+        ("same factor", "--execute --disallow-replication-factor-change", first),
+        ("no such directory", "--execute", elsewhere),
+        ("another directory", "--verify", elsewhere),
+        ("no partitions", "--execute", ""),
+        ("no such partition", "--execute", entry % (99, "[1]")),
+        ("partition twice", "--execute", first + "," + first),
+        ("replica twice", "--execute", entry % (0, "[1,1]")),
+        ("too few directories", "--execute", entry % (0, '[1],"log_dirs":[]')),
+        ("two actions", "--execute --verify", first),
+        ("an option too many", "--verify --throttle 1", first),
+    ]:
+        yield Step(title, planned + options, file=f'{{"partitions":[{entries}]}}', ordered=True)
+    yield Step("no file", move + "--execute")
+    yield Step("no broker", "reassign-partitions --list")
+    for brokers, topic in [("1,1", "one"), ("x", "one"), ("1", "absent")]:
+        yield Step(
+            f"generate {topic} on {brokers}",
+            move + f"--generate --topics-to-move-json-file FILE --broker-list {brokers}",
+            file=f'{{"topics":[{{"topic":"{topic}"}}]}}',
+        )
+    elect = "leader-election" + ADDRESS + "--election-type PREFERRED "
+    for options in [
+        "",
+        "--topic one",
+        "--all-topic-partitions --partition 0",
+        "--all-topic-partitions --admin.config FILE",
+        "--path-to-json-file FILE",
+    ]:
+        yield Step(f"options {options}", elect + options, file="{}")
+    yield Step("no type", "leader-election --all-topic-partitions")
+    quorum = "metadata-quorum" + ADDRESS
+    yield Step("add without a file", quorum + "add-controller")
+    for file in ["", "node.id=-1", "node.id=4", "node.id=4\nprocess.roles=controller"]:
+        yield Step(f"add with {file!r}", quorum + "--command-config FILE add-controller", file=file)
+
+
 def _mistakes():
     """What a tool refuses before it asks a broker, and what it says of itself."""
     for title, command in [
@@ -568,4 +617,4 @@ def _transactions():
 
 STEPS = [*_topics(), *_configs(), *_quotas(), *_data(), *_groups(), *_cluster(), *_load()]
 # Of the tools that Gneiss has too.
-NATIVE_STEPS = [*_transactions(), *_mistakes()]
+NATIVE_STEPS = [*_transactions(), *_moves(), *_mistakes()]

@@ -236,6 +236,30 @@ const std::vector<Node>& Cluster::Nodes() {
   return nodes_;
 }
 
+std::set<std::int32_t> Cluster::NodeIds() {
+  std::set<std::int32_t> ids;
+  for (const Node& node : Nodes()) ids.insert(node.id);
+  return ids;
+}
+
+void Cluster::SetControllers(std::vector<Node> controllers) {
+  for (const Node& node : controllers) {
+    const std::pair address(node.host, node.port);
+    if (address != bootstrap_.front()) bootstrap_.push_back(address);
+  }
+  nodes_ = std::move(controllers);
+  is_of_controllers_ = true;
+}
+
+void Cluster::ForgetLeaders() {
+  if (is_of_controllers_) {
+    connections_.erase(kAny);
+    std::ranges::rotate(bootstrap_, bootstrap_.begin() + 1);
+  } else {
+    nodes_.clear();
+  }
+}
+
 const Node& Cluster::NodeOf(std::int32_t id) {
   const std::vector<Node>& nodes = Nodes();
   const auto node = std::ranges::find(nodes, id, &Node::id);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -77,13 +78,24 @@ class Cluster {
         return attempt();
       } catch (const Failure& failure) {
         if (!failure.passes_by_itself() || !Wait(patience)) throw;
-        if (!is_of_controllers_) nodes_.clear();
+        ForgetLeaders();
       }
     }
   }
 
+  // Ask() for the active controller, retried across a failover. Throws the top-level error.
+  template <class Response, class Request>
+  Response AskController(const Request& request) {
+    return Insist([&] {
+      auto response = Ask<Response>(request);
+      Check(response.error_code, response.error_message);
+      return response;
+    });
+  }
+
   // The brokers that clients are told of, or the controllers.
   const std::vector<Node>& Nodes();
+  std::set<std::int32_t> NodeIds();
   const Node& NodeOf(std::int32_t id);
 
   // Metadata of the given topics, or of all. Also learns the brokers.
@@ -93,10 +105,7 @@ class Cluster {
   void CreateOnDemand(const std::string& topic);
 
   // The bootstrap address is that of the active one of these, which know no Metadata.
-  void set_controllers(std::vector<Node> controllers) {
-    nodes_ = std::move(controllers);
-    is_of_controllers_ = true;
-  }
+  void SetControllers(std::vector<Node> controllers);
   bool is_of_controllers() const { return is_of_controllers_; }
 
   // What a bootstrap broker answers at once; no waiting for one that is not there yet.
@@ -126,6 +135,8 @@ class Cluster {
     return connection->client.Call<Request, Response>(request, version);
   }
 
+  // Before a retry: reloads the brokers, or turns to the next controller.
+  void ForgetLeaders();
   Result<Connection*> Connect(std::int32_t node);
   Result<Connection> ConnectTo(const std::string& host, std::int32_t port);
   static std::int16_t ChooseVersion(const std::vector<Versions>& served, std::int16_t api_key,

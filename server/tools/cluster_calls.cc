@@ -22,7 +22,7 @@ Cluster ActiveController(const std::string& controllers, const Settings& setting
     }
     if (active.empty()) throw Failure::Of(ToWire(protocol::ErrorCode::kNotController));
     Cluster cluster(active, settings);
-    cluster.set_controllers(std::move(nodes));
+    cluster.SetControllers(std::move(nodes));
     return cluster;
   });
 }

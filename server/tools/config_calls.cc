@@ -49,6 +49,14 @@ std::string_view ToString(ConfigSource source) {
   return "UNKNOWN";
 }
 
+ConfigChange ConfigToSet(const std::string& name, const std::string& value) {
+  return {.name = name, .config_operation = 0, .value = value};
+}
+
+ConfigChange ConfigToDelete(const std::string& name) {
+  return {.name = name, .config_operation = 1, .value = ""};
+}
+
 std::vector<ConfigEntry> DescribeConfig(Cluster& cluster, ConfigKind kind, const std::string& name,
                                         Synonyms synonyms) {
   DescribeConfigsRequest request;

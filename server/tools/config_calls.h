@@ -37,6 +37,9 @@ std::string_view ToString(ConfigSource source);  // "DYNAMIC_TOPIC_CONFIG"
 using ConfigEntry = protocol::DescribeConfigsResponse::DescribeConfigsResourceResult;
 using ConfigChange = protocol::IncrementalAlterConfigsRequest::AlterableConfig;
 
+ConfigChange ConfigToSet(const std::string& name, const std::string& value);
+ConfigChange ConfigToDelete(const std::string& name);
+
 enum class Synonyms { kWithout, kWith };
 
 // The values of one thing, in the broker's order; throws if it has none. An empty name of a broker

@@ -131,11 +131,9 @@ void Alter(Cluster& cluster, const Entities& entities, const ConfigChanges& chan
   const std::string& name = entities.names.front();
   if (const Kind* kind = KindOf(entities)) {
     if (kind->kind == ConfigKind::kBrokerLogger) CheckLoggers(cluster, name, changes);
-    constexpr std::int8_t kSet = 0;
-    constexpr std::int8_t kDelete = 1;
     std::vector<ConfigChange> list;
-    for (const std::string& deleted : changes.deleted) list.push_back({deleted, kDelete, ""});
-    for (const auto& [added, value] : changes.added) list.push_back({added, kSet, value});
+    for (const std::string& deleted : changes.deleted) list.push_back(ConfigToDelete(deleted));
+    for (const auto& [added, value] : changes.added) list.push_back(ConfigToSet(added, value));
     AlterConfig(cluster, kind->kind, name, std::move(list));
   } else {
     AlterQuotas(cluster, entities, changes);

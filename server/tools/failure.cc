@@ -70,6 +70,14 @@ constexpr Wording kWordings[] = {
     {ErrorCode::kResourceNotFound, "",
      "A request illegally referred to a resource that does not exist."},
     {ErrorCode::kUnknownTopicId, "", "This server does not host this topic ID."},
+    {ErrorCode::kLogDirNotFound, "",
+     "The user-specified log directory is not found in the broker config."},
+    {ErrorCode::kPreferredLeaderNotAvailable, "", "The preferred leader was not available."},
+    {ErrorCode::kEligibleLeadersNotAvailable, "",
+     "Eligible topic partition leaders are not available."},
+    {ErrorCode::kNoReassignmentInProgress, "", "No partition reassignment is in progress."},
+    {ErrorCode::kDuplicateVoter, "", "The voter is already part of the set of voters."},
+    {ErrorCode::kVoterNotFound, "", "The voter is not part of the set of voters."},
     {ErrorCode::kBrokerIdNotRegistered, "", "The given broker ID was not registered."},
 };
 
@@ -115,8 +123,19 @@ Failure Failure::Of(std::int16_t code, const std::optional<std::string>& message
 
 std::string Failure::Trace() const {
   const bool waited = code_ != ErrorCode::kNone || ShortClass() == "TimeoutException";
-  if (!waited) return ToString();
-  return "java.util.concurrent.ExecutionException: " + ToString() + "\nCaused by: " + ToString();
+  if (!waited) return ToString() + causes_;
+  return "java.util.concurrent.ExecutionException: " + ToString() + "\nCaused by: " + ToString() +
+         causes_;
+}
+
+std::string Failure::Report() const {
+  return (code_ != ErrorCode::kNone ? ToString() : message_) + "\n" + Trace();
+}
+
+Failure Failure::CausedBy(const Failure& cause) const {
+  Failure failure = *this;
+  failure.causes_ = "\nCaused by: " + cause.Trace();
+  return failure;
 }
 
 bool Failure::passes_by_itself() const {
@@ -145,6 +164,14 @@ Failure IllegalArgument(std::string message) {
 
 Failure KafkaError(std::string_view name, std::string message) {
   return {"org.apache.kafka.common.errors." + std::string(name), std::move(message)};
+}
+
+Failure CommandFailed(std::string message) {
+  return {"org.apache.kafka.tools.AdminCommandFailedException", std::move(message)};
+}
+
+Failure OperationFailed(std::string message) {
+  return {"org.apache.kafka.tools.AdminOperationException", std::move(message)};
 }
 
 Failure ConfigFailure(const Error& error) {

@@ -32,6 +32,9 @@ class Failure : public std::exception {
   // The lines of a stack trace that are not about places. Where Java has waited for an answer, the
   // failure is the cause of another one.
   std::string Trace() const;
+  // The message that Java's tools print first, and then Trace().
+  std::string Report() const;
+  Failure CausedBy(const Failure& cause) const;
   const std::string& java_class() const { return java_class_; }
   // "TimeoutException"
   std::string ShortClass() const { return java_class_.substr(java_class_.rfind('.') + 1); }
@@ -40,6 +43,7 @@ class Failure : public std::exception {
  private:
   std::string java_class_;
   std::string message_;
+  std::string causes_;  // the last lines of Trace()
   protocol::ErrorCode code_ = protocol::ErrorCode::kNone;
 };
 
@@ -50,6 +54,8 @@ void Check(std::int16_t code, const std::optional<std::string>& message = std::n
 Failure IllegalArgument(std::string message);
 Failure KafkaError(std::string_view name, std::string message);  // of common.errors
 Failure TimedOut(std::string message);
+Failure CommandFailed(std::string message);
+Failure OperationFailed(std::string message);
 
 // Java's exception for an error in reading client properties or a file.
 Failure ConfigFailure(const Error& error);

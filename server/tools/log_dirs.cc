@@ -48,15 +48,10 @@ std::set<std::string> ListedIn(const std::string& text) {
 std::string IdsText(const std::set<std::int32_t>& brokers) { return Join(brokers, ","); }
 
 std::set<std::int32_t> ChosenBrokers(Cluster& cluster, const Options& options) {
-  std::set<std::int32_t> existing;
-  for (const Node& node : cluster.Nodes()) existing.insert(node.id);
+  std::set<std::int32_t> existing = cluster.NodeIds();
   std::set<std::int32_t> asked;
   for (const std::string& text : ListedIn(options.Get("broker-list"))) {
-    const std::optional<std::int32_t> broker = ParseInt(text);
-    if (!broker) {
-      throw Failure("java.lang.NumberFormatException", "For input string: \"" + text + "\"");
-    }
-    asked.insert(*broker);
+    asked.insert(ParseIntOrThrow(text));
   }
   if (asked.empty()) return existing;
   std::set<std::int32_t> missing;

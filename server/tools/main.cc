@@ -38,8 +38,10 @@ constexpr Tool kTools[] = {
     {"features", RunFeatures},
     {"get-offsets", RunGetOffsets},
     {"groups", RunGroups},
+    {"leader-election", RunLeaderElection},
     {"log-dirs", RunLogDirs},
     {"metadata-quorum", RunMetadataQuorum},
+    {"reassign-partitions", RunReassignPartitions},
     {"storage", RunStorage},
     {"topics", RunTopics},
     {"transactions", RunTransactions},
@@ -67,9 +69,7 @@ int Run(const Tool& tool, const Arguments& arguments) {
     return exit.code;
   } catch (const Failure& failure) {
     std::cout.flush();
-    const bool answered = failure.code() != protocol::ErrorCode::kNone;
-    std::cerr << (answered ? failure.ToString() : failure.message()) << "\n"
-              << failure.Trace() << "\n";
+    std::cerr << failure.Report() << "\n";
   } catch (const std::exception& bug) {
     std::cout.flush();
     std::cerr << "kafka-" << tool.name << ": " << bug.what() << "\n";

@@ -11,7 +11,9 @@
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/remove_raft_voter.h"
 #include "protocol/messages/unregister_controller.h"
+#include "server/tools/client_settings.h"
 #include "server/tools/cluster_calls.h"
+#include "server/tools/new_voter.h"
 #include "server/tools/subcommands.h"
 #include "server/tools/table.h"
 #include "server/tools/text.h"
@@ -36,6 +38,13 @@ constexpr OptionSpec kDescribeQuorumOptions[] = {
     {"replication", Takes::kNothing, "", "The replication status of each node."},
     {"status", Takes::kNothing, "", "The leader, voters and observers."},
 };
+constexpr OptionSpec kAddControllerOptions[] = {
+    kBootstrapServer,
+    kBootstrapController,
+    {"command-config", Takes::kValue, "file",
+     "The new controller's properties file, with any settings of the client. Required."},
+    {"dry-run", Takes::kNothing, "", "Say what would be done, and do nothing."},
+};
 constexpr OptionSpec kRemoveControllerOptions[] = {
     kBootstrapServer,
     kBootstrapController,
@@ -46,10 +55,11 @@ constexpr OptionSpec kRemoveControllerOptions[] = {
     {"unregister", Takes::kNothing, "", "Also unregister the controller."},
 };
 
-// A controller is added from its own machine, by its settings and directories: with Kafka's tool.
 constexpr Subcommand kQuorumSubcommands[] = {
     {"describe", "Describe the quorum of the controllers.", kDescribeQuorumOptions, kConnection,
      ""},
+    {"add-controller", "Add a running controller to the quorum, from its machine.",
+     kAddControllerOptions, kConnection, ""},
     {"remove-controller", "Take a controller out of the quorum.", kRemoveControllerOptions,
      "bootstrap-server|bootstrap-controller controller-id controller-directory-id",
      "i=controller-id d=controller-directory-id"},
@@ -79,10 +89,11 @@ const QuorumReplica& LeaderOf(const QuorumState& quorum) {
   return *leader;
 }
 
-std::string ListenerText(const DescribeQuorumResponse::Listener& listener) {
+template <class Listener>
+std::string ListenerText(const Listener& listener) {
   const bool v6 = listener.host.contains(':');
-  return "\"" + listener.name + "://" + (v6 ? "[" + listener.host + "]" : listener.host) + ":" +
-         std::to_string(listener.port) + "\"";
+  return listener.name + "://" + (v6 ? "[" + listener.host + "]" : listener.host) + ":" +
+         std::to_string(listener.port);
 }
 
 std::string NodesText(const DescribeQuorumResponse& response,
@@ -95,7 +106,9 @@ std::string NodesText(const DescribeQuorumResponse& response,
     const auto node = std::ranges::find(response.nodes, replica.replica_id,
                                         &DescribeQuorumResponse::Node::node_id);
     if (node != response.nodes.end() && !node->listeners.empty()) {
-      text += ", \"endpoints\": [" + Join(node->listeners, ", ", ListenerText) + "]";
+      text += ", \"endpoints\": [\"" +
+              Join(node->listeners, "\", \"", ListenerText<DescribeQuorumResponse::Listener>) +
+              "\"]";
     }
     return text + "}";
   };
@@ -175,6 +188,27 @@ void DescribeQuorumAsAsked(const Options& options) {
   }
 }
 
+void AddController(const Options& options) {
+  const std::optional<std::string> file = options.Find("command-config");
+  if (!file) {
+    GiveUp(
+        "You must supply the configuration file of the controller you are adding when using "
+        "add-controller.");
+  }
+  protocol::AddRaftVoterRequest request = ReadNewVoter(ResolveClientSettings(ReadSettings(file)));
+  const bool dry_run = options.Has("dry-run");
+  if (!dry_run) {
+    Cluster cluster = ClusterOf(options, *file);
+    // The controller's reason for a timeout has to arrive before the connection's own.
+    request.timeout_ms = cluster.timeout_ms() / 10 * 9;
+    cluster.AskController<protocol::AddRaftVoterResponse>(request);
+  }
+  std::cout << (dry_run ? "DRY RUN of adding" : "Added") << " controller " << request.voter_id
+            << " with directory id " << request.voter_directory_id << " and endpoints: "
+            << Join(request.listeners, ", ", ListenerText<protocol::AddRaftVoterRequest::Listener>)
+            << "\n";
+}
+
 std::string HowToUnregister(std::int32_t id, const Failure& failure) {
   return std::to_string(id) + ": " + failure.message() +
          ". To unregister the controller from the cluster, run `kafka-cluster.sh "
@@ -188,8 +222,7 @@ void RemoveVoter(Cluster& cluster, std::int32_t id, const Uuid& directory, bool 
   request.voter_id = id;
   request.voter_directory_id = directory;
   try {
-    const auto response = cluster.Ask<protocol::RemoveRaftVoterResponse>(request);
-    Check(response.error_code, response.error_message);
+    cluster.AskController<protocol::RemoveRaftVoterResponse>(request);
   } catch (const Failure& failure) {
     const bool unsupported = failure.ShortClass() == "UnsupportedVersionException";
     if (unregister && (unsupported || failure.ShortClass() == "VoterNotFoundException")) {
@@ -204,8 +237,7 @@ void UnregisterVoter(Cluster& cluster, std::int32_t id) {
   protocol::UnregisterControllerRequest request;
   request.controller_id = id;
   try {
-    const auto response = cluster.Ask<protocol::UnregisterControllerResponse>(request);
-    Check(response.error_code, response.error_message);
+    cluster.AskController<protocol::UnregisterControllerResponse>(request);
   } catch (const Failure& failure) {
     GiveUp("Failed to unregister controller " + HowToUnregister(id, failure));
   }
@@ -237,6 +269,8 @@ int RunMetadataQuorum(const Arguments& arguments) {
                             WithCommandFirst(arguments));
   if (line.command() == "describe") {
     DescribeQuorumAsAsked(line.options());
+  } else if (line.command() == "add-controller") {
+    AddController(line.options());
   } else {
     RemoveController(line.options());
   }

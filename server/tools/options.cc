@@ -30,11 +30,6 @@ Failure Mistake(std::string_view kind, std::string message) {
   return {"joptsimple." + std::string(kind) + "Exception", std::move(message)};
 }
 
-Failure Unfit(std::string_view name, const std::string& text) {
-  return Mistake("OptionArgumentConversion",
-                 "Cannot parse argument '" + text + "' of option " + std::string(name));
-}
-
 bool LooksLikeAnOption(std::string_view argument) {
   return argument.size() > 1 && argument.front() == '-';
 }
@@ -144,7 +139,7 @@ std::optional<std::int64_t> Options::FindLong(std::string_view name) const {
   if (!text) return std::nullopt;
   const std::optional<std::int64_t> number = ParseLong(*text);
   if (!number) {
-    throw Unfit(name, *text);
+    throw UnfitValue(name, *text);
   }
   return number;
 }
@@ -154,7 +149,7 @@ std::optional<std::int32_t> Options::FindInt(std::string_view name) const {
   if (!number) return std::nullopt;
   const std::optional<std::int32_t> fitting = ParseInt(std::to_string(*number));
   if (!fitting) {
-    throw Unfit(name, *Find(name));
+    throw UnfitValue(name, *Find(name));
   }
   return fitting;
 }
@@ -214,6 +209,17 @@ std::optional<std::int64_t> ParseLong(std::string_view text) {
 
 std::optional<std::int32_t> ParseInt(std::string_view text) {
   return server::ParseJavaNumber<std::int32_t>(text);
+}
+
+std::int32_t ParseIntOrThrow(std::string_view text) {
+  if (const std::optional<std::int32_t> number = ParseInt(text)) return *number;
+  throw Failure("java.lang.NumberFormatException",
+                "For input string: \"" + std::string(text) + "\"");
+}
+
+Failure UnfitValue(std::string_view option, const std::string& text) {
+  return Mistake("OptionArgumentConversion",
+                 "Cannot parse argument '" + text + "' of option " + std::string(option));
 }
 
 }  // namespace gneiss::tools

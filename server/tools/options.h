@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "server/tools/failure.h"
+
 namespace gneiss::tools {
 
 using Arguments = std::vector<std::string>;  // without the tool's name
@@ -70,5 +72,9 @@ std::map<std::string, std::string> ParseProperties(const std::vector<std::string
 // Nothing if it is no number, or none that fits.
 std::optional<std::int64_t> ParseLong(std::string_view text);
 std::optional<std::int32_t> ParseInt(std::string_view text);
+std::int32_t ParseIntOrThrow(std::string_view text);
+
+// For a value that is not of the option's type.
+Failure UnfitValue(std::string_view option, const std::string& text);
 
 }  // namespace gneiss::tools

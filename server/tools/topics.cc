@@ -118,22 +118,15 @@ std::vector<std::vector<std::int32_t>> ReadAssignment(const Options& options) {
   for (const std::string_view partition : Split(text, ',')) {
     std::vector<std::int32_t>& brokers = assignment.emplace_back();
     for (const std::string_view broker : Split(partition, ':')) {
-      const std::optional<std::int32_t> id = ParseInt(TrimWhitespace(broker));
-      if (!id) {
-        throw Failure("java.lang.NumberFormatException",
-                      "For input string: \"" + std::string(TrimWhitespace(broker)) + "\"");
-      }
-      brokers.push_back(*id);
+      brokers.push_back(ParseIntOrThrow(TrimWhitespace(broker)));
     }
     if (std::set(brokers.begin(), brokers.end()).size() != brokers.size()) {
-      throw Failure(
-          "org.apache.kafka.tools.AdminCommandFailedException",
-          "Partition replica lists may not contain duplicate entries: " + Join(brokers, ","));
+      throw CommandFailed("Partition replica lists may not contain duplicate entries: " +
+                          Join(brokers, ","));
     }
     if (brokers.size() != assignment.front().size()) {
-      throw Failure("org.apache.kafka.tools.AdminOperationException",
-                    "Partition " + std::to_string(assignment.size() - 1) +
-                        " has different replication factor: [" + Join(brokers, ", ") + "]");
+      throw OperationFailed("Partition " + std::to_string(assignment.size() - 1) +
+                            " has different replication factor: [" + Join(brokers, ", ") + "]");
     }
   }
   return assignment;

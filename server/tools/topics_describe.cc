@@ -7,39 +7,26 @@
 
 #include "protocol/messages/list_partition_reassignments.h"
 #include "server/tools/config_calls.h"
+#include "server/tools/reassignment_calls.h"
 #include "server/tools/text.h"
 #include "server/tools/topic_calls.h"
 
 namespace gneiss::tools {
 namespace {
 
-using protocol::ListPartitionReassignmentsRequest;
-using protocol::ListPartitionReassignmentsResponse;
-using Reassignment = ListPartitionReassignmentsResponse::OngoingPartitionReassignment;
-using Reassignments = std::map<TopicPartition, Reassignment>;
-
-Reassignments ListReassignments(Cluster& cluster, const std::vector<Topic>& topics) {
-  if (!cluster.Serves(ListPartitionReassignmentsRequest::kApiKey)) return {};
-  ListPartitionReassignmentsRequest request;
-  request.topics.emplace();
+Reassignments VisibleReassignments(Cluster& cluster, const std::vector<Topic>& topics) {
+  if (!cluster.Serves(protocol::ListPartitionReassignmentsRequest::kApiKey)) return {};
+  std::vector<TopicPartition> partitions;
   for (const Topic& topic : topics) {
-    auto& asked = request.topics->emplace_back();
-    asked.name = topic.name;
-    for (const Partition& partition : topic.partitions) {
-      asked.partition_indexes.push_back(partition.index);
-    }
+    for (const Partition& one : topic.partitions) partitions.push_back({topic.name, one.index});
   }
-  const auto response = cluster.Ask<ListPartitionReassignmentsResponse>(request);
-  // Who may see topics may not always see this.
-  if (response.error_code == ToWire(protocol::ErrorCode::kClusterAuthorizationFailed)) return {};
-  Check(response.error_code, response.error_message);
-  Reassignments found;
-  for (const auto& topic : response.topics) {
-    for (const Reassignment& partition : topic.partitions) {
-      found[{topic.name, partition.partition_index}] = partition;
-    }
+  try {
+    return ListReassignments(cluster, partitions);
+  } catch (const Failure& failure) {
+    // Who may see topics may not always see this.
+    if (failure.code() != protocol::ErrorCode::kClusterAuthorizationFailed) throw;
+    return {};
   }
-  return found;
 }
 
 const Reassignment* Find(const Reassignments& all, const Topic& topic, const Partition& partition) {
@@ -169,9 +156,8 @@ void DescribeChosenTopics(Cluster& cluster, const Options& options) {
   if (names.empty()) return;
   const std::vector<Topic> topics = DescribeTopics(
       cluster, names, options.FindInt("partition-size-limit-per-response").value_or(2000));
-  const Reassignments reassignments = ListReassignments(cluster, topics);
-  std::set<std::int32_t> live;
-  for (const Node& node : cluster.Nodes()) live.insert(node.id);
+  const Reassignments reassignments = VisibleReassignments(cluster, topics);
+  const std::set<std::int32_t> live = cluster.NodeIds();
   const Wanted wanted(options);
   for (const Topic& topic : topics) Describe(cluster, topic, wanted, reassignments, live);
 }
