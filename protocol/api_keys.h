@@ -101,6 +101,8 @@ enum class ApiKey : std::int16_t {
   kUnregisterController = 94,
 
   kFetchWriteBatches = 20000,  // not Kafka's: spoken among brokers of ours only
+  kRaftExchange = 20001,       // between Gneiss controllers
+  kReportLogEnds = 20002,      // from Gneiss brokers to Gneiss controllers
 };
 
 }  // namespace gneiss::protocol

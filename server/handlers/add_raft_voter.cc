@@ -16,7 +16,7 @@ boost::asio::awaitable<AddRaftVoterHandler::Response> AddRaftVoterHandler::Handl
   if (!AccessOf(ctx).MayCluster(AclOperation::kAlter)) {
     co_return UnauthorizedForCluster<Response>();
   }
-  auto of_quorum = co_await ctx.broker().controller().AddRaftVoter(FromClient(ctx), request);
+  auto of_quorum = co_await ctx.server().controller().AddRaftVoter(FromClient(ctx), request);
   if (of_quorum) co_return std::move(*of_quorum);
   using protocol::ErrorCode;
   Response response;

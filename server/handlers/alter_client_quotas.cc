@@ -7,7 +7,7 @@
 #include "server/cluster/controller/refused_answers.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -18,7 +18,7 @@ boost::asio::awaitable<AlterClientQuotasHandler::Response> AlterClientQuotasHand
     co_return Refused(request, {kCode, UnauthorizedText(kCode)});
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.broker().controller().AlterClientQuotas(who, std::move(request));
+  co_return co_await ctx.server().controller().AlterClientQuotas(who, std::move(request));
 }
 
 }  // namespace gneiss::server

@@ -8,7 +8,7 @@
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/from_client.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -23,9 +23,9 @@ boost::asio::awaitable<AlterConfigsHandler::Response> AlterConfigsHandler::Handl
   const auto asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
-  co_await TakeInvalidBrokerChanges(ctx.broker(), &PlanAlterConfigs, request, hidden);
+  co_await TakeInvalidBrokerChanges(ctx.server(), &PlanAlterConfigs, request, hidden);
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.broker().controller().AlterConfigs(who, request);
+  Response response = co_await ctx.server().controller().AlterConfigs(who, request);
   if (!request.validate_only) LogBrokerChanges(ctx, request.resources, response);
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   RestoreRequestOrder(asked, response.responses);

@@ -7,7 +7,7 @@
 #include "server/handlers/common/answer_bound.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -43,7 +43,7 @@ AlterPartitionReassignmentsHandler::Handle(RequestContext& ctx, Request request)
     co_return Refused(request);
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.broker().controller().AlterPartitionReassignments(who, std::move(request));
+  co_return co_await ctx.server().controller().AlterPartitionReassignments(who, std::move(request));
 }
 
 }  // namespace gneiss::server

@@ -9,7 +9,7 @@
 #include "server/handlers/common/audit_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -20,7 +20,7 @@ AlterUserScramCredentialsHandler::Handle(RequestContext& ctx, Request request) {
     co_return Refused(request, {kCode, UnauthorizedText(kCode)});
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.broker().controller().AlterUserScramCredentials(who, request);
+  Response response = co_await ctx.server().controller().AlterUserScramCredentials(who, request);
   std::set<std::string_view> changed;
   for (const auto& result : response.results) {
     if (result.error_code == 0) changed.insert(result.user);

@@ -29,7 +29,8 @@ bool IsSoftwareName(std::string_view name) {
 
 // Whether the client may go on. An old address may lead to another broker by now, or to another
 // cluster (KIP-1242).
-ErrorCode CheckClient(const protocol::ApiVersionsRequest& request, const Broker& broker) {
+ErrorCode CheckClient(const protocol::ApiVersionsRequest& request, std::string_view cluster_id,
+                      BrokerId self) {
   const protocol::ApiVersionsRequest unset;
   const bool names_node = request.node_id != unset.node_id;
   if (request.cluster_id.has_value() != names_node ||
@@ -37,8 +38,8 @@ ErrorCode CheckClient(const protocol::ApiVersionsRequest& request, const Broker&
       !IsSoftwareName(request.client_software_version)) {
     return ErrorCode::kInvalidRequest;
   }
-  const bool is_meant = !names_node || (request.cluster_id == broker.cluster_id() &&
-                                        request.node_id == broker.config().node_id.value());
+  const bool is_this_cluster = cluster_id.empty() || request.cluster_id == cluster_id;
+  const bool is_meant = !names_node || (is_this_cluster && request.node_id == self.value());
   return is_meant ? ErrorCode::kNone : ErrorCode::kRebootstrapRequired;
 }
 
@@ -78,28 +79,31 @@ void AddFeatures(const Broker& broker, std::int16_t version,
 
 }  // namespace
 
-boost::asio::awaitable<ApiVersionsHandler::Response> ApiVersionsHandler::Handle(RequestContext& ctx,
-                                                                                Request request) {
-  Response response;
+protocol::ErrorCode ApiVersionsHandler::AcceptClient(RequestContext& ctx, const Request& request,
+                                                     std::string_view cluster_id) {
   if (ctx.sasl() != nullptr && ctx.sasl()->has_failed()) {
-    response.error_code = ToWire(ErrorCode::kIllegalSaslState);
     ctx.CloseAfterResponse("it sent ApiVersions where a SASL token was due");
-    co_return response;
+    return ErrorCode::kIllegalSaslState;
   }
   if (ctx.version() >= 3) {
-    const ErrorCode refusal = CheckClient(request, ctx.broker());
-    if (refusal != ErrorCode::kNone) {
-      response.error_code = ToWire(refusal);
-      co_return response;
-    }
+    const ErrorCode refusal = CheckClient(request, cluster_id, ctx.server().config().node_id);
+    if (refusal != ErrorCode::kNone) return refusal;
     constexpr std::size_t kKeptBytesMax = 256;  // the client need not have authenticated
     ctx.mutable_connection().client_software_name =
         request.client_software_name.substr(0, kKeptBytesMax);
     ctx.mutable_connection().client_software_version =
         request.client_software_version.substr(0, kKeptBytesMax);
-    AddFeatures(ctx.broker(), ctx.version(), response);
   }
   if (ctx.sasl() != nullptr) ctx.sasl()->NoteVersionsTold();
+  return ErrorCode::kNone;
+}
+
+boost::asio::awaitable<ApiVersionsHandler::Response> ApiVersionsHandler::Handle(RequestContext& ctx,
+                                                                                Request request) {
+  Response response;
+  response.error_code = ToWire(AcceptClient(ctx, request, ctx.broker().cluster_id()));
+  if (response.error_code != 0) co_return response;
+  if (ctx.version() >= 3) AddFeatures(ctx.broker(), ctx.version(), response);
   const bool offers_telemetry =
       ctx.broker().telemetry().offer() == ClientTelemetry::Offer::kAdvertised;
   for (const ServedApi& api : ServedApis()) {

@@ -10,6 +10,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include "protocol/error_codes.h"
 #include "protocol/messages/api_versions.h"
 #include "protocol/wire/writer.h"
 #include "server/net/dispatch/request_context.h"
@@ -24,6 +25,10 @@ struct ApiVersionsHandler {
   using Response = protocol::ApiVersionsResponse;
   static boost::asio::awaitable<Response> Handle(RequestContext& ctx, Request request);
   static void RefuseVersion(wire::Writer& out);
+  // Checks what the client says about itself and this node, and notes its software. An empty
+  // `cluster_id` is not known yet.
+  static protocol::ErrorCode AcceptClient(RequestContext& ctx, const Request& request,
+                                          std::string_view cluster_id);
 };
 
 }  // namespace gneiss::server

@@ -11,7 +11,7 @@
 #include "server/handlers/common/audit_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/net/dispatch/access_of.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -51,7 +51,7 @@ boost::asio::awaitable<CreateAclsHandler::Response> CreateAclsHandler::Handle(Re
                                 "request."});
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.broker().controller().CreateAcls(who, request);
+  Response response = co_await ctx.server().controller().CreateAcls(who, request);
   for (std::size_t i = 0; i < std::min(request.creations.size(), response.results.size()); ++i) {
     if (response.results[i].error_code != 0) continue;
     const Creation& acl = request.creations[i];

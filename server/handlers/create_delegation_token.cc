@@ -9,7 +9,7 @@
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/token_rights.h"
 #include "server/net/dispatch/access_of.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/security/token_logins.h"
 
 namespace gneiss::server {
@@ -66,7 +66,7 @@ boost::asio::awaitable<CreateDelegationTokenHandler::Response> CreateDelegationT
   }
   const ControllerRequest who = FromClient(ctx);
   Response response =
-      co_await ctx.broker().controller().CreateDelegationToken(who, std::move(request));
+      co_await ctx.server().controller().CreateDelegationToken(who, std::move(request));
   if (response.error_code == 0) {
     LogChange(ctx, "delegation token created",
               "token_id=" + response.token_id + " owner=" + Quotable(owner.ToString()));

@@ -8,7 +8,7 @@
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/charge.h"
 
 namespace gneiss::server {
@@ -29,7 +29,7 @@ boost::asio::awaitable<CreatePartitionsHandler::Response> CreatePartitionsHandle
   });
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithPartitionQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
-  Response response = co_await ctx.broker().controller().CreatePartitions(who, std::move(request));
+  Response response = co_await ctx.server().controller().CreatePartitions(who, std::move(request));
   ctx.Pause(quota.pause());
   for (const auto& topic : hidden) {
     auto& answer = response.results.emplace_back();

@@ -10,7 +10,7 @@
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/charge.h"
 
 namespace gneiss::server {
@@ -54,7 +54,7 @@ boost::asio::awaitable<CreateTopicsHandler::Response> CreateTopicsHandler::Handl
   });
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithCreationQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
-  Response response = co_await ctx.broker().controller().CreateTopics(who, std::move(request));
+  Response response = co_await ctx.server().controller().CreateTopics(who, std::move(request));
   ctx.Pause(quota.pause());
   for (auto& topic : response.topics) HideConfigs(access, topic);
   for (const auto& topic : hidden) {

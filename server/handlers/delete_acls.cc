@@ -11,7 +11,7 @@
 #include "server/handlers/common/audit_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/net/dispatch/access_of.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -35,7 +35,7 @@ boost::asio::awaitable<DeleteAclsHandler::Response> DeleteAclsHandler::Handle(Re
     co_return Refused(request, *refusal);
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.broker().controller().DeleteAcls(who, std::move(request));
+  Response response = co_await ctx.server().controller().DeleteAcls(who, std::move(request));
   for (const auto& filter : response.filter_results) {
     for (const auto& acl : filter.matching_acls) {
       if (acl.error_code == 0) LogChange(ctx, "ACL deleted", AclFields(acl, acl.pattern_type));

@@ -11,7 +11,7 @@
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/charge.h"
 
 namespace gneiss::server {
@@ -32,7 +32,7 @@ bool NamesATopic(const protocol::DeleteTopicsRequest& request, const MetadataIma
 // The response to a request that deletes nothing in `image`, without asking the controller.
 protocol::DeleteTopicsResponse RespondLocally(const RequestContext& ctx, const MetadataImage& image,
                                               const protocol::DeleteTopicsRequest& request) {
-  const PlanContext context{.config = ctx.broker().config(), .directory_id = {}};
+  const PlanContext context{.config = ctx.server().config(), .directory_id = {}};
   return PlanDeleteTopics(image, context, ctx.version(), request).response;
 }
 
@@ -85,7 +85,7 @@ protocol::DeleteTopicsResponse TakeUndeletable(const RequestContext& ctx,
 
 boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handle(
     RequestContext& ctx, Request request) {
-  const MetadataImagePtr image = ctx.broker().metadata().image();
+  const MetadataImagePtr image = ctx.server().metadata().image();
   Response hidden = TakeUndeletable(ctx, *image, request);
   Response response;
   // Everybody who changes metadata waits for the controller: it need not go through a long list of
@@ -96,7 +96,7 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
   } else {
     MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithDeletionQuota);
     const ControllerRequest who = FromClient(ctx, &quota);
-    response = co_await ctx.broker().controller().DeleteTopics(who, std::move(request));
+    response = co_await ctx.server().controller().DeleteTopics(who, std::move(request));
     ctx.Pause(quota.pause());
   }
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));

@@ -6,7 +6,7 @@
 #include "server/handlers/common/acl_refusal.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -21,7 +21,7 @@ boost::asio::awaitable<DescribeAclsHandler::Response> DescribeAclsHandler::Handl
   if (auto refusal = WhyNoAcls(ctx, AclOperation::kDescribe)) {
     Refuse(response, std::move(*refusal));
   } else {
-    response = DescribeAcls(*ctx.broker().metadata().image(), request);
+    response = DescribeAcls(*ctx.server().metadata().image(), request);
   }
   co_return response;
 }

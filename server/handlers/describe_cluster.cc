@@ -10,26 +10,29 @@
 #include "server/net/dispatch/known_brokers.h"
 
 namespace gneiss::server {
-namespace {
 
-constexpr std::int8_t kBrokers = 1;
-constexpr std::int8_t kControllerEndpoints = 2;
-
-}  // namespace
+std::optional<DescribeClusterHandler::Response> DescribeClusterHandler::RefuseOtherType(
+    const Request& request, std::int8_t served) {
+  if (request.endpoint_type == served) return std::nullopt;
+  const auto name = [](std::int8_t type) {
+    return std::string(type == kBrokerEndpoints ? "BROKER" : "CONTROLLER");
+  };
+  const bool known =
+      request.endpoint_type == kBrokerEndpoints || request.endpoint_type == kControllerEndpoints;
+  Response response;
+  response.error_code = ToWire(known ? protocol::ErrorCode::kMismatchedEndpointType
+                                     : protocol::ErrorCode::kUnsupportedEndpointType);
+  response.error_message =
+      known ? "The request was sent to an endpoint of type " + name(served) +
+                  ", but we wanted an endpoint of type " + name(request.endpoint_type)
+            : "Unsupported endpoint type " + std::to_string(request.endpoint_type);
+  return response;
+}
 
 boost::asio::awaitable<DescribeClusterHandler::Response> DescribeClusterHandler::Handle(
     RequestContext& ctx, Request request) {
+  if (auto refusal = RefuseOtherType(request, kBrokerEndpoints)) co_return std::move(*refusal);
   Response response;
-  if (request.endpoint_type != kBrokers) {
-    const bool known = request.endpoint_type == kControllerEndpoints;
-    response.error_code = ToWire(known ? protocol::ErrorCode::kMismatchedEndpointType
-                                       : protocol::ErrorCode::kUnsupportedEndpointType);
-    response.error_message =
-        known ? "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of "
-                "type CONTROLLER"
-              : "Unsupported endpoint type " + std::to_string(request.endpoint_type);
-    co_return response;
-  }
   const KnownBrokers brokers(ctx, *ctx.broker().metadata().image());
   response.cluster_id = ctx.broker().cluster_id();
   response.controller_id = brokers.ForController().value();

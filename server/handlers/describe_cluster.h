@@ -19,6 +19,11 @@ struct DescribeClusterHandler {
   using Request = protocol::DescribeClusterRequest;
   using Response = protocol::DescribeClusterResponse;
   static boost::asio::awaitable<Response> Handle(RequestContext& ctx, Request request);
+
+  static constexpr std::int8_t kBrokerEndpoints = 1;
+  static constexpr std::int8_t kControllerEndpoints = 2;
+  // The error response, unless the request is for the `served` type of endpoints.
+  static std::optional<Response> RefuseOtherType(const Request& request, std::int8_t served);
 };
 
 }  // namespace gneiss::server

@@ -20,7 +20,7 @@
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/metadata/metadata_source.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -102,7 +102,7 @@ DescribedResource TooMany(const Asked& asked) {
 }
 
 DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRequest& request,
-                           const Broker& broker, const MetadataImage& image) {
+                           const ApiServer& server, const MetadataImage& image) {
   DescribedResource answer = AnswerTo(asked);
   switch (static_cast<ConfigResourceType>(asked.resource_type)) {
     case ConfigResourceType::kTopic:
@@ -113,7 +113,7 @@ DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRe
         return Refused(std::move(answer), ErrorCode::kUnknownTopicOrPartition,
                        "There is no topic " + asked.resource_name);
       }
-      Fill(DescribeTopicConfigs(broker.config(), image,
+      Fill(DescribeTopicConfigs(server.config(), image,
                                 image.Configs(ConfigResourceType::kTopic, asked.resource_name)),
            asked, request, answer);
       return answer;
@@ -122,17 +122,17 @@ DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRe
         Fill(DescribeClusterDefaults(image), asked, request, answer);
         return answer;
       }
-      if (asked.resource_name != std::to_string(broker.config().node_id.value())) {
-        return Elsewhere(asked, broker.config().node_id, " or empty string,");
+      if (asked.resource_name != std::to_string(server.config().node_id.value())) {
+        return Elsewhere(asked, server.config().node_id, " or empty string,");
       }
-      Fill(DescribeBrokerConfigs(broker.config(), image), asked, request, answer);
+      Fill(DescribeBrokerConfigs(server.config(), image), asked, request, answer);
       return answer;
     case ConfigResourceType::kGroup:
       if (asked.resource_name.empty()) {
         return Refused(std::move(answer), ErrorCode::kInvalidRequest,
                        "Group name must not be empty");
       }
-      Fill(DescribeGroupConfigs(broker.config(), image, asked.resource_name), asked, request,
+      Fill(DescribeGroupConfigs(server.config(), image, asked.resource_name), asked, request,
            answer);
       return answer;
     case ConfigResourceType::kBrokerLogger:
@@ -140,8 +140,8 @@ DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRe
         return Refused(std::move(answer), ErrorCode::kInvalidRequest,
                        "Broker id must not be empty");
       }
-      if (asked.resource_name != std::to_string(broker.config().node_id.value())) {
-        return Elsewhere(asked, broker.config().node_id, "");
+      if (asked.resource_name != std::to_string(server.config().node_id.value())) {
+        return Elsewhere(asked, server.config().node_id, "");
       }
       Fill(DescribeLoggers(), asked, request, answer);
       return answer;
@@ -163,7 +163,7 @@ DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRe
 
 boost::asio::awaitable<DescribeConfigsHandler::Response> DescribeConfigsHandler::Handle(
     RequestContext& ctx, Request request) {
-  const MetadataImagePtr image = ctx.broker().metadata().image();
+  const MetadataImagePtr image = ctx.server().metadata().image();
   const Access access = AccessOf(ctx);
   Response response;
   std::set<std::pair<std::int8_t, std::string_view>> seen;
@@ -183,7 +183,7 @@ boost::asio::awaitable<DescribeConfigsHandler::Response> DescribeConfigsHandler:
       continue;
     }
     response.results.push_back(too_many ? TooMany(asked)
-                                        : Describe(asked, request, ctx.broker(), *image));
+                                        : Describe(asked, request, ctx.server(), *image));
     if (!share.Take(1 + response.results.back().configs.size())) co_return response;
   }
   co_return response;

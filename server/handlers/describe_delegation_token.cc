@@ -8,7 +8,7 @@
 #include "server/handlers/common/token_rights.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/security/token_logins.h"
 
 namespace gneiss::server {
@@ -61,7 +61,7 @@ DescribeDelegationTokenResponse::DescribedDelegationToken Describe(const Delegat
 boost::asio::awaitable<DescribeDelegationTokenHandler::Response>
 DescribeDelegationTokenHandler::Handle(RequestContext& ctx, Request request) {
   Response response;
-  const DelegationTokenConfig& config = ctx.broker().config().delegation_tokens;
+  const DelegationTokenConfig& config = ctx.server().config().delegation_tokens;
   if (!MayUseTokens(ctx)) {
     response.error_code = ToWire(ErrorCode::kDelegationTokenRequestNotAllowed);
     co_return response;
@@ -77,8 +77,8 @@ DescribeDelegationTokenHandler::Handle(RequestContext& ctx, Request request) {
            access.Allows(AclOperation::kDescribe, AclResourceType::kDelegationToken, token.id) ||
            access.Allows(AclOperation::kDescribeTokens, AclResourceType::kUser, token.owner);
   };
-  const MetadataImagePtr image = ctx.broker().metadata().image();
-  const TimestampMs now = ctx.broker().clock().WallMs();
+  const MetadataImagePtr image = ctx.server().metadata().image();
+  const TimestampMs now = ctx.server().clock().WallMs();
   for (const auto& [id, token] : image->delegation_tokens()) {
     if (token.IsForgotten(now, config.expiry_check_interval)) continue;
     if (!IsAskedFor(request, token) || !may_see(token)) continue;

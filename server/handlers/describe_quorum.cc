@@ -6,7 +6,7 @@
 #include "server/cluster/controller/controller.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -16,7 +16,7 @@ boost::asio::awaitable<DescribeQuorumHandler::Response> DescribeQuorumHandler::H
     co_return UnauthorizedForCluster<Response>();
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.broker().controller().DescribeQuorum(who, std::move(request));
+  Response response = co_await ctx.server().controller().DescribeQuorum(who, std::move(request));
   if (ctx.version() < 2) response.nodes.clear();  // there is no place for them
   // A node without controller listeners of its own is found where this client found it.
   for (Response::Node& node : response.nodes) {

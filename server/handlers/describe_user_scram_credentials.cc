@@ -7,7 +7,7 @@
 #include "server/cluster/controller/scram_credentials_plan.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -35,7 +35,7 @@ DescribeUserScramCredentialsHandler::Handle(RequestContext& ctx, Request request
   if (!AccessOf(ctx).MayCluster(AclOperation::kDescribe)) {
     co_return Refused(request);
   }
-  co_return DescribeScramCredentials(*ctx.broker().metadata().image(), request);
+  co_return DescribeScramCredentials(*ctx.server().metadata().image(), request);
 }
 
 }  // namespace gneiss::server

@@ -10,7 +10,7 @@
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -45,13 +45,13 @@ boost::asio::awaitable<ElectLeadersHandler::Response> ElectLeadersHandler::Handl
     }
   } else {
     LoopShare share(ctx);
-    if (!share.Take(ctx.broker().metadata().image()->topics().size())) co_return Response();
+    if (!share.Take(ctx.server().metadata().image()->topics().size())) co_return Response();
   }
   if (!AccessOf(ctx).MayCluster(AclOperation::kAlter)) {
     co_return Refused(request, ctx.version());
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.broker().controller().ElectLeaders(who, std::move(request));
+  Response response = co_await ctx.server().controller().ElectLeaders(who, std::move(request));
   if (ctx.version() == 0) response.error_code = 0;  // it has only those of the partitions
   co_return response;
 }

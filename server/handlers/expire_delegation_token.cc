@@ -7,7 +7,7 @@
 #include "server/handlers/common/audit_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/token_rights.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -16,7 +16,7 @@ boost::asio::awaitable<ExpireDelegationTokenHandler::Response> ExpireDelegationT
   if (!MayUseTokens(ctx)) co_return TokenChangeRefused<Response>();
   const ControllerRequest who = FromClient(ctx);
   Response response =
-      co_await ctx.broker().controller().ExpireDelegationToken(who, std::move(request));
+      co_await ctx.server().controller().ExpireDelegationToken(who, std::move(request));
   if (response.error_code == 0) {
     LogChange(ctx, "delegation token expiry set",
               "expiry_ms=" + std::to_string(response.expiry_timestamp_ms));

@@ -15,7 +15,7 @@
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/from_client.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -29,7 +29,7 @@ bool IsLogger(const Altered& resource) {
 }
 
 // Loggers are this process's own: no controller and no record knows them.
-AlteredResource AlterLoggers(const Altered& resource, const Broker& broker, bool once,
+AlteredResource AlterLoggers(const Altered& resource, const ApiServer& server, bool once,
                              bool validate_only) {
   AlteredResource result;
   result.resource_type = resource.resource_type;
@@ -41,7 +41,7 @@ AlteredResource AlterLoggers(const Altered& resource, const Broker& broker, bool
     return result;
   };
   if (!once) return refuse(ErrorCode::kInvalidRequest, "Each resource must appear at most once.");
-  const std::string here = std::to_string(broker.config().node_id.value());
+  const std::string here = std::to_string(server.config().node_id.value());
   if (resource.resource_name != here) {
     return refuse(ErrorCode::kInvalidRequest, "Unexpected node id. Expected " + here +
                                                   ", but received " + resource.resource_name);
@@ -70,7 +70,7 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   const std::vector<Altered> asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
-  co_await TakeInvalidBrokerChanges(ctx.broker(), &PlanIncrementalAlterConfigs, request, hidden);
+  co_await TakeInvalidBrokerChanges(ctx.server(), &PlanIncrementalAlterConfigs, request, hidden);
   const std::vector<Altered> accepted = std::move(request.resources);
   request.resources.clear();
   std::map<std::string_view, int> loggers;  // how often each resource is named
@@ -85,13 +85,13 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   Response response;
   if (!request.resources.empty()) {
     const ControllerRequest who = FromClient(ctx);
-    response = co_await ctx.broker().controller().IncrementalAlterConfigs(who, std::move(request));
+    response = co_await ctx.server().controller().IncrementalAlterConfigs(who, std::move(request));
     if (!validate_only) LogBrokerChanges(ctx, asked, response);
   }
   for (const Altered& resource : accepted) {
     if (!IsLogger(resource)) continue;
     const bool once = loggers[resource.resource_name] == 1;
-    response.responses.push_back(AlterLoggers(resource, ctx.broker(), once, validate_only));
+    response.responses.push_back(AlterLoggers(resource, ctx.server(), once, validate_only));
   }
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   RestoreRequestOrder(asked, response.responses);

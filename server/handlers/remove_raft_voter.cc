@@ -16,7 +16,7 @@ boost::asio::awaitable<RemoveRaftVoterHandler::Response> RemoveRaftVoterHandler:
   if (!AccessOf(ctx).MayCluster(AclOperation::kAlter)) {
     co_return UnauthorizedForCluster<Response>();
   }
-  auto of_quorum = co_await ctx.broker().controller().RemoveRaftVoter(FromClient(ctx), request);
+  auto of_quorum = co_await ctx.server().controller().RemoveRaftVoter(FromClient(ctx), request);
   if (of_quorum) co_return std::move(*of_quorum);
   using protocol::ErrorCode;
   Response response;

@@ -9,7 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/error_codes.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server {
@@ -20,7 +20,7 @@ namespace {
 
 // Guessing passwords is to take time.
 boost::asio::awaitable<void> AwaitDelay(RequestContext& ctx) {
-  boost::asio::steady_timer timer(ctx.executor(), ctx.broker().config().failed_login_delay);
+  boost::asio::steady_timer timer(ctx.executor(), ctx.server().config().failed_login_delay);
   ctx.OnClose([&timer] { timer.cancel(); });
   if (!ctx.closed()) co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
   ctx.OnClose({});

@@ -5,7 +5,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/base/loops/storage_pool.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server {
@@ -18,7 +18,7 @@ boost::asio::awaitable<SaslHandshakeHandler::Response> SaslHandshakeHandler::Han
     co_return response;
   }
   if (!ctx.sasl()->is_unknown() && ctx.sasl()->current_settings()) {
-    auto settings = co_await ctx.broker().storage().Run(ctx.sasl()->current_settings());
+    auto settings = co_await ctx.server().storage().Run(ctx.sasl()->current_settings());
     if (settings == nullptr) {
       ctx.CloseConnection("its listener no longer accepts authentication");
       co_return response;

@@ -7,7 +7,7 @@
 #include "protocol/error_codes.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -17,11 +17,11 @@ boost::asio::awaitable<UnregisterControllerHandler::Response> UnregisterControll
     co_return UnauthorizedForCluster<Response>();
   }
   auto of_quorum =
-      co_await ctx.broker().controller().UnregisterController(FromClient(ctx), request);
+      co_await ctx.server().controller().UnregisterController(FromClient(ctx), request);
   if (of_quorum) co_return std::move(*of_quorum);
   using protocol::ErrorCode;
   Response response;
-  if (request.controller_id == ctx.broker().config().node_id.value()) {
+  if (request.controller_id == ctx.server().config().node_id.value()) {
     response.error_code = ToWire(ErrorCode::kInvalidRequest);
     response.error_message = "The only controller cannot be unregistered.";
   } else {

@@ -6,7 +6,7 @@
 #include "server/cluster/controller/controller.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -16,7 +16,7 @@ boost::asio::awaitable<UpdateFeaturesHandler::Response> UpdateFeaturesHandler::H
     co_return UnauthorizedForCluster<Response>();
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.broker().controller().UpdateFeatures(who, std::move(request));
+  co_return co_await ctx.server().controller().UpdateFeatures(who, std::move(request));
 }
 
 }  // namespace gneiss::server

@@ -16,7 +16,7 @@
 #include "protocol/frame.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/net/connection_request.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/net/fragment_writer.h"
 
 // A request on its way through a connection:
@@ -228,7 +228,7 @@ Result<std::unique_ptr<Connection::Request>> Connection::Identify(SharedBytes fr
     return Fail(Errc::kMalformed, "a request header that cannot be read: " + header.error().detail);
   }
   const ServedApi* api = FindApi(services_.apis, header->api_key);
-  if (api == nullptr || !IsOffered(*api, info_, services_.broker)) {
+  if (api == nullptr || !IsOffered(*api, info_, services_.server)) {
     return Fail(Errc::kMalformed, "a request with API key " + std::to_string(header->api_key) +
                                       ", which is not supported");
   }
@@ -405,7 +405,7 @@ asio::awaitable<void> Connection::LoadEvictedOutput(std::shared_ptr<Connection> 
   auto work = [evicted = std::move(evicted)] {
     return std::ranges::all_of(evicted, IsStillIntact);
   };
-  const bool is_intact = co_await self->services_.broker.storage().Run(std::move(work));
+  const bool is_intact = co_await self->services_.server.storage().Run(std::move(work));
   if (!is_intact && !self->closed_) self->CloseAfterFailedWrite(LostPagesError().error());
 }
 
@@ -472,7 +472,7 @@ asio::awaitable<void> Connection::UnpinOutput(std::shared_ptr<Connection> self,
     return ChargedCopy(output, std::move(charge));
   };
   const std::optional<SharedBytes> copy =
-      co_await c.services_.broker.storage().Run(std::move(work));
+      co_await c.services_.server.storage().Run(std::move(work));
   c.output_guarded_ = false;
   if (c.closed_) co_return;
   if (!copy) co_return c.CloseAfterFailedWrite(LostPagesError().error());

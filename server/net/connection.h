@@ -47,9 +47,9 @@ struct ConnectionLimits {
   std::chrono::milliseconds sweep_interval = limits::kSweepInterval;
 };
 
-// What all connections of a broker share. Outlives them.
+// What all connections of a broker or a controller share. Outlives them.
 struct ConnectionServices {
-  Broker& broker;
+  ApiServer& server;
   Clock& clock;
   std::span<const ServedApi> apis;
   std::shared_ptr<MemoryBudget> request_memory;

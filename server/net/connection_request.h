@@ -51,7 +51,10 @@ class Connection::Request final : public RequestContext {
   TimePoint received_at() const override { return received_at_; }
   std::size_t frame_bytes() const override { return frame_bytes_; }
   asio::any_io_executor executor() const override { return connection_.socket_.get_executor(); }
-  Broker& broker() const override { return connection_.services_.broker; }
+  ApiServer& server() const override { return connection_.services_.server; }
+  std::weak_ptr<const void> connection_lifetime() const override {
+    return connection_.weak_from_this();
+  }
   LoopMetrics& metrics() const override { return connection_.metrics_; }
   void CountError(std::int16_t code) override { metrics_.CountError(code); }
   bool closed() const override { return connection_.closed_; }

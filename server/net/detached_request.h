@@ -43,7 +43,10 @@ class DetachedRequest final : public RequestContext,
   TimePoint received_at() const override { return origin_.received_at(); }
   std::size_t frame_bytes() const override { return origin_.frame_bytes(); }
   boost::asio::any_io_executor executor() const override { return loop_; }
-  Broker& broker() const override { return origin_.broker(); }
+  ApiServer& server() const override { return origin_.server(); }
+  std::weak_ptr<const void> connection_lifetime() const override {
+    return origin_.connection_lifetime();
+  }
   LoopMetrics& metrics() const override { return metrics_; }
   void CountError(std::int16_t code) override { metrics_.of(api_).CountError(code); }
   // The request outlives this: its handler ends later, which is told to the same loop.

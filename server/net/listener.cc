@@ -16,7 +16,7 @@
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 #include "server/quota/client_quotas.h"
 
 namespace gneiss::server {
@@ -185,7 +185,7 @@ asio::awaitable<void> Listener::RenewSecurity() {
     RefreshSecurity();
     return true;
   };
-  co_await services_.broker.storage().Run(std::move(work));
+  co_await services_.server.storage().Run(std::move(work));
 }
 
 void Listener::RefreshSecurity() {
@@ -238,7 +238,7 @@ void Listener::Welcome(tcp::socket socket, LoopWithConnections& target) {
 
 void Listener::LetIn(tcp::socket socket, LoopWithConnections& target, const tcp::endpoint& peer,
                      const tcp::endpoint& local, const std::string& ip) {
-  ClientQuotas& quotas = services_.broker.quotas();
+  ClientQuotas& quotas = services_.server.quotas();
   const auto pause = quotas.Charge(QuotaKind::kConnection, {.user = ip}, 1);
   if (pause.count() > 0) {
     quotas.TakeBack(QuotaKind::kConnection, {.user = ip}, 1);  // it was not let in

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "server/net/counters/loop_metrics.h"
+#include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server::testing {
@@ -37,7 +38,7 @@ class FakeRequest final : public RequestContext {
   TimePoint received_at() const override { return {}; }
   std::size_t frame_bytes() const override { return 0; }
   boost::asio::any_io_executor executor() const override { return loop_; }
-  Broker& broker() const override { return *broker_; }
+  ApiServer& server() const override { return *broker_; }
   LoopMetrics& metrics() const override { return metrics_; }
   void CountError(std::int16_t) override {}
   void LetNextBegin() override {}

@@ -228,7 +228,7 @@ ScriptedServer::ScriptedServer(ScriptedOptions options)
       loop_("loop", kApis<Script>),
       work_loops_(tasks_, kApis<Script>),
       counts_(options.quotas),
-      services_{.broker = *broker_,
+      services_{.server = *broker_,
                 .clock = *options.clock,
                 .apis = kApis<Script>,
                 .request_memory = std::make_shared<MemoryBudget>(options.request_memory),

@@ -7,7 +7,7 @@
 #include "server/cluster/controller/plan.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/access_of.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -17,7 +17,7 @@ inline std::optional<Refusal> WhyNoAcls(const RequestContext& ctx, AclOperation 
     constexpr auto kCode = protocol::ErrorCode::kClusterAuthorizationFailed;
     return Refusal{kCode, UnauthorizedText(kCode)};
   }
-  if (ctx.broker().config().authorizer.enabled) return std::nullopt;
+  if (ctx.server().config().authorizer.enabled) return std::nullopt;
   return Refusal{protocol::ErrorCode::kSecurityDisabled,
                  "No Authorizer is configured on the broker"};
 }

@@ -28,8 +28,10 @@ inline constexpr auto kIsBrokerResource = [](const auto& resource) {
 // it forwards them: a cluster's controller does not, and cannot read the broker's files. The local
 // controller does both, but reads no files for validate_only.
 template <class Request, class Response, class Planner>
-boost::asio::awaitable<void> TakeInvalidBrokerChanges(Broker& broker, Planner planner,
+boost::asio::awaitable<void> TakeInvalidBrokerChanges(ApiServer& server, Planner planner,
                                                       Request& request, Response& refused) {
+  if (server.AsBroker() == nullptr) co_return;
+  Broker& broker = *server.AsBroker();
   if (!broker.config().quorum && !request.validate_only) co_return;
   Request changes;
   std::ranges::copy_if(request.resources, std::back_inserter(changes.resources), kIsBrokerResource);

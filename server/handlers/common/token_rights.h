@@ -10,6 +10,8 @@ namespace gneiss::server {
 // Whether a client may ask about delegation tokens at all: it has proved by something else than a
 // token who it is, and nobody reads what is secret of them on its way.
 inline bool MayUseTokens(RequestContext& ctx) {
+  // The broker has checked the protocol of the client's own connection.
+  if (ctx.origin() != RequestOrigin::kDirect) return ctx.origin() == RequestOrigin::kForwarded;
   const ConnectionInfo& client = ctx.connection();
   if (client.protocol == SecurityProtocol::kPlaintext) return false;
   if (client.protocol == SecurityProtocol::kSsl) return client.principal != Principal();

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "server/base/software_name.h"
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -19,8 +19,10 @@ bool IsPeer(const ConnectionInfo& client, const BrokerConfig& config) {
          client.client_software_name == kSoftwareName;
 }
 
-bool IsOffered(const ServedApi& api, const ConnectionInfo& client, const Broker& broker) {
-  return !api.for_peers || IsPeer(client, broker.config());
+bool IsOffered(const ServedApi& api, const ConnectionInfo& client, ApiServer& server) {
+  if (!api.for_peers) return true;
+  return server.AsBroker() != nullptr ? IsPeer(client, server.config())
+                                      : client.client_software_name == kSoftwareName;
 }
 
 }  // namespace gneiss::server

@@ -52,6 +52,6 @@ const ServedApi* FindApi(std::span<const ServedApi> apis, std::int16_t key);
 // A client on the listener among brokers that says that it is our software.
 bool IsPeer(const ConnectionInfo& client, const BrokerConfig& config);
 // Whether this client may know of the API.
-bool IsOffered(const ServedApi& api, const ConnectionInfo& client, const Broker& broker);
+bool IsOffered(const ServedApi& api, const ConnectionInfo& client, ApiServer& server);
 
 }  // namespace gneiss::server

@@ -6,39 +6,31 @@
 #include <vector>
 
 #include "engine/api/engine.h"
-#include "protocol/base/clock.h"
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
-class ClientQuotas;
 class ClientTelemetry;
-class Controller;
 class DeletedNames;
 class FetchMemoryBudget;
 class FetchSessionCache;
 class GroupCoordinator;
-class MetadataSource;
 class PartitionTable;
 class ProducerIdAllocator;
-class StoragePool;
 class TransactionCoordinator;
 class TransactionMarkers;
 
 // Broker is the composition root: it builds the parts, starts them in order and stops them in
 // reverse. Handlers reach every part through it.
 // Threads: the accessors any, once Start has returned.
-class Broker {
+class Broker : public ApiServer {
  public:
-  virtual ~Broker() = default;
+  Broker* AsBroker() final { return this; }
 
-  virtual const BrokerConfig& config() const = 0;
   virtual const std::string& cluster_id() const = 0;
-  virtual Clock& clock() const = 0;
   virtual engine::Engine& engine() const = 0;
-  virtual MetadataSource& metadata() const = 0;
-  virtual Controller& controller() const = 0;
   virtual DeletedNames& deleted_names() const = 0;
   virtual PartitionTable& partitions() const = 0;
   virtual GroupCoordinator& groups() const = 0;
@@ -47,8 +39,6 @@ class Broker {
   virtual FetchSessionCache& fetch_sessions() const = 0;
   virtual ProducerIdAllocator& producer_ids() const = 0;
   virtual ClientTelemetry& telemetry() const = 0;
-  virtual ClientQuotas& quotas() const = 0;
-  virtual StoragePool& storage() const = 0;
   virtual TransactionMarkers& transaction_markers() const = 0;
 
   // Whether key stores and credentials can be read if the broker has these listeners, and `own` as

@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
@@ -12,11 +12,13 @@ QuotaPayer PayerOf(const RequestContext& ctx) {
 }
 
 void Charge(RequestContext& ctx, QuotaKind kind, double amount) {
-  ctx.Pause(ctx.broker().quotas().Charge(kind, PayerOf(ctx), amount));
+  ctx.Pause(ctx.server().quotas().Charge(kind, PayerOf(ctx), amount));
 }
 
 void ChargeThreadTime(RequestContext& ctx) {
-  if (!ctx.broker().quotas().IsLimited(QuotaKind::kRequest)) return;
+  if (!ctx.server().quotas().IsLimited(QuotaKind::kRequest)) return;
+  // A default quota must not delay heartbeats and Raft's messages.
+  if (ctx.server().AsBroker() == nullptr) return;
   using Hundredths = std::chrono::duration<double, std::centi>;
   const auto time = ctx.TakeThreadTime();
   // Other brokers do not pay for the transactions that they end here: they may share a quota with
@@ -26,7 +28,7 @@ void ChargeThreadTime(RequestContext& ctx) {
 }
 
 MutationQuota MutationQuotaOf(const RequestContext& ctx, std::int16_t first_strict_version) {
-  return {ctx.broker().quotas(), PayerOf(ctx),
+  return {ctx.server().quotas(), PayerOf(ctx),
           ctx.version() < first_strict_version ? ClientQuotas::WhenOwing::kChargeAll
                                                : ClientQuotas::WhenOwing::kRefuse};
 }

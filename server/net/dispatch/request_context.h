@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -16,10 +17,10 @@
 #include "protocol/base/uuid.h"
 #include "server/base/principal.h"
 #include "server/base/security_protocol.h"
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
 
-class Broker;
 class LoopMetrics;
 class SaslSession;
 
@@ -43,6 +44,12 @@ struct ConnectionInfo {
   Uuid client_instance;  // the one that it pushes metrics for (KIP-714); zero: none yet
 };
 
+enum class RequestOrigin {
+  kDirect,
+  kForwarded,          // by a broker, in an Envelope
+  kForwardedForToken,  // likewise, and the client has authenticated with a delegation token
+};
+
 // RequestContext is one request on its way through its handler. It lives until the response has
 // been queued. Threads: the loop that the handler runs on, which is its connection's or, for large
 // requests, a work loop.
@@ -59,10 +66,15 @@ class RequestContext {
   virtual ConnectionInfo& mutable_connection() = 0;  // ApiVersions notes the client's software
   // How the client logs in; null where the listener's protocol has no SASL.
   virtual SaslSession* sasl() { return nullptr; }
+  virtual RequestOrigin origin() const { return RequestOrigin::kDirect; }
+  // Expires once the connection is closed and its requests have ended.
+  virtual std::weak_ptr<const void> connection_lifetime() const { return {}; }
   virtual TimePoint received_at() const = 0;
   virtual std::size_t frame_bytes() const = 0;  // of the request, without its size prefix
   virtual boost::asio::any_io_executor executor() const = 0;  // the handler's loop
-  virtual Broker& broker() const = 0;
+  virtual ApiServer& server() const = 0;
+  // REQUIRES: the request came by a broker's listener.
+  Broker& broker() const { return *server().AsBroker(); }
   virtual LoopMetrics& metrics() const = 0;  // the loop's
   // The response carries this error, which is counted for the API.
   virtual void CountError(std::int16_t code) = 0;
