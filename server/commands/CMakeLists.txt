@@ -5,6 +5,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/health_check.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/host_gateway.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/image_secrets.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/quorum_commands.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/node_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/repair_command.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/slow_work.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_command.cc

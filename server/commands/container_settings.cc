@@ -17,6 +17,7 @@
 #include "engine/format/format.h"
 #include "server/commands/image_secrets.h"
 #include "server/config/config_schema.h"
+#include "server/config/process_roles.h"
 #include "server/config/properties_file.h"
 #include "server/security/first_users.h"
 #include "server/security/jaas_config.h"
@@ -28,11 +29,22 @@ namespace fs = std::filesystem;
 
 // Those of the JVM and of the images' own scripts.
 constexpr std::string_view kNoSettings[] = {
-    "KAFKA_CLUSTER_ID",    "KAFKA_ENABLE_KRAFT",         "KAFKA_GC_LOG_OPTS",
-    "KAFKA_HEAP_OPTS",     "KAFKA_JMX_HOSTNAME",         "KAFKA_JMX_OPTS",
-    "KAFKA_JMX_PORT",      "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_KRAFT_CLUSTER_ID",
-    "KAFKA_LOG4J_LOGGERS", "KAFKA_LOG4J_OPTS",           "KAFKA_LOG4J_ROOT_LOGLEVEL",
-    "KAFKA_OPTS",          "KAFKA_TOOLS_LOG4J_LOGLEVEL", "KAFKA_VERSION",
+    "KAFKA_CLUSTER_ID",
+    "KAFKA_ENABLE_KRAFT",
+    "KAFKA_GC_LOG_OPTS",
+    "KAFKA_HEAP_OPTS",
+    "KAFKA_JMX_HOSTNAME",
+    "KAFKA_JMX_OPTS",
+    "KAFKA_JMX_PORT",
+    "KAFKA_JVM_PERFORMANCE_OPTS",
+    "KAFKA_KRAFT_CLUSTER_ID",
+    "KAFKA_LOG4J_LOGGERS",
+    "KAFKA_LOG4J_OPTS",
+    "KAFKA_LOG4J_ROOT_LOGLEVEL",
+    "KAFKA_OPTS",
+    "KAFKA_TOOLS_LOG4J_LOGLEVEL",
+    "KAFKA_VERSION",
+    "KAFKA_INITIAL_CONTROLLERS",
 };
 constexpr std::string_view kPrefix = "KAFKA_", kBitnamiPrefix = "KAFKA_CFG_";
 constexpr const char* kMountedFiles[] = {"mnt/shared/config/server.properties",
@@ -175,6 +187,22 @@ void AddProtocolMap(ConfigMap& settings) {
                    ",CONTROLLER:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT";
 }
 
+// Bitnami's image has a variable for the initial controllers, and the images' own files have the
+// controller listener that compose files leave out.
+void AddControllerDefaults(const ConfigMap& variables, ConfigMap& settings) {
+  const std::string_view initial = Properties(variables).Text("KAFKA_INITIAL_CONTROLLERS", "");
+  if (!initial.empty()) settings.try_emplace(kInitialControllersKey, initial);
+  const Properties properties(settings);
+  if (!IsQuorumController(properties)) return;
+  const std::string name =
+      settings.try_emplace("controller.listener.names", "CONTROLLER").first->second;
+  if (settings.contains("listeners")) return;
+  const bool has_others = HasBrokerRole(properties) || settings.contains("advertised.listeners");
+  std::string listeners = has_others ? ListenersFor(settings) : "";
+  if (!listeners.contains(name + "://")) listeners += (has_others ? "," : "") + name + "://:9093";
+  settings["listeners"] = std::move(listeners);
+}
+
 std::optional<fs::path> MountedFile(const fs::path& root) {
   std::error_code error;
   for (const char* const name : kMountedFiles) {
@@ -196,6 +224,7 @@ Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& 
   for (const char* const name : {"listeners", "advertised.listeners"}) {
     DropCommaAtEnd(settings, name);
   }
+  AddControllerDefaults(variables, settings);
   AddProtocolMap(settings);
   GNEISS_RETURN_IF_ERROR(OpenSecrets(root, settings));
   if (is_bitnami) {
@@ -234,7 +263,9 @@ std::string ContainerClusterId(const ConfigMap& variables) {
 
 bool SayHowToListen(const ConfigMap& variables, const fs::path& root) {
   return MountedFile(root) || std::ranges::any_of(variables, [](const auto& variable) {
-           return variable.first.starts_with(kPrefix) && variable.first.ends_with("LISTENERS");
+           return variable.first.starts_with(kPrefix) &&
+                  (variable.first.ends_with("LISTENERS") ||
+                   variable.first.ends_with("PROCESS_ROLES"));
          });
 }
 

@@ -55,6 +55,38 @@ TEST_F(ContainerSettingsTest, AValueIsReadAsInAFileOfSettings) {
   EXPECT_FALSE(ContainerSettings({{"KAFKA_LOG_DIRS", "C:\\users"}}, dir_ / "").has_value());
 }
 
+TEST_F(ContainerSettingsTest, BitnamisInitialControllersAreTheVoters) {
+  const auto parsed =
+      ParseBrokerConfig(Settings({{"KAFKA_CFG_NODE_ID", "0"},
+                                  {"KAFKA_CFG_PROCESS_ROLES", "controller,broker"},
+                                  {"KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS", "a:9093"},
+                                  {"KAFKA_INITIAL_CONTROLLERS", "0@a:9093:x,1@b:9093:y"}}));
+  ASSERT_TRUE(parsed) << parsed.error().detail;
+  EXPECT_EQ(parsed->config.controller.value().voters.size(), 2u);
+  EXPECT_EQ(parsed->config.controller->listeners.at(0).port, 9093);
+}
+
+TEST_F(ContainerSettingsTest, BitnamisNodesHaveLoginsAndOnlyTheirsOpensTheControllerListener) {
+  const ConfigMap settings = Settings(
+      {{"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS", "0@a:9093,1@b:9093"},
+       {"KAFKA_CFG_LISTENERS", "IN://:9092,CONTROLLER://:9093"},
+       {"KAFKA_CFG_INTER_BROKER_LISTENER_NAME", "IN"},
+       {"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP", "IN:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT"},
+       {"KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL", "PLAIN"},
+       {"KAFKA_CLIENT_USERS", "a"},
+       {"KAFKA_CLIENT_PASSWORDS", "1"},
+       {"KAFKA_INTER_BROKER_USER", "b"},
+       {"KAFKA_INTER_BROKER_PASSWORD", "2"},
+       {"KAFKA_CONTROLLER_USER", "c"},
+       {"KAFKA_CONTROLLER_PASSWORD", "3"}});
+  const std::string plain = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
+  EXPECT_EQ(settings.at("listener.name.in.plain.sasl.jaas.config"),
+            plain + R"(username="b" password="2" user_a="1" user_b="2";)");
+  EXPECT_EQ(settings.at("listener.name.controller.plain.sasl.jaas.config"),
+            plain + R"(username="c" password="3" user_c="3";)");
+  EXPECT_EQ(settings.at("listener.name.controller.sasl.enabled.mechanisms"), "PLAIN");
+}
+
 TEST_F(ContainerSettingsTest, BitnamisHaveAPrefixOfTheirOwn) {
   const ConfigMap settings =
       Settings({{"KAFKA_CFG_NODE_ID", "0"}, {"KAFKA_CERTIFICATE_PASSWORD", "x"}});

@@ -15,6 +15,7 @@
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
+#include "server/config/process_roles.h"
 #include "server/security/hashes.h"
 #include "server/security/sasl_settings.h"
 #include "server/security/scram.h"
@@ -89,6 +90,11 @@ struct User {
   std::string password;
 };
 
+User NodeUser(const ConfigMap& variables, const std::string& purpose) {
+  return {TextOf(variables, "KAFKA_" + purpose + "_USER"),
+          TextOf(variables, "KAFKA_" + purpose + "_PASSWORD")};
+}
+
 // Two lists, whose elements end at a comma, a semicolon or a blank.
 Result<std::vector<User>> BitnamiUsers(const ConfigMap& variables) {
   const auto words = [&variables](const char* variable) {
@@ -109,8 +115,7 @@ Result<std::vector<User>> BitnamiUsers(const ConfigMap& variables) {
   }
   std::vector<User> users;
   for (std::size_t i = 0; i < names.size(); ++i) users.push_back({names[i], passwords[i]});
-  User among_brokers{TextOf(variables, "KAFKA_INTER_BROKER_USER"),
-                     TextOf(variables, "KAFKA_INTER_BROKER_PASSWORD")};
+  User among_brokers = NodeUser(variables, "INTER_BROKER");
   if (!among_brokers.name.empty()) users.push_back(std::move(among_brokers));
   return users;
 }
@@ -124,10 +129,41 @@ std::string InQuotes(const std::string& text) {
   return quoted + '"';
 }
 
-std::string PlainModule(const std::vector<User>& users) {
-  std::string text = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+std::string PlainModule(const std::vector<User>& users, const std::string& login = "") {
+  std::string text = "org.apache.kafka.common.security.plain.PlainLoginModule required" + login;
   for (const User& user : users) text += " user_" + user.name + "=" + InQuotes(user.password);
   return text + ";";
+}
+
+// Has this node authenticate as `self` at `listener`, where `accepted` can log in by PLAIN.
+void AddNodeLogin(std::string_view listener, const User& self, const std::vector<User>& accepted,
+                  ConfigMap& settings) {
+  if (self.name.empty() || self.password.empty()) return;
+  const std::string prefix = "listener.name." + LowerCase(listener) + ".";
+  const std::string login =
+      " username=" + InQuotes(self.name) + " password=" + InQuotes(self.password);
+  settings.try_emplace(prefix + "plain.sasl.jaas.config", PlainModule(accepted, login));
+  for (const char* const mechanism : {"scram-sha-256", "scram-sha-512"}) {
+    settings.try_emplace(
+        prefix + mechanism + ".sasl.jaas.config",
+        "org.apache.kafka.common.security.scram.ScramLoginModule required" + login + ";");
+  }
+}
+
+void AddClusterLogins(const ConfigMap& variables, const std::vector<User>& users,
+                      ConfigMap& settings) {
+  const Properties properties(settings);
+  if (HasControllerRole(properties) && !IsQuorumController(properties)) return;
+  const std::string_view protocol = properties.Text("security.inter.broker.protocol", "PLAINTEXT");
+  AddNodeLogin(properties.Text("inter.broker.listener.name", protocol),
+               NodeUser(variables, "INTER_BROKER"), users, settings);
+  const User controller = NodeUser(variables, "CONTROLLER");
+  const auto mechanism = properties.Find("sasl.mechanism.controller.protocol");
+  if (!mechanism || controller.name.empty()) return;
+  for (const std::string_view name : SplitList(properties.Text("controller.listener.names", ""))) {
+    AddNodeLogin(name, controller, {controller}, settings);
+    settings.try_emplace("listener.name." + LowerCase(name) + "." + kMechanismsKey, *mechanism);
+  }
 }
 
 // Mounted, or written by what starts the image.
@@ -204,16 +240,19 @@ Status OpenSecrets(const fs::path& root, ConfigMap& settings) {
 Status AddBitnamiSecrets(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
   if (MayHaveTls(settings)) AddKeyStores(variables, root, settings);
   const std::vector<std::string> listeners = ListenersWithSasl(settings);
-  if (listeners.empty()) return {};
+  if (listeners.empty() && !variables.contains("KAFKA_CONTROLLER_USER")) return {};
   GNEISS_ASSIGN_OR_RETURN(const std::vector<User> users, BitnamiUsers(variables));
   const std::optional<std::string> file = OwnJaasFile(root);
+  if (!file) AddClusterLogins(variables, users, settings);
   if (users.empty() && !file) return {};
   settings.try_emplace(kMechanismsKey, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
   if (file) {
     settings[kJaasFileKey] = *file;
     return {};
   }
+  const std::string of_controllers = UpperCase(TextOf(settings, "controller.listener.names"));
   for (const std::string& listener : listeners) {
+    if (Contains(SplitList(of_controllers), listener)) continue;  // not for clients
     settings.try_emplace("listener.name." + LowerCase(listener) + ".plain.sasl.jaas.config",
                          PlainModule(users));
   }
@@ -223,9 +262,17 @@ Status AddBitnamiSecrets(const ConfigMap& variables, const fs::path& root, Confi
 Result<std::vector<ScramUser>> BitnamiScramUsers(const ConfigMap& variables,
                                                  const ConfigMap& settings) {
   std::vector<ScramUser> made;
-  if (ListenersWithSasl(settings).empty()) return made;
-  GNEISS_ASSIGN_OR_RETURN(const std::vector<User> users, BitnamiUsers(variables));
-  const std::string mechanisms = TextOf(settings, kMechanismsKey);
+  // The controllers write the first users, also those of listeners that only the brokers have.
+  const bool is_controller = IsQuorumController(Properties(settings));
+  if (ListenersWithSasl(settings).empty() && !is_controller) return made;
+  GNEISS_ASSIGN_OR_RETURN(std::vector<User> users, BitnamiUsers(variables));
+  const User controller = NodeUser(variables, "CONTROLLER");
+  if (is_controller && !controller.name.empty() && !controller.password.empty() &&
+      TextOf(settings, "sasl.mechanism.controller.protocol").starts_with("SCRAM")) {
+    users.push_back(controller);
+  }
+  const std::string_view mechanisms =
+      Properties(settings).Text(kMechanismsKey, is_controller ? "SCRAM-SHA-256,SCRAM-SHA-512" : "");
   for (const std::string_view name : SplitList(mechanisms)) {
     const std::optional<SaslMechanism> known = SaslMechanismNamed(name);
     if (known != SaslMechanism::kScramSha256 && known != SaslMechanism::kScramSha512) continue;

@@ -10,6 +10,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/config_change.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_schema.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/controller_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/effective_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_keys.cc
@@ -28,13 +29,13 @@ target_link_libraries(gneiss_server PRIVATE ${GNEISS_RE2})
 
 # Properties files and config providers, for the broker and its tools.
 gneiss_library(gneiss_properties
-  SOURCES config_providers.cc properties_file.cc
+  SOURCES config_providers.cc process_roles.cc properties_file.cc
   DEPS gneiss_common gneiss_messages gneiss_frame ${GNEISS_RE2})
 target_link_libraries(gneiss_server PUBLIC gneiss_properties)
 
 gneiss_test(config_test
   SOURCES broker_config_parser_test.cc config_change_test.cc config_providers_test.cc
-          config_schema_test.cc effective_config_test.cc group_config_test.cc
+          config_schema_test.cc controller_config_test.cc effective_config_test.cc group_config_test.cc
           listener_config_test.cc listener_settings_test.cc log_dirs_test.cc log_levels_test.cc
           properties_file_test.cc quorum_config_test.cc setting_hints_test.cc
   DEPS gneiss_server gneiss_engine_testing)

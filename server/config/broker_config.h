@@ -55,6 +55,29 @@ struct QuorumConfig {
   std::chrono::milliseconds registration_timeout{60'000};
 };
 
+// Where a controller with an empty directory takes the initial voter set from.
+enum class InitialVoters {
+  kListed,            // ControllerConfig::voters, which has this node
+  kBootstrapServers,  // the nodes at QuorumConfig::servers, if this node is one of them
+  kNone,              // it never bootstraps a quorum: it joins the one at QuorumConfig::servers
+};
+
+// The controller role of a node in a Raft quorum.
+struct ControllerConfig {
+  std::vector<ListenerConfig> listeners;             // in the order of controller.listener.names
+  std::vector<ListenerConfig> advertised_listeners;  // one for each of them
+  InitialVoters initial_voters = InitialVoters::kListed;
+  std::map<BrokerId, HostPort> voters;
+  bool auto_join = false;  // a node outside the voter set asks to be added
+  std::chrono::milliseconds election_timeout{1000};
+  std::chrono::milliseconds request_timeout{2000};
+  bool auto_leader_rebalance = true;
+  std::chrono::seconds leader_imbalance_check_interval{300};
+  std::chrono::milliseconds unclean_leader_election_interval{300'000};
+  // The feature levels of a new cluster. Those not named have the default of its metadata.version.
+  std::map<std::string, std::int16_t> bootstrap_features;
+};
+
 // BrokerConfig is what flags and server.properties say, parsed and checked. It does not change
 // while the broker runs; dynamic changes are in the MetadataImage and win over it
 // (ResolveBrokerConfig).
@@ -62,7 +85,9 @@ struct QuorumConfig {
 struct BrokerConfig {
   BrokerId node_id{1};
   std::optional<std::string> rack;
-  std::optional<QuorumConfig> quorum;  // none: this node runs alone and decides for itself
+  std::optional<QuorumConfig> quorum;          // none: this node runs alone and decides for itself
+  std::optional<ControllerConfig> controller;  // only with `quorum`: this node is in it
+  bool has_broker_role = true;                 // false: `listeners` is empty
   std::vector<ListenerConfig> listeners{
       {"PLAINTEXT", SecurityProtocol::kPlaintext, "127.0.0.1", 9092}};
   std::vector<ListenerConfig> advertised_listeners;  // empty: the connection's own local address

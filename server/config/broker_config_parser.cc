@@ -30,6 +30,7 @@ bool IsListenerLimit(std::string_view setting) {
 
 // A limit of 0 closes a listener. That is a mistake only if it leaves none open.
 Status CheckSomeListenerIsOpen(const ConfigMap& values, const BrokerConfig& config) {
+  if (!config.has_broker_role) return {};
   std::string closed_by;
   for (const ListenerConfig& listener : config.listeners) {
     const std::string prefix = "listener.name." + LowerCase(listener.name) + ".";
@@ -243,7 +244,7 @@ void FillStaticValues(const ConfigMap& properties, BrokerConfig& config) {
                 [](const auto& one) { return IsStrayLine(one.first, one.second); });
   config.static_values["node.id"] = std::to_string(config.node_id.value());
   config.static_values["broker.id"] = std::to_string(config.node_id.value());
-  config.static_values["listeners"] = ListenersText(config.listeners);
+  if (!config.controller) config.static_values["listeners"] = ListenersText(config.listeners);
   config.static_values.try_emplace("process.roles", "broker,controller");
   std::string dirs;
   for (const auto& dir : config.log_dirs) dirs += (dirs.empty() ? "" : ",") + dir.string();

@@ -91,8 +91,8 @@ TEST(BrokerConfigParserTest, TheLongestTimesThatKafkaTakesEndAfterNow) {
   EXPECT_GT(now + config.log_cleaner_backoff, now);
 }
 
-TEST(BrokerConfigParserTest, RolesThatAreNotServedStopTheStart) {
-  EXPECT_THAT(Refusal({{"process.roles", "controller"}}), HasSubstr("process.roles"));
+TEST(BrokerConfigParserTest, IncompleteClusterSettingsStopTheStart) {
+  EXPECT_THAT(Refusal({{"process.roles", "controller"}}), HasSubstr("node.id"));
   EXPECT_THAT(Refusal({{"controller.quorum.bootstrap.servers", "c:9093"}}), HasSubstr("quorum"));
 }
 
@@ -227,15 +227,6 @@ TEST(BrokerConfigParserTest, TheOnlyVoterMayHaveAnyAddress) {
     EXPECT_EQ(Refusal({{"controller.quorum.voters", voter}}), "accepted");
   }
   EXPECT_THAT(Refusal({{"controller.quorum.voters", "1@[:9093"}}), HasSubstr("ID@HOST:PORT"));
-}
-
-// Each would be a cluster of its own.
-TEST(BrokerConfigParserTest, SeveralControllersThatAreBrokersAreRefused) {
-  ConfigMap settings{{"process.roles", "broker,controller"},
-                     {"controller.quorum.bootstrap.servers", "a:9093,b:9093"}};
-  EXPECT_THAT(Refusal(settings), HasSubstr("process.roles=broker"));
-  settings["controller.quorum.bootstrap.servers"] = "a:9093";  // as in Kafka's own file
-  EXPECT_EQ(Refusal(settings), "accepted");
 }
 
 TEST(BrokerConfigParserTest, VariablesArePutInBeforeAnythingIsRead) {

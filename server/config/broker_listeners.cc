@@ -11,6 +11,7 @@
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
+#include "server/config/process_roles.h"
 
 namespace gneiss::server {
 namespace {
@@ -23,19 +24,24 @@ std::vector<std::string> ControllerListeners(const Properties& properties) {
   return names;
 }
 
+constexpr const char* kProtocolMapKey = "listener.security.protocol.map";
+
+Result<ProtocolMap> ProtocolsOf(const Properties& properties) {
+  return ParseProtocolMap(
+      properties.Text(kProtocolMapKey, *FindBrokerKey(kProtocolMapKey)->default_value));
+}
+
 // The broker's own listeners: without those of controller.listener.names.
 Result<std::vector<ListenerConfig>> BrokerListeners(const Properties& properties, const char* key,
                                                     std::vector<std::string>& warnings) {
-  constexpr const char* kMap = "listener.security.protocol.map";
-  GNEISS_ASSIGN_OR_RETURN(
-      const ProtocolMap protocols,
-      ParseProtocolMap(properties.Text(kMap, *FindBrokerKey(kMap)->default_value)));
+  GNEISS_ASSIGN_OR_RETURN(const ProtocolMap protocols, ProtocolsOf(properties));
   GNEISS_ASSIGN_OR_RETURN(std::vector<ListenerConfig> all,
                           ParseListeners(key, properties.Text(key, ""), protocols));
   const std::vector<std::string> controllers = ControllerListeners(properties);
   std::vector<ListenerConfig> listeners;
   for (ListenerConfig& listener : all) {
     if (std::ranges::find(controllers, listener.name) != controllers.end()) {
+      if (IsQuorumController(properties)) continue;
       warnings.push_back(std::string(key) + ": " + listener.name +
                          " is a controller's listener and is ignored: this broker is standalone");
       continue;
@@ -110,6 +116,11 @@ Status CheckListenerNames(const Properties& properties, const BrokerConfig& conf
 
 Status ReadListeners(const Properties& properties, ParsedBrokerConfig& parsed) {
   BrokerConfig& config = parsed.config;
+  if (!HasBrokerRole(properties)) {
+    config.has_broker_role = false;
+    config.listeners.clear();
+    return {};
+  }
   if (properties.Find("listeners")) {
     GNEISS_ASSIGN_OR_RETURN(config.listeners,
                             BrokerListeners(properties, "listeners", parsed.warnings));
@@ -124,6 +135,48 @@ Status ReadListeners(const Properties& properties, ParsedBrokerConfig& parsed) {
                           BrokerListeners(properties, "advertised.listeners", ignored));
   GNEISS_RETURN_IF_ERROR(CheckAdvertised(config));
   return CheckListenerNames(properties, config);
+}
+
+Status ReadControllerListeners(const Properties& properties, ControllerConfig& controller) {
+  const std::vector<std::string> names = ControllerListeners(properties);
+  if (names.empty()) {
+    return WrongSetting("controller.listener.names", "",
+                        "a controller needs a listener of its own, such as CONTROLLER; a node that "
+                        "is only a broker has process.roles=broker");
+  }
+  GNEISS_ASSIGN_OR_RETURN(const ProtocolMap protocols, ProtocolsOf(properties));
+  const std::string_view text = properties.Text("listeners", "");
+  GNEISS_ASSIGN_OR_RETURN(const auto all, ParseListeners("listeners", text, protocols));
+  GNEISS_RETURN_IF_ERROR(CheckPorts(all));
+  GNEISS_ASSIGN_OR_RETURN(const auto advertised,
+                          ParseListeners("advertised.listeners",
+                                         properties.Text("advertised.listeners", ""), protocols));
+  // As in Kafka, a node with a secured listener gets no open controller listener by default.
+  const bool defaults_to_plaintext =
+      !properties.Find(kProtocolMapKey) && std::ranges::all_of(all, [](const ListenerConfig& one) {
+        return one.protocol == SecurityProtocol::kPlaintext;
+      });
+  for (const std::string& name : names) {
+    if (HasListener(controller.listeners, name)) continue;
+    const auto listener = std::ranges::find(all, name, &ListenerConfig::name);
+    if (listener == all.end()) {
+      return WrongSetting(
+          "listeners", text,
+          "it lacks the controller listener, such as " + Quotable(name) + "://:9093");
+    }
+    if (!protocols.contains(name) && !defaults_to_plaintext) {
+      return WrongSetting("listeners", name,
+                          "listener.security.protocol.map has no protocol for it");
+    }
+    controller.listeners.push_back(*listener);
+    const auto told = std::ranges::find(advertised, name, &ListenerConfig::name);
+    controller.advertised_listeners.push_back(told != advertised.end() ? *told : *listener);
+  }
+  if (!HasBrokerRole(properties) && all.size() > controller.listeners.size()) {
+    return WrongSetting("listeners", text,
+                        "with process.roles=controller, all must be in controller.listener.names");
+  }
+  return {};
 }
 
 std::string ListenersText(const std::vector<ListenerConfig>& listeners) {

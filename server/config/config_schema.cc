@@ -250,6 +250,9 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (name == kMemoryMaxBytes) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "67108864..", .dynamic = false};
   }
+  if (name == kInitialControllersKey || name == kBootstrapFeaturesKey) {
+    return {.name = name, .dynamic = false};
+  }
   if (name == kJaasFileKey) return {.name = name, .dynamic = false};  // a path is no secret
   ConfigKey key{.name = name, .type = ConfigType::kUnknown, .dynamic = false};
   if (const ConfigKey* base = FindBrokerKey(ListenerKeyBase(name))) {

@@ -47,9 +47,10 @@ struct ConfigKey {
 // Sorted by name. Threads: any.
 std::span<const ConfigKey> TopicKeys();
 std::span<const ConfigKey> BrokerKeys();
-// The one setting of a broker that is ours. Like some of Kafka's it is described only when it is
-// set.
+// The settings that are ours. Like some of Kafka's they are described only when they are set.
 inline constexpr const char* kMemoryMaxBytes = "gneiss.memory.max.bytes";
+inline constexpr const char* kInitialControllersKey = "gneiss.initial.controllers";
+inline constexpr const char* kBootstrapFeaturesKey = "gneiss.bootstrap.features";
 // A property of Java's that names a file with the users of PLAIN, which people give in KAFKA_OPTS.
 inline constexpr const char* kJaasFileKey = "java.security.auth.login.config";
 std::span<const ConfigKey> GroupKeys();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/config/listener_config.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <iterator>
 #include <optional>
@@ -88,6 +90,12 @@ Result<std::vector<ListenerConfig>> ParseListeners(std::string_view key, std::st
     listeners.push_back(std::move(listener));
   }
   return listeners;
+}
+
+std::string AdvertisedHost(const std::string& host) {
+  if (!host.empty() && host != "0.0.0.0" && host != "::") return host;
+  char name[256] = {};  // Linux allows 64
+  return ::gethostname(name, sizeof name - 1) == 0 ? name : "localhost";
 }
 
 void KeepOnlyListeners(ConfigMap& settings) {

@@ -23,6 +23,9 @@ Result<ProtocolMap> ParseProtocolMap(std::string_view value);
 Result<std::vector<ListenerConfig>> ParseListeners(std::string_view key, std::string_view value,
                                                    const ProtocolMap& protocols);
 
+// `host`, or this machine's name if `host` stands for every interface.
+std::string AdvertisedHost(const std::string& host);
+
 // Makes `listeners` of `settings`, which a command line has named, the only ones, whatever the file
 // says around them: what is advertised for others goes, and so does what is said of brokers among
 // themselves. A listener called PLAINTEXT needs no entry in the map of protocols.

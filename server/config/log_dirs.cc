@@ -6,6 +6,7 @@
 #include <optional>
 #include <system_error>
 
+#include "engine/api/quorum_store.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
@@ -66,6 +67,21 @@ double MoveBytesPerSecond(const BrokerConfig& config, const MetadataImage& image
   const auto text =
       BrokerSettingIfGiven(config, image, "replica.alter.log.dirs.io.max.bytes.per.second");
   return text ? ConfigDouble(*text) : std::numeric_limits<double>::max();
+}
+
+std::filesystem::path QuorumDirectoryOf(const BrokerConfig& config) {
+  std::vector<std::filesystem::path> parents = config.log_dirs;
+  if (config.metadata_log_dir) parents.insert(parents.begin(), *config.metadata_log_dir);
+  const auto found = std::ranges::find_if(parents, [](const std::filesystem::path& parent) {
+    std::error_code error;
+    return std::filesystem::is_directory(parent / engine::kQuorumDirectory, error);
+  });
+  return (found != parents.end() ? *found : parents.front()) / engine::kQuorumDirectory;
+}
+
+bool HasQuorumDirectory(const BrokerConfig& config) {
+  std::error_code error;
+  return std::filesystem::is_directory(QuorumDirectoryOf(config), error);
 }
 
 }  // namespace gneiss::server

@@ -25,4 +25,9 @@ std::vector<bool> CordonedDirs(const BrokerConfig& config, const MetadataImage& 
 bool AllDirsAreCordoned(const BrokerConfig& config, const MetadataImage& image);
 double MoveBytesPerSecond(const BrokerConfig& config, const MetadataImage& image);
 
+// The store of a controller: quorum/ in whichever data directory has it, else in the metadata
+// directory.
+std::filesystem::path QuorumDirectoryOf(const BrokerConfig& config);
+bool HasQuorumDirectory(const BrokerConfig& config);
+
 }  // namespace gneiss::server

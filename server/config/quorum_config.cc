@@ -11,7 +11,9 @@
 #include "server/base/address_text.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
+#include "server/config/controller_config.h"
 #include "server/config/listener_config.h"
+#include "server/config/process_roles.h"
 
 namespace gneiss::server {
 namespace {
@@ -37,22 +39,23 @@ Status ReadServers(const Properties& properties, BrokerId self, QuorumConfig& qu
   }
   const std::string_view voters = properties.Text(kVoters, "");
   for (const std::string_view text : Distinct(SplitList(voters))) {
-    const std::size_t at = text.find('@');
-    const auto id = ParseNumber<std::int32_t>(text.substr(0, at));
-    auto server = at == std::string_view::npos ? std::nullopt : ParseServer(text.substr(at + 1));
-    if (!id || !server) {
+    auto voter = ParseVoter(text);
+    if (!voter) {
       return WrongSetting(kVoters, voters, "a voter is ID@HOST:PORT, e.g. 3000@localhost:9093");
     }
-    if (*id == self.value()) {
+    if (voter->first == self && !HasControllerRole(properties)) {
       return WrongSetting(kVoters, voters,
                           "node " + std::to_string(self.value()) +
                               " is a controller there, so this broker needs another node.id");
     }
-    quorum.voters[BrokerId(*id)] = *server;
+    if (quorum.voters.contains(voter->first) && HasControllerRole(properties)) {
+      return WrongSetting(kVoters, voters, "each voter needs an id of its own");
+    }
+    quorum.voters[voter->first] = voter->second;
     // As in Kafka the voters count only when no server is named.
-    if (servers.empty()) quorum.servers.push_back(std::move(*server));
+    if (servers.empty()) quorum.servers.push_back(std::move(voter->second));
   }
-  if (quorum.servers.empty()) {
+  if (quorum.servers.empty() && !HasControllerRole(properties)) {
     return WrongSetting(kServers, "", "process.roles=broker needs it, to find its controllers");
   }
   return {};
@@ -93,12 +96,20 @@ Status ReadListenerAmongBrokers(const Properties& properties, BrokerConfig& conf
 
 }  // namespace
 
+std::optional<std::pair<BrokerId, HostPort>> ParseVoter(std::string_view text) {
+  const std::size_t at = text.find('@');
+  const auto id = ParseNumber<std::int32_t>(text.substr(0, at));
+  auto server = at == std::string_view::npos ? std::nullopt : ParseServer(text.substr(at + 1));
+  if (!id || *id < 0 || !server) return std::nullopt;
+  return std::pair(BrokerId(*id), std::move(*server));
+}
+
 Status ReadQuorum(const Properties& properties, BrokerConfig& config) {
-  const std::vector<std::string_view> roles =
-      SplitList(properties.Text("process.roles", "broker,controller"));
-  if (Contains(roles, "controller")) return ReadListenerAmongBrokers(properties, config);
+  const bool is_controller = IsQuorumController(properties);
+  if (HasControllerRole(properties) && !is_controller)
+    return ReadListenerAmongBrokers(properties, config);
   if (!properties.Find("node.id") && !properties.Find("broker.id")) {
-    return WrongSetting("node.id", "", "each broker of a cluster needs a unique id");
+    return WrongSetting("node.id", "", "each node of a cluster needs a unique id");
   }
   QuorumConfig& quorum = config.quorum.emplace();
   GNEISS_RETURN_IF_ERROR(ReadServers(properties, config.node_id, quorum));
@@ -106,6 +117,8 @@ Status ReadQuorum(const Properties& properties, BrokerConfig& config) {
   properties.Read("broker.heartbeat.interval.ms", quorum.heartbeat_interval);
   properties.Read("broker.session.timeout.ms", quorum.session_timeout);
   properties.Read("initial.broker.registration.timeout.ms", quorum.registration_timeout);
+  if (is_controller) GNEISS_RETURN_IF_ERROR(ReadController(properties, config));
+  if (!config.has_broker_role) return {};
   if (quorum.heartbeat_interval.count() <= 0 ||
       quorum.heartbeat_interval * 2 > quorum.session_timeout) {
     return WrongSetting("broker.heartbeat.interval.ms",

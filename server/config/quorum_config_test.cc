@@ -33,8 +33,12 @@ std::string RefusalOfQuorum(const ConfigMap& changes) {
 }
 
 TEST(QuorumConfigTest, ABrokerAloneIsItsOwnController) {
-  EXPECT_FALSE(Read({{"process.roles", "broker,controller"}})->quorum);
-  EXPECT_FALSE(Read({{"process.roles", ""}})->quorum);
+  EXPECT_FALSE(Read({{"process.roles", "broker,controller"},
+                     {"controller.quorum.bootstrap.servers", "c1:9093"}})
+                   .value()
+                   .quorum);
+  EXPECT_FALSE(
+      Read({{"process.roles", ""}, {"controller.quorum.bootstrap.servers", ""}}).value().quorum);
 }
 
 TEST(QuorumConfigTest, AMemberKnowsItsControllers) {

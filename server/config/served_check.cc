@@ -7,6 +7,7 @@
 
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
+#include "server/config/process_roles.h"
 
 namespace gneiss::server {
 namespace {
@@ -23,10 +24,6 @@ bool IsHostAndPort(std::string_view text) {
   return IsHost(host) && IsNumber(text.substr(colon + 1));
 }
 
-constexpr const char* kOnlyController =
-    "a standalone broker must be the only voter; set process.roles=broker to join the cluster of "
-    "these controllers";
-
 // A node that is its own quorum may name itself as the only voter, as Kafka demands it.
 Status CheckVoters(const Properties& properties, BrokerId self) {
   constexpr const char* kVotersKey = "controller.quorum.voters";
@@ -39,9 +36,6 @@ Status CheckVoters(const Properties& properties, BrokerId self) {
       continue;
     }
     return WrongSetting(kVotersKey, text, "a voter is ID@HOST:PORT, e.g. 1@localhost:9093");
-  }
-  if (voters.size() > 1) {
-    return WrongSetting(kVotersKey, text, kOnlyController);
   }
   if (!voters.empty() && ConfigInteger(voters[0].substr(0, voters[0].find('@'))) != self.value()) {
     return WrongSetting(kVotersKey, text,
@@ -59,21 +53,15 @@ Status CheckQuorum(const Properties& properties, BrokerId self) {
     return WrongSetting("controller.quorum.bootstrap.servers", *servers, "a server is HOST:PORT");
   }
   if (const auto roles = properties.Find("process.roles")) {
-    const std::vector<std::string_view> list = SplitList(*roles);
-    if (!Contains(list, "broker")) {
-      return WrongSetting(
-          "process.roles", *roles,
-          "this node cannot be a controller for others: use \"broker\" in a cluster with Apache "
-          "Kafka's controllers, or \"broker,controller\" for a standalone broker");
+    if (!HasBrokerRole(properties) && !HasControllerRole(properties)) {
+      return WrongSetting("process.roles", *roles, "it must name broker, controller or both");
     }
-    if (!Contains(list, "controller")) return {};  // ReadQuorum looks at the rest
   } else if (servers && !servers->empty()) {
     return WrongSetting("controller.quorum.bootstrap.servers", *servers,
                         "set process.roles=broker, too, to join the cluster of these controllers");
   }
-  if (Distinct(SplitList(servers.value_or(""))).size() > 1) {
-    return WrongSetting("controller.quorum.bootstrap.servers", *servers, kOnlyController);
-  }
+  // ReadQuorum checks the nodes of a cluster.
+  if (!HasControllerRole(properties) || IsQuorumController(properties)) return {};
   return CheckVoters(properties, self);
 }
 

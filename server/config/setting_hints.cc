@@ -14,8 +14,9 @@ namespace gneiss::server {
 namespace {
 
 // Settings of Kafka that its DescribeConfigs does not list, or that belong to plugins.
-constexpr std::string_view kUnlistedKeys[] = {"super.users", "allow.everyone.if.no.acl.found",
-                                              kJaasFileKey, kMemoryMaxBytes};
+constexpr std::string_view kUnlistedKeys[] = {
+    "super.users",   "allow.everyone.if.no.acl.found", kJaasFileKey,
+    kMemoryMaxBytes, kInitialControllersKey,           kBootstrapFeaturesKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // kafka-storage: what scripts call before they start a broker. Gneiss makes its directories itself,
-// so there is nothing to format, and scripts are told so with exit code 0. Only users have to be
-// kept until there is a broker.
+// so there is nothing to format, and scripts are told so with exit code 0. Only users, and the
+// choices for a controller quorum, are kept for the first start.
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -12,12 +13,16 @@
 #include <utility>
 #include <vector>
 
+#include "engine/format/format.h"
 #include "protocol/base/private_directory.h"
 #include "protocol/base/uuid.h"
+#include "server/config/bootstrap_file.h"
+#include "server/config/process_roles.h"
 #include "server/security/first_users.h"
 #include "server/security/scram_user.h"
 #include "server/tools/cluster.h"
 #include "server/tools/failure.h"
+#include "server/tools/feature_levels.h"
 #include "server/tools/subcommands.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
@@ -33,12 +38,12 @@ constexpr OptionSpec kFormat[] = {
      "A first user, as SCRAM-SHA-256=[name=alice,password=alice-secret]."},
     {"cluster-id", Takes::kValue, "id", "The id of the cluster. Required."},
     {"config", Takes::kValue, "file", "The broker's server.properties. Required."},
-    {"feature", Takes::kValue, "name=level", "Has no effect."},
+    {"feature", Takes::kValue, "name=level", "A feature level of a new quorum."},
     {"ignore-formatted", Takes::kNothing, "", "Has no effect."},
-    {"initial-controllers", Takes::kValue, "list", "Has no effect."},
-    {"no-initial-controllers", Takes::kNothing, "", "Has no effect."},
-    {"release-version", Takes::kValue, "version", "Has no effect."},
-    {"standalone", Takes::kNothing, "", "Has no effect."},
+    {"initial-controllers", Takes::kValue, "list", "The initial voters, as ID@HOST:PORT,..."},
+    {"no-initial-controllers", Takes::kNothing, "", "This controller joins an existing quorum."},
+    {"release-version", Takes::kValue, "version", "The feature levels of a new quorum, e.g. 4.0."},
+    {"standalone", Takes::kNothing, "", "This controller is the only initial voter."},
 };
 
 constexpr Subcommand kStorageSubcommands[] = {
@@ -83,6 +88,18 @@ int Info(const std::set<std::filesystem::path>& dirs) {
   return 0;
 }
 
+void WritePrivateFile(const std::filesystem::path& path, const std::string& text) {
+  std::error_code error = CreatePrivateDirectory(path.parent_path());
+  const mode_t usual = ::umask(0077);  // who has opened the file can read it after a chmod, too
+  std::ofstream file(path, std::ios::trunc);
+  ::umask(usual);
+  using enum std::filesystem::perms;
+  std::filesystem::permissions(path, owner_read | owner_write, error);
+  file << text;
+  file.close();
+  if (!file || error) throw IllegalArgument(path.string() + " cannot be written");
+}
+
 void KeepUsers(const std::vector<std::string>& credentials,
                const std::set<std::filesystem::path>& dirs) {
   if (credentials.empty()) return;
@@ -93,16 +110,52 @@ void KeepUsers(const std::vector<std::string>& credentials,
     users.push_back(std::move(*user));
   }
   if (dirs.empty()) throw IllegalArgument("add-scram: the settings have no log.dirs to keep users");
-  const std::filesystem::path path = *dirs.begin() / server::kFirstUsersFile;
-  std::error_code error = CreatePrivateDirectory(*dirs.begin());
-  const mode_t usual = ::umask(0077);  // who has opened the file can read it after a chmod, too
-  std::ofstream file(path, std::ios::trunc);
-  ::umask(usual);
-  using enum std::filesystem::perms;
-  std::filesystem::permissions(path, owner_read | owner_write, error);
-  file << server::FirstUsersText(users);
-  file.close();
-  if (!file || error) throw IllegalArgument("add-scram: " + path.string() + " cannot be written");
+  WritePrivateFile(*dirs.begin() / server::kFirstUsersFile, server::FirstUsersText(users));
+}
+
+server::ConfigMap QuorumChoices(const Options& options) {
+  server::ConfigMap choices{{server::kBootstrapClusterId, options.Get("cluster-id")}};
+  if (options.Has("standalone")) {
+    choices[server::kInitialControllersKey] = server::kStandaloneController;
+  } else if (options.Has("no-initial-controllers")) {
+    choices[server::kInitialControllersKey] = server::kNoInitialControllers;
+  } else if (const auto list = options.Find("initial-controllers")) {
+    choices[server::kInitialControllersKey] = *list;
+  }
+  return choices;
+}
+
+std::string ChosenFeatures(const Options& options) {
+  std::vector<std::string> features = options.All("feature");
+  // Voters can be added and removed at any kraft.version.
+  std::erase_if(features, [](const std::string& one) { return one.starts_with("kraft.version="); });
+  if (const auto release = options.Find("release-version")) {
+    const std::optional<std::int16_t> level = MetadataLevel(*release);
+    if (!level)
+      throw IllegalArgument("release-version: " + *release + " is not one of " +
+                            MetadataLevelNames());
+    features.push_back(std::string(kMetadataFeature) + "=" + std::to_string(*level));
+  }
+  return Join(features, ",", [](const std::string& one) { return one; });
+}
+
+// Scripts format before every start, some with a new random id: a directory in use keeps its own.
+void KeepQuorumChoices(const Options& options, const Settings& settings,
+                       const std::set<std::filesystem::path>& dirs) {
+  const server::ConfigMap choices = QuorumChoices(options);
+  server::ConfigMap all(settings.begin(), settings.end());
+  all.insert(choices.begin(), choices.end());
+  const auto is_in_use = [](const std::filesystem::path& dir) {
+    std::error_code error;
+    return std::filesystem::exists(dir / engine::format::kFormatFile, error);
+  };
+  if (dirs.empty() || !server::IsQuorumController(server::Properties(all)) ||
+      std::ranges::any_of(dirs, is_in_use))
+    return;
+  std::string text =
+      std::string(server::kBootstrapFeaturesKey) + "=" + ChosenFeatures(options) + "\n";
+  for (const auto& [name, value] : choices) text += name + "=" + value + "\n";
+  WritePrivateFile(*dirs.begin() / server::kBootstrapFile, text);
 }
 
 int ExplainFormat(const std::set<std::filesystem::path>& dirs) {
@@ -130,9 +183,11 @@ int RunStorage(const Arguments& arguments) {
   // Scripts for Bitnami's image name the file by a variable that only its own scripts set.
   std::optional<std::string> config = line.options().Find("config");
   if (config && config->empty()) config.reset();
-  const std::set<std::filesystem::path> dirs = DataDirs(ReadSettings(config));
+  const Settings settings = ReadSettings(config);
+  const std::set<std::filesystem::path> dirs = DataDirs(settings);
   if (line.command() == "info") return Info(dirs);
   KeepUsers(line.options().All("add-scram"), dirs);
+  KeepQuorumChoices(line.options(), settings, dirs);
   return ExplainFormat(dirs);
 }
 

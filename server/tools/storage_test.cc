@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/config/properties_file.h"
 #include "server/security/first_users.h"
 #include "server/tools/failure.h"
 #include "server/tools/tools.h"
@@ -42,6 +43,22 @@ TEST_F(StorageTest, UsersWaitInTheDirectoryForItsBroker) {
 TEST_F(StorageTest, AUserWhoCannotBeKeptIsAFailure) {
   EXPECT_THROW(Format(config_, "SCRAM-SHA-512=[name=alice]"), Failure);
   EXPECT_THROW(Format("", "SCRAM-SHA-512=[name=alice,password=hush]"), Failure);
+}
+
+TEST_F(StorageTest, AControllerKeepsTheChoicesOfTheFormatBeforeItsFirstStart) {
+  EXPECT_EQ(RunStorage({"format", "-t", "one", "-c", config_, "--standalone"}), 0);
+  EXPECT_FALSE(fs::exists(dir_)) << "a standalone broker needs nothing";
+  std::ofstream(config_, std::ios::app) << "process.roles=controller\n";
+  EXPECT_THROW(RunStorage({"format", "-t", "one", "-c", config_, "-r", "2.8"}), Failure);
+  EXPECT_EQ(RunStorage(
+                {"format", "-t", "one", "-c", config_, "-r", "4.0", "-N", "-f", "kraft.version=1"}),
+            0);
+  std::ofstream(dir_ / "FORMAT") << "started";
+  EXPECT_EQ(RunStorage({"format", "-t", "two", "-c", config_}), 0);
+  EXPECT_EQ(server::ReadPropertiesFile(dir_ / "BOOTSTRAP").value(),
+            (server::ConfigMap{{"cluster.id", "one"},
+                               {"gneiss.bootstrap.features", "metadata.version=25"},
+                               {"gneiss.initial.controllers", "none"}}));
 }
 
 TEST_F(StorageTest, ASettingsFileWithoutANameIsNone) {

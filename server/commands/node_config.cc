@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/commands/node_config.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "server/base/text.h"
+#include "server/config/bootstrap_file.h"
+#include "server/config/process_roles.h"
+#include "server/config/properties_file.h"
+
+namespace gneiss::server {
+namespace {
+
+// Before the settings are validated, which may be incomplete without it.
+Result<ConfigMap> ReadBootstrapFile(const Properties& properties) {
+  if (!HasControllerRole(properties)) return ConfigMap();
+  std::vector<std::string_view> directories =
+      SplitList(properties.Text("log.dirs", properties.Text("log.dir", "")));
+  directories.push_back(properties.Text("metadata.log.dir", ""));
+  for (const std::string_view directory : directories) {
+    const std::filesystem::path path = std::filesystem::path(directory) / kBootstrapFile;
+    std::error_code error;
+    if (!directory.empty() && std::filesystem::exists(path, error)) return ReadPropertiesFile(path);
+  }
+  return ConfigMap();
+}
+
+}  // namespace
+
+Result<ParsedBrokerConfig> ParseNodeConfig(ConfigMap properties) {
+  GNEISS_ASSIGN_OR_RETURN(ConfigMap formatted, ReadBootstrapFile(Properties(properties)));
+  for (const char* const key : {kInitialControllersKey, kBootstrapFeaturesKey})
+    properties.insert(formatted.extract(key));
+  GNEISS_ASSIGN_OR_RETURN(ParsedBrokerConfig parsed, ParseBrokerConfig(properties));
+  parsed.config.first_cluster_id = formatted[kBootstrapClusterId];
+  return parsed;
+}
+
+}  // namespace gneiss::server
