@@ -1,6 +1,8 @@
 # The broker put together: who owns whom, in which order they start and stop.
 target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/admin_server.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_impl.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/node_security.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_node.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/data_at_start.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/idle_trim.cc

@@ -32,7 +32,6 @@
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
-#include "server/config/security_keys.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/replica/replication/replica_set.h"
 
@@ -66,6 +65,9 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
   // Before the first event loop, which could not tell what it lacks.
   GNEISS_RETURN_IF_ERROR(engine::CheckDescriptors(1, engine::DescriptorLimit()));
   GNEISS_ASSIGN_OR_RETURN(engine::FoundData found, FindDataOf(options.config));
+  if (!options.config.quorum && options.join_mode == JoinMode::kNone) {
+    GNEISS_RETURN_IF_ERROR(CheckHasNoQuorumStore(options.config));
+  }
   AddFirstUsers(options.config);
   std::unique_ptr<BrokerImpl> broker(new BrokerImpl(std::move(options), std::move(found)));
   // The ports first: a second broker is refused before it touches the data. Unless there is some,
@@ -78,7 +80,7 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
     return std::unexpected(bound.error());
   }
   // It tells that the broker starts, which may take long after a crash.
-  GNEISS_RETURN_IF_ERROR(broker->OpenHttp());
+  GNEISS_RETURN_IF_ERROR(broker->admin_.Start(broker->Sources()));
   const Status opened = broker->OpenData();
   if (!bound && broker->listeners().empty()) return std::unexpected(bound.error());
   GNEISS_RETURN_IF_ERROR(opened);
@@ -91,18 +93,16 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
     : config_(std::move(options.config)),
       memory_plan_(PlanOf(config_)),
       found_data_(std::move(found_data)),
-      http_address_(std::move(options.http_address)),
+      colocated_(options.colocated_controller),
       listeners_are_final_(options.listeners_are_final),
       join_mode_(options.join_mode),
       waits_for_room_(options.waits_for_room),
       complaints_(Clock::System()),
-      token_logins_(
-          config_.delegation_tokens.secret_key,
-          [this](const std::string& id) { return metadata_->image()->FindDelegationToken(id); }),
+      security_(config_, [this] { return metadata_->image(); }),
       quotas_(QuotaWindowsOf(config_), Clock::System()),
       connection_counts_(QuotasOf(config_)),
       connection_services_{
-          .broker = *this,
+          .server = *this,
           .clock = Clock::System(),
           .apis = ServedApis(),
           .request_memory = std::make_shared<MemoryBudget>(RequestMemory(config_, memory_plan_)),
@@ -111,89 +111,43 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .tasks = tasks_,
           .limits = LimitsOf(config_),
           .work_loops = &work_loops_,
-          .scram_accounts = Accounts(),
+          .scram_accounts = security_.Accounts(),
           .failed_login_delay = config_.failed_login_delay,
           .handshakes = &handshakes_,
           .serves_peers_only = &serves_peers_only_,
           .pause_detector = &pause_detector_},
       loops_(MakeLoops(options.event_loops)),
       work_loops_(tasks_, ServedApis()),
-      listeners_(
-          {.loops = Pointers(loops_),
-           .counts = connection_counts_,
-           .services = connection_services_,
-           .options = [this](const ListenerConfig& listen,
-                             const ConfigMap& settings) { return OptionsOf(listen, settings); },
-           .binds_only_at_first = config_.quorum.has_value()}) {}
+      listeners_({.loops = Pointers(loops_),
+                  .counts = connection_counts_,
+                  .services = connection_services_,
+                  .options =
+                      [this](const ListenerConfig& listen, const ConfigMap& settings) {
+                        return security_.OptionsOf(listen, settings);
+                      },
+                  .binds_only_at_first = config_.quorum.has_value()}),
+      admin_({.config = config_,
+              .security = security_,
+              .listeners = listeners_,
+              .image = [this] { return data_is_open_ ? metadata_->image() : nullptr; },
+              .address = std::move(options.http_address)}) {}
 
 BrokerImpl::~BrokerImpl() {
   if (const Status stopped = Stop(); !stopped) LOG(ERROR) << stopped.error().detail;
 }
 
-ScramAccounts BrokerImpl::Accounts() {
-  return {.users =
-              [this](const std::string& user, ScramMechanism mechanism) {
-                return metadata_->image()->FindScramCredential(user, mechanism);
-              },
-          .tokens = [this](const std::string& id,
-                           ScramMechanism mechanism) { return token_logins_.Find(id, mechanism); }};
-}
-
-FetchTokens BrokerImpl::Fetcher() const {
-  return [this](const KeysAddress& address, TokenRules rules) {
-    return remote_keys_.Fetch(address, std::move(rules));
-  };
-}
-
-Result<ListenerOptions> BrokerImpl::OptionsOf(const ListenerConfig& listen,
-                                              const ConfigMap& settings) const {
-  GNEISS_ASSIGN_OR_RETURN(ListenerSecurity security,
-                          ReadListenerSecurity(listen, settings, Fetcher()));
-  ListenerOptions options = ListenerOptionsOf(config_, listen);
-  options.security = std::move(security);
-  if (listen.protocol == SecurityProtocol::kPlaintext) return options;
-  options.renew_security = [this, listen](ListenerSecurity old) {
-    WatchedFiles files;
-    const ConfigMap current = SettingsIn(*metadata_->image(), &files);
-    return RenewListenerSecurity(std::move(old), listen, current, Fetcher(), std::move(files));
-  };
-  return options;
-}
-
-ConfigMap BrokerImpl::SettingsWith(const MetadataImage& image, const ConfigMap& own,
-                                   WatchedFiles* files) const {
-  ConfigMap settings = static_settings_.Current(files);
-  for (const ConfigMap* changes : {&image.Configs(ConfigResourceType::kBroker, ""), &own}) {
-    for (const auto& [name, value] : *changes) {
-      // A controller stores what a broker would have refused.
-      if (IsFileOnlySecurityKey(name)) {
-        LOG_EVERY_T(WARNING, 60)
-            << "ignoring a dynamic config that only the broker's file may set name=" << name;
-      } else {
-        settings[name] = value;
-      }
-    }
-  }
-  return settings;
-}
-
-ConfigMap BrokerImpl::SettingsIn(const MetadataImage& image, WatchedFiles* files) const {
-  const std::string self = std::to_string(config_.node_id.value());
-  return SettingsWith(image, image.Configs(ConfigResourceType::kBroker, self), files);
-}
-
 Status BrokerImpl::CheckSecurity(const std::vector<ListenerConfig>& listeners,
                                  const ConfigMap& own) const {
-  const ConfigMap settings = SettingsWith(*metadata_->image(), own);
+  const ConfigMap settings = security_.SettingsWith(*metadata_->image(), own);
   for (const ListenerConfig& listener : listeners) {
-    GNEISS_RETURN_IF_ERROR(ReadListenerSecurity(listener, settings, Fetcher()));
+    GNEISS_RETURN_IF_ERROR(ReadListenerSecurity(listener, settings, security_.Fetcher()));
   }
   if (config_.quorum) {  // outgoing connections
     BrokerConfig changed = config_;
     changed.static_values = settings;
     GNEISS_RETURN_IF_ERROR(ClusterNode::ToControllers(changed));
   }
-  return http_security_ == nullptr ? Status() : http_security_->Check(settings);
+  return admin_.CheckSecurity(settings);
 }
 
 Status BrokerImpl::ApplyJoinMode() {
@@ -230,8 +184,7 @@ Status BrokerImpl::OpenData() {
   OpenCoordinators();
   telemetry_ = std::make_unique<ClientTelemetry>(
       *metadata_, Clock::System(), static_cast<std::size_t>(config_.telemetry_max_bytes),
-      http_address_.empty() ? ClientTelemetry::Offer::kSilent
-                            : ClientTelemetry::Offer::kAdvertised);
+      admin_.serves_tcp() ? ClientTelemetry::Offer::kAdvertised : ClientTelemetry::Offer::kSilent);
   return {};
 }
 
@@ -246,7 +199,7 @@ Result<std::vector<ListenerConfig>> BrokerImpl::OpenListeners() const {
 void BrokerImpl::ListenAsIn(const MetadataImage& image) {
   if (!listeners_.open().empty()) return;
   const std::vector<ListenerConfig> wanted = ResolveBrokerConfig(config_, image).listeners;
-  const ConfigMap settings = SettingsIn(image);
+  const ConfigMap settings = security_.SettingsIn(image);
   // All of them or none, as with those of the file.
   if (const auto bound = listeners_.Bind(wanted, settings)) listeners_.Become(wanted, settings);
 }
@@ -263,7 +216,10 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
       replayed ? replayed->image : std::make_shared<const MetadataImage>();
   ListenAsIn(*kept);
   GNEISS_ASSIGN_OR_RETURN(std::vector<ListenerConfig> open, OpenListeners());
-  auto settings = [this, kept] { return SettingsIn(data_is_open_ ? *metadata_->image() : *kept); };
+  auto settings = [this, kept] {
+    return security_.SettingsIn(data_is_open_ ? *metadata_->image() : *kept);
+  };
+  if (colocated_ != nullptr) AwaitQuorum();
   GNEISS_ASSIGN_OR_RETURN(cluster_, ClusterNode::Join({.config = config_,
                                                        .log = engine_->metadata_log(),
                                                        .listeners = std::move(open),
@@ -275,6 +231,13 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
   return {};
 }
 
+// Without a time limit: if this node gave up, the others would lack its vote when they come.
+void BrokerImpl::AwaitQuorum() {
+  constexpr std::chrono::milliseconds kPollInterval{10};
+  admin_.OpenControlSocket();
+  while (colocated_->LacksQuorum()) std::this_thread::sleep_for(kPollInterval);
+}
+
 Status BrokerImpl::OpenOwnMetadata() {
   GNEISS_ASSIGN_OR_RETURN(local_, LocalController::Open(engine_->metadata_log(), config_));
   metadata_ = local_.get();
@@ -284,7 +247,8 @@ Status BrokerImpl::OpenOwnMetadata() {
   }
   const MetadataImagePtr image = local_->image();
   ListenAsIn(*image);
-  return CheckBootstrapAccess(ResolveBrokerConfig(config_, *image), SettingsIn(*image), *image);
+  return CheckBootstrapAccess(ResolveBrokerConfig(config_, *image), security_.SettingsIn(*image),
+                              *image);
 }
 
 Status BrokerImpl::OpenPartitions() {
@@ -362,13 +326,13 @@ void BrokerImpl::FollowDynamicConfig() {
     listeners_.RereadSecurity();
     if (config.listeners == listeners) return;
     listeners = config.listeners;
-    listeners_.Become(listeners, SettingsIn(image));
+    listeners_.Become(listeners, security_.SettingsIn(image));
   };
   apply(*metadata_->image());
   if (local_ != nullptr)
     local_->SetListenerBinder([this](const std::vector<ListenerConfig>& wanted,
                                      const ConfigMap& own) -> Result<std::shared_ptr<void>> {
-      const ConfigMap settings = SettingsWith(*metadata_->image(), own);
+      const ConfigMap settings = security_.SettingsWith(*metadata_->image(), own);
       GNEISS_RETURN_IF_ERROR(CheckSecurity(wanted, own));
       GNEISS_ASSIGN_OR_RETURN(ListenerSet::Listeners bound, listeners_.Bind(wanted, settings));
       return std::make_shared<ListenerSet::Listeners>(std::move(bound));
@@ -378,43 +342,8 @@ void BrokerImpl::FollowDynamicConfig() {
     if (&before.client_quotas() != &after.client_quotas()) quotas_.Set(after.client_quotas());
   });
   metadata_->Subscribe([apply](const MetadataImage& before, const MetadataImage& after) mutable {
-    const auto is_broker = [](const ConfigResource& resource) {
-      return resource.first == ConfigResourceType::kBroker;
-    };
-    if (std::ranges::any_of(ChangedConfigs(before, after), is_broker)) apply(after);
+    if (ChangesBrokerConfigs(before, after)) apply(after);
   });
-}
-
-bool BrokerImpl::ListenersAuthenticate() const {
-  return std::ranges::any_of(listeners(), [this](const std::shared_ptr<Listener>& listener) {
-    if (data_is_open_) listener->RefreshSecurity();
-    const ListenerSecurity security = listener->security();
-    return security.demands_login() || security.refuses_clients;
-  });
-}
-
-Status BrokerImpl::OpenHttp() {
-  HttpServerOptions options;
-  if (!http_address_.empty()) {
-    GNEISS_ASSIGN_OR_RETURN(const HostPort address, ParseHostAndPort(http_address_));
-    options.address = {.host = address.host, .port = address.port};
-    HttpSecurity::Parts parts{
-        .settings =
-            [this] {
-              return data_is_open_ ? SettingsIn(*metadata_->image()) : static_settings_.Current();
-            },
-        .authorizer = config_.authorizer,
-        .image = [this] { return data_is_open_ ? metadata_->image() : nullptr; },
-        .clock = Clock::System(),
-        .fetch_tokens = Fetcher(),
-        .listeners_authenticate = [this] { return ListenersAuthenticate(); }};
-    GNEISS_ASSIGN_OR_RETURN(http_security_, HttpSecurity::Read(std::move(parts)));
-    options.security = http_security_.get();
-    options.failed_login_delay = config_.failed_login_delay;
-  }
-  options.routes = AdminRoutes(Sources());
-  GNEISS_ASSIGN_OR_RETURN(http_, HttpServer::Start(std::move(options)));
-  return {};
 }
 
 PageSources BrokerImpl::Sources() {
@@ -442,12 +371,8 @@ std::string BrokerImpl::MetricsText() const {
     }
     AddClusterMetrics(*metadata_->image(), config_.node_id, contact, families);
   }
-  TlsByListener tls;
-  for (const auto& listener : listeners()) {
-    if (data_is_open_) listener->RefreshSecurity();  // an idle one has not noticed a renewal
-    tls[listener->config().name] = listener->security().tls;
-  }
-  if (http_security_ != nullptr) tls.try_emplace(kHttpListener, http_security_->tls());
+  TlsByListener tls = admin_.Tls();
+  if (colocated_ != nullptr) colocated_->AddMetricsTo(families, tls);
   AddSecurityMetrics(tls, families);
   std::string text = families.Text();
   if (data_is_open_) text += telemetry_->MetricsText();
@@ -458,6 +383,10 @@ Readiness BrokerImpl::CheckReadiness() const {
   if (lacks_room_) {
     return {.ready = false,
             .text = "not ready\nthe disk is full, startup is waiting for disk space\n"};
+  }
+  if (colocated_ != nullptr) {
+    if (Readiness of_controller = colocated_->CheckReadiness(); !of_controller.ready)
+      return of_controller;
   }
   if (!listeners_are_open_)
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
@@ -489,13 +418,7 @@ void BrokerImpl::OpenMetrics() {
   parts.work_loops = work_loops_.metrics();
   metrics_ = std::make_unique<BrokerMetrics>(std::move(parts));
   data_is_open_ = true;
-  http_->OpenControlSocket(config_.metadata_log_dir.value_or(config_.log_dirs.front()));
-}
-
-std::string BrokerImpl::http_address() const {
-  if (http_ == nullptr || http_->port() == 0) return "";
-  const Result<HostPort> asked = ParseHostAndPort(http_address_);
-  return HostAndPort(asked ? asked->host : "", http_->port());
+  admin_.OpenControlSocket();
 }
 
 Status BrokerImpl::Serve() {
@@ -542,7 +465,7 @@ void BrokerImpl::CloseConnections() {
 
 Status BrokerImpl::Stop() {
   if (engine_ != nullptr) engine_->EndSnapshots();  // or the next line waits for one
-  http_.reset();                                    // it asks the engine
+  admin_.Stop();                                    // it asks the engine
   Status stopped;
   if (std::exchange(serving_, false)) {
     if (cluster_ != nullptr) cluster_->Leave(limits::kLeaveMax);

@@ -17,10 +17,13 @@
 #include "server/base/loops/live_tasks.h"
 #include "server/base/loops/pause_detector.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/broker/admin_server.h"
 #include "server/broker/cluster_node.h"
+#include "server/broker/colocated_controller.h"
 #include "server/broker/idle_trim.h"
 #include "server/broker/join/group_move.h"
 #include "server/broker/memory_plan.h"
+#include "server/broker/node_security.h"
 #include "server/cluster/controller/deleted_names.h"
 #include "server/cluster/controller/local_controller.h"
 #include "server/cluster/controller/producer_id_allocator.h"
@@ -31,9 +34,6 @@
 #include "server/net/connection.h"
 #include "server/net/connection_counts.h"
 #include "server/net/dispatch/broker.h"
-#include "server/net/http/http_security.h"
-#include "server/net/http/http_server.h"
-#include "server/net/http/remote_keys.h"
 #include "server/net/listener_set.h"
 #include "server/net/work_loops.h"
 #include "server/quota/client_quotas.h"
@@ -41,8 +41,6 @@
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
-#include "server/security/static_settings.h"
-#include "server/security/token_logins.h"
 
 namespace gneiss::server {
 
@@ -58,6 +56,7 @@ struct BrokerOptions {
   JoinMode join_mode = JoinMode::kNone;
   // The start waits on a full disk. Only for who can end the process meanwhile.
   bool waits_for_room = false;
+  const ColocatedController* colocated_controller = nullptr;  // outlives the broker
 };
 
 // BrokerImpl is a broker: the engine, the network, and a controller of its own, or a place among
@@ -74,7 +73,7 @@ class BrokerImpl final : public Broker {
   Status Stop();
 
   ListenerSet::Listeners listeners() const { return listeners_.open(); }
-  std::string http_address() const;  // where HTTP is served over TCP; empty: nowhere
+  std::string http_address() const { return admin_.address(); }
   const engine::FoundData& found_data() const { return found_data_; }  // before the start
 
   const BrokerConfig& config() const override { return config_; }
@@ -102,17 +101,6 @@ class BrokerImpl final : public Broker {
  private:
   BrokerImpl(BrokerOptions options, engine::FoundData found_data);
 
-  // Who can log in by SCRAM.
-  ScramAccounts Accounts();
-  // How issuers' keys are fetched.
-  FetchTokens Fetcher() const;
-  // `settings` are the broker's, in force or to be so.
-  Result<ListenerOptions> OptionsOf(const ListenerConfig& listen, const ConfigMap& settings) const;
-  // The broker's file, above it what was changed at run time for all brokers, and its own changes.
-  // `files`: see StaticSettings::Current.
-  ConfigMap SettingsWith(const MetadataImage& image, const ConfigMap& own,
-                         WatchedFiles* files = nullptr) const;
-  ConfigMap SettingsIn(const MetadataImage& image, WatchedFiles* files = nullptr) const;
   Status OpenData();
   Status ApplyJoinMode();
   // Those that other nodes of a cluster are told of: one at least.
@@ -121,11 +109,10 @@ class BrokerImpl final : public Broker {
   void ListenAsIn(const MetadataImage& image);
   Status OpenOwnMetadata();
   Status JoinOthers(std::optional<std::int64_t> clean_epoch);
+  void AwaitQuorum();
   Status OpenPartitions();
   void OpenCoordinators();
   void FollowDynamicConfig();
-  bool ListenersAuthenticate() const;
-  Status OpenHttp();
   void OpenMetrics();
   Status Serve();
   // What HTTP asks for, on its threads, from before the data is open until Stop.
@@ -136,17 +123,15 @@ class BrokerImpl final : public Broker {
 
   // In order of construction: what is above outlives what is below.
   const BrokerConfig config_;
-  mutable StaticSettings static_settings_{config_};
   const MemoryPlan memory_plan_;
   const engine::FoundData found_data_;
-  const std::string http_address_;
+  const ColocatedController* const colocated_;  // null unless this is a combined node
   const bool listeners_are_final_;
   const JoinMode join_mode_;
   const bool waits_for_room_;
   std::atomic<bool> lacks_room_ = false;  // for the start
   ComplaintLog complaints_;
-  TokenLogins token_logins_;
-  mutable RemoteKeys remote_keys_;
+  NodeSecurity security_;
   LiveTasks tasks_;
   mutable ClientQuotas quotas_;
   mutable DeletedNames deleted_names_{Clock::System()};
@@ -177,9 +162,8 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<BrokerMetrics> metrics_;
   std::atomic<bool> data_is_open_ = false;  // what is above may be asked
   std::atomic<bool> listeners_are_open_ = false;
-  std::unique_ptr<HttpSecurity> http_security_;
-  std::unique_ptr<HttpServer> http_;
   ListenerSet listeners_;
+  AdminServer admin_;
   bool serving_ = false;
   bool is_closed_ = false;
 };

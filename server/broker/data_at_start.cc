@@ -52,6 +52,15 @@ Result<engine::FoundData> FindDataOf(BrokerConfig& config) {
   return found;
 }
 
+Status CheckHasNoQuorumStore(const BrokerConfig& config) {
+  if (!HasQuorumDirectory(config)) return {};
+  return Fail(Errc::kInvalidArgument,
+              "the data directory belongs to a controller of a cluster (it has " +
+                  QuorumDirectoryOf(config).string() +
+                  "): list all controllers in controller.quorum.voters, take it out of the cluster "
+                  "with gneiss run --standalone, or name another data directory");
+}
+
 void AddFirstUsers(BrokerConfig& config) {
   std::set<std::filesystem::path> directories(config.log_dirs.begin(), config.log_dirs.end());
   if (config.metadata_log_dir) directories.insert(*config.metadata_log_dir);

@@ -21,4 +21,7 @@ void AddFirstUsers(BrokerConfig& config);
 // Tells people which data this broker serves, or that it has begun with none.
 std::string DataLine(const engine::FoundData& found, const Broker& broker);
 
+// For a standalone broker, which must not take over the directory of a controller.
+Status CheckHasNoQuorumStore(const BrokerConfig& config);
+
 }  // namespace gneiss::server

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/broker/admin_server.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/base/address_text.h"
+
+namespace gneiss::server {
+
+Status AdminServer::Start(const PageSources& sources) {
+  HttpServerOptions options;
+  if (serves_tcp()) {
+    GNEISS_ASSIGN_OR_RETURN(const HostPort asked, ParseHostAndPort(parts_.address));
+    options.address = {.host = asked.host, .port = asked.port};
+    auto settings = [this] {
+      const MetadataImagePtr image = parts_.image();
+      return image != nullptr ? parts_.security.SettingsIn(*image)
+                              : parts_.security.SettingsOfFile();
+    };
+    HttpSecurity::Parts parts{.settings = settings,
+                              .authorizer = parts_.config.authorizer,
+                              .image = parts_.image,
+                              .clock = Clock::System(),
+                              .fetch_tokens = parts_.security.Fetcher(),
+                              .listeners_authenticate = [this] { return ListenersAuthenticate(); }};
+    GNEISS_ASSIGN_OR_RETURN(security_, HttpSecurity::Read(std::move(parts)));
+    options.security = security_.get();
+    options.failed_login_delay = parts_.config.failed_login_delay;
+  }
+  options.routes = AdminRoutes(sources);
+  GNEISS_ASSIGN_OR_RETURN(http_, HttpServer::Start(std::move(options)));
+  return {};
+}
+
+void AdminServer::OpenControlSocket() {
+  if (std::exchange(has_control_socket_, true)) return;
+  http_->OpenControlSocket(parts_.config.metadata_log_dir.value_or(parts_.config.log_dirs.front()));
+}
+
+std::string AdminServer::address() const {
+  if (http_ == nullptr || http_->port() == 0) return "";
+  const Result<HostPort> asked = ParseHostAndPort(parts_.address);
+  return HostAndPort(asked ? asked->host : "", http_->port());
+}
+
+Status AdminServer::CheckSecurity(const ConfigMap& settings) const {
+  return security_ == nullptr ? Status() : security_->Check(settings);
+}
+
+ListenerSecurity AdminServer::SecurityOf(Listener& listener) const {
+  if (parts_.image() != nullptr) listener.RefreshSecurity();  // an idle one misses a renewal
+  return listener.security();
+}
+
+TlsByListener AdminServer::Tls() const {
+  TlsByListener tls;
+  for (const auto& listener : parts_.listeners.open())
+    tls[listener->config().name] = SecurityOf(*listener).tls;
+  if (security_ != nullptr) tls.try_emplace(kHttpListener, security_->tls());
+  return tls;
+}
+
+bool AdminServer::ListenersAuthenticate() const {
+  return std::ranges::any_of(parts_.listeners.open(), [this](const auto& listener) {
+    const ListenerSecurity security = SecurityOf(*listener);
+    return security.demands_login() || security.refuses_clients;
+  });
+}
+
+}  // namespace gneiss::server

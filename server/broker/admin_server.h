@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "server/admin/metrics/security_metrics.h"
+#include "server/admin/pages.h"
+#include "server/broker/node_security.h"
+#include "server/net/http/http_security.h"
+#include "server/net/http/http_server.h"
+#include "server/net/listener_set.h"
+
+namespace gneiss::server {
+
+// AdminServer serves a node's pages for operators, at --http_address and on the control socket.
+// Threads: Start, OpenControlSocket and Stop the owner's; the rest any.
+class AdminServer {
+ public:
+  // All of it outlives the server.
+  struct Parts {
+    const BrokerConfig& config;
+    const NodeSecurity& security;
+    const ListenerSet& listeners;
+    std::function<MetadataImagePtr()> image;  // gives null until the metadata is loaded
+    std::string address;                      // host:port; empty: no HTTP over TCP
+  };
+  explicit AdminServer(Parts parts) : parts_(std::move(parts)) {}
+
+  Status Start(const PageSources& sources);
+  // REQUIRES: this process has claimed the metadata directory. Idempotent.
+  void OpenControlSocket();
+  void Stop() { http_.reset(); }
+
+  bool serves_tcp() const { return !parts_.address.empty(); }
+  std::string address() const;  // with the real port; empty: none
+  Status CheckSecurity(const ConfigMap& settings) const;
+  TlsByListener Tls() const;  // of the node's listeners and of HTTP
+
+ private:
+  ListenerSecurity SecurityOf(Listener& listener) const;
+  bool ListenersAuthenticate() const;
+
+  const Parts parts_;
+  std::unique_ptr<HttpSecurity> security_;
+  std::unique_ptr<HttpServer> http_;
+  bool has_control_socket_ = false;
+};
+
+}  // namespace gneiss::server

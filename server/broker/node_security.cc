@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/broker/node_security.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "server/broker/part_options.h"
+#include "server/config/security_keys.h"
+
+namespace gneiss::server {
+
+NodeSecurity::NodeSecurity(const BrokerConfig& config, std::function<MetadataImagePtr()> image)
+    : config_(config),
+      image_(std::move(image)),
+      static_settings_(config),
+      token_logins_(config.delegation_tokens.secret_key,
+                    [this](const std::string& id) { return image_()->FindDelegationToken(id); }) {}
+
+ScramAccounts NodeSecurity::Accounts() {
+  return {.users =
+              [this](const std::string& user, ScramMechanism mechanism) {
+                return image_()->FindScramCredential(user, mechanism);
+              },
+          .tokens = [this](const std::string& id,
+                           ScramMechanism mechanism) { return token_logins_.Find(id, mechanism); }};
+}
+
+FetchTokens NodeSecurity::Fetcher() const {
+  return [this](const KeysAddress& address, TokenRules rules) {
+    return remote_keys_.Fetch(address, std::move(rules));
+  };
+}
+
+Result<ListenerOptions> NodeSecurity::OptionsOf(const ListenerConfig& listen,
+                                                const ConfigMap& settings) const {
+  GNEISS_ASSIGN_OR_RETURN(ListenerSecurity security,
+                          ReadListenerSecurity(listen, settings, Fetcher()));
+  ListenerOptions options = ListenerOptionsOf(config_, listen);
+  options.security = std::move(security);
+  if (listen.protocol == SecurityProtocol::kPlaintext) return options;
+  options.renew_security = [this, listen](ListenerSecurity old) {
+    WatchedFiles files;
+    const ConfigMap current = SettingsIn(*image_(), &files);
+    return RenewListenerSecurity(std::move(old), listen, current, Fetcher(), std::move(files));
+  };
+  return options;
+}
+
+ConfigMap NodeSecurity::SettingsWith(const MetadataImage& image, const ConfigMap& own,
+                                     WatchedFiles* files) const {
+  ConfigMap settings = static_settings_.Current(files);
+  for (const ConfigMap* changes : {&image.Configs(ConfigResourceType::kBroker, ""), &own}) {
+    for (const auto& [name, value] : *changes) {
+      // A controller stores what a broker would have refused.
+      if (IsFileOnlySecurityKey(name)) {
+        LOG_EVERY_T(WARNING, 60)
+            << "ignoring a dynamic config that only the broker's file may set name=" << name;
+      } else {
+        settings[name] = value;
+      }
+    }
+  }
+  return settings;
+}
+
+ConfigMap NodeSecurity::SettingsIn(const MetadataImage& image, WatchedFiles* files) const {
+  const std::string self = std::to_string(config_.node_id.value());
+  return SettingsWith(image, image.Configs(ConfigResourceType::kBroker, self), files);
+}
+
+bool ChangesBrokerConfigs(const MetadataImage& before, const MetadataImage& after) {
+  return std::ranges::any_of(ChangedConfigs(before, after), [](const ConfigResource& resource) {
+    return resource.first == ConfigResourceType::kBroker;
+  });
+}
+
+}  // namespace gneiss::server
