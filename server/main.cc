@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // gneiss: the command line, the process's own settings, and the way up and down.
 
+#include <atomic>
 #include <csignal>
 #include <cstdlib>
 #include <exception>
@@ -29,6 +30,7 @@
 #include "server/commands/flush_command.h"
 #include "server/commands/health_check.h"
 #include "server/commands/host_gateway.h"
+#include "server/commands/node_config.h"
 #include "server/commands/one_line_log.h"
 #include "server/commands/repair_command.h"
 #include "server/commands/slow_work.h"
@@ -37,6 +39,7 @@
 #include "server/commands/throw_away_copy.h"
 #include "server/commands/tool_command.h"
 #include "server/config/broker_config_parser.h"
+#include "server/controller_server/controller_server.h"
 #include "server/net/dispatch/api_table_text.h"
 
 namespace gneiss::server {
@@ -64,33 +67,85 @@ void RaiseFileLimit() {
   }
 }
 
+// The roles of this process. The controller starts first and stops last: the broker needs a quorum
+// to register and for its controlled shutdown.
+struct RunningRoles {
+  std::unique_ptr<ControllerServer> controller;
+  std::unique_ptr<BrokerImpl> broker;
+
+  const BrokerConfig& config() const {
+    return broker != nullptr ? broker->config() : controller->config();
+  }
+  Status Stop() const {
+    const Status of_broker = broker != nullptr ? broker->Stop() : Status();
+    const Status of_controller = controller != nullptr ? controller->Stop() : Status();
+    return of_broker ? of_controller : of_broker;
+  }
+};
+
+std::atomic<bool> has_controller_failed = false;
+
+// The node stops as for a signal, so that its broker hands over its partitions.
+void StopForControllerFailure(const Error& error) {
+  Refuse(error);
+  has_controller_failed = true;
+  ::kill(::getpid(), SIGTERM);
+}
+
 // What programs wait for that start Kafka.
-void AnnounceAsKafka(const BrokerImpl& broker) {
-  std::cout << "[KafkaServer id=" << broker.config().node_id << "] started\n"
-            << "Kafka Server started\nKafka broker started\n"
-            << "Transitioning from RECOVERY to RUNNING" << std::endl;
+void AnnounceAsKafka(const BrokerConfig& config) {
+  std::cout << "[KafkaServer id=" << config.node_id << "] started\nKafka Server started\n";
+  if (config.has_broker_role)
+    std::cout << "Kafka broker started\nTransitioning from RECOVERY to RUNNING\n";
+  std::cout << std::flush;
 }
 
 // "ready ..." on stdout is for programs, and the only line there; the log is for people.
-void Announce(const BrokerImpl& broker) {
+template <class Role>
+void Announce(const Role& role) {
   std::string uris;
-  for (const auto& listener : broker.listeners()) {
+  for (const auto& listener : role.listeners()) {
     uris += (uris.empty() ? "" : ",") + listener->Uri();
   }
   std::string data_dirs;
-  for (const auto& dir : broker.config().log_dirs) {
+  for (const auto& dir : role.config().log_dirs) {
     data_dirs += (data_dirs.empty() ? "" : ",") + dir.string();
   }
-  if (broker.config().advertised_listeners.empty()) {
+  LOG(INFO) << "started version=" << kVersion << " cluster_id=" << role.cluster_id()
+            << " node_id=" << role.config().node_id << " listeners=" << uris;
+  const std::string http = role.http_address().empty() ? "" : " http=" + role.http_address();
+  std::cout << "ready listeners=" << uris << http << " data_dir=" << PrintableText(data_dirs)
+            << std::endl;
+}
+
+void Announce(const RunningRoles& roles) {
+  if (roles.broker == nullptr) return Announce(*roles.controller);
+  if (roles.config().advertised_listeners.empty()) {
     LOG(INFO) << "advertising the address that each client connected to; if a port is remapped (as "
                  "Docker can do), set advertised.listeners";
   }
-  LOG(INFO) << DataLine(broker.found_data(), broker);
-  LOG(INFO) << "started version=" << kVersion << " cluster_id=" << broker.cluster_id()
-            << " node_id=" << broker.config().node_id << " listeners=" << uris;
-  const std::string http = broker.http_address().empty() ? "" : " http=" + broker.http_address();
-  std::cout << "ready listeners=" << uris << http << " data_dir=" << PrintableText(data_dirs)
-            << std::endl;
+  LOG(INFO) << DataLine(roles.broker->found_data(), *roles.broker);
+  Announce(*roles.broker);
+}
+
+Result<RunningRoles> StartRoles(BrokerOptions options) {
+  RunningRoles roles;
+  if (options.config.controller) {
+    const bool joins =
+        options.join_mode == JoinMode::kIntoCluster && options.config.has_broker_role;
+    GNEISS_ASSIGN_OR_RETURN(
+        roles.controller,
+        ControllerServer::Start(
+            {.config = options.config,
+             .http_address = options.http_address,
+             .standalone_data = joins ? StandaloneData::kJoinsLater : StandaloneData::kRefuse,
+             .on_failure = &StopForControllerFailure}));
+    options.colocated_controller = roles.controller.get();
+  }
+  if (options.config.has_broker_role) {
+    GNEISS_ASSIGN_OR_RETURN(roles.broker, BrokerImpl::Start(std::move(options)));
+  }
+  return roles;
 }
 
 SlowWork::Text DoingWith(std::string what, std::vector<std::filesystem::path> directories) {
@@ -100,10 +155,11 @@ SlowWork::Text DoingWith(std::string what, std::vector<std::filesystem::path> di
 }
 
 // A signal ends a start that takes long. What is on disk is as after a kill: nothing is lost.
-Result<std::unique_ptr<BrokerImpl>> Start(BrokerOptions options, bool is_copy) {
+Result<RunningRoles> Start(BrokerOptions options, bool is_copy) {
   std::function<void(int)> on_signal;
   if (!is_copy) {  // else it waits: who removed the copy now would race with who makes files in it
     on_signal = [](int signal) {
+      if (has_controller_failed) std::_Exit(EXIT_FAILURE);
       LOG(INFO) << "stopped before the start was complete signal=" << signal;
       google::FlushLogFiles(google::GLOG_INFO);
       std::_Exit(kSignalled + signal);
@@ -114,17 +170,17 @@ Result<std::unique_ptr<BrokerImpl>> Start(BrokerOptions options, bool is_copy) {
                                 ? "starting: waiting for the controllers, or opening the data"
                                 : "starting: the data is being opened";
   const SlowWork slow(DoingWith(doing, options.config.log_dirs), std::move(on_signal));
-  return BrokerImpl::Start(std::move(options));
+  return StartRoles(std::move(options));
 }
 
 // REQUIRES: the signals that stop the process are blocked.
 int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, bool as_kafka) {
   const sigset_t signals = StopSignals();
   RaiseFileLimit();
-  Result<std::unique_ptr<BrokerImpl>> broker = Start(std::move(options), copy != nullptr);
-  if (!broker) return Refuse(broker.error());
-  Announce(**broker);
-  if (as_kafka) AnnounceAsKafka(**broker);
+  const Result<RunningRoles> roles = Start(std::move(options), copy != nullptr);
+  if (!roles) return Refuse(roles.error());
+  Announce(*roles);
+  if (as_kafka) AnnounceAsKafka(roles->config());
 
   int signal = 0;
   ::sigwait(&signals, &signal);
@@ -132,7 +188,7 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, bool as_kafk
   ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // a second one ends the process at once
   const Status stopped = [&] {
     const SlowWork slow([] { return std::string("stopping: flushing data to disk"); });
-    return (*broker)->Stop();
+    return roles->Stop();
   }();
   if (!stopped) {
     LOG(ERROR) << stopped.error().detail;
@@ -141,7 +197,7 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, bool as_kafk
     std::_Exit(EXIT_FAILURE);  // parts of the broker may still be in use
   }
   LOG(INFO) << "stopped";
-  return EXIT_SUCCESS;
+  return has_controller_failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
 JoinMode JoinModeOf(const CommandLine& line) {
@@ -159,7 +215,8 @@ int Main(int argc, char** argv) {
   }
   google::InitGoogleLogging(argv[0]);
   LogMessagesOnOneLine();
-  Result<ParsedBrokerConfig> parsed = ParseBrokerConfig(line->properties);
+  Result<ParsedBrokerConfig> parsed =
+      line->standalone ? ParseBrokerConfig(line->properties) : ParseNodeConfig(line->properties);
   if (!parsed) return Refuse(parsed.error());
   if (line->command == CommandLine::Command::kHealth) {
     const Status healthy = CheckHealth(parsed->config, line->health_address);
@@ -192,7 +249,7 @@ int Main(int argc, char** argv) {
   const sigset_t signals = StopSignals();
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   parsed->config.first_scram_users = std::move(line->scram_users);
-  parsed->config.first_cluster_id = std::move(line->first_cluster_id);
+  if (!line->first_cluster_id.empty()) parsed->config.first_cluster_id = line->first_cluster_id;
   if (line->command == CommandLine::Command::kContainer) {
     parsed->config.host_gateway = HostGateway();
   }

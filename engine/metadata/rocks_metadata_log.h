@@ -20,6 +20,9 @@ class RocksMetadataLog final : public MetadataLog {
   // `base` as in Database::Open.
   static Result<std::unique_ptr<RocksMetadataLog>> Open(
       const std::filesystem::path& path, const std::shared_ptr<rocksdb::FileSystem>& base);
+  static Result<std::unique_ptr<RocksMetadataLog>> Open(const std::filesystem::path& path) {
+    return Open(path, rocksdb::FileSystem::Default());
+  }
 
   Offset log_end() const override { return log_end_.load(); }
   Offset snapshot_end() const override { return snapshot_end_.load(); }

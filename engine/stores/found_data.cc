@@ -15,9 +15,11 @@
 #include <utility>
 
 #include "engine/api/membership.h"
+#include "engine/api/quorum_store.h"
 #include "engine/files/current_file.h"
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
+#include "engine/metadata/rocks_metadata_log.h"
 #include "engine/segment/segment_scan.h"
 
 namespace gneiss::engine {
@@ -40,7 +42,10 @@ struct Contents {
   bool has_stores = false;
   bool needs_metadata = true;  // to tell whose its stores are
 
-  bool IsOurs() const { return has_metadata || has_stores || names.contains(format::kFormatFile); }
+  bool IsOurs() const {
+    return has_metadata || has_stores || names.contains(format::kFormatFile) ||
+           names.contains(std::string(kQuorumDirectory));
+  }
 };
 
 bool IsDataDirectory(const fs::path& path) {
@@ -239,6 +244,13 @@ Result<FoundData> FindData(const std::vector<fs::path>& data_dirs,
   GNEISS_RETURN_IF_ERROR(CheckNotEmptied(metadata, directories));
   found.begun_ms = BegunMs(metadata);
   return found;
+}
+
+Result<std::unique_ptr<MetadataLog>> OpenFoundMetadata(const FoundData& found) {
+  const fs::path path = found.metadata_dir / format::kMetadataDirectory;
+  if (!HoldsDatabase(path)) return std::unique_ptr<MetadataLog>();
+  GNEISS_ASSIGN_OR_RETURN(std::unique_ptr<MetadataLog> log, RocksMetadataLog::Open(path));
+  return log;
 }
 
 std::uint64_t StoredBytes(const std::vector<fs::path>& data_dirs) {

@@ -3,9 +3,11 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <optional>
 #include <vector>
 
+#include "engine/api/metadata_log.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 
@@ -31,6 +33,10 @@ enum class MetadataOwner { kThisBroker, kControllers };
 Result<FoundData> FindData(const std::vector<std::filesystem::path>& data_dirs,
                            const std::optional<std::filesystem::path>& metadata_dir,
                            MetadataOwner owner = MetadataOwner::kThisBroker);
+
+// The metadata log alone, before the engine is opened. Null if there is none.
+// REQUIRES: this process has claimed the directory.
+Result<std::unique_ptr<MetadataLog>> OpenFoundMetadata(const FoundData& found);
 
 // What the stores in these directories take up on disk. Lists them: not for event loops.
 std::uint64_t StoredBytes(const std::vector<std::filesystem::path>& data_dirs);

@@ -30,7 +30,9 @@ Status AskAtControlSocket(BrokerConfig config) {
   GNEISS_ASSIGN_OR_RETURN(const HttpResponse answer,
                           AskBroker(found.metadata_dir, "GET", "/readyz"));
   if (answer.status == 200) return {};
-  return Fail(Errc::kTimedOut, "the broker is not ready: " + answer.body);
+  return Fail(Errc::kTimedOut, (config.has_broker_role ? "the broker is not ready: "
+                                                       : "the controller is not ready: ") +
+                                   answer.body);
 }
 
 HostPort TargetOf(const ListenerConfig& listener) {
@@ -43,6 +45,12 @@ HostPort TargetOf(const ListenerConfig& listener) {
 Status CheckHealth(const BrokerConfig& config, const std::string& address) {
   const ListenerConfig* const listener = PlainListener(config);
   if (address.empty() && listener == nullptr) return AskAtControlSocket(config);
+  if (address.empty() && config.controller) {
+    // Only /readyz tells whether it votes. Another user cannot open the socket, and asks the
+    // broker.
+    Status ready = AskAtControlSocket(config);
+    if (ready || ready.error().code == Errc::kTimedOut) return ready;
+  }
   HostPort target = address.empty() ? TargetOf(*listener) : HostPort();
   if (!address.empty()) {
     const Result<HostPort> parsed = ParseHostAndPort(address);

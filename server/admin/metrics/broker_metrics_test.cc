@@ -15,6 +15,7 @@
 
 #include "protocol/messages/incremental_alter_configs.h"
 #include "server/admin/metrics/group_lag.h"
+#include "server/controller_server/controller_metrics.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/http/control_client.h"
 #include "server/testing/data_test.h"
@@ -57,7 +58,10 @@ TEST_F(BrokerMetricsTest, TheManualKnowsEachMetricAndNoOther) {
   std::string manual(std::istreambuf_iterator<char>(in), {});
   manual = std::regex_replace(manual, std::regex("_(bucket|sum|count)\\b"), "");
   const auto described = NamesIn(manual, R"(\b((gneiss|process)_[a-z0-9_]+))");
-  const auto printed = NamesIn(Page(), "# TYPE ([a-z0-9_]+) ");
+  MetricFamilies of_controller;
+  AddRaftMetrics({}, of_controller);
+  AddControllerMetrics({}, MetadataImage(), of_controller);
+  const auto printed = NamesIn(Page() + of_controller.Text(), "# TYPE ([a-z0-9_]+) ");
   EXPECT_GT(printed.size(), 80u);
   EXPECT_THAT(described, ::testing::ContainerEq(printed));
 }

@@ -18,6 +18,12 @@ struct PeerListener {
   std::string mechanism_key;  // the setting that says by which mechanism of SASL to log in
 };
 
+// REQUIRES: `config` has a quorum.
+inline PeerListener ControllerListenerOf(const BrokerConfig& config) {
+  return {config.quorum->listener_name, config.quorum->protocol,
+          "sasl.mechanism.controller.protocol"};
+}
+
 // How connections to such a listener begin, by this broker's own settings for it. Settings and
 // files are read for each connection, so that renewed certificates count from the next one on;
 // while they cannot be read, the last good ones are used. Errors: one sentence for an operator,

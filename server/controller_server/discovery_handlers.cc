@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controller_server/discovery_handlers.h"
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "server/cluster/controller/replication/controller_plans.h"
+#include "server/controller_server/controller_apis.h"
+#include "server/controller_server/controller_server.h"
+#include "server/handlers/common/unauthorized.h"
+
+namespace gneiss::server {
+namespace {
+
+void AddControllerFeatures(const MetadataImage& image, std::int16_t version,
+                           protocol::ApiVersionsResponse& response) {
+  for (const auto& feature : ControllerFeatures()) {
+    if (feature.min_supported_version == 0 && version < 4) continue;  // v3 cannot express it
+    if (feature.name.starts_with("gneiss.")) continue;                // never finalized
+    response.supported_features.push_back(
+        {feature.name, feature.min_supported_version, feature.max_supported_version});
+  }
+  response.finalized_features_epoch = image.offset().value();
+  for (const auto& [name, level] : image.features()) {
+    if (level > 0) response.finalized_features.push_back({name, level, level});
+  }
+}
+
+// Raft knows the addresses of the first listener, also before the controllers have registered.
+std::map<BrokerId, HostPort> ControllerAddresses(const RequestContext& ctx,
+                                                 const RaftStatus& status) {
+  const std::string& listener = ctx.connection().listener;
+  std::map<BrokerId, HostPort> addresses;
+  if (listener == ctx.server().config().quorum->listener_name) {
+    for (const RaftNodeStatus& node : status.nodes) addresses[node.id] = node.address;
+  }
+  const MetadataImagePtr image = ctx.server().metadata().image();
+  for (const auto& [id, registration] : image->controllers()) {
+    for (const auto& endpoint : registration.end_points) {
+      if (endpoint.name == listener)
+        addresses.try_emplace(id, HostPort{endpoint.host, endpoint.port});
+    }
+  }
+  return addresses;
+}
+
+}  // namespace
+
+asio::awaitable<ApiVersionsHandler::Response> ControllerApiVersionsHandler::Handle(
+    RequestContext& ctx, Request request) {
+  Response response;
+  response.error_code = ToWire(AcceptClient(ctx, request, ControllerServerOf(ctx).cluster_id()));
+  if (response.error_code != 0) co_return response;
+  if (ctx.version() >= 3)
+    AddControllerFeatures(*ctx.server().metadata().image(), ctx.version(), response);
+  for (const ServedApi& api : ControllerApis()) {
+    if (!IsOffered(api, ctx.connection(), ctx.server())) continue;
+    response.api_keys.push_back(
+        {static_cast<std::int16_t>(api.key), api.advertised.min, api.advertised.max});
+  }
+  co_return response;
+}
+
+asio::awaitable<DescribeClusterHandler::Response> DescribeControllersHandler::Handle(
+    RequestContext& ctx, Request request) {
+  if (!AccessOf(ctx).MayCluster(AclOperation::kAlter)) co_return UnauthorizedForCluster<Response>();
+  if (auto refusal = RefuseOtherType(request, kControllerEndpoints)) {
+    if (ctx.version() == 0) refusal->error_code = ToWire(protocol::ErrorCode::kInvalidRequest);
+    co_return std::move(*refusal);
+  }
+  Response response;
+  response.endpoint_type = kControllerEndpoints;
+  response.cluster_id = ControllerServerOf(ctx).cluster_id();
+  if (response.cluster_id.empty()) {  // a broker would take it for another cluster's
+    ctx.CloseConnection(
+        "it asked for the cluster id, which is not known until the quorum is found");
+    co_return response;
+  }
+  const RaftStatus status = ControllerServerOf(ctx).raft().status();
+  for (const auto& [id, address] : ControllerAddresses(ctx, status)) {
+    auto& node = response.brokers.emplace_back();
+    node.broker_id = id.value();
+    node.host = address.host;
+    node.port = address.port;
+    if (id == status.leader.id) response.controller_id = id.value();
+  }
+  if (request.include_cluster_authorized_operations)
+    response.cluster_authorized_operations = ClusterOperations(ctx);
+  co_return response;
+}
+
+}  // namespace gneiss::server
