@@ -53,6 +53,7 @@ gneiss_library(gneiss_engine
     stores/data_directory.cc stores/descriptors.cc stores/found_data.cc stores/store_set.cc
     stores/membership.cc stores/small_files.cc stores/write_ahead_logs.cc
     repair/wal_cuts.cc
+    quorum/rocks_quorum_store.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
