@@ -20,14 +20,18 @@ Rows = dict[str, set[str]]
 FOLDERS = {
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
-        "<librdkafka>",
-    "server": "commands broker net/dispatch config",
+        "engine/format <librdkafka>",
+    "server": "commands controller_server broker net/dispatch config",
     "server/commands":
         "broker admin cluster/member net/client net/http security config metadata engine/format "
-        "engine/files engine/repair engine/snapshot engine/stores <gflags>",
+        "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
     "server/embed": "broker replica/partitions cluster/controller config metadata <boost/asio>",
     "server/embed/example": "",
     "server/embed/include/gneiss": "",
+    "server/controller_server":
+        "broker handlers handlers/common admin/metrics cluster/quorum cluster/raft "
+        "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
+        "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
@@ -36,6 +40,12 @@ FOLDERS = {
     "server/broker/join":
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
         "cluster/controller net/client config metadata engine/rebind",
+    "server/cluster/quorum":
+        "cluster/raft cluster/member cluster/controller/replication cluster/controller net/client "
+        "config metadata base/loops <boost/asio>",
+    "server/cluster/migration":
+        "cluster/raft cluster/member cluster/controller net/client config metadata engine/format "
+        "engine/stores",
     "server/handlers":
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
@@ -82,7 +92,9 @@ FOLDERS = {
     "server/replica/partitions":
         "net/counters security/authorizer config metadata base/loops <boost/asio>",
     "server/cluster/member":
-        "cluster/controller net/client config metadata base/loops <boost/asio>",
+        "cluster/controller/replication cluster/controller net/client config metadata base/loops "
+        "<boost/asio>",
+    "server/cluster/raft": "cluster/controller net/client metadata",
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
     "server/net/client": "security config metadata <openssl>",
     "server/net/http":
@@ -108,6 +120,7 @@ FOLDERS = {
     "engine/snapshot": "store metadata segment files format <rocksdb>",
     "engine/clone": "store database <rocksdb>",
     "engine/log": "store state database rocks format",
+    "engine/quorum": "stores database files rocks format <rocksdb>",
     "engine/rebind": "stores store state metadata format <rocksdb>",
     "engine/stores": "repair store metadata segment files rocks format",
     "engine/store": "state database segment files rocks format <rocksdb>",

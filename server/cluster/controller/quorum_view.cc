@@ -33,9 +33,15 @@ DescribeQuorumResponse AllUnknown(const DescribeQuorumRequest& request) {
 
 }  // namespace
 
+std::optional<DescribeQuorumResponse> RefuseUnlessMetadataLog(
+    const DescribeQuorumRequest& request) {
+  if (AsksForTheQuorum(request)) return std::nullopt;
+  return AllUnknown(request);
+}
+
 DescribeQuorumResponse DescribeQuorumOfOne(BrokerId node, const MetadataImage& image,
                                            TimestampMs now, const DescribeQuorumRequest& request) {
-  if (!AsksForTheQuorum(request)) return AllUnknown(request);
+  if (auto refusal = RefuseUnlessMetadataLog(request)) return *refusal;
   DescribeQuorumResponse response;
   auto& topic = response.topics.emplace_back();
   topic.topic_name = kMetadataTopic;

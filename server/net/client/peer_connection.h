@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -40,6 +41,9 @@ struct PeerOptions {
   // the connection if it is another (KIP-1242).
   std::string cluster_id{};
   BrokerId node_id{-1};
+  // For a node that has probably died: its last numeric address, which is given only a moment to
+  // accept. A dead container refuses nothing, and its name may take seconds not to resolve.
+  std::optional<HostPort> quick_connect_to{};
 };
 
 // PeerConnection is a connection to another node of the cluster: one call at a time, each in the
@@ -72,10 +76,13 @@ class PeerConnection {
   // Whether the other side has closed it meanwhile, as servers do with idle connections: a call
   // would be lost. Between calls only.
   bool is_closed() const;
+  int fd() const { return client_.fd(); }  // to wait for that by poll
 
   // The call under way ends soon with an error, and so does every later one. Any thread, as long as
   // the connection lives.
   void Interrupt();
+
+  std::optional<HostPort> PeerAddress() const { return client_.PeerAddress(); }
 
   // What the other side said of itself.
   const protocol::ApiVersionsResponse& versions() const { return versions_; }

@@ -1,0 +1,35 @@
+# Consensus for the controller quorum: etcd's Raft library behind KRaft's view of a log.
+add_subdirectory(go)
+
+target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/bootstrap.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/committed_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fast_election.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/membership.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_feed.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/offline_store.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/packet_exchange.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/quorum_probe.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_codec.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_driver.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_driver_packets.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_library.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_links.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_node.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_peers.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_replica.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_reports.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_service.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/raft_voter.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_builder.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/stored_state.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/voter_changes.cc)
+
+if(NOT GNEISS_TESTS OR NOT TARGET gneiss_raft)
+  return()
+endif()
+
+gneiss_test_library(gneiss_raft_testing
+  SOURCES testing/memory_quorum_store.cc testing/raft_test_cluster.cc
+  DEPS gneiss_server)
+add_dependencies(gneiss_raft_testing gneiss_raft)

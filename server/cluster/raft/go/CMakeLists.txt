@@ -1,0 +1,37 @@
+# libgneiss_raft.so, from Debian's Go and its sources of etcd. Nothing is downloaded. Without them
+# there is no target gneiss_raft, and only a controller refuses to start.
+find_program(GNEISS_GO go HINTS /usr/bin)
+find_path(GNEISS_GOPATH src/go.etcd.io/etcd/raft/rawnode.go PATHS /usr/share/gocode NO_DEFAULT_PATH)
+if(NOT EXISTS "${GNEISS_GO}" OR NOT EXISTS "${GNEISS_GOPATH}/src/go.etcd.io/etcd/raft")
+  message(STATUS "No controller quorum: it needs golang-go and golang-etcd-server-dev")
+  return()
+endif()
+
+set(GNEISS_RAFT_LIBRARY ${PROJECT_BINARY_DIR}/lib/gneiss/libgneiss_raft.so CACHE INTERNAL "")
+set(sources library.go node.go seed.go validate.go)
+# cgo needs a C compiler, and the project enables only C++.
+find_program(GNEISS_CGO_COMPILER NAMES clang-19 cc gcc clang REQUIRED)
+set(go ${CMAKE_COMMAND} -E env --unset=GOROOT GO111MODULE=off GOENV=off GOFLAGS= GOPROXY=off
+  GOTOOLCHAIN=local GOPATH=${GNEISS_GOPATH} GOCACHE=${PROJECT_BINARY_DIR}/go-cache CGO_ENABLED=1
+  CC=${GNEISS_CGO_COMPILER} ${GNEISS_GO})
+
+# Go writes a header beside the library, so it builds elsewhere.
+set(built ${CMAKE_CURRENT_BINARY_DIR}/libgneiss_raft.so)
+add_custom_command(OUTPUT ${GNEISS_RAFT_LIBRARY}
+  COMMAND ${go} build -buildmode=c-shared -trimpath "-ldflags=-s -w" -o ${built} ${sources}
+  COMMAND ${CMAKE_COMMAND} -E make_directory ${PROJECT_BINARY_DIR}/lib/gneiss
+  COMMAND ${CMAKE_COMMAND} -E rename ${built} ${GNEISS_RAFT_LIBRARY}
+  DEPENDS ${sources}
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+  COMMENT "Building libgneiss_raft.so"
+  VERBATIM)
+add_custom_target(gneiss_raft ALL DEPENDS ${GNEISS_RAFT_LIBRARY})
+
+if(GNEISS_TESTS)
+  cmake_path(REPLACE_FILENAME GNEISS_GO gofmt OUTPUT_VARIABLE gofmt)
+  add_test(NAME go_format COMMAND ${gofmt} -d ${sources}
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(go_format PROPERTIES FAIL_REGULAR_EXPRESSION "@@")
+  add_test(NAME go_vet COMMAND ${go} vet ${sources} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  gneiss_long_test(go_vet 15)
+endif()

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <utility>
+
+#include "protocol/error_codes.h"
+#include "server/cluster/raft/raft_driver.h"
+
+namespace gneiss::server {
+namespace {
+
+std::optional<RaftPacket> DecodeRaftPacket(const SharedBytes& bytes) {
+  constexpr std::size_t kNameBytesMax = 1024;
+  Result<RaftPacket> packet = DecodeRaftData<RaftPacket>(bytes);
+  if (!packet) return std::nullopt;
+  const RaftSender& sender = packet->sender;
+  const bool lacks_quorum = sender.quorum_id.IsZero() || sender.cluster_id.empty();
+  if (sender.node_id < 0 || (sender.is_attached && lacks_quorum) ||
+      std::max({sender.host.size(), sender.leader_host.size(), sender.cluster_id.size()}) >
+          kNameBytesMax) {
+    return std::nullopt;
+  }
+  return std::move(*packet);
+}
+
+protocol::RaftExchangeResponse ExchangeError(protocol::ErrorCode code) {
+  return {.error_code = ToWire(code), .packet = {}};
+}
+
+}  // namespace
+
+RaftSender RaftDriver::self() const {
+  const HostPort address = peers_.own_address();
+  const BrokerId leader_id = leader().id;
+  const HostPort leader_at = leader_id < BrokerId(0) ? HostPort() : leader_address();
+  // A cluster id that is only derived from a promise is not one to insist on.
+  const bool is_derived = identity_.cluster_id == identity_.quorum_id.ToString();
+  const bool is_known = identity_.is_attached || (!identity_.cluster_id.empty() && !is_derived);
+  return {.node_id = identity_.node_id,
+          .directory_id = identity_.directory_id,
+          .host = address.host,
+          .port = address.port,
+          .cluster_id = is_known ? identity_.cluster_id : options_.cluster_id,
+          .quorum_id = identity_.quorum_id,
+          .is_attached = identity_.is_attached,
+          .may_bootstrap = may_bootstrap_,
+          .auto_join = options_.auto_join,
+          .leader_id = leader_id.value(),
+          .leader_host = leader_at.host,
+          .leader_port = leader_at.port};
+}
+
+void RaftDriver::OnRequest(const protocol::RaftExchangeRequest& request,
+                           RaftResponder<protocol::RaftExchangeResponse> respond) {
+  RaftId from = 0;
+  for (const SharedBytes& bytes : request.packets) {
+    const std::optional<RaftPacket> packet = DecodeRaftPacket(bytes);
+    if (!packet) return respond(ExchangeError(protocol::ErrorCode::kInvalidRequest));
+    if (packet->sender.quorum_id == identity_.quorum_id) from = RaftIdOf(packet->sender);
+    if (is_online() && packet->recipient == 0 && greeted_by_.size() < kRaftMembersMax &&
+        greeted_by_.insert(packet->sender.node_id).second) {
+      const RaftLinkState* const link = peers_.LinkTo(RaftIdOf(packet->sender));
+      if (link == nullptr || !link->is_connected) transport_.RetryNow();
+    }
+    Receive(*packet);
+  }
+  open_requests_.push_back({from, std::move(respond)});
+}
+
+void RaftDriver::OnResponse(const HostPort& address, const SharedBytes& bytes) {
+  const std::optional<RaftPacket> packet = DecodeRaftPacket(bytes);
+  if (!packet) return;
+  peers_.NoteResponse(address, packet->sender);
+  Receive(*packet);
+}
+
+void RaftDriver::Receive(const RaftPacket& packet) {
+  const RaftSender& sender = packet.sender;
+  // The cluster id would not do: it is copied from examples, and survives a recovery.
+  if (replica_ == nullptr || !sender.is_attached || sender.quorum_id != identity_.quorum_id) return;
+  if (sender.node_id == identity_.node_id) return;
+  peers_.NoteHeard(sender, clock_.WallMs());
+  Check(exchange_->Receive(packet));
+}
+
+void RaftDriver::OnLinkEvent(const HostPort& address, RaftLinkEvent event, std::string detail) {
+  const RaftLinkState* const link = peers_.FindLink(address);
+  if (link == nullptr) return;
+  const bool was_connected = link->is_connected;
+  const bool begins_refusing = event == RaftLinkEvent::kRefused && !link->is_refusing;
+  peers_.NoteLinkEvent(address, event, std::move(detail));
+  if (begins_refusing || link->is_connected != was_connected) election_.Arm();
+  if (link->is_connected) return SendHello(address);
+  if (replica_ == nullptr) return;
+  for (const RaftMember& member : replica_->membership().members) {
+    const RaftId id = RaftIdOf(member);
+    if (member.node_id == identity_.node_id || peers_.AddressOf(id) != address) continue;
+    if (was_connected) exchange_->OnUnreachable(id);
+    if (begins_refusing) listener_->OnConnectionRefused(BrokerId(member.node_id));
+  }
+}
+
+void RaftDriver::SendHello(const HostPort& address) {
+  const RaftLinkState* const link = peers_.FindLink(address);
+  if (!is_online() || link == nullptr || !link->is_connected) return;
+  RaftPacket hello;
+  hello.sender = self();
+  transport_.Send(address, EncodeRaftData(hello));
+}
+
+// A node without a leader looks for one. A leader checks that it can reach those who want to join.
+void RaftDriver::SendHellos() {
+  const RaftLeader known = leader();
+  if (known.id < BrokerId(0)) {
+    for (const RaftLinkState& link : peers_.links()) SendHello(link.address);
+  } else if (known.is_self) {
+    for (const auto& [id, peer] : peers_.heard()) {
+      if (peers_.IsRecent(peer) && FindRaftMember(replica_->membership(), id) == nullptr) {
+        SendHello(peers_.AddressOf(id));
+      }
+    }
+  }
+}
+
+void RaftDriver::UpdateLinks() {
+  const RaftMembership none;
+  const auto addresses = peers_.UpdateLinks(replica_ == nullptr ? none : replica_->membership());
+  if (addresses) transport_.SetPeers(*addresses);
+}
+
+// What is for a node with an open request travels in the response, which halves the traffic.
+void RaftDriver::SendPackets() {
+  if (!is_online()) {
+    const auto code = is_stopped() ? protocol::ErrorCode::kBrokerNotAvailable
+                                   : protocol::ErrorCode::kKafkaStorageError;
+    for (OpenRequest& request : std::exchange(open_requests_, {})) {
+      request.respond(ExchangeError(code));
+    }
+    return;
+  }
+  UpdateLinks();
+  std::map<RaftId, RaftPacket> packets;
+  if (exchange_ != nullptr) packets = exchange_->TakePackets();
+  const auto seal = [this](RaftPacket& packet) {
+    packet.sender = self();
+    return EncodeRaftData(packet);
+  };
+  for (OpenRequest& request : std::exchange(open_requests_, {})) {
+    request.respond({.error_code = 0, .packet = seal(packets[request.from])});
+    packets.erase(request.from);
+  }
+  for (auto& [to, packet] : packets) transport_.Send(peers_.AddressOf(to), seal(packet));
+}
+
+}  // namespace gneiss::server
