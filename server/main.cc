@@ -32,6 +32,7 @@
 #include "server/commands/host_gateway.h"
 #include "server/commands/node_config.h"
 #include "server/commands/one_line_log.h"
+#include "server/commands/quorum_commands.h"
 #include "server/commands/repair_command.h"
 #include "server/commands/slow_work.h"
 #include "server/commands/snapshot_command.h"
@@ -155,7 +156,8 @@ SlowWork::Text DoingWith(std::string what, std::vector<std::filesystem::path> di
 }
 
 // A signal ends a start that takes long. What is on disk is as after a kill: nothing is lost.
-Result<RunningRoles> Start(BrokerOptions options, bool is_copy) {
+Result<RunningRoles> Start(BrokerOptions options, const CommandLine& line) {
+  const bool is_copy = !line.from.empty();
   std::function<void(int)> on_signal;
   if (!is_copy) {  // else it waits: who removed the copy now would race with who makes files in it
     on_signal = [](int signal) {
@@ -170,17 +172,18 @@ Result<RunningRoles> Start(BrokerOptions options, bool is_copy) {
                                 ? "starting: waiting for the controllers, or opening the data"
                                 : "starting: the data is being opened";
   const SlowWork slow(DoingWith(doing, options.config.log_dirs), std::move(on_signal));
+  if (line.found) GNEISS_RETURN_IF_ERROR(BootstrapFromMetadata(options.config, line.found_from));
   return StartRoles(std::move(options));
 }
 
 // REQUIRES: the signals that stop the process are blocked.
-int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, bool as_kafka) {
+int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const CommandLine& line) {
   const sigset_t signals = StopSignals();
   RaiseFileLimit();
-  const Result<RunningRoles> roles = Start(std::move(options), copy != nullptr);
+  const Result<RunningRoles> roles = Start(std::move(options), line);
   if (!roles) return Refuse(roles.error());
   Announce(*roles);
-  if (as_kafka) AnnounceAsKafka(roles->config());
+  if (line.as_kafka) AnnounceAsKafka(roles->config());
 
   int signal = 0;
   ::sigwait(&signals, &signal);
@@ -239,6 +242,16 @@ int Main(int argc, char** argv) {
         RepairStores(parsed->config, line->repair_store, line->dry_run, std::cout);
     return repaired ? EXIT_SUCCESS : Refuse(repaired.error());
   }
+  if (line->command == CommandLine::Command::kExportMetadata) {
+    const Status exported = ExportMetadata(parsed->config, line->snapshot_to, std::cout);
+    return exported ? EXIT_SUCCESS : Refuse(exported.error());
+  }
+  if (!line->from.empty() && parsed->config.controller) {
+    return Refuse(
+        {Errc::kInvalidArgument,
+         "a throw-away copy must not take a voter's place in the quorum: add --standalone "
+         "to --from"});
+  }
   if (line->join && !parsed->config.quorum) {
     return Refuse({Errc::kInvalidArgument,
                    "--join needs process.roles=broker and controller.quorum.bootstrap.servers in "
@@ -271,7 +284,7 @@ int Main(int argc, char** argv) {
               // A copy must not take the addresses of its original, which its data may name.
               .listeners_are_final = line->names_listeners || !line->from.empty(),
               .join_mode = JoinModeOf(*line)},
-             std::move(copy), line->as_kafka);
+             std::move(copy), *line);
 }
 
 // What the machine lacks or refuses; empty: it is a fault of ours.

@@ -35,7 +35,7 @@ DEFINE_string(address, "", "host:port of the broker to ask; default: its first l
 DEFINE_string(
     http_address, "",
     "host:port for /metrics, /healthz, /readyz; empty: not served; port 0: the system picks");
-DEFINE_string(to, "", "the snapshot directory to create");
+DEFINE_string(to, "", "the directory to create");
 DEFINE_string(
     from, "",
     "run on a throw-away copy of this snapshot or stopped broker's directory, made by hard "
@@ -49,6 +49,12 @@ DEFINE_bool(join, false,
 DEFINE_bool(
     standalone, false,
     "run standalone on the data of a cluster's broker, with the topics that it has replicas of");
+DEFINE_bool(found, false,
+            "bootstrap a controller quorum from this node's metadata: those of a standalone "
+            "broker, a surviving voter or a backup; no effect on a healthy quorum");
+DEFINE_string(found_from, "",
+              "as --found, from the metadata directories of stopped Kafka controllers, "
+              "comma-separated");
 DEFINE_bool(as_kafka, false, "print Kafka's startup log lines, for programs that wait for them");
 DEFINE_string(store, "", "the store to check, e.g. store-00; default: all of them");
 DEFINE_bool(dry_run, false, "only report what is damaged and what would be lost");
@@ -79,12 +85,13 @@ const std::vector<CommandInfo>& Commands() {
        kRun,
        "[run] [FILE.properties]  start a broker",
        {"data_dir", "listeners", "config", "set", "add_scram", "add_scram_file", "http_address",
-        "event_loops", "from", "scratch_dir", "cluster_id", "join", "standalone", "as_kafka",
-        "print_api_table"}},
+        "event_loops", "from", "scratch_dir", "cluster_id", "join", "standalone", "found",
+        "found_from", "as_kafka", "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
-       {"set", "add_scram", "add_scram_file", "http_address", "event_loops"}},
+       {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "found",
+        "found_from"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker responds",
@@ -101,6 +108,10 @@ const std::vector<CommandInfo>& Commands() {
        kRepair,
        "repair                   salvage damaged stores of a stopped broker",
        {"dry_run", "store", "data_dir", "config", "set"}},
+      {"export-metadata",
+       kExportMetadata,
+       "export-metadata --to=DIR write a stopped controller's metadata as a Kafka snapshot file",
+       {"to", "data_dir", "config", "set"}},
   };
   return commands;
 }
@@ -170,11 +181,11 @@ std::unexpected<Error> UnknownCommand(const std::string& word, std::string_view 
   std::vector<std::string_view> names(std::begin(kToolNames), std::end(kToolNames));
   for (const CommandInfo& one : Commands()) names.push_back(one.name);
   const std::string_view nearest = NearestName(word, names);
-  return Fail(
-      Errc::kInvalidArgument,
-      "unknown command " + quoted + "; " +
-          (nearest.empty() ? "" : "did you mean " + std::string(nearest) + "? ") +
-          "There are run, container, health, snapshot, flush and repair, see gneiss --help");
+  return Fail(Errc::kInvalidArgument,
+              "unknown command " + quoted + "; " +
+                  (nearest.empty() ? "" : "did you mean " + std::string(nearest) + "? ") +
+                  "There are run, container, health, snapshot, flush, repair and export-metadata, "
+                  "see gneiss --help");
 }
 
 // `gneiss [COMMAND] [server.properties]`, the file as Kafka's start script takes it. Help and the
@@ -251,10 +262,14 @@ void OverrideListeners(const ConfigMap& settings, CommandLine& line) {
 
 // The flags of snapshot and of --from; what they do not go with is refused.
 Status AddPaths(CommandLine& line) {
-  const bool snapshot = line.command == CommandLine::Command::kSnapshot;
-  if (snapshot && FLAGS_to.empty()) return Fail(Errc::kInvalidArgument, "snapshot: give --to=DIR");
+  const bool exports = line.command == CommandLine::Command::kExportMetadata;
+  const bool snapshot = exports || line.command == CommandLine::Command::kSnapshot;
+  if (snapshot && FLAGS_to.empty()) {
+    return Fail(Errc::kInvalidArgument,
+                std::string(exports ? "export-metadata" : "snapshot") + ": give --to=DIR");
+  }
   if (!snapshot && !FLAGS_to.empty()) {
-    return Fail(Errc::kInvalidArgument, "--to is only valid with snapshot");
+    return Fail(Errc::kInvalidArgument, "--to is only valid with snapshot and export-metadata");
   }
   if (!FLAGS_from.empty() && (snapshot || WasGiven("data_dir"))) {
     return Fail(Errc::kInvalidArgument,
@@ -285,7 +300,35 @@ Status AddPassage(CommandLine& line) {
     return Fail(Errc::kInvalidArgument, "--join cannot be combined with --from");
   }
   // The file may be the one of the cluster's member.
-  if (line.standalone) line.properties["process.roles"] = "broker,controller";
+  if (line.standalone) {
+    line.properties["process.roles"] = "broker,controller";
+    line.properties.erase("controller.quorum.voters");
+    line.properties.erase("controller.quorum.bootstrap.servers");
+  }
+  return {};
+}
+
+// A container also takes the flags as GNEISS_FOUND and GNEISS_FOUND_FROM.
+Status AddFound(ConfigMap variables, CommandLine& line) {
+  const bool is_container = line.command == CommandLine::Command::kContainer;
+  if (!is_container) variables.clear();
+  const std::string found = LowerCase(variables["GNEISS_FOUND"]);
+  if (!found.empty() && found != "true" && found != "false") {
+    return Fail(Errc::kInvalidArgument, "GNEISS_FOUND=" + found + ": must be true or false");
+  }
+  const std::string& from =
+      WasGiven("found_from") ? FLAGS_found_from : variables["GNEISS_FOUND_FROM"];
+  for (const std::string_view directory : SplitList(from)) line.found_from.emplace_back(directory);
+  if (WasGiven("found_from") && line.found_from.empty()) {
+    return Fail(Errc::kInvalidArgument, "--found_from needs a list of directories");
+  }
+  line.found = FLAGS_found || found == "true" || !line.found_from.empty();
+  const bool runs = is_container || line.command == CommandLine::Command::kRun;
+  if (line.found && (!runs || line.join || line.standalone || !line.from.empty())) {
+    return Fail(Errc::kInvalidArgument,
+                "--found is only valid with run and container, and without --join, --standalone "
+                "and --from");
+  }
   return {};
 }
 
@@ -346,6 +389,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
   GNEISS_RETURN_IF_ERROR(AddPaths(line));
   GNEISS_RETURN_IF_ERROR(AddRepair(line));
   GNEISS_RETURN_IF_ERROR(AddPassage(line));
+  GNEISS_RETURN_IF_ERROR(AddFound(variables, line));
   if (!FLAGS_http_address.empty() && !ParseHostAndPort(FLAGS_http_address)) {
     return Fail(Errc::kInvalidArgument,
                 "--http_address=" + FLAGS_http_address + ": expected host:port");

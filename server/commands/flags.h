@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,16 @@ namespace gneiss::server {
 
 // What `gneiss` was asked to do. The flags themselves stay in flags.cc.
 struct CommandLine {
-  enum class Command { kRun, kContainer, kHealth, kSnapshot, kFlush, kRepair, kPrintApiTable };
+  enum class Command {
+    kRun,
+    kContainer,
+    kHealth,
+    kSnapshot,
+    kFlush,
+    kRepair,
+    kExportMetadata,
+    kPrintApiTable
+  };
 
   Command command = Command::kRun;
   // Kafka's property names: the file of --config, overridden by --set, overridden by the flags.
@@ -23,14 +33,16 @@ struct CommandLine {
   int event_loops = 0;                 // 0: not given
   std::string health_address;          // of --address; empty: the first listener
   std::string http_address;            // host:port; empty: no HTTP over TCP
-  std::string snapshot_to;             // of snapshot
+  std::string snapshot_to;             // of snapshot and export-metadata
   std::string repair_store;            // of repair: "store-00"; empty: all
   bool dry_run = false;                // of repair
   std::string from;         // run on a throw-away copy of this; empty: on the data itself
   std::string scratch_dir;  // where the copy is made; empty: beside the original
   bool join = false;        // first take the data into the cluster
   bool standalone = false;  // or out of it
-  bool as_kafka = false;    // say that it has started in Kafka's words
+  bool found = false;       // first bootstrap a quorum from existing metadata
+  std::vector<std::filesystem::path> found_from;  // directories of Kafka's controllers
+  bool as_kafka = false;                          // say that it has started in Kafka's words
 };
 
 // Parses `gneiss [run|health|snapshot|repair] [server.properties] FLAGS`, in any order. An error is

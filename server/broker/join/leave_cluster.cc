@@ -6,12 +6,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <variant>
 
 #include <glog/logging.h>
 
 #include "engine/api/membership.h"
+#include "engine/api/quorum_store.h"
 #include "engine/rebind/rebind.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/join_state.h"
@@ -20,6 +22,8 @@
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/metadata_checkpoint.h"
+#include "server/config/bootstrap_file.h"
+#include "server/config/log_dirs.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_records.h"
 
@@ -81,6 +85,9 @@ class AloneRecords {
   std::optional<MetadataRecord> operator()(protocol::ProducerIdsRecord record) const {
     record.broker_id = self_.value();
     return record;
+  }
+  std::optional<MetadataRecord> operator()(const protocol::RegisterControllerRecord&) const {
+    return std::nullopt;
   }
   template <class Other>
   std::optional<MetadataRecord> operator()(const Other& record) const {
@@ -150,6 +157,15 @@ Status MakeLogOfOneAlone(engine::MetadataLog& log, BrokerId self) {
   return ReplaceLog(log, *alone);
 }
 
+// A former voter must not return to a quorum with this log.
+Status RetireVoter(const BrokerConfig& config) {
+  if (!HasQuorumDirectory(config)) return {};
+  const std::filesystem::path store = QuorumDirectoryOf(config);
+  std::error_code error;
+  std::filesystem::remove(store.parent_path() / kBootstrapFile, error);
+  return engine::MakeQuorumStore(store)->SetAside();
+}
+
 }  // namespace
 
 Result<MetadataImagePtr> ImageOfOneAlone(const MetadataImage& cluster, BrokerId self) {
@@ -167,11 +183,16 @@ Status LeaveCluster(const LeaveOptions& options) {
                           engine::Engine::Open(options.engine));
   engine::MetadataLog& log = engine->metadata_log();
   const bool is_member = log.GetProperty(kNodeIdProperty).has_value();
+  if (!log.GetProperty(kClusterIdProperty) && HasQuorumDirectory(options.config)) {
+    GNEISS_RETURN_IF_ERROR(engine->Close());
+    return CannotLeave("the data directory belongs to a controller and has no broker's data");
+  }
   const Status ready = is_member ? MakeLogOfOneAlone(log, options.config.node_id) : TakeBack(log);
   const Status closed = engine->Close();
   engine.reset();  // with its claim to the directories
   GNEISS_RETURN_IF_ERROR(ready);
   GNEISS_RETURN_IF_ERROR(closed);
+  GNEISS_RETURN_IF_ERROR(RetireVoter(options.config));
   if (!is_member) return {};
   TakeCleanStop(options.config.log_dirs);  // it would prove nothing to the cluster any more
   for (const auto& log_dir : options.config.log_dirs) {

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/migration/broker_log.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "server/base/text.h"
+#include "server/cluster/controller/join_state.h"
+#include "server/cluster/controller/leader_epoch.h"
+#include "server/cluster/controller/log_replay.h"
+#include "server/cluster/controller/node_properties.h"
+#include "server/metadata/metadata_fold.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr std::int64_t kProducerIdsPerSecond = 100'000;
+
+}  // namespace
+
+Result<SourceLog> ReadBrokerLog(engine::MetadataLog& log, TimestampMs now) {
+  GNEISS_ASSIGN_OR_RETURN(const JoinState joining, ReadJoinState(log));
+  if (joining.step != JoinState::Step::kNone) {
+    return Fail(Errc::kInvalidArgument, "the data directory is being migrated to cluster " +
+                                            joining.cluster_id + ": resume with gneiss run --join");
+  }
+  GNEISS_ASSIGN_OR_RETURN(const LeaderEpoch seconds, BeginLeaderEpoch(log, now));
+  GNEISS_ASSIGN_OR_RETURN(const auto replayed, ReplayLog(log, seconds));
+  const MetadataImage& image = *replayed.image;
+  if (image.brokers().empty()) {
+    return Fail(Errc::kInvalidArgument, "the data directory has no cluster metadata");
+  }
+  // No broker can continue from an offset of the old log.
+  SourceLog source{.node_id = image.brokers().begin()->first,
+                   .image = replayed.image,
+                   .epoch_ends = {RaftEpochEnd()}};
+  GNEISS_ASSIGN_OR_RETURN(source.cluster_id, log.GetProperty(kClusterIdProperty));
+  for (const auto& [id, broker] : image.brokers()) {
+    source.end_offset = std::max(source.end_offset, Offset(broker.epoch + 1));
+  }
+  const Result<std::string> member = log.GetProperty(kNodeIdProperty);
+  if (!member) return source;
+
+  source.node_id = BrokerId(ParseNumber<std::int32_t>(*member).value_or(-1));
+  source.last_epoch = seconds;
+  for (const auto& [id, controller] : image.controllers()) source.voters.insert(id);
+  protocol::ProducerIdsRecord ids;
+  ids.next_producer_id = image.next_producer_id() + seconds.value() * kProducerIdsPerSecond;
+  MetadataFold fold(image);
+  GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, ids));
+  source.image = fold.Publish();
+  return source;
+}
+
+}  // namespace gneiss::server

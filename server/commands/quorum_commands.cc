@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/commands/quorum_commands.h"
+
+#include <system_error>
+#include <utility>
+
+#include <sys/stat.h>
+
+#include "engine/stores/small_files.h"
+#include "server/broker/cluster_node.h"
+#include "server/broker/data_at_start.h"
+#include "server/cluster/migration/initial_snapshot.h"
+#include "server/cluster/migration/kafka_log.h"
+#include "server/cluster/migration/seed_quorum.h"
+
+namespace gneiss::server {
+
+Status BootstrapFromMetadata(BrokerConfig config,
+                             std::vector<std::filesystem::path> kafka_directories) {
+  if (!config.controller) {
+    return Fail(Errc::kInvalidArgument,
+                "--found needs the controller role in process.roles, and the new cluster's "
+                "controllers in controller.quorum.voters");
+  }
+  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData data, FindDataOf(config));
+  GNEISS_ASSIGN_OR_RETURN(const PeerOptions peers, ClusterNode::ToControllers(config));
+  return SeedQuorum({.config = config,
+                     .data = data,
+                     .kafka_directories = std::move(kafka_directories),
+                     .survey = [&] { return SurveyControllers(config, peers); }});
+}
+
+Status ExportMetadata(BrokerConfig config, const std::filesystem::path& to, std::ostream& out) {
+  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, FindDataOf(config));
+  const auto read = ReadVoterLog(found.metadata_dir);
+  if (!read || !*read) {
+    return Fail(Errc::kInvalidArgument,
+                "export-metadata needs the data directory of a stopped controller: " +
+                    (read ? found.metadata_dir.string() + " has no quorum store with a log"
+                          : read.error().detail));
+  }
+  const SourceLog& log = **read;
+  GNEISS_ASSIGN_OR_RETURN(const RaftSnapshot snapshot, MigrationSnapshot(log));
+  std::error_code error;
+  std::filesystem::create_directories(to, error);
+  if (error) return Fail(Errc::kStorage, "cannot create " + to.string() + ": " + error.message());
+  ::umask(S_IRWXG | S_IRWXO);  // the metadata includes credentials
+  const std::filesystem::path file = to / KafkaSnapshotName(snapshot);
+  GNEISS_RETURN_IF_ERROR(engine::ReplaceSmallFile(file, std::string(snapshot.data.text())));
+  out << "cluster_id=" << log.cluster_id << " epoch=" << snapshot.epoch
+      << " end_offset=" << snapshot.end_offset << " file=" << file.string() << '\n';
+  return {};
+}
+
+}  // namespace gneiss::server
