@@ -12,9 +12,9 @@ from harness import packages
 from tools import TOOLS, java_command  # of console-tools/
 
 HERE = pathlib.Path(__file__).resolve().parent
-PAGE = HERE.parents[1] / "docs" / "migrate.md"
+DOCS = HERE.parents[1] / "docs"
 HEADING = re.compile(r"^## (.*)$", re.MULTILINE)
-BLOCK = re.compile(r"^```(?:properties|sh)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+BLOCK = re.compile(r"^```(properties|sh)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 FILE = re.compile(r"# ([\w.]+)\n")
 COMMAND_SECONDS = 180
 MIRROR_MAKER = "org.apache.kafka.connect.mirror.MirrorMaker"
@@ -23,23 +23,26 @@ MIRROR_MAKER = "org.apache.kafka.connect.mirror.MirrorMaker"
 class Page:
     """Threads: the test's."""
 
-    def __init__(self, folder: pathlib.Path, words: Mapping[str, str]) -> None:
+    def __init__(self, folder: pathlib.Path, words: Mapping[str, str], path: pathlib.Path) -> None:
         """`words`: what the page says -> what it is here."""
         self.folder = folder
         self.words = dict(words)
         self._bin = folder / "bin"
-        self._bin.mkdir()
+        self._bin.mkdir(exist_ok=True)
+        self._path = path
+
+    def add_kafka_tools(self) -> None:
         for name, java_class in TOOLS.items():
-            self._add_program(f"kafka-{name}.sh", [*java_command(), java_class])
+            self.add_program(f"kafka-{name}.sh", [*java_command(), java_class])
         archives = packages.classpath(os.environ["COMPAT_WORK_DIR"], HERE / "pom.xml")
         mirror = ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
-        self._add_program("connect-mirror-maker.sh", [*mirror, "-cp", archives, MIRROR_MAKER])
+        self.add_program("connect-mirror-maker.sh", [*mirror, "-cp", archives, MIRROR_MAKER])
 
     def commands(self, heading: str) -> list[str]:
         """Those of a section. The files that it shows are written."""
         commands = []
-        for block in BLOCK.findall(self._section(heading)):
-            text = self._here(block)
+        for _, block in self.blocks(heading):
+            text = self.localize(block)
             if shown := FILE.match(text):
                 (self.folder / shown.group(1)).write_text(text, encoding="utf-8")
             else:
@@ -64,17 +67,18 @@ class Page:
     def environment(self) -> dict[str, str]:
         return {**os.environ, "PATH": f"{self._bin}:{os.environ['PATH']}"}
 
-    def _section(self, heading: str) -> str:
-        parts = HEADING.split(PAGE.read_text(encoding="utf-8"))
-        return parts[parts.index(heading) + 1]
+    def blocks(self, heading: str) -> list[tuple[str, str]]:
+        """The language and text of each code block of a section."""
+        parts = HEADING.split(self._path.read_text(encoding="utf-8"))
+        return BLOCK.findall(parts[parts.index(heading) + 1])
 
-    def _here(self, text: str) -> str:
+    def localize(self, text: str) -> str:
         # The longest first: one address may begin another.
         for word in sorted(self.words, key=len, reverse=True):
             text = text.replace(word, self.words[word])
         return text
 
-    def _add_program(self, name: str, command: Sequence[str]) -> None:
+    def add_program(self, name: str, command: Sequence[str]) -> None:
         program = self._bin / name
         program.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
         program.chmod(0o755)

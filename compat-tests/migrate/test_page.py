@@ -25,7 +25,7 @@ from harness.broker_process import BrokerProcess
 from harness.child import WITH_PARENT
 from harness.stored import read_partitions
 from nodes import Node, Place
-from page import Page
+from page import DOCS, Page
 from workload import PARTITIONS, Records, create_topic
 
 SOLE = {"offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1}
@@ -59,7 +59,9 @@ class PageCase(unittest.TestCase):
                 "1,2,3": str(KAFKA),
                 "11,12,13": str(OURS),
             },
+            DOCS / "migrate.md",
         )
+        self.page.add_kafka_tools()
 
     def make_node(self, place: Place, flags: list[str]) -> Node:
         program = shlex.split(os.environ["COMPAT_BROKER"])

@@ -15,10 +15,11 @@ import unittest
 
 from confluent_kafka import Producer
 
+from cluster import Cluster
 from harness.broker_process import BrokerProcess
 from harness.wire import WireClient
 from store import stored_cluster
-from what_is_read import AUTHORIZER_FLAGS, SECONDS, what_is_read
+from what_is_read import AUTHORIZER, AUTHORIZER_FLAGS, SECONDS, what_is_read
 from workload import differences  # of cluster/
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -53,6 +54,26 @@ class ReleasedTest(unittest.TestCase):
         finally:
             if broker.running:
                 broker.kill()
+
+    def check_grown(self, archive):
+        """The killed broker becomes the first of three nodes, and another leads its topics."""
+        folder, expected = self.unpack(archive, "killed")
+        secured = "acls" in expected
+        cluster = Cluster(
+            folder, ["gneiss"] * 3, settings=AUTHORIZER, cluster_id=None, controller_kind="combined"
+        )
+        self.addCleanup(cluster.end)
+        (folder / "killed").rename(folder / "node-1" / "data")
+        for node in cluster.everyone():
+            node.start("--found")
+        cluster.wait_until_complete()
+        topics = [topic["Name"] for topic in cluster.metadata()["Topics"]]
+        for topic in topics:
+            cluster.reassign(topic, [2, 3, 1])
+        for topic in topics:
+            cluster.move_leader(topic, [2, 3, 1])
+        self.assertEqual(what_is_read(cluster.bootstrap, secured), expected)
+        self.assertEqual(self.append(cluster.bootstrap), expected["plain-0"]["end"])
 
     def check_cluster(self, archive):
         folder, expected = self.unpack(archive, "cluster")
@@ -119,6 +140,8 @@ def add_tests():
             test = functools.partialmethod(ReleasedTest.check_cluster, archive)
             setattr(ReleasedTest, f"test_{commit}", test)
             continue
+        test = functools.partialmethod(ReleasedTest.check_grown, archive)
+        setattr(ReleasedTest, f"test_{commit}_grown", test)
         for name in ("clean", "killed"):
             test = functools.partialmethod(ReleasedTest.check, archive, name)
             setattr(ReleasedTest, f"test_{commit}_{name}", test)
