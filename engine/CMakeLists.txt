@@ -117,6 +117,8 @@ gneiss_test(engine_cut_test
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)
 
+gneiss_test(engine_quorum_test SOURCES quorum/quorum_store_test.cc DEPS gneiss_engine_testing)
+
 gneiss_test(engine_move_test SOURCES move/partition_mover_test.cc DEPS gneiss_engine_testing)
 
 gneiss_test(engine_unreadable_test

@@ -33,3 +33,9 @@ gneiss_test_library(gneiss_raft_testing
   SOURCES testing/memory_quorum_store.cc testing/raft_test_cluster.cc
   DEPS gneiss_server)
 add_dependencies(gneiss_raft_testing gneiss_raft)
+
+gneiss_test(raft_test
+  SOURCES bootstrap_test.cc metadata_feed_test.cc raft_library_test.cc raft_service_test.cc
+          raft_voter_test.cc
+  DEPS gneiss_raft_testing gneiss_server_testing gneiss_engine_testing)
+gneiss_test(raft_simulation_test SOURCES raft_simulation_test.cc DEPS gneiss_raft_testing)

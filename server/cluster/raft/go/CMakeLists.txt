@@ -9,11 +9,9 @@ endif()
 
 set(GNEISS_RAFT_LIBRARY ${PROJECT_BINARY_DIR}/lib/gneiss/libgneiss_raft.so CACHE INTERNAL "")
 set(sources library.go node.go seed.go validate.go)
-# cgo needs a C compiler, and the project enables only C++.
-find_program(GNEISS_CGO_COMPILER NAMES clang-19 cc gcc clang REQUIRED)
 set(go ${CMAKE_COMMAND} -E env --unset=GOROOT GO111MODULE=off GOENV=off GOFLAGS= GOPROXY=off
   GOTOOLCHAIN=local GOPATH=${GNEISS_GOPATH} GOCACHE=${PROJECT_BINARY_DIR}/go-cache CGO_ENABLED=1
-  CC=${GNEISS_CGO_COMPILER} ${GNEISS_GO})
+  CC=${CMAKE_C_COMPILER} ${GNEISS_GO})
 
 # Go writes a header beside the library, so it builds elsewhere.
 set(built ${CMAKE_CURRENT_BINARY_DIR}/libgneiss_raft.so)

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <random>
+
+#include "server/cluster/raft/committed_log.h"
+#include "server/cluster/raft/raft_peers.h"
+#include "server/cluster/raft/testing/raft_fixture.h"
+
+namespace gneiss::server {
+namespace {
+
+using namespace std::chrono_literals;
+using protocol::ErrorCode;
+using ::testing::ElementsAre;
+
+class RaftVoterTest : public RaftFixture {
+ protected:
+  void SetUp() override { StartAll(); }
+
+  ErrorCode AddVoter(int node) {
+    protocol::AddRaftVoterRequest request;
+    request.cluster_id = StatusOf(leader()).cluster_id;
+    request.timeout_ms = 3000;
+    request.voter_id = node;
+    request.listeners.emplace_back().name = "CONTROLLER";
+    return protocol::ErrorCodeFromWire(
+        Call<protocol::AddRaftVoterResponse>(leader(), request).error_code);
+  }
+  ErrorCode RemoveVoter(int node, Uuid directory_id = {}) {
+    const protocol::RemoveRaftVoterRequest request{std::nullopt, node, directory_id};
+    return protocol::ErrorCodeFromWire(
+        Call<protocol::RemoveRaftVoterResponse>(leader(), request).error_code);
+  }
+};
+
+TEST_F(RaftVoterTest, AppendsOfOneFlushShareOneSync) {
+  const int before = cluster_.store(follower()).sync_count;
+  const std::vector<std::string> values{"a", "b"};
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(cluster_.voter(leader()).Append(values));
+  cluster_.Settle();
+  EXPECT_EQ(ValuesOf(follower()).size(), 100U);
+  EXPECT_EQ(cluster_.store(follower()).sync_count, before + 1);
+  EXPECT_EQ(cluster_.voter(leader()).uncommitted_bytes(), 0U);
+  EXPECT_EQ(cluster_.voter(follower()).Append(values).error().code, Errc::kNotLeader);
+}
+
+TEST_F(RaftVoterTest, AKilledLeaderIsReplacedWithoutAnElectionTimeout) {
+  for (int round = 0; round < 10; ++round) {
+    const int killed = leader();
+    cluster_.Kill(killed);
+    ASSERT_TRUE(AwaitReady(400ms));
+    EXPECT_TRUE(StatusOf(leader()).nodes.at(static_cast<std::size_t>(killed - 1)).is_refusing);
+    const RaftLeader elected = StatusOf(leader()).leader;
+    StartAll();
+    cluster_.Run(2s);
+    EXPECT_EQ(StatusOf(leader()).leader, elected);
+  }
+}
+
+TEST_F(RaftVoterTest, AClosedConnectionIsEnoughUnlessItComesBack) {
+  const int old = leader();
+  const auto report = [&](RaftLinkEvent event) {
+    for (const int node : {old % 3 + 1, (old + 1) % 3 + 1}) {
+      cluster_.voter(node).OnLinkEvent(RaftTestCluster::AddressOf(old), event, "");
+    }
+  };
+  report(RaftLinkEvent::kClosed);
+  cluster_.Run(40ms);
+  report(RaftLinkEvent::kConnected);
+  cluster_.Run(2s);
+  EXPECT_EQ(leader(), old);
+  cluster_.Isolate(old);
+  cluster_.Kill(old);
+  report(RaftLinkEvent::kClosed);
+  EXPECT_TRUE(AwaitReady(400ms));
+}
+
+TEST_F(RaftVoterTest, TransfersLeadershipAtShutdown) {
+  const int old = leader();
+  cluster_.voter(old).BeginShutdown();
+  EXPECT_TRUE(cluster_.voter(old).is_transferring_leadership());
+  cluster_.Settle();
+  EXPECT_NE(leader(), old);
+  EXPECT_FALSE(cluster_.voter(old).is_transferring_leadership());
+}
+
+TEST_F(RaftVoterTest, BoundsWhatALeaderWithoutAMajorityHolds) {
+  RaftVoter& voter = cluster_.voter(leader());
+  cluster_.Isolate(leader());
+  const std::vector<std::string> large(9, std::string(1 << 20, 'x'));
+  EXPECT_EQ(voter.Append(large).error().code, Errc::kMessageTooLarge);
+  for (int i = 0; i < 63; ++i) {
+    ASSERT_TRUE(voter.Append({large.data(), 1}));
+    voter.Flush();
+  }
+  EXPECT_EQ(voter.Append({large.data(), 1}).error().code, Errc::kResourceExhausted);
+  cluster_.Run(3s);
+  EXPECT_EQ(voter.uncommitted_bytes(), 0U);
+}
+
+TEST_F(RaftVoterTest, AWipedVoterReturnsThroughASnapshotUnderANewDirectoryId) {
+  for (int i = 0; i < 5; ++i) Commit(std::string(1 << 20, 'x'));
+  EXPECT_LE(cluster_.store(leader()).written.entries.size(), 1U);
+  const int wiped = follower();
+  const Uuid before = StatusOf(wiped).directory_id;
+  const MemoryQuorumStore old_disk = cluster_.store(wiped);
+  Wipe(wiped);
+  ASSERT_TRUE(AwaitReady(1s));
+  EXPECT_EQ(StatusOf(wiped).role, RaftRole::kFollower);
+  EXPECT_NE(StatusOf(wiped).directory_id, before);
+  EXPECT_EQ(ValuesOf(wiped).size(), 5U);
+
+  cluster_.store(wiped) = old_disk;
+  Restart(wiped);
+  cluster_.Run(3s);
+  cluster_.Kill(leader());
+  EXPECT_TRUE(AwaitReady());
+}
+
+TEST_F(RaftVoterTest, ARolledBackStoreIsSetAside) {
+  const int node = follower();
+  const MemoryQuorumStore image = cluster_.store(node);
+  Commit("a");
+  cluster_.store(node) = image;
+  Restart(node);
+  ASSERT_TRUE(AwaitReady());
+  EXPECT_TRUE(cluster_.store(node).was_set_aside);
+  EXPECT_THAT(ValuesOf(node), ElementsAre("a"));
+}
+
+TEST_F(RaftVoterTest, RecoversFromAFullDiskButNotFromAFailedSync) {
+  const int node = follower();
+  cluster_.store(node).is_full = true;
+  Commit("a");
+  cluster_.Run(3s);
+  EXPECT_EQ(StatusOf(node).role, RaftRole::kOffline);
+  cluster_.store(node).is_full = false;
+  ASSERT_TRUE(AwaitReady());
+  EXPECT_THAT(ValuesOf(node), ElementsAre("a"));
+  cluster_.store(node).fails_sync = true;
+  Commit("b");
+  cluster_.store(node).fails_sync = false;
+  EXPECT_FALSE(AwaitReady());
+  EXPECT_TRUE(cluster_.voter(node).failure());
+}
+
+TEST_F(RaftVoterTest, AnErrorOfTheListenerStopsTheVoterAndKeepsItsStore) {
+  const int node = follower();
+  lists_[node]->on_commit = [](const RaftBatch&) -> Status { return Fail(Errc::kCorrupt, "why"); };
+  Commit("a");
+  EXPECT_EQ(cluster_.voter(node).failure().value().detail, "why");
+  EXPECT_FALSE(cluster_.store(node).was_set_aside);
+}
+
+TEST_F(RaftVoterTest, AddsAndRemovesVoters) {
+  EXPECT_EQ(AddVoter(4), ErrorCode::kRequestTimedOut);
+  EXPECT_EQ(AddVoter(2), ErrorCode::kDuplicateVoter);
+  ASSERT_TRUE(cluster_.Start(4));
+  ASSERT_TRUE(AwaitReady());
+  EXPECT_EQ(StatusOf(4).role, RaftRole::kObserver);
+  EXPECT_EQ(RemoveVoter(4), ErrorCode::kVoterNotFound);
+  EXPECT_EQ(AddVoter(4), ErrorCode::kNone);
+  EXPECT_THAT(Voters(), ElementsAre(1, 2, 3, 4));
+
+  const int removed = leader();
+  EXPECT_EQ(RemoveVoter(removed, StatusOf(4).directory_id), ErrorCode::kVoterNotFound);
+  EXPECT_EQ(RemoveVoter(removed, StatusOf(removed).directory_id), ErrorCode::kNone);
+  cluster_.Run(3s);
+  EXPECT_EQ(StatusOf(removed).role, RaftRole::kObserver);
+  EXPECT_EQ(Voters().size(), 3U);
+  cluster_.Kill(removed);
+  cluster_.Run(301s);
+  EXPECT_EQ(StatusOf(leader()).nodes.size(), 3U);
+  StartAll();
+  EXPECT_EQ(AddVoter(removed), ErrorCode::kNone);
+}
+
+TEST_F(RaftVoterTest, RefusesARemovalThatLeavesNoRunningMajority) {
+  const int dead = follower();
+  cluster_.Kill(dead);
+  cluster_.Run(100ms);
+  EXPECT_EQ(RemoveVoter(leader()), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(RemoveVoter(dead), ErrorCode::kNone);
+  EXPECT_EQ(RemoveVoter(leader()), ErrorCode::kNone);
+  ASSERT_TRUE(AwaitReady());
+  EXPECT_EQ(RemoveVoter(leader()), ErrorCode::kInvalidRequest);
+}
+
+// Raft does not tolerate a peer that lies, so only survival is checked.
+TEST_F(RaftVoterTest, SurvivesDamagedPackets) {
+  std::vector<std::pair<int, SharedBytes>> packets;
+  cluster_.network().rewrite = [&](int, int to, SharedBytes& packet) {
+    if (DecodeRaftData<RaftPacket>(packet)->recipient != 0) packets.emplace_back(to, packet);
+  };
+  Commit("a");
+  Wipe(leader());
+  ASSERT_TRUE(AwaitReady());
+  Commit("b");
+  cluster_.network().rewrite = nullptr;
+  const std::vector images{cluster_.store(1), cluster_.store(2), cluster_.store(3)};
+  std::mt19937 random(1);
+  for (int round = 0; round < 100; ++round) {
+    for (const auto& [to, packet] : packets) {
+      std::string bytes(packet.text());
+      bytes[bytes.size() - 1 - random() % (round % 2 == 0 ? 40 : bytes.size())] ^=
+          static_cast<char>(1 << random() % 8);
+      const auto response = Send<protocol::RaftExchangeResponse>(
+          to, protocol::RaftExchangeRequest{.packets = {SharedBytes::Own(bytes)}});
+      cluster_.voter(to).Flush();
+      ASSERT_TRUE(response->has_value());
+      ASSERT_FALSE(cluster_.voter(to).failure()) << StatusOf(to).waiting_for;
+    }
+    for (const int node : {1, 2, 3}) cluster_.Kill(node);
+    cluster_.Settle();
+    for (const int node : {1, 2, 3}) cluster_.store(node) = images[static_cast<unsigned>(node - 1)];
+    StartAll();
+  }
+}
+
+RaftEntry BatchEntry(std::int64_t base_offset, std::int32_t epoch, std::uint64_t term) {
+  records::BatchBuilder builder(
+      {.base_offset = Offset(base_offset), .leader_epoch = LeaderEpoch(epoch)});
+  builder.Add(std::nullopt, "a", 0);
+  return {.term = term, .payload = SharedBytes::Own(*builder.Build())};
+}
+
+TEST(CommittedLogTest, SkipsABatchThatWasPlannedOnAnotherState) {
+  CommittedLog log;
+  EXPECT_TRUE(log.Apply(BatchEntry(0, 2, 2)).batch);
+  EXPECT_FALSE(log.Apply(BatchEntry(0, 2, 2)).batch);
+  EXPECT_FALSE(log.Apply(BatchEntry(2, 2, 2)).batch);
+  EXPECT_FALSE(log.Apply(BatchEntry(1, 2, 3)).batch);
+  EXPECT_TRUE(log.Apply(BatchEntry(1, 3, 3)).batch);
+  EXPECT_EQ(log.end_offset(), Offset(2));
+}
+
+TEST(CommittedLogTest, ChangesOneMemberAtATimeAndKeepsAVoter) {
+  CommittedLog log;
+  const auto changes_to = [&](const std::vector<int>& voters) {
+    RaftMembership next;
+    for (const int id : voters) next = WithMember(next, {id, Uuid(), "host", 1, true});
+    return log.Apply({.is_membership = true, .payload = EncodeRaftData(next)}).change.has_value();
+  };
+  EXPECT_TRUE(changes_to({1}));
+  EXPECT_FALSE(changes_to({}));
+  EXPECT_FALSE(changes_to({2}));
+  EXPECT_FALSE(changes_to({1, 2, 3}));
+  EXPECT_TRUE(changes_to({1, 2}));
+}
+
+}  // namespace
+}  // namespace gneiss::server
