@@ -21,6 +21,10 @@ Uuid DirectoryOf(const PartitionImage& partition, BrokerId replica);
 inline bool IsLost(const PartitionImage& partition, BrokerId replica) {
   return DirectoryOf(partition, replica) == kLostDirectory;
 }
+// Whether a replica in this directory may lead.
+bool HasOnlineDirectory(const BrokerImage& broker, const Uuid& directory);
+// Where a new replica is recorded: in the broker's only directory, otherwise as unassigned.
+Uuid DefaultDirectory(const MetadataImage& image, BrokerId broker);
 // How many replicas of a broker are lost.
 std::size_t CountLost(const MetadataImage& image, BrokerId broker);
 

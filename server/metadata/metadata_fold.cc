@@ -28,13 +28,6 @@ constexpr std::int8_t kRecoveryUnchanged = -1;
 constexpr std::int8_t kRecovering = 1;  // LeaderRecoveryState
 const std::vector<std::int32_t> kNoBrokers;
 
-std::vector<BrokerId> BrokerIds(const std::vector<std::int32_t>& ids) {
-  std::vector<BrokerId> brokers;
-  brokers.reserve(ids.size());
-  for (const std::int32_t id : ids) brokers.emplace_back(id);
-  return brokers;
-}
-
 std::unexpected<Error> Contradiction(std::string what) {
   return Fail(Errc::kCorrupt, "the metadata log contradicts itself: " + std::move(what));
 }
@@ -91,6 +84,7 @@ void MetadataFold::ForgetCopies() {
   scram_credentials_.reset();
   delegation_tokens_.reset();
   acls_.reset();
+  controllers_.reset();
   touched_.clear();
 }
 
@@ -140,17 +134,17 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionRecord& record) {
   PartitionImage& partition = index < topic->partitions.size()
                                   ? topic->partitions[index]
                                   : early_partitions_[{topic->id, index}];
-  partition.replicas = BrokerIds(record.replicas);
-  partition.isr = BrokerIds(record.isr);
+  partition.replicas = ToBrokerIds(record.replicas);
+  partition.isr = ToBrokerIds(record.isr);
   partition.leader = BrokerId(record.leader);
   partition.leader_epoch = LeaderEpoch(record.leader_epoch);
   partition.partition_epoch = record.partition_epoch;
   partition.directories = record.directories;
-  partition.adding_replicas = BrokerIds(record.adding_replicas);
-  partition.removing_replicas = BrokerIds(record.removing_replicas);
+  partition.adding_replicas = ToBrokerIds(record.adding_replicas);
+  partition.removing_replicas = ToBrokerIds(record.removing_replicas);
   partition.eligible_leader_replicas =
-      BrokerIds(record.eligible_leader_replicas.value_or(kNoBrokers));
-  partition.last_known_elr = BrokerIds(record.last_known_elr.value_or(kNoBrokers));
+      ToBrokerIds(record.eligible_leader_replicas.value_or(kNoBrokers));
+  partition.last_known_elr = ToBrokerIds(record.last_known_elr.value_or(kNoBrokers));
   partition.is_recovering = record.leader_recovery_state == kRecovering;
   while (auto next = early_partitions_.extract({topic->id, topic->partitions.size()})) {
     topic->partitions.push_back(std::move(next.mapped()));
@@ -165,16 +159,22 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionChangeRecord& record)
     return Contradiction("a change of " + topic->name + "-" + std::to_string(record.partition_id) +
                          ", which does not exist");
   }
-  PartitionImage& partition = topic->partitions[static_cast<std::size_t>(record.partition_id)];
-  if (record.isr) partition.isr = BrokerIds(*record.isr);
-  if (record.replicas) partition.replicas = BrokerIds(*record.replicas);
+  ApplyPartitionChange(record, topic->partitions[static_cast<std::size_t>(record.partition_id)]);
+  return {};
+}
+
+void ApplyPartitionChange(const protocol::PartitionChangeRecord& record,
+                          PartitionImage& partition) {
+  if (record.isr) partition.isr = ToBrokerIds(*record.isr);
+  if (record.replicas) partition.replicas = ToBrokerIds(*record.replicas);
   if (record.directories) partition.directories = *record.directories;
-  if (record.adding_replicas) partition.adding_replicas = BrokerIds(*record.adding_replicas);
-  if (record.removing_replicas) partition.removing_replicas = BrokerIds(*record.removing_replicas);
+  if (record.adding_replicas) partition.adding_replicas = ToBrokerIds(*record.adding_replicas);
+  if (record.removing_replicas)
+    partition.removing_replicas = ToBrokerIds(*record.removing_replicas);
   if (record.eligible_leader_replicas) {
-    partition.eligible_leader_replicas = BrokerIds(*record.eligible_leader_replicas);
+    partition.eligible_leader_replicas = ToBrokerIds(*record.eligible_leader_replicas);
   }
-  if (record.last_known_elr) partition.last_known_elr = BrokerIds(*record.last_known_elr);
+  if (record.last_known_elr) partition.last_known_elr = ToBrokerIds(*record.last_known_elr);
   if (record.leader_recovery_state != kRecoveryUnchanged) {
     partition.is_recovering = record.leader_recovery_state == kRecovering;
   }
@@ -183,7 +183,6 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionChangeRecord& record)
     ++partition.leader_epoch;
   }
   ++partition.partition_epoch;
-  return {};
 }
 
 // Of one topic, or of all without a name. Each partition that had some counts it as a change.
@@ -361,6 +360,16 @@ Status MetadataFold::Fold(Offset, const protocol::FenceBrokerRecord& record) {
 Status MetadataFold::Fold(Offset, const protocol::UnfenceBrokerRecord& record) {
   GNEISS_ASSIGN_OR_RETURN(BrokerImage * broker, FindBroker(BrokerId(record.id)));
   broker->fenced = false;
+  return {};
+}
+
+Status MetadataFold::Fold(Offset, const protocol::RegisterControllerRecord& record) {
+  Own(controllers_, image_.controllers_)[BrokerId(record.controller_id)] = record;
+  return {};
+}
+
+Status MetadataFold::Fold(Offset, const protocol::UnregisterControllerRecord& record) {
+  Own(controllers_, image_.controllers_).erase(BrokerId(record.controller_id));
   return {};
 }
 

@@ -16,6 +16,9 @@
 
 namespace gneiss::server {
 
+// Replays the record on the partition that it names.
+void ApplyPartitionChange(const protocol::PartitionChangeRecord& record, PartitionImage& partition);
+
 // MetadataFold applies records to an image, one after the other: image + records = next image.
 // The maps of the image are copied when a record first touches them, once per fold, and a topic
 // once per fold however many of its partitions change.
@@ -62,6 +65,7 @@ class MetadataFold {
   Status Fold(Offset offset, const protocol::PartitionRecord& record);
   Status Fold(Offset offset, const protocol::ProducerIdsRecord& record);
   Status Fold(Offset offset, const protocol::RegisterBrokerRecord& record);
+  Status Fold(Offset offset, const protocol::RegisterControllerRecord& record);
   Status Fold(Offset offset, const protocol::RemoveAccessControlEntryRecord& record);
   Status Fold(Offset offset, const protocol::RemoveDelegationTokenRecord& record);
   Status Fold(Offset offset, const protocol::RemoveTopicRecord& record);
@@ -69,6 +73,7 @@ class MetadataFold {
   Status Fold(Offset offset, const protocol::TopicRecord& record);
   Status Fold(Offset offset, const protocol::UnfenceBrokerRecord& record);
   Status Fold(Offset offset, const protocol::UnregisterBrokerRecord& record);
+  Status Fold(Offset offset, const protocol::UnregisterControllerRecord& record);
   Status Fold(Offset offset, const protocol::UserScramCredentialRecord& record);
 
   void ForgetCopies();
@@ -115,6 +120,7 @@ class MetadataFold {
   std::shared_ptr<MetadataImage::ScramCredentials> scram_credentials_;
   std::shared_ptr<MetadataImage::DelegationTokens> delegation_tokens_;
   std::shared_ptr<AclTable> acls_;
+  std::shared_ptr<MetadataImage::Controllers> controllers_;
   std::unordered_map<Uuid, std::shared_ptr<TopicImage>> touched_;
 };
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "server/metadata/metadata_records.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -29,6 +31,20 @@ void Merge(const Map& left, const Map& right, Visit visit) {
 
 }  // namespace
 
+std::vector<BrokerId> ToBrokerIds(const std::vector<std::int32_t>& ids) {
+  std::vector<BrokerId> brokers;
+  brokers.reserve(ids.size());
+  for (const std::int32_t id : ids) brokers.emplace_back(id);
+  return brokers;
+}
+
+std::vector<std::int32_t> ToWireIds(const std::vector<BrokerId>& brokers) {
+  std::vector<std::int32_t> ids;
+  ids.reserve(brokers.size());
+  for (const BrokerId id : brokers) ids.push_back(id.value());
+  return ids;
+}
+
 bool PartitionImage::HasReplica(BrokerId broker) const {
   return std::ranges::find(replicas, broker) != replicas.end();
 }
@@ -45,6 +61,23 @@ std::shared_ptr<const TopicImage> MetadataImage::FindTopic(std::string_view name
 std::shared_ptr<const TopicImage> MetadataImage::FindTopic(const Uuid& id) const {
   const auto found = topics_by_id_->find(id);
   return found == topics_by_id_->end() ? nullptr : found->second;
+}
+
+const BrokerImage* MetadataImage::FindBroker(BrokerId id) const {
+  const auto found = brokers_.find(id);
+  return found == brokers_.end() ? nullptr : &found->second;
+}
+
+std::int16_t MetadataImage::FeatureLevel(std::string_view name) const {
+  for (const auto& [feature, level] : features_) {
+    if (feature == name) return level;
+  }
+  return 0;
+}
+
+std::int16_t MetadataImage::metadata_version() const {
+  const std::int16_t level = FeatureLevel(kMetadataVersionFeature);
+  return level == 0 ? kMetadataVersion : level;
 }
 
 const ConfigMap& MetadataImage::Configs(ConfigResourceType type, const std::string& name) const {

@@ -15,12 +15,17 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/uuid.h"
 #include "protocol/messages/metadata/register_broker_record.h"
+#include "protocol/messages/metadata/register_controller_record.h"
 #include "server/metadata/acl_table.h"
 #include "server/metadata/delegation_token.h"
 #include "server/metadata/scram_credential.h"
 #include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
+
+// Between the broker ids of images and those of messages.
+std::vector<BrokerId> ToBrokerIds(const std::vector<std::int32_t>& ids);
+std::vector<std::int32_t> ToWireIds(const std::vector<BrokerId>& brokers);
 
 struct PartitionImage {
   std::vector<BrokerId> replicas;
@@ -97,6 +102,7 @@ class MetadataImage {
   using ClientQuotas = std::map<QuotaEntity, QuotaValues>;
   using ScramCredentials = std::map<std::pair<std::string, ScramMechanism>, ScramCredential>;
   using DelegationTokens = std::map<std::string, DelegationToken>;
+  using Controllers = std::map<BrokerId, protocol::RegisterControllerRecord>;
 
   const Topics& topics() const { return *topics_; }  // ordered by name
   std::shared_ptr<const TopicImage> FindTopic(std::string_view name) const;
@@ -112,8 +118,12 @@ class MetadataImage {
   std::optional<DelegationToken> FindDelegationToken(const std::string& id) const;
   const AclTable& acls() const { return *acls_; }
   const std::map<BrokerId, BrokerImage>& brokers() const { return brokers_; }
+  const BrokerImage* FindBroker(BrokerId id) const;  // null: not registered
+  const Controllers& controllers() const { return *controllers_; }
   // Finalized feature levels by name, e.g. metadata.version.
   const std::map<std::string, std::int16_t>& features() const { return features_; }
+  std::int16_t FeatureLevel(std::string_view name) const;  // 0: not finalized
+  std::int16_t metadata_version() const;                   // the newest until one is finalized
   Offset offset() const { return offset_; }
   // The first producer id that has not been given out in a block.
   std::int64_t next_producer_id() const { return next_producer_id_; }
@@ -134,6 +144,7 @@ class MetadataImage {
   std::shared_ptr<const DelegationTokens> delegation_tokens_ =
       std::make_shared<const DelegationTokens>();
   std::shared_ptr<const AclTable> acls_ = std::make_shared<const AclTable>();
+  std::shared_ptr<const Controllers> controllers_ = std::make_shared<const Controllers>();
   std::map<BrokerId, BrokerImage> brokers_;
   std::map<std::string, std::int16_t> features_;
   std::int64_t next_producer_id_ = 0;

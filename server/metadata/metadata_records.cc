@@ -1,27 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/metadata/metadata_records.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <type_traits>
 #include <utility>
 
 #include "protocol/messages/metadata/delegation_token_record.h"
-#include "protocol/messages/metadata/register_controller_record.h"
 #include "protocol/messages/metadata/remove_delegation_token_record.h"
-#include "protocol/messages/metadata/unregister_controller_record.h"
 #include "protocol/messages/metadata/zk_migration_state_record.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
+#include "server/metadata/metadata_version.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr std::uint32_t kFrameVersion = 1;
 
-constexpr std::int16_t kForOthers[] = {protocol::RegisterControllerRecord::kRecordKey,
-                                       protocol::UnregisterControllerRecord::kRecordKey,
-                                       protocol::ZkMigrationStateRecord::kRecordKey};
+template <class Record>
+std::int16_t RecordVersion(std::int16_t metadata_version) {
+  // `oldest` is the version at kMetadataVersionMin; each of `levels` has added one.
+  [[maybe_unused]] const auto raised = [metadata_version](int oldest, auto... levels) {
+    return static_cast<std::int16_t>((oldest + ... + (metadata_version >= levels ? 1 : 0)));
+  };
+  if constexpr (std::is_same_v<Record, protocol::PartitionRecord> ||
+                std::is_same_v<Record, protocol::PartitionChangeRecord>) {
+    return raised(0, kDirectoryAssignmentSince, kElrRecordsSince);
+  } else if constexpr (std::is_same_v<Record, protocol::RegisterBrokerRecord>) {
+    return raised(1, kZkMigrationSince, kDirectoryAssignmentSince, kCordonedLogDirsSince);
+  } else if constexpr (std::is_same_v<Record, protocol::BrokerRegistrationChangeRecord>) {
+    return raised(1, kDirectoryAssignmentSince, kCordonedLogDirsSince);
+  } else {
+    static_assert(Record::kMaxVersion == 0, "a new record version needs its metadata.version here");
+    return 0;
+  }
+}
 
 std::unexpected<Error> Unsupported(const char* what, std::uint32_t type, std::uint32_t version) {
   return Fail(Errc::kUnsupportedVersion, std::string(what) + " (type " + std::to_string(type) +
@@ -90,15 +103,17 @@ protocol::DelegationTokenRecord DelegationTokenRecordOf(const DelegationToken& t
   return record;
 }
 
-Result<std::string> EncodeMetadataRecord(const MetadataRecord& record) {
+Result<std::string> EncodeMetadataRecord(const MetadataRecord& record,
+                                         std::int16_t metadata_version) {
   wire::Writer out;
   out.WriteUnsignedVarint(kFrameVersion);
   GNEISS_RETURN_IF_ERROR(std::visit(
-      [&out](const auto& message) {
+      [&](const auto& message) {
         using Record = std::decay_t<decltype(message)>;
+        const std::int16_t version = RecordVersion<Record>(metadata_version);
         out.WriteUnsignedVarint(static_cast<std::uint32_t>(Record::kRecordKey));
-        out.WriteUnsignedVarint(static_cast<std::uint32_t>(Record::kMaxVersion));
-        return message.Encode(out, Record::kMaxVersion);
+        out.WriteUnsignedVarint(static_cast<std::uint32_t>(version));
+        return message.Encode(out, version);
       },
       record));
   return out.TakeString();
@@ -122,9 +137,7 @@ bool IsForOthers(std::span<const std::byte> bytes) {
   const std::uint32_t frame_version = in.ReadUnsignedVarint();
   const std::uint32_t type = in.ReadUnsignedVarint();
   return in.status() && frame_version == kFrameVersion &&
-         std::ranges::any_of(kForOthers, [type](std::int16_t key) {
-           return type == static_cast<std::uint32_t>(key);
-         });
+         type == static_cast<std::uint32_t>(protocol::ZkMigrationStateRecord::kRecordKey);
 }
 
 }  // namespace gneiss::server

@@ -24,6 +24,7 @@
 #include "protocol/messages/metadata/partition_record.h"
 #include "protocol/messages/metadata/producer_ids_record.h"
 #include "protocol/messages/metadata/register_broker_record.h"
+#include "protocol/messages/metadata/register_controller_record.h"
 #include "protocol/messages/metadata/remove_access_control_entry_record.h"
 #include "protocol/messages/metadata/remove_delegation_token_record.h"
 #include "protocol/messages/metadata/remove_topic_record.h"
@@ -31,6 +32,7 @@
 #include "protocol/messages/metadata/topic_record.h"
 #include "protocol/messages/metadata/unfence_broker_record.h"
 #include "protocol/messages/metadata/unregister_broker_record.h"
+#include "protocol/messages/metadata/unregister_controller_record.h"
 #include "protocol/messages/metadata/user_scram_credential_record.h"
 #include "server/metadata/acl_table.h"
 #include "server/metadata/delegation_token.h"
@@ -56,10 +58,11 @@ using MetadataRecord =
                  protocol::FeatureLevelRecord, protocol::FenceBrokerRecord, protocol::NoOpRecord,
                  protocol::PartitionChangeRecord, protocol::PartitionRecord,
                  protocol::ProducerIdsRecord, protocol::RegisterBrokerRecord,
-                 protocol::RemoveAccessControlEntryRecord, protocol::RemoveDelegationTokenRecord,
-                 protocol::RemoveTopicRecord, protocol::RemoveUserScramCredentialRecord,
-                 protocol::TopicRecord, protocol::UnfenceBrokerRecord,
-                 protocol::UnregisterBrokerRecord, protocol::UserScramCredentialRecord>;
+                 protocol::RegisterControllerRecord, protocol::RemoveAccessControlEntryRecord,
+                 protocol::RemoveDelegationTokenRecord, protocol::RemoveTopicRecord,
+                 protocol::RemoveUserScramCredentialRecord, protocol::TopicRecord,
+                 protocol::UnfenceBrokerRecord, protocol::UnregisterBrokerRecord,
+                 protocol::UnregisterControllerRecord, protocol::UserScramCredentialRecord>;
 
 // A record's frame in the log is Kafka's: frame version (1), record type and record version, each
 // an unsigned varint, then the message.
@@ -76,17 +79,18 @@ protocol::UserScramCredentialRecord ScramRecord(const std::string& user, ScramMe
 // The record that makes a delegation token, or changes it.
 protocol::DelegationTokenRecord DelegationTokenRecordOf(const DelegationToken& token);
 
-// In the newest version of its type. Errors: kInvalidArgument for a string beyond the format's
-// bound of 32767 bytes, which a config list that grows by APPEND can reach.
-Result<std::string> EncodeMetadataRecord(const MetadataRecord& record);
+// In the newest version of its type that `metadata_version` allows. Errors: kInvalidArgument for a
+// field that this version lacks, or a string beyond the format's bound of 32767 bytes, which a
+// config list that grows by APPEND can reach.
+Result<std::string> EncodeMetadataRecord(const MetadataRecord& record,
+                                         std::int16_t metadata_version = kMetadataVersion);
 
 // Errors: kMalformed; kUnsupportedVersion for a frame, type or version that this build does not
 // know, with a detail that names it.
 Result<MetadataRecord> DecodeMetadataRecord(std::span<const std::byte> bytes);
 
-// Whether a member of a cluster passes over this record of the quorum's log, which keeps it for
-// those who serve it: registrations of controllers, who are found by asking, and the state of a
-// migration from ZooKeeper, which is over.
+// Whether replay skips this record of the quorum's log: the state of a finished migration from
+// ZooKeeper.
 bool IsForOthers(std::span<const std::byte> bytes);
 
 }  // namespace gneiss::server

@@ -111,9 +111,24 @@ TEST(MetadataRecordsTest, ATypeThatIsNotServedIsRefusedByNumber) {
   EXPECT_THAT(record.error().detail, HasSubstr("type 27"));
 }
 
+TEST(MetadataRecordsTest, MetadataVersionSelectsTheRecordVersion) {
+  const auto versions = [](const MetadataRecord& record) {
+    std::string digits;
+    for (const int level : {7, 8, 16, 17, 22, 23, 29, 30}) {
+      const auto frame = EncodeMetadataRecord(record, static_cast<std::int16_t>(level));
+      digits += static_cast<char>('0' + frame.value().at(2));
+    }
+    return digits;
+  };
+  EXPECT_EQ(versions(protocol::PartitionRecord()), "00011222");
+  EXPECT_EQ(versions(protocol::PartitionChangeRecord()), "00011222");
+  EXPECT_EQ(versions(protocol::RegisterBrokerRecord()), "12233334");
+  EXPECT_EQ(versions(protocol::BrokerRegistrationChangeRecord()), "11122223");
+}
+
 TEST(MetadataRecordsTest, AMemberOfAClusterPassesOverWhatIsForOthers) {
-  EXPECT_TRUE(IsForOthers(AsBytes(FrameOf(protocol::RegisterControllerRecord()))));
-  EXPECT_TRUE(IsForOthers(AsBytes(FrameOf(protocol::UnregisterControllerRecord()))));
+  EXPECT_FALSE(IsForOthers(AsBytes(FrameOf(protocol::RegisterControllerRecord()))));
+  EXPECT_FALSE(IsForOthers(AsBytes(FrameOf(protocol::UnregisterControllerRecord()))));
   EXPECT_TRUE(IsForOthers(AsBytes(FrameOf(protocol::ZkMigrationStateRecord()))));
   EXPECT_FALSE(IsForOthers(AsBytes(FromHex(kKafkasTopic))));
   EXPECT_FALSE(IsForOthers(AsBytes(FromHex(kKafkasBegin))));

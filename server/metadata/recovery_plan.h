@@ -7,7 +7,7 @@
 #include "protocol/base/ids.h"
 #include "server/metadata/metadata_image.h"
 
-// The decisions of UncleanRecovery. Pure.
+// The decisions of unclean recovery, for brokers and controllers. Pure.
 
 namespace gneiss::server {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/cluster/member/recovery_plan.h"
+#include "server/metadata/recovery_plan.h"
 
 #include <vector>
 
