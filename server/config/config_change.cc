@@ -86,6 +86,7 @@ ConfigResult<void> CheckChange(const ChangedResource& resource, const ConfigMap&
       if (auto created = CheckCreationKeys(resource.current, after); !created) return created;
       return CheckTopicConfigs(after, broker);
     case ConfigResourceType::kBroker:
+      if (resource.on_controller) return {};
       return CheckBrokerChange(resource, after, broker);
     case ConfigResourceType::kClientMetrics:
       return CheckClientMetrics(after);

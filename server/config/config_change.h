@@ -48,6 +48,9 @@ struct ChangedResource {
   const ConfigMap& current;
   // For a broker the defaults of all brokers, and for those the broker's own. Null: none.
   const ConfigMap* beside = nullptr;
+  // As in Kafka, a quorum's controller stores broker configs unchecked. The broker that forwards
+  // the request checks them, and each broker ignores what it cannot apply.
+  bool on_controller = false;
 };
 
 // Pure rules for the configs of one resource; all or nothing. The result is the resource's whole

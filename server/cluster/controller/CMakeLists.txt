@@ -35,3 +35,5 @@ gneiss_test(metadata_test
           metadata_snapshots_test.cc producer_id_allocator_test.cc topic_name_test.cc
           topic_plans_test.cc
   DEPS gneiss_server)
+
+add_subdirectory(replication)

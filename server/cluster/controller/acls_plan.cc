@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "server/metadata/metadata_version.h"
 
 namespace gneiss::server {
 namespace {
@@ -117,7 +118,8 @@ protocol::DeleteAclsResponse::DeleteAclsMatchingAcl Describe(const AclResource& 
 }  // namespace
 
 Plan<protocol::CreateAclsResponse> PlanCreateAcls(const MetadataImage& image,
-                                                  const protocol::CreateAclsRequest& request) {
+                                                  const protocol::CreateAclsRequest& request,
+                                                  std::int16_t metadata_version) {
   Plan<protocol::CreateAclsResponse> plan;
   std::set<std::pair<AclResource, AclRule>> fresh;
   for (const Creation& creation : request.creations) {
@@ -126,6 +128,8 @@ Plan<protocol::CreateAclsResponse> PlanCreateAcls(const MetadataImage& image,
     const AclRule rule = RuleOf(creation);
     if (std::optional<std::string> fault = FaultOf(resource, rule)) {
       Refuse(result, {ErrorCode::kInvalidRequest, std::move(*fault)});
+    } else if (rule.host.contains('/') && metadata_version < kCidrAclsSince) {
+      Refuse(result, NeedsMetadataVersion("A host in CIDR notation", kCidrAclsSince));
     } else if (!image.acls().Contains(resource, rule) && fresh.emplace(resource, rule).second) {
       plan.records.emplace_back(AclRecord(Uuid::Random(), resource, rule));
     }

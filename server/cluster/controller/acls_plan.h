@@ -13,7 +13,8 @@ namespace gneiss::server {
 // created without a word.
 // Threads: any.
 Plan<protocol::CreateAclsResponse> PlanCreateAcls(const MetadataImage& image,
-                                                  const protocol::CreateAclsRequest& request);
+                                                  const protocol::CreateAclsRequest& request,
+                                                  std::int16_t metadata_version = kMetadataVersion);
 Plan<protocol::DeleteAclsResponse> PlanDeleteAcls(const MetadataImage& image,
                                                   const protocol::DeleteAclsRequest& request);
 protocol::DescribeAclsResponse DescribeAcls(const MetadataImage& image,

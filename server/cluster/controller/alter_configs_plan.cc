@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/base/text.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/broker_config_parser.h"
@@ -19,8 +20,27 @@
 namespace gneiss::server {
 namespace {
 
-// The resource must be one that this broker can answer for.
-std::optional<Refusal> CheckResource(const MetadataImage& image, const BrokerConfig& config,
+std::optional<Refusal> CheckNodeName(const MetadataImage& image, const PlanContext& context,
+                                     const std::string& name) {
+  if (!context.IsQuorum()) {
+    const std::string self = std::to_string(context.config.node_id.value());
+    if (name == self) return std::nullopt;
+    return Refusal{ErrorCode::kInvalidRequest,
+                   "Unexpected broker id, expected " + self + ", but received " + name};
+  }
+  const BrokerId id(ParseNumber<std::int32_t>(name).value_or(-1));
+  if (id < BrokerId(0)) {
+    return Refusal{ErrorCode::kInvalidRequest, "The name of a broker resource must be a node id."};
+  }
+  if (image.brokers().contains(id) || std::ranges::count(context.voters, id) > 0) {
+    return std::nullopt;
+  }
+  return Refusal{ErrorCode::kBrokerIdNotRegistered,
+                 "There is no node " + std::to_string(id.value()) + "."};
+}
+
+// The resource must be one that this controller can answer for.
+std::optional<Refusal> CheckResource(const MetadataImage& image, const PlanContext& context,
                                      const ConfigResource& resource) {
   const auto& [type, name] = resource;
   if (type == ConfigResourceType::kTopic) {
@@ -42,12 +62,7 @@ std::optional<Refusal> CheckResource(const MetadataImage& image, const BrokerCon
     return Refusal{ErrorCode::kInvalidRequest, "A subscription needs a name."};
   }
   const bool names_broker = type == ConfigResourceType::kBroker && !name.empty();
-  if (names_broker && name != std::to_string(config.node_id.value())) {
-    return Refusal{ErrorCode::kInvalidRequest, "Unexpected broker id, expected " +
-                                                   std::to_string(config.node_id.value()) +
-                                                   ", but received " + name};
-  }
-  return std::nullopt;
+  return names_broker ? CheckNodeName(image, context, name) : std::nullopt;
 }
 
 // What a broker's settings are in force together with.
@@ -98,6 +113,38 @@ void AppendRecords(const ConfigResource& resource, const ConfigMap& before, cons
     const auto old = before.find(name);
     if (old == before.end() || old->second != value) append(name, value);
   }
+}
+
+// In a quorum, a broker config is written also if it is set to the value that it has: that is how a
+// broker is told to reload a key store.
+template <class Resource>
+Checked<void> AppendQuorumRecords(const MetadataImage& image, const ConfigResource& resource,
+                                  const Resource& wire, const ConfigMap& after,
+                                  std::vector<MetadataRecord>& records) {
+  const auto& [type, name] = resource;
+  const bool is_broker = type == ConfigResourceType::kBroker;
+  ConfigMap before = image.Configs(type, name);
+  for (const auto& config : wire.configs) {
+    if (!is_broker || !after.contains(config.name)) continue;
+    if (config.name == "cordoned.log.dirs" && image.metadata_version() < kCordonedLogDirsSince) {
+      return Reject(ErrorCode::kInvalidConfig,
+                    NeedsMetadataVersion(config.name, kCordonedLogDirsSince).message);
+    }
+    before.erase(config.name);
+  }
+  AppendRecords(resource, before, after, records);
+
+  // The ELR is complete only with respect to the min.insync.replicas under which it was formed.
+  const auto min_isr = [](const ConfigMap& configs) {
+    const auto found = configs.find("min.insync.replicas");
+    return found == configs.end() ? std::string() : found->second;
+  };
+  if (min_isr(before) != min_isr(after) && image.FeatureLevel(kEligibleLeaderReplicasFeature) > 0) {
+    protocol::ClearElrRecord clear;
+    if (!is_broker) clear.topic_name = name;
+    records.emplace_back(std::move(clear));
+  }
+  return {};
 }
 
 // Whether a setting differs that says how clients and the broker prove who they are.
@@ -152,13 +199,14 @@ Plan<Response> PlanChanges(const MetadataImage& image, const PlanContext& contex
       Refuse(result, {ErrorCode::kInvalidRequest, "Each resource must appear at most once."});
       continue;
     }
-    if (std::optional<Refusal> refusal = CheckResource(image, context.config, resource)) {
+    if (std::optional<Refusal> refusal = CheckResource(image, context, resource)) {
       Refuse(result, std::move(*refusal));
       continue;
     }
     const ConfigMap& before = image.Configs(resource.first, resource.second);
     const ChangedResource changed{resource.first, resource.second, before,
-                                  SettingsBeside(image, context.config, resource)};
+                                  SettingsBeside(image, context.config, resource),
+                                  context.IsQuorum()};
     ConfigResult<ConfigMap> after = change(changed, wire);
     if (!after) {
       Refuse(result, {after.error().code, std::move(after.error().message)});
@@ -166,6 +214,11 @@ Plan<Response> PlanChanges(const MetadataImage& image, const PlanContext& contex
     }
     if (std::optional<Refusal> refusal = CheckEligibleLeaders(image, resource, wire, *after)) {
       Refuse(result, std::move(*refusal));
+      continue;
+    }
+    if (context.IsQuorum()) {
+      Checked<void> appended = AppendQuorumRecords(image, resource, wire, *after, plan.records);
+      if (!appended) Refuse(result, std::move(appended.error()));
       continue;
     }
     const std::size_t first = plan.records.size();
@@ -196,6 +249,10 @@ Plan<protocol::IncrementalAlterConfigsResponse> PlanIncrementalAlterConfigs(
     std::vector<ConfigChange> changes;
     for (const auto& config : wire.configs) {
       changes.push_back({config.name, config.config_operation, config.value});
+    }
+    if (resource.on_controller && resource.type == ConfigResourceType::kBroker) {
+      // APPEND must not begin with the controller's own listeners.
+      return AlterIncrementally(resource, changes, BrokerConfig());
     }
     return AlterIncrementally(resource, changes, context.config);
   };

@@ -34,12 +34,14 @@ Checked<std::int32_t> MissingPartitions(const TopicImage& topic, std::int32_t wa
 }
 
 Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
-                                                 const BrokerConfig& config,
+                                                 const PlanContext& context,
                                                  const TopicImage& topic, const Grown& request,
                                                  std::int32_t missing) {
-  const std::size_t replication_factor = topic.partitions.front().replicas.size();
+  // A broker that has left a cluster keeps the partitions of the others, without replicas.
+  const auto replication_factor =
+      std::max<std::size_t>(1, topic.partitions.front().replicas.size());
   if (!request.assignments) {
-    return PlaceReplicas(image, config, static_cast<std::int32_t>(topic.partitions.size()), missing,
+    return PlaceReplicas(image, context, topic.name, missing,
                          static_cast<std::int16_t>(replication_factor));
   }
   if (request.assignments->size() != static_cast<std::size_t>(missing)) {
@@ -51,7 +53,7 @@ Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
   std::vector<ReplicaList> replicas;
   for (const auto& assignment : *request.assignments) {
     if (std::optional<Refusal> refusal =
-            CheckAssignment(image, config, assignment.broker_ids, replication_factor)) {
+            CheckNewAssignment(image, context, assignment.broker_ids, replication_factor)) {
       return std::unexpected(std::move(*refusal));
     }
     replicas.push_back(assignment.broker_ids);
@@ -70,14 +72,14 @@ Checked<void> Grow(const MetadataImage& image, const PlanContext& context, const
   Checked<std::int32_t> missing = MissingPartitions(*topic, request.count);
   if (!missing) return std::unexpected(std::move(missing.error()));
   Checked<std::vector<ReplicaList>> replicas =
-      ChooseReplicas(image, context.config, *topic, request, *missing);
+      ChooseReplicas(image, context, *topic, request, *missing);
   if (!replicas) return std::unexpected(std::move(replicas.error()));
   if (std::optional<Refusal> refusal = context.CheckQuota(replicas->size())) {
     return std::unexpected(std::move(*refusal));
   }
   for (std::size_t i = 0; i < replicas->size(); ++i) {
     const auto partition = static_cast<std::int32_t>(topic->partitions.size() + i);
-    records.emplace_back(NewPartition(topic->id, partition, (*replicas)[i], context));
+    records.emplace_back(NewPartition(image, context, topic->id, partition, (*replicas)[i]));
   }
   return {};
 }

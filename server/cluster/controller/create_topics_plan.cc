@@ -115,7 +115,7 @@ std::optional<Refusal> CheckName(const MetadataImage& image, const Collisions& c
 
 // Replicas by partition, as the client gave them.
 Checked<std::vector<ReplicaList>> TakeAssignments(const MetadataImage& image,
-                                                  const BrokerConfig& config,
+                                                  const PlanContext& context,
                                                   const Creatable& topic) {
   if (topic.replication_factor != kUseDefault) {
     return Reject(ErrorCode::kInvalidRequest,
@@ -136,7 +136,7 @@ Checked<std::vector<ReplicaList>> TakeAssignments(const MetadataImage& image,
                         std::to_string(assignment.partition_index));
     }
     if (std::optional<Refusal> refusal =
-            CheckAssignment(image, config, assignment.broker_ids, replication_factor)) {
+            CheckNewAssignment(image, context, assignment.broker_ids, replication_factor)) {
       return std::unexpected(std::move(*refusal));
     }
     replication_factor = assignment.broker_ids.size();
@@ -158,9 +158,10 @@ std::int32_t PartitionCount(const Creatable& topic, const BrokerConfig& config) 
 }
 
 Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
-                                                 const BrokerConfig& config,
+                                                 const PlanContext& context,
                                                  const Creatable& topic) {
-  if (!topic.assignments.empty()) return TakeAssignments(image, config, topic);
+  if (!topic.assignments.empty()) return TakeAssignments(image, context, topic);
+  const BrokerConfig& config = context.config;
   const std::int16_t replication_factor = topic.replication_factor == kUseDefault
                                               ? config.default_replication_factor
                                               : topic.replication_factor;
@@ -173,10 +174,10 @@ Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
     return Reject(ErrorCode::kInvalidPartitions,
                   "Number of partitions was set to an invalid non-positive value.");
   }
-  return PlaceReplicas(image, config, 0, count, replication_factor);
+  return PlaceReplicas(image, context, topic.name, count, replication_factor);
 }
 
-Checked<TopicDraft> DraftTopic(const MetadataImage& image, const BrokerConfig& config,
+Checked<TopicDraft> DraftTopic(const MetadataImage& image, const PlanContext& context,
                                const Collisions& collisions, const Creatable& topic) {
   if (std::optional<Refusal> refusal = CheckName(image, collisions, topic.name)) {
     return std::unexpected(std::move(*refusal));
@@ -184,22 +185,27 @@ Checked<TopicDraft> DraftTopic(const MetadataImage& image, const BrokerConfig& c
   std::vector<NamedConfig> named;
   named.reserve(topic.configs.size());
   for (const auto& given : topic.configs) named.push_back({given.name, given.value});
-  ConfigResult<ConfigMap> configs = ConfigsOfNewTopic(named, config);
+  ConfigResult<ConfigMap> configs = ConfigsOfNewTopic(named, context.config);
   if (!configs) return Reject(configs.error().code, std::move(configs.error().message));
 
+  if (context.IsQuorum() && configs->contains(kCloneSourceConfig)) {
+    return Reject(ErrorCode::kInvalidConfig,
+                  std::string(kCloneSourceConfig) + " needs a standalone broker.");
+  }
   Checked<std::optional<TopicClone>> clone = TakeClone(image, *configs);
   if (!clone) return std::unexpected(std::move(clone.error()));
   Checked<Creatable> counted =
       *clone ? WithPartitionsOf(**clone, topic) : Checked<Creatable>(topic);
   if (!counted) return std::unexpected(std::move(counted.error()));
 
-  Checked<std::vector<ReplicaList>> replicas = ChooseReplicas(image, config, *counted);
+  Checked<std::vector<ReplicaList>> replicas = ChooseReplicas(image, context, *counted);
   if (!replicas) return std::unexpected(std::move(replicas.error()));
   return TopicDraft{std::move(*replicas), std::move(*configs), std::move(*clone)};
 }
 
-void AppendRecords(const std::string& name, const Uuid& id, const TopicDraft& draft,
-                   const PlanContext& context, std::vector<MetadataRecord>& records) {
+void AppendRecords(const MetadataImage& image, const std::string& name, const Uuid& id,
+                   const TopicDraft& draft, const PlanContext& context,
+                   std::vector<MetadataRecord>& records) {
   // Kafka's order: the topic, its configs, its partitions.
   protocol::TopicRecord topic;
   topic.name = name;
@@ -215,7 +221,7 @@ void AppendRecords(const std::string& name, const Uuid& id, const TopicDraft& dr
   }
   for (std::size_t p = 0; p < draft.replicas.size(); ++p) {
     records.emplace_back(
-        NewPartition(id, static_cast<std::int32_t>(p), draft.replicas[p], context));
+        NewPartition(image, context, id, static_cast<std::int32_t>(p), draft.replicas[p]));
   }
 }
 
@@ -286,7 +292,7 @@ Plan<protocol::CreateTopicsResponse> PlanCreateTopics(
       created.error_code = ToWire(ErrorCode::kRequestTimedOut);
       created.error_message = std::nullopt;
     } else if (!too_many) {
-      Checked<TopicDraft> draft = DraftTopic(image, context.config, collisions, *topic);
+      Checked<TopicDraft> draft = DraftTopic(image, context, collisions, *topic);
       if (!draft) {
         Refuse(created, std::move(draft.error()));
         continue;
@@ -298,7 +304,7 @@ Plan<protocol::CreateTopicsResponse> PlanCreateTopics(
       const Uuid id = Uuid::Random();
       DescribeCreated(image, context, id, *draft, created);
       const std::size_t first_record = plan.records.size();
-      AppendRecords(topic->name, id, *draft, context, plan.records);
+      AppendRecords(image, topic->name, id, *draft, context, plan.records);
       if (draft->clone) {
         draft->clone->target = topic->name;
         draft->clone->target_id = id;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/metadata/metadata_version.h"
 #include "server/security/hashes.h"
 #include "server/security/token_logins.h"
 
@@ -63,7 +64,8 @@ void SetExpiry(const DelegationToken& token, TimestampMs expires, Plan<Response>
 
 Plan<protocol::CreateDelegationTokenResponse> PlanCreateDelegationToken(
     const MetadataImage& image, const DelegationTokenConfig& config, const Principal& requester,
-    const protocol::CreateDelegationTokenRequest& request, TimestampMs now) {
+    const protocol::CreateDelegationTokenRequest& request, TimestampMs now,
+    std::int16_t metadata_version) {
   const bool is_for_other = request.owner_principal_name && !request.owner_principal_name->empty();
   const Principal owner = is_for_other
                               ? Principal{.type = request.owner_principal_type.value_or(""),
@@ -82,6 +84,10 @@ Plan<protocol::CreateDelegationTokenResponse> PlanCreateDelegationToken(
                         .issued = now};
   if (config.secret_key.empty()) {
     response.error_code = ToWire(ErrorCode::kDelegationTokenAuthDisabled);
+    return plan;
+  }
+  if (metadata_version < kDelegationTokensSince) {
+    response.error_code = ToWire(ErrorCode::kUnsupportedVersion);
     return plan;
   }
   for (const auto& renewer : request.renewers) {
@@ -153,6 +159,15 @@ Plan<protocol::ExpireDelegationTokenResponse> PlanExpireDelegationToken(
     SetExpiry(*token, Later(now, request.expiry_time_period_ms), plan);
   }
   return plan;
+}
+
+std::vector<MetadataRecord> PlanTokenExpiry(const MetadataImage& image, TimestampMs now) {
+  std::vector<MetadataRecord> records;
+  for (const auto& [id, token] : image.delegation_tokens()) {
+    if (records.size() == kRecordsPerRequestMax) break;
+    if (token.HasExpired(now)) records.push_back(RemovalOf(id));
+  }
+  return records;
 }
 
 }  // namespace gneiss::server

@@ -14,12 +14,16 @@ namespace gneiss::server {
 // Threads: any.
 Plan<protocol::CreateDelegationTokenResponse> PlanCreateDelegationToken(
     const MetadataImage& image, const DelegationTokenConfig& config, const Principal& requester,
-    const protocol::CreateDelegationTokenRequest& request, TimestampMs now);
+    const protocol::CreateDelegationTokenRequest& request, TimestampMs now,
+    std::int16_t metadata_version = kMetadataVersion);
 Plan<protocol::RenewDelegationTokenResponse> PlanRenewDelegationToken(
     const MetadataImage& image, const DelegationTokenConfig& config, const Principal& requester,
     const protocol::RenewDelegationTokenRequest& request, TimestampMs now);
 Plan<protocol::ExpireDelegationTokenResponse> PlanExpireDelegationToken(
     const MetadataImage& image, const DelegationTokenConfig& config, const Principal& requester,
     const protocol::ExpireDelegationTokenRequest& request, TimestampMs now);
+
+// Removes the tokens that have expired, at most kRecordsPerRequestMax of them.
+std::vector<MetadataRecord> PlanTokenExpiry(const MetadataImage& image, TimestampMs now);
 
 }  // namespace gneiss::server

@@ -13,20 +13,33 @@ namespace {
 
 using protocol::ElectLeadersResponse;
 
-constexpr std::int8_t kPreferred = 0;
-constexpr std::int8_t kUnclean = 1;
+bool NeedsElection(const PartitionImage& partition, std::int8_t type) {
+  return type == kUncleanElectionType ? partition.leader < BrokerId(0) : IsImbalanced(partition);
+}
 
-Refusal WhyNoElection(const MetadataImage& image, const std::string& topic,
-                      std::int32_t partition) {
+Checked<void> ElectNamed(const MetadataImage& image, const std::string& topic,
+                         std::int32_t partition, std::int8_t type, const ElectOne& elect) {
   const std::shared_ptr<const TopicImage> found = image.FindTopic(topic);
   if (found == nullptr) {
-    return {ErrorCode::kUnknownTopicOrPartition, "No such topic as " + topic};
+    return Reject(ErrorCode::kUnknownTopicOrPartition, "No such topic as " + topic);
   }
-  if (partition < 0 || static_cast<std::size_t>(partition) >= found->partitions.size()) {
-    return {ErrorCode::kUnknownTopicOrPartition,
-            "No such partition as " + topic + "-" + std::to_string(partition)};
+  const auto index = static_cast<std::size_t>(partition);  // negative: very large
+  if (index >= found->partitions.size()) {
+    return Reject(ErrorCode::kUnknownTopicOrPartition,
+                  "No such partition as " + topic + "-" + std::to_string(partition));
   }
-  return {ErrorCode::kElectionNotNeeded, "Leader election not needed for topic partition."};
+  if (!elect || !NeedsElection(found->partitions[index], type)) {
+    return Reject(ErrorCode::kElectionNotNeeded, "Leader election not needed for topic partition.");
+  }
+  return elect(*found, PartitionId(partition));
+}
+
+void AddElectionResult(std::int32_t partition, const Checked<void>& elected,
+                       ElectLeadersResponse::ReplicaElectionResult& topic) {
+  auto& result = topic.partition_result.emplace_back();
+  result.partition_id = partition;
+  result.error_message = std::nullopt;
+  if (!elected) Refuse(result, elected.error());
 }
 
 // The same refusal for the request and for each partition that it names.
@@ -39,9 +52,7 @@ ElectLeadersResponse RefuseAll(const protocol::ElectLeadersRequest& request,
     auto& topic = response.replica_election_results.emplace_back();
     topic.topic = asked.topic;
     for (const std::int32_t partition : asked.partitions) {
-      auto& result = topic.partition_result.emplace_back();
-      result.partition_id = partition;
-      Refuse(result, refusal);
+      AddElectionResult(partition, std::unexpected(refusal), topic);
     }
   }
   return response;
@@ -50,8 +61,10 @@ ElectLeadersResponse RefuseAll(const protocol::ElectLeadersRequest& request,
 }  // namespace
 
 ElectLeadersResponse AnswerElectLeaders(const MetadataImage& image,
-                                        const protocol::ElectLeadersRequest& request) {
-  if (request.election_type != kPreferred && request.election_type != kUnclean) {
+                                        const protocol::ElectLeadersRequest& request,
+                                        const ElectOne& elect) {
+  const std::int8_t type = request.election_type;
+  if (type != kPreferredElectionType && type != kUncleanElectionType) {
     return RefuseAll(request, {ErrorCode::kInvalidRequest, "The election type is unknown."});
   }
   if (request.timeout_ms <= 0) {  // as Kafka: nothing is tried
@@ -60,7 +73,13 @@ ElectLeadersResponse AnswerElectLeaders(const MetadataImage& image,
   ElectLeadersResponse response;
   if (!request.topic_partitions) {
     for (const auto& [name, topic] : image.topics()) {
-      response.replica_election_results.emplace_back().topic = name;
+      auto& results = response.replica_election_results.emplace_back();
+      results.topic = name;
+      for (std::size_t i = 0; elect && i < topic->partitions.size(); ++i) {
+        if (!NeedsElection(topic->partitions[i], type)) continue;
+        const PartitionId id(static_cast<std::int32_t>(i));
+        AddElectionResult(id.value(), elect(*topic, id), results);
+      }
     }
     return response;
   }
@@ -68,9 +87,7 @@ ElectLeadersResponse AnswerElectLeaders(const MetadataImage& image,
     auto& topic = response.replica_election_results.emplace_back();
     topic.topic = asked.topic;
     for (const std::int32_t partition : asked.partitions) {
-      auto& result = topic.partition_result.emplace_back();
-      result.partition_id = partition;
-      Refuse(result, WhyNoElection(image, asked.topic, partition));
+      AddElectionResult(partition, ElectNamed(image, asked.topic, partition, type, elect), topic);
     }
   }
   return response;

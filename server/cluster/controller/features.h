@@ -5,8 +5,10 @@
 #include <array>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "server/metadata/metadata_records.h"
+#include "server/metadata/metadata_version.h"
 
 namespace gneiss::server {
 
@@ -16,7 +18,8 @@ struct Feature {
   std::string_view name;
   std::int16_t min = 0;
   std::int16_t max = 0;
-  std::int16_t at_birth = 0;  // what a new cluster begins with; 0: not finalized
+  std::int16_t at_birth = 0;       // what a new cluster begins with; 0: not finalized
+  std::int16_t default_since = 0;  // a cluster that begins at a lower metadata.version has level 0
 };
 
 inline constexpr std::string_view kEligibleLeaderReplicasFeature =
@@ -34,16 +37,51 @@ inline constexpr std::string_view kTransactionVersionFeature = "transaction.vers
 
 // By name. ApiVersions tells of them, registrations carry them, UpdateFeatures keeps to them.
 inline constexpr std::array kFeatures{
-    Feature{kEligibleLeaderReplicasFeature, 0, 1, 1},
-    Feature{kGroupVersionFeature, 0, 1, 1},
+    Feature{kEligibleLeaderReplicasFeature, 0, 1, 1, 26},
+    Feature{kGroupVersionFeature, 0, 1, 1, 22},
     Feature{kKraftVersionFeature, 0, 0, 0},
-    Feature{kMetadataVersionFeature, 7, kMetadataVersion, kMetadataVersion},
-    Feature{kTransactionVersionFeature, 0, 2, 2},
+    Feature{kMetadataVersionFeature, kMetadataVersionMin, kMetadataVersion, kMetadataVersion},
+    Feature{kTransactionVersionFeature, 0, 2, 2, 24},
 };
 
 inline const Feature* FindFeature(std::string_view name) {
   const auto* const found = std::ranges::find(kFeatures, name, &Feature::name);
   return found == kFeatures.end() ? nullptr : found;
+}
+
+// Features that only Java brokers serve. Our controllers can finalize them, and our brokers declare
+// them, since a cluster takes no broker that does not. A broker's ApiVersions lists neither them
+// nor their APIs, so no client tries.
+inline constexpr std::array kJavaBrokerFeatures{Feature{"share.version", 0, 2},
+                                                Feature{"streams.version", 0, 1}};
+
+// Never finalized. A broker that registers it reports the log ends of offline partitions, and a
+// controller that registers it elects the longest log.
+inline constexpr std::string_view kUncleanRecoveryFeature = "gneiss.unclean.recovery";
+
+// The features that our controller quorum can finalize.
+inline std::vector<Feature> QuorumFeatures() {
+  std::vector<Feature> features(kFeatures.begin(), kFeatures.end());
+  features.insert(features.end(), kJavaBrokerFeatures.begin(), kJavaBrokerFeatures.end());
+  return features;
+}
+
+// The features that a broker of a cluster registers.
+inline std::vector<Feature> MemberFeatures() {
+  std::vector<Feature> features = QuorumFeatures();
+  std::ranges::find(features, kKraftVersionFeature, &Feature::name)->max = kKraftVersionOfMembers;
+  features.push_back({kUncleanRecoveryFeature, 0, 1});
+  return features;
+}
+
+// The levels that the registration of a broker or controller supports; only 0 if it names none.
+template <class Registration>
+Feature SupportedRange(const Registration& registration, std::string_view name) {
+  for (const auto& feature : registration.features) {
+    if (feature.name == name)
+      return {name, feature.min_supported_version, feature.max_supported_version};
+  }
+  return {name};
 }
 
 }  // namespace gneiss::server

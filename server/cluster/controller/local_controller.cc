@@ -360,9 +360,9 @@ boost::asio::awaitable<protocol::ElectLeadersResponse> LocalController::ElectLea
 }
 
 boost::asio::awaitable<protocol::AlterPartitionReassignmentsResponse>
-LocalController::AlterPartitionReassignments(ControllerRequest,
+LocalController::AlterPartitionReassignments(ControllerRequest who,
                                              protocol::AlterPartitionReassignmentsRequest request) {
-  co_return AnswerAlterReassignments(*image(), config_, request);
+  co_return AnswerAlterReassignments(*image(), ContextOf(who), request);
 }
 
 boost::asio::awaitable<protocol::ListPartitionReassignmentsResponse>

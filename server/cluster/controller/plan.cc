@@ -16,4 +16,9 @@ Refusal AboveRecordsMax(const std::string& what) {
                                            std::to_string(kRecordsPerRequestMax) + " allowed."};
 }
 
+Refusal NeedsMetadataVersion(const std::string& what, std::int16_t level) {
+  return {ErrorCode::kUnsupportedVersion,
+          what + " needs metadata.version " + std::to_string(level) + " or higher."};
+}
+
 }  // namespace gneiss::server

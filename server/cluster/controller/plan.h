@@ -74,6 +74,10 @@ struct PlanContext {
   Uuid directory_id;               // of this broker's only log directory; zero when it has several
   MutationQuota* quota = nullptr;  // null: partitions may be created and deleted without limit
   LeaderEpoch leader_epoch{0};     // in which new partitions begin
+  std::vector<BrokerId> voters{};  // of the quorum whose active controller plans; else empty
+  std::uint64_t seed = 0;          // for replica placement
+
+  bool IsQuorum() const { return !voters.empty(); }
 
   // Charges them to whoever asked.
   std::optional<Refusal> CheckQuota(std::size_t partitions) const;
@@ -83,6 +87,9 @@ struct PlanContext {
 inline constexpr std::size_t kRecordsPerRequestMax = 10'000;
 // For such a request. `what` it does more of: "creates more partitions".
 Refusal AboveRecordsMax(const std::string& what);
+
+// `what` is the subject of the message: "SCRAM".
+Refusal NeedsMetadataVersion(const std::string& what, std::int16_t level);
 
 // Notes a refusal in an element of a response.
 template <class Element>

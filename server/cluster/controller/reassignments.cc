@@ -21,11 +21,12 @@ using protocol::AlterPartitionReassignmentsResponse;
 using ListRequest = protocol::ListPartitionReassignmentsRequest;
 using ListResponse = protocol::ListPartitionReassignmentsResponse;
 
-// Why one partition is not reassigned; none when it is where it is wanted.
+// Why one partition is not reassigned; none when it is.
 std::optional<Refusal> Check(
-    const MetadataImage& image, const BrokerConfig& config,
+    const MetadataImage& image, const PlanContext& context,
     const AlterPartitionReassignmentsRequest& request, const std::string& topic,
-    const AlterPartitionReassignmentsRequest::ReassignablePartition& wanted) {
+    const AlterPartitionReassignmentsRequest::ReassignablePartition& wanted,
+    const ReassignOne& reassign) {
   if (request.timeout_ms <= 0)
     return Refusal{ErrorCode::kRequestTimedOut, "The request timed out."};
   const std::shared_ptr<const TopicImage> found = image.FindTopic(topic);
@@ -36,20 +37,19 @@ std::optional<Refusal> Check(
   if (index >= found->partitions.size()) {
     return Refusal{ErrorCode::kUnknownTopicOrPartition, "There is no such partition."};
   }
-  if (!wanted.replicas) {  // null: cancel
+  const PartitionImage& partition = found->partitions[index];
+  if (wanted.replicas) {
+    if (auto refusal = CheckAssignment(image, context, *wanted.replicas)) return refusal;
+  } else if (partition.adding_replicas.empty() && partition.removing_replicas.empty()) {
     return Refusal{ErrorCode::kNoReassignmentInProgress, "The partition is not being reassigned."};
   }
-  return CheckAssignment(image, config, *wanted.replicas, std::nullopt);
+  if (!reassign) return std::nullopt;
+  return reassign(*found, PartitionId(wanted.partition_index), wanted.replicas);
 }
 
 // Those of a topic's partitions that have replicas that come or go. `asked`: null for all.
 void AddUnderWay(const TopicImage& topic, const std::vector<std::int32_t>* asked,
                  ListResponse& response) {
-  const auto numbers = [](const std::vector<BrokerId>& brokers) {
-    std::vector<std::int32_t> ids;
-    for (const BrokerId id : brokers) ids.push_back(id.value());
-    return ids;
-  };
   ListResponse::OngoingTopicReassignment under_way;
   under_way.name = topic.name;
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
@@ -57,9 +57,9 @@ void AddUnderWay(const TopicImage& topic, const std::vector<std::int32_t>* asked
     const auto index = static_cast<std::int32_t>(i);
     if (partition.adding_replicas.empty() && partition.removing_replicas.empty()) continue;
     if (asked != nullptr && std::ranges::find(*asked, index) == asked->end()) continue;
-    under_way.partitions.push_back({index, numbers(partition.replicas),
-                                    numbers(partition.adding_replicas),
-                                    numbers(partition.removing_replicas)});
+    under_way.partitions.push_back({index, ToWireIds(partition.replicas),
+                                    ToWireIds(partition.adding_replicas),
+                                    ToWireIds(partition.removing_replicas)});
   }
   if (!under_way.partitions.empty()) response.topics.push_back(std::move(under_way));
 }
@@ -67,8 +67,8 @@ void AddUnderWay(const TopicImage& topic, const std::vector<std::int32_t>* asked
 }  // namespace
 
 AlterPartitionReassignmentsResponse AnswerAlterReassignments(
-    const MetadataImage& image, const BrokerConfig& config,
-    const AlterPartitionReassignmentsRequest& request) {
+    const MetadataImage& image, const PlanContext& context,
+    const AlterPartitionReassignmentsRequest& request, const ReassignOne& reassign) {
   AlterPartitionReassignmentsResponse response;
   response.allow_replication_factor_change = request.allow_replication_factor_change;
   response.error_message = std::nullopt;
@@ -80,7 +80,8 @@ AlterPartitionReassignmentsResponse AnswerAlterReassignments(
       auto& result = answered.partitions.emplace_back();
       result.partition_index = partition.partition_index;
       result.error_message = std::nullopt;
-      if (std::optional<Refusal> refusal = Check(image, config, request, topic.name, partition)) {
+      if (std::optional<Refusal> refusal =
+              Check(image, context, request, topic.name, partition, reassign)) {
         Refuse(result, std::move(*refusal));
       }
     }

@@ -12,24 +12,6 @@
 namespace gneiss::server {
 namespace {
 
-// What a cluster is born with: its features, metadata.version first, since it says how to read the
-// rest, and the configs that they ask for.
-void AppendBirth(const BrokerConfig& config, std::vector<MetadataRecord>& records) {
-  const auto append = [&records](const Feature& feature) {
-    protocol::FeatureLevelRecord record;
-    record.name = std::string(feature.name);
-    record.feature_level = feature.at_birth;
-    records.emplace_back(std::move(record));
-  };
-  append(*FindFeature(kMetadataVersionFeature));
-  for (const Feature& feature : kFeatures) {
-    if (feature.name != kMetadataVersionFeature && feature.at_birth > 0) append(feature);
-  }
-  for (MetadataRecord& record : EligibleLeaderConfigs(MetadataImage(), config)) {
-    records.push_back(std::move(record));
-  }
-}
-
 void AppendUsers(const BrokerConfig& config, std::vector<MetadataRecord>& records) {
   for (const ScramUser& user : config.first_scram_users) {
     records.emplace_back(ScramRecord(user.name, user.mechanism, user.credential));
@@ -70,13 +52,39 @@ protocol::RegisterBrokerRecord Registration(const BrokerConfig& config, Offset a
 
 }  // namespace
 
+std::vector<MetadataRecord> BootstrapRecords(const BrokerConfig& config,
+                                             std::map<std::string, std::int16_t> levels) {
+  std::vector<MetadataRecord> records;
+  const auto append = [&](std::string_view name, std::int16_t by_default) {
+    protocol::FeatureLevelRecord record;
+    record.name = name;
+    record.feature_level = levels.try_emplace(record.name, by_default).first->second;
+    if (record.feature_level > 0) records.emplace_back(record);
+    return record.feature_level;
+  };
+  // First, since it says how to read the rest.
+  const std::int16_t version = append(kMetadataVersionFeature, kMetadataVersion);
+  const std::string elr(kEligibleLeaderReplicasFeature);
+  if (version < kElrRecordsSince) levels[elr] = 0;
+  for (const Feature& feature : QuorumFeatures()) {
+    if (feature.name == kMetadataVersionFeature || feature.max == 0) continue;
+    append(feature.name, version >= feature.default_since ? feature.at_birth : std::int16_t{0});
+  }
+  if (levels[elr] > 0) {
+    for (MetadataRecord& record : EligibleLeaderConfigs(MetadataImage(), config)) {
+      records.push_back(std::move(record));
+    }
+  }
+  if (version >= kScramSince) AppendUsers(config, records);
+  return records;
+}
+
 Result<std::vector<MetadataRecord>> RegistrationRecords(const MetadataImage& image,
                                                         const BrokerConfig& config,
                                                         Offset log_end) {
   std::vector<MetadataRecord> records;
   if (image.brokers().empty()) {
-    AppendBirth(config, records);
-    AppendUsers(config, records);
+    records = BootstrapRecords(config, {});
     const Offset at = log_end + static_cast<std::int64_t>(records.size());
     records.emplace_back(Registration(config, at, {}));
     return records;

@@ -2,89 +2,118 @@
 #include "server/cluster/controller/replica_placement.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
-#include <utility>
 
 #include "server/config/log_dirs.h"
+#include "server/metadata/lost_replicas.h"
+#include "server/metadata/metadata_version.h"
+#include "server/metadata/recovery_plan.h"
+#include "server/metadata/striped_placement.h"
 
 namespace gneiss::server {
+namespace {
 
-std::expected<std::vector<ReplicaList>, Refusal> PlaceReplicas(const MetadataImage& image,
-                                                               const BrokerConfig& config,
-                                                               std::int32_t first_partition,
-                                                               std::int32_t count,
-                                                               std::int16_t replication_factor) {
-  std::vector<std::int32_t> brokers;
-  const bool self_is_cordoned = AllDirsAreCordoned(config, image);
+bool IsFullyCordoned(const MetadataImage& image, const PlanContext& context,
+                     const BrokerImage& broker) {
+  if (!context.IsQuorum()) {
+    return broker.id == context.config.node_id && AllDirsAreCordoned(context.config, image);
+  }
+  return !broker.log_dirs.empty() && std::ranges::all_of(broker.log_dirs, [&](const Uuid& id) {
+    return std::ranges::count(broker.cordoned_log_dirs, id) > 0;
+  });
+}
+
+ReplicaList InitialIsr(const MetadataImage& image, ReplicaList replicas) {
+  std::erase_if(replicas, [&](std::int32_t id) { return !IsUnfenced(image, BrokerId(id)); });
+  return replicas;
+}
+
+Refusal AssignmentIncludes(const std::string& what) {
+  return {ErrorCode::kInvalidReplicaAssignment, "The manual partition assignment includes " + what};
+}
+
+}  // namespace
+
+Checked<std::vector<ReplicaList>> PlaceReplicas(const MetadataImage& image,
+                                                const PlanContext& context,
+                                                const std::string& topic, std::int32_t count,
+                                                std::int16_t replication_factor) {
+  std::vector<UsableBroker> brokers;
   for (const auto& [id, broker] : image.brokers()) {
-    const bool cordoned = self_is_cordoned && id == config.node_id;
-    if (!broker.fenced && !cordoned) brokers.push_back(id.value());
+    const bool is_leaving = broker.in_controlled_shutdown && !broker.fenced;
+    if (is_leaving || IsFullyCordoned(image, context, broker)) continue;
+    brokers.push_back({.id = id.value(), .rack = broker.rack, .fenced = broker.fenced});
   }
   const auto wanted = static_cast<std::size_t>(replication_factor);
-  if (wanted > brokers.size()) {
+  const bool all_fenced = std::ranges::all_of(brokers, &UsableBroker::fenced);
+  if (all_fenced || wanted > brokers.size()) {
     const std::string factor = std::to_string(replication_factor);
     const std::string why =
-        brokers.empty()
-            ? "All brokers are currently fenced, or have all their log directories cordoned."
-            : "The target replication factor of " + factor + " cannot be reached because only " +
-                  std::to_string(brokers.size()) +
-                  " broker(s) are registered or some brokers have all their log directories "
-                  "cordoned.";
+        all_fenced ? "All brokers are currently fenced, or have all their log directories cordoned."
+                   : "The target replication factor of " + factor +
+                         " cannot be reached because only " + std::to_string(brokers.size()) +
+                         " broker(s) are registered or some brokers have all their log directories "
+                         "cordoned.";
     return std::unexpected(
         Refusal{ErrorCode::kInvalidReplicationFactor,
                 "Unable to replicate the partition " + factor + " time(s): " + why});
   }
-  std::vector<ReplicaList> placed(static_cast<std::size_t>(count));
-  for (std::size_t p = 0; p < placed.size(); ++p) {
-    placed[p].reserve(wanted);
-    for (std::size_t r = 0; r < wanted; ++r) {
-      const std::size_t at = static_cast<std::size_t>(first_partition) + p + r;
-      placed[p].push_back(brokers[at % brokers.size()]);
-    }
-  }
-  return placed;
+  return PlaceStriped(brokers, static_cast<std::size_t>(count), wanted,
+                      context.seed + std::hash<std::string>()(topic));
 }
 
-std::optional<Refusal> CheckAssignment(const MetadataImage& image, const BrokerConfig& config,
-                                       const ReplicaList& replicas,
-                                       std::optional<std::size_t> replication_factor) {
-  const auto refuse = [](std::string why) {
-    return Refusal{ErrorCode::kInvalidReplicaAssignment,
-                   "The manual partition assignment includes " + std::move(why)};
-  };
-  if (replicas.empty()) return refuse("an empty replica list.");
-  for (std::size_t i = 0; i < replicas.size(); ++i) {
-    const std::int32_t id = replicas[i];
-    if (!image.brokers().contains(BrokerId(id))) {
-      return refuse("broker " + std::to_string(id) + ", but no such broker is registered.");
+std::optional<Refusal> CheckAssignment(const MetadataImage& image, const PlanContext& context,
+                                       const ReplicaList& replicas) {
+  if (replicas.empty()) return AssignmentIncludes("an empty replica list.");
+  for (auto id = replicas.begin(); id != replicas.end(); ++id) {
+    const std::string name = "broker " + std::to_string(*id);
+    const BrokerImage* const broker = image.FindBroker(BrokerId(*id));
+    if (broker == nullptr) return AssignmentIncludes(name + ", but no such broker is registered.");
+    if (IsFullyCordoned(image, context, *broker)) {
+      return AssignmentIncludes(name + ", but all its log directories are cordoned.");
     }
-    if (id == config.node_id.value() && AllDirsAreCordoned(config, image)) {
-      return refuse("broker " + std::to_string(id) + ", but all its log directories are cordoned.");
+    if (std::find(replicas.begin(), id, *id) != id) {
+      return AssignmentIncludes("the " + name + " more than once.");
     }
-    if (std::find(replicas.begin(), replicas.begin() + static_cast<std::ptrdiff_t>(i), id) !=
-        replicas.begin() + static_cast<std::ptrdiff_t>(i)) {
-      return refuse("the broker " + std::to_string(id) + " more than once.");
-    }
-  }
-  if (replication_factor && replicas.size() != *replication_factor) {
-    return refuse("a partition with " + std::to_string(replicas.size()) +
-                  " replica(s), but this is not consistent with previous partitions, which have " +
-                  std::to_string(*replication_factor) + " replica(s).");
   }
   return std::nullopt;
 }
 
-protocol::PartitionRecord NewPartition(const Uuid& topic_id, std::int32_t partition,
-                                       const ReplicaList& replicas, const PlanContext& context) {
+std::optional<Refusal> CheckNewAssignment(const MetadataImage& image, const PlanContext& context,
+                                          const ReplicaList& replicas,
+                                          std::optional<std::size_t> replication_factor) {
+  if (auto refusal = CheckAssignment(image, context, replicas)) return refusal;
+  if (replication_factor && replicas.size() != *replication_factor) {
+    return AssignmentIncludes(
+        "a partition with " + std::to_string(replicas.size()) +
+        " replica(s), but this is not consistent with previous partitions, which have " +
+        std::to_string(*replication_factor) + " replica(s).");
+  }
+  if (InitialIsr(image, replicas).empty()) {
+    return AssignmentIncludes("a partition whose brokers are fenced or in controlled shutdown.");
+  }
+  return std::nullopt;
+}
+
+protocol::PartitionRecord NewPartition(const MetadataImage& image, const PlanContext& context,
+                                       const Uuid& topic_id, std::int32_t partition,
+                                       const ReplicaList& replicas) {
   protocol::PartitionRecord record;
   record.partition_id = partition;
   record.topic_id = topic_id;
   record.replicas = replicas;
-  record.isr = replicas;
-  record.leader = replicas.front();
+  record.isr = InitialIsr(image, replicas);
+  record.leader = record.isr.front();
   record.leader_epoch = context.leader_epoch.value();
   record.partition_epoch = 0;
-  record.directories.assign(replicas.size(), context.directory_id);
+  if (!context.IsQuorum()) {
+    record.directories.assign(replicas.size(), context.directory_id);
+  } else if (image.metadata_version() >= kDirectoryAssignmentSince) {
+    for (const std::int32_t id : replicas) {
+      record.directories.push_back(DefaultDirectory(image, BrokerId(id)));
+    }
+  }
   return record;
 }
 

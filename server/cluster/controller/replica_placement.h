@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "server/cluster/controller/plan.h"
@@ -13,24 +13,29 @@ namespace gneiss::server {
 
 using ReplicaList = std::vector<std::int32_t>;  // broker ids, the preferred leader first
 
-// Spreads `count` partitions over the brokers that are not fenced and have a log directory that is
-// not cordoned, going round; `first_partition` is the number of the first. Refused when there are
-// fewer such brokers than replicas asked for. `config` is this broker's.
-std::expected<std::vector<ReplicaList>, Refusal> PlaceReplicas(const MetadataImage& image,
-                                                               const BrokerConfig& config,
-                                                               std::int32_t first_partition,
-                                                               std::int32_t count,
-                                                               std::int16_t replication_factor);
+// Places `count` new partitions of `topic` on the brokers that are not in controlled shutdown and
+// have a log directory that is not cordoned. Refused when there are fewer such brokers than
+// replicas, or all of them are fenced.
+Checked<std::vector<ReplicaList>> PlaceReplicas(const MetadataImage& image,
+                                                const PlanContext& context,
+                                                const std::string& topic, std::int32_t count,
+                                                std::int16_t replication_factor);
 
 // Checks a partition's replicas as a client named them: some, no broker twice, all registered and
-// with a log directory that is not cordoned, and as many as `replication_factor` says, if it says
-// so. `config` is this broker's.
-std::optional<Refusal> CheckAssignment(const MetadataImage& image, const BrokerConfig& config,
-                                       const ReplicaList& replicas,
-                                       std::optional<std::size_t> replication_factor);
+// with a log directory that is not cordoned.
+std::optional<Refusal> CheckAssignment(const MetadataImage& image, const PlanContext& context,
+                                       const ReplicaList& replicas);
 
-// The record of a new partition whose replicas are all in sync and whose first replica leads.
-protocol::PartitionRecord NewPartition(const Uuid& topic_id, std::int32_t partition,
-                                       const ReplicaList& replicas, const PlanContext& context);
+// The same for a new partition. It also needs a replica that can lead, and as many replicas as
+// `replication_factor` says, if it says so.
+std::optional<Refusal> CheckNewAssignment(const MetadataImage& image, const PlanContext& context,
+                                          const ReplicaList& replicas,
+                                          std::optional<std::size_t> replication_factor);
+
+// The record of a new partition. Its active replicas are in sync, and the first of them leads.
+// REQUIRES: `replicas` come from PlaceReplicas or have passed CheckNewAssignment.
+protocol::PartitionRecord NewPartition(const MetadataImage& image, const PlanContext& context,
+                                       const Uuid& topic_id, std::int32_t partition,
+                                       const ReplicaList& replicas);
 
 }  // namespace gneiss::server

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "server/metadata/metadata_version.h"
 #include "server/security/scram.h"
 
 namespace gneiss::server {
@@ -66,7 +67,8 @@ Outcome Upsert(const Upsertion& upsertion) {
 }  // namespace
 
 Plan<protocol::AlterUserScramCredentialsResponse> PlanAlterScramCredentials(
-    const MetadataImage& image, const protocol::AlterUserScramCredentialsRequest& request) {
+    const MetadataImage& image, const protocol::AlterUserScramCredentialsRequest& request,
+    std::int16_t metadata_version) {
   std::map<std::string, Outcome> outcomes;
   const auto note = [&outcomes](const std::string& user, Outcome outcome) {
     const auto [noted, is_first] = outcomes.try_emplace(user, std::move(outcome));
@@ -84,6 +86,10 @@ Plan<protocol::AlterUserScramCredentialsResponse> PlanAlterScramCredentials(
     auto& result = plan.response.results.emplace_back();
     result.user = user;
     result.error_message = std::nullopt;
+    if (metadata_version < kScramSince) {
+      Refuse(result, NeedsMetadataVersion("SCRAM", kScramSince));
+      continue;
+    }
     if (outcome.refusal) Refuse(result, std::move(*outcome.refusal));
     if (outcome.record) plan.records.push_back(std::move(*outcome.record));
   }

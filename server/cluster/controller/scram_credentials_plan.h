@@ -11,7 +11,8 @@ namespace gneiss::server {
 // Changes of users' SCRAM credentials (KIP-554): one per user and request, each for itself.
 // Threads: any.
 Plan<protocol::AlterUserScramCredentialsResponse> PlanAlterScramCredentials(
-    const MetadataImage& image, const protocol::AlterUserScramCredentialsRequest& request);
+    const MetadataImage& image, const protocol::AlterUserScramCredentialsRequest& request,
+    std::int16_t metadata_version = kMetadataVersion);
 
 // Which users have credentials, never the credentials.
 // Threads: any.

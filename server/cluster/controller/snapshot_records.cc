@@ -10,13 +10,6 @@ namespace {
 
 using Visitor = std::function<Status(const MetadataRecord&)>;
 
-std::vector<std::int32_t> Numbers(const std::vector<BrokerId>& brokers) {
-  std::vector<std::int32_t> numbers;
-  numbers.reserve(brokers.size());
-  for (const BrokerId id : brokers) numbers.push_back(id.value());
-  return numbers;
-}
-
 protocol::FeatureLevelRecord RecordOf(const std::string& feature, std::int16_t level) {
   protocol::FeatureLevelRecord record;
   record.name = feature;
@@ -44,18 +37,19 @@ protocol::PartitionRecord RecordOf(const TopicImage& topic, std::size_t index) {
   protocol::PartitionRecord record;
   record.partition_id = static_cast<std::int32_t>(index);
   record.topic_id = topic.id;
-  record.replicas = Numbers(partition.replicas);
-  record.isr = Numbers(partition.isr);
+  record.replicas = ToWireIds(partition.replicas);
+  record.isr = ToWireIds(partition.isr);
   record.leader = partition.leader.value();
   record.leader_epoch = partition.leader_epoch.value();
   record.partition_epoch = partition.partition_epoch;
   record.directories = partition.directories;
-  record.adding_replicas = Numbers(partition.adding_replicas);
-  record.removing_replicas = Numbers(partition.removing_replicas);
+  record.adding_replicas = ToWireIds(partition.adding_replicas);
+  record.removing_replicas = ToWireIds(partition.removing_replicas);
   if (!partition.eligible_leader_replicas.empty()) {
-    record.eligible_leader_replicas = Numbers(partition.eligible_leader_replicas);
+    record.eligible_leader_replicas = ToWireIds(partition.eligible_leader_replicas);
   }
-  if (!partition.last_known_elr.empty()) record.last_known_elr = Numbers(partition.last_known_elr);
+  if (!partition.last_known_elr.empty())
+    record.last_known_elr = ToWireIds(partition.last_known_elr);
   record.leader_recovery_state = partition.is_recovering ? 1 : 0;
   return record;
 }
@@ -133,6 +127,7 @@ Status VisitAcls(const MetadataImage& image, const Visitor& visit) {
 Status VisitSnapshotRecords(const MetadataImage& image, const Visitor& visit) {
   GNEISS_RETURN_IF_ERROR(VisitFeatures(image, visit));
   for (const auto& [id, broker] : image.brokers()) GNEISS_RETURN_IF_ERROR(visit(RecordOf(broker)));
+  for (const auto& [id, record] : image.controllers()) GNEISS_RETURN_IF_ERROR(visit(record));
   GNEISS_RETURN_IF_ERROR(VisitTopics(image, visit));
   GNEISS_RETURN_IF_ERROR(VisitConfigs(image, visit));
   GNEISS_RETURN_IF_ERROR(VisitClientQuotas(image, visit));

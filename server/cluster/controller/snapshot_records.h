@@ -10,9 +10,9 @@
 namespace gneiss::server {
 
 // Gives records that lead from nothing to `image`, in an order that MetadataFold takes: features
-// (metadata.version first, since it says how to read the rest), brokers, topics with their
-// partitions, configs, client quotas, producer ids. Stops at the first error that `visit` returns.
-// Threads: any.
+// (metadata.version first, since it says how to read the rest), brokers, controllers, topics with
+// their partitions, configs, client quotas, producer ids. Stops at the first error that `visit`
+// returns. Threads: any.
 Status VisitSnapshotRecords(const MetadataImage& image,
                             const std::function<Status(const MetadataRecord&)>& visit);
 

@@ -2,7 +2,6 @@
 #include "server/cluster/controller/update_features_plan.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <optional>
 #include <string>
@@ -24,13 +23,10 @@ constexpr std::int8_t kUnsafeDowngrade = 3;
 
 constexpr std::string_view kMinInsyncReplicas = "min.insync.replicas";
 
-// Features of Kafka's releases that are not served, or whose level is fixed.
-constexpr std::string_view kNotServed[] = {kKraftVersionFeature, "share.version",
-                                           "streams.version"};
-
-std::int16_t LevelOf(const MetadataImage& image, const std::string& feature) {
-  const auto found = image.features().find(feature);
-  return found == image.features().end() ? std::int16_t{0} : found->second;
+// Whether the upgrade to a release leaves this feature as it is.
+bool IsFixedInReleases(const PlanContext& context, std::string_view name) {
+  if (name == kKraftVersionFeature) return true;
+  return !context.IsQuorum() && std::ranges::count(kJavaBrokerFeatures, name, &Feature::name) > 0;
 }
 
 // v0 knows a flag only.
@@ -45,25 +41,59 @@ std::string InvalidVersion(const Update& update, const std::string& why) {
          update.feature + ". " + why;
 }
 
-std::string NotServed(const Feature* feature, BrokerId node) {
-  const std::string here = "Local controller " + std::to_string(node.value());
-  if (feature == nullptr || feature->max == 0) return here + " does not support this feature.";
-  return here + " only supports versions " + std::to_string(feature->min) + "-" +
-         std::to_string(feature->max);
+std::optional<std::string> WhyOutOfRange(const char* role, BrokerId id, const Feature& range,
+                                         std::int16_t level) {
+  if (level >= range.min && level <= range.max) return std::nullopt;
+  const std::string node = role + (" " + std::to_string(id.value()));
+  if (range.max == 0) return node + " does not support this feature.";
+  return node + " only supports versions " + std::to_string(range.min) + "-" +
+         std::to_string(range.max);
 }
 
-// Why the level cannot be had from `present`; none when it can.
-std::optional<std::string> WhyNot(const Update& update, std::int8_t direction, std::int16_t present,
-                                  BrokerId node) {
+std::optional<std::string> WhyUnsupportedLocally(const PlanContext& context, const Update& update) {
+  const std::vector<Feature> known = context.IsQuorum()
+                                         ? QuorumFeatures()
+                                         : std::vector<Feature>(kFeatures.begin(), kFeatures.end());
+  const auto found = std::ranges::find(known, update.feature, &Feature::name);
+  constexpr Feature kNoLevel{"", 1, 0};
+  return WhyOutOfRange("Local controller", context.config.node_id,
+                       found == known.end() ? kNoLevel : *found, update.max_version_level);
+}
+
+std::optional<std::string> WhyUnsupported(const MetadataImage& image, const PlanContext& context,
+                                          const Update& update) {
+  if (auto why = WhyUnsupportedLocally(context, update)) return why;
+  if (!context.IsQuorum()) return std::nullopt;
+  const auto check = [&update](const char* role, BrokerId id, const auto& registration) {
+    return WhyOutOfRange(role, id, SupportedRange(registration, update.feature),
+                         update.max_version_level);
+  };
+  for (const auto& [id, broker] : image.brokers()) {
+    if (auto why = check("Broker", id, broker)) return why;
+  }
+  if (image.metadata_version() < kControllerRegistrationSince) return std::nullopt;
+  for (const auto& [id, controller] : image.controllers()) {
+    if (id == context.config.node_id) continue;
+    if (auto why = check("Controller", id, controller)) return why;
+  }
+  for (const BrokerId id : context.voters) {
+    if (id == context.config.node_id || image.controllers().contains(id)) continue;
+    return "Controller " + std::to_string(id.value()) + " has not registered its features yet.";
+  }
+  return std::nullopt;
+}
+
+// Why the level cannot be had; none when it can. `metadata_version` is that after the request.
+std::optional<std::string> WhyNot(const MetadataImage& image, const PlanContext& context,
+                                  const Update& update, std::int8_t direction,
+                                  std::int16_t metadata_version) {
+  const std::int16_t present = image.FeatureLevel(update.feature);
   const std::int16_t wanted = update.max_version_level;
   if (direction != kUpgrade && direction != kSafeDowngrade && direction != kUnsafeDowngrade) {
     return InvalidVersion(update, "The controller does not support the given upgrade type.");
   }
   if (wanted < 0) return InvalidVersion(update, "A feature version cannot be less than 0.");
-  const Feature* feature = FindFeature(update.feature);
-  if (feature == nullptr || wanted < feature->min || wanted > feature->max) {
-    return InvalidVersion(update, NotServed(feature, node));
-  }
+  if (const auto why = WhyUnsupported(image, context, update)) return InvalidVersion(update, *why);
   if (wanted < present && direction == kUpgrade) {
     return InvalidVersion(update,
                           "Can't downgrade the version of this feature without setting the upgrade "
@@ -72,7 +102,12 @@ std::optional<std::string> WhyNot(const Update& update, std::int8_t direction, s
   if (wanted > present && direction != kUpgrade) {
     return InvalidVersion(update, "Can't downgrade to a newer version.");
   }
-  if (wanted < present && feature->name == kMetadataVersionFeature) {
+  if (context.IsQuorum() && update.feature == kEligibleLeaderReplicasFeature && wanted > 0 &&
+      metadata_version < kElrRecordsSince) {
+    return InvalidVersion(update, NeedsMetadataVersion("It", kElrRecordsSince).message);
+  }
+  if (wanted < present && update.feature == kMetadataVersionFeature) {
+    if (context.IsQuorum() && IsLosslessDowngrade(present, wanted)) return std::nullopt;
     return "Unsupported metadata.version downgrade from " + std::to_string(present) + " to " +
            std::to_string(wanted) + ". " +
            (direction == kUnsafeDowngrade
@@ -130,15 +165,15 @@ Plan<protocol::UpdateFeaturesResponse> PlanUpdateFeatures(const MetadataImage& i
   std::map<std::string_view, const Update*> last;
   for (const Update& update : request.feature_updates) last[update.feature] = &update;
   const bool is_release = last.contains(kMetadataVersionFeature);
+  const std::int16_t metadata_version =
+      is_release ? last.at(kMetadataVersionFeature)->max_version_level : image.metadata_version();
   for (const Update& update : request.feature_updates) {
     if (version < 2) plan.response.results.emplace_back().feature = update.feature;
     if (last.at(update.feature) != &update) continue;
-    const std::int16_t present = LevelOf(image, update.feature);
+    const std::int16_t present = image.FeatureLevel(update.feature);
     const std::int8_t direction = DirectionOf(update, version);
-    const bool is_not_served =
-        std::ranges::find(kNotServed, update.feature) != std::end(kNotServed);
-    if (is_release && is_not_served && direction == kUpgrade) continue;
-    if (const auto why = WhyNot(update, direction, present, context.config.node_id)) {
+    if (is_release && direction == kUpgrade && IsFixedInReleases(context, update.feature)) continue;
+    if (const auto why = WhyNot(image, context, update, direction, metadata_version)) {
       return RefuseAll(*why);
     }
     if (update.max_version_level == present) continue;

@@ -14,6 +14,8 @@ namespace gneiss::server {
 // levels that it starts with.
 //   `kafka-features upgrade --release-version` raises metadata.version and all other features of a
 // release together. Those that are not served here stay as they are then, and do not refuse it.
+//   In a quorum, every registered broker and every controller must support the level, and
+// metadata.version may go down to a level with the same records.
 // Threads: any.
 Plan<protocol::UpdateFeaturesResponse> PlanUpdateFeatures(
     const MetadataImage& image, const PlanContext& context, std::int16_t version,

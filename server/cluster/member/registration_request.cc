@@ -2,44 +2,13 @@
 #include "server/cluster/member/registration_request.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <utility>
 
-#include <unistd.h>
-
 #include "server/cluster/controller/features.h"
+#include "server/config/listener_config.h"
 
 namespace gneiss::server {
-namespace {
-
-// Features of every new cluster, which takes no broker that does not declare them. What they are
-// about is not served: the APIs are missing in ApiVersions, and so are these features, so that no
-// client tries. kraft.version says how controllers keep their voters, which no broker has to know.
-constexpr std::array kDeclaredOnly{Feature{kKraftVersionFeature, 0, kKraftVersionOfMembers},
-                                   Feature{"share.version", 0, 2},
-                                   Feature{"streams.version", 0, 1}};
-
-std::vector<Feature> DeclaredFeatures() {
-  std::vector<Feature> declared(kDeclaredOnly.begin(), kDeclaredOnly.end());
-  for (const Feature& served : kFeatures) {
-    if (std::ranges::find(declared, served.name, &Feature::name) == declared.end()) {
-      declared.push_back(served);
-    }
-  }
-  return declared;
-}
-
-std::string HostOfThisMachine() {
-  char name[256] = {};  // Linux allows 64
-  return ::gethostname(name, sizeof name - 1) == 0 ? name : "localhost";
-}
-
-bool IsEveryInterface(const std::string& host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
-
-}  // namespace
 
 protocol::BrokerRegistrationRequest DescribeSelf(const BrokerConfig& config,
                                                  const std::vector<ListenerConfig>& listeners) {
@@ -53,18 +22,18 @@ protocol::BrokerRegistrationRequest DescribeSelf(const BrokerConfig& config,
     const ListenerConfig& by = told == advertised.end() ? listener : *told;
     auto& described = request.listeners.emplace_back();
     described.name = listener.name;
-    described.host = IsEveryInterface(by.host) ? HostOfThisMachine() : by.host;
+    described.host = AdvertisedHost(by.host);
     described.port = by.port == 0 ? listener.port : by.port;
     described.security_protocol = static_cast<std::int16_t>(listener.protocol);
   }
-  for (const Feature& feature : DeclaredFeatures()) {
+  for (const Feature& feature : MemberFeatures()) {
     request.features.push_back({std::string(feature.name), feature.min, feature.max});
   }
   return request;
 }
 
 std::optional<std::string> WhyNotToBeTaken(const MetadataImage& image) {
-  const std::vector<Feature> declared = DeclaredFeatures();
+  const std::vector<Feature> declared = MemberFeatures();
   for (const auto& [name, level] : image.features()) {
     const auto known = std::ranges::find(declared, name, &Feature::name);
     const std::int16_t min = known == declared.end() ? std::int16_t{0} : known->min;

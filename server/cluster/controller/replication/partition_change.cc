@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/controller/replication/partition_change.h"
+
+#include <utility>
+
+#include "server/cluster/controller/replication/leader_election.h"
+#include "server/metadata/lost_replicas.h"
+#include "server/metadata/metadata_version.h"
+
+namespace gneiss::server {
+namespace {
+
+bool HasAllBrokers(const std::vector<BrokerId>& brokers, const std::vector<BrokerId>& wanted) {
+  return std::ranges::all_of(wanted, [&](BrokerId id) { return HasBroker(brokers, id); });
+}
+
+void CompleteReassignment(PartitionImage& target) {
+  if (target.adding_replicas.empty() && target.removing_replicas.empty()) return;
+  std::vector<BrokerId> isr = BrokersExcept(target.isr, target.removing_replicas);
+  std::vector<BrokerId> replicas = BrokersExcept(target.replicas, target.removing_replicas);
+  if (isr.empty() || replicas.empty() || !HasAllBrokers(isr, target.adding_replicas)) return;
+  const bool shrinks = target.adding_replicas.size() < target.removing_replicas.size();
+  if (shrinks && !HasAllBrokers(isr, replicas)) return;
+  target.isr = std::move(isr);
+  target.replicas = std::move(replicas);
+  target.adding_replicas.clear();
+  target.removing_replicas.clear();
+}
+
+// Below min.insync.replicas the high watermark stands still, so a replica that leaves the ISR then
+// keeps all committed records.
+void DeriveElr(PartitionChange& change) {
+  std::vector<BrokerId>& elr = change.target.eligible_leader_replicas;
+  if (change.target.isr.size() >= change.min_isr) {
+    elr.clear();
+    return;
+  }
+  for (const BrokerId id : change.current.isr) {
+    if (!HasBroker(elr, id)) elr.push_back(id);
+  }
+  std::erase_if(elr, [&](BrokerId id) {
+    return change.target.IsInSync(id) || id == change.unclean_shutdown;
+  });
+  if (elr != change.current.eligible_leader_replicas) std::ranges::sort(elr);
+}
+
+void ApplyElection(PartitionChange& change) {
+  const auto [leader, is_unclean] = ElectLeader(change);
+  PartitionImage& target = change.target;
+  if (leader == change.current.leader) return;
+  target.leader = leader;
+  if (std::erase(target.eligible_leader_replicas, leader) > 0 || is_unclean) target.isr = {leader};
+  if (!is_unclean) return;
+  target.eligible_leader_replicas.clear();
+  target.is_recovering = true;
+  // The longest log may be in a directory that has replaced the recorded one.
+  if (!HasOnlineDirectory(change.image.brokers().at(leader), DirectoryOf(change.current, leader))) {
+    change.assigned = {.replica = leader, .directory = DefaultDirectory(change.image, leader)};
+  }
+}
+
+bool BumpsLeaderEpoch(const PartitionChange& change) {
+  const PartitionImage& current = change.current;
+  const PartitionImage& target = change.target;
+  if (target.leader != current.leader) return true;
+  if (!HasAllBrokers(target.replicas, current.replicas)) return true;
+  return change.image.metadata_version() < kIsrShrinkKeepsEpochSince &&
+         !HasAllBrokers(target.isr, current.isr);
+}
+
+void UpdateLastKnownLeader(PartitionChange& change) {
+  if (change.target.leader != kNoBrokerId) {
+    change.target.last_known_elr.clear();
+  } else if (change.current.last_known_elr.empty()) {
+    change.target.last_known_elr = {change.current.leader};
+  }
+}
+
+std::optional<std::vector<Uuid>> ChangedDirectories(const PartitionChange& change) {
+  const PartitionImage& current = change.current;
+  if (!change.assigned && change.target.replicas == current.replicas) return std::nullopt;
+  if (change.image.metadata_version() < kDirectoryAssignmentSince) return std::nullopt;
+  std::vector<Uuid> directories;
+  for (const BrokerId id : change.target.replicas) {
+    if (change.assigned && change.assigned->replica == id) {
+      directories.push_back(change.assigned->directory);
+    } else {
+      directories.push_back(current.HasReplica(id) ? DirectoryOf(current, id)
+                                                   : DefaultDirectory(change.image, id));
+    }
+  }
+  std::vector<Uuid> before = current.directories;
+  before.resize(current.replicas.size());  // records of version 0 have none
+  return directories == before ? std::nullopt : std::optional(std::move(directories));
+}
+
+protocol::PartitionChangeRecord ChangedFields(const PartitionChange& change) {
+  const auto changed = [&change](std::vector<BrokerId> PartitionImage::* field) {
+    const std::vector<BrokerId>& target = change.target.*field;
+    return target == change.current.*field ? std::nullopt : std::optional(ToWireIds(target));
+  };
+  protocol::PartitionChangeRecord record;
+  record.isr = changed(&PartitionImage::isr);
+  record.replicas = changed(&PartitionImage::replicas);
+  record.adding_replicas = changed(&PartitionImage::adding_replicas);
+  record.removing_replicas = changed(&PartitionImage::removing_replicas);
+  record.eligible_leader_replicas = changed(&PartitionImage::eligible_leader_replicas);
+  record.last_known_elr = changed(&PartitionImage::last_known_elr);
+  record.directories = ChangedDirectories(change);
+  if (change.target.is_recovering != change.current.is_recovering) {
+    record.leader_recovery_state = change.target.is_recovering ? 1 : 0;
+  }
+  return record;
+}
+
+}  // namespace
+
+std::vector<BrokerId> BrokersExcept(std::vector<BrokerId> brokers,
+                                    const std::vector<BrokerId>& others) {
+  std::erase_if(brokers, [&](BrokerId id) { return HasBroker(others, id); });
+  return brokers;
+}
+
+std::optional<protocol::PartitionChangeRecord> BuildPartitionChange(PartitionChange change) {
+  CompleteReassignment(change.target);
+  if (change.elr_enabled) DeriveElr(change);
+  ApplyElection(change);
+  if (!change.elr_enabled) {
+    change.target.eligible_leader_replicas.clear();
+    // Without an ELR, only the ISR remembers who may lead again.
+    if (change.target.isr.empty()) change.target.isr = change.current.isr;
+  }
+  const bool bumps_epoch = BumpsLeaderEpoch(change);
+  if (bumps_epoch && change.elr_enabled) UpdateLastKnownLeader(change);
+
+  protocol::PartitionChangeRecord record = ChangedFields(change);
+  if (bumps_epoch) record.leader = change.target.leader.value();
+  if (record == protocol::PartitionChangeRecord()) return std::nullopt;
+  record.topic_id = change.topic_id;
+  record.partition_id = change.id.value();
+  return record;
+}
+
+}  // namespace gneiss::server
