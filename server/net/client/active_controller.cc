@@ -12,7 +12,11 @@ namespace gneiss::server {
 namespace {
 
 constexpr std::chrono::milliseconds kPause{50};  // an election takes some hundred
+constexpr std::chrono::milliseconds kFirstSearchPause{5};
 constexpr std::size_t kUnreachableMax = 16;
+constexpr std::size_t kContactsMax = 64;
+// By then the others have elected a successor to a controller that has died.
+constexpr std::chrono::milliseconds kQuickConnectPeriod{2500};
 
 // A server that does not answer must not keep us from the others.
 constexpr std::chrono::milliseconds kPatience{2000};
@@ -37,6 +41,7 @@ Status CheckView(const QuorumView& view) {
 }  // namespace
 
 Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
+  const TimePoint began = Clock::System().Now();
   while (!is_stopped()) {
     Result<Found> answer = Fail(Errc::kTimedOut, "");
     for (const HostPort& server : servers()) {
@@ -52,7 +57,7 @@ Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
           HostAndPort(server.host, server.port) + ": " + std::move(answer.error().detail);
       if (is_stopped() || Clock::System().Now() >= deadline) break;
     }
-    if (!Pause(deadline) && !is_stopped()) {
+    if (!Pause(began, deadline) && !is_stopped()) {
       return Fail(Errc::kTimedOut,
                   "no active controller was found (" + std::move(answer.error().detail) + ")");
     }
@@ -61,7 +66,7 @@ Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
 }
 
 Result<ActiveController::Found> ActiveController::Ask(const HostPort& server) {
-  const auto connection = PeerConnection::Open(server, Impatient(options_));
+  const auto connection = Connect(server, Impatient(options_));
   Result<QuorumView> view = std::unexpected(connection ? Error() : connection.error());
   if (connection) view = View(**connection);
   {
@@ -102,6 +107,38 @@ std::optional<std::string> ActiveController::FindForeignServer() {
   return foreign_.empty() ? std::nullopt : std::optional(foreign_.begin()->first);
 }
 
+Result<std::unique_ptr<PeerConnection>> ActiveController::Connect(const HostPort& address,
+                                                                  PeerOptions options) {
+  {
+    const MutexLock lock(mutex_);
+    const Contact& contact = ContactOf(address);
+    if (contact.lost_at && Clock::System().Now() < *contact.lost_at + kQuickConnectPeriod) {
+      options.quick_connect_to = contact.numeric_address;
+    }
+  }
+  Result<std::unique_ptr<PeerConnection>> opened = PeerConnection::Open(address, options);
+  const MutexLock lock(mutex_);
+  Contact& contact = ContactOf(address);
+  if (opened) contact = {.server = address, .numeric_address = (*opened)->PeerAddress()};
+  contact.has_failed = !opened;
+  return opened;
+}
+
+ActiveController::Contact& ActiveController::ContactOf(const HostPort& server) {
+  const auto found = std::ranges::find(contacts_, server, &Contact::server);
+  if (found != contacts_.end()) return *found;
+  if (contacts_.size() == kContactsMax) contacts_.erase(contacts_.begin());
+  return contacts_.emplace_back(Contact{.server = server});
+}
+
+bool ActiveController::HasLostMajority() const {
+  const MutexLock lock(mutex_);
+  const auto failed = std::ranges::count_if(contacts_, [this](const Contact& contact) {
+    return contact.has_failed && HasAddress(bootstrap_, contact.server);
+  });
+  return !found_ && failed > 1 && 2 * failed > std::ssize(bootstrap_);
+}
+
 Status ActiveController::Verify(PeerConnection& connection) {
   GNEISS_ASSIGN_OR_RETURN(const QuorumView view, View(connection));
   return CheckView(view);
@@ -135,8 +172,11 @@ void ActiveController::PutLast(const HostPort& server) {
   if (place != servers_.end()) std::rotate(place, place + 1, servers_.end());
 }
 
-bool ActiveController::Pause(TimePoint deadline) {
-  const TimePoint end = std::min(deadline, Clock::System().Now() + kPause);
+bool ActiveController::Pause(TimePoint search_began, TimePoint deadline) {
+  const TimePoint now = Clock::System().Now();
+  const auto pause =
+      std::clamp<TimePoint::duration>((now - search_began) / 4, kFirstSearchPause, kPause);
+  const TimePoint end = std::min(deadline, now + pause);
   const MutexLock lock(mutex_);
   while (!stopped_ && !found_) {
     const auto left = end - Clock::System().Now();
@@ -167,6 +207,8 @@ void ActiveController::Forget(BrokerId id) {
   const MutexLock lock(mutex_);
   if (!found_ || found_->id != id) return;
   PutLast(found_->address);
+  Contact& contact = ContactOf(found_->address);
+  if (!contact.lost_at) contact.lost_at = Clock::System().Now();
   found_.reset();
   forgotten_ = id;
   forgotten_at_ = Clock::System().Now();

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -46,6 +47,12 @@ class ActiveController {
   // Asks every bootstrap server once. The address of one that belongs to another cluster, if any.
   std::optional<std::string> FindForeignServer() EXCLUDES(mutex_);
 
+  // Opens a connection. A controller that has just been forgotten is not waited for. Blocks.
+  Result<std::unique_ptr<PeerConnection>> Connect(const HostPort& address, PeerOptions options)
+      EXCLUDES(mutex_);
+  // Whether no active controller is known, and most of several bootstrap servers cannot be reached.
+  bool HasLostMajority() const EXCLUDES(mutex_);
+
   // Whether a new connection leads to a controller of this cluster. Blocks.
   Status Verify(PeerConnection& connection) EXCLUDES(mutex_);
   // As Forget; besides, other addresses of this controller are tried until NoteReachable.
@@ -75,6 +82,15 @@ class ActiveController {
   void Stop() EXCLUDES(mutex_);
 
  private:
+  // The last connection attempts to one server.
+  struct Contact {
+    HostPort server;
+    std::optional<HostPort> numeric_address{};
+    std::optional<TimePoint> lost_at{};  // the first Forget since it was last reached
+    bool has_failed = false;
+  };
+
+  Contact& ContactOf(const HostPort& server) REQUIRES(mutex_);
   bool is_stopped() const EXCLUDES(mutex_);
   std::optional<Found> known() const EXCLUDES(mutex_);
   Result<Found> Ask(const HostPort& server) EXCLUDES(mutex_);
@@ -82,7 +98,8 @@ class ActiveController {
   Result<Found> TakeIn(QuorumView view) EXCLUDES(mutex_);
   bool IsUnreachable(const HostPort& address) const EXCLUDES(mutex_);
   void PutLast(const HostPort& server) REQUIRES(mutex_);
-  bool Pause(TimePoint deadline) EXCLUDES(mutex_);  // false: the time is up, or Stop was called
+  // False: the time is up, or Stop was called.
+  bool Pause(TimePoint search_began, TimePoint deadline) EXCLUDES(mutex_);
 
   const PeerOptions options_;
   const std::vector<HostPort> bootstrap_;
@@ -98,6 +115,7 @@ class ActiveController {
   std::string cluster_id_ GUARDED_BY(mutex_);
   std::vector<HostPort> unreachable_ GUARDED_BY(mutex_);           // the last few
   std::map<std::string, std::string> foreign_ GUARDED_BY(mutex_);  // address -> cluster id
+  std::vector<Contact> contacts_ GUARDED_BY(mutex_);               // the last few
   bool stopped_ GUARDED_BY(mutex_) = false;
 };
 

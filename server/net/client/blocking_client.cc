@@ -26,7 +26,8 @@ Deadline After(std::chrono::milliseconds timeout) {
 }
 
 std::unexpected<Error> Failed(const std::string& what) {
-  return Fail(Errc::kStorage, what + ": " + std::strerror(errno));
+  const int error = errno;
+  return Fail(Errc::kStorage, what + ": " + std::strerror(error), error);
 }
 
 // Waits until the socket is ready for `events`.
@@ -102,6 +103,20 @@ BlockingClient& BlockingClient::operator=(BlockingClient&& other) noexcept {
 
 BlockingClient::~BlockingClient() {
   if (fd_ >= 0) ::close(fd_);
+}
+
+std::optional<HostPort> BlockingClient::PeerAddress() const {
+  sockaddr_storage storage{};
+  socklen_t size = sizeof storage;
+  auto* const address = reinterpret_cast<sockaddr*>(&storage);
+  char host[NI_MAXHOST];
+  char port[NI_MAXSERV];
+  if (::getpeername(fd_, address, &size) != 0 ||
+      ::getnameinfo(address, size, host, sizeof host, port, sizeof port,
+                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
+    return std::nullopt;
+  }
+  return HostPort{host, static_cast<std::uint16_t>(std::stoi(port))};
 }
 
 void BlockingClient::BeginRequest(wire::Writer& out, std::int16_t api_key, std::int16_t version,

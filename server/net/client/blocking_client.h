@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "protocol/frame.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
+#include "server/base/host_port.h"
 
 namespace gneiss::server {
 
@@ -82,6 +84,7 @@ class BlockingClient {
 
   std::int32_t last_correlation_id() const { return last_correlation_id_; }
   int fd() const { return fd_; }
+  std::optional<HostPort> PeerAddress() const;  // numeric; none if the connection was reset
 
  private:
   BlockingClient(int fd, std::chrono::milliseconds timeout) : fd_(fd), timeout_(timeout) {}

@@ -13,10 +13,12 @@ constexpr std::chrono::milliseconds kControllerConnectMax{3000};
 
 Result<PeerConnection*> ControllerChannel::Connect(TimePoint deadline) {
   while (true) {
+    const bool is_stale = IsStale();
+    if (is_stale) quorum_.Forget(controller_);
     {
       const MutexLock lock(mutex_);
       if (stopped_) return Fail(Errc::kShuttingDown, "the broker is shutting down");
-      if (connection_ != nullptr && !connection_->is_closed()) return connection_.get();
+      if (connection_ != nullptr && !is_stale) return connection_.get();
       connection_.reset();
     }
     GNEISS_ASSIGN_OR_RETURN(const ActiveController::Found found, quorum_.Find(deadline));
@@ -24,7 +26,7 @@ Result<PeerConnection*> ControllerChannel::Connect(TimePoint deadline) {
     PeerOptions options = options_;
     options.timeout = std::min(options.timeout, kControllerConnectMax);
     options.is_in_vain = [&quorum = quorum_, id = found.id] { return quorum.LeadsAnother(id); };
-    Result<std::unique_ptr<PeerConnection>> opened = PeerConnection::Open(found.address, options);
+    Result<std::unique_ptr<PeerConnection>> opened = quorum_.Connect(found.address, options);
     if (opened) {
       if (Status ours = quorum_.Verify(**opened); !ours) opened = std::unexpected(ours.error());
     }
@@ -38,6 +40,12 @@ Result<PeerConnection*> ControllerChannel::Connect(TimePoint deadline) {
       if (Clock::System().Now() >= deadline) return std::unexpected(std::move(opened.error()));
     }
   }
+}
+
+bool ControllerChannel::IsStale() const {
+  const bool is_deposed = quorum_.LeadsAnother(controller_);
+  const MutexLock lock(mutex_);
+  return connection_ != nullptr && (is_deposed || connection_->is_closed());
 }
 
 void ControllerChannel::Disconnect() {

@@ -55,6 +55,9 @@ class ControllerChannel {
   // The answer shows that this controller does not lead, which its error code does not say.
   void Disconnect() EXCLUDES(mutex_);
 
+  // Whether the other side has closed the connection, or is no longer the active controller.
+  bool IsStale() const EXCLUDES(mutex_);
+
   // The id of the controller that the last call went to.
   BrokerId controller() const { return controller_; }
   // What it serves; null if the connection is lost. As long as no other call is made.

@@ -21,13 +21,17 @@ constexpr std::int16_t kApiVersionsWithIdentity = 5;
 // So long a call waits before it is asked whether it is in vain, and between two times.
 constexpr std::chrono::milliseconds kDoubtAfter{1000};
 constexpr std::chrono::milliseconds kDoubtInterval{100};
+constexpr std::chrono::milliseconds kQuickConnectMax{150};
 
 }  // namespace
 
 Result<std::unique_ptr<PeerConnection>> PeerConnection::Open(const HostPort& address,
                                                              const PeerOptions& options) {
+  const HostPort target = options.quick_connect_to.value_or(address);
+  const auto connect_max = options.quick_connect_to ? kQuickConnectMax : options.timeout;
   GNEISS_ASSIGN_OR_RETURN(BlockingClient client,
-                          BlockingClient::Connect(address.host, address.port, options.timeout));
+                          BlockingClient::Connect(target.host, target.port, connect_max));
+  client.set_timeout(options.timeout);
   client.set_client_id(options.client_id);
   std::chrono::milliseconds renew_after{0};
   if (options.secure.begin) {

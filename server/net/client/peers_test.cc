@@ -84,6 +84,16 @@ class QuorumTest : public ::testing::Test {
   ControllerChannel channel_{quorum_, {}};
 };
 
+TEST_F(QuorumTest, TheMajorityIsLostWhenMostServersCannotBeReached) {
+  ActiveController quorum({nodes_[0].address(), nodes_[1].address()}, {});
+  for (FakeNode& node : nodes_) {
+    EXPECT_FALSE(quorum.HasLostMajority());
+    node.Stop();
+    EXPECT_FALSE(quorum.Connect(node.address(), {}));
+  }
+  EXPECT_TRUE(quorum.HasLostMajority());
+}
+
 TEST_F(QuorumTest, TheActiveControllerIsFoundByAnyOther) {
   const auto found = quorum_.Find(In(kPatience));
   ASSERT_TRUE(found.has_value()) << found.error().detail;
