@@ -64,9 +64,7 @@ Result<ClusterNode::Ways> ClusterNode::ReadWays(const BrokerConfig& config,
                                                 const std::function<ConfigMap()>& settings) {
   Ways ways;
   GNEISS_ASSIGN_OR_RETURN(ways.to_controllers,
-                          ReadPeerSecurity({config.quorum->listener_name, config.quorum->protocol,
-                                            "sasl.mechanism.controller.protocol"},
-                                           settings));
+                          ReadPeerSecurity(ControllerListenerOf(config), settings));
   const auto own =
       std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
   if (own == config.listeners.end()) return ways;
@@ -103,12 +101,14 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
            .distrusts_leader = std::bind_front(&ClusterMember::DistrustsLeader, member_.get()),
            .to_controllers = OptionsFor(config_, "in-sync-replicas", ways.to_controllers),
            .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers, member_->cluster_id())}),
-      recovery_({.config = config_,
-                 .metadata = *member_,
-                 .quorum = member_->quorum(),
-                 .to_controllers = OptionsFor(config_, "recovery", ways.to_controllers),
-                 .to_brokers =
-                     OptionsFor(config_, "recovery", ways.to_brokers, member_->cluster_id())}) {}
+      recovery_(
+          {.config = config_,
+           .metadata = *member_,
+           .quorum = member_->quorum(),
+           .to_controllers = OptionsFor(config_, "recovery", ways.to_controllers),
+           .to_brokers = OptionsFor(config_, "recovery", ways.to_brokers, member_->cluster_id())}),
+      log_ends_(member_->quorum(), OptionsFor(config_, "log-ends", ways.to_controllers),
+                config_.node_id, [this] { return member_->broker_epoch(); }) {}
 
 void ClusterNode::DropLeft(engine::Engine& engine) {
   const std::set<Uuid> left_behind = TopicsLeftBehind(engine.metadata_log());
@@ -137,6 +137,10 @@ void ClusterNode::Watch(engine::Engine& engine, PartitionTable& partitions) {
                                engine.places().move_stats().finished + partitions.OpenDeferred();
                       },
                   .fail = [&engine] { return engine.FailedLogDirs(); }});
+  log_ends_.Start(*member_, [&partitions](const std::string& topic, PartitionId id) {
+    const PartitionPtr replica = partitions.FindReplica(topic, id);
+    return replica == nullptr ? nullptr : replica->log;
+  });
 }
 
 std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
@@ -167,6 +171,7 @@ void ClusterNode::Stop() {
   if (std::exchange(stopped_, true)) return;
   member_->Stop();  // first: whoever looks for a controller gives up
   recovery_.Stop();
+  log_ends_.Stop();
   replication_.Stop();
   peers_.Stop();
   marker_peers_.Stop();

@@ -16,6 +16,7 @@
 #include "server/cluster/member/cluster_member.h"
 #include "server/cluster/member/directory_reports.h"
 #include "server/cluster/member/forwarding_controller.h"
+#include "server/cluster/member/log_end_reporter.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/cluster/member/store_watch.h"
 #include "server/cluster/member/unclean_recovery.h"
@@ -98,6 +99,7 @@ class ClusterNode {
   TransactionCalls transaction_calls_;
   Replication replication_;
   UncleanRecovery recovery_;
+  LogEndReporter log_ends_;
   bool stopped_ = false;
   bool lacks_most_ = false;  // set before Start
 };

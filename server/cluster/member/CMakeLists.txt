@@ -9,13 +9,13 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/forwarding_controller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_checkpoint.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/last_run.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/log_end_reporter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/lost_placements.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/node_identity.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_calls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_directories.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_follower.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/recovery_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/registration_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/state_change_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/store_watch.cc
@@ -24,7 +24,7 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(cluster_test
   SOURCES broker_lifecycle_test.cc clean_stop_test.cc cluster_member_test.cc directory_reports_test.cc
-          metadata_checkpoint_test.cc peer_directories_test.cc quorum_follower_test.cc recovery_plan_test.cc
+          metadata_checkpoint_test.cc peer_directories_test.cc quorum_follower_test.cc
           node_identity_test.cc store_watch_test.cc stray_partitions_test.cc
   DEPS gneiss_server_testing)
 

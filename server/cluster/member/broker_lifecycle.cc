@@ -23,6 +23,8 @@ constexpr milliseconds kRegistrationPause{200};
 constexpr milliseconds kEagerPause{20};
 // Controllers that are silent for longer are not about to elect one among them.
 constexpr milliseconds kElectionMax{5000};
+// A controller suspects a broker whose connection stays closed, and a new one has no session yet.
+constexpr milliseconds kConnectionCheckInterval{100};
 
 // A call that takes half a session leaves time for another.
 PeerOptions WithinSession(PeerOptions options, const QuorumConfig& config) {
@@ -49,7 +51,8 @@ BrokerLifecycle::BrokerLifecycle(ActiveController& quorum, const PeerOptions& op
                                  const QuorumConfig& config,
                                  protocol::BrokerRegistrationRequest registration,
                                  std::function<Report()> report)
-    : config_(config),
+    : quorum_(quorum),
+      config_(config),
       registration_(std::move(registration)),
       report_(std::move(report)),
       channel_(quorum, WithinSession(options, config)) {}
@@ -148,10 +151,20 @@ bool BrokerLifecycle::WaitForHeartbeat() {
   const MutexLock lock(mutex_);
   while (!stopping_ && !may_go_) {
     const auto left = next_heartbeat_ - Clock::System().Now();
-    if (left.count() <= 0) return true;
-    changed_.WaitFor(mutex_, left);
+    if (left.count() <= 0) {
+      next_heartbeat_ = Clock::System().Now() + config_.heartbeat_interval;
+      return true;
+    }
+    changed_.WaitFor(mutex_, std::min<TimePoint::duration>(left, kConnectionCheckInterval));
+    if (channel_.IsStale()) next_heartbeat_ = Clock::System().Now();
   }
   return false;
+}
+
+void BrokerLifecycle::HeartbeatNow() {
+  const MutexLock lock(mutex_);
+  next_heartbeat_ = Clock::System().Now();
+  changed_.NotifyAll();
 }
 
 BrokerHeartbeatRequest BrokerLifecycle::MakeHeartbeat() {
@@ -166,7 +179,6 @@ BrokerHeartbeatRequest BrokerLifecycle::MakeHeartbeat() {
   // Metadata say which they are, and are applied by the time that the broker wants to serve.
   if (wanted_ != Wanted::kFenced) request.cordoned_log_dirs = std::move(report.cordoned_log_dirs);
   request.offline_log_dirs = std::move(report.failed_log_dirs);
-  next_heartbeat_ = Clock::System().Now() + config_.heartbeat_interval;
   return request;
 }
 
@@ -254,11 +266,11 @@ void BrokerLifecycle::Leave(milliseconds time_max) {
     // Without controllers nobody else can be made a leader, and they may have been stopped first.
     const auto wait_max = is_heard_ ? time_max : std::min(time_max, kElectionMax);
     const auto left = begin + wait_max - Clock::System().Now();
-    if (left.count() <= 0) {
+    if (left.count() <= 0 || quorum_.HasLostMajority()) {
       LOG(WARNING) << "cluster: stopping before the controlled shutdown has moved all leadership";
       return;
     }
-    changed_.WaitFor(mutex_, left);
+    changed_.WaitFor(mutex_, std::min<TimePoint::duration>(left, kConnectionCheckInterval));
   }
 }
 

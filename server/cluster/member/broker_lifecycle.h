@@ -56,6 +56,7 @@ class BrokerLifecycle {
   // Asks to serve, or not to.
   void Serve() EXCLUDES(mutex_) { Wish(Wanted::kServing); }
   void Fence() EXCLUDES(mutex_) { Wish(Wanted::kFenced); }
+  void HeartbeatNow() EXCLUDES(mutex_);
   // False: `time_max` is over.
   bool WaitUntilServing(std::chrono::milliseconds time_max) EXCLUDES(mutex_);
   // Blocks until the controllers have moved all leadership away, or for `time_max`. The broker is
@@ -84,6 +85,7 @@ class BrokerLifecycle {
   void SetFenced(bool fenced) REQUIRES(mutex_);
   bool Pause(std::chrono::milliseconds time) EXCLUDES(mutex_);  // false: Stop was called
 
+  const ActiveController& quorum_;
   const QuorumConfig config_;
   const protocol::BrokerRegistrationRequest registration_;
   const std::function<Report()> report_;

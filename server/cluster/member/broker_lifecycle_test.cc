@@ -163,6 +163,25 @@ TEST_F(BrokerLifecycleTest, WithoutControllersItGoesOnAsItWas) {
   EXPECT_TRUE(lifecycle_.is_serving());
 }
 
+// A controller takes a connection that stays closed as evidence that the broker has died.
+TEST_F(BrokerLifecycleTest, AClosedConnectionIsReplacedBeforeAHeartbeatIsDue) {
+  QuorumConfig config;
+  config.heartbeat_interval = std::chrono::hours(1);
+  BrokerLifecycle lifecycle(controller_, {}, config, Registration(), [] {
+    return BrokerLifecycle::Report{.metadata = Offset(100), .cordoned_log_dirs = {}};
+  });
+  ASSERT_TRUE(lifecycle.Register());
+  lifecycle.Serve();
+  lifecycle.Start();
+  ASSERT_TRUE(lifecycle.WaitUntilServing(FakeQuorum::kPatience));
+  const auto heartbeats = [this] { return quorum_.node().calls(BrokerHeartbeatRequest::kApiKey); };
+  const std::size_t before = heartbeats();
+  quorum_.node().CloseConnections();
+  const TimePoint deadline = Clock::System().Now() + FakeQuorum::kPatience;
+  while (heartbeats() == before && Clock::System().Now() < deadline) std::this_thread::yield();
+  EXPECT_EQ(heartbeats(), before + 1);
+}
+
 TEST_F(BrokerLifecycleTest, WhoIsForgottenRegistersAgain) {
   Join();
   const std::int64_t first = lifecycle_.epoch();

@@ -51,6 +51,12 @@ bool MayPass(const Error& error) {
   return !IsUnreadable(error) && error.code != Errc::kInvalidArgument;
 }
 
+bool IsAnyShuttingDown(const MetadataImage& image) {
+  return std::ranges::any_of(image.brokers(), [](const auto& entry) {
+    return entry.second.in_controlled_shutdown && !entry.second.fenced;
+  });
+}
+
 std::optional<std::string> ClusterIdOfBrokers(const MetadataImage& image,
                                               const std::string& listener, PeerOptions options) {
   options.timeout = kPollMax;
@@ -129,7 +135,7 @@ Status ClusterMember::FindQuorum() {
                     "or add --cluster_id");
   }
   const BrokerId self = parts_.config.node_id;
-  if (quorum_.IsController(self)) {
+  if (!parts_.config.controller && quorum_.IsController(self)) {
     return Fail(Errc::kInvalidArgument,
                 "node.id=" + std::to_string(self.value()) +
                     " is in use by a controller: give this broker a unique id");
@@ -318,6 +324,8 @@ void ClusterMember::Publish(const MetadataImagePtr& after) {
     const MutexLock lock(image_mutex_);
     applied_ = after->offset();
   }
+  // Its controlled shutdown ends when all others have reported this offset.
+  if (IsAnyShuttingDown(*after)) lifecycle_->HeartbeatNow();
   ReportPlaces(*before, *after);
 }
 

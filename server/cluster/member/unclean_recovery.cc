@@ -12,6 +12,8 @@
 #include "protocol/messages/elect_leaders.h"
 #include "protocol/messages/list_offsets.h"
 #include "server/base/burst_log.h"
+#include "server/cluster/controller/features.h"
+#include "server/cluster/controller/replication/leader_election.h"
 #include "server/config/effective_config.h"
 #include "server/metadata/broker_address.h"
 
@@ -46,6 +48,16 @@ Topic& EntryFor(std::vector<Topic>& topics, const std::string& name,
                 std::string Topic::* field = &Topic::name) {
   if (topics.empty() || topics.back().*field != name) topics.emplace_back().*field = name;
   return topics.back();
+}
+
+// Gneiss controllers do it themselves, from what LogEndReporter tells them.
+bool ControllersElectLongestLog(const MetadataImage& image, const PartitionImage& partition) {
+  const auto elects = [](const auto& entry) {
+    return SupportedRange(entry.second, kUncleanRecoveryFeature).max > 0;
+  };
+  const auto reports = [&image](BrokerId id) { return SupportsUncleanRecovery(image, id); };
+  return !image.controllers().empty() && std::ranges::all_of(image.controllers(), elects) &&
+         std::ranges::all_of(partition.replicas, reports);
 }
 
 bool IsFirstElectable(const MetadataImage& image, const PartitionImage& partition,
@@ -119,6 +131,7 @@ UncleanRecovery::Offlines UncleanRecovery::FindOffline(const MetadataImage& imag
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionImage& state = topic->partitions[i];
       if (state.leader >= BrokerId(0) || !HasReplacedDirectory(image, state, self_)) continue;
+      if (ControllersElectLongestLog(image, state)) continue;
       const bool allows_unclean = AllowsUncleanElection(parts_.config, image, name);
       if (!allows_unclean && !AwaitedInVain(image, state)) continue;
       const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, name);

@@ -10,9 +10,9 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
-#include "server/cluster/member/recovery_plan.h"
 #include "server/config/broker_config.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/recovery_plan.h"
 #include "server/net/client/controller_channel.h"
 
 namespace gneiss::server {

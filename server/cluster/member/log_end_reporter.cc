@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/cluster/member/log_end_reporter.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <glog/logging.h>
+#include <pthread.h>
+
+#include "server/cluster/controller/replication/election_plans.h"
+#include "server/metadata/recovery_plan.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr std::chrono::milliseconds kLogEndReportInterval{500};
+constexpr std::chrono::milliseconds kLogEndReportCallMax{3000};
+
+bool HasLeaderlessPartition(const TopicChange& change) {
+  return change.after != nullptr &&
+         std::ranges::count(change.after->partitions, BrokerId(-1), &PartitionImage::leader) > 0;
+}
+
+}  // namespace
+
+protocol::ReportLogEndsRequest::PartitionLogEnd DescribeLogEnd(const engine::PartitionLog& log,
+                                                               LeaderEpoch current) {
+  const Offset end = log.offsets().log_end;
+  return {.topic_id = log.topic_id(),
+          .partition_index = log.topic_partition().partition.value(),
+          .current_leader_epoch = current.value(),
+          .last_epoch = (end > Offset(0) ? log.EpochAt(end - 1) : kNoLeaderEpoch).value(),
+          .log_end_offset = end.value()};
+}
+
+LogEndReporter::LogEndReporter(ActiveController& quorum, PeerOptions options, BrokerId self,
+                               std::function<std::int64_t()> broker_epoch)
+    : self_(self), broker_epoch_(std::move(broker_epoch)), channel_(quorum, std::move(options)) {}
+
+void LogEndReporter::Start(MetadataSource& metadata, FindLog find_log) {
+  metadata.Subscribe([this, &metadata](const MetadataImage& before, const MetadataImage&) {
+    OnChange(before, metadata.image());
+  });
+  thread_ = std::thread(&LogEndReporter::Run, this, std::move(find_log));
+}
+
+void LogEndReporter::Stop() {
+  {
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.NotifyAll();
+  channel_.Stop();
+  if (thread_.joinable()) thread_.join();
+}
+
+void LogEndReporter::OnChange(const MetadataImage& before, const MetadataImagePtr& after) {
+  const bool is_relevant =
+      before.brokers() != after->brokers() || before.controllers() != after->controllers() ||
+      std::ranges::any_of(ChangedTopics(before, *after), HasLeaderlessPartition);
+  const MutexLock lock(mutex_);
+  applied_ = after;
+  if (!is_relevant) return;
+  is_due_ = true;
+  changed_.NotifyAll();
+}
+
+void LogEndReporter::Run(const FindLog& find_log) {
+  ::pthread_setname_np(::pthread_self(), "log-ends");
+  for (bool repeats = false;;) {
+    MetadataImagePtr image;
+    {
+      const MutexLock lock(mutex_);
+      if (repeats && !is_due_ && !stopping_) changed_.WaitFor(mutex_, kLogEndReportInterval);
+      while (!repeats && !is_due_ && !stopping_) changed_.Wait(mutex_);
+      if (stopping_) return;
+      is_due_ = false;
+      image = applied_;
+    }
+    repeats = Report(*image, find_log);
+  }
+}
+
+bool LogEndReporter::Report(const MetadataImage& image, const FindLog& find_log) {
+  protocol::ReportLogEndsRequest request;
+  request.broker_id = self_.value();
+  request.broker_epoch = broker_epoch_();
+  bool is_awaited = false;
+  for (const OfflinePartition& offline : PartitionsNeedingLogEnds(image)) {
+    if (std::ranges::count(offline.replicas, self_) == 0) continue;
+    is_awaited = true;
+    const auto index = static_cast<std::size_t>(offline.partition.value());
+    if (const auto log = find_log(offline.topic, offline.partition)) {
+      request.partitions.push_back(DescribeLogEnd(*log, offline.leader_epoch));
+    } else if (HasReplacedDirectory(image, image.FindTopic(offline.topic_id)->partitions[index],
+                                    self_)) {
+      request.partitions.push_back({.topic_id = offline.topic_id,
+                                    .partition_index = offline.partition.value(),
+                                    .current_leader_epoch = offline.leader_epoch.value(),
+                                    .last_epoch = kNoLeaderEpoch.value(),
+                                    .log_end_offset = kNoOffset.value()});
+    }
+  }
+  if (request.partitions.empty()) return is_awaited;
+  const auto response =
+      channel_.Call<protocol::ReportLogEndsResponse>(request, kLogEndReportCallMax);
+  VLOG_IF(1, !response) << "cannot report log end offsets error=" << response.error().detail;
+  return response || response.error().code != Errc::kUnsupportedVersion;  // Kafka's do not serve it
+}
+
+}  // namespace gneiss::server
