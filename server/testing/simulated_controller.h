@@ -3,12 +3,15 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
 
+#include "engine/api/partition_log.h"
 #include "server/metadata/metadata_image.h"
 #include "server/replica/replication/leader_state.h"
 
@@ -19,12 +22,41 @@ struct SimulatedImage {
   PartitionImage partition;
   std::array<std::int64_t, 3> broker_epochs{};
   std::array<bool, 3> fenced{};
+  bool operator==(const SimulatedImage&) const = default;
+};
+
+// The controllers as the brokers of the replication simulation see them. Threads: the test's.
+class PartitionController {
+ public:
+  virtual ~PartitionController() = default;
+
+  // All images, in order: each broker applies them at its own pace.
+  virtual const std::vector<SimulatedImage>& images() const = 0;
+  const SimulatedImage& now() const { return images().back(); }
+
+  // The broker's heartbeats have stopped.
+  virtual void Fence(int id) = 0;
+  // A broker has started; its new epoch, or none if it must ask again. `previous`: that of its last
+  // life if it can prove that it has lost nothing since.
+  virtual std::optional<std::int64_t> Register(int id, std::optional<std::int64_t> previous) = 0;
+  // A heartbeat of a broker that has applied all images.
+  virtual void Unfence(int id, std::int64_t broker_epoch) = 0;
+  using IsrResponder = std::function<void(const std::optional<IsrAnswer>&)>;  // none: it failed
+  virtual void AlterPartition(int sender, std::int64_t broker_epoch, const IsrProposal& asked,
+                              IsrResponder respond) = 0;
+
+  virtual bool elects_longest_log() const { return false; }
+  virtual void ReportLogEnd(int /*id*/, std::int64_t /*broker_epoch*/,
+                            const engine::PartitionLog& /*log*/) {}
+  virtual void OnProcessEnded(int /*id*/) {}
+  virtual void Pass(std::chrono::milliseconds /*time*/) {}
+  virtual void Heal() {}  // no more faults
 };
 
 // SimulatedController decides about one partition as Kafka's controllers do: who leads it, who is
 // in sync, and who may lead when nobody is (eligible leader replicas, KIP-966; when there
 // is none of those either, the last leader). Threads: the test's.
-class SimulatedController {
+class SimulatedController final : public PartitionController {
  public:
   static constexpr int kBrokers = 3;
   static constexpr std::int32_t kMinInSync = 2;
@@ -41,21 +73,16 @@ class SimulatedController {
     images_.push_back(now_);
   }
 
-  // All images, in order: each broker applies them at its own pace.
-  const std::vector<SimulatedImage>& images() const { return images_; }
-  const SimulatedImage& now() const { return now_; }
+  const std::vector<SimulatedImage>& images() const override { return images_; }
 
-  // The broker's heartbeats have stopped.
-  void Fence(int id) {
+  void Fence(int id) override {
     if (fenced(id)) return;
     fenced(id) = true;
     Change(Without(now_.partition.isr, BrokerId(id)), {.gone = BrokerId(id)});
     images_.push_back(now_);
   }
 
-  // A broker has started; its new epoch. `previous`: that of its last life if it can prove that it
-  // has lost nothing since.
-  std::int64_t Register(int id, std::optional<std::int64_t> previous) {
+  std::optional<std::int64_t> Register(int id, std::optional<std::int64_t> previous) override {
     const BrokerId broker(id);
     const bool clean = previous == epoch(id);
     fenced(id) = true;
@@ -67,8 +94,7 @@ class SimulatedController {
     return epoch(id);
   }
 
-  // A heartbeat of a broker that has applied all images.
-  void Unfence(int id, std::int64_t broker_epoch) {
+  void Unfence(int id, std::int64_t broker_epoch) override {
     if (broker_epoch != epoch(id) || !fenced(id)) return;
     fenced(id) = false;
     if (now_.partition.leader < BrokerId(0)) {
@@ -77,7 +103,12 @@ class SimulatedController {
     images_.push_back(now_);
   }
 
-  // AlterPartition.
+  void AlterPartition(int sender, std::int64_t broker_epoch, const IsrProposal& asked,
+                      IsrResponder respond) override {
+    respond(Alter(sender, broker_epoch, asked));
+  }
+
+ private:
   IsrAnswer Alter(int sender, std::int64_t broker_epoch, const IsrProposal& asked) {
     const PartitionImage& partition = now_.partition;
     if (broker_epoch != epoch(sender)) return {.error = ErrorCode::kStaleBrokerEpoch, .isr = {}};
@@ -102,7 +133,6 @@ class SimulatedController {
             .isr = partition.isr};
   }
 
- private:
   // Which broker is the cause of a change, if one is.
   struct Reason {
     BrokerId unclean{-1};  // it may have lost records
