@@ -44,8 +44,7 @@ FOLDERS = {
         "cluster/raft cluster/member cluster/controller/replication cluster/controller net/client "
         "config metadata base/loops <boost/asio>",
     "server/cluster/migration":
-        "cluster/raft cluster/member cluster/controller net/client config metadata engine/format "
-        "engine/stores",
+        "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
@@ -95,6 +94,7 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client config metadata base/loops "
         "<boost/asio>",
     "server/cluster/raft": "cluster/controller net/client metadata",
+    "server/cluster/controller/replication": "cluster/controller config metadata",
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
     "server/net/client": "security config metadata <openssl>",
     "server/net/http":
