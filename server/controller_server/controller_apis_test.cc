@@ -224,6 +224,24 @@ TEST_F(ControllerApisTest, AForwardedRequestHasTheAddressAndTheLoginOfItsClient)
             ErrorCode::kDelegationTokenRequestNotAllowed);
 }
 
+TEST_F(ControllerApisTest, RaftsResponsesFitOlderVersions) {
+  testing::RawClient client(Port(1));
+  testing::LogInPlain(client, "admin", "x");
+  DescribeQuorumRequest quorum;
+  quorum.topics.emplace_back().topic_name = "__cluster_metadata";
+  quorum.topics[0].partitions.emplace_back();
+  client.Send(quorum, 0);
+  EXPECT_EQ(client.Receive<DescribeQuorumResponse>(0).topics.at(0).partitions.at(0).leader_id, 1);
+  FetchRequest fetch;
+  fetch.topics.emplace_back().topic = "__cluster_metadata";
+  auto& partition = fetch.topics[0].partitions.emplace_back();
+  partition.current_leader_epoch = partition.last_fetched_epoch = 0;
+  client.Send(fetch, 12);
+  EXPECT_EQ(
+      client.Receive<FetchResponse>(12).responses.at(0).partitions.at(0).current_leader.leader_id,
+      1);
+}
+
 TEST_F(ControllerApisTest, AMalformedEnvelopeGetsKafkasError) {
   EnvelopeRequest envelope = Seal("admin", NewTopic("t"));
   const std::string whole(envelope.request_data.text());

@@ -9,6 +9,19 @@
 #include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
+namespace {
+
+void DropFieldsOfVersion2(protocol::DescribeQuorumResponse& response) {
+  response.nodes.clear();
+  for (auto& topic : response.topics) {
+    for (auto& partition : topic.partitions) {
+      for (auto& voter : partition.current_voters) voter.replica_directory_id = {};
+      for (auto& observer : partition.observers) observer.replica_directory_id = {};
+    }
+  }
+}
+
+}  // namespace
 
 boost::asio::awaitable<DescribeQuorumHandler::Response> DescribeQuorumHandler::Handle(
     RequestContext& ctx, Request request) {
@@ -17,7 +30,7 @@ boost::asio::awaitable<DescribeQuorumHandler::Response> DescribeQuorumHandler::H
   }
   const ControllerRequest who = FromClient(ctx);
   Response response = co_await ctx.server().controller().DescribeQuorum(who, std::move(request));
-  if (ctx.version() < 2) response.nodes.clear();  // there is no place for them
+  if (ctx.version() < 2) DropFieldsOfVersion2(response);
   // A node without controller listeners of its own is found where this client found it.
   for (Response::Node& node : response.nodes) {
     if (!node.listeners.empty()) continue;
