@@ -22,6 +22,7 @@
 #include "server/commands/arguments.h"
 #include "server/commands/container_settings.h"
 #include "server/commands/tool_command.h"
+#include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
 #include "server/config/properties_file.h"
 #include "server/security/scram_user.h"
@@ -303,6 +304,7 @@ Status AddPassage(CommandLine& line) {
   if (line.standalone) {
     line.properties["process.roles"] = "broker,controller";
     line.properties.erase("controller.quorum.voters");
+    line.properties.erase(kInitialControllersKey);
     line.properties.erase("controller.quorum.bootstrap.servers");
   }
   return {};
