@@ -6,9 +6,10 @@ FROM debian:${DEBIAN}-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends bash make && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY packaging/install_deps.sh packaging/install_deps.sh
-RUN packaging/install_deps.sh build
+RUN packaging/install_deps.sh build raft
 COPY . .
-RUN make build && strip build/bin/* && packaging/library_packages.sh build/bin/* >build/packages
+RUN make build-raft && strip build/bin/* build/lib/gneiss/libgneiss_raft.so \
+ && packaging/library_packages.sh build/bin/* >build/packages
 
 # What the image has of Debian: the programs' libraries, a shell and its everyday commands, the
 # public certificate authorities, and nc, which health checks call.
@@ -47,7 +48,10 @@ RUN chmod -R a+rX /etc/kafka /etc/confluent /opt /work /usr/local/bin \
  && install -d -o gneiss -m 775 /etc/kafka /etc/kafka/docker /etc/kafka/secrets \
       /etc/confluent/docker /mnt/shared/config /opt/kafka /opt/kafka/bin /opt/kafka/config /work
 COPY --from=build /src/build/bin/ /usr/local/bin/
-RUN ! ldd /usr/local/bin/gneiss* | grep 'not found' \
+COPY --from=build /src/build/lib/gneiss/libgneiss_raft.so /usr/local/lib/gneiss/
+COPY --from=build /src/build/THIRD_PARTY_NOTICES /usr/local/share/gneiss/
+COPY LICENSE /usr/local/share/gneiss/
+RUN ! ldd /usr/local/bin/gneiss* /usr/local/lib/gneiss/* | grep 'not found' \
  && ln -s /opt/kafka /opt/bitnami/kafka \
  && ln -s cub /usr/local/bin/ub && ln -s cub /usr/local/bin/dub \
  && ln -s /opt/bitnami/scripts/kafka/entrypoint.sh /opt/bitnami/scripts/kafka/run.sh / \

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # A thin front door; CMakePresets.json holds the settings.
 #   make run        install what the build needs, build, start a broker on 127.0.0.1:9092
+#   make cluster    the same with three nodes, on 127.0.0.1:9092 to 9094
 #   make test       install what the tests need, build, run the tests that follow every change
 #   make test-long  the others: clang-tidy, and the long suites with real clients and with Kafka
-# Others: build, package, compat, soak, bench, format, lint, asan, tsan, fuzz, clean.
+# Others: build, build-raft, package, compat, soak, bench, format, lint, asan, tsan, fuzz, clean.
 
 SHELL := /bin/bash
 JOBS ?= $(shell nproc)
 RUN_FLAGS ?=
+CLUSTER_FLAGS ?=
 BENCH_FLAGS ?=
 SOAK_SECONDS ?= 3600
 # Warnings are errors on the system that CI runs; another one may have warnings of its own. All
@@ -22,27 +24,36 @@ RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $$((2 * $(JOBS))
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
-  deps-build deps-test deps-long
+  cluster build-raft deps-build deps-test deps-long
 
 run: build
 	exec build/bin/gneiss $(RUN_FLAGS)
+
+cluster: build-raft
+	exec packaging/local_cluster.py build/bin/gneiss $(CLUSTER_FLAGS)
 
 deps-build:
 	@packaging/install_deps.sh build
 
 deps-test:
-	@packaging/install_deps.sh build package test
+	@packaging/install_deps.sh build raft package test
 
 deps-long:
-	@packaging/install_deps.sh build package test long
+	@packaging/install_deps.sh build raft package test long
 
 build: deps-build
 	$(CONFIGURE) -DGNEISS_TESTS=OFF
 	$(BUILD) build -j $(JOBS) --target gneiss gneiss-tools gneiss-ldb gneiss-sst-dump \
 	  gneiss_rocksdb_plugin gneiss_embed
 
+# Adds the Raft library, which only controllers load and which alone needs Go.
+build-raft:
+	@packaging/install_deps.sh build raft
+	$(MAKE) build
+	$(BUILD) build -j $(JOBS) --target gneiss_raft go_notices
+
 # build/packages: a .deb and a tar.gz
-package: build
+package: build-raft
 	@packaging/install_deps.sh package
 	cpack --config build/CPackConfig.cmake -B build/packages
 
@@ -71,12 +82,13 @@ soak: deps-test
 	GNEISS_FRESH_SEEDS=10 GTEST_FILTER='*SimulationTest.*' \
 	  ctest --test-dir build -j $(JOBS) --verbose --no-tests=error -L simulation
 	COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_SECONDS=$(SOAK_SECONDS) COMPAT_WORK_DIR=$(CURDIR)/build/compat \
+	  COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
 	  COMPAT_BROKER=$(CURDIR)/build/bin/gneiss compat-tests/cluster/run.sh test_trouble
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test
 	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target gneiss raw_load broker_bench
+	$(BUILD) build -j $(JOBS) --target gneiss gneiss_raft raw_load broker_bench
 	@bench/warm.py $(BENCH_FLAGS)
 	@bench/compare.py $(BENCH_FLAGS)
 

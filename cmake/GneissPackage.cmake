@@ -8,6 +8,18 @@ install(CODE "
   execute_process(COMMAND \"\${bin}/gneiss-tools\" --make-links \"\${bin}\" COMMAND_ERROR_IS_FATAL ANY)"
   COMPONENT programs)
 install(TARGETS gneiss_rocksdb_plugin LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT programs)
+if(TARGET gneiss_raft)
+  set(notices ${PROJECT_BINARY_DIR}/THIRD_PARTY_NOTICES)
+  add_custom_command(OUTPUT ${notices}
+    COMMAND ${PROJECT_SOURCE_DIR}/packaging/go_notices.sh > ${notices}.new
+    COMMAND ${CMAKE_COMMAND} -E rename ${notices}.new ${notices}
+    DEPENDS packaging/go_notices.sh gneiss_raft ${GNEISS_RAFT_LIBRARY})
+  add_custom_target(go_notices ALL DEPENDS ${notices})
+  # Not in CMAKE_INSTALL_LIBDIR: gneiss looks in ../lib/gneiss on every architecture.
+  install(FILES ${GNEISS_RAFT_LIBRARY} DESTINATION lib/gneiss COMPONENT programs)
+  install(FILES ${notices} DESTINATION ${CMAKE_INSTALL_DATADIR}/gneiss COMPONENT programs)
+  set(CPACK_GNEISS_HAS_RAFT ON)
+endif()
 install(FILES packaging/gneiss.1 packaging/gneiss-tools.1
   DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT programs)
 install(FILES packaging/completion.bash

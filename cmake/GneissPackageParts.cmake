@@ -1,4 +1,7 @@
 # Read by cpack for each kind of package.
+if(NOT CPACK_GNEISS_HAS_RAFT)
+  message(FATAL_ERROR "Packages need libgneiss_raft.so, and this build has no Go: run make package")
+endif()
 if(CPACK_GENERATOR STREQUAL "DEB")
   set(CPACK_COMPONENTS_ALL programs library system)
 else()

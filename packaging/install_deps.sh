@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# install_deps.sh build [package] [test] [long]: installs what these need from the packages of
-# Debian 12 or 13. Does nothing, and needs no root, when all are there.
+# install_deps.sh build [raft] [package] [test] [long]: installs what these need from the packages
+# of Debian 12 or 13. Does nothing, and needs no root, when all are there.
 set -euo pipefail
 
 boost=1.83 jdk=openjdk-21-jdk-headless
@@ -14,6 +14,8 @@ build=(
   libisal-dev liblz4-dev librdkafka-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev lld-19 make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
 )
+# etcd's Raft library, for the controller quorum.
+raft=(golang-go golang-etcd-server-dev)
 # CPack finds out by them which packages a .deb depends on.
 package=(dpkg-dev file)
 # Real clients, sanitizers, linters; libbz2 and friends come with librocksdb-dev.
@@ -21,11 +23,9 @@ test=(
   clang-format-19 clang-tidy-19 kcat libbenchmark-dev libclang-rt-19-dev libgmock-dev libgtest-dev
   llvm-19 maven "$jdk" procps python3-venv rocksdb-tools
 )
-# For KafkaJS and franz-go. Node and Go from elsewhere serve as well, and Debian's npm conflicts
-# with some of those.
+# For KafkaJS. Node from elsewhere serves as well, and Debian's npm conflicts with some of those.
 long=()
 command -v npm >/dev/null || long+=(nodejs npm)
-command -v go >/dev/null || long+=(golang-go)
 
 wanted=()
 for group in "$@"; do

@@ -6,6 +6,11 @@ set -euo pipefail
 command -v dpkg-shlibdeps dpkg-deb >/dev/null || { echo "skipped: needs dpkg-dev"; exit 77; }
 made=$(mktemp -d)
 trap 'rm -rf "$made"' EXIT
+grep -v CPACK_GNEISS_HAS_RAFT "$1/CPackConfig.cmake" >"$made/without_raft.cmake"
+if cpack --config "$made/without_raft.cmake" -B "$made/refused" &>"$made/refusal"; then
+  echo "packages can be made without the Raft library"; exit 1
+fi
+grep -q libgneiss_raft.so "$made/refusal"
 cpack --config "$1/CPackConfig.cmake" -B "$made" >/dev/null
 
 dpkg-deb -x "$made"/*.deb "$made/deb"
@@ -44,6 +49,15 @@ echo one | "$made/tar/bin/kafka-console-producer.sh" "${there[@]}"
 kill "$pid"
 wait "$pid"
 trap 'rm -rf "$made"' EXIT
+
+# They find their Raft library, and `make cluster` works with them.
+"$(dirname "$0")/local_cluster_test.py" "$made/tar/bin/gneiss"
+cmp "$made"/{tar,deb/usr}/lib/gneiss/libgneiss_raft.so
+for notices in "$made"/{tar,deb/usr}/share/gneiss/THIRD_PARTY_NOTICES; do
+  for part in 'golang-[0-9.]*-src' 'golang-etcd-server-dev' 'gogo-protobuf'; do
+    grep -q "^==== .*$part" "$notices" || { echo "$notices lacks $part"; exit 1; }
+  done
+done
 
 completed() {
   PATH="$made/tar/bin:$PATH" bash -c '. "$0"; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _gneiss

@@ -15,6 +15,7 @@ import docker
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ("gneiss", "gneiss-tools", "gneiss-ldb", "gneiss-sst-dump")
+RAFT_LIBRARY = "lib/gneiss/libgneiss_raft.so"
 FROM_BUILD = "COPY --from=build /src/build/"
 # Some modules read the tag as the version of Confluent's image, and ask for a new one.
 TAG = "8.0.0"
@@ -43,6 +44,9 @@ def put_programs(built: pathlib.Path, folder: pathlib.Path) -> None:
     programs = [folder / "bin" / program for program in PROGRAMS]
     for program in programs:
         subprocess.run(["strip", "-o", program, built / "bin" / program.name], check=True)
+    (folder / RAFT_LIBRARY).parent.mkdir(parents=True)
+    subprocess.run(["strip", "-o", folder / RAFT_LIBRARY, built / RAFT_LIBRARY], check=True)
+    shutil.copy(built / "THIRD_PARTY_NOTICES", folder)
     with (folder / "packages").open("w", encoding="utf-8") as packages:
         script = ROOT / "packaging" / "library_packages.sh"
         subprocess.run([script, *programs], check=True, stdout=packages)
@@ -62,6 +66,7 @@ def name() -> str:
         context = pathlib.Path(folder)
         put_programs(build_dir, context / "build")
         shutil.copytree(ROOT / "packaging", context / "packaging")
+        shutil.copy(ROOT / "LICENSE", context)
         stages = without_build((ROOT / "Dockerfile").read_text(encoding="utf-8"))
         (context / "Dockerfile").write_text(stages, encoding="utf-8")
         docker.from_env(timeout=600).images.build(

@@ -12,6 +12,7 @@ STOP_SECONDS = 30
 TOOLS = ("topics", "configs", "consumer-groups", "console-producer", "console-consumer", "acls")
 TOOLS += ("get-offsets", "delete-records", "broker-api-versions", "cluster", "storage")
 TOOLS += ("features", "groups", "log-dirs", "metadata-quorum", "transactions")
+TOOLS += ("leader-election", "reassign-partitions")
 
 
 class ImageTest(ExchangeCase):
