@@ -65,8 +65,11 @@ class HealthTimer:
                 subprocess.run(check, check=False, capture_output=True)
 
 
-class ComposeTest(ExchangeCase):
+class ComposeCase(ExchangeCase):
+    file: pathlib.Path
+
     def setUp(self) -> None:
+        client()
         self.port = free_port()
         self.project = self.unique("compose")
         self.environment = dict(os.environ, IMAGE=image.name(), PORT=str(self.port))
@@ -83,10 +86,11 @@ class ComposeTest(ExchangeCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
+
+class ComposeTest(ComposeCase):
     def check(self, name: str, **settings: str) -> None:
         """The job makes its topic, clients of this machine are served, the volume keeps both."""
         self.file = FILES / name
-        client()
         self.addCleanup(self.compose, "down", "--volumes")
         address = f"localhost:{self.port}"
         topics = []
