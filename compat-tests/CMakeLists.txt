@@ -60,6 +60,7 @@ compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java
 compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_failover
   ENVIRONMENT COMPAT_CONTROLLERS=java)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
+compat_suite(controller 60 LONG)
 compat_suite(migrate 330 LONG)
 compat_suite(security 450 LONG)
 compat_suite(containers 400 LONG)

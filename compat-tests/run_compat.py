@@ -43,6 +43,7 @@ SUITES = [
     "streams",
     "crash",
     "cluster",
+    "controller",
     "migrate",
     "released",
     "security",
@@ -51,6 +52,7 @@ SUITES = [
 STARTS_ITS_OWN_BROKER = {
     "cluster",
     "containers",
+    "controller",
     "crash",
     "differential",
     "exactly-once",

@@ -257,7 +257,9 @@ def other_broker(place: Place, quorum: str, settings: Mapping[str, object] = USU
 BROKERS = {"gneiss": gneiss_broker, "other": other_broker, "java": java_broker}
 
 
-def format_controllers(places: Sequence[Place], cluster_id: str, static: bool = False) -> None:
+def format_controllers(
+    places: Sequence[Place], cluster_id: str, static: bool = False, release: str | None = None
+) -> None:
     """What `kafka-storage format` does to each. It runs once, since a JVM is slow to start: but for
     the ids of the node, what it writes is the same. Data that are there already stay."""
     if _data(places[0]).exists():
@@ -266,6 +268,7 @@ def format_controllers(places: Sequence[Place], cluster_id: str, static: bool = 
     initial = ",".join(f"{one.node}@{one.relay}:{directories[one.node]}" for one in places)
     first, *others = places
     tool = ["kafka.tools.StorageTool", "format", "-t", cluster_id]
+    tool += ["--release-version", release] if release else []
     tool += [] if static else ["--initial-controllers", initial]
     command = [*_java(CONTROLLER_JVM), *tool, "-c", str(first.folder / "server.properties")]
     with open(first.folder / "log", "ab") as log:
