@@ -114,7 +114,9 @@ class RocksQuorumStore final : public QuorumStore {
     options.level0_file_num_compaction_trigger = 2;
     // Leaves one WAL file, so that a torn tail never lies in an older one and passes for damage.
     options.avoid_flush_during_recovery = false;
-    GNEISS_ASSIGN_OR_RETURN(database_, Database::Open(directory_, options, options, {}, files_));
+    const rocksdb::ColumnFamilyDescriptor family(rocksdb::kDefaultColumnFamilyName, options);
+    GNEISS_ASSIGN_OR_RETURN(database_,
+                            Database::Open(directory_, options, options, {family}, files_));
     if (database_->log_was_damaged()) return Damaged("its write-ahead log is unreadable in part");
     if (database_->file_system().HasUnreadableTables()) return Damaged("an SST is unreadable");
     return was_used ? Status() : SyncDirectory(directory_ / "..");
