@@ -185,6 +185,12 @@ BootstrapStep NextBootstrapStep(const RaftOptions& options, const RaftSender& se
     return WaitBecause("waiting for the initial voters to form the quorum: this node's address, " +
                        HostAndPort(self.host, self.port) + ", is not among theirs");
   }
+  // A quorum may have grown beyond its initial voters, all of which have lost their disks.
+  for (const RaftLinkState& link : peers.links()) {
+    if (link.responder || link.has_failed) continue;
+    return WaitBecause("waiting for " + HostAndPort(link.address.host, link.address.port) +
+                       " to tell whether a quorum exists");
+  }
   BootstrapStep promise = PromiseTo(voters);
   if (promise.action != BootstrapAction::kPromise || self.quorum_id.IsZero()) return promise;
   return ComparePromises(voters, promise.quorum_id);

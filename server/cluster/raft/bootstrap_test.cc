@@ -54,6 +54,20 @@ TEST_F(RaftBootstrapTest, BootstrapServersStandForTheInitialVoters) {
   EXPECT_THAT(Voters(), ElementsAre(1, 2, 3, 4));
 }
 
+TEST_F(RaftBootstrapTest, AWipedSoleInitialVoterRejoinsTheGrownQuorum) {
+  for (const int node : {1, 2, 3}) {
+    RaftOptions& options = cluster_.options(node);
+    for (const auto& [id, address] : options.voters) options.bootstrap_servers.push_back(address);
+    options.voters = {{BrokerId(1), RaftTestCluster::AddressOf(1)}};
+    options.auto_join = true;
+  }
+  StartAll();
+  Commit("a");
+  Wipe(1);
+  ASSERT_TRUE(AwaitReady());
+  EXPECT_THAT(ValuesOf(1), ElementsAre("a"));
+}
+
 TEST_F(RaftBootstrapTest, ANameThatMayStandForAllNodesDoesNotBootstrap) {
   cluster_.options(1).voters.clear();
   cluster_.options(1).bootstrap_servers = {RaftTestCluster::AddressOf(1)};

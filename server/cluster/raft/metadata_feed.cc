@@ -85,10 +85,19 @@ void MetadataFeed::Fetch(FetchRequest request, RaftResponder<FetchResponse> resp
   waiting_.push_back({std::move(request), ticks, std::move(respond)});
 }
 
+// Each fetch waits for one confirmation only: on a slow disk, every write is another pause.
+bool MetadataFeed::AwaitsConfirmation(WaitingFetch& fetch) const {
+  const RaftReplica* const replica = driver_.replica();
+  const auto index = replica == nullptr ? std::nullopt : replica->unconfirmed_index();
+  if (!fetch.awaited_index) fetch.awaited_index = index;
+  if (!index || replica->log().applied().index >= *fetch.awaited_index) fetch.awaited_index.reset();
+  return fetch.awaited_index.has_value();
+}
+
 void MetadataFeed::CompleteFetches() {
-  if (driver_.replica() != nullptr && driver_.replica()->is_unconfirmed_leader()) return;
   for (WaitingFetch& fetch : std::exchange(waiting_, {})) {
-    std::optional<FetchResponse::PartitionData> partition = Read(fetch);
+    std::optional<FetchResponse::PartitionData> partition =
+        AwaitsConfirmation(fetch) ? std::nullopt : Read(fetch);
     if (!partition) {
       waiting_.push_back(std::move(fetch));
       continue;

@@ -38,9 +38,11 @@ class MetadataFeed {
     protocol::FetchRequest request;
     std::int64_t ticks_left;
     RaftResponder<protocol::FetchResponse> respond;
+    std::optional<std::uint64_t> awaited_index{};
   };
 
   protocol::ErrorCode CheckLeader(std::int32_t epoch) const;
+  bool AwaitsConfirmation(WaitingFetch& fetch) const;
   // Nothing if it has to wait.
   std::optional<protocol::FetchResponse::PartitionData> Read(const WaitingFetch& fetch) const;
   void NoteObserver(const protocol::FetchRequest& request);

@@ -117,6 +117,18 @@ TEST_F(MetadataFeedTest, ALeaderThatWasPausedServesOnlyAfterANewCommit) {
   EXPECT_EQ(Fetch(100, 7).error_code, ToWire(ErrorCode::kNotLeaderOrFollower));
 }
 
+TEST_F(MetadataFeedTest, ALeaderThatPausesAtEveryStepStillServes) {
+  cluster_.network() = {.delay = 1, .delay_max = 1ms};
+  const auto response = Send<FetchResponse>(1, FetchAt(100, 7));
+  for (int step = 0; step < 4; ++step) {
+    cluster_.Pause(1);
+    cluster_.Run(700ms);
+    cluster_.Resume(1);
+    cluster_.Settle();
+  }
+  EXPECT_EQ(LogOf(response->value()).error_code, 0);
+}
+
 TEST_F(MetadataFeedTest, StopCompletesWaitingAndLaterFetches) {
   const auto response = Send<FetchResponse>(1, FetchAt(101, kEpoch));
   cluster_.voter(1).Stop();

@@ -27,6 +27,7 @@ void RaftPeers::NoteLinkEvent(const HostPort& address, RaftLinkEvent event, std:
   RaftLinkState* const link = FindMutableLink(address);
   if (link == nullptr) return;
   link->is_connected = event == RaftLinkEvent::kConnected;
+  link->has_failed = !link->is_connected;
   link->is_refusing = event == RaftLinkEvent::kRefused;
   if (event == RaftLinkEvent::kClosed) link->closed_at = now_;
   if (link->is_connected) link->closed_at.reset();

@@ -22,6 +22,7 @@ struct RaftLinkState {
   HostPort address{};
   bool is_connected = false;
   bool is_refusing = false;
+  bool has_failed = false;                  // the latest connection, or attempt
   std::optional<std::int64_t> closed_at{};  // the tick; until the peer shows that it is alive
   std::string problem = "not connected yet";
   std::optional<RaftSender> responder{};  // of the latest response, while that is recent

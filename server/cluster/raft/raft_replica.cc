@@ -225,8 +225,11 @@ bool RaftReplica::is_voter() const {
   return self != nullptr && self->is_voter;
 }
 
-bool RaftReplica::is_unconfirmed_leader() const {
-  return leads() && (!leader_.is_self || log_.applied().index < leadership_.confirming_index);
+std::optional<std::uint64_t> RaftReplica::unconfirmed_index() const {
+  if (!leads()) return std::nullopt;
+  if (!leader_.is_self) return node_.last_index() + 1;
+  if (log_.applied().index >= leadership_.confirming_index) return std::nullopt;
+  return leadership_.confirming_index;
 }
 
 Offset RaftReplica::log_end_offset() const {

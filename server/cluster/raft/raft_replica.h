@@ -50,9 +50,9 @@ class RaftReplica {
   const RaftMembership& membership() const { return log_.applied().membership; }
   bool is_voter() const;
   const RaftLeader& leader() const { return leader_; }
-  // It was elected, but has committed nothing since then, or since a pause of the process that was
-  // long enough for another election. Its log may be outdated.
-  bool is_unconfirmed_leader() const;
+  // Set while a leader's log may be outdated: it has committed nothing since its election, or since
+  // a pause that was long enough for another one. The commit of this index settles that.
+  std::optional<std::uint64_t> unconfirmed_index() const;
   Offset log_end_offset() const;
   std::size_t uncommitted_bytes() const { return leadership_.uncommitted_bytes; }
 

@@ -13,14 +13,13 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::chrono::seconds kRaftConnectTimeout{2};
 constexpr std::chrono::seconds kLeadershipTransferTimeout{1};
+constexpr std::chrono::seconds kRaftStatusLifetime{3};
 constexpr std::chrono::seconds kFirstWaitingLog{1};
 constexpr std::chrono::seconds kWaitingLogInterval{10};
 
 std::unique_ptr<RaftLinks> MakeRaftLinks(RaftService& service, BrokerId node, PeerOptions options) {
   options.client_id = "raft-client-" + std::to_string(node.value());
-  options.timeout = kRaftConnectTimeout;
   const auto on_response = [&service](const HostPort& address, SharedBytes packet) {
     service.Post([&service, address, packet] { service.voter().OnResponse(address, packet); });
   };
@@ -91,7 +90,13 @@ void RaftService::Post(Task task) {
 
 RaftStatus RaftService::status() const {
   const MutexLock lock(mutex_);
-  return status_;
+  RaftStatus latest = status_;
+  if (phase_ == Phase::kRunning && Clock::System().Now() > status_time_ + kRaftStatusLifetime) {
+    latest.leader = {.epoch = latest.leader.epoch};
+    latest.is_ready = false;
+    latest.waiting_for = "the controller is blocked, probably by a write to quorum/";
+  }
+  return latest;
 }
 
 void RaftService::Run() {
@@ -166,6 +171,7 @@ void RaftService::PublishStatus() {
     const MutexLock lock(mutex_);
     has_new_leader = latest.leader_changes != status_.leader_changes;
     status_ = std::move(latest);
+    status_time_ = now;
   }
   LOG_IF(INFO, has_new_leader) << "quorum: leader=" << leader.id << " epoch=" << leader.epoch;
 }

@@ -52,7 +52,7 @@ class RaftService {
     });
   }
 
-  // As of the last group of tasks.
+  // As of the last group of tasks; not ready if the voter's thread has been blocked since.
   RaftStatus status() const EXCLUDES(mutex_);
 
  private:
@@ -69,6 +69,7 @@ class RaftService {
   Phase phase_ GUARDED_BY(mutex_) = Phase::kNew;
   bool runs_late_tasks_ GUARDED_BY(mutex_) = false;
   RaftStatus status_ GUARDED_BY(mutex_);
+  TimePoint status_time_ GUARDED_BY(mutex_);
 
   FailureHandler on_failure_;
   TimePoint next_waiting_log_;
