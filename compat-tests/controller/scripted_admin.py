@@ -45,6 +45,9 @@ class ScriptedAdmin(Script):
         in_progress = partition["AddingReplicas"] or partition["RemovingReplicas"]
         cancels = self.random.random() < (0.7 if in_progress else 0.1)
         target = None if cancels else self._replicas(self.random.randint(1, 4))
+        listed = {*partition["EligibleLeaderReplicas"], *partition["LastKnownElr"]}
+        if listed.intersection(target or []).difference(partition["Replicas"]):
+            return  # see README.md
         wanted = {"PartitionIndex": index, "Replicas": target}
         wanted |= self.rarely({"Replicas": []}, {"Replicas": [1, 1]}, {"Replicas": [9]})
         options = self.rarely({"AllowReplicationFactorChange": False})

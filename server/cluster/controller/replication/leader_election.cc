@@ -38,12 +38,15 @@ class LeaderElection {
     if (std::ranges::any_of(Complete(), may_return)) return std::nullopt;
     std::vector<ReplicaLogEnd> logs;
     for (const BrokerId id : target_.replicas) {
-      // A lost replica is rebuilt from a leader, so waiting for it would never end.
-      if (IsLost(current_, id) && LastKnownLeader()) continue;
+      if (IsLost(current_, id)) continue;
       const std::optional<ReplicaLogEnd> log = LogEndOf(id);
       if (!log) return std::nullopt;
-      logs.push_back(*log);
+      if (log->end != kNoOffset) logs.push_back(*log);
     }
+    // A log that cannot be read now may come back. Go on only if one of the others had all
+    // committed records: that of the last leader, or one of any min.insync.replicas.
+    const std::size_t unreadable = target_.replicas.size() - logs.size();
+    if (logs.empty() || (unreadable >= change_.min_isr && !LastKnownLeader())) return std::nullopt;
     const BrokerId longest = LongestLog(image_, current_, logs);
     return IsActive(longest) ? std::optional(longest) : std::nullopt;
   }
@@ -53,9 +56,16 @@ class LeaderElection {
     std::vector<ReplicaLogEnd> logs;
     for (const BrokerId id : target_.replicas) {
       const std::optional<ReplicaLogEnd> log = LogEndOf(id);
-      if (log && IsActive(id)) logs.push_back(*log);
+      if (log && log->end != kNoOffset && IsActive(id)) logs.push_back(*log);
     }
-    const auto is_unknown = [this](BrokerId id) { return MayLead(id) && !LogEndOf(id); };
+    // A replica that could report and has not probably cannot open its log. It is still a better
+    // guess than a replaced disk.
+    const bool has_intact_log =
+        std::ranges::any_of(logs, [this](const auto& log) { return MayLead(log.replica); });
+    const auto is_unknown = [&](BrokerId id) {
+      return MayLead(id) && !LogEndOf(id) &&
+             (!has_intact_log || !SupportsUncleanRecovery(image_, id));
+    };
     if (!logs.empty() && !FirstReplica(is_unknown)) return LongestLog(image_, current_, logs);
     if (const auto last = LastKnownLeader()) return last;
     return FirstReplica([this](BrokerId id) { return MayLead(id); });
@@ -94,7 +104,9 @@ class LeaderElection {
     for (const ReportedLogEnd& report : change_.log_ends) {
       if (report.replica == id && report.broker_epoch == broker->epoch &&
           report.current_leader_epoch == current_.leader_epoch) {
-        return ReplicaLogEnd{.replica = id, .end = report.end, .last_epoch = report.last_epoch};
+        ReplicaLogEnd log{.replica = id, .end = report.end, .last_epoch = report.last_epoch};
+        if (report.last_epoch < LeaderEpoch(0)) log.last_epoch.reset();  // emptied by retention
+        return log;
       }
     }
     return std::nullopt;

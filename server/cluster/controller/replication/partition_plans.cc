@@ -124,6 +124,9 @@ void StartReassignment(PartitionChange& change, const std::vector<BrokerId>& rep
   PartitionImage& target = change.target;
   target.replicas = replicas;
   target.replicas.insert(target.replicas.end(), removing.begin(), removing.end());
+  // A replica that an earlier reassignment has removed may still be listed, but its log is gone.
+  target.eligible_leader_replicas = BrokersExcept(target.eligible_leader_replicas, adding);
+  target.last_known_elr = BrokersExcept(target.last_known_elr, adding);
   // As in Kafka, an empty list does not replace that of a reassignment in progress.
   if (!adding.empty()) target.adding_replicas = std::move(adding);
   if (!removing.empty()) target.removing_replicas = std::move(removing);

@@ -210,9 +210,20 @@ TEST_F(ReplicationPlansTest, ALostFollowerIsNotWaitedFor) {
   EXPECT_EQ(State(), "leader=3 isr=3 elr= recovering");
 }
 
-TEST_F(ReplicationPlansTest, AnUncleanElectionTakesTheLongestLogPresent) {
-  Fence({1, 2, 3});
+TEST_F(ReplicationPlansTest, RecoveryNeedsALogThatHadAllCommittedRecords) {
   for (const int id : {1, 2}) Start(id, Restart::kUnclean);
+  Start(3, Restart::kEmptyDisk);
+  Assign(1, kLostDirectory);
+  Report(2, 0, 10);
+  Report(3, -1, -1);
+  EXPECT_EQ(State(), "leader=-1 isr= elr=");
+  Start(3, Restart::kUnclean);
+  Report(3, -1, 0);
+  EXPECT_EQ(State(), "leader=2 isr=2 elr= recovering");
+}
+
+TEST_F(ReplicationPlansTest, AnUncleanElectionTakesTheLongestLogPresent) {
+  for (const int id : {1, 2, 3}) Start(id, Restart::kUnclean);
   for (const int id : {1, 2}) Report(id, 0, id);
   EXPECT_TRUE(PlanUncleanElections(image(), context_, log_ends_).empty());
   protocol::ElectLeadersRequest request;
@@ -279,6 +290,13 @@ TEST_F(ReplicationPlansTest, APartitionThatIsNamedTwiceIsChangedInOrder) {
   EXPECT_EQ(ToWireIds(partition().adding_replicas), (Ids{1, 2}));
   Reassign({std::nullopt});
   EXPECT_EQ(partition().directories, broker(3).log_dirs);
+}
+
+TEST_F(ReplicationPlansTest, AReplicaThatWasRemovedAndAddedAgainIsNotEligible) {
+  Reassign({Ids{3}});
+  Fence({3});
+  Reassign({Ids{1, 2, 3}});
+  EXPECT_EQ(State(), "leader=-1 isr= elr=3");
 }
 
 TEST_F(ReplicationPlansTest, ThePreferredReplicaLeadsOnceItIsInSync) {
