@@ -85,12 +85,13 @@ struct RunningRoles {
 };
 
 std::atomic<bool> has_controller_failed = false;
+std::atomic<bool> is_stopping = false;  // a further signal would end the process at once
 
 // The node stops as for a signal, so that its broker hands over its partitions.
 void StopForControllerFailure(const Error& error) {
   Refuse(error);
   has_controller_failed = true;
-  ::kill(::getpid(), SIGTERM);
+  if (!is_stopping) ::kill(::getpid(), SIGTERM);
 }
 
 // What programs wait for that start Kafka.
@@ -187,6 +188,7 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const Comman
 
   int signal = 0;
   ::sigwait(&signals, &signal);
+  is_stopping = true;
   LOG(INFO) << "stopping signal=" << signal;
   ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // a second one ends the process at once
   const Status stopped = [&] {

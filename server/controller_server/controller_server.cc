@@ -180,6 +180,7 @@ Status ControllerServer::OpenQuorum(RaftService::FailureHandler on_failure) {
                                 .to_controllers = peers});
   controller_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     if (&before.client_quotas() != &after.client_quotas()) quotas_.Set(after.client_quotas());
+    if (!HasBootstrapRecords(after)) has_loaded_metadata_ = false;  // the store was set aside
     if (ChangesBrokerConfigs(before, after)) listeners_.RereadSecurity();
   });
   return controller_->Start();
@@ -216,8 +217,8 @@ std::string ControllerServer::cluster_id() const {
 }
 
 bool ControllerServer::HasLoadedMetadata() const {
-  if (!has_loaded_metadata_ && (controller_->is_active() || raft_->status().is_ready) &&
-      HasBootstrapRecords(*controller_->image())) {
+  if (!HasBootstrapRecords(*controller_->image())) return false;
+  if (!has_loaded_metadata_ && (controller_->is_active() || raft_->status().is_ready)) {
     has_loaded_metadata_ = true;
   }
   return has_loaded_metadata_;
