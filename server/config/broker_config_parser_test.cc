@@ -92,7 +92,7 @@ TEST(BrokerConfigParserTest, TheLongestTimesThatKafkaTakesEndAfterNow) {
 }
 
 TEST(BrokerConfigParserTest, IncompleteClusterSettingsStopTheStart) {
-  EXPECT_THAT(Refusal({{"process.roles", "controller"}}), HasSubstr("node.id"));
+  EXPECT_THAT(Refusal({{"process.roles", "controller"}}), HasSubstr("controller.listener.names"));
   EXPECT_THAT(Refusal({{"controller.quorum.bootstrap.servers", "c:9093"}}), HasSubstr("quorum"));
 }
 

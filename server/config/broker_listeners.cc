@@ -116,6 +116,11 @@ Status CheckListenerNames(const Properties& properties, const BrokerConfig& conf
 
 Status ReadListeners(const Properties& properties, ParsedBrokerConfig& parsed) {
   BrokerConfig& config = parsed.config;
+  if (IsQuorumController(properties) && ControllerListeners(properties).empty()) {
+    return WrongSetting("controller.listener.names", "",
+                        "a controller needs a listener of its own, such as CONTROLLER; a node that "
+                        "is only a broker has process.roles=broker");
+  }
   if (!HasBrokerRole(properties)) {
     config.has_broker_role = false;
     config.listeners.clear();
@@ -139,11 +144,6 @@ Status ReadListeners(const Properties& properties, ParsedBrokerConfig& parsed) {
 
 Status ReadControllerListeners(const Properties& properties, ControllerConfig& controller) {
   const std::vector<std::string> names = ControllerListeners(properties);
-  if (names.empty()) {
-    return WrongSetting("controller.listener.names", "",
-                        "a controller needs a listener of its own, such as CONTROLLER; a node that "
-                        "is only a broker has process.roles=broker");
-  }
   GNEISS_ASSIGN_OR_RETURN(const ProtocolMap protocols, ProtocolsOf(properties));
   const std::string_view text = properties.Text("listeners", "");
   GNEISS_ASSIGN_OR_RETURN(const auto all, ParseListeners("listeners", text, protocols));

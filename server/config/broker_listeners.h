@@ -13,7 +13,7 @@ namespace gneiss::server {
 // Reads what the broker listens on and what it tells clients, and checks what other settings say of
 // listeners. Those of a controller are left out, with a warning.
 Status ReadListeners(const Properties& properties, ParsedBrokerConfig& parsed);
-// The same for those of controller.listener.names.
+// The same for those of controller.listener.names. REQUIRES: ReadListeners has succeeded.
 Status ReadControllerListeners(const Properties& properties, ControllerConfig& controller);
 
 // As the setting `listeners` has them.
