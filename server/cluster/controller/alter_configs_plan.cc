@@ -22,12 +22,6 @@ namespace {
 
 std::optional<Refusal> CheckNodeName(const MetadataImage& image, const PlanContext& context,
                                      const std::string& name) {
-  if (!context.IsQuorum()) {
-    const std::string self = std::to_string(context.config.node_id.value());
-    if (name == self) return std::nullopt;
-    return Refusal{ErrorCode::kInvalidRequest,
-                   "Unexpected broker id, expected " + self + ", but received " + name};
-  }
   const BrokerId id(ParseNumber<std::int32_t>(name).value_or(-1));
   if (id < BrokerId(0)) {
     return Refusal{ErrorCode::kInvalidRequest, "The name of a broker resource must be a node id."};
@@ -62,7 +56,12 @@ std::optional<Refusal> CheckResource(const MetadataImage& image, const PlanConte
     return Refusal{ErrorCode::kInvalidRequest, "A subscription needs a name."};
   }
   const bool names_broker = type == ConfigResourceType::kBroker && !name.empty();
-  return names_broker ? CheckNodeName(image, context, name) : std::nullopt;
+  const std::string self = std::to_string(context.config.node_id.value());
+  if (names_broker && !context.IsQuorum() && name != self) {
+    return Refusal{ErrorCode::kInvalidRequest,
+                   "Unexpected broker id, expected " + self + ", but received " + name};
+  }
+  return std::nullopt;
 }
 
 // What a broker's settings are in force together with.
@@ -118,11 +117,14 @@ void AppendRecords(const ConfigResource& resource, const ConfigMap& before, cons
 // In a quorum, a broker config is written also if it is set to the value that it has: that is how a
 // broker is told to reload a key store.
 template <class Resource>
-Checked<void> AppendQuorumRecords(const MetadataImage& image, const ConfigResource& resource,
-                                  const Resource& wire, const ConfigMap& after,
-                                  std::vector<MetadataRecord>& records) {
+Checked<void> AppendQuorumRecords(const MetadataImage& image, const PlanContext& context,
+                                  const ConfigResource& resource, const Resource& wire,
+                                  const ConfigMap& after, std::vector<MetadataRecord>& records) {
   const auto& [type, name] = resource;
   const bool is_broker = type == ConfigResourceType::kBroker;
+  if (is_broker && !name.empty()) {
+    if (auto refusal = CheckNodeName(image, context, name)) return std::unexpected(*refusal);
+  }
   ConfigMap before = image.Configs(type, name);
   for (const auto& config : wire.configs) {
     if (!is_broker || !after.contains(config.name)) continue;
@@ -217,7 +219,8 @@ Plan<Response> PlanChanges(const MetadataImage& image, const PlanContext& contex
       continue;
     }
     if (context.IsQuorum()) {
-      Checked<void> appended = AppendQuorumRecords(image, resource, wire, *after, plan.records);
+      Checked<void> appended =
+          AppendQuorumRecords(image, context, resource, wire, *after, plan.records);
       if (!appended) Refuse(result, std::move(appended.error()));
       continue;
     }
