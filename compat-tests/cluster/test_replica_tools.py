@@ -83,7 +83,9 @@ class NativeToolsTest(ClusterCase):
         self.assertTrue(self.tool(move + "--verify").endswith(" is still in progress.\n\n"))
         self.assertIn("Use --additional", self.tool(move + "--execute", expect=1))
         self.tool(move + "--execute --additional --throttle 2000")
-        self.await_output("configs --describe --broker 2", "follower.replication.throttled.rate=2000")
+        self.await_output(
+            "configs --describe --broker 2", "follower.replication.throttled.rate=2000"
+        )
         self.assertEqual(
             self.tool(move + "--cancel --preserve-throttles" + controllers),
             f"Successfully cancelled partition reassignment for: {topic}-0\n"
