@@ -96,11 +96,11 @@ class RocksQuorumStore final : public QuorumStore {
     return Fail(Errc::kCorrupt, directory_.string() + " is damaged: " + reason);
   }
 
-  bool LacksWal() const {
+  bool LacksFile(std::string_view name_part) const {
     std::error_code error;
     for (fs::directory_iterator it(directory_, error), end; !error && it != end;
          it.increment(error)) {
-      if (it->path().extension() == ".log") return false;
+      if (it->path().filename().string().contains(name_part)) return false;
     }
     return !error;
   }
@@ -108,7 +108,8 @@ class RocksQuorumStore final : public QuorumStore {
   Status Open() {
     database_.reset();
     const bool was_used = Exists(properties_path());
-    if (was_used && LacksWal()) return Damaged("its write-ahead log is missing");
+    if (was_used && LacksFile(".log")) return Damaged("its write-ahead log is missing");
+    if (was_used && LacksFile("MANIFEST-")) return Damaged("its MANIFEST is missing");
     rocksdb::Options options = MetadataOptions();
     options.write_buffer_size = std::size_t{1} << 20;
     options.level0_file_num_compaction_trigger = 2;
