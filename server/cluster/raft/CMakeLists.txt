@@ -39,3 +39,7 @@ gneiss_test(raft_test
           raft_voter_test.cc
   DEPS gneiss_raft_testing gneiss_server_testing gneiss_engine_testing)
 gneiss_test(raft_simulation_test SOURCES raft_simulation_test.cc DEPS gneiss_raft_testing)
+set_property(TEST raft_simulation_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-*BrokenRule)
+add_test(NAME raft_broken_rules_test COMMAND raft_simulation_test --gtest_filter=*BrokenRule)
+gneiss_sanitized_test(raft_broken_rules_test)
+gneiss_long_test(raft_broken_rules_test 20)

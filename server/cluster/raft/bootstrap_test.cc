@@ -123,9 +123,10 @@ TEST_F(RaftBootstrapTest, APromiseIsNeverChanged) {
 TEST_F(RaftBootstrapTest, TwoWipedVotersWaitUntilTheSurvivorIsSeeded) {
   StartAll();
   Commit("a");
-  const int survivor = follower();
-  for (const int node : {1, 2, 3}) cluster_.Kill(node);
-  for (const int node : {1, 2, 3}) node == survivor ? Restart(node) : Wipe(node);
+  const int survivor = leader();  // the others begin to join before it steps down
+  for (const int node : {1, 2, 3}) {
+    if (node != survivor) Wipe(node);
+  }
   EXPECT_FALSE(AwaitReady());
   EXPECT_THAT(StatusOf(survivor).waiting_for, HasSubstr("lost its metadata log"));
 

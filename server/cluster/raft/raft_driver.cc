@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/raft/raft_driver.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <glog/logging.h>
@@ -11,6 +12,19 @@ namespace {
 constexpr std::int64_t kStoreReloadTicks = 10;
 // A conflict may rest on outdated responses, and the other nodes should get to see it too.
 constexpr std::int64_t kBootstrapConflictTicks = 20;
+
+// The quorum that this node began to join has lost its leader before sending the log.
+bool IsJoinStalled(const RaftDriver& driver) {
+  const RaftReplica* const replica = driver.replica();
+  if (replica == nullptr || replica->log().applied().index > 0) return false;
+  return driver.leader().id < BrokerId(0) &&
+         std::ranges::none_of(
+             driver.peers().links(),
+             [&](const RaftLinkState& link) {
+               return link.responder && link.responder->leader_id >= 0 &&
+                      link.responder->quorum_id == driver.identity().quorum_id;
+             });
+}
 
 }  // namespace
 
@@ -40,6 +54,12 @@ Status RaftDriver::Load() {
   if (stored.identity) {
     identity_ = *stored.identity;
     GNEISS_RETURN_IF_ERROR(CheckIdentity());
+    // Without a log it was never a voter, and must be free to join a recovered quorum.
+    if (identity_.is_attached && stored.log.applied().index == 0) {
+      identity_.is_attached = false;
+      identity_.quorum_id = {};
+      identity_.cluster_id.clear();
+    }
   } else {
     identity_ = {};
     identity_.node_id = options_.node_id.value();
@@ -165,6 +185,10 @@ void RaftDriver::Tick() {
   ++ticks_;
   peers_.Tick();
   greeted_by_.clear();
+  if (IsJoinStalled(*this)) {
+    CloseReplica();
+    state_ = State::kOffline;
+  }
   if (!is_online() && ticks_ >= next_load_tick_) {
     next_load_tick_ = ticks_ + kStoreReloadTicks;
     Check(Load());
