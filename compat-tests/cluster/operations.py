@@ -224,11 +224,12 @@ class Operations:
             log = twin.log.read_text(errors="replace")
             if "cluster: registered" in log or not twin.running:
                 raise AssertionError(f"the backup of broker {broker.id} did not wait:\n{log}")
-            return "DUPLICATE_BROKER_REGISTRATION" in log
+            # A combined node may not get as far as the registration: its controller is not let in.
+            return "DUPLICATE_BROKER_REGISTRATION" in log or "may have this node.id" in log
 
         twin.start()
         try:
-            self._cluster.wait_for(is_refused, "the backup to be refused")
+            self._cluster.wait_for(is_refused, lambda: f"the backup to wait:\n{twin.log_tail()}")
         finally:
             twin.kill()
 

@@ -252,6 +252,7 @@ class BootstrapTest(ClusterCase):
             node.start()
 
         def all_name_it() -> bool:
+            self.assertTrue(all(node.running for node in early))
             return all(
                 any(
                     "waiting for" in line and late.place.controller.relay in line

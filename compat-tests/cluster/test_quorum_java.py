@@ -14,7 +14,8 @@ from workload import Records, differences
 class JavaTest(ClusterCase):
     @classmethod
     def setUpClass(cls) -> None:
-        cls.start_own_cluster({}, 3, "gneiss", kinds=["java", "java", "gneiss"])
+        short_log = {"metadata.log.max.record.bytes.between.snapshots": 1000}
+        cls.start_own_cluster(short_log, 3, "gneiss", kinds=["java", "java", "gneiss"])
 
     def tearDown(self) -> None:
         self.assert_nothing_wrong(
@@ -41,7 +42,8 @@ class JavaTest(ClusterCase):
 
     def test_brokers_follow_controller_failovers(self) -> None:
         records = self.run_beside(Records(self.cluster, self.unique("failover")))
-        for end, replicas in ((Node.kill, [1, 3]), (Node.stop, [2, 1, 3])):
+        # Only broker 3 gains replicas: a Java broker logs an error for that under any controller.
+        for end, replicas in ((Node.kill, [1, 2]), (Node.stop, [2, 1, 3])):
             active = self.cluster.controllers[self.cluster.active_controller()]
             end(active)
             create_with_retries(self.cluster, self.unique(f"after-{end.__name__}"))
@@ -54,7 +56,6 @@ class JavaTest(ClusterCase):
     def test_an_empty_broker_starts_from_a_snapshot(self) -> None:
         records = self.run_beside(Records(self.cluster, self.unique("snapshot")))
         broker, voter = self.cluster.brokers[2], self.standby()
-        # A change of the voter set takes a snapshot.
         for node in (voter, broker):
             node.stop()
             self.cluster.replace_disk(node)
