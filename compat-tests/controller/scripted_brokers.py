@@ -115,6 +115,10 @@ class ScriptedBrokers(Script):
         named |= self.rarely({"TopicId": new_uuid()}, {"Partitions": [{"PartitionIndex": 99}]})
         directory = {"Id": self.random.choice(self._directories[broker]), "Topics": [named]}
         directory |= self.rarely({"Id": LOST}, {"Id": UNASSIGNED})
+        is_online = directory["Id"] in [UNASSIGNED, *self.image.brokers[broker]["LogDirs"]]
+        pending = ("AddingReplicas", "RemovingReplicas", "EligibleLeaderReplicas")
+        if not is_online and (partition["Leader"] < 0 or any(map(partition.get, pending))):
+            return  # two changes in one request; see README.md
         self.pair.call("AssignReplicasToDirs", 0, **_sender(broker), Directories=[directory])
 
     def alter_partition(self) -> None:
