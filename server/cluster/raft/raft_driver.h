@@ -90,6 +90,7 @@ class RaftDriver {
   void UpdateLinks();
 
   const RaftOptions options_;
+  const Uuid incarnation_id_ = Uuid::Random();
   engine::QuorumStore& store_;
   RaftTransport& transport_;
   const Clock& clock_;

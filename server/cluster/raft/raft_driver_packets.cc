@@ -26,6 +26,12 @@ protocol::RaftExchangeResponse ExchangeError(protocol::ErrorCode code) {
   return {.error_code = ToWire(code), .packet = {}};
 }
 
+// A copy of a voter's disk has the voter's Raft id, but must not vote or acknowledge beside it.
+bool RespondsAtItsAddress(const RaftSender& sender, const RaftPeers& peers) {
+  const RaftLinkState* const link = peers.LinkTo(RaftIdOf(sender));
+  return link != nullptr && link->incarnation_id == sender.incarnation_id;
+}
+
 }  // namespace
 
 RaftSender RaftDriver::self() const {
@@ -37,6 +43,7 @@ RaftSender RaftDriver::self() const {
   const bool is_known = identity_.is_attached || (!identity_.cluster_id.empty() && !is_derived);
   return {.node_id = identity_.node_id,
           .directory_id = identity_.directory_id,
+          .incarnation_id = incarnation_id_,
           .host = address.host,
           .port = address.port,
           .cluster_id = is_known ? identity_.cluster_id : options_.cluster_id,
@@ -55,12 +62,18 @@ void RaftDriver::OnRequest(const protocol::RaftExchangeRequest& request,
   for (const SharedBytes& bytes : request.packets) {
     const std::optional<RaftPacket> packet = DecodeRaftPacket(bytes);
     if (!packet) return respond(ExchangeError(protocol::ErrorCode::kInvalidRequest));
-    if (packet->sender.quorum_id == identity_.quorum_id) from = RaftIdOf(packet->sender);
+    if (packet->sender.quorum_id == identity_.quorum_id &&
+        RespondsAtItsAddress(packet->sender, peers_)) {
+      from = RaftIdOf(packet->sender);
+    }
     if (is_online() && packet->recipient == 0 && greeted_by_.size() < kRaftMembersMax &&
         greeted_by_.insert(packet->sender.node_id).second) {
       const RaftLinkState* const link = peers_.LinkTo(RaftIdOf(packet->sender));
       if (link == nullptr || !link->is_connected) transport_.RetryNow();
+      if (from == 0 && link != nullptr) SendHello(link->address);
     }
+    // The response shows whether the sender is the process at its address.
+    if (from == 0 && packet->recipient != 0) SendHello(peers_.AddressOf(RaftIdOf(packet->sender)));
     Receive(*packet);
   }
   open_requests_.push_back({from, std::move(respond)});
@@ -78,8 +91,11 @@ void RaftDriver::Receive(const RaftPacket& packet) {
   // The cluster id would not do: it is copied from examples, and survives a recovery.
   if (replica_ == nullptr || !sender.is_attached || sender.quorum_id != identity_.quorum_id) return;
   if (sender.node_id == identity_.node_id) return;
-  peers_.NoteHeard(sender, clock_.WallMs());
-  Check(exchange_->Receive(packet));
+  const bool is_verified = RespondsAtItsAddress(sender, peers_);
+  // A node may have moved, but does not take the place of one that still responds.
+  if (is_verified || !peers_.IsReachable(RaftIdOf(sender)))
+    peers_.NoteHeard(sender, clock_.WallMs());
+  if (is_verified) Check(exchange_->Receive(packet));
 }
 
 void RaftDriver::OnLinkEvent(const HostPort& address, RaftLinkEvent event, std::string detail) {

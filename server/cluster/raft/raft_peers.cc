@@ -40,6 +40,7 @@ void RaftPeers::NoteResponse(const HostPort& address, const RaftSender& sender) 
   if (link == nullptr) return;
   link->responder = sender;
   link->responded_at = now_;
+  link->incarnation_id = sender.incarnation_id;
   // A single bootstrap address may be a name for all controllers.
   const std::vector<HostPort>& servers = options_.bootstrap_servers;
   if (BrokerId(sender.node_id) == options_.node_id && servers.size() > 1 &&

@@ -27,6 +27,7 @@ struct RaftLinkState {
   std::string problem = "not connected yet";
   std::optional<RaftSender> responder{};  // of the latest response, while that is recent
   std::int64_t responded_at = 0;
+  Uuid incarnation_id{};  // of the latest response, however old
 };
 
 // A controller of this quorum that was heard from, in a request or a response.

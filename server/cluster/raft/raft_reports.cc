@@ -59,10 +59,16 @@ std::string ProblemOfVoter(const RaftDriver& driver, const RaftMember& voter) {
 
 std::string ExplainMissingLeader(const RaftDriver& driver) {
   const RaftReplica& replica = *driver.replica();
-  if (replica.membership().members.empty()) {
+  const bool leader_responds =
+      std::ranges::any_of(driver.peers().links(), [&](const RaftLinkState& link) {
+        return link.responder && link.responder->leader_id == link.responder->node_id &&
+               link.responder->quorum_id == driver.identity().quorum_id;
+      });
+  if (replica.membership().members.empty() || leader_responds) {
     const HostPort own = driver.peers().own_address();
     return "waiting for the active controller to reach this node at " +
-           HostAndPort(own.host, own.port) + " and send the metadata log";
+           HostAndPort(own.host, own.port) +
+           " and send the metadata log; no other process may have this node.id";
   }
   std::string missing;
   for (const RaftMember& member : replica.membership().members) {

@@ -43,6 +43,20 @@ TEST_F(RaftVoterTest, AppendsOfOneFlushShareOneSync) {
   EXPECT_EQ(cluster_.voter(follower()).Append(values).error().code, Errc::kNotLeader);
 }
 
+TEST_F(RaftVoterTest, ACopyOfAVoterAtAnotherAddressDoesNotVoteForIt) {
+  constexpr int kCopy = 9;
+  const int active = leader();
+  cluster_.Run(1s);
+  cluster_.store(kCopy) = cluster_.store(follower());
+  cluster_.options(kCopy) = cluster_.options(follower());
+  ASSERT_TRUE(cluster_.Start(kCopy));
+  cluster_.Run(2s);
+  EXPECT_THAT(StatusOf(kCopy).waiting_for, ::testing::HasSubstr("to reach this node at"));
+  cluster_.Kill(active % 3 + 1);
+  cluster_.Kill(active);
+  EXPECT_FALSE(cluster_.RunUntil([&] { return cluster_.leader().has_value(); }));
+}
+
 TEST_F(RaftVoterTest, AKilledLeaderIsReplacedWithoutAnElectionTimeout) {
   for (int round = 0; round < 10; ++round) {
     const int killed = leader();
