@@ -39,7 +39,7 @@ FOLDERS = {
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
     "server/broker/join":
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
-        "cluster/controller net/client config metadata engine/rebind",
+        "cluster/migration cluster/controller net/client config metadata engine/rebind",
     "server/cluster/quorum":
         "cluster/raft cluster/member cluster/controller/replication cluster/controller net/client "
         "config metadata base/loops <boost/asio>",

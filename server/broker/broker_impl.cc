@@ -351,6 +351,7 @@ PageSources BrokerImpl::Sources() {
           .readiness = [this] { return CheckReadiness(); },
           .snapshot = [this](const std::filesystem::path& to) -> Result<engine::SnapshotReport> {
             if (!data_is_open_) return Fail(Errc::kShuttingDown, "The broker is starting.");
+            if (cluster_ != nullptr) cluster_->member().Checkpoint();
             return engine_->Snapshot(to);
           },
           .flush = [this]() -> Status {

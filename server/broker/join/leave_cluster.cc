@@ -22,6 +22,7 @@
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/metadata_checkpoint.h"
+#include "server/cluster/migration/source_log.h"
 #include "server/config/bootstrap_file.h"
 #include "server/config/log_dirs.h"
 #include "server/metadata/metadata_fold.h"
@@ -132,8 +133,24 @@ Status TakeBack(engine::MetadataLog& log) {
   return WriteJoinState(log, {});
 }
 
+// After a crash the broker's checkpoint is up to a minute old, while a voter has the log itself.
+Result<MetadataImagePtr> LatestClusterImage(engine::MetadataLog& log, const LeaveOptions& options) {
+  GNEISS_ASSIGN_OR_RETURN(const MetadataSnapshots::Replayed kept, ReplayLog(log));
+  const auto voter = ReadVoterLog(options.engine.metadata_dir);
+  LOG_IF(WARNING, !voter) << "standalone: cannot use the quorum store error="
+                          << voter.error().detail;
+  if (!voter || !*voter) return kept.image;
+  const auto own_epoch = [&](const MetadataImage& image) {
+    const BrokerImage* const self = image.FindBroker(options.config.node_id);
+    return self == nullptr ? -1 : self->epoch;
+  };
+  // The store is stale if the node has run as a mere broker since.
+  return own_epoch(*(*voter)->image) >= own_epoch(*kept.image) ? (*voter)->image : kept.image;
+}
+
 // The next start finds the broker alone once its log and, after it, its properties say so.
-Status MakeLogOfOneAlone(engine::MetadataLog& log, BrokerId self) {
+Status MakeLogOfOneAlone(engine::MetadataLog& log, const LeaveOptions& options) {
+  const BrokerId self = options.config.node_id;
   GNEISS_ASSIGN_OR_RETURN(const JoinState joining, ReadJoinState(log));
   if (joining.step != JoinState::Step::kNone) {
     const std::string why =
@@ -146,14 +163,14 @@ Status MakeLogOfOneAlone(engine::MetadataLog& log, BrokerId self) {
   if (node != std::to_string(self.value())) {
     return CannotLeave("the data directory belongs to node " + node + ": set node.id=" + node);
   }
-  GNEISS_ASSIGN_OR_RETURN(const MetadataSnapshots::Replayed kept, ReplayLog(log));
-  if (!kept.image->brokers().contains(self)) {
+  GNEISS_ASSIGN_OR_RETURN(const MetadataImagePtr cluster, LatestClusterImage(log, options));
+  if (!cluster->brokers().contains(self)) {
     return CannotLeave(
         "the data directory has no checkpoint of the cluster metadata yet: start this version in "
         "the cluster once");
   }
-  GNEISS_ASSIGN_OR_RETURN(const MetadataImagePtr alone, ImageOfOneAlone(*kept.image, self));
-  TellWhatIsLeftOut(*kept.image, self);
+  GNEISS_ASSIGN_OR_RETURN(const MetadataImagePtr alone, ImageOfOneAlone(*cluster, self));
+  TellWhatIsLeftOut(*cluster, self);
   return ReplaceLog(log, *alone);
 }
 
@@ -187,7 +204,7 @@ Status LeaveCluster(const LeaveOptions& options) {
     GNEISS_RETURN_IF_ERROR(engine->Close());
     return CannotLeave("the data directory belongs to a controller and has no broker's data");
   }
-  const Status ready = is_member ? MakeLogOfOneAlone(log, options.config.node_id) : TakeBack(log);
+  const Status ready = is_member ? MakeLogOfOneAlone(log, options) : TakeBack(log);
   const Status closed = engine->Close();
   engine.reset();  // with its claim to the directories
   GNEISS_RETURN_IF_ERROR(ready);

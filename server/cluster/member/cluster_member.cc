@@ -304,11 +304,19 @@ void ClusterMember::KeepImages() {
   ::pthread_setname_np(::pthread_self(), "kept-metadata");
   while (true) {
     peer_directories_.Update(*image());
-    kept_.Note(image(), Clock::System().Now());
+    {
+      const MutexLock lock(kept_mutex_);
+      kept_.Note(image(), Clock::System().Now());
+    }
     const MutexLock lock(stop_mutex_);
     if (!stopping_) stop_.WaitFor(stop_mutex_, kKeepInterval);
     if (stopping_) return;
   }
+}
+
+void ClusterMember::Checkpoint() {
+  const MutexLock lock(kept_mutex_);
+  kept_.Finish(image());
 }
 
 void ClusterMember::Publish(const MetadataImagePtr& after) {
@@ -383,7 +391,7 @@ void ClusterMember::Stop() {
   if (thread_.joinable()) {
     thread_.join();
     keeper_.join();
-    kept_.Finish(image());
+    Checkpoint();
   }
   if (directory_reports_ != nullptr) directory_reports_->Stop();
   if (lifecycle_ != nullptr) lifecycle_->Stop();

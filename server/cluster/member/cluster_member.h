@@ -98,6 +98,8 @@ class ClusterMember final : public MetadataSource {
   // A controlled shutdown: leadership moves away, which is applied as any change. Blocks until the
   // controllers are content, or for `time_max`.
   void Leave(std::chrono::milliseconds time_max) { lifecycle_->Leave(time_max); }
+  // Brings the metadata checkpoint in the data directory up to date. Blocks.
+  void Checkpoint() EXCLUDES(kept_mutex_);
   void Stop() EXCLUDES(stop_mutex_);
 
  private:
@@ -133,7 +135,8 @@ class ClusterMember final : public MetadataSource {
   std::unordered_set<Uuid> removed_topics_;  // complete before Start, as are the subscribers
   std::vector<Subscriber> subscribers_;
   PeerDirectories peer_directories_;
-  MetadataCheckpoint kept_;             // of the keeping thread
+  Mutex kept_mutex_;
+  MetadataCheckpoint kept_ GUARDED_BY(kept_mutex_);
   Trouble trouble_ = Trouble::kNone;    // of the applying thread
   std::string why_unreadable_;          // likewise
   std::uint64_t reported_changes_ = 0;  // likewise

@@ -21,7 +21,7 @@ class MetadataCheckpoint {
   // last time is a minute ago; not while the data are on their way into the cluster, which needs
   // the log as it is. Blocks.
   void Note(const MetadataImagePtr& image, TimePoint now);
-  // Nothing comes after this one.
+  // Likewise, without waiting for the minute.
   void Finish(const MetadataImagePtr& image);
 
  private:
