@@ -41,7 +41,9 @@ class RunbookCase(unittest.TestCase):
         self.addCleanup(lambda: self.passed or self.cluster.print_logs())
 
     def start_under_load(self) -> None:
-        self.enterContext(self.cluster)
+        for node in self.cluster.everyone():
+            node.start()
+        self.cluster.wait_until_complete(START_SECONDS)
         self.start_load()
 
     def start_load(self, copies: int = 3) -> None:
@@ -174,15 +176,14 @@ class LostMajorityTest(RunbookCase):
         self.records.wait_for_progress()
         self.assertEqual(self.records.stop(), [])
 
-        nodes.stop_together(self.cluster.everyone())
         data = self.cluster.brokers[1].place.folder / "data"
         page.run(f"gneiss snapshot --data_dir={data} --to={self.cluster.folder / 'backup'}")
         self.assertEqual(list(self.cluster.folder.glob("backup/quorum*")), [])
-        for node in self.cluster.everyone():
-            self.cluster.replace_disk(node)
+        self.lose_disks(1, 2, 3)
         page.follow("From a backup")
         page.follow("From a surviving voter")
         self.assert_nothing_lost()
+        self.assertTrue(self.cluster.partitions("recovered"), "created just before the backup")
         self.assertEqual(self.count_bootstraps(), 2)
 
     def test_a_survivor_runs_standalone_and_grows_again(self) -> None:
@@ -201,7 +202,8 @@ class LostMajorityTest(RunbookCase):
 
 class KafkaControllersTest(RunbookCase):
     def test_from_kafka_to_gneiss_and_back(self) -> None:
-        self.make_cluster("java", ["gneiss", "gneiss", "java"])
+        self.make_cluster("java", ["gneiss", "gneiss"])
+        self.cluster.add("java", {"controller.quorum.voters": self.cluster.voters})
         self.start_under_load()
         page = Runbook(self.cluster, "kafka-controllers.md")
         page.follow("From Kafka to Gneiss", slice(1))
