@@ -152,7 +152,7 @@ class Node:
 
     def kill(self) -> None:
         """kill -9: what a crash looks like from outside."""
-        if self._process is not None:
+        if self._process is not None and self.running:
             self.place.set_up(False)
             self._process.kill()
             self._process.wait()
