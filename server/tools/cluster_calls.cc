@@ -11,6 +11,7 @@ namespace {
 
 Cluster ActiveController(const std::string& controllers, const Settings& settings) {
   Cluster any(controllers, settings);
+  any.SetControllers({});  // so that a retry asks the next one: this one may be cut off
   return any.Insist([&] {
     const auto response = DescribeCluster(any, Endpoints::kControllers, false);
     std::vector<Node> nodes;
