@@ -92,7 +92,9 @@ class Controller:
 
 
 class ControllerPair:
-    def __init__(self, stack: contextlib.ExitStack, folder: pathlib.Path, release: str, session_ms: int) -> None:
+    def __init__(
+        self, stack: contextlib.ExitStack, folder: pathlib.Path, release: str, session_ms: int
+    ) -> None:
         """`stack` stops them."""
         self.error_codes: set[int] = set()  # that both have responded with
         # What the scripted nodes register. Our controller connects to it.
@@ -110,7 +112,9 @@ class ControllerPair:
         self._kafka = _start(stack, kafka)
         # Ours leaves out the features that only Java brokers serve, unless they are named.
         levels = {"metadata.version": RELEASES[release]}
-        levels |= {name: self.image.features.get(name, 0) for name in ("share.version", "streams.version")}
+        levels |= {
+            name: self.image.features.get(name, 0) for name in ("share.version", "streams.version")
+        }
         settings["gneiss.bootstrap.features"] = ",".join(f"{k}={v}" for k, v in levels.items())
         place = _place(stack, folder / "gneiss")
         ours = nodes.gneiss_controller(place, nodes.voters([place]), settings, CLUSTER_ID)

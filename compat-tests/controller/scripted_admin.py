@@ -18,7 +18,9 @@ class ScriptedAdmin(Script):
             "Name": f"topic-{len(self.image.topic_names)}",
             "NumPartitions": -1,
             "ReplicationFactor": -1,
-            "Assignments": [{"PartitionIndex": i, "BrokerIds": one} for i, one in enumerate(replicas)],
+            "Assignments": [
+                {"PartitionIndex": i, "BrokerIds": one} for i, one in enumerate(replicas)
+            ],
         }
         self.pair.call("CreateTopics", 7, Topics=[topic])
 
@@ -33,7 +35,9 @@ class ScriptedAdmin(Script):
 
     def add_partition(self) -> None:
         topic = self.any_partition()[0]
-        factors = [len(one["Replicas"]) for key, one in self.image.partitions.items() if key[0] == topic]
+        factors = [
+            len(one["Replicas"]) for key, one in self.image.partitions.items() if key[0] == topic
+        ]
         if len(set(factors)) > 1:
             return  # Kafka takes the replication factor from an arbitrary partition
         assignments = [{"BrokerIds": self._replicas(factors[0])}]
@@ -58,15 +62,21 @@ class ScriptedAdmin(Script):
     def elect(self) -> None:
         topic, index, _ = self.any_partition()
         named = self.random.choice([None, [{"Topic": topic, "Partitions": [index, 99]}]])
-        self.pair.call("ElectLeaders", 2, ElectionType=self.random.randrange(2), TopicPartitions=named)
+        self.pair.call(
+            "ElectLeaders", 2, ElectionType=self.random.randrange(2), TopicPartitions=named
+        )
 
     def alter_config(self) -> None:
-        name, value = self.random.choice([
-            ("min.insync.replicas", self.random.choice("1223")),
-            ("unclean.leader.election.enable", self.random.choice(["true", "false", "false"])),
-        ])
+        name, value = self.random.choice(
+            [
+                ("min.insync.replicas", self.random.choice("1223")),
+                ("unclean.leader.election.enable", self.random.choice(["true", "false", "false"])),
+            ]
+        )
         topic = TOPIC, self.any_partition()[0]
-        kind, resource = self.random.choice([topic, topic, topic, (BROKER, ""), (BROKER, "2"), (BROKER, "9")])
+        kind, resource = self.random.choice(
+            [topic, topic, topic, (BROKER, ""), (BROKER, "2"), (BROKER, "9")]
+        )
         affected = [one for key, one in self.image.partitions.items() if resource in ("", key[0])]
         if name == "min.insync.replicas" and any(one["EligibleLeaderReplicas"] for one in affected):
             return  # see README.md
@@ -83,20 +93,28 @@ class ScriptedAdmin(Script):
         self.pair.call("UpdateFeatures", 2, FeatureUpdates=[update | overrides])
 
     def update_feature(self) -> None:
-        name, level = self.random.choice([
-            ("metadata.version", self.image.features["metadata.version"] - 1),
-            ("eligible.leader.replicas.version", self.random.choice([0, 1, 1, 1])),
-            ("transaction.version", self.random.randrange(4)),
-            ("unknown", self.random.randrange(2)),
-        ])
+        name, level = self.random.choice(
+            [
+                ("metadata.version", self.image.features["metadata.version"] - 1),
+                ("eligible.leader.replicas.version", self.random.choice([0, 1, 1, 1])),
+                ("transaction.version", self.random.randrange(4)),
+                ("unknown", self.random.randrange(2)),
+            ]
+        )
         self.set_feature(name, level, **self.rarely({"UpgradeType": UPGRADE}))
 
     def register_controller(self) -> None:
         self.pair.call(
-            "ControllerRegistration", 0, ControllerId=CONTROLLER_ID + 1, IncarnationId=new_uuid(),
-            Listeners=self.pair.listeners, Features=self.random.choice([FEATURES, FEATURES[:-1]]),
+            "ControllerRegistration",
+            0,
+            ControllerId=CONTROLLER_ID + 1,
+            IncarnationId=new_uuid(),
+            Listeners=self.pair.listeners,
+            Features=self.random.choice([FEATURES, FEATURES[:-1]]),
         )
-        self.pair.call("UnregisterController", 0, ControllerId=CONTROLLER_ID + self.random.randrange(3))
+        self.pair.call(
+            "UnregisterController", 0, ControllerId=CONTROLLER_ID + self.random.randrange(3)
+        )
 
     def _replicas(self, count: int) -> list[int]:
         return self.random.sample(BROKERS, count)

@@ -69,7 +69,9 @@ class ScriptedBrokers(Script):
         broker = self.random.choice(BROKERS)
         if self.image.brokers[broker]["InControlledShutdown"]:
             self.restart(broker)
-        self.heartbeat(broker, **self.rarely({"CurrentMetadataOffset": 0}, {"BrokerEpoch": STALE_EPOCH}))
+        self.heartbeat(
+            broker, **self.rarely({"CurrentMetadataOffset": 0}, {"BrokerEpoch": STALE_EPOCH})
+        )
 
     def fence(self) -> None:
         self.heartbeat(self.random.choice(BROKERS), WantFence=True)
@@ -103,7 +105,9 @@ class ScriptedBrokers(Script):
     def report_directories(self) -> None:
         for broker in self._one_active():
             own = self._directories[broker]
-            trouble = self.random.choice([{"OfflineLogDirs": own[1:]}, {"CordonedLogDirs": own[:1]}, {"CordonedLogDirs": []}])
+            trouble = self.random.choice(
+                [{"OfflineLogDirs": own[1:]}, {"CordonedLogDirs": own[:1]}, {"CordonedLogDirs": []}]
+            )
             self.heartbeat(broker, **trouble)
 
     def assign_directory(self) -> None:
@@ -124,7 +128,11 @@ class ScriptedBrokers(Script):
     def alter_partition(self) -> None:
         topic, index, partition = self.any_partition()
         leader, replicas = partition["Leader"], partition["Replicas"]
-        isr = [one for one in replicas if one == leader or (one in self._active() and self.random.random() < 0.8)]
+        isr = [
+            one
+            for one in replicas
+            if one == leader or (one in self._active() and self.random.random() < 0.8)
+        ]
         proposal = {
             "PartitionIndex": index,
             "LeaderEpoch": partition["LeaderEpoch"],
@@ -132,7 +140,11 @@ class ScriptedBrokers(Script):
             **_isr(isr),
         }
         proposal |= self.rarely(
-            *({key: partition[key] + by} for key in ("LeaderEpoch", "PartitionEpoch") for by in (-1, 1)),
+            *(
+                {key: partition[key] + by}
+                for key in ("LeaderEpoch", "PartitionEpoch")
+                for by in (-1, 1)
+            ),
             *map(_isr, (replicas, BROKERS, isr[1:], isr * 2)),
             {"NewIsrWithEpochs": [{"BrokerId": leader, "BrokerEpoch": STALE_EPOCH}]},
             {"LeaderRecoveryState": 1},
@@ -147,7 +159,9 @@ class ScriptedBrokers(Script):
 
     def _active(self) -> list[int]:
         states = sorted(self.image.brokers.items())
-        return [one for one, state in states if not (state["Fenced"] or state["InControlledShutdown"])]
+        return [
+            one for one, state in states if not (state["Fenced"] or state["InControlledShutdown"])
+        ]
 
     def _one_active(self) -> list[int]:
         """Empty if there is none."""

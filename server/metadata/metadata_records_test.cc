@@ -104,11 +104,11 @@ TEST(MetadataRecordsTest, EveryTypeOfRecordSurvivesTheFrame) {
 
 // A snapshot of the log would not have it any more, and a later build that serves it would miss it.
 TEST(MetadataRecordsTest, ATypeThatIsNotServedIsRefusedByNumber) {
-  const std::string bytes = FrameOf(protocol::RegisterControllerRecord());
+  const std::string bytes = FrameOf(protocol::ZkMigrationStateRecord());
   const Result<MetadataRecord> record = DecodeMetadataRecord(AsBytes(bytes));
   ASSERT_FALSE(record.has_value());
   EXPECT_EQ(record.error().code, Errc::kUnsupportedVersion);
-  EXPECT_THAT(record.error().detail, HasSubstr("type 27"));
+  EXPECT_THAT(record.error().detail, HasSubstr("type 21"));
 }
 
 TEST(MetadataRecordsTest, MetadataVersionSelectsTheRecordVersion) {

@@ -243,7 +243,7 @@ TEST_F(ReplicationPlansTest, AJavaLastKnownLeaderIsElectedUnlessItsDiskWasReplac
   Commit(Registration(3, Restart::kEmptyDisk));
   Assign(3, broker(3).log_dirs.front());
   Unfence(3);
-  EXPECT_EQ(State(), "leader=-1 isr= elr=");
+  EXPECT_EQ(State(), "leader=-1 isr= elr= recovering");
 }
 
 TEST_F(ReplicationPlansTest, TheRegistrationFollowsThePartitionChanges) {
