@@ -51,7 +51,9 @@ class RunbookCase(unittest.TestCase):
         self.addCleanup(self.records.stop)
         self.records.wait_for_progress()
         self.cluster.ask("CreateAcls", 3, Creations=[ORDERS | ALICE_READS])
-        self.call_group("commit", offsets=[TopicPartition("orders", 0, COMMITTED)], asynchronous=False)
+        self.call_group(
+            "commit", offsets=[TopicPartition("orders", 0, COMMITTED)], asynchronous=False
+        )
 
     def call_group(self, method: str, **arguments: Any) -> Any:
         settings = {"bootstrap.servers": self.cluster.bootstrap, "group.id": "g", "log_level": 0}
@@ -85,7 +87,9 @@ class RunbookCase(unittest.TestCase):
         self.assert_operational("afterwards")
         wrong = self.records.stop() + self.records.check() + differences(self.cluster, ["orders"])
         self.assertEqual(wrong, [])
-        (offset,) = self.call_group("committed", partitions=[TopicPartition("orders", 0)], timeout=5)
+        (offset,) = self.call_group(
+            "committed", partitions=[TopicPartition("orders", 0)], timeout=5
+        )
         self.assertEqual(offset.offset, COMMITTED)
         any_acl = {
             **dict.fromkeys(("ResourceTypeFilter", "PatternTypeFilter"), ANY),
