@@ -59,12 +59,12 @@ std::string ProblemOfVoter(const RaftDriver& driver, const RaftMember& voter) {
 
 std::string ExplainMissingLeader(const RaftDriver& driver) {
   const RaftReplica& replica = *driver.replica();
-  const bool leader_responds =
+  const bool others_have_leader =
       std::ranges::any_of(driver.peers().links(), [&](const RaftLinkState& link) {
-        return link.responder && link.responder->leader_id == link.responder->node_id &&
+        return link.responder && link.responder->leader_id >= 0 &&
                link.responder->quorum_id == driver.identity().quorum_id;
       });
-  if (replica.membership().members.empty() || leader_responds) {
+  if (replica.membership().members.empty() || others_have_leader) {
     const HostPort own = driver.peers().own_address();
     return "waiting for the active controller to reach this node at " +
            HostAndPort(own.host, own.port) +
