@@ -12,7 +12,6 @@ namespace gneiss::server {
 namespace {
 
 constexpr std::chrono::milliseconds kPause{50};  // an election takes some hundred
-constexpr std::chrono::milliseconds kFirstSearchPause{5};
 constexpr std::size_t kUnreachableMax = 16;
 constexpr std::size_t kContactsMax = 64;
 // By then the others have elected a successor to a controller that has died.
@@ -41,7 +40,6 @@ Status CheckView(const QuorumView& view) {
 }  // namespace
 
 Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
-  const TimePoint began = Clock::System().Now();
   while (!is_stopped()) {
     Result<Found> answer = Fail(Errc::kTimedOut, "");
     for (const HostPort& server : servers()) {
@@ -57,7 +55,7 @@ Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
           HostAndPort(server.host, server.port) + ": " + std::move(answer.error().detail);
       if (is_stopped() || Clock::System().Now() >= deadline) break;
     }
-    if (!Pause(began, deadline) && !is_stopped()) {
+    if (!Pause(deadline) && !is_stopped()) {
       return Fail(Errc::kTimedOut,
                   "no active controller was found (" + std::move(answer.error().detail) + ")");
     }
@@ -172,11 +170,8 @@ void ActiveController::PutLast(const HostPort& server) {
   if (place != servers_.end()) std::rotate(place, place + 1, servers_.end());
 }
 
-bool ActiveController::Pause(TimePoint search_began, TimePoint deadline) {
-  const TimePoint now = Clock::System().Now();
-  const auto pause =
-      std::clamp<TimePoint::duration>((now - search_began) / 4, kFirstSearchPause, kPause);
-  const TimePoint end = std::min(deadline, now + pause);
+bool ActiveController::Pause(TimePoint deadline) {
+  const TimePoint end = std::min(deadline, Clock::System().Now() + kPause);
   const MutexLock lock(mutex_);
   while (!stopped_ && !found_) {
     const auto left = end - Clock::System().Now();

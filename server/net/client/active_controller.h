@@ -98,8 +98,7 @@ class ActiveController {
   Result<Found> TakeIn(QuorumView view) EXCLUDES(mutex_);
   bool IsUnreachable(const HostPort& address) const EXCLUDES(mutex_);
   void PutLast(const HostPort& server) REQUIRES(mutex_);
-  // False: the time is up, or Stop was called.
-  bool Pause(TimePoint search_began, TimePoint deadline) EXCLUDES(mutex_);
+  bool Pause(TimePoint deadline) EXCLUDES(mutex_);  // false: the time is up, or Stop was called
 
   const PeerOptions options_;
   const std::vector<HostPort> bootstrap_;

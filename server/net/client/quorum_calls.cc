@@ -48,7 +48,6 @@ Result<QuorumView> DescribeControllers(PeerConnection& controller, const std::st
     return Fail(Errc::kInvalidArgument,
                 std::string(ToString(error)) + " " + response.error_message.value_or(""));
   }
-  if (response.cluster_id.empty()) return Fail(Errc::kNotFound, "it has not joined a quorum yet");
   QuorumView view{.is_foreign = !cluster_id.empty() && response.cluster_id != cluster_id,
                   .cluster_id = response.cluster_id,
                   .leader = BrokerId(response.controller_id)};
