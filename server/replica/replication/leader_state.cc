@@ -37,6 +37,9 @@ void LeaderState::Changed(const PartitionImage& image, std::int32_t min_insync_r
   if (image.partition_epoch < partition_epoch_) return;  // an answer was faster
   Assign(image, now);
   if (image.partition_epoch == partition_epoch_) return;  // what is proposed may still be made
+  for (Replica& replica : others_) {
+    if (Includes(isr_, replica.id)) replica.awaited = false;  // it has joined, and may leave now
+  }
   partition_epoch_ = image.partition_epoch;
   isr_ = image.isr;
   is_recovering_ = image.is_recovering;

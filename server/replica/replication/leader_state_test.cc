@@ -191,6 +191,15 @@ TEST_F(LeaderStateTest, TheWatermarkWaitsForAReplicaThatIsAboutToJoin) {
   EXPECT_EQ(state_->replicated_to(), kEndless) << "it has died";
 }
 
+// An idle partition sees no fetch after the join, so the replica still counted as about to join.
+TEST_F(LeaderStateTest, TheWatermarkDoesNotWaitForAReplicaThatJoinedAndWasFenced) {
+  Lead(Image({kSelf}));
+  Fetch(kB, 10);
+  Agree();
+  state_->Changed(Image({kSelf}, 3), 1, now_);
+  EXPECT_EQ(state_->replicated_to(), kEndless);
+}
+
 TEST_F(LeaderStateTest, OneProposalIsUnderWayAtATime) {
   Lead(Image({kSelf}));
   Fetch(kB, 10);
