@@ -46,7 +46,9 @@ class LeaderElection {
     // A log that cannot be read now may come back. Go on only if one of the others had all
     // committed records: that of the last leader, or one of any min.insync.replicas.
     const std::size_t unreadable = target_.replicas.size() - logs.size();
-    if (logs.empty() || (unreadable >= change_.min_isr && !LastKnownLeader())) return std::nullopt;
+    const BrokerId last_leader = LastKnownLeader().value_or(kNoBrokerId);
+    const bool has_last_leader = std::ranges::count(logs, last_leader, &ReplicaLogEnd::replica) > 0;
+    if (logs.empty() || (unreadable >= change_.min_isr && !has_last_leader)) return std::nullopt;
     const BrokerId longest = LongestLog(image_, current_, logs);
     return IsActive(longest) ? std::optional(longest) : std::nullopt;
   }
