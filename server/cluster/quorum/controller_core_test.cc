@@ -55,12 +55,12 @@ class ControllerCoreTest : public ::testing::Test, public TestQuorum {
     for (int id = 1; id <= 3; ++id) AddBroker(id);
   }
 
-  void Report(int id, std::int64_t end) {
+  void Report(int id, std::int64_t end, std::int32_t last_epoch = 0) {
     protocol::ReportLogEndsRequest request;
     request.broker_id = id;
     request.broker_epoch = brokers[id].epoch;
-    request.partitions.push_back(
-        {image().FindTopic("t")->id, 0, partition().leader_epoch.value(), end > 0 ? 0 : -1, end});
+    request.partitions.push_back({image().FindTopic("t")->id, 0, partition().leader_epoch.value(),
+                                  end > 0 ? last_epoch : -1, end});
     EXPECT_EQ(Call(request).error_code, 0);
   }
 
@@ -207,11 +207,20 @@ TEST_F(ControllerCoreTest, TheLongestLogIsElectedOnceAllHaveReported) {
   EXPECT_EQ(partition().leader, BrokerId(2));
 }
 
+TEST_F(ControllerCoreTest, ALogThatRetentionHasEmptiedCountsByItsEndOffset) {
+  RestartAllBrokers();
+  Report(1, 500);
+  Report(2, 0);
+  Report(3, 1000, -1);
+  EXPECT_EQ(partition().leader, BrokerId(3));
+}
+
 TEST_F(ControllerCoreTest, FewerLogsThanMinInsyncReplicasMayBeMissing) {
   RestartAllBrokers();
-  Report(1, -1);
+  ASSERT_EQ(partition().last_known_elr, std::vector{BrokerId(3)});
+  Report(1, 4);
   Report(2, -1);
-  Report(3, 4);
+  Report(3, -1);
   EXPECT_EQ(partition().leader, BrokerId(-1));
   Report(2, 9);
   EXPECT_EQ(partition().leader, BrokerId(2));

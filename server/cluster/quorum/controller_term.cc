@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -13,9 +14,13 @@
 #include "server/cluster/controller/delegation_tokens_plan.h"
 #include "server/cluster/controller/replication/controller_plans.h"
 #include "server/cluster/controller/replication/partition_planner.h"
+#include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
 namespace {
+
+constexpr TickTime kFirstOfflineWarning{3000};
+constexpr TickTime kOfflineWarningInterval{30'000};
 
 // Null unless the partition exists and has no leader.
 const PartitionImage* FindLeaderless(const MetadataImage& image,
@@ -45,20 +50,29 @@ ControllerTerm::ControllerTerm(const Parts& parts, const MetadataImagePtr& commi
 }
 
 Status ControllerTerm::Prepare() {
-  if (!is_activated_) {
-    const Batching batching =
-        image().features().empty() ? Batching::kAtomic : Batching::kSplittable;
-    GNEISS_RETURN_IF_ERROR(Append(PlanActivation(image(), config()), batching));
-    is_activated_ = true;
-  }
-  // Another voter may have been elected during a pause. All responses wait for this record.
-  const TimePoint now = clock().SinceBoot();
-  if (now - last_ran_at_ > kRaftTick + config().controller->election_timeout / 2) {
-    GNEISS_RETURN_IF_ERROR(
-        Append(std::array{MetadataRecord(protocol::NoOpRecord())}, Batching::kAtomic));
-  }
-  last_ran_at_ = now;
+  GNEISS_RETURN_IF_ERROR(Activate());
+  DetectPause();
+  if (!was_paused_) return {};
+  // Another voter may have been elected meanwhile. All later responses wait for this record.
+  GNEISS_RETURN_IF_ERROR(
+      Append(std::array{MetadataRecord(protocol::NoOpRecord())}, Batching::kAtomic));
+  was_paused_ = false;
   return {};
+}
+
+Status ControllerTerm::Activate() {
+  if (is_activated_) return {};
+  const Batching batching = image().features().empty() ? Batching::kAtomic : Batching::kSplittable;
+  GNEISS_RETURN_IF_ERROR(Append(PlanActivation(image(), config()), batching));
+  is_activated_ = true;
+  return {};
+}
+
+void ControllerTerm::DetectPause() {
+  const TimePoint now = clock().SinceBoot();
+  if (now - last_ran_at_ > kRaftTick + config().controller->election_timeout / 2)
+    was_paused_ = true;
+  last_ran_at_ = now;
 }
 
 Status ControllerTerm::Append(std::span<const MetadataRecord> records, Batching batching) {
@@ -124,19 +138,12 @@ Plan<protocol::ReportLogEndsResponse> ControllerTerm::PlanLogEndReport(
     plan.response.error_code = ToWire(ErrorCode::kStaleBrokerEpoch);
     return plan;
   }
-  PartitionPlanner planner(image(), config(), plan.records);
   for (const auto& reported : request.partitions) {
     const std::pair key(reported.topic_id, PartitionId(reported.partition_index));
     const PartitionImage* const partition = FindLeaderless(image(), key);
     if (partition == nullptr || !partition->HasReplica(replica)) continue;
     std::vector<ReportedLogEnd>& ends = log_ends_[key];
     std::erase_if(ends, [replica](const ReportedLogEnd& end) { return end.replica == replica; });
-    if (Offset(reported.log_end_offset) == kNoOffset) {
-      // Its disk may only be unmounted. One of the other logs must have all committed records.
-      const PartitionChange change = planner.Begin(*image().FindTopic(key.first), key.second);
-      const auto missing = std::ranges::count(ends, kNoOffset, &ReportedLogEnd::end) + 1;
-      if (std::cmp_greater_equal(missing, change.min_isr)) continue;
-    }
     ends.push_back({.replica = replica,
                     .broker_epoch = request.broker_epoch,
                     .current_leader_epoch = LeaderEpoch(reported.current_leader_epoch),
@@ -149,12 +156,34 @@ Plan<protocol::ReportLogEndsResponse> ControllerTerm::PlanLogEndReport(
 
 void ControllerTerm::Tick(TickTime now) {
   writer_.ReleaseCopies();
-  const bool is_prepared = Prepare().has_value();
+  DetectPause();
+  if (!Activate()) return;
   EndSessions(now);
-  if (is_prepared) RunPeriodicTasks(now);
+  RunPeriodicTasks(now);
   std::erase_if(log_ends_, [this](const auto& entry) {
     return FindLeaderless(image(), entry.first) == nullptr;
   });
+  WarnOfOfflinePartitions(now);
+}
+
+void ControllerTerm::WarnOfOfflinePartitions(TickTime now) {
+  if (log_ends_.empty()) next_offline_warning_ = now + kFirstOfflineWarning;
+  if (now < next_offline_warning_) return;
+  next_offline_warning_ = now + kOfflineWarningInterval;
+  const auto& [key, ends] = *log_ends_.begin();
+  std::string awaited;
+  for (const BrokerId id : FindLeaderless(image(), key)->replicas) {
+    if (IsUnfenced(image(), id) && std::ranges::count(ends, id, &ReportedLogEnd::replica) > 0)
+      continue;
+    awaited += " broker=" + std::to_string(id.value());
+  }
+  LOG(WARNING)
+      << "partition is offline: a replica that may have the longest log does not respond partition="
+      << image().FindTopic(key.first)->name << "-" << key.second << awaited
+      << " offline=" << log_ends_.size()
+      << ". Start that broker, with all its disks. To elect the longest log of the running "
+         "replicas, run kafka-leader-election --election-type unclean; records that it lacks are "
+         "lost";
 }
 
 void ControllerTerm::EndSessions(TickTime now) {

@@ -56,6 +56,9 @@ class ControllerTerm {
       const protocol::ReportLogEndsRequest& request);
 
  private:
+  Status Activate();
+  void DetectPause();
+  void WarnOfOfflinePartitions(TickTime now);
   void EndSessions(TickTime now);
   void RunPeriodicTasks(TickTime now);
   // Returns whether there are no further elections of this kind to be made.
@@ -68,7 +71,9 @@ class ControllerTerm {
   ReportedLogEnds log_ends_;
   std::mt19937_64 random_;
   bool is_activated_ = false;
+  bool was_paused_ = false;
   TimePoint last_ran_at_;
+  TickTime next_offline_warning_{0};
   TickTime preferred_elections_at_;  // when each periodic task last ran
   TickTime unclean_elections_at_;
   TickTime token_expiry_at_;

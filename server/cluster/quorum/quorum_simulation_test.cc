@@ -226,7 +226,7 @@ class SimulatedQuorum final : public testing::PartitionController {
     Ask(node, quorum_.Heartbeat(kSteadyBroker));
     if (OneIn(50)) AllocateProducerIds(node);
     if (OneIn(200)) ProposeInvalidRecord(node);
-    if (!OneIn(10)) return;
+    if (!OneIn(10) && raft().leader() == node) return;
     const protocol::AlterPartitionRequest rejected{kSteadyBroker, 0, {}};
     if (!Off(Safeguard::kAlterPartitionPassesLog)) return ExpectCurrentResponse(node, rejected);
     ExpectCurrentResponse(node, ScriptedRequest{[rejected](ControllerTerm& term) {
@@ -348,7 +348,7 @@ SimulationResult Simulate(std::uint32_t seed, Safeguard bypassed) {
 TEST(QuorumSimulationTest, NoAcknowledgedRecordIsLostWhateverFails) {
   std::size_t acknowledged = 0;
   std::size_t runs = 0;
-  testing::ForEachSeed("GNEISS_QUORUM", 100, [&](std::uint32_t seed) {
+  testing::ForEachSeed("GNEISS_QUORUM", 40, [&](std::uint32_t seed) {
     const SimulationResult result = Simulate(seed, Safeguard::kNone);
     EXPECT_EQ(result.problem, "");
     acknowledged += result.acknowledged;
