@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/testing/captured_log.h"
 #include "server/testing/fake_node.h"
 #include "server/testing/test_quorum.h"
 
@@ -202,6 +203,9 @@ TEST_F(ControllerCoreTest, TheLongestLogIsElectedOnceAllHaveReported) {
   RestartAllBrokers();
   Report(1, 5);
   Report(2, 9);
+  testing::CapturedLog log;
+  Pass(5s);
+  EXPECT_EQ(log.Count("partition=t-0 broker=3 offline=1"), 1);
   EXPECT_EQ(partition().leader, BrokerId(-1));
   Report(3, 0);
   EXPECT_EQ(partition().leader, BrokerId(2));

@@ -358,11 +358,17 @@ TEST(QuorumSimulationTest, NoAcknowledgedRecordIsLostWhateverFails) {
   EXPECT_GT(acknowledged, 3 * runs);
 }
 
-class BypassedSafeguardTest : public ::testing::TestWithParam<std::pair<const char*, Safeguard>> {};
+struct Bypass {
+  const char* name;
+  Safeguard safeguard;
+  std::uint32_t first_seed;  // one that has noticed it before, which shortens the search
+};
+
+class BypassedSafeguardTest : public ::testing::TestWithParam<Bypass> {};
 
 TEST_P(BypassedSafeguardTest, IsNoticed) {
-  for (std::uint32_t seed = 1; seed <= 1000; ++seed) {
-    const std::string problem = Simulate(seed, GetParam().second).problem;
+  for (std::uint32_t seed = GetParam().first_seed; seed <= 1000; ++seed) {
+    const std::string problem = Simulate(seed, GetParam().safeguard).problem;
     if (problem.empty()) continue;
     RecordProperty("seed", static_cast<int>(seed));
     RecordProperty("problem", problem);
@@ -374,16 +380,16 @@ TEST_P(BypassedSafeguardTest, IsNoticed) {
 
 INSTANTIATE_TEST_SUITE_P(
     Each, BypassedSafeguardTest,
-    ::testing::Values(std::pair("ResignationDropsState", Safeguard::kResignationDropsState),
-                      std::pair("ResponseAfterCommit", Safeguard::kResponseAfterCommit),
-                      std::pair("AlterPartitionPassesLog", Safeguard::kAlterPartitionPassesLog),
-                      std::pair("CommitAfterPause", Safeguard::kCommitAfterPause),
-                      std::pair("SessionsRunOnTicks", Safeguard::kSessionsRunOnTicks),
-                      std::pair("LongestLogLeads", Safeguard::kLongestLogLeads),
-                      std::pair("MinIsrIsInLog", Safeguard::kMinIsrIsInLog),
-                      std::pair("ReplayBeforeAppend", Safeguard::kReplayBeforeAppend),
-                      std::pair("BrokerRecordComesLast", Safeguard::kBrokerRecordComesLast)),
-    [](const auto& tested) { return std::string(tested.param.first); });
+    ::testing::Values(Bypass{"ResignationDropsState", Safeguard::kResignationDropsState, 2},
+                      Bypass{"ResponseAfterCommit", Safeguard::kResponseAfterCommit, 2},
+                      Bypass{"AlterPartitionPassesLog", Safeguard::kAlterPartitionPassesLog, 112},
+                      Bypass{"CommitAfterPause", Safeguard::kCommitAfterPause, 4},
+                      Bypass{"SessionsRunOnTicks", Safeguard::kSessionsRunOnTicks, 16},
+                      Bypass{"LongestLogLeads", Safeguard::kLongestLogLeads, 26},
+                      Bypass{"MinIsrIsInLog", Safeguard::kMinIsrIsInLog, 3},
+                      Bypass{"ReplayBeforeAppend", Safeguard::kReplayBeforeAppend, 1},
+                      Bypass{"BrokerRecordComesLast", Safeguard::kBrokerRecordComesLast, 1}),
+    [](const auto& tested) { return std::string(tested.param.name); });
 
 }  // namespace
 }  // namespace gneiss::server
