@@ -31,7 +31,9 @@ constexpr std::size_t kAllBytes = std::numeric_limits<std::size_t>::max();
 std::vector<MessageCase> KafkasMessages() {
   std::vector<MessageCase> types = AllMessages();
   std::erase_if(types, [](const MessageCase& type) {
-    return type.api_key == static_cast<std::int16_t>(ApiKey::kFetchWriteBatches);
+    // Our private APIs, and the data types of the controller quorum.
+    return type.api_key >= static_cast<std::int16_t>(ApiKey::kFetchWriteBatches) ||
+           type.name.starts_with("Raft");
   });
   return types;
 }
