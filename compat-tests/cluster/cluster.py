@@ -143,7 +143,8 @@ class Cluster:
             self.in_flight_max = 1
             nodes.format_broker(place, self._cluster_id or CLUSTER_ID)
         # A Java broker can use bootstrap servers only with a dynamic quorum.
-        quorum = self.voters if kind == "java" and self.controller_kind != "java" else self.quorum
+        needs_voters = kind == "java" and self.controller_kind == "java-static"
+        quorum = self.voters if needs_voters else self.quorum
         broker = nodes.BROKERS[kind](place, quorum, {**self._settings, **settings})
         self.brokers[place.node] = broker
         return broker

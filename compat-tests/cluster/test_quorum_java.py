@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Kafka's brokers and Kafka's tools with a quorum of three Gneiss controllers."""
+"""Kafka's brokers and Kafka's tools with a quorum of three Gneiss controllers.
+
+The brokers have only controller.quorum.bootstrap.servers.
+"""
 
 import re
 
@@ -66,6 +69,19 @@ class JavaTest(ClusterCase):
         records.wait_for_progress()
         self.finish(records)
 
+    def test_a_broker_restarts_from_its_own_snapshot(self) -> None:
+        broker = self.cluster.brokers[1]
+        log = broker.place.folder / "data" / "__cluster_metadata-0"
+        broker.stop()
+        broker.start("--override", "metadata.log.max.record.bytes.between.snapshots=1")
+        self.cluster.wait_until_complete()
+        before = set(log.glob("*.checkpoint"))
+        create_with_retries(self.cluster, self.unique("own-snapshot"))
+        self.cluster.wait_for(lambda: set(log.glob("*.checkpoint")) - before, "a new snapshot")
+        broker.stop()
+        broker.start()
+        self.cluster.wait_until_complete()
+
     def test_tools_describe_the_quorum_and_the_features(self) -> None:
         self.bootstrap = self.cluster.brokers[1].place.relay
         active = self.cluster.active_controller()
@@ -79,7 +95,9 @@ class JavaTest(ClusterCase):
             for change, level in (("downgrade", 0), ("upgrade", 1)):
                 printed = run("features", change, "--feature", f"group.version={level}")
                 self.assertIn(f"{change}d to {level}", printed)
-            self.assertRegex(run("features", "describe"), r"metadata.version.*Level: 4\.")
+            features = run("features", "describe")
+            self.assertRegex(features, r"metadata.version.*Level: 4\.")
+            self.assertRegex(features, r"kraft.version.*MaxVersion: 1\s.*Level: 1")
         rows = table(self.at_controller("cluster", command=("list-endpoints",)))
         self.assertEqual(
             {int(row["ID"]): int(row["PORT"]) for row in rows},

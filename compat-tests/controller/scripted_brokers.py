@@ -16,6 +16,7 @@ FEATURES = [
         ("metadata.version", 7, 33),
         ("eligible.leader.replicas.version", 0, 1),
         ("group.version", 0, 1),
+        ("kraft.version", 0, 1),
         ("share.version", 0, 2),
         ("streams.version", 0, 1),
         ("transaction.version", 0, 2),

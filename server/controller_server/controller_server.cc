@@ -81,7 +81,9 @@ Status CheckBootstrapFeatures(const ControllerConfig& controller) {
 }
 
 // The first batch of a cluster has the features and the first SCRAM users.
-bool HasBootstrapRecords(const MetadataImage& image) { return !image.features().empty(); }
+bool HasBootstrapRecords(const MetadataImage& image) {
+  return image.FeatureLevel(kMetadataVersionFeature) > 0;
+}
 
 }  // namespace
 

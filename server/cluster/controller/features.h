@@ -24,7 +24,7 @@ struct Feature {
 
 inline constexpr std::string_view kEligibleLeaderReplicasFeature =
     "eligible.leader.replicas.version";
-// Its level is a fact of the quorum, which alone changes it: here there is none, so it stays 0.
+// Set by a control record, never by a FeatureLevelRecord: 1 in our quorum, 0 when standalone.
 inline constexpr std::string_view kKraftVersionFeature = "kraft.version";
 // Members of a cluster are content with either way in which controllers keep their voters.
 inline constexpr std::int16_t kKraftVersionOfMembers = 1;
@@ -63,13 +63,13 @@ inline constexpr std::string_view kUncleanRecoveryFeature = "gneiss.unclean.reco
 inline std::vector<Feature> QuorumFeatures() {
   std::vector<Feature> features(kFeatures.begin(), kFeatures.end());
   features.insert(features.end(), kJavaBrokerFeatures.begin(), kJavaBrokerFeatures.end());
+  std::ranges::find(features, kKraftVersionFeature, &Feature::name)->max = kKraftVersionOfMembers;
   return features;
 }
 
 // The features that a broker of a cluster registers.
 inline std::vector<Feature> MemberFeatures() {
   std::vector<Feature> features = QuorumFeatures();
-  std::ranges::find(features, kKraftVersionFeature, &Feature::name)->max = kKraftVersionOfMembers;
   features.push_back({kUncleanRecoveryFeature, 0, 1});
   return features;
 }

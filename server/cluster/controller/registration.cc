@@ -67,7 +67,7 @@ std::vector<MetadataRecord> BootstrapRecords(const BrokerConfig& config,
   const std::string elr(kEligibleLeaderReplicasFeature);
   if (version < kElrRecordsSince) levels[elr] = 0;
   for (const Feature& feature : QuorumFeatures()) {
-    if (feature.name == kMetadataVersionFeature || feature.max == 0) continue;
+    if (feature.name == kMetadataVersionFeature || feature.name == kKraftVersionFeature) continue;
     append(feature.name, version >= feature.default_since ? feature.at_birth : std::int16_t{0});
   }
   if (levels[elr] > 0) {

@@ -106,6 +106,9 @@ std::optional<std::string> WhyNot(const MetadataImage& image, const PlanContext&
       metadata_version < kElrRecordsSince) {
     return InvalidVersion(update, NeedsMetadataVersion("It", kElrRecordsSince).message);
   }
+  if (wanted != present && update.feature == kKraftVersionFeature) {
+    return InvalidVersion(update, "The version of this feature cannot be changed.");
+  }
   if (wanted < present && update.feature == kMetadataVersionFeature) {
     if (context.IsQuorum() && IsLosslessDowngrade(present, wanted)) return std::nullopt;
     return "Unsupported metadata.version downgrade from " + std::to_string(present) + " to " +

@@ -30,7 +30,7 @@ constexpr std::int64_t kOffsetGap = 1'000'000'000;  // broker epochs are offsets
 using RecordRewrite = std::function<bool(MetadataRecord&)>;
 
 Result<RaftSnapshot> BuildInitialSnapshot(const SourceLog& source, const RecordRewrite& rewrite) {
-  if (source.image->features().empty()) {
+  if (source.image->FeatureLevel(kMetadataVersionFeature) == 0) {
     return Fail(Errc::kInvalidArgument, "the metadata log is empty");
   }
   if (source.last_epoch.value() > std::numeric_limits<std::int32_t>::max() - 2 * kEpochGap) {

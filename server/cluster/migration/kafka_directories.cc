@@ -13,6 +13,7 @@
 #include "engine/stores/small_files.h"
 #include "server/base/read_file.h"
 #include "server/base/text.h"
+#include "server/cluster/controller/features.h"
 #include "server/cluster/member/registration_request.h"
 #include "server/cluster/migration/kafka_log.h"
 #include "server/config/properties_file.h"
@@ -91,6 +92,17 @@ Status CheckVotersHostNothing(const SourceLog& log) {
   return {};
 }
 
+Status CheckBrokersReadVoters(const MetadataImage& image) {
+  for (const auto& [id, broker] : image.brokers()) {
+    if (broker.fenced || SupportedRange(broker, kKraftVersionFeature).max > 0) continue;
+    return Fail(Errc::kUnsupportedVersion,
+                "broker " + std::to_string(id.value()) +
+                    " has not registered support for kraft.version 1: upgrade Kafka's controllers, "
+                    "then the broker, to 3.9 or later");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<SourceLog> ReadKafkaQuorum(KafkaDirectories directories) {
@@ -122,6 +134,7 @@ Result<SourceLog> ReadKafkaQuorum(KafkaDirectories directories) {
   }
   if (const auto why = WhyNotToBeTaken(*best.image)) return Fail(Errc::kUnsupportedVersion, *why);
   GNEISS_RETURN_IF_ERROR(CheckVotersHostNothing(best));
+  GNEISS_RETURN_IF_ERROR(CheckBrokersReadVoters(*best.image));
   return best;
 }
 

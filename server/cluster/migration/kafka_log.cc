@@ -191,12 +191,7 @@ Result<SourceLog> ReadKafkaLog(const fs::path& directory) {
     GNEISS_RETURN_IF_ERROR(replay.ReplaySegment(segment->second, segment->first));
   }
   GNEISS_ASSIGN_OR_RETURN(SourceLog log, replay.Finish());
-  if (log.voters.empty()) {
-    log.voters = StaticKafkaVoters(partition);
-  } else {
-    LOG_FIRST_N(WARNING, 1) << "Kafka's quorum was dynamic: under Gneiss controllers, Java brokers "
-                               "are fenced unless they run with controller.quorum.voters";
-  }
+  if (log.voters.empty()) log.voters = StaticKafkaVoters(partition);
   LOG(INFO) << "read the metadata log of a Kafka controller directory=" << directory.string()
             << " epoch=" << log.last_epoch << " end_offset=" << log.end_offset;
   return log;

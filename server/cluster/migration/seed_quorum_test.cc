@@ -130,6 +130,14 @@ TEST_F(SeedQuorumTest, RecoveryTrustsNoIsrEpochOrProducerId) {
 
 class KafkaImportTest : public SeedQuorumTest {
  protected:
+  KafkaImportTest() {
+    protocol::RegisterBrokerRecord broker;
+    broker.broker_id = 1;
+    broker.fenced = false;
+    broker.features.push_back({"kraft.version", 0, 1});
+    metadata_.Apply({broker});
+  }
+
   static protocol::TopicRecord Topic(const std::string& name) {
     protocol::TopicRecord topic;
     topic.name = name;
@@ -164,6 +172,12 @@ class KafkaImportTest : public SeedQuorumTest {
 
   engine::testing::TempDir root_;
 };
+
+TEST_F(KafkaImportTest, RefusesABrokerThatCannotReadVoterSets) {
+  metadata_.AddBroker(2, 9094);
+  for (const int id : {11, 12}) AddController(id, 1, {});
+  EXPECT_THAT(Seed(), HasSubstr("broker 2 has not registered support for kraft.version 1"));
+}
 
 TEST_F(KafkaImportTest, TheLatestEpochWinsOverTheLongerLog) {
   AddController(11, 1, {Topic("a"), Topic("b")});

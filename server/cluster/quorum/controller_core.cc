@@ -3,9 +3,11 @@
 
 #include <limits>
 #include <string>
+#include <variant>
 
 #include <glog/logging.h>
 
+#include "server/cluster/controller/features.h"
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/cluster/member/metadata_batches.h"
 
@@ -51,6 +53,8 @@ Status ControllerCore::WriteSnapshot(SnapshotBuilder& snapshot) {
   const MetadataImage& state = committed_.image();
   const std::int16_t version = state.metadata_version();
   return VisitSnapshotRecords(state, [&](const MetadataRecord& record) -> Status {
+    const auto* const feature = std::get_if<protocol::FeatureLevelRecord>(&record);
+    if (feature != nullptr && feature->name == kKraftVersionFeature) return {};  // in the header
     GNEISS_ASSIGN_OR_RETURN(const std::string encoded, EncodeMetadataRecord(record, version));
     snapshot.Add(encoded);
     return {};

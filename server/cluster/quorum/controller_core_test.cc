@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/cluster/member/metadata_batches.h"
 #include "server/testing/captured_log.h"
 #include "server/testing/fake_node.h"
 #include "server/testing/test_quorum.h"
@@ -80,6 +81,16 @@ TEST_F(ControllerCoreTest, AStandbyReplaysTheLogAndServesNothing) {
   EXPECT_EQ(replayed->brokers(), image().brokers());
   EXPECT_EQ(replayed->Configs(ConfigResourceType::kBroker, "").at("min.insync.replicas"), "2");
   EXPECT_EQ(Send(standby(), Heartbeat(1))->value().error_code, ToWire(ErrorCode::kNotController));
+}
+
+TEST_F(ControllerCoreTest, KraftVersionIsOneAndNoFeatureLevelRecord) {
+  EXPECT_EQ(image().FeatureLevel("kraft.version"), 1);
+  SnapshotBuilder snapshot(Offset(1), LeaderEpoch(1), 0);
+  ASSERT_TRUE(core(leader()).WriteSnapshot(snapshot));
+  MetadataFold fold;
+  ASSERT_TRUE(ApplyBatches(snapshot.Finish().data.view(), Offset(1000), fold, nullptr));
+  EXPECT_EQ(fold.image().FeatureLevel("group.version"), 1);
+  EXPECT_EQ(fold.image().FeatureLevel("kraft.version"), 0);
 }
 
 TEST_F(ControllerCoreTest, ARejectionWaitsForTheRecordsThatItRestsOn) {

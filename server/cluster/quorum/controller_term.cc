@@ -62,7 +62,9 @@ Status ControllerTerm::Prepare() {
 
 Status ControllerTerm::Activate() {
   if (is_activated_) return {};
-  const Batching batching = image().features().empty() ? Batching::kAtomic : Batching::kSplittable;
+  const Batching batching = image().FeatureLevel(kMetadataVersionFeature) == 0
+                                ? Batching::kAtomic
+                                : Batching::kSplittable;
   GNEISS_RETURN_IF_ERROR(Append(PlanActivation(image(), config()), batching));
   is_activated_ = true;
   return {};

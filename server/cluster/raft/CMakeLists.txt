@@ -23,7 +23,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/raft_voter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_builder.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/stored_state.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/voter_changes.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/voter_changes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/voters_records.cc)
 
 if(NOT GNEISS_TESTS OR NOT TARGET gneiss_raft)
   return()

@@ -132,9 +132,9 @@ TEST_F(RaftBootstrapTest, TwoWipedVotersWaitUntilTheSurvivorIsSeeded) {
 
   cluster_.Kill(survivor);
   const StoredQuorum stored = ReadQuorumStore(cluster_.store(survivor)).value().value();
-  EXPECT_EQ(stored.high_watermark, Offset(2));
+  EXPECT_EQ(stored.high_watermark, Offset(4));
   EXPECT_EQ(stored.voters.size(), 3U);
-  SnapshotBuilder snapshot(Offset(2), stored.epoch, 0);
+  SnapshotBuilder snapshot(Offset(4), stored.epoch, 0);
   snapshot.Add(RecordValuesIn(stored.batches.back().data).at(0));
   ASSERT_TRUE(SeedQuorumStore(cluster_.store(survivor), {.node_id = stored.node_id,
                                                          .cluster_id = stored.cluster_id,

@@ -8,6 +8,7 @@
 #include "protocol/base/crc32c.h"
 #include "protocol/messages/gneiss/raft_snapshot_metadata.h"
 #include "protocol/records/record_batch.h"
+#include "server/cluster/raft/voters_records.h"
 
 namespace gneiss::server {
 namespace {
@@ -55,6 +56,7 @@ Result<CommittedLog> CommittedLog::FromSnapshot(const SharedBytes& metadata,
   }
   log.snapshot_ = {log.end_offset(), applied.end().epoch, data};
   log.stored_snapshot_ = {applied.index, metadata, data};
+  log.ReadVoters(data);
   return log;
 }
 
@@ -81,6 +83,7 @@ std::optional<RaftBatch> CommittedLog::ApplyBatch(const RaftEntry& entry) {
   if (ends.size() >= kRaftEpochsKept) ends.erase(ends.begin());
   ends.push_back({header.leader_epoch, header.next_offset()});
   last_timestamp_ = header.max_timestamp;
+  ReadVoters(entry.payload);
   // A copy, because the payload is a slice of a larger buffer.
   batches_.push_back({entry.index,
                       {header.base_offset, header.next_offset(), header.leader_epoch,
@@ -94,6 +97,11 @@ std::optional<MemberChange> CommittedLog::ApplyMembership(const RaftEntry& entry
   const std::optional<MemberChange> change = SingleChangeBetween(applied_.membership, *next);
   if (change) applied_.membership = std::move(*next);
   return change;
+}
+
+void CommittedLog::ReadVoters(const SharedBytes& batches) {
+  std::vector<protocol::VotersRecord> found = VotersRecordsIn(batches);
+  if (!found.empty()) last_voters_ = std::move(found.back());
 }
 
 std::uint64_t CommittedLog::Compact(SharedBytes data, std::size_t retained_bytes) {

@@ -9,6 +9,7 @@
 
 #include "engine/api/quorum_store.h"
 #include "protocol/base/result.h"
+#include "protocol/messages/data/voters_record.h"
 #include "protocol/wire/records.h"
 #include "server/cluster/raft/membership.h"
 #include "server/cluster/raft/raft_codec.h"
@@ -52,6 +53,8 @@ class CommittedLog {
   const engine::QuorumSnapshot& stored_snapshot() const { return stored_snapshot_; }
   std::size_t bytes_since_snapshot() const { return bytes_since_snapshot_; }
   TimestampMs last_timestamp() const { return last_timestamp_; }
+  // The last VotersRecord; empty if there is none. It lags behind the membership.
+  const protocol::VotersRecord& last_voters() const { return last_voters_; }
   Offset start_offset() const;
   Offset end_offset() const { return applied_.end().end_offset; }
   // The end offset of a replica that has the entries up to `index`; kNoOffset if too old to tell.
@@ -70,6 +73,7 @@ class CommittedLog {
 
   std::optional<RaftBatch> ApplyBatch(const RaftEntry& entry);
   std::optional<MemberChange> ApplyMembership(const RaftEntry& entry);
+  void ReadVoters(const SharedBytes& batches);
 
   AppliedState applied_;
   RaftSnapshot snapshot_;
@@ -78,6 +82,7 @@ class CommittedLog {
   std::uint64_t start_index_ = 0;  // the log ended at start_offset() after this entry
   std::size_t bytes_since_snapshot_ = 0;
   TimestampMs last_timestamp_ = 0;
+  protocol::VotersRecord last_voters_;
 };
 
 }  // namespace gneiss::server

@@ -11,7 +11,8 @@ using protocol::ErrorCode;
 using protocol::FetchResponse;
 using ::testing::ElementsAre;
 
-// The log begins with a snapshot at offset 100 in epoch 7; epoch 5 ended at 60.
+// The log begins with a snapshot at offset 100 in epoch 7; epoch 5 ended at 60. Three control
+// records follow.
 class MetadataFeedTest : public RaftFixture {
  protected:
   void SetUp() override {
@@ -61,27 +62,27 @@ TEST_F(MetadataFeedTest, RedirectsToTheLeaderAndItsEpoch) {
 }
 
 TEST_F(MetadataFeedTest, WaitsForCommittedBatches) {
-  const auto response = Send<FetchResponse>(1, FetchAt(101, kEpoch));
+  const auto response = Send<FetchResponse>(1, FetchAt(103, kEpoch));
   cluster_.Run(200ms);
   EXPECT_FALSE(*response);
   Commit("a");
   EXPECT_THAT(RecordValuesIn(LogOf(response->value()).records->Contiguous()), ElementsAre("a"));
   cluster_.Isolate(1);
   ASSERT_TRUE(cluster_.voter(1).Append(std::vector<std::string>{"uncommitted"}));
-  const auto log = Fetch(102, kEpoch);
+  const auto log = Fetch(104, kEpoch);
   EXPECT_TRUE(log.records->empty());
-  EXPECT_EQ(log.high_watermark, 102);
+  EXPECT_EQ(log.high_watermark, 104);
 }
 
 TEST_F(MetadataFeedTest, ABrokerThatHasReadMoreDivergesAndGetsNoSnapshot) {
   for (int i = 0; i < 30; ++i) Commit("a");
   for (const auto& [offset, epoch, end] :
-       {std::tuple{101, 7, 100}, {61, 5, 60}, {60, 6, 60}, {90, 8, 100}, {200, kEpoch, 131}}) {
+       {std::tuple{101, 7, 100}, {61, 5, 60}, {60, 6, 60}, {90, 8, 100}, {200, kEpoch, 133}}) {
     EXPECT_EQ(Fetch(offset, epoch).diverging_epoch.end_offset, end) << offset;
     EXPECT_EQ(Fetch(offset, epoch).snapshot_id.end_offset, -1) << offset;
   }
   for (const auto& [offset, epoch] : {std::pair{0, 0}, {10, 2}, {60, 5}, {100, 7}}) {
-    EXPECT_GT(Fetch(offset, epoch).snapshot_id.end_offset, 101) << offset;
+    EXPECT_GT(Fetch(offset, epoch).snapshot_id.end_offset, 103) << offset;
   }
 }
 
@@ -130,10 +131,10 @@ TEST_F(MetadataFeedTest, ALeaderThatPausesAtEveryStepStillServes) {
 }
 
 TEST_F(MetadataFeedTest, StopCompletesWaitingAndLaterFetches) {
-  const auto response = Send<FetchResponse>(1, FetchAt(101, kEpoch));
+  const auto response = Send<FetchResponse>(1, FetchAt(103, kEpoch));
   cluster_.voter(1).Stop();
   EXPECT_EQ(LogOf(response->value()).error_code, ToWire(ErrorCode::kNotLeaderOrFollower));
-  EXPECT_TRUE(*Send<FetchResponse>(1, FetchAt(101, kEpoch)));
+  EXPECT_TRUE(*Send<FetchResponse>(1, FetchAt(103, kEpoch)));
 }
 
 TEST_F(MetadataFeedTest, DescribesVotersAndObservers) {
@@ -143,10 +144,10 @@ TEST_F(MetadataFeedTest, DescribesVotersAndObservers) {
   const protocol::DescribeQuorumRequest request{{{"__cluster_metadata", {{0}}}}};
   const auto response = Call<protocol::DescribeQuorumResponse>(1, request);
   const auto& quorum = response.topics.at(0).partitions.at(0);
-  EXPECT_EQ(quorum.high_watermark, 102);
-  EXPECT_EQ(quorum.current_voters.at(1).log_end_offset, 102);
+  EXPECT_EQ(quorum.high_watermark, 104);
+  EXPECT_EQ(quorum.current_voters.at(1).log_end_offset, 104);
   EXPECT_EQ(quorum.current_voters.at(1).replica_directory_id, StatusOf(2).directory_id);
-  EXPECT_EQ(quorum.current_voters.at(2).log_end_offset, 101);
+  EXPECT_EQ(quorum.current_voters.at(2).log_end_offset, 103);
   EXPECT_EQ(quorum.observers.at(0).replica_id, 9);
   EXPECT_EQ(response.nodes.size(), 3U);
 }

@@ -214,7 +214,7 @@ void RaftDriver::FastTick() {
 
 void RaftDriver::Advance() {
   if (is_online() && replica_ == nullptr) Check(Bootstrap());
-  if (replica_ != nullptr) Check(replica_->Flush());
+  if (replica_ != nullptr) Check(replica_->Flush(peers_));
 }
 
 std::optional<RaftId> RaftDriver::FindSuccessor() const {

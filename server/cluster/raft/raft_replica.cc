@@ -8,6 +8,7 @@
 
 #include "protocol/messages/data/leader_change_message.h"
 #include "server/cluster/raft/control_batch.h"
+#include "server/cluster/raft/voters_records.h"
 
 namespace gneiss::server {
 namespace {
@@ -69,14 +70,14 @@ Status RaftReplica::StepSnapshot(RaftId from, std::uint64_t term, CommittedLog s
   return drained;
 }
 
-Status RaftReplica::Flush() {
+Status RaftReplica::Flush(const RaftPeers& peers) {
   GNEISS_RETURN_IF_ERROR(Drain());
   if (node_.leader() == 0 && is_sole_voter()) node_.Campaign();
   while (true) {
     GNEISS_RETURN_IF_ERROR(Drain());
     DetectPause();
     if (!leads() || log_.applied().index < node_.last_index()) return {};
-    if (leadership_.term == 0) QueueLeaderChange();
+    if (leadership_.term == 0) QueueLeaderChange(peers);
     if (leadership_.queued.empty()) return {};
     node_.Propose(std::exchange(leadership_.queued, {}));
   }
@@ -135,7 +136,8 @@ Status RaftReplica::Apply(const RaftEntry& entry) {
 Status RaftReplica::TakeSnapshot() {
   SharedBytes data = log_.snapshot().data;  // a snapshot id never stands for other bytes
   if (log_.end_offset() != log_.snapshot().end_offset) {
-    SnapshotBuilder builder(log_.end_offset(), log_.applied().end().epoch, log_.last_timestamp());
+    SnapshotBuilder builder(log_.end_offset(), log_.applied().end().epoch, log_.last_timestamp(),
+                            log_.last_voters());
     GNEISS_RETURN_IF_ERROR(FromListener(listener_.WriteSnapshot(builder)));
     data = builder.Finish().data;
   }
@@ -155,11 +157,17 @@ void RaftReplica::AnnounceLeader() {
   listener_.OnLeaderChange(now);
 }
 
-void RaftReplica::QueueLeaderChange() {
+void RaftReplica::QueueLeaderChange(const RaftPeers& peers) {
+  protocol::VotersRecord voters;
   protocol::LeaderChangeMessage message;
   message.leader_id = options_.node_id.value();
   for (const RaftMember& member : membership().members) {
     if (!member.is_voter) continue;
+    const HostPort address = peers.AddressOf(RaftIdOf(member));
+    voters.voters.push_back({member.node_id,
+                             member.directory_id,
+                             {{options_.listener_name, address.host, address.port}},
+                             {0, kDynamicKraftVersion}});
     message.voters.emplace_back().voter_id = member.node_id;
     // The library does not tell who has voted. These have accepted the leader.
     if (node_.MatchIndexOf(RaftIdOf(member)) > 0) {
@@ -167,9 +175,10 @@ void RaftReplica::QueueLeaderChange() {
     }
   }
   leadership_ = {.term = node_.term(), .end_offset = log_.end_offset()};
-  QueueBatch(BuildRaftControlBatch(records::ControlType::kLeaderChange, message, log_.end_offset(),
-                                   epoch(), clock_.WallMs()),
-             1);
+  RaftControlBatch batch(log_.end_offset(), epoch(), clock_.WallMs());
+  batch.Add(records::ControlType::kLeaderChange, message);
+  batch.AddVoterSets(VoterSetSteps(log_.last_voters(), voters));
+  QueueBatch(batch.Build(), batch.record_count());
 }
 
 void RaftReplica::QueueBatch(std::string batch, std::int64_t record_count) {

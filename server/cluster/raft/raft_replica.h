@@ -14,6 +14,7 @@
 #include "server/cluster/raft/committed_log.h"
 #include "server/cluster/raft/raft_listener.h"
 #include "server/cluster/raft/raft_node.h"
+#include "server/cluster/raft/raft_peers.h"
 
 namespace gneiss::server {
 
@@ -35,7 +36,7 @@ class RaftReplica {
   Status Step(RaftId from, const SharedBytes& message);
   Status StepSnapshot(RaftId from, std::uint64_t term, CommittedLog snapshot);
   // Does all pending work. Appends are proposed as one group when the previous group has committed.
-  Status Flush();
+  Status Flush(const RaftPeers& peers);
   std::vector<RaftOutgoing> TakeOutgoing() { return std::exchange(outgoing_, {}); }
 
   Result<Offset> Append(std::span<const std::string> values);
@@ -75,7 +76,7 @@ class RaftReplica {
   Status Apply(const RaftEntry& entry);
   Status TakeSnapshot();
   void AnnounceLeader();
-  void QueueLeaderChange();
+  void QueueLeaderChange(const RaftPeers& peers);
   void QueueBatch(std::string batch, std::int64_t record_count);
   void DetectPause();
 

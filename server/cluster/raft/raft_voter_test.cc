@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <random>
+#include <set>
 
 #include "server/cluster/raft/committed_log.h"
 #include "server/cluster/raft/raft_peers.h"
 #include "server/cluster/raft/testing/raft_fixture.h"
+#include "server/cluster/raft/voters_records.h"
 
 namespace gneiss::server {
 namespace {
@@ -186,6 +188,57 @@ TEST_F(RaftVoterTest, AddsAndRemovesVoters) {
   EXPECT_EQ(StatusOf(leader()).nodes.size(), 3U);
   StartAll();
   EXPECT_EQ(AddVoter(removed), ErrorCode::kNone);
+}
+
+std::vector<std::set<int>> VoterSetsIn(const SharedBytes& batches) {
+  std::vector<std::set<int>> sets;
+  for (const protocol::VotersRecord& record : VotersRecordsIn(batches)) {
+    sets.emplace_back();
+    for (const auto& voter : record.voters) sets.back().insert(voter.voter_id);
+  }
+  return sets;
+}
+
+TEST_F(RaftVoterTest, ANewLeaderWritesTheVoterSetOneChangeAtATime) {
+  const int old = leader();
+  const int kept = follower();
+  Wipe(kept);
+  for (const int node : {4, 5}) {
+    ASSERT_TRUE(cluster_.Start(node));
+    ASSERT_TRUE(AwaitReady());
+    ASSERT_EQ(AddVoter(node), ErrorCode::kNone);
+  }
+  ASSERT_EQ(RemoveVoter(kept % 3 + 1), ErrorCode::kNone);
+  SharedBytes written;
+  lists_[4]->on_commit = [&](const RaftBatch& batch) {
+    written = batch.data;
+    return Status();
+  };
+  ASSERT_EQ(RemoveVoter(old), ErrorCode::kNone);
+  cluster_.Run(3s);
+  ASSERT_THAT(VoterSetsIn(written),
+              ElementsAre(std::set{1, 2, 3}, std::set{1, 2, 3, 4}, std::set{1, 2, 3, 4, 5},
+                          ::testing::SizeIs(4), std::set{kept, 4, 5}));
+  const auto voters = VotersRecordsIn(written).back().voters;
+  EXPECT_EQ(voters[0].voter_directory_id, StatusOf(kept).directory_id);
+  EXPECT_EQ(voters[2].endpoints.at(0).name, "CONTROLLER");
+  EXPECT_EQ(RaftAddressOf(voters[2].endpoints.at(0)), RaftTestCluster::AddressOf(5));
+}
+
+TEST_F(RaftVoterTest, AllVotersSnapshotTheLastVoterSetOfTheLog) {
+  cluster_.options(4).listener_name = "OTHER";
+  ASSERT_TRUE(cluster_.Start(4));
+  ASSERT_TRUE(AwaitReady());
+  Restart(follower());
+  ASSERT_TRUE(AwaitReady());
+  Commit("a");
+  ASSERT_EQ(AddVoter(4), ErrorCode::kNone);
+  cluster_.Run(1s);
+  const SharedBytes snapshot = cluster_.store(1).written.snapshot.value().data;
+  EXPECT_THAT(RecordValuesIn(snapshot), ElementsAre("a"));
+  EXPECT_THAT(VoterSetsIn(snapshot), ElementsAre(std::set{1, 2, 3}));
+  for (const int node : {2, 3, 4})
+    EXPECT_EQ(cluster_.store(node).written.snapshot.value().data, snapshot);
 }
 
 TEST_F(RaftVoterTest, RefusesARemovalThatLeavesNoRunningMajority) {

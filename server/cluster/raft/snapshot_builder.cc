@@ -9,12 +9,16 @@
 
 namespace gneiss::server {
 
-SnapshotBuilder::SnapshotBuilder(Offset end_offset, LeaderEpoch epoch, TimestampMs timestamp)
+SnapshotBuilder::SnapshotBuilder(Offset end_offset, LeaderEpoch epoch, TimestampMs timestamp,
+                                 const protocol::VotersRecord& voters)
     : end_offset_(end_offset), epoch_(epoch), timestamp_(timestamp) {
   protocol::SnapshotHeaderRecord header;
   header.last_contained_log_timestamp = timestamp;
-  data_ = BuildRaftControlBatch(records::ControlType::kSnapshotHeader, header,
-                                Offset(record_count_++), epoch_, timestamp_);
+  RaftControlBatch batch(Offset(0), epoch_, timestamp_);
+  batch.Add(records::ControlType::kSnapshotHeader, header);
+  if (!voters.voters.empty()) batch.AddVoterSets({&voters, 1});
+  record_count_ += batch.record_count();
+  data_ = batch.Build();
 }
 
 void SnapshotBuilder::Add(std::string_view record) {
@@ -30,9 +34,9 @@ void SnapshotBuilder::Add(std::string_view record) {
 
 RaftSnapshot SnapshotBuilder::Finish() {
   if (batch_) FinishBatch();
-  data_ +=
-      BuildRaftControlBatch(records::ControlType::kSnapshotFooter, protocol::SnapshotFooterRecord(),
-                            Offset(record_count_), epoch_, timestamp_);
+  RaftControlBatch footer(Offset(record_count_), epoch_, timestamp_);
+  footer.Add(records::ControlType::kSnapshotFooter, protocol::SnapshotFooterRecord());
+  data_ += footer.Build();
   data_.shrink_to_fit();
   return {.end_offset = end_offset_, .epoch = epoch_, .data = SharedBytes::Own(std::move(data_))};
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "protocol/base/ids.h"
+#include "protocol/messages/data/voters_record.h"
 #include "protocol/records/batch_builder.h"
 #include "server/cluster/raft/raft_types.h"
 
@@ -16,8 +17,10 @@ namespace gneiss::server {
 // Threads: one.
 class SnapshotBuilder {
  public:
-  // `epoch` and `timestamp` are those of the last record that the snapshot covers.
-  SnapshotBuilder(Offset end_offset, LeaderEpoch epoch, TimestampMs timestamp);
+  // `epoch` and `timestamp` are those of the last record that the snapshot covers. Without
+  // `voters`, it is that of a static quorum.
+  SnapshotBuilder(Offset end_offset, LeaderEpoch epoch, TimestampMs timestamp,
+                  const protocol::VotersRecord& voters = {});
 
   void Add(std::string_view record);
   RaftSnapshot Finish();  // once

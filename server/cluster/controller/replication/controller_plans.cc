@@ -13,7 +13,7 @@
 namespace gneiss::server {
 
 std::vector<MetadataRecord> PlanActivation(const MetadataImage& image, const BrokerConfig& config) {
-  if (image.features().empty()) {
+  if (image.FeatureLevel(kMetadataVersionFeature) == 0) {
     return BootstrapRecords(config,
                             config.controller.value_or(ControllerConfig()).bootstrap_features);
   }
