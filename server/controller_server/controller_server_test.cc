@@ -90,8 +90,9 @@ TEST_F(ControllerServerTest, BootstrapServersAloneMakeAQuorumWithWhatTheFormatCh
   ASSERT_TRUE(AwaitReadyz(1));
   EXPECT_EQ(Health(1), 0);
   const auto peer = PeerConnection::Open({"127.0.0.1", Port(1)}, {}).value();
-  ASSERT_EQ(peer->versions().finalized_features.size(), 1u);
-  EXPECT_EQ(peer->versions().finalized_features[0].max_version_level, 21);
+  ASSERT_EQ(peer->versions().finalized_features.size(), 2u);
+  EXPECT_EQ(peer->versions().finalized_features[0].name, "kraft.version");
+  EXPECT_EQ(peer->versions().finalized_features[1].max_version_level, 21);
   protocol::DescribeClusterRequest request;
   request.endpoint_type = 2;
   const auto cluster = peer->Call<protocol::DescribeClusterResponse>(request).value();
