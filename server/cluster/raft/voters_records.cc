@@ -21,7 +21,8 @@ std::vector<VotersRecord> VotersRecordsIn(const SharedBytes& batches) {
   if (!iterator) return {};
   std::vector<VotersRecord> found;
   while (const auto record = iterator->Next().value_or(std::nullopt)) {
-    if (records::ParseControlType(*record) != records::ControlType::kKRaftVoters) continue;
+    const auto type = records::ParseControlType(*record);
+    if (!type || *type != records::ControlType::kKRaftVoters) continue;
     wire::Reader value(AsBytes(record->value.value_or("")));
     Result<VotersRecord> decoded = VotersRecord::Decode(value, 0);
     // A step can have the voters of two sets.
