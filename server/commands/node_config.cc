@@ -34,6 +34,9 @@ Result<ParsedBrokerConfig> ParseNodeConfig(ConfigMap properties) {
     properties.insert(formatted.extract(key));
   GNEISS_ASSIGN_OR_RETURN(ParsedBrokerConfig parsed, ParseBrokerConfig(properties));
   parsed.config.first_cluster_id = formatted[kBootstrapClusterId];
+  if (!parsed.config.quorum && formatted.contains(kBootstrapStandaloneClusterId)) {
+    parsed.config.first_cluster_id = formatted[kBootstrapStandaloneClusterId];
+  }
   return parsed;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // kafka-storage: what scripts call before they start a broker. Gneiss makes its directories itself,
-// so there is nothing to format, and scripts are told so with exit code 0. Only users, and the
-// choices for a controller quorum, are kept for the first start.
+// so there is nothing to format, and scripts are told so with exit code 0. Only users, the
+// cluster id and the choices for a controller quorum, are kept for the first start.
 
 #include <algorithm>
 #include <filesystem>
@@ -39,7 +39,7 @@ constexpr OptionSpec kFormat[] = {
     {"cluster-id", Takes::kValue, "id", "The id of the cluster. Required."},
     {"config", Takes::kValue, "file", "The broker's server.properties. Required."},
     {"feature", Takes::kValue, "name=level", "A feature level of a new quorum."},
-    {"ignore-formatted", Takes::kNothing, "", "Has no effect."},
+    {"ignore-formatted", Takes::kNothing, "", "Keep the choices of an earlier format."},
     {"initial-controllers", Takes::kValue, "list", "The initial voters, as ID@HOST:PORT,..."},
     {"no-initial-controllers", Takes::kNothing, "", "This controller joins an existing quorum."},
     {"release-version", Takes::kValue, "version", "The feature levels of a new quorum, e.g. 4.0."},
@@ -48,7 +48,7 @@ constexpr OptionSpec kFormat[] = {
 
 constexpr Subcommand kStorageSubcommands[] = {
     {"info", "List the data directories.", kInfo, "config", "c=config"},
-    {"format", "Say that nothing needs to be formatted.", kFormat, "config cluster-id",
+    {"format", "Save the cluster id and users for the first start.", kFormat, "config cluster-id",
      "c=config t=cluster-id S=add-scram g=ignore-formatted r=release-version f=feature "
      "s=standalone "
      "N=no-initial-controllers I=initial-controllers"},
@@ -113,8 +113,18 @@ void KeepUsers(const std::vector<std::string>& credentials,
   WritePrivateFile(*dirs.begin() / server::kFirstUsersFile, server::FirstUsersText(users));
 }
 
+std::string GivenClusterId(const Options& options) {
+  std::string id(Trim(options.Get("cluster-id")));
+  if (id.find_first_of("\r\n\\") != std::string::npos) {
+    throw IllegalArgument("cluster-id: an id cannot contain a line break or a backslash");
+  }
+  return id;
+}
+
 server::ConfigMap QuorumChoices(const Options& options) {
-  server::ConfigMap choices{{server::kBootstrapClusterId, options.Get("cluster-id")}};
+  options.Forbid("standalone", {"no-initial-controllers", "initial-controllers"});
+  options.Forbid("no-initial-controllers", {"initial-controllers"});
+  server::ConfigMap choices{{server::kBootstrapClusterId, GivenClusterId(options)}};
   if (options.Has("standalone")) {
     choices[server::kInitialControllersKey] = server::kStandaloneController;
   } else if (options.Has("no-initial-controllers")) {
@@ -139,23 +149,46 @@ std::string ChosenFeatures(const Options& options) {
   return Join(features, ",", [](const std::string& one) { return one; });
 }
 
-// Scripts format before every start, some with a new random id: a directory in use keeps its own.
-void KeepQuorumChoices(const Options& options, const Settings& settings,
-                       const std::set<std::filesystem::path>& dirs) {
+// Empty for a broker without the controller role, which learns everything from its controllers.
+std::string BootstrapText(const Options& options, const Settings& settings) {
   const server::ConfigMap choices = QuorumChoices(options);
   server::ConfigMap all(settings.begin(), settings.end());
   all.insert(choices.begin(), choices.end());
-  const auto is_in_use = [](const std::filesystem::path& dir) {
-    std::error_code error;
-    return std::filesystem::exists(dir / engine::format::kFormatFile, error);
-  };
-  if (dirs.empty() || !server::IsQuorumController(server::Properties(all)) ||
-      std::ranges::any_of(dirs, is_in_use))
-    return;
+  const server::Properties properties(all);
+  if (!server::HasControllerRole(properties)) return "";
+  if (!server::IsQuorumController(properties)) {
+    if (options.Has("release-version") || options.Has("feature")) {
+      std::cerr << "--release-version and --feature are ignored for a standalone broker: use "
+                   "kafka-features.\n";
+    }
+    return std::string(server::kBootstrapStandaloneClusterId) + "=" + GivenClusterId(options) +
+           "\n";
+  }
   std::string text =
       std::string(server::kBootstrapFeaturesKey) + "=" + ChosenFeatures(options) + "\n";
   for (const auto& [name, value] : choices) text += name + "=" + value + "\n";
-  WritePrivateFile(*dirs.begin() / server::kBootstrapFile, text);
+  return text;
+}
+
+// Scripts format before every start, some with a new random id: a directory in use keeps its own.
+void KeepBootstrapChoices(const Options& options, const Settings& settings,
+                          const std::set<std::filesystem::path>& dirs) {
+  namespace fs = std::filesystem;
+  const auto formatted = std::ranges::find_if(dirs, [&](const fs::path& dir) {
+    std::error_code error;
+    return fs::exists(dir / engine::format::kFormatFile, error) ||
+           (options.Has("ignore-formatted") && fs::exists(dir / server::kBootstrapFile, error));
+  });
+  if (formatted != dirs.end()) {
+    std::cerr << formatted->string() << " is already formatted, and keeps its cluster id.\n";
+  } else if (dirs.empty()) {
+    std::cerr << "The cluster id is not saved, since the settings have no log.dirs.\n";
+  } else if (const std::string text = BootstrapText(options, settings); !text.empty()) {
+    const fs::path path = *dirs.begin() / server::kBootstrapFile;
+    WritePrivateFile(path, text);
+    // It holds no secret, and root may format for a broker that runs as another user.
+    fs::permissions(path, fs::perms::group_read | fs::perms::others_read, fs::perm_options::add);
+  }
 }
 
 int ExplainFormat(const std::set<std::filesystem::path>& dirs) {
@@ -187,7 +220,7 @@ int RunStorage(const Arguments& arguments) {
   const std::set<std::filesystem::path> dirs = DataDirs(settings);
   if (line.command() == "info") return Info(dirs);
   KeepUsers(line.options().All("add-scram"), dirs);
-  KeepQuorumChoices(line.options(), settings, dirs);
+  KeepBootstrapChoices(line.options(), settings, dirs);
   return ExplainFormat(dirs);
 }
 

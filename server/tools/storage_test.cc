@@ -46,8 +46,6 @@ TEST_F(StorageTest, AUserWhoCannotBeKeptIsAFailure) {
 }
 
 TEST_F(StorageTest, AControllerKeepsTheChoicesOfTheFormatBeforeItsFirstStart) {
-  EXPECT_EQ(RunStorage({"format", "-t", "one", "-c", config_, "--standalone"}), 0);
-  EXPECT_FALSE(fs::exists(dir_)) << "a standalone broker needs nothing";
   std::ofstream(config_, std::ios::app) << "process.roles=controller\n";
   EXPECT_THROW(RunStorage({"format", "-t", "one", "-c", config_, "-r", "2.8"}), Failure);
   EXPECT_EQ(RunStorage(
@@ -59,6 +57,15 @@ TEST_F(StorageTest, AControllerKeepsTheChoicesOfTheFormatBeforeItsFirstStart) {
             (server::ConfigMap{{"cluster.id", "one"},
                                {"gneiss.bootstrap.features", "metadata.version=25"},
                                {"gneiss.initial.controllers", "none"}}));
+}
+
+TEST_F(StorageTest, AStandaloneBrokerKeepsOnlyTheClusterId) {
+  EXPECT_THROW(RunStorage({"format", "-t", "a\nb", "-c", config_}), Failure);
+  EXPECT_THROW(RunStorage({"format", "-t", "one", "-c", config_, "-s", "-N"}), Exit);
+  EXPECT_EQ(RunStorage({"format", "-t", "one\r", "-c", config_, "--standalone"}), 0);
+  EXPECT_EQ(RunStorage({"format", "-t", "two", "-c", config_, "--ignore-formatted"}), 0);
+  EXPECT_EQ(server::ReadPropertiesFile(dir_ / "BOOTSTRAP").value(),
+            (server::ConfigMap{{"standalone.cluster.id", "one"}}));
 }
 
 TEST_F(StorageTest, ASettingsFileWithoutANameIsNone) {
