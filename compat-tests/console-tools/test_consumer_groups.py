@@ -6,7 +6,7 @@ import tempfile
 import time
 import unittest
 
-from tools import CLASSIC, ToolCase, table
+from tools import CLASSIC, ToolCase, nothing_done, table
 
 
 class GroupCase(ToolCase):
@@ -14,6 +14,9 @@ class GroupCase(ToolCase):
 
     def groups(self, *arguments, expect=0):
         return self.run_tool("consumer-groups", *arguments, expect=expect)
+
+    def refused(self, *arguments: str) -> str:
+        return str(self.groups(*arguments, expect=nothing_done()))
 
     def describe(self, group, *arguments):
         rows = table(self.groups("--describe", "--group", group, *arguments))
@@ -162,6 +165,8 @@ class ResetOffsetsTest(GroupCase):
             ("--shift-by 99", 10),
             ("--to-datetime 2001-01-01T00:00:00.000", 0),
             (f"--to-datetime {now}", 10),
+            ("--to-datetime 2020-01-01T00:00:00.000+0800", 0),
+            ("--to-latest", 10),
             ("--by-duration P1D", 0),
             ("--by-duration PT0S", 10),
             ("--to-offset 99", 10),
@@ -202,6 +207,13 @@ class ResetOffsetsTest(GroupCase):
             self.reset(group, "--from-file", plan.name)
         self.assertEqual(self.offsets(group), {(topic, 0): "6"})
 
+    def test_a_line_of_the_file_may_end_with_a_comma(self) -> None:
+        topic, group = self.filled_topic(), self.unique("new")
+        with tempfile.NamedTemporaryFile(buffering=0) as plan:
+            plan.write(f'"{topic}",0, 1,\r\n'.encode())
+            self.reset(group, "--from-file", plan.name)
+        self.assertEqual(self.offsets(group), {(topic, 0): "1"})
+
     def test_a_group_comes_into_being(self):
         topic, group = self.filled_topic(), self.unique("new")
         self.reset(group, "--topic", topic, "--to-offset", "5")
@@ -212,7 +224,7 @@ class ResetOffsetsTest(GroupCase):
         topic = self.filled_topic()
         group = self.make_group(topic, 2)
         for scope in [self.unique("missing"), f"{topic}:7"]:
-            out = self.reset(group, "--topic", scope, "--to-earliest")
+            out = self.refused("--reset-offsets", "--group", group, "--topic", scope, "--to-earliest", "--execute")
             self.assertIn("UnknownTopicOrPartitionException", out + self.stderr)
         self.assertEqual(self.offsets(group), {(topic, 0): "2"})
 
@@ -225,8 +237,7 @@ class DeleteTest(GroupCase):
         self.assertIn("successful", out)
         left = self.groups("--list").splitlines()
         self.assertTrue(one not in left and other not in left, left)
-        # The tool reports failed deletions, but does not fail itself.
-        self.assertIn("GroupIdNotFoundException", self.groups("--delete", "--group", one))
+        self.assertIn("GroupIdNotFoundException", self.refused("--delete", "--group", one))
 
     def test_offsets_of_topics_and_partitions_are_deleted(self):
         one, other = self.filled_topic(), self.filled_topic()
@@ -241,20 +252,20 @@ class DeleteTest(GroupCase):
         self.assertEqual(self.offsets(group), {(other, 0): "2"})
         self.assertIn(
             "GroupIdNotFoundException",
-            self.groups("--delete-offsets", "--group", self.unique("nobody"), "--topic", one),
+            self.refused("--delete-offsets", "--group", self.unique("nobody"), "--topic", one),
         )
 
     def test_a_group_with_a_member_refuses(self):
         topic, group = self.filled_topic(), self.unique("busy")
         self.start_member(topic, group)
-        out = self.groups(
+        out = self.refused(
             "--reset-offsets", "--group", group, "--topic", topic, "--to-earliest", "--execute"
         )
         self.assertIn("Stable", out + self.stderr)
-        self.assertIn("GroupNotEmptyException", self.groups("--delete", "--group", group))
+        self.assertIn("GroupNotEmptyException", self.refused("--delete", "--group", group))
         self.assertIn(
             "GroupSubscribedToTopicException",
-            self.groups("--delete-offsets", "--group", group, "--topic", topic),
+            self.refused("--delete-offsets", "--group", group, "--topic", topic),
         )
 
 

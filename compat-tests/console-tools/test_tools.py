@@ -6,7 +6,7 @@ import re
 import tempfile
 import unittest
 
-from tools import CLASSIC, ToolCase
+from tools import CLASSIC, ToolCase, nothing_done
 
 
 class TopicsTest(ToolCase):
@@ -237,16 +237,16 @@ class OffsetsTest(ToolCase):
         self.assertIn("low_watermark: 4", self.delete_records(topic, 4))
         self.assertEqual(self.offsets(topic, "--time", "-2"), {f"{topic}:0": "4"})
         self.assertEqual(self.consume(topic, 6), [str(i) for i in range(4, 10)])
-        self.assertIn("OffsetOutOfRangeException", self.delete_records(topic, 11))
+        self.assertIn("OffsetOutOfRangeException", self.delete_records(topic, 11, nothing_done()))
 
-    def delete_records(self, topic, offset):
+    def delete_records(self, topic, offset, expect=0):
         with tempfile.NamedTemporaryFile("w", suffix=".json") as request:
             json.dump(
                 {"version": 1, "partitions": [{"topic": topic, "partition": 0, "offset": offset}]},
                 request,
             )
             request.flush()
-            return self.run_tool("delete-records", "--offset-json-file", request.name)
+            return self.run_tool("delete-records", "--offset-json-file", request.name, expect=expect)
 
 
 class BrokerTest(ToolCase):

@@ -173,6 +173,11 @@ class NativeRunner:
             self._others.close()
 
 
+def nothing_done() -> int:
+    """The exit code after every requested change failed. Kafka's tools only print the errors."""
+    return 1 if native_program() else 0
+
+
 def make_runner():
     """What COMPAT_TOOLS asks for."""
     program = native_program()

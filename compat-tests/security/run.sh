@@ -13,7 +13,7 @@ if [ $# -eq 0 ]; then
   # The others have flags of Gneiss.
   case $COMPAT_BROKER in
     *run_kafka.py*) ;;
-    *) set -- "$@" test_security test_page \
+    *) set -- "$@" test_security test_page test_admin_tools \
       test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files ;;
   esac
 fi

@@ -10,10 +10,10 @@ gneiss_library(gneiss_kafka_tools
     console_consumer.cc console_producer.cc console_source.cc consumer_groups.cc
     consumer_groups_describe.cc consumer_groups_offsets.cc coordinators.cc delete_records.cc
     failure.cc feature_levels.cc features.cc files.cc get_offsets.cc group_calls.cc groups.cc
-    input_lines.cc json_file.cc kafka_apis.cc leader_election.cc line_reader.cc log_dirs.cc
+    input_lines.cc java_pattern.cc json_file.cc kafka_apis.cc leader_election.cc line_reader.cc log_dirs.cc
     metadata_quorum.cc name_filter.cc new_voter.cc offsets_file.cc options.cc rdkafka_client.cc
     reassign_partitions.cc reassignment_actions.cc reassignment_calls.cc reassignment_file.cc
-    reassignment_throttles.cc record_printer.cc
+    reassignment_throttles.cc reset_plan.cc record_printer.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
     ../metadata/striped_placement.cc
@@ -25,5 +25,5 @@ add_executable(gneiss-tools main.cc)
 target_link_libraries(gneiss-tools PRIVATE gneiss_kafka_tools)
 
 gneiss_test(tools_test
-  SOURCES options_test.cc reassignment_test.cc storage_test.cc text_forms_test.cc
+  SOURCES admin_input_test.cc options_test.cc reassignment_test.cc storage_test.cc text_forms_test.cc
   DEPS gneiss_kafka_tools)

@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <iostream>
 
+#include <poll.h>
+#include <unistd.h>
+
 #include "server/tools/acl_calls.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/text.h"
@@ -252,12 +255,24 @@ void AddAcls(Cluster& cluster, const Options& options) {
   }
 }
 
+// A script may pipe its answer in, but must not hang on a pipe that nobody writes to.
+bool HasPipedAnswer() {
+  constexpr int kWaitMs = 2000;
+  pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+  return std::cin.rdbuf()->in_avail() > 0 || ::poll(&input, 1, kWaitMs) > 0;
+}
+
+// Only a person at a terminal can decline without failing the tool.
 bool Confirm(const Options& options, const std::string& question) {
   if (options.Has("force")) return true;
   std::cout << question << std::endl;
+  const bool is_terminal = ::isatty(STDIN_FILENO) == 1;
   std::string answer;
-  std::getline(std::cin, answer);
-  return LowerCase(answer) == "y";
+  const bool answered = (is_terminal || HasPipedAnswer()) && std::getline(std::cin, answer);
+  if (LowerCase(Trim(answer)) == "y") return true;
+  if (is_terminal && answered) return false;
+  throw Failure("java.lang.IllegalStateException",
+                "The removal was not confirmed. Without a terminal, use --force.");
 }
 
 void RemoveAcls(Cluster& cluster, const Options& options) {
@@ -284,7 +299,7 @@ void PrintAcls(Cluster& cluster, const Options& options) {
   const std::set<AclResource> filters = ReadResources(options);
   if (filters.empty()) acls = DescribeAcls(cluster, std::nullopt);
   for (const AclResource& filter : filters) acls.merge(DescribeAcls(cluster, filter));
-  if (!options.Has("principal")) return Print(acls);
+  if (options.All("principal").empty()) return Print(acls);
   for (const std::string& text : options.All("principal")) {
     const std::string principal = Principal(options, text);
     std::cout << "ACLs for principal `" << principal << "`\n";

@@ -127,8 +127,10 @@ bool MayHaveDefault(const Entities& entities) {
 void CheckNames(const Options& options, const Entities& entities) {
   const std::string types = Join(entities.types, ",");
   if (entities.Has("brokers") || entities.Has("broker-loggers")) {
+    // An empty id, as from an unset variable, must not mean the default of all brokers.
+    const bool is_default = options.Has("entity-default") || options.Has("broker-defaults");
     for (const std::string& name : entities.names) {
-      if (name.empty() || ParseInt(name)) continue;
+      if ((name.empty() && is_default) || ParseInt(name)) continue;
       throw IllegalArgument("The entity name for " + entities.types.front() +
                             " must be a valid integer broker id, but it is: " + name);
     }
@@ -166,32 +168,36 @@ void CheckNames(const Options& options, const Entities& entities) {
   }
 }
 
-// "a=1,b=[x,y]" at its commas and equal signs outside of brackets.
-std::map<std::string, std::string> ParseAddedConfigs(std::string_view text) {
-  std::map<std::string, std::string> added;
-  std::vector<std::string> pair(1);  // name, value
+// A separator is inside brackets if the next bracket is a closing one.
+std::vector<std::string_view> SplitOutsideBrackets(std::string_view text, char separator) {
+  std::vector<std::string_view> parts;
   bool in_brackets = false;
-  const auto finish = [&] {
+  for (std::size_t i = text.size(); i-- > 0;) {
+    if (text[i] == '[' || text[i] == ']') in_brackets = text[i] == ']';
+    if (text[i] != separator || in_brackets) continue;
+    parts.push_back(text.substr(i + 1));
+    text = text.substr(0, i);
+  }
+  parts.push_back(text);
+  std::ranges::reverse(parts);
+  return parts;
+}
+
+// "a=1,b=[x,y]"
+std::map<std::string, std::string> ParseAddedConfigs(std::string_view text) {
+  while (text.ends_with(',')) text.remove_suffix(1);
+  std::map<std::string, std::string> added;
+  for (const std::string_view config : SplitOutsideBrackets(text, ',')) {
+    const std::vector<std::string_view> pair = SplitOutsideBrackets(config, '=');
     if (pair.size() != 2) {
       throw IllegalArgument(
           "Invalid entity config: all configs to be added must be in the format \"key=val\" or  "
           "\"key=[val1,val2]\" to group values which contain commas.");
     }
-    added[std::string(TrimWhitespace(pair[0]))] = TrimWhitespace(pair[1]);
-    pair.assign(1, "");
-  };
-  for (const char c : text) {
-    if (c == '[' || c == ']') {
-      in_brackets = c == '[';
-    } else if (c == ',' && !in_brackets) {
-      finish();
-    } else if (c == '=' && !in_brackets) {
-      pair.emplace_back();
-    } else {
-      pair.back() += c;
-    }
+    std::string value(pair[1]);
+    std::erase_if(value, [](char c) { return c == '[' || c == ']'; });
+    added[std::string(Trim(pair[0]))] = Trim(value);
   }
-  finish();
   return added;
 }
 
@@ -208,8 +214,9 @@ ConfigChanges ReadChanges(const Options& options) {
     }
   }
   for (const std::string& names : options.All("delete-config")) {
-    for (const std::string_view name : Split(names, ','))
-      changes.deleted.emplace_back(TrimWhitespace(name));
+    for (const std::string_view name : Split(names, ',')) {
+      if (!name.empty()) changes.deleted.emplace_back(Trim(name));
+    }
   }
   return changes;
 }

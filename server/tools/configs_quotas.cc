@@ -139,8 +139,12 @@ void CheckNames(const Entities& entities, const ConfigChanges& changes) {
 
 double ReadQuota(const std::string& name, const std::string& text) {
   double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) {
+  // Java also takes blanks, a plus sign and the suffix of a floating-point literal.
+  std::string_view number = Trim(text);
+  if (number.starts_with('+') && !number.starts_with("+-")) number.remove_prefix(1);
+  if (!number.empty() && std::string_view("dDfF").contains(number.back())) number.remove_suffix(1);
+  const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), value);
+  if (error != std::errc() || end != number.data() + number.size()) {
     throw IllegalArgument("Cannot parse quota configuration value for " + name + ": " + text);
   }
   return value;

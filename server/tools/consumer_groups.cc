@@ -10,6 +10,7 @@
 
 #include "server/coordinator/group/protocol/topic_pattern.h"
 #include "server/tools/group_calls.h"
+#include "server/tools/lists.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
 
@@ -147,7 +148,7 @@ std::set<std::string> ReadFilter(const Options& options, std::string_view name,
   std::set<std::string> wanted;
   const std::string text = options.Get(name);
   if (text.empty()) return wanted;
-  for (const std::string_view part : Split(text, ','))
+  for (const std::string_view part : JavaSplit(text, ','))
     wanted.insert(LowerCase(TrimWhitespace(part)));
   for (const std::string& part : wanted) {
     if (std::ranges::none_of(valid,
@@ -197,7 +198,7 @@ void PrintGroups(Cluster& cluster, const Options& options) {
   for (const Group& group : groups) print(group.id, group.type, group.state);
 }
 
-void DeleteChosenGroups(Cluster& cluster, const Options& options) {
+bool DeleteChosenGroups(Cluster& cluster, const Options& options) {
   std::vector<std::string> deleted;
   std::vector<std::pair<std::string, std::string>> failed;
   for (const std::string& group : ChosenGroups(cluster, options)) {
@@ -211,7 +212,7 @@ void DeleteChosenGroups(Cluster& cluster, const Options& options) {
   if (failed.empty()) {
     std::cout << "Deletion of requested consumer groups (" << Join(deleted, ", ", ForTerminal)
               << ") was successful.\n";
-    return;
+    return true;
   }
   PrintGroupError("Deletion of some consumer groups failed:");
   for (const auto& [group, reason] : failed) {
@@ -222,6 +223,7 @@ void DeleteChosenGroups(Cluster& cluster, const Options& options) {
     std::cout << "\nThese consumer groups were deleted successfully: "
               << Join(deleted, ", ", ForTerminal) << "\n";
   }
+  return !deleted.empty();
 }
 
 void ValidateRegex(const std::string& regex) {
@@ -230,21 +232,23 @@ void ValidateRegex(const std::string& regex) {
             << (pattern ? "valid" : "invalid: " + pattern.error().detail) << ".\n";
 }
 
-void ManageGroups(const Options& options) {
-  if (options.Has("validate-regex")) return ValidateRegex(options.Get("validate-regex"));
+// False if nothing of what was asked was done.
+bool ManageGroups(const Options& options) {
+  if (options.Has("validate-regex")) {
+    ValidateRegex(options.Get("validate-regex"));
+    return true;
+  }
   Cluster cluster(options.Get("bootstrap-server"), ReadSettings(options.Find("command-config")));
   cluster.set_call_time(std::chrono::milliseconds(options.FindLong("timeout").value_or(30'000)));
+  if (options.Has("delete")) return DeleteChosenGroups(cluster, options);
+  if (options.Has("reset-offsets")) return ResetOffsets(cluster, options);
+  if (options.Has("delete-offsets")) return DeleteOffsetsOfGroup(cluster, options);
   if (options.Has("list")) {
     PrintGroups(cluster, options);
-  } else if (options.Has("describe")) {
-    DescribeGroups(cluster, options);
-  } else if (options.Has("delete")) {
-    DeleteChosenGroups(cluster, options);
-  } else if (options.Has("reset-offsets")) {
-    ResetOffsets(cluster, options);
   } else {
-    DeleteOffsetsOfGroup(cluster, options);
+    DescribeGroups(cluster, options);
   }
+  return true;
 }
 
 }  // namespace
@@ -266,7 +270,7 @@ int RunConsumerGroups(const Arguments& arguments) {
   options.AnswerHelpAndVersion(kAboutConsumerGroups);
   CheckConsumerGroupsOptions(options);
   try {
-    ManageGroups(options);
+    return ManageGroups(options) ? 0 : 1;
   } catch (const Failure& failure) {
     if (failure.ShortClass() == "IllegalArgumentException") options.Refuse(failure.message());
     const bool answered = failure.code() != protocol::ErrorCode::kNone;
@@ -274,8 +278,11 @@ int RunConsumerGroups(const Arguments& arguments) {
                     (answered ? failure.ToString() : failure.message()));
     std::cout.flush();
     std::cerr << failure.Trace() << "\n";
+    // That a group does not exist answers --describe; scripts poll for it.
+    const bool is_described = options.Has("describe") && options.All("group").size() == 1 &&
+                              failure.code() == protocol::ErrorCode::kGroupIdNotFound;
+    return is_described ? 0 : 1;
   }
-  return 0;  // also after a failure, as Kafka's tool
 }
 
 }  // namespace gneiss::tools

@@ -19,8 +19,9 @@ std::vector<std::string> ChosenGroups(Cluster& cluster, const Options& options);
 void PrintGroupError(std::string_view message);
 
 void DescribeGroups(Cluster& cluster, const Options& options);
-void ResetOffsets(Cluster& cluster, const Options& options);
-void DeleteOffsetsOfGroup(Cluster& cluster, const Options& options);
+// Both return false if they did nothing of what was asked.
+bool ResetOffsets(Cluster& cluster, const Options& options);
+bool DeleteOffsetsOfGroup(Cluster& cluster, const Options& options);
 
 // "topic" or "topic:0,1,2" as partitions; a topic alone stands for all of its partitions.
 struct TopicArgument {

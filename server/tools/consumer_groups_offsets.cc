@@ -4,11 +4,14 @@
 #include <algorithm>
 #include <chrono>
 #include <iostream>
+#include <limits>
 #include <set>
 
 #include "server/tools/consumer_groups.h"
 #include "server/tools/files.h"
 #include "server/tools/group_calls.h"
+#include "server/tools/lists.h"
+#include "server/tools/reset_plan.h"
 #include "server/tools/text.h"
 #include "server/tools/time_text.h"
 
@@ -39,6 +42,9 @@ std::vector<TopicPartition> Scope(Cluster& cluster, const Options& options,
   if (options.Has("all-topics")) {
     for (const auto& [partition, offset] : CommittedOffsets(cluster, group)) {
       partitions.push_back(partition);
+    }
+    if (partitions.empty() && !options.Has("from-file")) {
+      Log(LogLevel::kWarn, "Group " + ForTerminal(group) + " has no committed offsets.", kLogger);
     }
   } else if (options.Has("topic")) {
     for (const std::string& argument : options.All("topic")) {
@@ -118,7 +124,7 @@ std::int64_t TimeAskedFor(const Options& options) {
     throw Failure("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration");
   }
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now - *duration).count();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count() - duration->count();
 }
 
 Offsets Shifted(Cluster& cluster, const std::string& group,
@@ -131,7 +137,9 @@ Offsets Shifted(Cluster& cluster, const std::string& group,
       throw IllegalArgument("Cannot shift offset for partition " + partition.ToString() +
                             " since there is no current committed offset");
     }
-    offsets[partition] = current->second.offset + by;
+    if (__builtin_add_overflow(current->second.offset, by, &offsets[partition])) {
+      offsets[partition] = by < 0 ? 0 : std::numeric_limits<std::int64_t>::max();
+    }
   }
   return WithinLogs(cluster, std::move(offsets));
 }
@@ -154,35 +162,21 @@ Offsets Current(Cluster& cluster, const std::string& group,
   return offsets;
 }
 
-// Lines of "topic,partition,offset", or with the group in front.
-Offsets FromFile(Cluster& cluster, const Options& options, const std::string& group) {
-  const std::string content = ReadFile(options.Get("from-file"));
-  Offsets offsets;
-  for (const std::string_view line : Split(content, '\n')) {
-    if (TrimWhitespace(line).empty()) continue;
-    std::vector<std::string> fields;
-    for (const std::string_view field : Split(TrimWhitespace(line), ',')) {
-      fields.emplace_back(TrimWhitespace(field));
-      if (fields.back().size() > 1 && fields.back().front() == '"') {
-        fields.back() = fields.back().substr(1, fields.back().size() - 2);
-      }
-    }
-    if (fields.size() == 3 && options.All("group").size() == 1)
-      fields.insert(fields.begin(), group);
-    const std::optional<std::int32_t> partition =
-        fields.size() == 4 ? ParseInt(fields[2]) : std::nullopt;
-    const std::optional<std::int64_t> offset =
-        fields.size() == 4 ? ParseLong(fields[3]) : std::nullopt;
-    if (!partition || !offset) {
-      throw Failure("java.lang.RuntimeException", "Cannot read the line " + std::string(line));
-    }
-    if (fields[0] == group) offsets[{fields[1], *partition}] = *offset;
-  }
+Offsets FromFile(Cluster& cluster, const ResetPlan& plan, const std::string& group) {
+  Offsets offsets = plan.contains(group) ? plan.at(group) : Offsets();
   if (offsets.empty()) PrintGroupError("No reset plan for group " + group + " found.");
   return WithinLogs(cluster, std::move(offsets));
 }
 
-Offsets NewOffsets(Cluster& cluster, const Options& options, const std::string& group) {
+// Read once for all groups, since the file may be a pipe.
+ResetPlan PlanInFile(const Options& options) {
+  if (!options.Has("from-file")) return {};
+  return ReadResetPlan(ReadFile(options.Get("from-file")),
+                       options.All("group").size() == 1 ? options.Find("group") : std::nullopt);
+}
+
+Offsets NewOffsets(Cluster& cluster, const Options& options, const ResetPlan& plan,
+                   const std::string& group) {
   const std::vector<TopicPartition> partitions = Scope(cluster, options, group);
   if (const std::optional<std::int64_t> offset = options.FindLong("to-offset")) {
     Offsets wanted;
@@ -194,7 +188,7 @@ Offsets NewOffsets(Cluster& cluster, const Options& options, const std::string& 
   if (const std::optional<std::int64_t> by = options.FindLong("shift-by")) {
     return Shifted(cluster, group, partitions, *by);
   }
-  if (options.Has("from-file")) return FromFile(cluster, options, group);
+  if (options.Has("from-file")) return FromFile(cluster, plan, group);
   if (options.Has("to-current")) return Current(cluster, group, partitions);
   return AtTime(cluster, partitions, TimeAskedFor(options));
 }
@@ -216,8 +210,8 @@ bool IsInactive(Cluster& cluster, const std::string& group) {
 void Export(const std::map<std::string, Offsets>& groups, bool with_group) {
   for (const auto& [group, offsets] : groups) {
     for (const auto& [partition, offset] : offsets) {
-      std::cout << (with_group ? group + "," : "") << partition.topic << "," << partition.partition
-                << "," << offset << "\n";
+      std::cout << (with_group ? CsvField(group) + "," : "") << partition.topic << ","
+                << partition.partition << "," << offset << "\n";
     }
   }
   std::cout << "\n";
@@ -285,13 +279,13 @@ void Print(const Outcomes& outcomes) {
 }  // namespace
 
 TopicArgument ParseTopicArgument(const std::string& text) {
-  const std::vector<std::string_view> parts = Split(text, ':');
+  const std::vector<std::string_view> parts = JavaSplit(text, ':');
   TopicArgument argument{std::string(parts[0]), {}};
-  if (parts.size() == 1) return argument;
-  if (parts.size() != 2 || parts[1].empty()) {
+  if (!text.contains(':')) return argument;
+  if (parts.size() != 2) {
     throw IllegalArgument("Invalid topic arg '" + text + "', expected topic name and partitions");
   }
-  for (const std::string_view part : Split(parts[1], ',')) {
+  for (const std::string_view part : JavaSplit(parts[1], ',')) {
     const std::optional<std::int32_t> partition = ParseInt(part);
     if (!partition) {
       throw IllegalArgument("Invalid partition '" + std::string(part) +
@@ -302,12 +296,13 @@ TopicArgument ParseTopicArgument(const std::string& text) {
   return argument;
 }
 
-void ResetOffsets(Cluster& cluster, const Options& options) {
+bool ResetOffsets(Cluster& cluster, const Options& options) {
+  const ResetPlan plan = PlanInFile(options);
   std::map<std::string, Offsets> groups;
   for (const std::string& group : ChosenGroups(cluster, options)) {
     Offsets& offsets = groups[group];
     if (!IsInactive(cluster, group)) continue;
-    offsets = NewOffsets(cluster, options, group);
+    offsets = NewOffsets(cluster, options, plan, group);
     if (options.Has("execute")) CommitOffsets(cluster, group, offsets);
   }
   if (options.Has("export")) {
@@ -315,9 +310,11 @@ void ResetOffsets(Cluster& cluster, const Options& options) {
   } else {
     Print(groups);
   }
+  return groups.empty() ||
+         std::ranges::any_of(groups, [](const auto& group) { return !group.second.empty(); });
 }
 
-void DeleteOffsetsOfGroup(Cluster& cluster, const Options& options) {
+bool DeleteOffsetsOfGroup(Cluster& cluster, const Options& options) {
   const std::string group = options.Get("group");
   Outcomes outcomes;
   const std::vector<TopicPartition> partitions = Resolve(cluster, options.All("topic"), outcomes);
@@ -338,6 +335,7 @@ void DeleteOffsetsOfGroup(Cluster& cluster, const Options& options) {
     for (const TopicPartition& partition : partitions) outcomes.emplace(partition, failure);
   }
   Print(outcomes);
+  return std::ranges::any_of(outcomes, [](const auto& outcome) { return !outcome.second; });
 }
 
 }  // namespace gneiss::tools

@@ -41,7 +41,7 @@ int RunDeleteRecords(const Arguments& arguments) {
       std::cout << "low_watermark: " << std::get<std::int64_t>(result) << "\n";
     }
   }
-  return 0;
+  return AllFailed(results) ? 1 : 0;
 }
 
 }  // namespace gneiss::tools

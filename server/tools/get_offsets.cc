@@ -7,6 +7,7 @@
 #include <limits>
 #include <set>
 
+#include "server/tools/lists.h"
 #include "server/tools/name_filter.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
@@ -63,7 +64,8 @@ struct Rule {
 std::int32_t ReadBound(std::string_view text, std::int32_t otherwise, std::string_view rule) {
   if (text.empty()) return otherwise;
   const std::optional<std::int32_t> bound = ParseInt(text);
-  if (!bound) throw Terse("Invalid rule specification: " + std::string(rule));
+  if (!bound || text.front() == '-')
+    throw Terse("Invalid rule specification: " + std::string(rule));
   return *bound;
 }
 
@@ -93,12 +95,12 @@ std::vector<Rule> ReadRules(const Options& options) {
       throw Terse("--topic-partitions cannot be used with --topic or --partitions");
     }
     const std::string text = options.Get("topic-partitions");
-    for (const std::string_view rule : Split(text, ',')) rules.push_back(ReadRule(rule));
+    for (const std::string_view rule : JavaSplit(text, ',')) rules.push_back(ReadRule(rule));
     return rules;
   }
   std::set<std::int32_t> wanted;
   const std::string partitions = options.Get("partitions");
-  for (const std::string_view part : Split(partitions, ',')) {
+  for (const std::string_view part : JavaSplit(partitions, ',')) {
     if (partitions.empty()) break;
     const std::optional<std::int32_t> partition = ParseInt(part);
     if (!partition) {
@@ -134,7 +136,8 @@ void PrintOffsets(const Options& options) {
     throw Terse("Could not match any topic-partitions with the specified filters");
   }
   std::map<std::string, std::string> lines;  // "topic-10" stands before "topic-2", as in Kafka
-  for (const auto& [partition, result] : ListOffsets(cluster, partitions, time)) {
+  const PerPartition<std::int64_t> results = ListOffsets(cluster, partitions, time);
+  for (const auto& [partition, result] : results) {
     if (const Failure* failure = std::get_if<Failure>(&result)) {
       std::cerr << "Skip getting offsets for topic-partition " << partition.ToString()
                 << " due to error: " << failure->ToString() << "\n";
@@ -144,6 +147,7 @@ void PrintOffsets(const Options& options) {
     }
   }
   for (const auto& [partition, line] : lines) std::cout << line << "\n";
+  if (AllFailed(results)) throw Exit{1};
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include <boost/json/parse.hpp>
+#include <boost/json/stream_parser.hpp>
 
 namespace gneiss::tools {
 
@@ -11,9 +11,14 @@ namespace json = boost::json;
 
 json::value ParseJson(std::string_view text, std::string_view complaint) {
   json::error_code error;
-  json::value file = json::parse(json::string_view(text.data(), text.size()), error);
+  json::parse_options lenient;
+  lenient.allow_invalid_utf8 = true;
+  json::stream_parser parser({}, lenient);
+  // As in Kafka, what follows the first value is ignored.
+  parser.write_some(text.data(), text.size(), error);
+  if (!error && !parser.done()) parser.finish(error);
   if (error) throw OperationFailed(std::string(complaint));
-  return file;
+  return parser.release();
 }
 
 json::value ParseVersionedJson(std::string_view text) {

@@ -10,6 +10,12 @@
 
 namespace gneiss::tools {
 
+// As Java's String.split(): empty parts at the end are dropped. At least one part remains.
+inline std::vector<std::string_view> JavaSplit(std::string_view text, char separator) {
+  while (text.ends_with(separator)) text.remove_suffix(1);
+  return Split(text, separator);
+}
+
 // The elements that occur more than once.
 template <class T>
 std::set<T> Duplicates(const std::vector<T>& items) {

@@ -10,7 +10,7 @@
 namespace gneiss::tools {
 namespace {
 
-server::TopicPattern Parse(std::string_view text) {
+JavaPattern Parse(std::string_view text) {
   std::string regex;
   for (const char c : TrimWhitespace(text)) {
     if (c != ' ') regex += c == ',' ? '|' : c;
@@ -18,7 +18,7 @@ server::TopicPattern Parse(std::string_view text) {
   const std::size_t begin = regex.find_first_not_of("\"'");  // property files may bring quotes
   regex.erase(0, begin);
   regex.erase(regex.find_last_not_of("\"'") + 1);
-  Result<server::TopicPattern> pattern = server::TopicPattern::Parse(regex);
+  std::optional<JavaPattern> pattern = JavaPattern::Parse(regex);
   if (!pattern) throw Failure("java.lang.RuntimeException", regex + " is an invalid regex.");
   return std::move(*pattern);
 }

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "server/coordinator/group/protocol/topic_pattern.h"
+#include "server/tools/java_pattern.h"
 
 namespace gneiss::tools {
 
@@ -16,7 +16,7 @@ class NameFilter {
   bool Matches(std::string_view name) const { return pattern_.Matches(name); }
 
  private:
-  server::TopicPattern pattern_;
+  JavaPattern pattern_;
 };
 
 }  // namespace gneiss::tools

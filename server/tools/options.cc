@@ -122,12 +122,12 @@ bool Options::Has(std::string_view name) const { return values_.contains(name); 
 std::optional<std::string> Options::Find(std::string_view name) const {
   const auto found = values_.find(name);
   if (found == values_.end() || found->second.empty()) return std::nullopt;
-  if (found->second.size() > 1) {
+  if (found->second.size() > 1 && !last_value_wins_) {
     throw Mistake("MultipleArgumentsForOption", "Found multiple arguments for option " +
                                                     std::string(name) +
                                                     ", but you asked for only one");
   }
-  return found->second.front();
+  return found->second.back();
 }
 
 std::string Options::Get(std::string_view name, std::string_view fallback) const {

@@ -39,6 +39,9 @@ class Options {
   // ends the tool in both cases.
   void AnswerHelpAndVersion(std::string_view about) const;
 
+  // From now on, Find() returns the last of several values.
+  void LetLastValueWin() { last_value_wins_ = true; }
+
   bool Has(std::string_view name) const;  // also for a name with an empty value
   // The only value. Throws if there are several. Nothing: not given, or given without a value.
   std::optional<std::string> Find(std::string_view name) const;
@@ -62,6 +65,7 @@ class Options {
 
   std::span<const OptionSpec> specs_;
   bool empty_;
+  bool last_value_wins_ = false;
   std::map<std::string_view, std::vector<std::string>> values_;
   std::vector<std::string_view> order_;
 };

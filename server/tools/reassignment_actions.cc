@@ -77,9 +77,8 @@ std::string RollbackFile(Cluster& cluster, const ReplicaAssignment& current) {
 }
 
 std::set<std::int32_t> ParseBrokerList(std::string_view list) {
-  while (list.ends_with(',')) list.remove_suffix(1);
   std::vector<std::int32_t> ids;
-  for (const std::string_view id : Split(list, ',')) ids.push_back(ParseIntOrThrow(id));
+  for (const std::string_view id : JavaSplit(list, ',')) ids.push_back(ParseIntOrThrow(id));
   if (const auto twice = Duplicates(ids); !twice.empty()) {
     throw CommandFailed("Broker list contains duplicate entries: [" + Join(twice, ", ") + "]");
   }

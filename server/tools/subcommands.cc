@@ -11,25 +11,104 @@
 namespace gneiss::tools {
 namespace {
 
-// Options by their letters, "-c FILE" or "-cFILE", become options by their names.
-Arguments WithNames(const Arguments& arguments, std::string_view letters) {
-  Arguments named;
-  for (const std::string& argument : arguments) {
-    std::string_view name;
-    for (const std::string_view pair : Split(letters, ' ')) {
-      if (argument.size() >= 2 && argument[0] == '-' && !pair.empty() && argument[1] == pair[0]) {
-        name = pair.substr(2);
+// The item called `name`, or else all whose names begin with it.
+template <class Item>
+std::vector<const Item*> MatchAbbreviation(std::span<const Item> items, std::string_view name) {
+  std::vector<const Item*> matches;
+  for (const Item& item : items) {
+    if (item.name == name) return {&item};
+    if (!name.empty() && item.name.starts_with(name)) matches.push_back(&item);
+  }
+  return matches;
+}
+
+// Rewrites a subcommand's arguments as "--name" and "--name=value". Throws Failure.
+class ArgumentExpander {
+ public:
+  ArgumentExpander(const Subcommand& command, std::span<const std::string> arguments)
+      : specs_(command.options.begin(), command.options.end()),
+        letters_(std::string(command.letters) + " h=help"),
+        rest_(arguments) {
+    specs_.push_back({"help", Takes::kNothing, "", ""});
+  }
+
+  Arguments Expand() && {
+    while (!rest_.empty()) {
+      const std::string_view argument = Next();
+      if (argument == "--" && rest_.empty()) break;
+      if (argument.size() < 2 || !argument.starts_with('-')) throw Unrecognized(argument);
+      if (argument.starts_with("--")) {
+        AddLongOption(argument.substr(2));
+      } else {
+        AddLetters(argument.substr(1));
       }
     }
-    if (name.empty()) {
-      named.push_back(argument);
-      continue;
-    }
-    named.push_back("--" + std::string(name));
-    if (argument.size() > 2) named.push_back(argument.substr(2));
+    return std::move(expanded_);
   }
-  return named;
-}
+
+ private:
+  static Failure Unrecognized(std::string_view argument) {
+    return IllegalArgument("unrecognized arguments: '" + std::string(argument) + "'");
+  }
+
+  std::string_view Next() {
+    const std::string_view argument = rest_.front();
+    rest_ = rest_.subspan(1);
+    return argument;
+  }
+
+  const OptionSpec& ByName(std::string_view name) const {
+    const auto matches =
+        MatchAbbreviation<OptionSpec>(specs_, name == "broker-list" ? "bootstrap-server" : name);
+    if (matches.empty()) throw Unrecognized("--" + std::string(name));
+    if (matches.size() == 1) return *matches.front();
+    const auto dashed = [](const OptionSpec* spec) { return "--" + std::string(spec->name); };
+    throw IllegalArgument("ambiguous option: --" + std::string(name) + " could match " +
+                          Join(matches, ", ", dashed));
+  }
+
+  const OptionSpec& ByLetter(char letter) const {
+    for (const std::string_view pair : Split(letters_, ' ')) {
+      if (pair.starts_with(letter)) return ByName(pair.substr(2));
+    }
+    throw Unrecognized(std::string{'-', letter});
+  }
+
+  void AddLongOption(std::string_view text) {
+    const std::string_view name = text.substr(0, text.find('='));
+    Add(ByName(name), text.substr(name.size()));
+  }
+
+  // "c", "cFILE" or "c=FILE", after any number of flags: "gsc".
+  void AddLetters(std::string_view text) {
+    while (!text.empty()) {
+      const OptionSpec& spec = ByLetter(text.front());
+      text.remove_prefix(1);
+      if (spec.takes != Takes::kNothing) return Add(spec, text);
+      Add(spec, "");
+    }
+  }
+
+  // `attached` is what follows the option within its argument.
+  void Add(const OptionSpec& spec, std::string_view attached) {
+    std::string option = "--" + std::string(spec.name);
+    if (spec.takes == Takes::kNothing) {
+      if (!attached.empty()) throw IllegalArgument("argument " + option + ": takes no value");
+    } else if (!attached.empty()) {
+      option.append(attached.starts_with('=') ? "" : "=").append(attached);
+    } else if (!rest_.empty() && !rest_.front().starts_with("--")) {
+      option.append("=").append(Next());
+    } else {
+      throw IllegalArgument("argument " + option + ": expected one argument");
+    }
+    expanded_.push_back(std::move(option));
+  }
+
+  std::vector<OptionSpec> specs_;
+  std::string letters_;
+  std::span<const std::string> rest_;
+  Arguments expanded_;
+};
 
 }  // namespace
 
@@ -50,22 +129,22 @@ SubcommandLine::SubcommandLine(std::string_view program, std::string_view about,
     : program_(program), subcommands_(subcommands) {
   if (!arguments.empty() && (arguments[0] == "-h" || arguments[0] == "--help")) Help(about);
   if (arguments.empty()) Refuse("too few arguments");
-  const auto found = std::ranges::find(subcommands, arguments[0], &Subcommand::name);
-  if (found == subcommands.end()) {
+  const auto matches = MatchAbbreviation(subcommands, arguments[0]);
+  if (matches.size() != 1) {
     Refuse("invalid choice: '" + arguments[0] + "' (choose from " +
            Join(subcommands, ", ",
                 [](const Subcommand& known) { return "'" + std::string(known.name) + "'"; }) +
            ")");
   }
-  subcommand_ = &*found;
-  const Arguments rest = WithNames(Arguments(arguments.begin() + 1, arguments.end()),
-                                   std::string(found->letters) + " h=help");
+  subcommand_ = matches.front();
   try {
-    options_.emplace(found->options, rest, Options::OnMistake::kThrow);
+    const Arguments rest = ArgumentExpander(*subcommand_, std::span(arguments).subspan(1)).Expand();
+    options_.emplace(subcommand_->options, rest, Options::OnMistake::kThrow);
+    options_->LetLastValueWin();
   } catch (const Failure& mistake) {
     Refuse(mistake.message());
   }
-  if (options_->Has("help")) Help(found->help);
+  if (options_->Has("help")) Help(subcommand_->help);
   CheckRequired();
 }
 

@@ -11,7 +11,8 @@
 namespace gneiss::tools {
 
 // kafka-cluster, kafka-storage and others have commands, each with options of its own, some of
-// which have a letter too: `kafka-storage format -t ID -c FILE`.
+// which have a letter too: `kafka-storage format -t ID -c FILE`. Unlike the other tools, they take
+// unique prefixes of commands and options, let the last value win, and refuse stray arguments.
 struct Subcommand {
   std::string_view name;
   std::string_view help;

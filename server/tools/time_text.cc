@@ -1,81 +1,90 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/time_text.h"
 
-#include <cstdio>
-#include <ctime>
+#include <array>
 #include <string_view>
+
+#include <re2/re2.h>
+
+#include "server/tools/options.h"
+#include "server/tools/text.h"
 
 namespace gneiss::tools {
 namespace {
 
-// "Z", "+hh:mm" or "-hh:mm" in minutes; nothing written is UTC.
-std::optional<int> ParseZone(const std::string& text) {
-  if (text.empty() || text == "Z") return 0;
+// "Z", "+hh:mm" or "+hh"; no zone is UTC. Java ignores what follows, even the minutes of "+0530".
+std::optional<std::chrono::minutes> ParseZone(const std::string& text) {
+  if (text.empty() || text.starts_with('Z')) return std::chrono::minutes(0);
+  std::string sign;
   int hours = 0;
-  int minutes = 0;
-  int read = 0;
-  if ((text[0] != '+' && text[0] != '-') ||
-      std::sscanf(text.c_str() + 1, "%2d:%2d%n", &hours, &minutes, &read) != 2 ||
-      static_cast<std::size_t>(read) + 1 != text.size()) {
+  std::string minutes;
+  std::string ignored;
+  if (!RE2::PartialMatch(text, R"(^([-+])([01]\d|2[0-3])(?::([0-5]\d)|:?(\d*)))", &sign, &hours,
+                         &minutes, &ignored)) {
     return std::nullopt;
   }
-  return (text[0] == '-' ? -1 : 1) * (hours * 60 + minutes);
+  if (ignored.find_first_not_of('0') != std::string::npos) {
+    Log(LogLevel::kWarn,
+        "The minutes of the time zone " + text + " are ignored, as in Kafka. Write " + sign +
+            "hh:mm.",
+        "org.apache.kafka.common.utils.Utils");
+  }
+  const std::chrono::minutes offset(hours * 60 + ParseInt(minutes).value_or(0));
+  return sign == "-" ? -offset : offset;
 }
 
 }  // namespace
 
 std::optional<std::int64_t> ParseDateTime(const std::string& text) {
-  std::tm time{};
+  namespace chrono = std::chrono;
+  const std::string field = R"([ \t]*0*(\d{1,2}))";
+  const RE2 pattern(R"((?s)[ \t]*0*(\d{1,4})-)" + field + "-" + field + "T" + field + ":" + field +
+                    ":" + field + R"(\.[ \t]*(\d+)[ \t]*(.*))");
+  int year = 0;
+  unsigned month = 0;
+  unsigned day = 0;
+  int hour = 0;
+  int minute = 0;
+  int second = 0;
   int ms = 0;
-  int read = 0;
-  if (std::sscanf(text.c_str(), "%4d-%2d-%2dT%2d:%2d:%2d.%3d%n", &time.tm_year, &time.tm_mon,
-                  &time.tm_mday, &time.tm_hour, &time.tm_min, &time.tm_sec, &ms, &read) != 7) {
+  std::string zone_text;
+  if (!RE2::FullMatch(text, pattern, &year, &month, &day, &hour, &minute, &second, &ms,
+                      &zone_text)) {
     return std::nullopt;
   }
-  const std::optional<int> zone = ParseZone(text.substr(static_cast<std::size_t>(read)));
-  time.tm_year -= 1900;
-  time.tm_mon -= 1;
-  const std::tm written = time;
-  const std::time_t seconds = ::timegm(&time);
-  // A day that does not exist comes back as another one.
-  if (!zone || time.tm_mday != written.tm_mday || time.tm_hour != written.tm_hour ||
-      time.tm_min != written.tm_min || time.tm_sec != written.tm_sec) {
+  const chrono::year_month_day date{chrono::year(year), chrono::month(month), chrono::day(day)};
+  const std::optional<chrono::minutes> zone = ParseZone(zone_text);
+  if (!zone || !date.ok() || year == 0 || hour > 23 || minute > 59 || second > 59 || ms > 999) {
     return std::nullopt;
   }
-  return (static_cast<std::int64_t>(seconds) - std::int64_t{*zone} * 60) * 1000 + ms;
+  const auto time = chrono::sys_days(date) + chrono::hours(hour) + chrono::minutes(minute) +
+                    chrono::seconds(second) + chrono::milliseconds(ms) - *zone;
+  return time.time_since_epoch().count();
 }
 
 std::optional<std::chrono::milliseconds> ParseDuration(const std::string& text) {
-  std::string_view rest = text;
-  const bool negative = rest.starts_with('-');
-  if (negative || rest.starts_with('+')) rest.remove_prefix(1);
-  if (!rest.starts_with('P') && !rest.starts_with('p')) return std::nullopt;
-  rest.remove_prefix(1);
-  double seconds = 0;
-  bool in_time = false;
-  bool any = false;
-  while (!rest.empty()) {
-    if (rest.front() == 'T' || rest.front() == 't') {
-      if (in_time || rest.size() == 1) return std::nullopt;
-      in_time = true;
-      rest.remove_prefix(1);
-      continue;
-    }
-    double amount = 0;
-    char unit = 0;
-    int read = 0;
-    if (std::sscanf(std::string(rest).c_str(), "%lf%c%n", &amount, &unit, &read) != 2) {
-      return std::nullopt;
-    }
-    const std::size_t which = std::string_view(in_time ? "HhMmSs" : "Dd").find(unit);
-    if (which == std::string_view::npos) return std::nullopt;
-    constexpr double kSecondsOf[] = {3600, 60, 1};
-    seconds += amount * (in_time ? kSecondsOf[which / 2] : 86400);
-    rest.remove_prefix(static_cast<std::size_t>(read));
-    any = true;
+  const std::string number = R"(([-+]?\d+))";
+  const RE2 pattern("(?i)[-+]?P(?:" + number + "D)?(?:T(?:" + number + "H)?(?:" + number +
+                    "M)?(?:" + number + R"((?:[.,](\d{0,9}))?S)?)?)");
+  std::array<std::string, 4> amounts;
+  auto& [days, hours, minutes, seconds] = amounts;
+  std::string fraction;
+  if (!RE2::FullMatch(text, pattern, &days, &hours, &minutes, &seconds, &fraction) ||
+      std::string_view("PpTt").contains(text.back())) {
+    return std::nullopt;
   }
-  if (!any) return std::nullopt;
-  return std::chrono::milliseconds(static_cast<std::int64_t>(seconds * 1000) * (negative ? -1 : 1));
+  fraction.resize(3, '0');
+  std::int64_t total = *ParseLong(fraction) * (seconds.starts_with('-') ? -1 : 1);
+  constexpr std::array<std::int64_t, 4> kUnitMs{86'400'000, 3'600'000, 60'000, 1000};
+  constexpr std::int64_t kPartMsMax = std::int64_t{1} << 60;  // the sum cannot overflow
+  for (std::size_t i = 0; i < amounts.size(); ++i) {
+    if (amounts[i].empty()) continue;
+    const std::optional<std::int64_t> amount = ParseLong(amounts[i]);
+    const std::int64_t limit = kPartMsMax / kUnitMs[i];
+    if (!amount || *amount > limit || *amount < -limit) return std::nullopt;
+    total += *amount * kUnitMs[i];
+  }
+  return std::chrono::milliseconds(text.starts_with('-') ? -total : total);
 }
 
 }  // namespace gneiss::tools

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -109,6 +110,14 @@ std::map<TopicPartition, T> AllOf(const PerPartition<T>& results) {
     values.emplace(partition, std::get<T>(result));
   }
   return values;
+}
+
+// Whether there are results, and all are failures.
+template <class T>
+bool AllFailed(const PerPartition<T>& results) {
+  return !results.empty() && std::ranges::all_of(results, [](const auto& result) {
+    return std::holds_alternative<Failure>(result.second);
+  });
 }
 
 }  // namespace gneiss::tools

@@ -9,6 +9,7 @@
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
+#include "server/tools/lists.h"
 #include "server/tools/name_filter.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
@@ -115,9 +116,9 @@ std::vector<std::vector<std::int32_t>> ReadAssignment(const Options& options) {
   std::vector<std::vector<std::int32_t>> assignment;
   const std::string text = options.Get("replica-assignment");
   if (text.empty()) return assignment;
-  for (const std::string_view partition : Split(text, ',')) {
+  for (const std::string_view partition : JavaSplit(text, ',')) {
     std::vector<std::int32_t>& brokers = assignment.emplace_back();
-    for (const std::string_view broker : Split(partition, ':')) {
+    for (const std::string_view broker : JavaSplit(partition, ':')) {
       brokers.push_back(ParseIntOrThrow(TrimWhitespace(broker)));
     }
     if (std::set(brokers.begin(), brokers.end()).size() != brokers.size()) {
@@ -136,14 +137,15 @@ CreateTopicsRequest::CreatableTopic NewTopic(const Options& options) {
   CreateTopicsRequest::CreatableTopic topic;
   topic.name = options.Get("topic");
   for (const std::string& setting : options.All("config")) {
-    const std::vector<std::string_view> parts = Split(setting, '=');
-    if (parts.size() != 2 || parts[1].empty()) {
+    const std::vector<std::string_view> parts = JavaSplit(Trim(setting), '=');
+    if (parts.size() != 2) {
       throw IllegalArgument(
           "requirement failed: Invalid topic config: all configs to be added must be in the format "
           "\"key=val\".");
     }
-    topic.configs.push_back(
-        {std::string(TrimWhitespace(parts[0])), std::string(TrimWhitespace(parts[1]))});
+    const std::string name(Trim(parts[0]));
+    std::erase_if(topic.configs, [&](const auto& earlier) { return earlier.name == name; });
+    topic.configs.push_back({name, std::string(Trim(parts[1]))});
   }
   const std::optional<std::int32_t> factor = options.FindInt("replication-factor");
   if (factor && (*factor < 1 || *factor > std::numeric_limits<std::int16_t>::max())) {
@@ -245,7 +247,8 @@ std::vector<std::string> ChosenTopics(Cluster& cluster, const Options& options) 
     if (topic.internal && options.Has("exclude-internal")) continue;
     if (!filter || filter->Matches(topic.name)) names.push_back(topic.name);
   }
-  if (names.empty() && !wanted.empty() && !options.Has("if-exists") && !options.Has("list")) {
+  const bool needs_match = !wanted.empty() || !options.Has("describe");
+  if (names.empty() && needs_match && !options.Has("if-exists") && !options.Has("list")) {
     throw IllegalArgument("Topic '" + wanted + "' does not exist as expected");
   }
   return names;

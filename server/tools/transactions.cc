@@ -298,6 +298,10 @@ int RunTransactions(const Arguments& arguments) {
     std::cout << kVersionText << "\n";
     return 0;
   }
+  if (arguments == Arguments{"--version"} || arguments == Arguments{"-v"}) {
+    std::cout << kVersionText << "\n";
+    return 0;
+  }
   const SubcommandLine line("kafka-transactions", kAboutTransactions, kTransactionsSubcommands,
                             WithCommandFirst(arguments));
   const Options& options = line.options();
