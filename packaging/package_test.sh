@@ -35,6 +35,14 @@ tar -xzf "$made"/*.tar.gz -C "$made/tar" --strip-components=1
 [ ! -e "$made/tar/etc" ]
 "$made/tar/bin/gneiss-tools" --make-links "$made/not/there/yet"
 [ "$("$made/not/there/yet/kafka-topics.sh" --version)" = "$("$made/tar/bin/gneiss" topics --version)" ]
+[ -z "$("$made/tar/bin/gneiss-tools" --make-links "$made/not/there/yet" 2>&1)" ]
+ln -s tar/bin/kafka-topics.sh "$made/linked"
+for shell in bash sh; do
+  for tool in linked not/there/yet/kafka-topics.sh deb/usr/bin/kafka-{producer,consumer}-perf-test; do
+    { "$shell" "$made/$tool" --help 2>&1 || true; } | grep -e --topic >/dev/null
+  done
+done
+PATH="$made/tar/bin:$PATH" bash kafka-topics.sh --version
 
 # The unpacked programs need nothing of the checkout.
 coproc broker {

@@ -4,7 +4,8 @@
 
 gneiss_library(gneiss_kafka_tools
   SOURCES
-    acl_calls.cc acls.cc broker_api_versions.cc client_settings.cc
+    acl_calls.cc acls.cc broker_api_versions.cc broker_connection.cc client_config.cc
+    client_keys.cc client_settings.cc metadata_client.cc
     cluster.cc cluster_calls.cc
     cluster_tool.cc config_calls.cc configs.cc configs_options.cc configs_quotas.cc
     console_consumer.cc console_producer.cc console_source.cc consumer_groups.cc
@@ -21,9 +22,10 @@ gneiss_library(gneiss_kafka_tools
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 
-add_executable(gneiss-tools main.cc)
+add_executable(gneiss-tools main.cc tool_scripts.cc)
 target_link_libraries(gneiss-tools PRIVATE gneiss_kafka_tools)
 
 gneiss_test(tools_test
-  SOURCES admin_input_test.cc options_test.cc reassignment_test.cc storage_test.cc text_forms_test.cc
+  SOURCES admin_input_test.cc client_config_test.cc
+          options_test.cc reassignment_test.cc storage_test.cc text_forms_test.cc
   DEPS gneiss_kafka_tools)

@@ -6,16 +6,14 @@
 #include <csignal>
 #include <cstdio>
 #include <exception>
-#include <filesystem>
 #include <iostream>
 #include <string>
 #include <string_view>
-#include <system_error>
 
 #include "server/commands/tool_command.h"
-#include "server/security/tls_setup.h"
 #include "server/tools/failure.h"
 #include "server/tools/text.h"
+#include "server/tools/tool_scripts.h"
 #include "server/tools/tools.h"
 
 namespace gneiss::tools {
@@ -34,6 +32,7 @@ constexpr Tool kTools[] = {
     {"console-consumer", RunConsoleConsumer},
     {"console-producer", RunConsoleProducer},
     {"consumer-groups", RunConsumerGroups},
+    {"consumer-perf-test", RunConsumerPerfTest},
     {"delete-records", RunDeleteRecords},
     {"features", RunFeatures},
     {"get-offsets", RunGetOffsets},
@@ -41,13 +40,12 @@ constexpr Tool kTools[] = {
     {"leader-election", RunLeaderElection},
     {"log-dirs", RunLogDirs},
     {"metadata-quorum", RunMetadataQuorum},
+    {"producer-perf-test", RunProducerPerfTest},
     {"reassign-partitions", RunReassignPartitions},
     {"storage", RunStorage},
     {"topics", RunTopics},
     {"transactions", RunTransactions},
 };
-
-constexpr std::string_view kProgram = "gneiss-tools";
 
 static_assert(std::ranges::equal(kTools, server::kToolNames, {}, &Tool::name));
 
@@ -63,7 +61,6 @@ const Tool* ToolCalled(std::string_view name) {
 
 int Run(const Tool& tool, const Arguments& arguments) {
   try {
-    server::TrustPartialChains();
     return tool.run(arguments);
   } catch (const Exit& exit) {
     return exit.code;
@@ -75,38 +72,6 @@ int Run(const Tool& tool, const Arguments& arguments) {
     std::cerr << "kafka-" << tool.name << ": " << bug.what() << "\n";
   }
   return 1;
-}
-
-// Makes links to this program in `dir`, by the names of all tools with and without ".sh". Beside it
-// they stay right when the folder moves, as that of a package does. What else has such a name is
-// somebody's tool, and stays.
-int MakeLinks(const std::filesystem::path& dir) {
-  std::error_code error;
-  std::filesystem::create_directories(dir, error);
-  if (error) {
-    std::cerr << kProgram << ": " << dir.string() << ": " << error.message() << "\n";
-    return 1;
-  }
-  std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
-  if (std::filesystem::equivalent(self.parent_path(), dir, error)) self = self.filename();
-  for (const Tool& tool : kTools) {
-    for (const std::string_view end : {"", ".sh"}) {
-      const std::filesystem::path link =
-          dir / ("kafka-" + std::string(tool.name) + std::string(end));
-      const bool ours = std::filesystem::read_symlink(link, error).filename() == kProgram;
-      if (!ours && std::filesystem::exists(std::filesystem::symlink_status(link, error))) {
-        std::cerr << kProgram << ": " << link.string() << " is there already, and stays as it is\n";
-        continue;
-      }
-      std::filesystem::remove(link, error);
-      std::filesystem::create_symlink(self, link, error);
-      if (error) {
-        std::cerr << kProgram << ": " << link.string() << ": " << error.message() << "\n";
-        return 1;
-      }
-    }
-  }
-  return 0;
 }
 
 // Every user sees `argv` in the process list, and a console consumer may run for days.
@@ -126,7 +91,7 @@ int Main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   const Tool* tool = ToolCalled(argv[0]);
   if (tool == nullptr && argc == 3 && std::string_view(argv[1]) == "--make-links") {
-    return MakeLinks(argv[2]);
+    return WriteToolScripts(argv[2]);
   }
   int first = 1;
   if (tool == nullptr && argc > 1) tool = ToolCalled(argv[first++]);
