@@ -3,19 +3,15 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/authorizer_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_change.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_config_parser.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/broker_keys.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_listeners.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_metrics_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_change.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_records.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/config_schema.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/effective_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_config.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/group_keys.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_config.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/listener_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_dirs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_levels.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/per_ip_overrides.cc
@@ -23,9 +19,15 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_limits.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/security_keys.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/served_check.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/setting_hints.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/topic_keys.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/standalone_warning.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/setting_hints.cc)
 target_link_libraries(gneiss_server PRIVATE ${GNEISS_RE2})
+
+# Types, defaults and ranges of settings, for the broker and its tools.
+gneiss_library(gneiss_config_schema
+  SOURCES broker_keys.cc config_schema.cc group_keys.cc listener_settings.cc topic_keys.cc
+  DEPS gneiss_common gneiss_messages gneiss_frame)
+target_link_libraries(gneiss_server PUBLIC gneiss_config_schema)
 
 # Properties files and config providers, for the broker and its tools.
 gneiss_library(gneiss_properties

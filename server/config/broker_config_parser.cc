@@ -19,6 +19,7 @@
 #include "server/config/security_keys.h"
 #include "server/config/served_check.h"
 #include "server/config/setting_hints.h"
+#include "server/config/standalone_warning.h"
 
 namespace gneiss::server {
 namespace {
@@ -282,6 +283,9 @@ Result<ParsedBrokerConfig> ParseBrokerConfig(const ConfigMap& given) {
   GNEISS_ASSIGN_OR_RETURN(parsed.config.authorizer, ParseAuthorizerConfig(values));
   GNEISS_RETURN_IF_ERROR(ReadListeners(values, parsed));
   GNEISS_RETURN_IF_ERROR(ReadQuorum(values, parsed.config));
+  if (!parsed.config.quorum) {
+    if (auto warning = StandaloneWarning(values)) parsed.warnings.push_back(std::move(*warning));
+  }
   GNEISS_RETURN_IF_ERROR(CheckTogether(properties));
   ReadDynamicSettings(properties, parsed.config);
   GNEISS_RETURN_IF_ERROR(

@@ -53,6 +53,25 @@ TEST(BrokerConfigParserTest, AStockCombinedNodesFileWorks) {
   EXPECT_THAT(parsed.warnings, ElementsAre(HasSubstr("CONTROLLER")));
 }
 
+TEST(BrokerConfigParserTest, ABrokerThatMayBeMeantForAClusterWarnsThatItRunsAlone) {
+  const auto warns = [](const char* key, const char* value) {
+    const auto parsed = ParseBrokerConfig({{"process.roles", "broker,controller"},
+                                           {"node.id", "2"},
+                                           {"listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"},
+                                           {"advertised.listeners", "PLAINTEXT://kafka-2:9092"},
+                                           {"controller.listener.names", "CONTROLLER"},
+                                           {key, value}});
+    return ::testing::Value(parsed.value().warnings, ::testing::Contains(HasSubstr("runs alone")));
+  };
+  EXPECT_TRUE(warns("zookeeper.connect", "zookeeper:2181"));
+  EXPECT_FALSE(warns("zookeeper.connect", ""));
+  const char* const servers = "controller.quorum.bootstrap.servers";
+  EXPECT_TRUE(warns(servers, "kafka-1:9093"));
+  EXPECT_TRUE(warns(servers, "localhost:19093"));
+  EXPECT_FALSE(warns(servers, "kafka-2:9093"));
+  EXPECT_FALSE(warns(servers, "kafka-1:9093,kafka-2:9093"));
+}
+
 TEST(BrokerConfigParserTest, ACommaTooManyNamesNoDirectory) {
   EXPECT_THAT(ParseBrokerConfig({{"log.dirs", "/a,,/b,"}})->config.log_dirs,
               ElementsAre("/a", "/b"));
