@@ -8,6 +8,10 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/temp_dir.h"
+#include "protocol/messages/metadata.h"
+#include "server/base/burst_log.h"
+#include "server/base/host_port.h"
+#include "server/net/client/blocking_client.h"
 #include "server/testing/gneiss_process.h"
 
 namespace gneiss::server {
@@ -26,6 +30,26 @@ TEST(CommandLineTest, TheDirectoryOfTheFlagIsNamedWhereTheFileHasAnother) {
   broker.Signal(SIGTERM);
   EXPECT_EQ(broker.Wait(), 0);
   EXPECT_THAT(broker.Errors(), HasSubstr("--data_dir=" + data + ", which overrides log.dirs"));
+}
+
+TEST(CommandLineTest, TopicsThatCannotBeAutoCreatedAreLoggedWithTheReasonUpToALimit) {
+  const engine::testing::TempDir dir;
+  testing::Process broker({"--data_dir=" + (dir / "data").string(), testing::kAnyPort,
+                           "--set=default.replication.factor=3"});
+  const HostPort address = ParseHostAndPort(testing::AddressIn(broker.ReadLine())).value();
+  protocol::MetadataRequest request;
+  request.topics.emplace().emplace_back().name = "a b";
+  for (int i = 0; i <= BurstLog::kLinesPerInterval; ++i)
+    request.topics->emplace_back().name = "t" + std::to_string(i);
+  auto client = BlockingClient::Connect(address.host, address.port, std::chrono::seconds(30));
+  ASSERT_TRUE(
+      (client.value().Call<protocol::MetadataRequest, protocol::MetadataResponse>(request, 12)));
+  broker.Signal(SIGTERM);
+  EXPECT_EQ(broker.Wait(), 0);
+  const std::string log = broker.Errors();
+  EXPECT_THAT(log, HasSubstr("auto-creation failed topic=t0 error=INVALID_REPLICATION_FACTOR"));
+  EXPECT_THAT(log, HasSubstr("topic=a b: the name is invalid"));
+  EXPECT_FALSE(log.contains("topic=" + *request.topics->back().name));
 }
 
 TEST(CommandLineTest, AnOverrideInTwoWordsIsToldItsForm) {

@@ -16,6 +16,8 @@
 #include <glog/logging.h>
 
 #include "protocol/error_codes.h"
+#include "server/base/burst_log.h"
+#include "server/base/text.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/deleted_names.h"
 #include "server/cluster/controller/internal_topics.h"
@@ -305,8 +307,34 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
       co_await broker.controller().CreateTopics(who, std::move(request));
   for (const auto& topic : response.topics) {
     LOG_IF(INFO, topic.error_code == 0) << "auto-created topic=" << topic.name;
-    VLOG_IF(1, topic.error_code != 0) << "auto-creation failed topic=" << topic.name
-                                      << " error=" << topic.error_message.value_or("");
+    if (topic.error_code == 0 || topic.error_code == ToWire(ErrorCode::kTopicAlreadyExists))
+      continue;
+    LOG_BURST(WARNING, "auto-creation failed")
+        << " topic=" << topic.name
+        << " error=" << ToString(static_cast<ErrorCode>(topic.error_code)) << ": "
+        << topic.error_message.value_or("");
+  }
+}
+
+// For a request that allows auto-creation: the reasons for which the controller is not asked.
+void LogSkippedCreation(const BrokerConfig& config, const MetadataResponse& response,
+                        const std::vector<std::string>& unknown) {
+  if (!config.auto_create_topics) {
+    if (unknown.empty()) return;
+    LOG_EVERY_T(INFO, 60) << "auto-creation skipped topic=" << unknown.front()
+                          << ": auto.create.topics.enable=false";
+    return;
+  }
+  if (unknown.size() > kRecordsPerRequestMax) {
+    LOG_EVERY_T(WARNING, 10) << "auto-creation failed topic=" << unknown.front()
+                             << ": the request has more than " << kRecordsPerRequestMax
+                             << " unknown topics";
+  }
+  const auto invalid = std::ranges::find(response.topics, ToWire(ErrorCode::kInvalidTopicException),
+                                         &TopicAnswer::error_code);
+  if (invalid != response.topics.end()) {
+    LOG_EVERY_T(WARNING, 10) << "auto-creation failed topic=" << Quotable(*invalid->name)
+                             << ": the name is invalid";
   }
 }
 
@@ -334,6 +362,8 @@ boost::asio::awaitable<MetadataHandler::Response> MetadataHandler::Handle(Reques
     co_return response;
   }
   std::vector<std::string> unknown = answer.AddByNames(*request.topics);
+  if (request.allow_auto_topic_creation)
+    LogSkippedCreation(ctx.broker().config(), response, unknown);
   // The controller would refuse to create more at once, and others would wait while it reads them.
   const bool may_create = !unknown.empty() && unknown.size() <= kRecordsPerRequestMax;
   if (may_create && request.allow_auto_topic_creation && ctx.broker().config().auto_create_topics) {
