@@ -41,12 +41,17 @@ COPY --chown=gneiss:root packaging/image/opt/ /opt/
 COPY packaging/image/work /work
 COPY packaging/image/bin/ packaging/image/entrypoint /usr/local/bin/
 # COPY has set the rights that the checkout has, of folders too. Data directories are for everybody:
-# images are also run as other users.
+# images are also run as other users. The checksums tell the entry point which scripts were replaced.
 RUN chmod -R a+rX /etc/kafka /etc/confluent /opt /work /usr/local/bin \
  && install -d -o gneiss -m 1777 /var/lib/gneiss /var/lib/kafka /var/lib/kafka/data \
       /bitnami /bitnami/kafka /bitnami/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs \
  && install -d -o gneiss -m 775 /etc/kafka /etc/kafka/docker /etc/kafka/secrets \
-      /etc/confluent/docker /mnt/shared/config /opt/kafka /opt/kafka/bin /opt/kafka/config /work
+      /etc/confluent/docker /mnt/shared/config /opt/kafka /opt/kafka/bin /opt/kafka/config /work \
+      /home/appuser /docker-entrypoint-initdb.d \
+ && chmod g+w /opt/kafka/config/*.properties /etc/kafka/kafka.properties \
+ && for steps in /etc/kafka/docker /etc/confluent/docker /opt/bitnami/scripts/kafka; do \
+      find $steps/* -type f | xargs sha256sum >$steps/.sha256 || exit; \
+    done
 COPY --from=build /src/build/bin/ /usr/local/bin/
 COPY --from=build /src/build/lib/gneiss/libgneiss_raft.so /usr/local/lib/gneiss/
 COPY --from=build /src/build/THIRD_PARTY_NOTICES /usr/local/share/gneiss/
@@ -57,7 +62,7 @@ RUN ! ldd /usr/local/bin/gneiss* /usr/local/lib/gneiss/* | grep 'not found' \
  && ln -s /opt/bitnami/scripts/kafka/entrypoint.sh /opt/bitnami/scripts/kafka/run.sh / \
  && ln -s entrypoint.sh /__cacert_entrypoint.sh \
  && for name in kafka-run-class kafka-server-start kafka-server-stop zookeeper-server-start; do \
-      ln -s "/usr/local/bin/$name" "/usr/bin/$name.sh" \
+      ln -s "/usr/local/bin/$name" /usr/bin/ && ln -s "/usr/local/bin/$name" "/usr/bin/$name.sh" \
        && ln -s "/usr/local/bin/$name" "/opt/kafka/bin/$name.sh" || exit; \
     done \
  && gneiss-tools --make-links /opt/kafka/bin && gneiss-tools --make-links /usr/bin

@@ -65,7 +65,7 @@ def name() -> str:
     with tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]) as folder:
         context = pathlib.Path(folder)
         put_programs(build_dir, context / "build")
-        shutil.copytree(ROOT / "packaging", context / "packaging")
+        shutil.copytree(ROOT / "packaging", context / "packaging", symlinks=True)
         shutil.copy(ROOT / "LICENSE", context)
         stages = without_build((ROOT / "Dockerfile").read_text(encoding="utf-8"))
         (context / "Dockerfile").write_text(stages, encoding="utf-8")

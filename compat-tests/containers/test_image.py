@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The image by itself: what `docker run` gives."""
 
+import pathlib
+import tempfile
+
 import docker
 from confluent_kafka.admin import AdminClient
 
@@ -12,7 +15,7 @@ STOP_SECONDS = 30
 TOOLS = ("topics", "configs", "consumer-groups", "console-producer", "console-consumer", "acls")
 TOOLS += ("get-offsets", "delete-records", "broker-api-versions", "cluster", "storage")
 TOOLS += ("features", "groups", "log-dirs", "metadata-quorum", "transactions")
-TOOLS += ("leader-election", "reassign-partitions")
+TOOLS += ("leader-election", "reassign-partitions", "producer-perf-test", "consumer-perf-test")
 
 
 class ImageTest(ExchangeCase):
@@ -86,6 +89,57 @@ class ImageTest(ExchangeCase):
         ):
             with self.subTest(script):
                 self.start(user="appuser", entrypoint=["/bin/bash", "-c", script])
+
+    def mounted_script(self, path: str, text: str) -> list[str]:
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "script"
+        file.write_text(f"#!/bin/bash\n{text}\n", encoding="utf-8")
+        file.chmod(0o755)
+        return [f"{file}:{path}:ro"]
+
+    def test_a_mounted_step_or_init_script_runs_before_the_broker(self) -> None:
+        library = ". /opt/bitnami/scripts/libkafka.sh"
+        for path, text in {
+            "/etc/kafka/docker/configure": "export KAFKA_NODE_ID=7",
+            "/etc/confluent/docker/ensure": "echo node.id=7 >>/etc/kafka/kafka.properties",
+            "/opt/bitnami/scripts/kafka/setup.sh": f"{library}; kafka_server_conf_set node.id 7",
+            "/docker-entrypoint-initdb.d/id.sh": 'echo node.id=7 >>"$KAFKA_CONF_FILE"',
+        }.items():
+            with self.subTest(path):
+                container = self.start(
+                    user="1001",
+                    volumes=self.mounted_script(path, text),
+                    environment={"KAFKA_CFG_LOG_DIRS": "/bitnami/kafka"},
+                )
+                self.assertIn(b"[KafkaServer id=7]", container.logs())
+                self.assertNotIn(b"ignoring", container.logs())
+
+    def test_tools_run_under_a_shell_with_bitnamis_client_files(self) -> None:
+        container = self.start(
+            user="1001",
+            environment={
+                "KAFKA_CFG_LISTENERS": "SASL_PLAINTEXT://localhost:9092",
+                "KAFKA_CLIENT_LISTENER_NAME": "SASL_PLAINTEXT",
+                "KAFKA_CLIENT_PASSWORDS": "hush",
+            },
+        )
+        script = """gneiss health; dub wait localhost 9092 5
+            cd /opt/bitnami/kafka/config; to='--bootstrap-server localhost:9092 --topic a'
+            for shell in bash sh; do
+              for bin in /bin /usr/bin /opt/kafka/bin /opt/bitnami/kafka/bin; do
+                echo hello |
+                  $shell $bin/kafka-console-producer.sh $to --producer.config producer.properties
+              done
+            done
+            bash kafka-console-consumer $to --consumer.config consumer.properties \
+              --partition 0 --offset 0 --max-messages 8 --timeout-ms 30000"""
+        self.assertEqual(self.run_in(container, "sh", "-ec", script).count("hello"), 8)
+
+    def test_the_formatted_cluster_id_holds_for_data_elsewhere(self) -> None:
+        script = "kafka-storage format -t abc -c /etc/kafka/kafka.properties"
+        script += " && exec /etc/confluent/docker/run KAFKA_LOG_DIRS=/tmp/data"
+        log = self.start(entrypoint=["sh", "-c", script]).logs()
+        self.assertIn(b"cluster_id=abc ", log)
+        self.assertIn(b"data_dir=/tmp/data", log)
 
     def test_classes_of_kafka_are_its_tools(self) -> None:
         container = self.start()

@@ -4,51 +4,28 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cctype>
 #include <iterator>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <string>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
 #include "engine/format/format.h"
+#include "server/commands/image_files.h"
 #include "server/commands/image_secrets.h"
+#include "server/commands/image_variables.h"
+#include "server/config/bootstrap_file.h"
 #include "server/config/config_schema.h"
 #include "server/config/process_roles.h"
 #include "server/config/properties_file.h"
 #include "server/security/first_users.h"
-#include "server/security/jaas_config.h"
 
 namespace gneiss::server {
 namespace {
 
 namespace fs = std::filesystem;
-
-// Those of the JVM and of the images' own scripts.
-constexpr std::string_view kNoSettings[] = {
-    "KAFKA_CLUSTER_ID",
-    "KAFKA_ENABLE_KRAFT",
-    "KAFKA_GC_LOG_OPTS",
-    "KAFKA_HEAP_OPTS",
-    "KAFKA_JMX_HOSTNAME",
-    "KAFKA_JMX_OPTS",
-    "KAFKA_JMX_PORT",
-    "KAFKA_JVM_PERFORMANCE_OPTS",
-    "KAFKA_KRAFT_CLUSTER_ID",
-    "KAFKA_LOG4J_LOGGERS",
-    "KAFKA_LOG4J_OPTS",
-    "KAFKA_LOG4J_ROOT_LOGLEVEL",
-    "KAFKA_OPTS",
-    "KAFKA_TOOLS_LOG4J_LOGLEVEL",
-    "KAFKA_VERSION",
-    "KAFKA_INITIAL_CONTROLLERS",
-};
-constexpr std::string_view kPrefix = "KAFKA_", kBitnamiPrefix = "KAFKA_CFG_";
-constexpr const char* kMountedFiles[] = {"mnt/shared/config/server.properties",
-                                         "bitnami/kafka/config/server.properties"};
 
 // Where images of Kafka have their data, by the folder that a volume is mounted at. The last two
 // are the defaults of Kafka itself.
@@ -66,22 +43,6 @@ constexpr DataVolume kDataVolumes[] = {
     {"tmp/kraft-combined-logs", "tmp/kraft-combined-logs"},
     {"tmp/kafka-logs", "tmp/kafka-logs"},
 };
-
-void ReplaceAll(std::string& text, std::string_view from, std::string_view to) {
-  for (std::size_t at = 0; (at = text.find(from, at)) != text.npos; at += to.size()) {
-    text.replace(at, from.size(), to);
-  }
-}
-
-// As Kafka's image has it: one underscore is a dot, two are one, three are a hyphen.
-std::string SettingNamed(std::string_view variable) {
-  std::string name(variable);
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
-  ReplaceAll(name, "_", ".");
-  ReplaceAll(name, "...", "-");
-  ReplaceAll(name, "..", "_");
-  return name;
-}
 
 bool IsMounted(const fs::path& directory, const fs::path& root) {
   struct stat here{}, top{};
@@ -109,9 +70,12 @@ fs::path DataDirectory(const fs::path& root) {
 }
 
 // The advertised ones, on all interfaces.
-std::string ListenersFor(const ConfigMap& settings) {
+std::string ListenersFor(const ConfigMap& variables, const ConfigMap& settings) {
   const auto advertised = settings.find("advertised.listeners");
-  if (advertised == settings.end()) return "PLAINTEXT://0.0.0.0:9092";
+  // Bitnami's image keeps Kafka's default, whichever port it advertises for it.
+  const std::string_view bitnami = Properties(variables).Text("KAFKA_CFG_ADVERTISED_LISTENERS", "");
+  const bool keeps_default = bitnami.starts_with("PLAINTEXT://") && !bitnami.contains(',');
+  if (advertised == settings.end() || keeps_default) return "PLAINTEXT://0.0.0.0:9092";
   std::string listeners = advertised->second;
   for (std::size_t at = 0; (at = listeners.find("://", at)) != listeners.npos;) {
     at += 3;
@@ -120,19 +84,6 @@ std::string ListenersFor(const ConfigMap& settings) {
     if (port != listeners.npos && port >= at) listeners.replace(at, port - at, "0.0.0.0");
   }
   return listeners;
-}
-
-// The users of PLAIN are often in a file that Java is told about: KAFKA_OPTS=-Djava.security...
-void AddJaasFile(const ConfigMap& variables, ConfigMap& settings) {
-  const auto options = variables.find("KAFKA_OPTS");
-  if (options == variables.end()) return;
-  const std::string path = JaasFileIn(options->second);
-  if (!path.empty()) settings[kJaasFileKey] = path;
-}
-
-bool IsBitnami(const ConfigMap& variables) {
-  return std::ranges::any_of(
-      variables, [](const auto& variable) { return variable.first.starts_with(kBitnamiPrefix); });
 }
 
 // The images write `value` into a file of settings, where a backslash joins lines and escapes. A
@@ -150,22 +101,17 @@ Status AddAsInFile(const std::string& setting, std::string_view value, ConfigMap
   return {};
 }
 
-// Bitnami's image takes the names of its earlier releases as well, which lack the prefix, and has
-// further variables that are no settings.
-Status AddVariables(const ConfigMap& variables, bool is_bitnami, ConfigMap& settings) {
-  for (const auto& [name, value] : variables) {
-    if (!name.starts_with(kPrefix) || name.starts_with(kBitnamiPrefix) ||
-        std::ranges::find(kNoSettings, name) != std::end(kNoSettings)) {
-      continue;
+// Those with Bitnami's prefix override the others. The images take some for unset if they are
+// empty.
+Status AddVariables(const ConfigMap& variables, ConfigMap& settings) {
+  constexpr std::string_view kUnsetIfEmpty[] = {"listeners", "advertised.listeners", "log.dirs"};
+  for (const bool is_prefixed : {false, true}) {
+    for (const auto& [name, value] : variables) {
+      if (name.starts_with(kBitnamiPrefix) != is_prefixed) continue;
+      const std::optional<std::string> setting = SettingOfVariable(name, variables);
+      if (!setting || (value.empty() && IsAmong(kUnsetIfEmpty, *setting))) continue;
+      GNEISS_RETURN_IF_ERROR(AddAsInFile(*setting, value, settings));
     }
-    const std::string setting = SettingNamed(std::string_view(name).substr(kPrefix.size()));
-    if (is_bitnami && FindBrokerKey(setting) == nullptr) continue;
-    GNEISS_RETURN_IF_ERROR(AddAsInFile(setting, value, settings));
-  }
-  for (const auto& [name, value] : variables) {
-    if (!name.starts_with(kBitnamiPrefix)) continue;
-    GNEISS_RETURN_IF_ERROR(AddAsInFile(
-        SettingNamed(std::string_view(name).substr(kBitnamiPrefix.size())), value, settings));
   }
   return {};
 }
@@ -198,39 +144,33 @@ void AddControllerDefaults(const ConfigMap& variables, ConfigMap& settings) {
       settings.try_emplace("controller.listener.names", "CONTROLLER").first->second;
   if (settings.contains("listeners")) return;
   const bool has_others = HasBrokerRole(properties) || settings.contains("advertised.listeners");
-  std::string listeners = has_others ? ListenersFor(settings) : "";
+  std::string listeners = has_others ? ListenersFor(variables, settings) : "";
   if (!listeners.contains(name + "://")) listeners += (has_others ? "," : "") + name + "://:9093";
   settings["listeners"] = std::move(listeners);
-}
-
-std::optional<fs::path> MountedFile(const fs::path& root) {
-  std::error_code error;
-  for (const char* const name : kMountedFiles) {
-    if (fs::exists(root / name, error)) return root / name;
-  }
-  return std::nullopt;
 }
 
 }  // namespace
 
 Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& root) {
   ConfigMap settings;
-  if (const std::optional<fs::path> file = MountedFile(root)) {
+  if (const std::optional<fs::path> file = MountedSettingsFile(variables, root)) {
     GNEISS_ASSIGN_OR_RETURN(settings, ReadPropertiesFile(*file));
   }
-  const bool is_bitnami = IsBitnami(variables);
-  GNEISS_RETURN_IF_ERROR(AddVariables(variables, is_bitnami, settings));
-  AddJaasFile(variables, settings);
+  GNEISS_RETURN_IF_ERROR(AddVariables(variables, settings));
+  GNEISS_ASSIGN_OR_RETURN(const ConfigMap edits, EditedSettings(root));
+  for (const auto& [name, value] : edits) settings[name] = value;
+  if (std::string file = JaasFileOfVariables(variables); !file.empty())
+    settings[kJaasFileKey] = std::move(file);
   for (const char* const name : {"listeners", "advertised.listeners"}) {
     DropCommaAtEnd(settings, name);
   }
   AddControllerDefaults(variables, settings);
   AddProtocolMap(settings);
   GNEISS_RETURN_IF_ERROR(OpenSecrets(root, settings));
-  if (is_bitnami) {
+  if (IsBitnami(variables, root)) {
     GNEISS_RETURN_IF_ERROR(AddBitnamiSecrets(variables, root, settings));
   }
-  if (!settings.contains("listeners")) settings["listeners"] = ListenersFor(settings);
+  if (!settings.contains("listeners")) settings["listeners"] = ListenersFor(variables, settings);
   if (!settings.contains("log.dirs") && !settings.contains("log.dir")) {
     settings["log.dirs"] = DataDirectory(root).string();
   }
@@ -240,7 +180,7 @@ Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& 
 Result<std::vector<ScramUser>> ContainerUsers(const ConfigMap& variables, const ConfigMap& settings,
                                               const fs::path& root) {
   std::vector<ScramUser> users;
-  if (IsBitnami(variables)) {
+  if (IsBitnami(variables, root)) {
     GNEISS_ASSIGN_OR_RETURN(users, BitnamiScramUsers(variables, settings));
   }
   std::set<std::string_view> places = {kOwnData};
@@ -261,9 +201,18 @@ std::string ContainerClusterId(const ConfigMap& variables) {
   return "";
 }
 
+std::string FormattedClusterId(const ConfigMap& settings, const fs::path& root) {
+  const Properties properties(settings);
+  if (!HasControllerRole(properties) || IsQuorumController(properties)) return "";
+  Result<ConfigMap> formatted = ReadPropertiesFile(root / kOwnData / kBootstrapFile);
+  return formatted ? (*formatted)[kBootstrapStandaloneClusterId] : "";
+}
+
 bool SayHowToListen(const ConfigMap& variables, const fs::path& root) {
-  return MountedFile(root) || std::ranges::any_of(variables, [](const auto& variable) {
-           return variable.first.starts_with(kPrefix) &&
+  return MountedSettingsFile(variables, root) ||
+         EditedSettings(root).value_or(ConfigMap()).contains("listeners") ||
+         std::ranges::any_of(variables, [](const auto& variable) {
+           return variable.first.starts_with(kVariablePrefix) &&
                   (variable.first.ends_with("LISTENERS") ||
                    variable.first.ends_with("PROCESS_ROLES"));
          });

@@ -15,6 +15,7 @@ namespace gneiss::server {
 // Bitnami: those of /mnt/shared/config/server.properties, and over them those of the variables, of
 // which KAFKA_NUM_PARTITIONS is num.partitions. Where they don't say it, the broker listens on all
 // interfaces, and keeps its data in the volume that such an image has. `root`: of the file system.
+// `variables`: from ResolveImageVariables.
 Result<ConfigMap> ContainerSettings(const ConfigMap& variables,
                                     const std::filesystem::path& root = "/");
 
@@ -23,6 +24,9 @@ Result<ConfigMap> ContainerSettings(const ConfigMap& variables,
 Result<std::vector<ScramUser>> ContainerUsers(const ConfigMap& variables, const ConfigMap& settings,
                                               const std::filesystem::path& root = "/");
 std::string ContainerClusterId(const ConfigMap& variables);
+// The id of `kafka-storage format` with one of the image's files, whose log.dirs may not be that of
+// `settings`. For a standalone broker only.
+std::string FormattedClusterId(const ConfigMap& settings, const std::filesystem::path& root = "/");
 
 // Whether ContainerSettings knows more of listeners than their defaults.
 bool SayHowToListen(const ConfigMap& variables, const std::filesystem::path& root = "/");

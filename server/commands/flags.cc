@@ -21,6 +21,8 @@
 #include "server/base/version.h"
 #include "server/commands/arguments.h"
 #include "server/commands/container_settings.h"
+#include "server/commands/container_setup.h"
+#include "server/commands/image_variables.h"
 #include "server/commands/tool_command.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
@@ -334,6 +336,27 @@ Status AddFound(ConfigMap variables, CommandLine& line) {
   return {};
 }
 
+Status AddImageSettings(const ConfigMap& environment, CommandLine& line) {
+  if (const std::string file = JaasFileOfVariables(environment); FLAGS_as_kafka && !file.empty()) {
+    line.properties.try_emplace(kJaasFileKey, file);
+  }
+  // The health check of an image has no other way to know the port.
+  const bool is_health_check = line.command == CommandLine::Command::kHealth &&
+                               FLAGS_config.empty() && SayHowToListen(environment);
+  if (!is_health_check && line.command != CommandLine::Command::kContainer) return {};
+  if (!FLAGS_config.empty())
+    std::cerr << "gneiss: ignoring " << FLAGS_config << ": `container` takes no file, `run` does\n";
+  GNEISS_ASSIGN_OR_RETURN(const ConfigMap variables, ResolveImageVariables(environment));
+  GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check ? ContainerSettings(variables)
+                                                           : SetUpContainer(variables, std::cerr));
+  if (is_health_check) return {};
+  line.first_cluster_id = ContainerClusterId(variables);
+  if (line.first_cluster_id.empty()) line.first_cluster_id = FormattedClusterId(line.properties);
+  GNEISS_ASSIGN_OR_RETURN(std::vector<ScramUser> users, ContainerUsers(variables, line.properties));
+  std::ranges::move(users, std::back_inserter(line.scram_users));
+  return {};
+}
+
 Status AddRepair(CommandLine& line) {
   const bool repair = line.command == CommandLine::Command::kRepair;
   if (!repair && (FLAGS_dry_run || !FLAGS_store.empty())) {
@@ -366,19 +389,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
     GNEISS_ASSIGN_OR_RETURN(line.properties, ReadPropertiesFile(FLAGS_config));
   }
   const ConfigMap variables = Variables();
-  // The health check of an image has no other way to know the port.
-  const bool is_asked_in_container = line.command == CommandLine::Command::kHealth &&
-                                     FLAGS_config.empty() && SayHowToListen(variables);
-  const bool is_container = line.command == CommandLine::Command::kContainer;
-  if (is_container || is_asked_in_container) {
-    GNEISS_ASSIGN_OR_RETURN(line.properties, ContainerSettings(variables));
-  }
-  if (is_container) {
-    line.first_cluster_id = ContainerClusterId(variables);
-    GNEISS_ASSIGN_OR_RETURN(std::vector<ScramUser> users,
-                            ContainerUsers(variables, line.properties));
-    std::ranges::move(users, std::back_inserter(line.scram_users));
-  }
+  GNEISS_RETURN_IF_ERROR(AddImageSettings(variables, line));
   if (!FLAGS_cluster_id.empty()) line.first_cluster_id = FLAGS_cluster_id;
   OverrideListeners(settings, line);
   for (const auto& [name, value] : settings) line.properties[name] = value;
@@ -398,7 +409,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
   }
   line.http_address = FLAGS_http_address;
   line.event_loops = FLAGS_event_loops;
-  line.as_kafka = is_container || FLAGS_as_kafka;
+  line.as_kafka = line.command == CommandLine::Command::kContainer || FLAGS_as_kafka;
   line.health_address = FLAGS_address;
   return line;
 }

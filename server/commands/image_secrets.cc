@@ -3,9 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <fstream>
 #include <initializer_list>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +11,7 @@
 #include <utility>
 
 #include "server/base/text.h"
+#include "server/commands/image_variables.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
 #include "server/config/process_roles.h"
@@ -27,10 +26,6 @@ namespace fs = std::filesystem;
 
 constexpr const char* kProtocolMap = "listener.security.protocol.map";
 constexpr const char* kMechanismsKey = "sasl.enabled.mechanisms";
-constexpr const char* kBitnamiKeyStores[] = {"opt/bitnami/kafka/config/certs",
-                                             "bitnami/kafka/config/certs"};
-constexpr const char* kBitnamiJaasFiles[] = {"bitnami/kafka/config/kafka_jaas.conf",
-                                             "opt/bitnami/kafka/config/kafka_jaas.conf"};
 
 struct NamedSecret {
   const char* name;
@@ -50,39 +45,26 @@ std::string TextOf(const ConfigMap& texts, const std::string& name) {
   return found == texts.end() ? "" : found->second;
 }
 
-// Without the line ends behind it, as a shell reads it.
-Result<std::string> ReadSecret(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::error_code error;
-  // Docker makes a folder where a file that is to be mounted is missing.
-  if (!file || !fs::is_regular_file(path, error)) {
-    return Fail(Errc::kNotFound, path.string() + " cannot be read");
-  }
-  std::string text((std::istreambuf_iterator<char>(file)), {});
-  text.erase(text.find_last_not_of("\r\n") + 1);
-  return text;
-}
-
 bool MayHaveTls(const ConfigMap& settings) {
   return std::ranges::any_of(
       std::initializer_list<const char*>{"advertised.listeners", "listeners", kProtocolMap},
       [&](const char* name) { return TextOf(settings, name).contains("SSL"); });
 }
 
-// The names of those that there are, in upper case.
-std::vector<std::string> ListenersWithSasl(const ConfigMap& settings) {
+// The listeners whose protocol is `wanted`.
+ProtocolMap ListenersUsing(bool (*wanted)(SecurityProtocol), const ConfigMap& settings) {
   const std::string map = TextOf(settings, kProtocolMap);
   const auto protocols =
       ParseProtocolMap(map.empty() ? *FindBrokerKey(kProtocolMap)->default_value : map);
   if (!protocols) return {};  // who reads the settings says what is wrong
   const std::string listeners = UpperCase(
       TextOf(settings, settings.contains("listeners") ? "listeners" : "advertised.listeners"));
-  std::vector<std::string> names;
+  ProtocolMap matching;
   for (const std::string_view listener : SplitList(listeners)) {
     const auto found = protocols->find(listener.substr(0, listener.find("://")));
-    if (found != protocols->end() && UsesSasl(found->second)) names.push_back(found->first);
+    if (found != protocols->end() && wanted(found->second)) matching.insert(*found);
   }
-  return names;
+  return matching;
 }
 
 struct User {
@@ -116,7 +98,8 @@ Result<std::vector<User>> BitnamiUsers(const ConfigMap& variables) {
   std::vector<User> users;
   for (std::size_t i = 0; i < names.size(); ++i) users.push_back({names[i], passwords[i]});
   User among_brokers = NodeUser(variables, "INTER_BROKER");
-  if (!among_brokers.name.empty()) users.push_back(std::move(among_brokers));
+  const bool is_client = std::ranges::find(names, among_brokers.name) != names.end();
+  if (!among_brokers.name.empty() && !is_client) users.push_back(std::move(among_brokers));
   return users;
 }
 
@@ -135,18 +118,24 @@ std::string PlainModule(const std::vector<User>& users, const std::string& login
   return text + ";";
 }
 
+std::string ScramModule(const std::string& login) {
+  return "org.apache.kafka.common.security.scram.ScramLoginModule required" + login + ";";
+}
+
+std::string LoginOptionsOf(const User& user) {
+  return " username=" + InQuotes(user.name) + " password=" + InQuotes(user.password);
+}
+
 // Has this node authenticate as `self` at `listener`, where `accepted` can log in by PLAIN.
-void AddNodeLogin(std::string_view listener, const User& self, const std::vector<User>& accepted,
+void AddNodeLogin(std::string_view listener, const User& self, std::vector<User> accepted,
                   ConfigMap& settings) {
   if (self.name.empty() || self.password.empty()) return;
+  std::ranges::replace(accepted, self.name, self, &User::name);
   const std::string prefix = "listener.name." + LowerCase(listener) + ".";
-  const std::string login =
-      " username=" + InQuotes(self.name) + " password=" + InQuotes(self.password);
+  const std::string login = LoginOptionsOf(self);
   settings.try_emplace(prefix + "plain.sasl.jaas.config", PlainModule(accepted, login));
   for (const char* const mechanism : {"scram-sha-256", "scram-sha-512"}) {
-    settings.try_emplace(
-        prefix + mechanism + ".sasl.jaas.config",
-        "org.apache.kafka.common.security.scram.ScramLoginModule required" + login + ";");
+    settings.try_emplace(prefix + mechanism + ".sasl.jaas.config", ScramModule(login));
   }
 }
 
@@ -167,10 +156,11 @@ void AddClusterLogins(const ConfigMap& variables, const std::vector<User>& users
 }
 
 // Mounted, or written by what starts the image.
-std::optional<std::string> OwnJaasFile(const fs::path& root) {
+std::optional<std::string> BitnamiFile(const std::string& name, const ConfigMap& variables,
+                                       const fs::path& root) {
   std::error_code error;
-  for (const char* const name : kBitnamiJaasFiles) {
-    if (fs::is_regular_file(root / name, error)) return (root / name).string();
+  for (const fs::path& directory : {MountedConfigDir(variables, root), root / kBitnamiConfigDir}) {
+    if (fs::is_regular_file(directory / name, error)) return (directory / name).string();
   }
   return std::nullopt;
 }
@@ -185,39 +175,64 @@ std::string ProvidedBy(const fs::path& file, ConfigMap& settings) {
   return "${mounted:" + file.parent_path().string() + ":" + file.filename().string() + "}";
 }
 
-void AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
-  const bool is_pem = TextOf(variables, "KAFKA_TLS_TYPE") == "PEM";
+Status AddClientAuth(const ConfigMap& variables, ConfigMap& settings) {
+  constexpr std::string_view kModes[] = {"none", "requested", "required"};
+  for (const auto& [name, value] : variables) {
+    const std::string_view listener = ClientAuthListener(name);
+    if (value.empty() || (listener.empty() && name != "KAFKA_TLS_CLIENT_AUTH")) continue;
+    if (!IsAmong(kModes, LowerCase(Trim(value))))
+      return WrongSetting(name, value, "it must be none, requested or required");
+    const std::string prefix = listener.empty() ? "" : "listener.name." + LowerCase(listener) + ".";
+    settings.try_emplace(prefix + "ssl.client.auth", value);
+  }
+  return {};
+}
+
+Status AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
+  const std::string given_type = TextOf(variables, "KAFKA_TLS_TYPE");
+  const std::string type = given_type.empty() ? "jks" : LowerCase(Trim(given_type));
+  const bool is_pem = type == "pem";
+  if (!is_pem && type != "jks")
+    return WrongSetting("KAFKA_TLS_TYPE", given_type, "it must be JKS or PEM");
   const std::string password = TextOf(variables, "KAFKA_CERTIFICATE_PASSWORD");
-  const std::string client_auth = TextOf(variables, "KAFKA_TLS_CLIENT_AUTH");
-  std::error_code error;
-  for (const char* const folder : kBitnamiKeyStores) {
-    const fs::path own = root / folder / (is_pem ? "kafka.keystore.pem" : "kafka.keystore.jks");
-    const fs::path trusted =
-        root / folder / (is_pem ? "kafka.truststore.pem" : "kafka.truststore.jks");
-    if (!fs::exists(own, error)) continue;
-    ConfigMap found = {{"ssl.client.auth", client_auth.empty() ? "required" : client_auth},
-                       {"ssl.key.password", password}};
+  ConfigMap found = {{"ssl.key.password", password},
+                     {"ssl.keystore.password", is_pem ? "" : password}};
+  if (const auto own = BitnamiFile("certs/kafka.keystore." + type, variables, root)) {
+    found["ssl.client.auth"] = "required";
     if (is_pem) {
-      found["ssl.keystore.key"] = ProvidedBy(fs::path(own).replace_extension("key"), settings);
-      found["ssl.keystore.certificate.chain"] = ProvidedBy(own, settings);
+      found["ssl.keystore.key"] = ProvidedBy(fs::path(*own).replace_extension("key"), settings);
+      found["ssl.keystore.certificate.chain"] = ProvidedBy(*own, settings);
       found["ssl.keystore.type"] = "PEM";
     } else {
-      found["ssl.keystore.location"] = own.string();
-      found["ssl.keystore.password"] = password;
+      found["ssl.keystore.location"] = *own;
     }
-    if (fs::exists(trusted, error)) {
-      found["ssl.truststore.location"] = trusted.string();
-      found["ssl.truststore.type"] = is_pem ? "PEM" : "JKS";
-      found["ssl.truststore.password"] = is_pem ? "" : password;
-    }
-    std::erase_if(found, [](const auto& setting) { return setting.second.empty(); });
-    // A store that is given in the other form wins as well.
-    if (settings.contains("ssl.keystore.location")) found.erase("ssl.keystore.key");
-    if (settings.contains("ssl.keystore.key")) found.erase("ssl.keystore.location");
-    if (settings.contains("ssl.truststore.certificates")) found.erase("ssl.truststore.location");
-    settings.merge(found);
-    break;
   }
+  std::string trusted = TextOf(variables, "KAFKA_TLS_TRUSTSTORE_FILE");
+  if (trusted.empty())
+    trusted = BitnamiFile("certs/kafka.truststore." + type, variables, root).value_or("");
+  if (!trusted.empty()) {
+    found["ssl.truststore.location"] = trusted;
+    found["ssl.truststore.type"] = UpperCase(type);
+    found["ssl.truststore.password"] = is_pem ? "" : password;
+  }
+  std::erase_if(found, [](const auto& setting) { return setting.second.empty(); });
+  // A store that is given in the other form wins as well.
+  if (settings.contains("ssl.keystore.location")) found.erase("ssl.keystore.key");
+  if (settings.contains("ssl.keystore.key")) found.erase("ssl.keystore.location");
+  if (settings.contains("ssl.truststore.certificates")) found.erase("ssl.truststore.location");
+  if (TextOf(settings, "ssl.keystore.type") == "PEM") found.erase("ssl.keystore.password");
+  if (is_pem && settings.contains("ssl.keystore.location")) found["ssl.keystore.type"] = "PEM";
+  settings.merge(found);
+  return {};
+}
+
+std::string BitnamiClientMechanism(const ConfigMap& variables, const ConfigMap& settings) {
+  if (std::string given = TextOf(variables, "KAFKA_CLIENT_SASL_MECHANISM"); !given.empty())
+    return given;
+  for (const char* const mechanism : {"SCRAM-SHA-512", "SCRAM-SHA-256"}) {
+    if (TextOf(settings, kMechanismsKey).contains(mechanism)) return mechanism;
+  }
+  return "PLAIN";
 }
 
 }  // namespace
@@ -238,11 +253,14 @@ Status OpenSecrets(const fs::path& root, ConfigMap& settings) {
 }
 
 Status AddBitnamiSecrets(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
-  if (MayHaveTls(settings)) AddKeyStores(variables, root, settings);
-  const std::vector<std::string> listeners = ListenersWithSasl(settings);
+  if (MayHaveTls(settings)) {
+    GNEISS_RETURN_IF_ERROR(AddClientAuth(variables, settings));
+    GNEISS_RETURN_IF_ERROR(AddKeyStores(variables, root, settings));
+  }
+  const ProtocolMap listeners = ListenersUsing(UsesSasl, settings);
   if (listeners.empty() && !variables.contains("KAFKA_CONTROLLER_USER")) return {};
   GNEISS_ASSIGN_OR_RETURN(const std::vector<User> users, BitnamiUsers(variables));
-  const std::optional<std::string> file = OwnJaasFile(root);
+  const std::optional<std::string> file = BitnamiFile("kafka_jaas.conf", variables, root);
   if (!file) AddClusterLogins(variables, users, settings);
   if (users.empty() && !file) return {};
   settings.try_emplace(kMechanismsKey, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
@@ -251,7 +269,7 @@ Status AddBitnamiSecrets(const ConfigMap& variables, const fs::path& root, Confi
     return {};
   }
   const std::string of_controllers = UpperCase(TextOf(settings, "controller.listener.names"));
-  for (const std::string& listener : listeners) {
+  for (const auto& [listener, protocol] : listeners) {
     if (Contains(SplitList(of_controllers), listener)) continue;  // not for clients
     settings.try_emplace("listener.name." + LowerCase(listener) + ".plain.sasl.jaas.config",
                          PlainModule(users));
@@ -264,7 +282,7 @@ Result<std::vector<ScramUser>> BitnamiScramUsers(const ConfigMap& variables,
   std::vector<ScramUser> made;
   // The controllers write the first users, also those of listeners that only the brokers have.
   const bool is_controller = IsQuorumController(Properties(settings));
-  if (ListenersWithSasl(settings).empty() && !is_controller) return made;
+  if (ListenersUsing(UsesSasl, settings).empty() && !is_controller) return made;
   GNEISS_ASSIGN_OR_RETURN(std::vector<User> users, BitnamiUsers(variables));
   const User controller = NodeUser(variables, "CONTROLLER");
   if (is_controller && !controller.name.empty() && !controller.password.empty() &&
@@ -288,6 +306,52 @@ Result<std::vector<ScramUser>> BitnamiScramUsers(const ConfigMap& variables,
     }
   }
   return made;
+}
+
+ConfigMap BitnamiClientSettings(const ConfigMap& variables, const ConfigMap& settings) {
+  ConfigMap client;
+  for (const auto& [name, value] : settings) {
+    if (name.starts_with("ssl.key") || name.starts_with("ssl.truststore.") ||
+        name.starts_with("config.providers"))
+      client[name] = value;
+  }
+  const ProtocolMap listeners = ListenersUsing(UsesSasl, settings);
+  const std::string name = UpperCase(TextOf(variables, "KAFKA_CLIENT_LISTENER_NAME"));
+  const auto listener = listeners.find(name.empty() ? "CLIENT" : name);
+  if (listener == listeners.end()) return client;
+  const std::string mechanism = BitnamiClientMechanism(variables, settings);
+  client["security.protocol"] = ToString(listener->second);
+  client["sasl.mechanism"] = mechanism;
+  const Result<std::vector<User>> users = BitnamiUsers(variables);
+  if (users && !users->empty() && variables.contains("KAFKA_CLIENT_USERS")) {
+    const std::string login = LoginOptionsOf(users->front());
+    client["sasl.jaas.config"] = mechanism == "PLAIN" ? PlainModule({}, login) : ScramModule(login);
+  }
+  return client;
+}
+
+std::vector<std::string> UnusedSecretVariables(const ConfigMap& variables,
+                                               const ConfigMap& settings) {
+  const ProtocolMap tls = ListenersUsing(UsesTls, settings);
+  const ProtocolMap sasl = ListenersUsing(UsesSasl, settings);
+  // A node of a cluster also needs secrets for the listeners of other nodes.
+  const Properties properties(settings);
+  const bool is_member = !HasControllerRole(properties) || IsQuorumController(properties);
+  const std::string of_others = is_member ? TextOf(settings, kProtocolMap) : "";
+  const auto is_unused = [&](const std::string& name, const std::string& value) {
+    if (const auto listener = ClientAuthListener(name); !listener.empty())
+      return !tls.contains(listener);
+    if (name == "KAFKA_CLIENT_LISTENER_NAME") return !sasl.contains(UpperCase(value));
+    const auto use = UseOfVariable(name);
+    if (use == VariableUse::kSasl) return sasl.empty() && !of_others.contains("SASL");
+    const bool is_tls = use == VariableUse::kTls || name.starts_with("KAFKA_SSL_");
+    return is_tls && tls.empty() && !of_others.contains("SSL");
+  };
+  std::vector<std::string> unused;
+  for (const auto& [name, value] : variables) {
+    if (!value.empty() && is_unused(name, value)) unused.push_back(name);
+  }
+  return unused;
 }
 
 }  // namespace gneiss::server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 #include <vector>
 
 #include "protocol/base/result.h"
@@ -27,5 +28,12 @@ Status AddBitnamiSecrets(const ConfigMap& variables, const std::filesystem::path
 // The same users, for a new data directory, where `settings` enable SCRAM.
 Result<std::vector<ScramUser>> BitnamiScramUsers(const ConfigMap& variables,
                                                  const ConfigMap& settings);
+
+// The key stores and the first user, for Bitnami's producer.properties and consumer.properties.
+ConfigMap BitnamiClientSettings(const ConfigMap& variables, const ConfigMap& settings);
+
+// The variables for TLS and SASL that no listener of `settings` has a use for.
+std::vector<std::string> UnusedSecretVariables(const ConfigMap& variables,
+                                               const ConfigMap& settings);
 
 }  // namespace gneiss::server

@@ -1,0 +1,1 @@
+liblog.sh
