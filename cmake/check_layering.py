@@ -96,7 +96,7 @@ FOLDERS = {
     "server/cluster/raft": "cluster/controller net/client metadata",
     "server/cluster/controller/replication": "cluster/controller config metadata",
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
-    "server/net/client": "security config metadata <openssl>",
+    "server/net/client": "security config metadata <boost/json> <openssl>",
     "server/net/http":
         "net security security/authorizer config metadata base/loops <boost/asio> <boost/json> "
         "<boost/url> <openssl>",

@@ -20,8 +20,8 @@ target_link_libraries(gneiss_server PRIVATE gneiss_json OpenSSL::SSL OpenSSL::Cr
 # Key stores, JAAS and SCRAM, for listeners and clients.
 gneiss_library(gneiss_credentials
   SOURCES first_users.cc hashes.cc jaas_config.cc java_key_store.cc key_store.cc scram.cc
-          scram_user.cc tls_setup.cc
-  DEPS gneiss_common gneiss_messages gneiss_frame OpenSSL::SSL OpenSSL::Crypto)
+          scram_user.cc tls_settings_reader.cc tls_setup.cc
+  DEPS gneiss_config_schema gneiss_common gneiss_messages gneiss_frame OpenSSL::SSL OpenSSL::Crypto)
 target_link_libraries(gneiss_server PUBLIC gneiss_credentials)
 
 gneiss_test(security_test

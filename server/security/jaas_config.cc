@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/security/jaas_config.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <sstream>
 #include <utility>
@@ -46,7 +47,7 @@ class JaasTokens {
  private:
   static bool IsOfWord(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-           c == '-' || c == '_' || c == '$' || static_cast<unsigned char>(c) >= 0x80;
+           c == '-' || c == '_' || c == '$' || c == '*' || static_cast<unsigned char>(c) >= 0x80;
   }
 
   char Take() {
@@ -68,7 +69,7 @@ class JaasTokens {
         rest_.remove_prefix(2);
         SkipUntil("*/");
       } else if (rest_.starts_with("//")) {
-        SkipUntil("\n");
+        rest_.remove_prefix(std::min(rest_.find_first_of("\r\n"), rest_.size()));
       } else {
         return;
       }
@@ -152,6 +153,8 @@ Result<std::vector<JaasEntry>> ParseJaasConfig(std::string_view text) {
 }
 
 Result<std::map<std::string, std::vector<JaasEntry>>> ParseJaasFile(std::string_view text) {
+  constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
+  if (text.starts_with(kUtf8Mark)) text.remove_prefix(kUtf8Mark.size());
   JaasTokens in(text);
   GNEISS_RETURN_IF_ERROR(in.Next());
   std::map<std::string, std::vector<JaasEntry>> sections;
@@ -172,12 +175,21 @@ Result<std::map<std::string, std::vector<JaasEntry>>> ParseJaasFile(std::string_
   return sections;
 }
 
-std::string JaasFileIn(const std::string& java_options) {
-  const std::string property = "-D" + std::string(kJaasFileKey) + "=";
+std::string JavaPropertyIn(const std::string& java_options, std::string_view name) {
+  const std::string property = "-D" + std::string(name) + "=";
   std::istringstream words(java_options);  // on lines of their own in some compose files
-  std::string path;
+  std::string value;
   for (std::string option; words >> option;) {
-    if (option.starts_with(property)) path = option.substr(property.size());
+    if (option.starts_with(property)) value = option.substr(property.size());
+  }
+  return value;
+}
+
+std::string JaasFileIn(const std::string& java_options) {
+  std::string path = JavaPropertyIn(java_options, kJaasFileKey);
+  // A second '=' tells Java to read no other file. The value may be a URL.
+  for (const std::string_view prefix : {"=", "file://", "file:"}) {
+    if (path.starts_with(prefix)) path.erase(0, prefix.size());
   }
   return path;
 }

@@ -26,6 +26,9 @@ Result<std::vector<JaasEntry>> ParseJaasConfig(std::string_view text);
 // Reads a file as java.security.auth.login.config names it: NAME { entries }; for several names.
 Result<std::map<std::string, std::vector<JaasEntry>>> ParseJaasFile(std::string_view text);
 
+// The value of -Dname=value among Java's options; or "".
+std::string JavaPropertyIn(const std::string& java_options, std::string_view name);
+
 // The file that Java's options, as in KAFKA_OPTS, name by -Djava.security.auth.login.config; or "".
 std::string JaasFileIn(const std::string& java_options);
 

@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "protocol/base/result.h"
 #include "server/security/hashes.h"
 
 namespace gneiss::server {
 
 // With what a client logs in to a server.
 struct SaslLogin {
-  std::string mechanism;  // PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512
+  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER
   std::string user;
   std::string password;
   bool by_token = false;  // `user` is the id of a delegation token, `password` its HMAC in Base64
+  // For OAUTHBEARER: makes the initial client response, with a current token.
+  std::function<Result<std::string>()> bearer_message{};
 };
 
 // The hash of "SCRAM-SHA-256" or "SCRAM-SHA-512"; nothing for another name.

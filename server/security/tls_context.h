@@ -45,8 +45,6 @@ class TlsContext {
   }
 
  private:
-  class Reader;
-
   explicit TlsContext(PrincipalRules rules) : rules_(std::move(rules)) {}
 
   std::shared_ptr<ssl_ctx_st> ssl_;

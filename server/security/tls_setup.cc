@@ -3,7 +3,6 @@
 
 #include <array>
 #include <cstddef>
-#include <new>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -47,16 +46,6 @@ std::optional<std::string> TakeOpenSslErrorLine() {
   std::array<char, 256> text{};
   ERR_error_string_n(code, text.data(), text.size());
   return std::string(text.data());
-}
-
-void TrustPartialChains() {
-  X509_VERIFY_PARAM* const defaults = X509_VERIFY_PARAM_new();
-  if (defaults == nullptr) throw std::bad_alloc();
-  X509_VERIFY_PARAM_set1(defaults, X509_VERIFY_PARAM_lookup("default"));
-  X509_VERIFY_PARAM_set1_name(defaults, "default");
-  X509_VERIFY_PARAM_set_flags(defaults, X509_V_FLAG_PARTIAL_CHAIN);
-  X509_VERIFY_PARAM_add0_table(defaults);
-  X509_VERIFY_PARAM_lookup("default");  // sorts the table, which threads must not do at once
 }
 
 }  // namespace gneiss::server

@@ -28,8 +28,4 @@ bool UseKeyStore(ssl_ctx_st* context, const KeyStore& store);
 // The oldest entry of OpenSSL's error queue, with its code and library. Clears the queue.
 std::optional<std::string> TakeOpenSslErrorLine();
 
-// Makes every trusted certificate a trust anchor in all contexts of the process. This is for
-// librdkafka, which has no such setting. REQUIRES: no other thread runs yet.
-void TrustPartialChains();
-
 }  // namespace gneiss::server

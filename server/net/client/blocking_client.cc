@@ -37,7 +37,8 @@ Status Await(int fd, short events, Deadline deadline) {
         deadline - std::chrono::steady_clock::now());
     if (left.count() < 0) return Fail(Errc::kTimedOut, "timed out waiting for a response");
     pollfd poll_fd{fd, events, 0};
-    const int ready = ::poll(&poll_fd, 1, static_cast<int>(left.count()) + 1);
+    const auto wait = std::min<std::chrono::milliseconds>(left, std::chrono::hours(1));
+    const int ready = ::poll(&poll_fd, 1, static_cast<int>(wait.count()) + 1);
     if (ready > 0) return {};
     if (ready < 0 && errno != EINTR) return Failed("poll");
   }

@@ -2,175 +2,114 @@
 #include "server/net/client/client_properties.h"
 
 #include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <utility>
-#include <vector>
 
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
 
-#include "protocol/base/text.h"
 #include "server/base/read_file.h"
+#include "server/base/text.h"
 #include "server/security/jaas_config.h"
-#include "server/security/key_store.h"
+#include "server/security/tls_settings_reader.h"
 #include "server/security/tls_setup.h"
 
 namespace gneiss::server {
 namespace {
 
-std::string Property(const ClientProperties& properties, const std::string& name,
-                     const char* fallback = "") {
-  const auto found = properties.find(name);
-  return found == properties.end() ? std::string(fallback) : found->second;
-}
-
-std::optional<std::string> NonEmptyProperty(const ClientProperties& properties,
-                                            const std::string& name) {
-  const std::string value = Property(properties, name);
-  return value.empty() ? std::nullopt : std::optional(value);
-}
-
-// Names the setting or file in an error.
-template <class T>
-Result<T> WithSource(const std::string& source, Result<T> result,
-                     Errc code = Errc::kInvalidArgument) {
-  if (!result) return Fail(code, source + ": " + result.error().detail);
-  return result;
-}
-
-Result<ClientProperties> LoginModuleOptions(const ClientProperties& properties) {
-  if (const auto text = NonEmptyProperty(properties, "sasl.jaas.config")) {
-    GNEISS_ASSIGN_OR_RETURN(const auto modules,
-                            WithSource("sasl.jaas.config", ParseJaasConfig(*text)));
-    if (modules.size() == 1) return modules.front().options;
-    return Fail(Errc::kInvalidArgument, "sasl.jaas.config must have one login module");
+// A file, or the certificates among the files of a directory.
+Result<std::string> ReadPemLocation(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(path, error)) return ReadFileBytes(path);
+  std::string all;
+  for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
+    if (!entry.is_regular_file(error)) continue;
+    // OpenSSL only looks at the names that `openssl rehash` makes, such as 5ed36f99.0.
+    if (!ParseNumber<std::uint32_t>(entry.path().stem().string(), 16)) continue;
+    all += ReadFileBytes(entry.path().string()).value_or("") + "\n";
   }
-  const char* const java_options = std::getenv("KAFKA_OPTS");
-  const std::string path = JaasFileIn(java_options == nullptr ? "" : java_options);
-  if (!path.empty()) {
-    GNEISS_ASSIGN_OR_RETURN(const std::string content, ReadFileBytes(path));
-    GNEISS_ASSIGN_OR_RETURN(auto sections, WithSource(path, ParseJaasFile(content)));
-    if (const auto& own = sections["KafkaClient"]; !own.empty()) return own.front().options;
+  return all;
+}
+
+// Replaces one of Java's stores by librdkafka's NAME.pem and NAME.location, if these are given.
+Status TranslatePem(const std::string& name, const std::string& store, const std::string& part,
+                    ClientProperties& properties) {
+  std::string pem = ClientProperty(properties, name + ".pem");
+  const std::string path = ClientProperty(properties, name + ".location");
+  if (!path.empty() && path != "probe") {
+    GNEISS_ASSIGN_OR_RETURN(const std::string content, ReadPemLocation(path));
+    if (!content.contains("-----BEGIN")) {
+      return Fail(Errc::kInvalidArgument, name + ".location=" + path + ": it holds no PEM");
+    }
+    pem += "\n" + content;
   }
-  return ClientProperties{{"username", Property(properties, "sasl.username")},
-                          {"password", Property(properties, "sasl.password")}};
-}
-
-template <class Write>
-std::string InPem(const Write& write) {
-  const std::unique_ptr<BIO, decltype(&BIO_free)> out(BIO_new(BIO_s_mem()), &BIO_free);
-  write(out.get());
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(out.get(), &text);
-  return {text, static_cast<std::size_t>(size)};
-}
-
-std::string CertificatesInPem(const std::vector<Certificate>& certificates) {
-  return InPem([&](BIO* out) {
-    for (const Certificate& one : certificates) PEM_write_bio_X509(out, one.get());
-  });
-}
-
-struct GivenStore {
-  std::string source;  // for errors; empty if no store is given
-  std::string bytes;
-};
-
-Result<GivenStore> FindStore(const ClientProperties& properties, const std::string& text_key,
-                             const std::string& location_key) {
-  const auto text = NonEmptyProperty(properties, text_key);
-  const auto path = NonEmptyProperty(properties, location_key);
-  if (!path) return text ? GivenStore{text_key, *text} : GivenStore();
-  if (text) return Fail(Errc::kInvalidArgument, "give either " + location_key + " or " + text_key);
-  GNEISS_ASSIGN_OR_RETURN(std::string bytes, ReadFileBytes(*path));
-  return GivenStore{location_key + "=" + *path, std::move(bytes)};
-}
-
-Status ConvertTrustStore(const ClientProperties& properties, ClientProperties& pem) {
-  GNEISS_ASSIGN_OR_RETURN(
-      const GivenStore given,
-      FindStore(properties, "ssl.truststore.certificates", "ssl.truststore.location"));
-  if (given.source.empty()) return {};
-  const auto password = NonEmptyProperty(properties, "ssl.truststore.password");
-  GNEISS_ASSIGN_OR_RETURN(const auto trusted,
-                          WithSource(given.source, ReadTrustStore(given.bytes, password)));
-  pem["ssl.ca.pem"] = CertificatesInPem(trusted);
+  if (pem.empty()) return {};
+  properties[store + part] = std::move(pem);
+  properties.erase(store + "location");
   return {};
 }
 
-Status ConvertKeyStore(const ClientProperties& properties, ClientProperties& pem) {
-  GNEISS_ASSIGN_OR_RETURN(GivenStore given,
-                          FindStore(properties, "ssl.keystore.key", "ssl.keystore.location"));
-  if (given.source.empty()) return {};
-  if (given.source == "ssl.keystore.key") {
-    given.bytes += "\n" + Property(properties, "ssl.keystore.certificate.chain");
+void AddDefaultTrustStore(ClientProperties& properties) {
+  if (!ClientProperty(properties, "ssl.truststore.location").empty() ||
+      !ClientProperty(properties, "ssl.truststore.certificates").empty()) {
+    return;
   }
-  const StorePasswords passwords{.store = NonEmptyProperty(properties, "ssl.keystore.password"),
-                                 .key = NonEmptyProperty(properties, "ssl.key.password")};
-  GNEISS_ASSIGN_OR_RETURN(const KeyStore own,
-                          WithSource(given.source, ReadKeyStore(given.bytes, passwords)));
-  if (own.key == nullptr || own.chain.empty()) {
-    return Fail(Errc::kInvalidArgument, given.source + ": it must hold a key and its certificate");
-  }
-  pem["ssl.certificate.pem"] = CertificatesInPem(own.chain);
-  pem["ssl.key.pem"] = InPem([&](BIO* out) {
-    PEM_write_bio_PrivateKey(out, own.key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  });
-  return {};
+  const std::string options = JavaOptionsOfEnvironment();
+  properties["ssl.truststore.location"] = JavaPropertyIn(options, "javax.net.ssl.trustStore");
+  properties["ssl.truststore.password"] =
+      JavaPropertyIn(options, "javax.net.ssl.trustStorePassword");
 }
 
-Status CheckOpenSsl(bool succeeded, const std::string& source) {
-  if (succeeded) return {};
-  return Fail(Errc::kMalformed, source + ": " + TakeOpenSslErrorLine().value_or("unknown error"));
+// The content of a store tells its type, but a name that Java does not know is a mistake.
+Status CheckStoreType(const ListenerSettings& settings, const std::string& store) {
+  constexpr std::string_view kStoreTypes[] = {"JKS", "JCEKS", "PKCS12", "PEM"};
+  if (!settings.Find(store + "location")) return {};
+  if (IsAmong(kStoreTypes, UpperCase(settings.Text(store + "type")))) return {};
+  return settings.Wrong(store + "type", "it must be one of " + Join(kStoreTypes, ", "));
 }
 
-Status LoadAuthorities(SSL_CTX* context, const ClientProperties& properties) {
-  const auto file = NonEmptyProperty(properties, "ssl.ca.location");
-  const auto text = NonEmptyProperty(properties, "ssl.ca.pem");
-  if (!file && !text) SSL_CTX_set_default_verify_paths(context);
-  if (file) {
-    GNEISS_RETURN_IF_ERROR(
-        CheckOpenSsl(SSL_CTX_load_verify_locations(context, file->c_str(), nullptr) == 1, *file));
+// librdkafka's ssl.cipher.suites is an OpenSSL cipher list. Such a value is applied and removed.
+Status ApplyLibrdkafkaTls(ClientProperties& properties, SSL_CTX* context) {
+  const std::string ciphers = ClientProperty(properties, "ssl.cipher.suites");
+  if (!ciphers.empty() && !ciphers.contains('_')) {
+    if (SSL_CTX_set_cipher_list(context, ciphers.c_str()) != 1) {
+      return Fail(Errc::kInvalidArgument, "ssl.cipher.suites=" + ciphers + ": " + OpenSslError());
+    }
+    properties.erase("ssl.cipher.suites");
   }
-  if (text) {
-    GNEISS_ASSIGN_OR_RETURN(
-        const auto trusted,
-        WithSource("ssl.ca.pem", ReadTrustStore(*text, std::nullopt), Errc::kMalformed));
-    TrustCertificates(context, trusted);
+  if (const std::string crl = ClientProperty(properties, "ssl.crl.location"); !crl.empty()) {
+    if (SSL_CTX_load_verify_file(context, crl.c_str()) != 1) {
+      return Fail(Errc::kInvalidArgument, "ssl.crl.location=" + crl + ": " + OpenSslError());
+    }
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_CRL_CHECK);
   }
-  return {};
-}
-
-Status LoadKeyFiles(SSL_CTX* context, const ClientProperties& properties) {
-  const std::string chain = Property(properties, "ssl.certificate.location");
-  if (chain.empty()) return {};
-  const std::string key = Property(properties, "ssl.key.location");
-  std::string password = Property(properties, "ssl.key.password");
-  SSL_CTX_set_default_passwd_cb_userdata(context, password.data());
-  const bool loaded = SSL_CTX_use_certificate_chain_file(context, chain.c_str()) == 1 &&
-                      SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) == 1;
-  SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
-  return CheckOpenSsl(loaded, chain);
-}
-
-Status LoadKeyPem(SSL_CTX* context, const ClientProperties& properties) {
-  const std::string chain = Property(properties, "ssl.certificate.pem");
-  if (chain.empty()) return {};
-  const std::string key = Property(properties, "ssl.key.pem");
-  const StorePasswords passwords{.store = {}, .key = Property(properties, "ssl.key.password")};
-  GNEISS_ASSIGN_OR_RETURN(
-      KeyStore own, WithSource("ssl.key.pem", ReadKeyStore(key, passwords), Errc::kMalformed));
-  if (own.key == nullptr) return Fail(Errc::kMalformed, "ssl.key.pem: it must hold a key");
-  GNEISS_ASSIGN_OR_RETURN(
-      own.chain,
-      WithSource("ssl.certificate.pem", ReadTrustStore(chain, std::nullopt), Errc::kMalformed));
-  return CheckOpenSsl(UseKeyStore(context, own), "ssl.keystore.certificate.chain");
+  if (LowerCase(ClientProperty(properties, "enable.ssl.certificate.verification")) == "false") {
+    SSL_CTX_set_verify(context, SSL_VERIFY_NONE, nullptr);
+  }
+  GNEISS_RETURN_IF_ERROR(TranslatePem("ssl.ca", "ssl.truststore.", "certificates", properties));
+  GNEISS_RETURN_IF_ERROR(TranslatePem("ssl.key", "ssl.keystore.", "key", properties));
+  return TranslatePem("ssl.certificate", "ssl.keystore.", "certificate.chain", properties);
 }
 
 }  // namespace
 
+std::string ClientProperty(const ClientProperties& properties, const std::string& name,
+                           const std::string& fallback) {
+  const auto found = properties.find(name);
+  return found == properties.end() ? fallback : found->second;
+}
+
+std::string JavaOptionsOfEnvironment() {
+  std::string options;  // later ones take precedence
+  for (const char* name : {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS",
+                           "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_OPTS", "_JAVA_OPTIONS"}) {
+    if (const char* const value = std::getenv(name)) options.append(value) += ' ';
+  }
+  return options;
+}
+
 Result<SecurityProtocol> ReadClientProtocol(const ClientProperties& properties) {
-  const std::string name = Property(properties, "security.protocol", "PLAINTEXT");
+  const std::string name = ClientProperty(properties, "security.protocol", "PLAINTEXT");
   if (const auto known = SecurityProtocolNamed(UpperCase(name))) return *known;
   return Fail(Errc::kInvalidArgument,
               "Invalid value " + name +
@@ -178,32 +117,28 @@ Result<SecurityProtocol> ReadClientProtocol(const ClientProperties& properties) 
                   "insensitive): SASL_SSL, PLAINTEXT, SSL, SASL_PLAINTEXT");
 }
 
-Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties) {
-  GNEISS_ASSIGN_OR_RETURN(const ClientProperties options, LoginModuleOptions(properties));
-  return SaslLogin{.mechanism = Property(properties, "sasl.mechanism"),
-                   .user = Property(options, "username"),
-                   .password = Property(options, "password"),
-                   .by_token = LowerCase(Property(options, "tokenauth")) == "true"};
-}
-
-Result<ClientProperties> ReadClientStoresAsPem(const ClientProperties& properties) {
-  ClientProperties pem;
-  GNEISS_RETURN_IF_ERROR(ConvertTrustStore(properties, pem));
-  GNEISS_RETURN_IF_ERROR(ConvertKeyStore(properties, pem));
-  return pem;
-}
-
 Result<ClientTls> ReadClientTls(ClientProperties properties) {
-  GNEISS_ASSIGN_OR_RETURN(ClientProperties pem, ReadClientStoresAsPem(properties));
-  properties.merge(pem);  // librdkafka's names take precedence
-  ClientTls tls;
-  GNEISS_ASSIGN_OR_RETURN(tls.context, NewTlsClientContext());
-  GNEISS_RETURN_IF_ERROR(LoadAuthorities(tls.context.get(), properties));
-  GNEISS_RETURN_IF_ERROR(LoadKeyFiles(tls.context.get(), properties));
-  GNEISS_RETURN_IF_ERROR(LoadKeyPem(tls.context.get(), properties));
-  const std::string check = Property(properties, "ssl.endpoint.identification.algorithm", "https");
-  if (check.empty() || check == "none") tls.host_check = HostCheck::kNo;
-  return tls;
+  GNEISS_ASSIGN_OR_RETURN(const std::shared_ptr<ssl_ctx_st> context, NewTlsClientContext());
+  GNEISS_RETURN_IF_ERROR(ApplyLibrdkafkaTls(properties, context.get()));
+  AddDefaultTrustStore(properties);
+  const ListenerSettings settings(properties, "");
+  GNEISS_RETURN_IF_ERROR(CheckStoreType(settings, "ssl.truststore."));
+  GNEISS_RETURN_IF_ERROR(CheckStoreType(settings, "ssl.keystore."));
+  std::optional<Error> missing_file;
+  const auto read_file = [&missing_file](const std::string& path) {
+    Result<std::string> bytes = ReadFileBytes(path);
+    if (!bytes) missing_file = bytes.error();
+    return bytes;
+  };
+  TlsSettingsReader reader(settings, read_file, context.get());
+  if (const Status read = reader.ReadForClient(); !read) {
+    return std::unexpected(missing_file.value_or(read.error()));
+  }
+  // Many client files still list TLSv1 and TLSv1.1, which Java has disabled.
+  if (SSL_CTX_get_min_proto_version(context.get()) < TLS1_2_VERSION) {
+    SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  }
+  return ClientTls{context, reader.VerifiesHost() ? HostCheck::kYes : HostCheck::kNo};
 }
 
 }  // namespace gneiss::server

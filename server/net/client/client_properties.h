@@ -8,7 +8,6 @@
 #include "protocol/base/result.h"
 #include "server/base/security_protocol.h"
 #include "server/net/client/secure_client.h"
-#include "server/security/sasl_login.h"
 
 namespace gneiss::server {
 
@@ -18,23 +17,20 @@ namespace gneiss::server {
 // Threads: any.
 using ClientProperties = std::map<std::string, std::string>;
 
+std::string ClientProperty(const ClientProperties& properties, const std::string& name,
+                           const std::string& fallback = "");
+
+// The JVM options that Kafka's scripts would take from the environment, such as KAFKA_OPTS.
+std::string JavaOptionsOfEnvironment();
+
 Result<SecurityProtocol> ReadClientProtocol(const ClientProperties& properties);
-
-// From sasl.jaas.config, else from the section KafkaClient of the file that KAFKA_OPTS names, else
-// from sasl.username and sasl.password.
-Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties);
-
-// The key store and trust store (JKS, PKCS12 or PEM) as librdkafka's ssl.ca.pem,
-// ssl.certificate.pem and ssl.key.pem.
-Result<ClientProperties> ReadClientStoresAsPem(const ClientProperties& properties);
 
 // The arguments of BeginTls.
 struct ClientTls {
   std::shared_ptr<ssl_ctx_st> context;
   HostCheck host_check = HostCheck::kYes;
 };
-// Trusts the system's authorities if no others are given. kMalformed: a key or certificate is
-// unusable.
+// Without a trust store, trusts that of -Djavax.net.ssl.trustStore, else the system's authorities.
 Result<ClientTls> ReadClientTls(ClientProperties properties);
 
 }  // namespace gneiss::server

@@ -10,7 +10,10 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/temp_dir.h"
+#include "protocol/base/base64.h"
+#include "protocol/base/text.h"
 #include "protocol/messages/api_versions.h"
+#include "server/net/client/client_credentials.h"
 #include "server/testing/certificates.h"
 #include "server/testing/in_process_broker.h"
 
@@ -83,7 +86,7 @@ TEST_F(ClientTlsTest, ServerCertificateAndHostAreVerifiedByDefault) {
               ::testing::HasSubstr("IP address mismatch"));
 }
 
-TEST(ClientPropertiesTest, ErrorCodesDistinguishMissingInvalidAndMismatchedStores) {
+TEST(ClientPropertiesTest, ErrorCodesDistinguishMissingFromInvalidStores) {
   const engine::testing::TempDir dir;
   const auto code = [](const std::string& name, const std::string& value) {
     return ClientErrorOf(ReadClientTls({{name, value}})).code;
@@ -92,17 +95,38 @@ TEST(ClientPropertiesTest, ErrorCodesDistinguishMissingInvalidAndMismatchedStore
   EXPECT_EQ(code("ssl.truststore.certificates", "text"), Errc::kInvalidArgument);
   const std::string mismatched =
       testing::MakeCertificate("a", "").key + testing::MakeCertificate("b", "").certificate;
-  EXPECT_EQ(code("ssl.keystore.key", mismatched), Errc::kMalformed);
+  EXPECT_EQ(code("ssl.keystore.key", mismatched), Errc::kInvalidArgument);
 }
 
 TEST(ClientPropertiesTest, JaasConfigTakesPrecedenceOverSaslUsername) {
   const ClientProperties properties = {
-      {"sasl.jaas.config", R"(Scram required username="a" password="b" tokenauth="TRUE";)"},
+      {"sasl.jaas.config",
+       R"(ScramLoginModule required username="a" password="b" tokenauth="TRUE";)"},
+      {"sasl.mechanism", "SCRAM-SHA-256"},
       {"sasl.username", "other"}};
   const SaslLogin credentials = ReadClientCredentials(properties).value();
   EXPECT_EQ(credentials.user, "a");
   EXPECT_EQ(credentials.password, "b");
   EXPECT_TRUE(credentials.by_token);
+}
+
+TEST(ClientPropertiesTest, JavaAndLibrdkafkaSettingsGiveAnUnsecuredJwt) {
+  const ClientProperties java = {
+      {"sasl.jaas.config",
+       "OAuthBearerLoginModule required unsecuredLoginStringClaim_sub=alice "
+       "unsecuredLoginListClaim_scope='|a|b' unsecuredLoginExtension_id=x;"}};
+  const ClientProperties librdkafka = {
+      {"enable.sasl.oauthbearer.unsecure.jwt", "true"},
+      {"sasl.oauthbearer.config", "principal=alice scope=a,b extension_id=x"}};
+  for (ClientProperties properties : {java, librdkafka}) {
+    properties["sasl.mechanism"] = "OAUTHBEARER";
+    const std::string message = ReadClientCredentials(properties).value().bearer_message().value();
+    const auto parts = Split(message, '.');
+    ASSERT_THAT(parts, ::testing::ElementsAre("n,,\1auth=Bearer eyJhbGciOiJub25lIn0", ::testing::_,
+                                              "\1id=x\1\1"));
+    EXPECT_THAT(FromBase64Url(parts[1]).value(),
+                ::testing::StartsWith(R"({"sub":"alice","scope":["a","b"],"iat":)"));
+  }
 }
 
 TEST(ClientPropertiesTest, UnknownSecurityProtocolDoesNotFallBackToPlaintext) {

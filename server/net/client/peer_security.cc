@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/client/peer_security.h"
 
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -20,12 +19,6 @@ namespace gneiss::server {
 namespace {
 
 using RenewAfter = std::chrono::milliseconds;  // 0: never
-
-// A part of the lifetime is left for it, as Kafka's clients do.
-RenewAfter TimeToRenew(std::chrono::milliseconds lifetime) {
-  constexpr std::chrono::milliseconds kLongest = std::chrono::days(1);
-  return lifetime.count() <= 0 ? RenewAfter(0) : std::min(lifetime - lifetime / 10, kLongest);
-}
 
 // PeerEntrance gets connections past a listener. Settings are read anew each time, since files may
 // have been renewed. Threads: any.
@@ -56,7 +49,7 @@ class PeerEntrance {
     GNEISS_ASSIGN_OR_RETURN(const std::optional<SaslLogin> login, OrLast(ReadLogin(), last_login_));
     if (!login) return RenewAfter(0);
     GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, *login));
-    if (answer.code == protocol::ErrorCode::kNone) return TimeToRenew(answer.lifetime);
+    if (answer.code == protocol::ErrorCode::kNone) return ReauthenticationDelay(answer.lifetime);
     return Fail(Errc::kInvalidArgument,
                 "cannot authenticate as " + login->user + " with " + login->mechanism + ": " +
                     answer.message.value_or(std::string(ToString(answer.code))));

@@ -36,6 +36,12 @@ using protocol::SaslHandshakeResponse;
 
 using SslPointer = std::unique_ptr<SSL, decltype(&SSL_free)>;
 
+constexpr int kTlsAlertErrno = EKEYREJECTED;
+
+bool IsAlertReason(int reason) {
+  return reason > SSL_AD_REASON_OFFSET && reason <= SSL_AD_REASON_OFFSET + UINT8_MAX;
+}
+
 class TlsChannel final : public BlockingClient::Channel {
  public:
   TlsChannel(std::shared_ptr<ssl_ctx_st> context, SslPointer connection)
@@ -56,10 +62,12 @@ class TlsChannel final : public BlockingClient::Channel {
   ssize_t Outcome(int result) {
     if (result > 0) return result;
     const int error = SSL_get_error(connection_.get(), result);
+    const bool is_alert = error == SSL_ERROR_SSL && IsAlertReason(ERR_GET_REASON(ERR_peek_error()));
     ERR_clear_error();
     if (error == SSL_ERROR_ZERO_RETURN) return 0;
     const bool waits = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE;
     errno = waits ? EAGAIN : ECONNRESET;
+    if (is_alert) errno = kTlsAlertErrno;
     return -1;
   }
 
@@ -98,7 +106,9 @@ Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
     if (result == 1) return {};
     const int error = SSL_get_error(connection, result);
     if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) {
-      return Fail(Errc::kMalformed, WhyNoTls(connection));
+      const bool is_refused = error == SSL_ERROR_SSL && ERR_GET_REASON(ERR_peek_error()) !=
+                                                            SSL_R_UNEXPECTED_EOF_WHILE_READING;
+      return Fail(is_refused ? Errc::kMalformed : Errc::kShuttingDown, WhyNoTls(connection));
     }
     pollfd ready{fd, static_cast<short>(error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT), 0};
     const auto left =
@@ -113,11 +123,10 @@ Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
 
 using SaslAnswer = SaslAuthenticateResponse;
 
-Result<SaslAnswer> Say(BlockingClient& client, const std::string& words) {
+Result<SaslAnswer> Say(BlockingClient& client, std::int16_t version, const std::string& words) {
   SaslAuthenticateRequest request;
   request.auth_bytes = SharedBytes::CopyOf(words);
-  constexpr std::int16_t kVersionWithLifetime = 1;
-  return client.Call<SaslAuthenticateRequest, SaslAnswer>(request, kVersionWithLifetime);
+  return client.Call<SaslAuthenticateRequest, SaslAnswer>(request, version);
 }
 
 LoginAnswer Told(const SaslAnswer& answer) {
@@ -146,11 +155,12 @@ std::string Escaped(const std::string& user) {
 }
 
 // RFC 5802, without a channel binding.
-Result<LoginAnswer> SayScram(BlockingClient& client, const SaslLogin& login, HashKind hash) {
+Result<LoginAnswer> SayScram(BlockingClient& client, std::int16_t version, const SaslLogin& login,
+                             HashKind hash) {
   const std::string nonce = Base64(RandomBytes(18));
   const std::string first =
       "n=" + Escaped(login.user) + ",r=" + nonce + (login.by_token ? ",tokenauth=true" : "");
-  GNEISS_ASSIGN_OR_RETURN(const SaslAnswer challenge, Say(client, "n,," + first));
+  GNEISS_ASSIGN_OR_RETURN(const SaslAnswer challenge, Say(client, version, "n,," + first));
   if (challenge.error_code != 0) return Told(challenge);
   const std::string answer(challenge.auth_bytes.text());
   const std::string both_nonces(Field(answer, 'r'));
@@ -173,7 +183,7 @@ Result<LoginAnswer> SayScram(BlockingClient& client, const SaslLogin& login, Has
     proof[i] = static_cast<char>(proof[i] ^ signature[i]);
   }
   GNEISS_ASSIGN_OR_RETURN(const SaslAnswer last,
-                          Say(client, without_proof + ",p=" + Base64(proof)));
+                          Say(client, version, without_proof + ",p=" + Base64(proof)));
   if (last.error_code != 0) return Told(last);
   const std::string server_key = HmacOf(hash, salted, "Server Key");
   if (Field(last.auth_bytes.text(), 'v') != Base64(HmacOf(hash, server_key, exchanged))) {
@@ -182,7 +192,25 @@ Result<LoginAnswer> SayScram(BlockingClient& client, const SaslLogin& login, Has
   return Told(last);
 }
 
+// RFC 7628. The server reports an invalid token as a challenge, which the client acknowledges.
+Result<LoginAnswer> SendBearerToken(BlockingClient& client, std::int16_t version,
+                                    const SaslLogin& login) {
+  const Result<std::string> message = login.bearer_message();
+  if (!message) return Denied(message.error().detail);
+  GNEISS_ASSIGN_OR_RETURN(const SaslAnswer response, Say(client, version, *message));
+  if (response.error_code != 0 || response.auth_bytes.text().empty()) return Told(response);
+  const Result<SaslAnswer> last = Say(client, version, "\x01");
+  if (last && last->error_code != 0) return Told(*last);
+  return Denied(std::string(response.auth_bytes.text()));
+}
+
 }  // namespace
+
+bool IsTlsAlert(const Error& error) { return error.os_error == kTlsAlertErrno; }
+
+std::chrono::milliseconds ReauthenticationDelay(std::chrono::milliseconds lifetime) {
+  return std::clamp<std::chrono::milliseconds>(lifetime - lifetime / 10, {}, std::chrono::days(1));
+}
 
 Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
                 const std::string& host, HostCheck check) {
@@ -199,17 +227,24 @@ Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
   return {};
 }
 
-Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login) {
+Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login, std::int16_t version) {
   const SaslHandshakeRequest request{login.mechanism};
   GNEISS_ASSIGN_OR_RETURN(const SaslHandshakeResponse known,
                           (client.Call<SaslHandshakeRequest, SaslHandshakeResponse>(request, 1)));
   if (known.error_code != 0) {
-    return LoginAnswer{.code = protocol::ErrorCodeFromWire(known.error_code), .message = {}};
+    const ErrorCode code = protocol::ErrorCodeFromWire(known.error_code);
+    return LoginAnswer{.code = code,
+                       .message = "Client SASL mechanism '" + login.mechanism +
+                                  "' not enabled in the server, enabled mechanisms are [" +
+                                  Join(known.mechanisms, ", ") + "] (" +
+                                  std::string(ToString(code)) + ")"};
   }
-  if (const auto hash = ScramHashOf(login.mechanism)) return SayScram(client, login, *hash);
+  if (login.bearer_message) return SendBearerToken(client, version, login);
+  if (const auto hash = ScramHashOf(login.mechanism))
+    return SayScram(client, version, login, *hash);
   const std::string zero(1, '\0');
   GNEISS_ASSIGN_OR_RETURN(const SaslAnswer answer,
-                          Say(client, zero + login.user + zero + login.password));
+                          Say(client, version, zero + login.user + zero + login.password));
   return Told(answer);
 }
 

@@ -27,6 +27,10 @@ enum class HostCheck : std::uint8_t { kYes, kNo };
 Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
                 const std::string& host, HostCheck check);
 
+// Whether a call failed with a TLS alert. In TLS 1.3, that is how the first call learns that the
+// client certificate was refused.
+bool IsTlsAlert(const Error& error);
+
 // What the server says of a login.
 struct LoginAnswer {
   protocol::ErrorCode code = protocol::ErrorCode::kNone;  // that it is one
@@ -34,7 +38,10 @@ struct LoginAnswer {
   std::chrono::milliseconds lifetime{0};  // of the login; 0: as long as the connection
 };
 // Also to renew a login upon the same connection (KIP-368), with the same user and mechanism.
-// Errors: those of the connection.
-Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login);
+// `version` is that of SaslAuthenticate. Errors: those of the connection.
+Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login, std::int16_t version = 1);
+
+// When to re-authenticate a session: before its lifetime ends, as Kafka's clients do. 0: never.
+std::chrono::milliseconds ReauthenticationDelay(std::chrono::milliseconds lifetime);
 
 }  // namespace gneiss::server

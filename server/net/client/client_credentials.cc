@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/client/client_credentials.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "server/base/read_file.h"
+#include "server/base/text.h"
+#include "server/net/client/oauthbearer_login.h"
+#include "server/security/jaas_config.h"
+
+namespace gneiss::server {
+namespace {
+
+struct ClientModules {
+  std::string source;  // the setting or the file, for errors
+  std::vector<JaasEntry> entries;
+};
+
+std::unexpected<Error> InvalidCredentials(const std::string& source, const std::string& reason) {
+  return Fail(Errc::kInvalidArgument, source + ": " + reason);
+}
+
+// In a JAAS file, ${name} stands for a system property.
+void ExpandJavaProperties(const std::string& java_options, std::string& value) {
+  for (std::size_t at = 0; (at = value.find("${", at)) != value.npos;) {
+    const std::size_t end = value.find('}', at);
+    if (end == value.npos) return;
+    const std::string found = JavaPropertyIn(java_options, value.substr(at + 2, end - at - 2));
+    if (!found.empty()) value.replace(at, end + 1 - at, found);
+    at = found.empty() ? end : at + found.size();
+  }
+}
+
+Result<ClientModules> ModulesOfJaasFile() {
+  const std::string java_options = JavaOptionsOfEnvironment();
+  const std::string path = JaasFileIn(java_options);
+  if (path.empty()) return ClientModules();
+  GNEISS_ASSIGN_OR_RETURN(const std::string content, ReadFileBytes(path));
+  auto sections = ParseJaasFile(content);
+  if (!sections) return InvalidCredentials(path, sections.error().detail);
+  ClientModules modules{path, std::move((*sections)["KafkaClient"])};
+  for (JaasEntry& entry : modules.entries) {
+    for (auto& [name, value] : entry.options) ExpandJavaProperties(java_options, value);
+  }
+  return modules;
+}
+
+Result<ClientModules> FindClientModules(const ClientProperties& properties) {
+  const std::string key = "sasl.jaas.config";
+  if (const std::string text = ClientProperty(properties, key); !text.empty()) {
+    auto entries = ParseJaasConfig(text);
+    if (!entries) return InvalidCredentials(key, entries.error().detail);
+    if (entries->size() != 1) return InvalidCredentials(key, "it must have one login module");
+    return ClientModules{key, std::move(*entries)};
+  }
+  GNEISS_ASSIGN_OR_RETURN(ClientModules modules, ModulesOfJaasFile());
+  if (!modules.entries.empty()) return modules;
+  if (properties.contains("sasl.username")) {
+    const JaasEntry entry{"PlainLoginModule",
+                          {{"username", ClientProperty(properties, "sasl.username")},
+                           {"password", ClientProperty(properties, "sasl.password")}}};
+    return ClientModules{"sasl.username and sasl.password", {entry}};
+  }
+  return Fail(Errc::kInvalidArgument,
+              "Could not find a 'KafkaClient' entry in the JAAS configuration. sasl.jaas.config is "
+              "not set, and java.security.auth.login.config in KAFKA_OPTS is " +
+                  (modules.source.empty() ? "not set" : modules.source));
+}
+
+Result<SaslLogin> ReadBearerCredentials(const ClientProperties& properties) {
+  if (LowerCase(ClientProperty(properties, "enable.sasl.oauthbearer.unsecure.jwt")) == "true") {
+    return OAuthBearerLogin(
+        properties, OptionsOfLibrdkafkaJwt(ClientProperty(properties, "sasl.oauthbearer.config")));
+  }
+  GNEISS_ASSIGN_OR_RETURN(const ClientModules modules, FindClientModules(properties));
+  for (const JaasEntry& entry : modules.entries) {
+    if (entry.module.ends_with("OAuthBearerLoginModule"))
+      return OAuthBearerLogin(properties, entry.options);
+  }
+  return InvalidCredentials(modules.source, "OAUTHBEARER needs OAuthBearerLoginModule");
+}
+
+}  // namespace
+
+Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties) {
+  const std::string mechanism = ClientProperty(properties, "sasl.mechanism", "GSSAPI");
+  if (mechanism == "OAUTHBEARER") return ReadBearerCredentials(properties);
+  if (mechanism != "PLAIN" && !ScramHashOf(mechanism)) {
+    return InvalidCredentials("sasl.mechanism=" + Quotable(mechanism),
+                              "it must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
+  }
+  GNEISS_ASSIGN_OR_RETURN(const ClientModules modules, FindClientModules(properties));
+  const auto entry = std::ranges::find_if(modules.entries, [](const JaasEntry& one) {
+    return one.module.ends_with("PlainLoginModule") || one.module.ends_with("ScramLoginModule");
+  });
+  if (entry == modules.entries.end()) {
+    return InvalidCredentials(modules.source, "No LoginModule found for " +
+                                                  Quotable(modules.entries.front().module) +
+                                                  "; use PlainLoginModule or ScramLoginModule");
+  }
+  for (const std::string option : {"username", "password"}) {
+    if (!entry->options.contains(option))
+      return InvalidCredentials(modules.source, option + " not specified");
+  }
+  return SaslLogin{.mechanism = mechanism,
+                   .user = entry->options.at("username"),
+                   .password = entry->options.at("password"),
+                   .by_token = LowerCase(ClientProperty(entry->options, "tokenauth")) == "true"};
+}
+
+}  // namespace gneiss::server
