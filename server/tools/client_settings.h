@@ -2,18 +2,22 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
-#include "server/tools/cluster.h"
+#include "server/tools/client_keys.h"
+#include "server/tools/failure.h"
 
 namespace gneiss::tools {
 
-// Substitutes the variables of config.providers and trims the values. Throws Failure.
+// The steps before a client's settings are validated.
+
+// Substitutes the variables of config.providers and trims the values. As in Java, a variable
+// without a value is left in place. Throws Failure for an unknown provider or a missing file.
 Settings ResolveClientSettings(const Settings& given);
 
-// The settings of Java's clients by the names and in the forms of librdkafka. The names of those
-// that only mean something to a JVM go to `unused`. Throws Failure for a key store that cannot be
-// read.
-Settings ForRdKafka(const Settings& java_settings, std::vector<std::string>& unused);
+// Adds Java's settings for those that are given by librdkafka's names. Java ignores these names,
+// so an invalid value is skipped with a warning.
+void TranslateLibrdkafkaSettings(const ClientKeys& keys, Settings& settings);
+
+Failure InvalidClientConfig(std::string message);  // a ConfigException
 
 }  // namespace gneiss::tools

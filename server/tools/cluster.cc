@@ -1,62 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/cluster.h"
 
+#include <filesystem>
 #include <thread>
 
 #include "protocol/messages/api_versions.h"
 #include "server/config/properties_file.h"
-#include "server/net/client/client_properties.h"
 #include "server/tools/client_settings.h"
-#include "server/tools/options.h"
-#include "server/tools/properties.h"
+#include "server/tools/metadata_client.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {
 namespace {
 
 using protocol::ApiVersionsRequest;
-using protocol::ApiVersionsResponse;
-using protocol::MetadataRequest;
 using protocol::MetadataResponse;
 
-// Java's defaults.
-constexpr std::chrono::milliseconds kCallTime{60'000};
-constexpr std::chrono::milliseconds kRequestTime{30'000};
 constexpr std::chrono::milliseconds kPauseMax{1'000};
 
-std::chrono::milliseconds TimeSetting(const Settings& settings, const std::string& name,
-                                      std::chrono::milliseconds fallback) {
-  const auto found = settings.find(name);
-  if (found == settings.end()) return fallback;
-  const std::optional<std::int64_t> ms = ParseLong(TrimWhitespace(found->second));
-  if (!ms || *ms < 0) {
-    throw Failure("org.apache.kafka.common.config.ConfigException",
-                  "Invalid value " + found->second + " for configuration " + name);
+ClientConfig AdminConfigOf(const std::string& bootstrap_servers, Settings settings) {
+  settings["bootstrap.servers"] = bootstrap_servers;
+  ClientConfig config(ClientKind::kAdmin, settings);
+  if (config.IsGiven("default.api.timeout.ms") &&
+      config.Int("default.api.timeout.ms") < config.Int("request.timeout.ms")) {
+    throw ClientConstructionFailure(
+        ClientKind::kAdmin,
+        InvalidClientConfig(
+            "default.api.timeout.ms must be no smaller than the value of request.timeout.ms, " +
+            config.String("request.timeout.ms")));
   }
-  return std::chrono::milliseconds(*ms);
+  return config;
 }
 
-// This and the next turn the client library's errors into the exceptions of Java's tools.
-void BeginTlsOrThrow(server::BlockingClient& client, const std::string& host,
-                     const Settings& settings) {
-  const server::ClientTls tls = ValueOrThrow(server::ReadClientTls(settings));
-  const Status begun = server::BeginTls(client, tls.context, host, tls.host_check);
-  if (begun) return;
-  if (begun.error().code == Errc::kTimedOut) throw TimedOut(begun.error().detail);
-  throw KafkaError("SslAuthenticationException", "SSL handshake failed: " + begun.error().detail);
-}
-
-// Returns connection errors, which are retriable.
-Status AuthenticateOrThrow(server::BlockingClient& client, const Settings& settings) {
-  const server::SaslLogin login = ValueOrThrow(server::ReadClientCredentials(settings));
-  if (login.mechanism != "PLAIN" && !server::ScramHashOf(login.mechanism)) {
-    throw KafkaError("SaslAuthenticationException",
-                     "sasl.mechanism=" + login.mechanism +
-                         ": this tool supports PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512");
-  }
-  GNEISS_ASSIGN_OR_RETURN(const server::LoginAnswer response, server::LogIn(client, login));
-  Check(ToWire(response.code), response.message);
-  return {};
+std::chrono::milliseconds ApiTimeoutOf(const ClientConfig& config) {
+  if (config.kind() == ClientKind::kProducer) return config.Millis("max.block.ms");
+  const std::chrono::milliseconds timeout = config.Millis("default.api.timeout.ms");
+  if (config.IsGiven("default.api.timeout.ms")) return timeout;
+  return std::max(timeout, config.Millis("request.timeout.ms"));
 }
 
 // "createTopics" for a CreateTopicsRequest, which is what Java calls the call.
@@ -66,17 +46,6 @@ std::string CallName(std::string_view request) {
   return LowerCase(request.substr(0, 1)) + std::string(request.substr(1));
 }
 
-// CREATE_TOPICS for a CreateTopicsRequest, which is what Java calls the API.
-std::string KeyName(std::string_view request) {
-  request.remove_suffix(std::string_view("Request").size());
-  std::string name;
-  for (const char c : request) {
-    if (c >= 'A' && c <= 'Z' && !name.empty()) name += '_';
-    name += c;
-  }
-  return UpperCase(name);
-}
-
 }  // namespace
 
 std::string Node::ToString() const {
@@ -84,44 +53,23 @@ std::string Node::ToString() const {
          " rack: " + rack.value_or("null") + " isFenced: " + (fenced ? "true" : "false") + ")";
 }
 
-std::vector<std::pair<std::string, std::int32_t>> ParseServers(std::string_view text) {
-  std::vector<std::pair<std::string, std::int32_t>> servers;
-  for (const std::string_view part : Split(text, ',')) {
-    std::string_view address = TrimWhitespace(part);
-    if (address.empty()) continue;
-    if (const std::size_t scheme = address.find("://"); scheme != std::string_view::npos) {
-      address.remove_prefix(scheme + 3);
-    }
-    const std::size_t colon = address.rfind(':');
-    const std::optional<std::int32_t> port =
-        colon == std::string_view::npos ? std::nullopt : ParseInt(address.substr(colon + 1));
-    if (!port || colon == 0 || *port <= 0 || *port > 65535) {
-      throw Failure("org.apache.kafka.common.config.ConfigException",
-                    "Invalid url in bootstrap.servers: " + std::string(part));
-    }
-    std::string_view host = address.substr(0, colon);
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    servers.emplace_back(host, *port);
-  }
-  if (servers.empty()) {
-    throw Failure("org.apache.kafka.common.config.ConfigException",
-                  "No resolvable bootstrap urls given in bootstrap.servers");
-  }
-  return servers;
-}
-
 Settings ReadSettings(const std::optional<std::string>& path) {
   if (!path) return {};
   Result<Settings> settings = server::ReadPropertiesFile(*path);
-  if (!settings) throw Failure("java.nio.file.NoSuchFileException", settings.error().detail);
-  return std::move(*settings);
+  if (settings) return std::move(*settings);
+  std::error_code ignored;
+  if (std::filesystem::exists(*path, ignored)) throw IllegalArgument(settings.error().detail);
+  throw Failure("java.nio.file.NoSuchFileException", settings.error().detail);
 }
 
 Cluster::Cluster(const std::string& bootstrap_servers, const Settings& settings)
-    : settings_(ResolveClientSettings(settings)),
-      bootstrap_(ParseServers(bootstrap_servers)),
-      call_time_(TimeSetting(settings_, "default.api.timeout.ms", kCallTime)),
-      request_time_(TimeSetting(settings_, "request.timeout.ms", kRequestTime)) {}
+    : Cluster(AdminConfigOf(bootstrap_servers, settings)) {}
+
+Cluster::Cluster(const ClientConfig& config)
+    : connector_(config),
+      bootstrap_(connector_.bootstrap_servers()),
+      call_time_(ApiTimeoutOf(config)),
+      request_time_(config.Millis("request.timeout.ms")) {}
 
 bool Cluster::Wait(Patience& patience) {
   if (std::chrono::steady_clock::now() + patience.pause > patience.end) return false;
@@ -142,63 +90,28 @@ void Cluster::WaitOrGiveUp(Patience& patience, const Error& error, std::string_v
   throw TimedOut("Timed out waiting for a node assignment. Call: " + CallName(request));
 }
 
-Result<Cluster::Connection> Cluster::ConnectTo(const std::string& host, std::int32_t port) {
-  const server::SecurityProtocol security = ValueOrThrow(server::ReadClientProtocol(settings_));
-  const std::string address = host + ":" + std::to_string(port);
-  Result<server::BlockingClient> client =
-      server::BlockingClient::Connect(host, static_cast<std::uint16_t>(port), request_time_);
-  if (!client) {
-    return Fail(client.error().code,
-                "Connection to " + address + " could not be established: " + client.error().detail);
-  }
-  if (UsesTls(security)) BeginTlsOrThrow(*client, host, settings_);
-  client->set_client_id(ValueOf(settings_, "client.id", "adminclient-1"));
-  // Version 0 is served by all, and has what is needed here.
-  auto versions = client->Call<ApiVersionsRequest, ApiVersionsResponse>({}, 0);
-  if (!versions) {
-    return Fail(versions.error().code, address + ": " + versions.error().detail);
-  }
-  Check(versions->error_code);
-  if (UsesSasl(security)) GNEISS_RETURN_IF_ERROR(AuthenticateOrThrow(*client, settings_));
-  return Connection{std::move(*client), std::move(versions->api_keys)};
-}
-
-Result<Cluster::Connection*> Cluster::Connect(std::int32_t node) {
+Result<BrokerConnection*> Cluster::Connect(std::int32_t node) {
   if (const auto known = connections_.find(node); known != connections_.end()) {
     return &known->second;
   }
-  std::vector<std::pair<std::string, std::int32_t>> addresses = bootstrap_;
+  std::vector<ServerAddress> addresses = bootstrap_;
   if (node != kAny) {
     const Node& broker = NodeOf(node);
     addresses = {{broker.host, broker.port}};
   }
-  Result<Connection> connection = Fail(Errc::kNotFound, "no address");
+  Result<BrokerConnection> connection = Fail(Errc::kNotFound, "no address");
   for (const auto& [host, port] : addresses) {
-    connection = ConnectTo(host, port);
+    connection = connector_.Connect(host, port, request_time_);
     if (connection) return &connections_.emplace(node, std::move(*connection)).first->second;
   }
   return std::unexpected(connection.error());
 }
 
-std::int16_t Cluster::ChooseVersion(const std::vector<Versions>& served, std::int16_t api_key,
-                                    std::int16_t min, std::int16_t max, std::string_view name) {
-  if (const auto version = server::LatestUsableVersion(served, api_key, min, max)) return *version;
-  std::string refusal = "The node does not support " + KeyName(name);
-  if (const Versions* const api = server::FindSupportedApi(served, api_key)) {
-    const auto range = [](std::int16_t first, std::int16_t last) {
-      return "[" + std::to_string(first) + "," + std::to_string(last) + "].";
-    };
-    refusal += " with version in range " + range(min, max) + " The supported range is " +
-               range(api->min_version, api->max_version);
-  }
-  throw KafkaError("UnsupportedVersionException", refusal);
-}
-
-std::vector<Cluster::Versions> Cluster::VersionsOf(std::int32_t node) {
+BrokerConnection& Cluster::AwaitConnection(std::int32_t node) {
   Patience patience = NewPatience();
   while (true) {
-    const Result<Connection*> connection = Connect(node);
-    if (connection) return (*connection)->versions;
+    const Result<BrokerConnection*> connection = Connect(node);
+    if (connection) return **connection;
     WaitOrGiveUp(patience, connection.error(), ApiVersionsRequest::kName);
   }
 }
@@ -208,15 +121,7 @@ bool Cluster::Serves(std::int16_t api_key, std::int16_t version) {
 }
 
 MetadataResponse Cluster::Metadata(const std::optional<std::vector<std::string>>& topics) {
-  MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  if (topics) {
-    for (const std::string& name : *topics)
-      request.topics->push_back({.topic_id = {}, .name = name});
-  } else {
-    request.topics.reset();
-  }
-  MetadataResponse response = Ask<MetadataResponse>(request);
+  MetadataResponse response = Ask<MetadataResponse>(MetadataRequestFor(topics, false));
   nodes_.clear();
   for (const MetadataResponse::MetadataResponseBroker& broker : response.brokers) {
     nodes_.push_back({broker.node_id, broker.host, broker.port, broker.rack});
@@ -225,10 +130,7 @@ MetadataResponse Cluster::Metadata(const std::optional<std::vector<std::string>>
 }
 
 void Cluster::CreateOnDemand(const std::string& topic) {
-  MetadataRequest request;
-  request.allow_auto_topic_creation = true;
-  request.topics->push_back({.topic_id = {}, .name = topic});
-  Ask<MetadataResponse>(request);
+  Ask<MetadataResponse>(MetadataRequestFor(std::vector{topic}, true));
 }
 
 const std::vector<Node>& Cluster::Nodes() {

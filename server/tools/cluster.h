@@ -15,12 +15,11 @@
 #include "protocol/base/result.h"
 #include "protocol/messages/metadata.h"
 #include "server/net/client/api_versions.h"
-#include "server/net/client/blocking_client.h"
+#include "server/tools/broker_connection.h"
+#include "server/tools/client_config.h"
 #include "server/tools/failure.h"
 
 namespace gneiss::tools {
-
-using Settings = std::map<std::string, std::string>;  // clients' properties, by Kafka's names
 
 struct Node {
   std::int32_t id = -1;
@@ -43,6 +42,7 @@ class Cluster {
 
   // `settings` may be those of a --command-config.
   Cluster(const std::string& bootstrap_servers, const Settings& settings);
+  explicit Cluster(const ClientConfig& config);
 
   // One request and its answer. `node` is a broker's id, or kAny for the bootstrap broker, which
   // passes on what is the controller's work. The answer may still have error codes in it.
@@ -62,8 +62,7 @@ class Cluster {
   template <class Request>
   std::int16_t VersionOf(std::int32_t node = kAny,
                          std::int16_t version_max = Request::kMaxVersion) {
-    return ChooseVersion(VersionsOf(node), Request::kApiKey, Request::kMinVersion, version_max,
-                         Request::kName);
+    return AwaitConnection(node).VersionOf<Request>(version_max);
   }
 
   // Whether the bootstrap broker serves an API.
@@ -115,13 +114,9 @@ class Cluster {
 
   using Versions = server::SupportedApi;
   // What a broker says that it speaks.
-  std::vector<Versions> VersionsOf(std::int32_t node);
+  std::vector<Versions> VersionsOf(std::int32_t node) { return AwaitConnection(node).versions(); }
 
  private:
-  struct Connection {
-    server::BlockingClient client;
-    std::vector<Versions> versions;
-  };
   struct Patience {
     std::chrono::steady_clock::time_point end;
     std::chrono::milliseconds pause{50};
@@ -129,35 +124,28 @@ class Cluster {
 
   template <class Response, class Request>
   Result<Response> TryToAsk(const Request& request, std::int32_t node, std::int16_t version_max) {
-    GNEISS_ASSIGN_OR_RETURN(Connection * connection, Connect(node));
-    const std::int16_t version = ChooseVersion(connection->versions, Request::kApiKey,
-                                               Request::kMinVersion, version_max, Request::kName);
-    return connection->client.Call<Request, Response>(request, version);
+    GNEISS_ASSIGN_OR_RETURN(BrokerConnection* const connection, Connect(node));
+    return connection->Call<Response>(request, version_max);
   }
 
   // Before a retry: reloads the brokers, or turns to the next controller.
   void ForgetLeaders();
-  Result<Connection*> Connect(std::int32_t node);
-  Result<Connection> ConnectTo(const std::string& host, std::int32_t port);
-  static std::int16_t ChooseVersion(const std::vector<Versions>& served, std::int16_t api_key,
-                                    std::int16_t min, std::int16_t max, std::string_view name);
+  Result<BrokerConnection*> Connect(std::int32_t node);
+  BrokerConnection& AwaitConnection(std::int32_t node);
 
   Patience NewPatience() const { return {std::chrono::steady_clock::now() + call_time_}; }
   static bool Wait(Patience& patience);  // false: the time is up
   void WaitOrGiveUp(Patience& patience, const Error& error, std::string_view request);
 
-  Settings settings_;
-  std::vector<std::pair<std::string, std::int32_t>> bootstrap_;
+  Connector connector_;
+  std::vector<ServerAddress> bootstrap_;
   std::chrono::milliseconds call_time_;
   std::chrono::milliseconds request_time_;
-  std::map<std::int32_t, Connection> connections_;
+  std::map<std::int32_t, BrokerConnection> connections_;
   std::vector<Node> nodes_;
   bool is_of_controllers_ = false;
   bool complained_ = false;
 };
-
-// "host:port,host:port". Throws as Java's clients do.
-std::vector<std::pair<std::string, std::int32_t>> ParseServers(std::string_view text);
 
 // The settings of a --command-config file; none for no file.
 Settings ReadSettings(const std::optional<std::string>& path);

@@ -22,7 +22,7 @@ Cluster ActiveController(const std::string& controllers, const Settings& setting
       active = node.host + ":" + std::to_string(node.port);
     }
     if (active.empty()) throw Failure::Of(ToWire(protocol::ErrorCode::kNotController));
-    Cluster cluster(active, settings);
+    Cluster cluster(active + "," + controllers, settings);  // its name may no longer resolve
     cluster.SetControllers(std::move(nodes));
     return cluster;
   });

@@ -8,8 +8,6 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "protocol/base/base64.h"
-#include "server/tools/client_settings.h"
 #include "server/tools/failure.h"
 #include "server/tools/feature_levels.h"
 #include "server/tools/input_lines.h"
@@ -137,64 +135,6 @@ TEST(LineReaderTest, ALineHasHeadersKeyAndValueIfItIsToldSo) {
   EXPECT_TRUE(nulls.headers.empty());
   EXPECT_EQ(nulls.key, std::nullopt);
   EXPECT_EQ(nulls.value, std::nullopt);
-}
-
-// By keytool of Java 17, in Base64: a key with its certificate. The password is "secret".
-constexpr const char* kJks =
-    "/u3+7QAAAAIAAAABAAAAAQABYQAAAaKShZG1AAAAyDCBxTAOBgorBgEEASoCEQEBBQAEgbKdJHuLG/y9D7bJWz/C"
-    "6i1znpvKXpeG4I/VH7Ex+W8SI5A8ZwFDpCRvM6pm0+hvXwcx9rD7DmJ0+7UQhq19P0WTViW437NLt1KaL/tc9RYY"
-    "xCbc9P0gYQwjyJTjLreXUP4OH8FvBYEqukXjOEkDQOxsMzJMKESMZ3vE05ihK0gO5mbSve9zTsUrrceR+1hZeahN"
-    "akhpMJowy0nGVWj3az7NhEzvAeA+nMrp8QwC69bkhp/DAAAAAQAFWC41MDkAAAF3MIIBczCCARmgAwIBAgIUYe/z"
-    "bPb4XhtFRif775CJULUCaEEwCgYIKoZIzj0EAwIwDjEMMAoGA1UEAwwDamtzMCAXDTI2MTIyMDA4MTU1NloYDzIx"
-    "MjYxMTI2MDgxNTU2WjAOMQwwCgYDVQQDDANqa3MwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAAQHsQNm95nB2uIn"
-    "dQ69GOjep6jDMXUEgOcCaYvFVs4Abzs7HBAWdFsVg0JNL8wEWMk6J83Wr6HGu34dS284dxvbo1MwUTAdBgNVHQ4E"
-    "FgQU+5Ny9mg+z2P+J2fMhR2c+vdUS1swHwYDVR0jBBgwFoAU+5Ny9mg+z2P+J2fMhR2c+vdUS1swDwYDVR0TAQH/"
-    "BAUwAwEB/zAKBggqhkjOPQQDAgNIADBFAiEAjWS3k24hWSmVoeFKTAFDa34vphAv2vC/BAeBMzslj1QCIGm22AfT"
-    "2pxkGGLOIBDW7KLPnPUqx02El+dDfn1dKQUeL3gyDIySszKwc/Cbv0iS0zOBfhI=";
-
-TEST(ClientSettingsTest, KeyStoresOfAJvmBecomeTexts) {
-  const std::string path = ::testing::TempDir() + "gneiss_tools_test.jks";
-  std::ofstream(path, std::ios::binary) << FromBase64(kJks).value();
-  std::vector<std::string> unused;
-  const Settings java = {{"security.protocol", "SSL"},
-                         {"ssl.truststore.location", path + " "},
-                         {"ssl.truststore.password", "secret "},
-                         {"ssl.keystore.location", path},
-                         {"ssl.keystore.password", "secret"}};
-  const Settings settings = ForRdKafka(java, unused);
-  EXPECT_THAT(settings.at("ssl.ca.pem"), ::testing::StartsWith("-----BEGIN CERTIFICATE-----"));
-  EXPECT_EQ(settings.at("ssl.certificate.pem"), settings.at("ssl.ca.pem"));
-  EXPECT_THAT(settings.at("ssl.key.pem"), ::testing::StartsWith("-----BEGIN PRIVATE KEY-----"));
-  EXPECT_FALSE(settings.contains("ssl.keystore.location"));
-  Settings wrong = java;
-  wrong["ssl.truststore.password"] = "other";
-  EXPECT_THROW(ForRdKafka(wrong, unused), Failure);
-  std::filesystem::remove(path);
-}
-
-TEST(ClientSettingsTest, PropertiesOfJavaClientsAreTranslated) {
-  std::vector<std::string> unused;
-  const Settings settings =
-      ForRdKafka({{"sasl.jaas.config",
-                   "org.apache.PlainLoginModule required username=\"a\" password=\"b c\";"},
-                  {"buffer.memory", "2048"},
-                  {"security.protocol", "SASL_PLAINTEXT"},
-                  {"ssl.truststore.type", "PEM"},
-                  {"ssl.truststore.location", "/ca.pem"},
-                  {"interceptor.classes", "x"}},
-                 unused);
-  EXPECT_THAT(settings,
-              ElementsAre(Pair("queue.buffering.max.kbytes", "2"), Pair("sasl.password", "b c"),
-                          Pair("sasl.username", "a"), Pair("security.protocol", "SASL_PLAINTEXT")));
-  EXPECT_THAT(unused, ElementsAre("interceptor.classes"));
-  EXPECT_THROW(
-      ForRdKafka({{"security.protocol", "SASL_SSL"}, {"ssl.truststore.location", "/absent.jks"}},
-                 unused),
-      Failure);
-  EXPECT_THROW(ForRdKafka({{"security.protocol", "SASL_SSL"},
-                           {"sasl.jaas.config", "Scram required tokenauth=\"true\";"}},
-                          unused),
-               Failure);
 }
 
 }  // namespace

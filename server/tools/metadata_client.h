@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "protocol/base/result.h"
+#include "protocol/messages/metadata.h"
+#include "server/tools/broker_connection.h"
+
+namespace gneiss::tools {
+
+// MetadataClient keeps a connection to any one broker. After an error it turns to the next of the
+// bootstrap servers and the brokers that it has learned of. Each call makes one attempt: the caller
+// retries. Errors: as in broker_connection.h. Threads: one at a time.
+class MetadataClient {
+ public:
+  explicit MetadataClient(Connector connector)
+      : connector_(std::move(connector)), addresses_(connector_.bootstrap_servers()) {}
+
+  // Of the given topics, or of all. `wait_max` bounds each wait.
+  Result<protocol::MetadataResponse> Fetch(const std::optional<std::vector<std::string>>& topics,
+                                           bool allow_auto_topic_creation,
+                                           std::chrono::milliseconds wait_max);
+
+  // For other requests that any broker serves. Call Disconnect if one fails.
+  Result<BrokerConnection*> AnyBroker(std::chrono::milliseconds wait_max);
+  void Disconnect();
+
+ private:
+  Connector connector_;
+  std::vector<ServerAddress> addresses_;
+  std::size_t attempt_ = 0;
+  std::optional<BrokerConnection> connection_;
+};
+
+// For the given topics, or for all.
+protocol::MetadataRequest MetadataRequestFor(const std::optional<std::vector<std::string>>& topics,
+                                             bool allow_auto_topic_creation);
+
+}  // namespace gneiss::tools
