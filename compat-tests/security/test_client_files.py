@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Gneiss's tools with files of Java's clients: by their own connections, and by librdkafka's."""
+"""Gneiss's tools with files of Java's clients."""
 
 import base64
 import subprocess
+import time
 from collections.abc import Mapping
 
-from certificates import PASSWORD, Authority, as_pkcs12
+from certificates import PASSWORD, Authority, TokenIssuer, as_pkcs12, keytool
 from security_case import DIRECTORY_PROVIDER, PLAIN, SecurityCase, client_context, properties
 
 TOOLS = (("topics", "--list"), ("console-producer", "--topic", "a", "--sync"))
@@ -44,6 +45,77 @@ class ClientFilesTest(SecurityCase):
             "client.conf", f"KafkaClient {{ {PLAIN} username=eve password=eve-secret; }};"
         )
         self.assert_works("file", SASL, KAFKA_OPTS=f"-Djava.security.auth.login.config={file}")
+        module = f'{PLAIN}\r\n username="${{who}}" // a comment\r\n password="eve-secret";'
+        file.write_text(f"KafkaClient {{\r\n{module}\r\n}};", encoding="utf-8-sig")
+        options = f"-Dwho=eve -Djava.security.auth.login.config=={file.as_uri()}"
+        self.assert_works("saved by Notepad", SASL, JAVA_TOOL_OPTIONS=options)
+        librdkafka = {
+            "security.protocol": "sasl_plaintext",
+            "sasl.mechanisms": "PLAIN",
+            "sasl.username": "eve",
+            "sasl.password": "eve-secret",
+        }
+        self.assert_works("librdkafka", librdkafka)
+
+    def assert_refused(self, reason: str, settings: Mapping[str, object]) -> None:
+        with self.subTest(reason):
+            for tool in TOOLS:
+                done = self.run_tool(tool, settings)
+                self.assertEqual(done.returncode, 1, done.stdout)
+                self.assertIn(reason, done.stdout)
+
+    def test_wrong_credentials_are_named_and_not_retried(self) -> None:
+        self.start({})
+        for reason, text in {
+            "KafkaClient": "",
+            "semicolon": f"{PLAIN} username=eve password=eve-secret",
+            "password not specified": f"{PLAIN} username=eve;",
+            "No LoginModule": "PlainLoginModul required username=eve password=eve-secret;",
+            "Authentication failed": f"{PLAIN} username=eve password=other;",
+        }.items():
+            self.assert_refused(reason, SASL | {"sasl.jaas.config": text})
+        eve = SASL | {"sasl.jaas.config": f"{PLAIN} username=eve password=eve-secret;"}
+        self.assert_refused("sasl.mechanism=plain", eve | {"sasl.mechanism": "plain"})
+        self.assert_refused("not enabled", eve | {"sasl.mechanism": "SCRAM-SHA-512"})
+
+    def test_a_bearer_token_is_read_from_a_file(self) -> None:
+        issuer = TokenIssuer(self.folder)
+        self.start(
+            {
+                "sasl.enabled.mechanisms": "OAUTHBEARER",
+                "sasl.oauthbearer.jwks.endpoint.url": issuer.keys.as_uri(),
+                "sasl.oauthbearer.expected.issuer": "a",
+                "sasl.oauthbearer.expected.audience": "b",
+            }
+        )
+        token = issuer.token(sub="eve", iss="a", aud="b", iat=time.time(), exp=time.time() + 600)
+        settings = SASL | {
+            "sasl.mechanism": "OAUTHBEARER",
+            "sasl.jaas.config": "OAuthBearerLoginModule required;",
+            "sasl.oauthbearer.token.endpoint.url": self.write("token", token + "\n").as_uri(),
+        }
+        self.assert_works("valid", settings)
+        self.write("token", token[:-8])
+        self.assert_refused("SaslAuthenticationException", settings)
+
+    def test_java_key_stores_give_mutual_tls(self) -> None:
+        trust = {"ssl.truststore.location": self.authority.certificate}
+        self.start(trust | {"ssl.client.auth": "required"}, ["SSL"])
+        self.assert_refused("SSL handshake failed", SSL | trust)
+        source = ("-srckeystore", str(as_pkcs12(self.key_store)), "-srcstorepass", PASSWORD)
+        for kind in ("JKS", "JCEKS"):
+            store = self.folder / kind
+            keytool("-importkeystore", store, "-deststoretype", kind, *source)
+            own = SSL | {
+                "ssl.enabled.protocols": "TLSv1.2,TLSv1.1,TLSv1",
+                "ssl.keystore.type": kind,
+                "ssl.keystore.location": f"{store} ",
+                "ssl.keystore.password": f"{PASSWORD} ",
+            }
+            self.assert_works(kind, own, KAFKA_OPTS=f"-Djavax.net.ssl.trustStore={store}")
+            self.assert_refused("ssl.keystore.location", own | {"ssl.key.password": "other"})
+            self.assert_refused("password is wrong", own | {"ssl.keystore.password": "other"})
+            self.assert_refused("ssl.keystore.type", own | {"ssl.keystore.type": "P12"})
 
     def test_any_certificate_of_a_chain_can_be_trusted(self) -> None:
         middle = Authority(self.folder, "middle", self.authority)
@@ -87,5 +159,4 @@ class ClientFilesTest(SecurityCase):
             "sasl.mechanism": "SCRAM-SHA-256",
             "sasl.jaas.config": f"ScramLoginModule required {login} tokenauth=true;",
         }
-        done = self.run_tool(TOOLS[0], settings)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assert_works("token", settings)

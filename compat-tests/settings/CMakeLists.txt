@@ -4,7 +4,8 @@ if(NOT GNEISS_TESTS)
   return()
 endif()
 
-gneiss_test_program(gneiss_settings LONG SOURCES gneiss_settings.cc DEPS gneiss_server)
+gneiss_test_program(gneiss_settings LONG SOURCES gneiss_settings.cc
+  DEPS gneiss_server gneiss_kafka_tools)
 
 add_test(NAME compat_settings
   COMMAND nice ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_settings.py

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Our reading of settings behind the lines of text that the README describes.
+#include <algorithm>
 #include <charconv>
 #include <iostream>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,6 +15,8 @@
 #include "server/config/config_change.h"
 #include "server/config/config_schema.h"
 #include "server/config/properties_file.h"
+#include "server/tools/client_keys.h"
+#include "server/tools/failure.h"
 
 namespace {
 
@@ -112,9 +116,41 @@ std::string AnswerFile(std::string_view hex) {
   return "taken " + text;
 }
 
-std::span<const ConfigKey> KeysOf(std::string_view kind) {
+std::optional<tools::ClientKind> ClientKindNamed(std::string_view kind) {
+  if (kind == "admin") return tools::ClientKind::kAdmin;
+  if (kind == "producer") return tools::ClientKind::kProducer;
+  if (kind == "consumer") return tools::ClientKind::kConsumer;
+  return std::nullopt;
+}
+
+// A refusal only counts if it names one of the given settings.
+std::string AnswerClient(tools::ClientKind kind, std::span<const std::string_view> words) {
+  ConfigMap settings = Settings(words);
+  const std::string name = NameIn(words[0]);
+  if (words[0].ends_with("=?")) settings.erase(name);
+  settings.emplace("bootstrap.servers", "127.0.0.1:9092");
+  try {
+    const tools::ClientConfig config(kind, settings);
+    const tools::ClientKeys keys = tools::ClientKeysOf(kind);
+    return Shown({{name, config.String(name)}}, keys.contains(name) ? &keys.at(name) : nullptr);
+  } catch (const tools::Failure& failure) {
+    const bool is_named = std::ranges::any_of(
+        words, [&](std::string_view word) { return failure.message().contains(NameIn(word)); });
+    return (is_named ? "" : "unnamed ") + Refused(failure.message());
+  }
+}
+
+std::span<const ConfigKey> ServerKeysOf(std::string_view kind) {
   if (kind == "topic") return TopicKeys();
   return kind == "group" ? GroupKeys() : BrokerKeys();
+}
+
+std::vector<ConfigKey> KeysOf(std::string_view kind) {
+  const std::optional<tools::ClientKind> client = ClientKindNamed(kind);
+  if (!client) return {ServerKeysOf(kind).begin(), ServerKeysOf(kind).end()};
+  std::vector<ConfigKey> keys;
+  for (const auto& [name, key] : tools::ClientKeysOf(*client)) keys.push_back(key);
+  return keys;
 }
 
 std::string_view TypeName(ConfigType type) {
@@ -142,6 +178,7 @@ std::string AnswerBounds(std::string_view kind) {
 
 std::string Answer(const std::vector<std::string_view>& words) {
   const std::span rest = std::span(words).subspan(1);
+  if (const auto client = ClientKindNamed(words[0])) return AnswerClient(*client, rest);
   if (words[0] == "broker") return AnswerBroker(rest);
   if (words[0] == "topic") return AnswerTopic(rest);
   if (words[0] == "file") return AnswerFile(words.back());

@@ -22,7 +22,7 @@ from harness import comparison, java_programs, packages
 
 SKIPPED = 77
 ENVIRONMENT = {"SETTINGS_SEVEN": "7", "SETTINGS_CITY": "Ulm"}  # for config.providers
-KINDS = ("broker", "topic", "group")
+KINDS = ("broker", "topic", "group", "admin", "producer", "consumer")
 
 
 class Side:
@@ -135,6 +135,7 @@ def main():
     documents = {
         "values": values,
         "together": cases.combinations(HERE / "together.txt"),
+        "clients": cases.combinations(HERE / "clients.txt"),
         "random": cases.random_ones(options.seed, options.count),
     }
     for name, lines in documents.items():

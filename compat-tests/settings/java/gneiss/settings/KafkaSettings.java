@@ -17,7 +17,13 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 import kafka.server.KafkaConfig;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.coordinator.group.GroupConfig;
 import org.apache.kafka.server.config.AbstractKafkaConfig;
@@ -47,6 +53,7 @@ public final class KafkaSettings {
                 case "keys" -> TAKEN + keys(words[1]);
                 case "broker" -> TAKEN + shown(brokerValue(words), words);
                 case "topic" -> TAKEN + shown(topicValue(words), words);
+                case "admin", "producer", "consumer" -> TAKEN + shown(clientValue(words), words);
                 case "file" -> TAKEN + file(HexFormat.of().parseHex(words[2]), words[1]);
                 case "text" -> TAKEN + encoded(
                     new String(HexFormat.of().parseHex(words[1]), StandardCharsets.UTF_8));
@@ -91,15 +98,40 @@ public final class KafkaSettings {
         return LogConfig.fromProps(defaults, settings(words)).values().get(firstName(words));
     }
 
+    private static Object clientValue(String[] words) {
+        Properties properties = settings(words);
+        properties.remove(firstName(words), "?");
+        properties.putIfAbsent("bootstrap.servers", "127.0.0.1:9092");
+        for (String part : List.of("key", "value")) {
+            properties.put(part + ".serializer", ByteArraySerializer.class);
+            properties.put(part + ".deserializer", ByteArrayDeserializer.class);
+        }
+        AbstractConfig config = switch (words[0]) {
+            case "admin" -> new AdminClientConfig(properties);
+            case "producer" -> new ProducerConfig(properties);
+            default -> new ConsumerConfig(properties);
+        };
+        return config.values().get(firstName(words));
+    }
+
+    private static ConfigDef definitionOf(String kind) {
+        return switch (kind) {
+            case "broker" -> AbstractKafkaConfig.CONFIG_DEF;
+            case "topic" -> LogConfig.configDefCopy();
+            case "admin" -> AdminClientConfig.configDef();
+            case "producer" -> ProducerConfig.configDef();
+            case "consumer" -> ConsumerConfig.configDef();
+            default -> GroupConfig.CONFIG_DEF;
+        };
+    }
+
     private static String firstName(String[] words) {
         return words[1].substring(0, words[1].indexOf('='));
     }
 
     /** As DescribeConfigs tells the value. */
     private static String shown(Object value, String[] words) {
-        ConfigDef definition =
-            words[0].equals("topic") ? LogConfig.configDefCopy() : AbstractKafkaConfig.CONFIG_DEF;
-        ConfigDef.ConfigKey key = definition.configKeys().get(firstName(words));
+        ConfigDef.ConfigKey key = definitionOf(words[0]).configKeys().get(firstName(words));
         if (key == null || value == null) return "";
         return encoded(ConfigDef.convertToString(value, key.type));
     }
@@ -122,14 +154,11 @@ public final class KafkaSettings {
 
     /** Every setting that is described, as "name=type:default", or "name=type" without one. */
     private static String keys(String kind) {
-        ConfigDef definition = switch (kind) {
-            case "broker" -> AbstractKafkaConfig.CONFIG_DEF;
-            case "topic" -> LogConfig.configDefCopy();
-            default -> GroupConfig.CONFIG_DEF;
-        };
+        ConfigDef definition = definitionOf(kind);
+        boolean isClient = List.of("admin", "producer", "consumer").contains(kind);
         List<String> settings = new ArrayList<>();
         for (ConfigDef.ConfigKey key : new TreeMap<>(definition.configKeys()).values()) {
-            if (key.internalConfig) continue;
+            if (key.internalConfig && !isClient) continue;
             String value = key.hasDefault() && key.defaultValue != null
                 ? ":" + encoded(ConfigDef.convertToString(key.defaultValue, key.type)) : "";
             settings.add(key.name + "=" + key.type + value);
