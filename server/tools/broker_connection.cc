@@ -130,11 +130,12 @@ std::int16_t BrokerConnection::ChooseVersion(std::int16_t api_key, std::int16_t 
 
 Status BrokerConnection::Handshake(const std::string& host) {
   if (const auto& tls = security_->tls) {
-    Status begun = server::BeginTls(client_, tls->context, host, tls->host_check);
+    const auto begun = server::BeginTls(client_, tls->context, host, tls->host_check);
     if (!begun && begun.error().code == Errc::kMalformed) {
       throw SslHandshakeFailure(begun.error().detail);
     }
-    if (!begun) return begun;
+    if (!begun) return std::unexpected(begun.error());
+    tls_session_ = *begun;
   }
   // Every broker serves version 0.
   auto response = client_.Call<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>({}, 0);
@@ -145,6 +146,10 @@ Status BrokerConnection::Handshake(const std::string& host) {
   Check(response->error_code);
   versions_ = std::move(response->api_keys);
   return Authenticate();
+}
+
+bool BrokerConnection::HasBufferedInput() const {
+  return tls_session_ != nullptr && server::HasBufferedInput(*tls_session_);
 }
 
 Status BrokerConnection::Authenticate() {

@@ -15,6 +15,8 @@
 #include "server/tools/client_config.h"
 #include "server/tools/failure.h"
 
+struct ssl_st;
+
 namespace gneiss::tools {
 
 // In this file, a returned error is retriable on a new connection. What no retry would change is
@@ -45,6 +47,7 @@ class BrokerConnection {
 
   // For pipelining and polling. Who sends through it has to call ReauthenticateIfDue.
   server::BlockingClient& client() { return client_; }
+  bool HasBufferedInput() const;  // TLS has read a response that poll no longer reports
   const std::vector<server::SupportedApi>& versions() const { return versions_; }
 
   // Whether the SASL session is about to expire (KIP-368).
@@ -63,6 +66,7 @@ class BrokerConnection {
                              std::string_view name) const;
 
   server::BlockingClient client_;
+  const ssl_st* tls_session_ = nullptr;  // owned by client_
   std::shared_ptr<const ClientSecurity> security_;
   std::vector<server::SupportedApi> versions_;
   std::chrono::steady_clock::time_point reauthenticate_at_ =

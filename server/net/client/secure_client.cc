@@ -212,8 +212,8 @@ std::chrono::milliseconds ReauthenticationDelay(std::chrono::milliseconds lifeti
   return std::clamp<std::chrono::milliseconds>(lifetime - lifetime / 10, {}, std::chrono::days(1));
 }
 
-Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
-                const std::string& host, HostCheck check) {
+Result<const ssl_st*> BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
+                               const std::string& host, HostCheck check) {
   SslPointer connection(SSL_new(context.get()), &SSL_free);
   if (connection == nullptr || SSL_set_fd(connection.get(), client.fd()) != 1) {
     return Fail(Errc::kInternal, "cannot initialize TLS");
@@ -223,9 +223,12 @@ Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
   SSL_set_mode(connection.get(),
                SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   GNEISS_RETURN_IF_ERROR(Shake(connection.get(), client.fd(), client.timeout()));
+  const SSL* const session = connection.get();
   client.set_channel(std::make_unique<TlsChannel>(std::move(context), std::move(connection)));
-  return {};
+  return session;
 }
+
+bool HasBufferedInput(const ssl_st& session) { return SSL_pending(&session) > 0; }
 
 Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login, std::int16_t version) {
   const SaslHandshakeRequest request{login.mechanism};

@@ -13,6 +13,7 @@
 #include "server/security/sasl_login.h"
 
 struct ssl_ctx_st;
+struct ssl_st;
 
 namespace gneiss::server {
 
@@ -23,9 +24,12 @@ namespace gneiss::server {
 enum class HostCheck : std::uint8_t { kYes, kNo };
 
 // Goes on by TLS. Errors: kMalformed when the two do not come to terms, with the reason; else those
-// of BlockingClient.
-Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
-                const std::string& host, HostCheck check);
+// of BlockingClient. The client owns the returned session.
+Result<const ssl_st*> BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
+                               const std::string& host, HostCheck check);
+
+// Whether decrypted bytes are waiting, which polling the socket does not show.
+bool HasBufferedInput(const ssl_st& session);
 
 // Whether a call failed with a TLS alert. In TLS 1.3, that is how the first call learns that the
 // client certificate was refused.
