@@ -68,10 +68,8 @@ if(GNEISS_TESTS)
     COMMAND ${PROJECT_SOURCE_DIR}/packaging/library_packages_test.sh $<TARGET_FILE:gneiss>
             $<TARGET_FILE:gneiss-tools> $<TARGET_FILE:gneiss-ldb> $<TARGET_FILE:gneiss-sst-dump>)
   set_tests_properties(image_has_the_libraries PROPERTIES SKIP_RETURN_CODE 77)
-  if(NOT GNEISS_SANITIZE MATCHES "thread")  # which does not know librdkafka's threads, those of C11
-    add_test(NAME packages COMMAND ${PROJECT_SOURCE_DIR}/packaging/package_test.sh ${PROJECT_BINARY_DIR})
-    set_tests_properties(packages PROPERTIES SKIP_RETURN_CODE 77)
-  endif()
+  add_test(NAME packages COMMAND ${PROJECT_SOURCE_DIR}/packaging/package_test.sh ${PROJECT_BINARY_DIR})
+  set_tests_properties(packages PROPERTIES SKIP_RETURN_CODE 77)
   if(NOT GNEISS_SANITIZE)  # the plugin is preloaded into programs without the sanitizer
     add_test(NAME on_disk_format_page
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/on_disk_format_test.py

@@ -18,9 +18,10 @@ Rows = dict[str, set[str]]
 # <library>: only folders that name it may include its headers.
 # fmt: off
 FOLDERS = {
+    "server/tools/producer": "tools",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
-        "engine/format <librdkafka>",
+        "engine/format",
     "server": "commands controller_server broker net/dispatch config",
     "server/commands":
         "broker admin cluster/member net/client net/http security config metadata engine/format "

@@ -8,24 +8,42 @@ gneiss_library(gneiss_kafka_tools
     client_keys.cc client_settings.cc metadata_client.cc
     cluster.cc cluster_calls.cc
     cluster_tool.cc config_calls.cc configs.cc configs_options.cc configs_quotas.cc
-    console_consumer.cc console_producer.cc console_source.cc consumer_groups.cc
+    console_consumer.cc consumer_perf.cc consumer_groups.cc
     consumer_groups_describe.cc consumer_groups_offsets.cc coordinators.cc delete_records.cc
+    delimiter.cc metrics_table.cc
     failure.cc feature_levels.cc features.cc files.cc get_offsets.cc group_calls.cc groups.cc
     input_lines.cc java_pattern.cc json_file.cc kafka_apis.cc leader_election.cc line_reader.cc log_dirs.cc
-    metadata_quorum.cc name_filter.cc new_voter.cc offsets_file.cc options.cc rdkafka_client.cc
+    metadata_quorum.cc name_filter.cc new_voter.cc offsets_file.cc options.cc
     reassign_partitions.cc reassignment_actions.cc reassignment_calls.cc reassignment_file.cc
-    reassignment_throttles.cc reset_plan.cc record_printer.cc
+    reassignment_throttles.cc reset_plan.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
+    consumer/assignors.cc consumer/classic_member.cc consumer/completed_fetch.cc
+    consumer/consumer.cc consumer/consumer_protocol_member.cc consumer/consumer_state.cc
+    consumer/coordinator_client.cc consumer/coordinator_formatters.cc consumer/date_format.cc
+    consumer/deserializer.cc consumer/embedded_protocol.cc consumer/fetcher.cc
+    consumer/formatter.cc consumer/group_member.cc consumer/metadata_updater.cc
+    consumer/record_output.cc
     ../metadata/striped_placement.cc
-  DEPS gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json rdkafka)
+  DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
+       gneiss_records)
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 
+gneiss_library(gneiss_producer_tools
+  SOURCES
+    producer/console_producer.cc producer/partitioner.cc producer/perf_options.cc
+    producer/perf_stats.cc producer/produce_errors.cc producer/producer.cc
+    producer/producer_batch.cc producer/producer_config.cc producer/producer_performance.cc
+    producer/record_accumulator.cc producer/sender.cc producer/transaction_client.cc
+  DEPS gneiss_kafka_tools)
+gneiss_test(producer_tools_test SOURCES producer/producer_test.cc DEPS gneiss_producer_tools)
+
 add_executable(gneiss-tools main.cc tool_scripts.cc)
-target_link_libraries(gneiss-tools PRIVATE gneiss_kafka_tools)
+target_link_libraries(gneiss-tools PRIVATE gneiss_producer_tools gneiss_kafka_tools)
 
 gneiss_test(tools_test
   SOURCES admin_input_test.cc client_config_test.cc
           options_test.cc reassignment_test.cc storage_test.cc text_forms_test.cc
   DEPS gneiss_kafka_tools)
+gneiss_test(tools_consumer_test SOURCES consumer/consumer_test.cc DEPS gneiss_kafka_tools)

@@ -60,7 +60,7 @@ constexpr Wording kWordings[] = {
     {ErrorCode::kSaslAuthenticationFailed, "SaslAuthentication", "SASL Authentication failed."},
     {ErrorCode::kNonEmptyGroup, "GroupNotEmpty", "The group is not empty."},
     {ErrorCode::kGroupIdNotFound, "", "The group id does not exist."},
-    // librdkafka does not pass on the broker's reason, which is this one as a rule.
+    // Brokers before Kafka 2.4 send no reason.
     {ErrorCode::kInvalidRecord, "",
      "The broker has refused the record. A compacted topic takes none without a key."},
     {ErrorCode::kGroupSubscribedToTopic, "",

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/input_lines.h"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 
 #include <poll.h>
 #include <unistd.h>
 
+#include "server/tools/failure.h"
 #include "server/tools/stop_signal.h"
 
 namespace gneiss::tools {
@@ -27,6 +29,7 @@ bool InputLines::Fill() {
 }
 
 std::optional<std::string> InputLines::Next() {
+  constexpr std::size_t kLineBytesMax = std::size_t{256} << 20;
   std::string line;
   while (true) {
     if (at_ == buffer_.size() && !Fill()) {
@@ -41,14 +44,17 @@ std::optional<std::string> InputLines::Next() {
       continue;
     }
     after_return_ = false;
-    const std::size_t end = buffer_.find_first_of("\r\n", at_);
-    line.append(buffer_, at_, end - at_);
-    if (end == std::string::npos) {
-      at_ = buffer_.size();
-      continue;
+    const std::string_view rest = std::string_view(buffer_).substr(at_);
+    const auto end = std::ranges::find_if(rest, [](char c) { return c == '\n' || c == '\r'; });
+    const std::string_view part(rest.begin(), end);
+    if (line.size() + part.size() > kLineBytesMax) {
+      throw Failure("java.io.IOException", "A line is longer than 256 MiB");
     }
-    after_return_ = buffer_[end] == '\r';
-    at_ = end + 1;
+    line += part;
+    at_ += part.size();
+    if (end == rest.end()) continue;
+    after_return_ = *end == '\r';
+    ++at_;
     return line;
   }
 }

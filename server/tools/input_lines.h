@@ -12,7 +12,7 @@ class InputLines {
  public:
   explicit InputLines(int fd) : fd_(fd) {}
 
-  // Nothing: there are no more.
+  // Nothing: there are no more. Throws Failure for a line of more than 256 MiB.
   std::optional<std::string> Next();
 
  private:

@@ -62,11 +62,10 @@ std::optional<std::string> LineReader::OrNull(std::string_view text) const {
 }
 
 void LineReader::AddHeaders(std::string_view text, LineRecord& record) const {
-  while (!text.empty()) {
-    const std::size_t end = text.find(headers_separator_);
-    const std::string_view pair = text.substr(0, end);
-    text.remove_prefix(end == std::string_view::npos ? text.size()
-                                                     : end + headers_separator_.size());
+  std::vector<std::string_view> pairs = headers_pattern_.Split(text);
+  // Java drops the empty fields that follow separators at the end.
+  while (!text.empty() && !pairs.empty() && pairs.back().empty()) pairs.pop_back();
+  for (const std::string_view pair : pairs) {
     const std::size_t middle = pair.find(headers_key_separator_);
     if (middle == std::string_view::npos) {
       if (!ignore_error_) {

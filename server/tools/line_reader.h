@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/tools/delimiter.h"
+
 namespace gneiss::tools {
 
 // What kafka-console-producer sends. Nothing stands for null.
@@ -39,6 +41,7 @@ class LineReader {
   std::string key_separator_;
   std::string headers_delimiter_;
   std::string headers_separator_;
+  Delimiter headers_pattern_{headers_separator_};
   std::string headers_key_separator_;
   std::optional<std::string> null_marker_;
   std::size_t line_number_ = 0;

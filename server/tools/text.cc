@@ -56,7 +56,7 @@ void Log(LogLevel level, std::string_view message, std::string_view logger) {
   std::strftime(time.data(), time.size(), "%Y-%m-%d %H:%M:%S", &local);
   std::string fraction = std::to_string(ms);
   fraction.insert(0, 3 - std::min<std::size_t>(fraction.size(), 3), '0');
-  // In one piece: librdkafka's threads log too.
+  // In one piece: other threads log too.
   std::string line = "[" + std::string(time.data()) + "," + fraction + "] ";
   line += level == LogLevel::kWarn ? "WARN " : "ERROR ";
   line += std::string(message) + " (" + std::string(logger) + ")\n";

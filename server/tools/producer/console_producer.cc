@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // kafka-console-producer
 
-#include <array>
 #include <iostream>
 #include <optional>
 
@@ -9,7 +8,8 @@
 
 #include "server/tools/input_lines.h"
 #include "server/tools/line_reader.h"
-#include "server/tools/rdkafka_client.h"
+#include "server/tools/producer/producer.h"
+#include "server/tools/properties.h"
 #include "server/tools/stop_signal.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
@@ -113,8 +113,11 @@ Settings ProducerSettings(const Options& options) {
     settings[name] = value;
   }
   settings["bootstrap.servers"] = options.Get("bootstrap-server");
-  settings["compression.type"] =
-      options.Has("compression-codec") ? options.Get("compression-codec", "gzip") : "none";
+  const std::string codec =
+      options.Has("compression-codec") ? options.Get("compression-codec") : "none";
+  settings["compression.type"] = codec.empty() ? "gzip" : codec;
+  settings.erase("key.serializer");
+  settings.erase("value.serializer");
   settings.try_emplace("client.id", "console-producer");
   Merge(options, "timeout", "linger.ms", "1000", settings);
   Merge(options, "request-required-acks", "acks", "-1", settings);
@@ -127,126 +130,74 @@ Settings ProducerSettings(const Options& options) {
   Merge(options, "max-partition-memory-bytes", "batch.size", "16384", settings);
   Merge(options, "metadata-expiry-ms", "metadata.max.age.ms", "300000", settings);
   Merge(options, "max-block-ms", "max.block.ms", "60000", settings);
-  settings.try_emplace("delivery.timeout.ms", settings["max.block.ms"]);
-  settings.try_emplace("max.request.size", "1048576");
-  // The partitions that Java's producer would choose, and its order also after a retry.
-  settings.try_emplace("partitioner", "murmur2_random");
-  // As there, no record is stored twice, unless what a user asks for rules that out.
-  const std::string& acks = settings["acks"];
-  if ((acks == "-1" || acks == "all") && settings["retries"] != "0") {
-    settings.try_emplace("enable.idempotence", "true");
-  } else {
+  // Without idempotence, only this keeps the lines in order across retries.
+  if (settings["acks"] == "1" || LowerCase(ValueOf(settings, "enable.idempotence")) == "false") {
     settings.try_emplace("max.in.flight.requests.per.connection", "1");
   }
   return settings;
 }
 
-LineReader MakeReader(const Options& options) {
+Settings ReaderProperties(const Options& options) {
+  const std::optional<std::string> reader = options.Find("line-reader");
+  if (reader && *reader != "org.apache.kafka.tools.LineMessageReader" &&
+      *reader != "kafka.tools.ConsoleProducer$LineMessageReader") {
+    throw Failure("java.lang.ClassNotFoundException", *reader);
+  }
   Settings properties = ReadSettings(options.Find("reader-config"));
+  properties["topic"] = options.Get("topic");
   for (const auto& [name, value] :
        ParseProperties(options.All(EitherName(options, "reader-property")))) {
     properties[name] = value;
   }
-  return LineReader(properties);
+  return properties;
 }
 
-// Sender hands records to the client and tells of those that did not arrive.
-class Sender {
+// LineSender logs the records that fail. With --sync it throws at the first one instead.
+class LineSender {
  public:
-  explicit Sender(const Options& options)
-      : topic_(options.Get("topic")),
+  LineSender(const Options& options, std::string topic)
+      : topic_(std::move(topic)),
         sync_(options.Has("sync")),
-        client_(MakeClient(RD_KAFKA_PRODUCER, ProducerSettings(options),
-                           {.on_delivery = OnDelivery, .opaque = this})) {}
-  Sender(const Sender&) = delete;
-  Sender& operator=(const Sender&) = delete;
+        producer_(ClientConfig(ClientKind::kProducer, ProducerSettings(options)), topic_,
+                  std::bind_front(&LineSender::OnCompletion, this)) {}
 
   void Send(const LineRecord& record) {
-    while (!TryToSend(record)) rd_kafka_poll(client_.get(), kPollMs);
-    if (sync_) {
-      Flush();
-      if (refused_) throw *refused_;
-    }
-    rd_kafka_poll(client_.get(), 0);
+    std::vector<records::HeaderView> headers;
+    for (const auto& [name, value] : record.headers) headers.push_back({name, value});
+    producer_.Send({.key = record.key, .value = record.value, .headers = headers});
+    if (!sync_) return;
+    Flush();
+    if (failure_) throw Failure(*failure_);
   }
 
-  void Flush() {
-    while (rd_kafka_flush(client_.get(), kPollMs) == RD_KAFKA_RESP_ERR__TIMED_OUT) {
-    }
-  }
+  void Flush() { producer_.Flush(); }
 
  private:
-  static constexpr int kPollMs = 100;
-
-  static void OnDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* self) {
-    if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-      static_cast<Sender*>(self)->Report(FailureOf(message->err), *message);
-    }
-  }
-
-  void Report(const Failure& failure, const rd_kafka_message_t& message) {
+  void OnCompletion(std::span<const producer::SentRecord> sent, const Failure* failure) {
+    if (failure == nullptr) return;
     if (sync_) {
-      refused_ = failure;
+      failure_ = *failure;
       return;
     }
-    const auto size = [](const void* data, std::size_t bytes) {
-      return data == nullptr ? "null" : std::to_string(bytes) + " bytes";
+    const auto size = [](std::int32_t bytes) {
+      return bytes < 0 ? "null" : std::to_string(bytes) + " bytes";
     };
-    Log(LogLevel::kError,
-        "Error when sending message to topic " + topic_ +
-            " with key: " + size(message.key, message.key_len) +
-            ", value: " + size(message.payload, message.len) + " with error:",
-        "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
-    std::cerr << failure.ToString() << "\n";
-  }
-
-  // False: the client's queue is full.
-  bool TryToSend(const LineRecord& record) {
-    rd_kafka_headers_t* headers = nullptr;
-    if (!record.headers.empty()) headers = rd_kafka_headers_new(record.headers.size());
-    for (const auto& [name, value] : record.headers) {
-      rd_kafka_header_add(headers, name.data(), static_cast<ssize_t>(name.size()),
-                          value ? value->data() : nullptr,
-                          value ? static_cast<ssize_t>(value->size()) : 0);
+    for (const producer::SentRecord& record : sent) {
+      Log(LogLevel::kError,
+          "Error when sending message to topic " + topic_ + " with key: " + size(record.key_size) +
+              ", value: " + size(record.value_size) + " with error:",
+          "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback");
+      std::cerr << failure->ToString() + "\n";
     }
-    std::array<rd_kafka_vu_t, 5> parts{};
-    parts[0].vtype = RD_KAFKA_VTYPE_TOPIC;
-    parts[0].u.cstr = topic_.c_str();
-    parts[1].vtype = RD_KAFKA_VTYPE_MSGFLAGS;
-    parts[1].u.i = RD_KAFKA_MSG_F_COPY;
-    const auto set = [](rd_kafka_vu_t& part, const std::optional<std::string>& bytes) {
-      part.u.mem.ptr = bytes ? const_cast<char*>(bytes->data()) : nullptr;
-      part.u.mem.size = bytes ? bytes->size() : 0;
-    };
-    parts[2].vtype = RD_KAFKA_VTYPE_KEY;
-    set(parts[2], record.key);
-    parts[3].vtype = RD_KAFKA_VTYPE_VALUE;
-    set(parts[3], record.value);
-    parts[4].vtype = RD_KAFKA_VTYPE_HEADERS;
-    parts[4].u.headers = headers;
-    rd_kafka_error_t* error =
-        rd_kafka_produceva(client_.get(), parts.data(), headers == nullptr ? 4 : 5);
-    if (error == nullptr) return true;
-    if (headers != nullptr) rd_kafka_headers_destroy(headers);  // they are still ours
-    const rd_kafka_resp_err_t code = rd_kafka_error_code(error);
-    rd_kafka_error_destroy(error);
-    if (code == RD_KAFKA_RESP_ERR__QUEUE_FULL) return false;
-    rd_kafka_message_t refused{};
-    refused.key = parts[2].u.mem.ptr;
-    refused.key_len = parts[2].u.mem.size;
-    refused.payload = parts[3].u.mem.ptr;
-    refused.len = parts[3].u.mem.size;
-    Report(FailureOf(code), refused);
-    return true;
   }
 
   const std::string topic_;
   const bool sync_;
-  std::optional<Failure> refused_;
-  RdKafka client_;
+  std::optional<Failure> failure_;
+  producer::Producer producer_;
 };
 
-void SendLines(LineReader& reader, Sender& sender) {
+void SendLines(LineReader& reader, LineSender& sender) {
   const bool prompt = ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0;
   InputLines lines(STDIN_FILENO);
   while (true) {
@@ -264,10 +215,13 @@ int RunConsoleProducer(const Arguments& arguments) {
   options.AnswerHelpAndVersion(kAboutConsoleProducer);
   CheckConsoleProducerOptions(options);
   std::cout.flush();
+  std::cerr.tie(nullptr);  // the producer's threads log while this one prints the prompt
+  int exit_code = 0;
   try {
-    LineReader reader = MakeReader(options);
+    const Settings properties = ReaderProperties(options);
+    LineReader reader(properties);
     CatchStopSignals();
-    Sender sender(options);
+    LineSender sender(options, properties.at("topic"));
     try {
       SendLines(reader, sender);
     } catch (const Failure&) {
@@ -276,11 +230,11 @@ int RunConsoleProducer(const Arguments& arguments) {
     }
     sender.Flush();
   } catch (const Failure& failure) {
-    std::cerr << failure.ToString() << "\n";
-    return 1;
+    std::cerr << failure.Trace() << "\n";
+    exit_code = 1;
   }
   const int signal = StopSignalReceived();
-  return signal == 0 ? 0 : 128 + signal;
+  return signal == 0 ? exit_code : 128 + signal;
 }
 
 }  // namespace gneiss::tools

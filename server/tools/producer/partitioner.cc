@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/tools/producer/partitioner.h"
+
+#include <zlib.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "server/tools/client_settings.h"
+
+namespace gneiss::tools::producer {
+namespace {
+
+std::uint32_t LittleEndianWord(std::string_view bytes) {
+  std::uint32_t word = 0;
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    word |= std::uint32_t{static_cast<std::uint8_t>(bytes[i])} << (8 * i);
+  }
+  return word;
+}
+
+// MurmurHash2 with Kafka's seed, without the sign bit.
+std::uint32_t Murmur2(std::string_view key) {
+  constexpr std::uint32_t kFactor = 0x5bd1e995;
+  std::uint32_t hash = 0x9747b28cU ^ static_cast<std::uint32_t>(key.size());
+  for (; key.size() >= 4; key.remove_prefix(4)) {
+    const std::uint32_t word = LittleEndianWord(key.substr(0, 4)) * kFactor;
+    hash = (hash * kFactor) ^ ((word ^ (word >> 24)) * kFactor);
+  }
+  if (!key.empty()) hash = (hash ^ LittleEndianWord(key)) * kFactor;
+  hash = (hash ^ (hash >> 13)) * kFactor;
+  return (hash ^ (hash >> 15)) & 0x7fffffffU;
+}
+
+std::uint32_t Crc32(std::string_view key) {
+  return static_cast<std::uint32_t>(
+      ::crc32_z(0, reinterpret_cast<const Bytef*>(key.data()), key.size()));
+}
+
+// The absolute value of FNV-1a as a signed number.
+std::uint32_t Fnv1a(std::string_view key) {
+  std::uint32_t hash = 0x811c9dc5;
+  for (const char c : key) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x01000193U;
+  return std::min(hash, 0U - hash);
+}
+
+Failure InvalidPartitioner(const std::string& key, const std::string& value,
+                           const std::string& reason) {
+  return InvalidClientConfig("Invalid value " + value + " for configuration " + key + ": " +
+                             reason);
+}
+
+}  // namespace
+
+Partitioner::Partitioner(const ClientConfig& config)
+    : hash_(Murmur2),
+      batch_size_(static_cast<std::size_t>(config.Int("batch.size"))),
+      ignore_keys_(config.Bool("partitioner.ignore.keys")),
+      adaptive_(config.Bool("partitioner.adaptive.partitioning.enable")) {
+  const std::string package = "org.apache.kafka.clients.producer.";
+  const std::optional<std::string> name = config.Find("partitioner.class");
+  if (!name) {
+    if (config.IsGiven("partitioner")) UseLibrdkafkaPartitioner(config.given().at("partitioner"));
+  } else if (*name == package + "RoundRobinPartitioner") {
+    round_robin_ = true;
+  } else if (*name == package + "UniformStickyPartitioner") {  // this and the next: before Kafka 4
+    ignore_keys_ = true;
+  } else if (*name != package + "internals.DefaultPartitioner") {
+    throw InvalidPartitioner("partitioner.class", *name, "Class " + *name + " could not be found.");
+  }
+}
+
+void Partitioner::UseLibrdkafkaPartitioner(const std::string& name) {
+  hash_null_keys_ = !name.ends_with("_random");
+  const std::string hash = hash_null_keys_ ? name : name.substr(0, name.rfind('_'));
+  if (name == "random") {
+    ignore_keys_ = true;
+  } else if (hash == "consistent") {
+    hash_ = Crc32;
+  } else if (hash == "fnv1a") {
+    hash_ = Fnv1a;
+  } else if (hash != "murmur2") {
+    throw InvalidPartitioner("partitioner", name,
+                             "use random, consistent[_random], murmur2[_random] or fnv1a[_random]");
+  }
+}
+
+std::size_t Partitioner::Choose(std::optional<std::string_view> key,
+                                const RecordAccumulator& topic) {
+  if (round_robin_) return NextInTurn(topic);
+  chose_sticky_ = ignore_keys_ || !(key || hash_null_keys_);
+  return chose_sticky_ ? Sticky(topic) : hash_(key.value_or("")) % topic.partition_count();
+}
+
+std::size_t Partitioner::NextInTurn(const RecordAccumulator& topic) {
+  const std::size_t count = topic.partition_count();
+  for (std::size_t i = 0; i < count && topic.LeaderOf(turn_ % count) == kNoLeader; ++i) ++turn_;
+  return turn_++ % count;
+}
+
+// Switches after batch.size bytes, or after up to twice as many to fill an open batch.
+std::size_t Partitioner::Sticky(const RecordAccumulator& topic) {
+  if (sticky_partition_ >= topic.partition_count() ||
+      sticky_bytes_ >= batch_size_ * (topic.HasOpenBatch(sticky_partition_) ? 2 : 1)) {
+    sticky_partition_ = PickRandom(topic);
+    sticky_bytes_ = 0;
+  }
+  return sticky_partition_;
+}
+
+// Prefers partitions that have a leader, and among those the shorter queues.
+std::size_t Partitioner::PickRandom(const RecordAccumulator& topic) {
+  std::vector<std::size_t> available;
+  std::size_t longest = 0;
+  for (std::size_t i = 0; i < topic.partition_count(); ++i) {
+    if (topic.LeaderOf(i) == kNoLeader) continue;
+    available.push_back(i);
+    longest = std::max(longest, topic.QueueSize(i));
+  }
+  if (available.empty()) return random_() % topic.partition_count();
+  std::vector<double> weights;
+  for (const std::size_t i : available) {
+    weights.push_back(adaptive_ ? static_cast<double>(longest + 1 - topic.QueueSize(i)) : 1);
+  }
+  std::discrete_distribution<std::size_t> pick(weights.begin(), weights.end());
+  return available[pick(random_)];
+}
+
+}  // namespace gneiss::tools::producer
