@@ -18,6 +18,7 @@ Rows = dict[str, set[str]]
 # <library>: only folders that name it may include its headers.
 # fmt: off
 FOLDERS = {
+    "server/tools/consumer": "tools coordinator/group/assignor",
     "server/tools/producer": "tools",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "

@@ -8,7 +8,7 @@ gneiss_library(gneiss_kafka_tools
     client_keys.cc client_settings.cc metadata_client.cc
     cluster.cc cluster_calls.cc
     cluster_tool.cc config_calls.cc configs.cc configs_options.cc configs_quotas.cc
-    console_consumer.cc consumer_perf.cc consumer_groups.cc
+    consumer_groups.cc
     consumer_groups_describe.cc consumer_groups_offsets.cc coordinators.cc delete_records.cc
     delimiter.cc metrics_table.cc
     failure.cc feature_levels.cc features.cc files.cc get_offsets.cc group_calls.cc groups.cc
@@ -23,7 +23,7 @@ gneiss_library(gneiss_kafka_tools
     consumer/coordinator_client.cc consumer/coordinator_formatters.cc consumer/date_format.cc
     consumer/deserializer.cc consumer/embedded_protocol.cc consumer/fetcher.cc
     consumer/formatter.cc consumer/group_member.cc consumer/metadata_updater.cc
-    consumer/record_output.cc
+    consumer/record_output.cc consumer/console_consumer.cc consumer/consumer_perf.cc
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records)

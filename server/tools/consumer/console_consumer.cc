@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // kafka-console-consumer
 
-#include "server/tools/console_source.h"
-
+#include <algorithm>
 #include <iostream>
-#include <random>
 #include <set>
 
-#include <poll.h>
-#include <unistd.h>
-
-#include "server/tools/record_printer.h"
+#include "server/tools/cluster.h"
+#include "server/tools/consumer/consumer.h"
+#include "server/tools/consumer/formatter.h"
+#include "server/tools/consumer/record_output.h"
 #include "server/tools/stop_signal.h"
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
@@ -23,6 +21,7 @@ using std::chrono::steady_clock;
 constexpr std::string_view kAboutConsoleConsumer =
     "This tool helps to read data from Kafka topics and outputs it to standard output.";
 constexpr std::string_view kConsumerLogger = "org.apache.kafka.tools.consumer.ConsoleConsumer";
+constexpr std::string_view kUnknownConsumerError = "Unknown error when running consumer: ";
 constexpr std::chrono::milliseconds kPause{100};  // between looks for a signal and a reader
 
 constexpr OptionSpec kConsoleConsumerOptions[] = {
@@ -33,7 +32,8 @@ constexpr OptionSpec kConsoleConsumerOptions[] = {
     {"consumer.config", Takes::kValue, "file", "Old name of --command-config."},
     {"enable-systest-events", Takes::kNothing, "", "Say shutdown_complete at the end."},
     {"formatter", Takes::kValue, "class",
-     "DefaultMessageFormatter, LoggingMessageFormatter or NoOpMessageFormatter."},
+     "DefaultMessageFormatter, LoggingMessageFormatter, NoOpMessageFormatter, "
+     "OffsetsMessageFormatter, GroupMetadataMessageFormatter or TransactionLogMessageFormatter."},
     {"formatter-config", Takes::kValue, "file", "A properties file with formatter properties."},
     {"formatter-property", Takes::kValue, "name=value",
      "What is printed: print.key=true, print.timestamp, print.partition, print.offset, "
@@ -53,10 +53,11 @@ constexpr OptionSpec kConsoleConsumerOptions[] = {
     {"timeout-ms", Takes::kValue, "ms", "End when no record came for so long."},
     {"topic", Takes::kValue, "topic", "The topic to read."},
     {"value-deserializer", Takes::kValue, "class", "How values are read."},
+    {"whitelist", Takes::kValue, "regex", "Old name of --include."},
 };
 
 void CheckConsoleConsumerOptions(const Options& options) {
-  if (options.Has("topic") == options.Has("include")) {
+  if (options.Has("topic") == (options.Has("include") || options.Has("whitelist"))) {
     options.Refuse("Exactly one of the following arguments is required: [topic], [include]");
   }
   if (options.Has("partition")) {
@@ -87,7 +88,8 @@ std::string_view GivenName(const Options& options, std::string_view name,
 }
 
 // The groups that options and settings name have to be one.
-std::string ChosenGroup(const Options& options, const Settings& file, const Settings& given) {
+std::optional<std::string> ChosenGroup(const Options& options, const Settings& file,
+                                       const Settings& given) {
   std::set<std::string> groups;
   if (options.Has("group")) groups.insert(options.Get("group"));
   for (const Settings* settings : {&file, &given}) {
@@ -104,15 +106,15 @@ std::string ChosenGroup(const Options& options, const Settings& file, const Sett
   if (!groups.empty() && options.Has("partition")) {
     options.Refuse("Options group and partition cannot be specified together.");
   }
-  return groups.empty() ? "" : *groups.begin();
+  return groups.empty() ? std::nullopt : std::optional(*groups.begin());
 }
 
-Settings ConsumerSettings(const Options& options, std::string& group) {
+Settings ConsumerSettings(const Options& options) {
   const Settings given =
       ParseProperties(options.All(GivenName(options, "command-property", "consumer-property")));
   const Settings file =
       ReadSettings(options.Find(GivenName(options, "command-config", "consumer.config")));
-  group = ChosenGroup(options, file, given);
+  const std::optional<std::string> group = ChosenGroup(options, file, given);
   Settings settings = given;
   settings.insert(file.begin(), file.end());
   const bool from_beginning = options.Has("from-beginning");
@@ -129,39 +131,23 @@ Settings ConsumerSettings(const Options& options, std::string& group) {
   if (options.Has("isolation-level") || !settings.contains("isolation.level")) {
     settings["isolation.level"] = options.Get("isolation-level", "read_uncommitted");
   }
-  if (group.empty()) {
-    constexpr std::uint32_t kNames = 100'000;
-    settings["group.id"] = "console-consumer-" + std::to_string(std::random_device()() % kNames);
-    settings.try_emplace("enable.auto.commit", "false");
+  if (group) {
+    settings["group.id"] = *group;
   } else {
-    settings["group.id"] = group;
+    // Kafka's tool joins a group with a random name, which only costs the initial rebalance delay.
+    const auto commit = settings.find("enable.auto.commit");
+    if (commit != settings.end() && LowerCase(Trim(commit->second)) == "true")
+      settings.erase(commit);
+    settings.try_emplace("metadata.max.age.ms", "60000");
   }
   return settings;
 }
 
-// Java's consumer has a missing topic created. So does librdkafka, if it is told to, but with every
-// request for metadata: the last one may come to a broker that has just deleted the topic.
-void CreateTopic(const std::string& topic, const Settings& settings) {
-  const auto allowed = settings.find("allow.auto.create.topics");
-  if (topic.empty() || (allowed != settings.end() && LowerCase(allowed->second) != "true")) return;
-  try {
-    Cluster cluster(settings.at("bootstrap.servers"), settings);
-    cluster.set_impatient();
-    cluster.CreateOnDemand(topic);
-  } catch (const Failure&) {
-    // The consumer itself waits for a broker, and tells what is wrong.
-  }
-}
-
-std::int64_t FirstOffset(const Options& options, const Settings& settings) {
-  const std::string text = options.Get("offset");
-  if (text.empty()) {
-    const bool earliest = options.Has("partition") ? options.Has("from-beginning")
-                                                   : settings.at("auto.offset.reset") == "earliest";
-    return earliest ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
-  }
-  if (LowerCase(text) == "earliest") return RD_KAFKA_OFFSET_BEGINNING;
-  if (LowerCase(text) == "latest") return RD_KAFKA_OFFSET_END;
+std::int64_t FirstOffset(const Options& options) {
+  const std::string text =
+      options.Get("offset", options.Has("from-beginning") ? "earliest" : "latest");
+  if (LowerCase(text) == "earliest") return consumer::kEarliestOffset;
+  if (LowerCase(text) == "latest") return consumer::kLatestOffset;
   const std::optional<std::int64_t> offset = ParseLong(text);
   if (!offset || *offset < 0) {
     options.Refuse(
@@ -171,18 +157,7 @@ std::int64_t FirstOffset(const Options& options, const Settings& settings) {
   return *offset;
 }
 
-enum class OutputFormat { kDefault, kLogging, kNone };
-
-OutputFormat ReadFormat(const Options& options) {
-  const std::string java_class = options.Get("formatter", "DefaultMessageFormatter");
-  const std::string name = java_class.substr(java_class.rfind('.') + 1);
-  if (name == "DefaultMessageFormatter") return OutputFormat::kDefault;
-  if (name == "LoggingMessageFormatter") return OutputFormat::kLogging;
-  if (name == "NoOpMessageFormatter") return OutputFormat::kNone;
-  options.Refuse(java_class + " is not known to this tool");
-}
-
-RecordPrinter MakePrinter(const Options& options) {
+consumer::Formatter ChosenFormatter(const Options& options) {
   Settings properties = ReadSettings(options.Find("formatter-config"));
   for (const std::string part : {"key", "value"}) {
     const std::string java_class = options.Get(part + "-deserializer");
@@ -190,104 +165,111 @@ RecordPrinter MakePrinter(const Options& options) {
   }
   const std::string_view name = GivenName(options, "formatter-property", "property");
   for (const auto& [key, value] : ParseProperties(options.All(name))) properties[key] = value;
-  return RecordPrinter(properties);
+  const std::string formatter_class = options.Get("formatter", "DefaultMessageFormatter");
+  consumer::Formatter formatter = consumer::MakeFormatter(formatter_class, properties);
+  if (!formatter) options.Refuse(formatter_class + " is not known to this tool");
+  return formatter;
 }
 
-// Reader prints records until there were enough, none came for too long, or a signal came.
-class Reader {
+void LogConsumerError(std::string_view message, const std::string& exception) {
+  Log(LogLevel::kError, message, kConsumerLogger);
+  std::cerr << exception << "\n";
+}
+
+// PrintLoop prints records until --max-messages, --timeout-ms, a signal or an error.
+class PrintLoop {
  public:
-  Reader(const Options& options, ConsoleSource& source, const RecordPrinter& printer)
-      : options_(options),
-        source_(source),
-        printer_(printer),
-        format_(ReadFormat(options)),
+  explicit PrintLoop(const Options& options)
+      : formatter_(ChosenFormatter(options)),
+        skip_on_error_(options.Has("skip-message-on-error")),
         count_max_(options.FindInt("max-messages").value_or(-1)),
         timeout_(options.FindLong("timeout-ms").value_or(-1)) {}
 
   std::int64_t count() const { return count_; }
 
-  void Run() {
-    while ((count_max_ < 0 || count_ < count_max_) && StopSignalReceived() == 0) {
-      const Message message = Next();
-      if (!message) return;
-      ++count_;
-      Print(*message);
-      if (!std::cout) return ReportNoReader();
+  // Returns the exit code. As in Kafka, it is 0 after an error of the consumer.
+  int Run(consumer::Consumer& client) {
+    while (count_max_ == -1 || count_ < count_max_) {
+      Records polled = Receive(client);
+      if (polled.empty()) break;
+      if (count_max_ >= 0)
+        polled =
+            polled.first(std::min(polled.size(), static_cast<std::size_t>(count_max_ - count_)));
+      const std::optional<Failure> failure = Format(polled);
+      const std::size_t written = consumer::WriteRecords(text_, ends_);
+      client.Acknowledge(written);
+      count_ += static_cast<std::int64_t>(written);
+      if (written < ends_.size()) {
+        if (StopSignalReceived() == 0) ReportClosedOutput();
+        break;
+      }
+      if (failure) {
+        ++count_;
+        LogConsumerError(kUnknownConsumerError, failure->ToString());
+        return 1;
+      }
     }
+    return 0;
   }
 
  private:
-  static void ReportNoReader() {
+  using Records = std::span<const consumer::ConsumerRecord>;
+
+  static void ReportClosedOutput() {
     std::cerr << "Unable to write to standard out, closing consumer.\n";
   }
 
-  // False once the other end of a pipe is closed, as `head` does.
-  static bool HasReader() {
-    pollfd out{STDOUT_FILENO, 0, 0};
-    return ::poll(&out, 1, 0) <= 0 || (out.revents & POLLERR) == 0;
-  }
-
-  // Nothing: it is time to end.
-  Message Next() {
-    Message message = source_.Receive(std::chrono::milliseconds(0));
-    if (!message) std::cout.flush();
+  // None: it is time to end.
+  Records Receive(consumer::Consumer& client) const {
+    constexpr std::string_view kTerminating =
+        "Error processing message, terminating consumer process: ";
     const steady_clock::time_point started = steady_clock::now();
     while (StopSignalReceived() == 0) {
-      if (message && message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return message;
-      if (message && !Passes(*message)) return nullptr;
-      if (timeout_ >= 0 && steady_clock::now() - started > std::chrono::milliseconds(timeout_)) {
-        Log(LogLevel::kError,
-            "Error processing message, terminating consumer process: ", kConsumerLogger);
-        std::cerr << "org.apache.kafka.common.errors.TimeoutException\n";
-        return nullptr;
+      try {
+        if (const Records polled = client.Poll(kPause); !polled.empty()) return polled;
+      } catch (const Failure& failure) {
+        LogConsumerError(kTerminating, failure.ToString());
+        break;
       }
-      if (!HasReader()) {
-        ReportNoReader();
-        return nullptr;
+      const auto waited =
+          std::chrono::floor<std::chrono::milliseconds>(steady_clock::now() - started);
+      if (timeout_ >= 0 && waited.count() >= timeout_) {
+        LogConsumerError(kTerminating, "org.apache.kafka.common.errors.TimeoutException");
+        break;
       }
-      message = source_.Receive(kPause);
+      if (consumer::IsOutputClosed()) {
+        ReportClosedOutput();
+        break;
+      }
     }
-    return nullptr;
+    return {};
   }
 
-  // Whether to go on after an error: a topic may still come into being.
-  static bool Passes(const rd_kafka_message_t& message) {
-    switch (message.err) {
-      case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
-      case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
-      case RD_KAFKA_RESP_ERR__AUTHENTICATION:
-      case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
-      case RD_KAFKA_RESP_ERR__FATAL:
-        Log(LogLevel::kError,
-            "Error processing message, terminating consumer process: ", kConsumerLogger);
-        std::cerr << FailureOf(message.err).ToString() << "\n";
-        return false;
-      default:
-        Log(LogLevel::kWarn, rd_kafka_message_errstr(&message), kConsumerLogger);
-        return true;
+  // Fills text_ and ends_, up to a record whose failure ends the tool.
+  std::optional<Failure> Format(Records polled) {
+    text_.clear();
+    ends_.clear();
+    for (const consumer::ConsumerRecord& record : polled) {
+      const std::size_t start = text_.size();
+      try {
+        formatter_(record, text_);
+      } catch (const Failure& failure) {
+        if (!skip_on_error_) return failure;
+        text_.resize(start);
+        LogConsumerError("Error processing message, skipping this message: ", failure.ToString());
+      }
+      ends_.push_back(text_.size());
     }
+    return std::nullopt;
   }
 
-  void Print(const rd_kafka_message_t& message) const {
-    if (format_ == OutputFormat::kNone) return;
-    try {
-      const std::string text = printer_.Print(message);
-      std::cout.write(text.data(), static_cast<std::streamsize>(text.size()));
-      if (format_ == OutputFormat::kLogging) std::cerr << "INFO " << text;
-    } catch (const Failure& failure) {
-      if (!options_.Has("skip-message-on-error")) throw;
-      Log(LogLevel::kError, "Error processing message, skipping this message: ", kConsumerLogger);
-      std::cerr << failure.ToString() << "\n";
-    }
-  }
-
-  const Options& options_;
-  ConsoleSource& source_;
-  const RecordPrinter& printer_;
-  const OutputFormat format_;
+  const consumer::Formatter formatter_;
+  const bool skip_on_error_;
   const std::int64_t count_max_;
   const std::int64_t timeout_;
   std::int64_t count_ = 0;
+  std::string text_;
+  std::vector<std::size_t> ends_;
 };
 
 }  // namespace
@@ -296,35 +278,24 @@ int RunConsoleConsumer(const Arguments& arguments) {
   const Options options(kConsoleConsumerOptions, arguments, Options::OnMistake::kUsage);
   options.AnswerHelpAndVersion(kAboutConsoleConsumer);
   CheckConsoleConsumerOptions(options);
-  std::string group;
-  const Settings settings = ConsumerSettings(options, group);
-  Source from{options.Get("topic"), options.Get("include"), options.FindInt("partition"),
-              FirstOffset(options, settings), !group.empty()};
-  const RecordPrinter printer = MakePrinter(options);
-  CreateTopic(from.topic, settings);
+  const Settings settings = ConsumerSettings(options);
+  const consumer::Subscription subscription{
+      options.Get("topic"), options.Find(options.Has("include") ? "include" : "whitelist"),
+      options.FindInt("partition"), FirstOffset(options)};
+  PrintLoop loop(options);
+  std::cout.flush();  // records bypass the stream
   CatchStopSignals();
-  std::int64_t count = 0;
   int code = 0;
   try {
-    ConsoleSource source(settings, std::move(from));
-    Reader reader(options, source, printer);
-    try {
-      reader.Run();
-    } catch (const Failure& failure) {
-      Log(LogLevel::kError, "Unknown error when running consumer: ", kConsumerLogger);
-      std::cerr << failure.ToString() << "\n";
-      code = 1;
-    }
-    count = reader.count();
+    consumer::Consumer client(ClientConfig(ClientKind::kConsumer, settings), subscription);
+    code = loop.Run(client);
   } catch (const Failure& failure) {
-    std::cerr << failure.ToString() << "\n";
+    LogConsumerError(kUnknownConsumerError, failure.Trace());
     return 1;
   }
-  std::cout.flush();
-  std::cerr << "Processed a total of " << count << " messages\n";
+  std::cerr << "Processed a total of " << loop.count() << " messages\n";
   if (options.Has("enable-systest-events")) std::cout << "shutdown_complete\n";
-  const int signal = StopSignalReceived();
-  return signal == 0 ? code : 128 + signal;
+  consumer::ExitProcess(code);
 }
 
 }  // namespace gneiss::tools

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/tools/consumer/completed_fetch.h"
+
+#include "protocol/records/control_record.h"
+#include "server/tools/failure.h"
+
+namespace gneiss::tools::consumer {
+namespace {
+
+void AdvancePast(const records::BatchHeader& header, Position& position) {
+  const std::int64_t next =
+      records::AddWrapping(header.base_offset.value(), std::int64_t{header.last_offset_delta} + 1);
+  if (next > position.offset) position = {next, header.leader_epoch.value()};
+}
+
+}  // namespace
+
+Position EndOf(const CompletedFetch& fetch) {
+  Position end = fetch.start;
+  records::BatchScanner scanner(fetch.batches.view());
+  for (auto batch = scanner.Next(); batch && *batch; batch = scanner.Next()) {
+    AdvancePast((*batch)->header(), end);
+  }
+  return end;
+}
+
+std::vector<ConsumerRecord> FetchReader::Read() {
+  std::vector<ConsumerRecord> out;
+  if (status_) status_ = ReadInto(out);
+  if (status_ || !out.empty()) return out;
+  throw Failure("org.apache.kafka.common.KafkaException",
+                "Record batch for partition " + fetch_.partition.ToString() + " at offset " +
+                    std::to_string(position_.offset) +
+                    " is invalid, cause: " + status_.error().detail);
+}
+
+Status FetchReader::ReadInto(std::vector<ConsumerRecord>& out) {
+  while (out.size() < options_.records_max) {
+    if (!in_batch_) {
+      GNEISS_ASSIGN_OR_RETURN(const auto batch, scanner_.Next());
+      if (!batch) break;
+      GNEISS_RETURN_IF_ERROR(Open(*batch));
+      continue;
+    }
+    const records::BatchHeader& header = batch_->header();
+    GNEISS_ASSIGN_OR_RETURN(const auto record, batch_->Next());
+    if (!record) {
+      in_batch_ = false;
+      AdvancePast(header, position_);
+      if (!out.empty() && header.codec() != records::Codec::kNone) break;  // `out` borrows batch_
+    } else if (record->offset.value() >= position_.offset) {
+      position_ = {records::AddWrapping(record->offset.value(), 1), header.leader_epoch.value()};
+      out.push_back(
+          {*record, fetch_.partition.partition, position_.leader_epoch, header.timestamp_type()});
+    }
+  }
+  return {};
+}
+
+Status FetchReader::Open(const records::RecordBatchView& batch) {
+  if (options_.check_crcs) GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
+  GNEISS_ASSIGN_OR_RETURN(const bool skipped, IsSkipped(batch));
+  if (skipped) {
+    AdvancePast(batch.header(), position_);
+    return {};
+  }
+  GNEISS_ASSIGN_OR_RETURN(batch_, records::RecordIterator::Open(batch));
+  in_batch_ = true;
+  return {};
+}
+
+Result<bool> FetchReader::IsSkipped(const records::RecordBatchView& batch) {
+  const records::BatchHeader& header = batch.header();
+  auto& pending = fetch_.aborted_transactions;
+  while (!pending.empty() && pending.begin()->first <= header.last_offset().value()) {
+    aborted_producers_.insert(pending.extract(pending.begin()).mapped());
+  }
+  const bool aborted = aborted_producers_.contains(header.producer_id.value());
+  if (aborted && header.is_control()) {
+    GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
+    if (marker && marker->type == records::ControlType::kAbort) {
+      aborted_producers_.erase(header.producer_id.value());
+    }
+  }
+  return header.is_control() || header.record_count == 0 || (aborted && header.is_transactional());
+}
+
+}  // namespace gneiss::tools::consumer

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "protocol/base/ids.h"
+#include "protocol/base/shared_bytes.h"
+#include "protocol/records/record_iterator.h"
+
+namespace gneiss::tools::consumer {
+
+// The next offset to read, and the leader epoch of the record before it.
+struct Position {
+  std::int64_t offset = 0;
+  std::int32_t leader_epoch = -1;
+
+  bool operator==(const Position&) const = default;
+};
+
+struct ConsumerRecord : records::RecordView {
+  PartitionId partition{};
+  std::int32_t leader_epoch = -1;
+  records::TimestampType timestamp_type = records::TimestampType::kCreateTime;
+};
+
+// One partition of a Fetch response.
+struct CompletedFetch {
+  TopicPartition partition{};
+  std::uint64_t assignment_id = 0;
+  std::int32_t node = -1;
+  Position start{};
+  SharedBytes batches{};
+  std::multimap<std::int64_t, std::int64_t> aborted_transactions{};  // first offset -> producer id
+};
+
+// The position after the last whole batch.
+Position EndOf(const CompletedFetch& fetch);
+
+// FetchReader decodes a CompletedFetch. It skips control batches, aborted transactions and records
+// before the fetch offset. Threads: one.
+class FetchReader {
+ public:
+  struct Options {
+    bool check_crcs = true;
+    std::size_t records_max = 1;  // of one Read
+  };
+
+  FetchReader(CompletedFetch fetch, Options options)
+      : fetch_(std::move(fetch)),
+        options_(options),
+        scanner_(fetch_.batches.view()),
+        position_(fetch_.start) {}
+
+  // The next records, valid until the next call; none at the end. Throws Failure for a corrupt
+  // batch, once the records before it have been returned.
+  std::vector<ConsumerRecord> Read();
+
+  const CompletedFetch& fetch() const { return fetch_; }
+  Position position() const { return position_; }  // after all that was returned or skipped
+
+ private:
+  Status ReadInto(std::vector<ConsumerRecord>& out);
+  Status Open(const records::RecordBatchView& batch);
+  Result<bool> IsSkipped(const records::RecordBatchView& batch);
+
+  CompletedFetch fetch_;
+  Options options_;
+  records::BatchScanner scanner_;
+  Position position_;
+  std::optional<records::RecordIterator> batch_;  // owns the records if they were compressed
+  bool in_batch_ = false;                         // batch_ may have more records
+  std::set<std::int64_t> aborted_producers_;
+  Status status_;
+};
+
+}  // namespace gneiss::tools::consumer

@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/tools/consumer/fetcher.h"
+
+#include <algorithm>
+
+#include "protocol/messages/fetch.h"
+#include "protocol/messages/list_offsets.h"
+#include "protocol/messages/offset_for_leader_epoch.h"
+
+namespace gneiss::tools::consumer {
+namespace {
+
+using protocol::ErrorCode;
+using protocol::FetchRequest;
+using protocol::FetchResponse;
+using protocol::ListOffsetsRequest;
+using protocol::OffsetForLeaderEpochRequest;
+
+constexpr std::int16_t kLastFetchWithTopicNames = 12;
+constexpr std::int16_t kFirstEpochLookupForConsumers = 3;
+
+// A copy of a partition's state for one round of requests.
+struct FetchTask : FetchState {
+  std::uint64_t assignment_id = 0;
+  std::uint64_t revision = 0;
+  std::int32_t leader_epoch = -1;
+  std::optional<CompletedFetch> result{};
+
+  bool NeedsValidation() const {
+    return position && position->leader_epoch >= 0 && validated_epoch < leader_epoch;
+  }
+};
+
+Failure ConsumerFailure(const std::string& name, std::string message) {
+  return {"org.apache.kafka.clients.consumer." + name, std::move(message)};
+}
+
+class Fetcher {
+ public:
+  Fetcher(ConsumerState& state, std::int32_t node) : state_(state), node_(node) {}
+
+  void Run() {
+    bool reachable = true;
+    while (AwaitTasks()) {
+      const Status status = RunTasks();
+      if (!status) {
+        if (reachable) state_.Warn("Node " + std::to_string(node_) + ": " + status.error().detail);
+        connection_.reset();
+        for (auto& [partition, task] : tasks_) BackOff(task);
+      }
+      reachable = status.has_value();
+      Publish();
+    }
+  }
+
+ private:
+  // Waits until the application has reached the end of the last response. False: closing.
+  bool AwaitTasks() {
+    tasks_.clear();
+    const MutexLock lock(state_.mutex);
+    while (!state_.closing) {
+      if (std::ranges::find(state_.fetches, node_, &CompletedFetch::node) == state_.fetches.end())
+        CollectTasks();
+      if (!tasks_.empty()) return true;
+      state_.wake_workers.WaitFor(state_.mutex, state_.retry_backoff);
+    }
+    return false;
+  }
+
+  void CollectTasks() REQUIRES(state_.mutex) {
+    const ClusterMetadata& metadata = *state_.metadata;
+    const auto broker = metadata.brokers.find(node_);
+    if (broker == metadata.brokers.end()) return;
+    if (std::exchange(address_, broker->second) != broker->second) connection_.reset();
+    const steady_clock::time_point now = steady_clock::now();
+    for (const auto& [partition, assigned] : state_.partitions) {
+      if (!assigned.initialized || assigned.revoking || now < assigned.fetch.retry_at) continue;
+      const auto leader = metadata.leaders.find(partition);
+      if (leader == metadata.leaders.end()) continue;
+      FetchTask task{assigned.fetch, assigned.assignment_id, assigned.revision,
+                     leader->second.epoch};
+      if (task.NeedsValidation() || !metadata.brokers.contains(task.read_replica))
+        task.read_replica = -1;
+      if ((task.read_replica >= 0 ? task.read_replica : leader->second.node) == node_) {
+        tasks_.emplace(partition, std::move(task));
+      }
+    }
+  }
+
+  Status RunTasks() {
+    if (!connection_) {
+      GNEISS_ASSIGN_OR_RETURN(connection_,
+                              state_.connector.Connect(address_.first, address_.second));
+      connection_->client().set_timeout(state_.request_timeout +
+                                        state_.config.Millis("fetch.max.wait.ms"));
+    }
+    GNEISS_RETURN_IF_ERROR(ValidatePositions());
+    GNEISS_RETURN_IF_ERROR(ResetPositions());
+    // New positions are published before the long poll, so that they can be committed.
+    if (std::ranges::any_of(tasks_,
+                            [](const auto& entry) { return entry.second.result.has_value(); }))
+      return {};
+    return Fetch();
+  }
+
+  void Publish() {
+    const MutexLock lock(state_.mutex);
+    for (auto& [partition, task] : tasks_) {
+      AssignedPartition* assigned = state_.Find(partition, task.assignment_id);
+      if (assigned == nullptr || assigned->revision != task.revision) continue;
+      ++assigned->revision;
+      assigned->fetch = static_cast<const FetchState&>(task);
+      if (task.result) state_.fetches.push_back(std::move(*task.result));
+    }
+    state_.wake_application.NotifyAll();
+  }
+
+  void BackOff(FetchTask& task) {
+    task.read_replica = -1;
+    task.retry_at = steady_clock::now() + state_.retry_backoff;
+    state_.RequestMetadata();
+  }
+
+  // The task that a partition of a response belongs to; null if there is none or it has failed.
+  FetchTask* Accept(const TopicPartition& partition, std::int16_t error_code) {
+    const auto found = tasks_.find(partition);
+    if (found == tasks_.end()) return nullptr;
+    FetchTask& task = found->second;
+    switch (protocol::ErrorCodeFromWire(error_code)) {
+      case ErrorCode::kNone:
+        return &task;
+      case ErrorCode::kTopicAuthorizationFailed:
+        throw TopicAuthorizationFailure(partition.topic);
+      case ErrorCode::kCorruptMessage:
+      case ErrorCode::kInvalidRequest:
+      case ErrorCode::kUnsupportedVersion:
+      case ErrorCode::kUnsupportedCompressionType:
+        throw Failure::Of(error_code, "Cannot fetch from partition " + partition.ToString());
+      case ErrorCode::kOffsetOutOfRange:
+        if (task.read_replica >= 0) break;  // the leader decides
+        DropPosition(partition, task);
+        return nullptr;
+      case ErrorCode::kUnknownServerError:
+        state_.Warn("Unknown server error while fetching from " + partition.ToString());
+        break;
+      default:
+        break;
+    }
+    BackOff(task);
+    return nullptr;
+  }
+
+  void DropPosition(const TopicPartition& partition, FetchTask& task) const {
+    if (reset_policy_ == "none" && task.position) {
+      throw ConsumerFailure("OffsetOutOfRangeException",
+                            "Fetch position " + std::to_string(task.position->offset) +
+                                " is out of range for partition " + partition.ToString());
+    }
+    task.position.reset();
+  }
+
+  // The empty result moves the consumed position, in order with the records before it.
+  void Seek(const TopicPartition& partition, FetchTask& task, Position position) const {
+    task.position = position;
+    task.validated_epoch = task.leader_epoch;
+    task.reset_to.reset();
+    task.result = CompletedFetch{partition, task.assignment_id, node_, position};
+  }
+
+  std::int64_t ResetTimestamp(const TopicPartition& partition) const {
+    if (reset_policy_ == "none") {
+      throw ConsumerFailure(
+          "NoOffsetForPartitionException",
+          "Undefined offset with no reset policy for partitions: [" + partition.ToString() + "]");
+    }
+    const std::optional<milliseconds> duration = ResetDurationOf(reset_policy_);
+    if (!duration) return reset_policy_ == "earliest" ? kEarliestOffset : kLatestOffset;
+    const auto now = std::chrono::floor<milliseconds>(std::chrono::system_clock::now());
+    return std::max(now.time_since_epoch() - *duration, milliseconds(0)).count();
+  }
+
+  Status ResetPositions() {
+    ListOffsetsRequest request;
+    request.replica_id = -1;
+    request.isolation_level = isolation_level_;
+    request.timeout_ms = static_cast<std::int32_t>(state_.request_timeout.count());
+    for (auto& [partition, task] : tasks_) {
+      if (task.position) continue;
+      if (!task.reset_to) task.reset_to = ResetTimestamp(partition);
+      EntryFor(request.topics, &ListOffsetsRequest::ListOffsetsTopic::name, partition.topic)
+          .partitions.push_back({partition.partition.value(), task.leader_epoch, *task.reset_to});
+    }
+    if (request.topics.empty()) return {};
+    GNEISS_ASSIGN_OR_RETURN(const auto response,
+                            connection_->Call<protocol::ListOffsetsResponse>(request));
+    for (const auto& topic : response.topics) {
+      for (const auto& listed : topic.partitions) {
+        const TopicPartition partition{topic.name, PartitionId(listed.partition_index)};
+        FetchTask* task = Accept(partition, listed.error_code);
+        // Without a record after the timestamp, the lookup is repeated until there is one.
+        if (task != nullptr && listed.offset >= 0) Seek(partition, *task, {listed.offset, -1});
+      }
+    }
+    return {};
+  }
+
+  Status ValidatePositions() {
+    const bool supported =
+        server::LatestUsableVersion(connection_->versions(), OffsetForLeaderEpochRequest::kApiKey,
+                                    kFirstEpochLookupForConsumers,
+                                    OffsetForLeaderEpochRequest::kMaxVersion)
+            .has_value();
+    OffsetForLeaderEpochRequest request;
+    request.replica_id = -1;
+    for (auto& [partition, task] : tasks_) {
+      // An epoch above the leader's is one of an earlier topic with the same name.
+      if (!supported || !task.NeedsValidation() ||
+          task.position->leader_epoch >= task.leader_epoch) {
+        task.validated_epoch = task.leader_epoch;
+        continue;
+      }
+      EntryFor(request.topics, &OffsetForLeaderEpochRequest::OffsetForLeaderTopic::topic,
+               partition.topic)
+          .partitions.push_back(
+              {partition.partition.value(), task.leader_epoch, task.position->leader_epoch});
+    }
+    if (request.topics.empty()) return {};
+    GNEISS_ASSIGN_OR_RETURN(const auto response,
+                            connection_->Call<protocol::OffsetForLeaderEpochResponse>(request));
+    for (const auto& topic : response.topics) {
+      for (const auto& end : topic.partitions) {
+        const TopicPartition partition{topic.topic, PartitionId(end.partition)};
+        FetchTask* task = Accept(partition, end.error_code);
+        if (task != nullptr && task->position)
+          OnEpochEnd(partition, *task, {end.end_offset, end.leader_epoch});
+      }
+    }
+    return {};
+  }
+
+  void OnEpochEnd(const TopicPartition& partition, FetchTask& task, Position end) const {
+    task.validated_epoch = task.leader_epoch;
+    if (end.offset >= task.position->offset) return;
+    if (reset_policy_ == "none") {
+      throw ConsumerFailure("LogTruncationException",
+                            "Truncated partition: " + partition.ToString());
+    }
+    if (end.offset < 0) return task.position.reset();
+    Seek(partition, task, end);
+  }
+
+  FetchRequest MakeFetchRequest() const {
+    FetchRequest request;
+    request.max_wait_ms = state_.config.Int("fetch.max.wait.ms");
+    request.min_bytes = state_.config.Int("fetch.min.bytes");
+    request.max_bytes = state_.config.Int("fetch.max.bytes");
+    request.isolation_level = isolation_level_;
+    request.rack_id = state_.config.String("client.rack");
+    const std::int32_t partition_bytes = state_.config.Int("max.partition.fetch.bytes");
+    // The broker fills a response in request order. Rotating it lets no partition starve.
+    auto next = tasks_.upper_bound(first_served_);
+    for (std::size_t i = 0; i < tasks_.size(); ++i, ++next) {
+      if (next == tasks_.end()) next = tasks_.begin();
+      const auto& [partition, task] = *next;
+      if (!task.position || task.NeedsValidation()) continue;
+      auto& entry = EntryFor(request.topics, &FetchRequest::FetchTopic::topic, partition.topic)
+                        .partitions.emplace_back();
+      entry.partition = partition.partition.value();
+      entry.current_leader_epoch = task.leader_epoch;
+      entry.fetch_offset = task.position->offset;
+      entry.partition_max_bytes = partition_bytes;
+    }
+    return request;
+  }
+
+  Status Fetch() {
+    const FetchRequest request = MakeFetchRequest();
+    if (request.topics.empty()) {
+      state_.Sleep(state_.retry_backoff);
+      return {};
+    }
+    GNEISS_ASSIGN_OR_RETURN(const auto response,
+                            connection_->Call<FetchResponse>(request, kLastFetchWithTopicNames));
+    if (response.error_code != 0)
+      return Fail(Errc::kNotLeader, Failure::Of(response.error_code).message());
+    bool served = false;
+    for (const auto& topic : response.responses) {
+      for (const auto& data : topic.partitions) {
+        const TopicPartition partition{topic.topic, PartitionId(data.partition_index)};
+        FetchTask* task = Accept(partition, data.error_code);
+        if (task == nullptr || !task->position || task->result) continue;
+        OnFetched(partition, *task, data);
+        if (task->result && !std::exchange(served, true)) first_served_ = partition;
+      }
+    }
+    const MutexLock lock(state_.mutex);
+    ++state_.metrics.fetches;
+    return {};
+  }
+
+  void OnFetched(const TopicPartition& partition, FetchTask& task,
+                 const FetchResponse::PartitionData& data) {
+    if (data.preferred_read_replica >= 0) {
+      task.read_replica = data.preferred_read_replica;
+      if (!state_.Metadata()->brokers.contains(task.read_replica)) BackOff(task);
+    }
+    if (!data.records || data.records->empty()) return;
+    task.result = CompletedFetch{partition, task.assignment_id, node_, *task.position,
+                                 data.records->Contiguous()};
+    if (isolation_level_ != 0 && data.aborted_transactions) {
+      for (const auto& aborted : *data.aborted_transactions) {
+        task.result->aborted_transactions.emplace(aborted.first_offset, aborted.producer_id);
+      }
+    }
+    task.position = EndOf(*task.result);
+  }
+
+  ConsumerState& state_;
+  const std::int32_t node_;
+  const std::string reset_policy_ = state_.config.String("auto.offset.reset");
+  const std::int8_t isolation_level_ =
+      state_.config.String("isolation.level") == "read_committed" ? 1 : 0;
+  ServerAddress address_;
+  std::optional<BrokerConnection> connection_;
+  std::map<TopicPartition, FetchTask> tasks_;
+  TopicPartition first_served_{};  // in the last response that had records
+};
+
+}  // namespace
+
+void RunFetcher(ConsumerState& state, std::int32_t node) { Fetcher(state, node).Run(); }
+
+}  // namespace gneiss::tools::consumer

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/tools/consumer/metadata_updater.h"
+
+#include <algorithm>
+
+#include "server/tools/consumer/fetcher.h"
+#include "server/tools/metadata_client.h"
+
+namespace gneiss::tools::consumer {
+namespace {
+
+using protocol::ErrorCode;
+using protocol::MetadataResponse;
+
+class MetadataUpdater {
+ public:
+  explicit MetadataUpdater(ConsumerState& state) : state_(state), client_(state.connector) {}
+
+  void Run() {
+    const milliseconds backoff_max =
+        std::max(state_.retry_backoff, state_.config.Millis("retry.backoff.max.ms"));
+    milliseconds backoff = state_.retry_backoff;
+    do {
+      backoff = AwaitNeed() ? state_.retry_backoff : std::min(backoff + backoff / 4, backoff_max);
+      if (const Status updated = Update(); !updated) WarnOnce(updated.error().detail);
+    } while (state_.Sleep(backoff));
+  }
+
+ private:
+  // Returns whether it had to wait, which means that the last update was sufficient.
+  bool AwaitNeed() {
+    const MutexLock lock(state_.mutex);
+    bool waited = false;
+    while (!state_.closing && steady_clock::now() < expires_ && !IsIncomplete()) {
+      state_.wake_workers.WaitFor(state_.mutex, expires_ - steady_clock::now());
+      waited = true;
+    }
+    if (waited) warned_.clear();
+    return waited;
+  }
+
+  bool IsIncomplete() const REQUIRES(state_.mutex) {
+    const ClusterMetadata& metadata = *state_.metadata;
+    if (metadata.request < state_.metadata_requests) return true;
+    if (!state_.pattern && !metadata.partition_counts.contains(state_.subscription.topic))
+      return true;
+    return std::ranges::any_of(state_.partitions, [&](const auto& entry) {
+      const auto leader = metadata.leaders.find(entry.first);
+      return leader == metadata.leaders.end() || !metadata.brokers.contains(leader->second.node);
+    });
+  }
+
+  void WarnOnce(const std::string& message) {
+    if (warned_.insert(message).second) state_.Warn(message);
+  }
+
+  Status Update() {
+    auto metadata = std::make_shared<ClusterMetadata>();
+    std::set<std::string> wanted;
+    {
+      const MutexLock lock(state_.mutex);
+      metadata->request = state_.metadata_requests;
+      wanted = state_.group_topics;
+    }
+    std::optional<std::vector<std::string>> topics;
+    if (!state_.pattern) {
+      metadata->subscribed = {state_.subscription.topic};
+      wanted.insert(state_.subscription.topic);
+      topics.emplace(wanted.begin(), wanted.end());
+    }
+    GNEISS_ASSIGN_OR_RETURN(const MetadataResponse response,
+                            client_.Fetch(topics, may_create_, state_.request_timeout));
+    if (response.brokers.empty()) return Fail(Errc::kNotFound, "The metadata has no brokers");
+    for (const auto& broker : response.brokers) {
+      const std::int32_t node = broker.node_id;
+      metadata->brokers[node] = {broker.host, broker.port};
+      if (fetchers_.insert(node).second) {
+        state_.Spawn([node](ConsumerState& state) { RunFetcher(state, node); });
+      }
+    }
+    for (const auto& topic : response.topics) AddTopic(topic, *metadata);
+    std::ranges::sort(metadata->subscribed);
+    expires_ = steady_clock::now() + state_.config.Millis("metadata.max.age.ms");
+    const MutexLock lock(state_.mutex);
+    if (!state_.group_id && !state_.subscription.partition) AssignAll(*metadata);
+    state_.metadata = std::move(metadata);
+    state_.wake_workers.NotifyAll();
+    return {};
+  }
+
+  void AddTopic(const MetadataResponse::MetadataResponseTopic& topic, ClusterMetadata& metadata) {
+    const std::string name = topic.name.value_or("");
+    const ErrorCode error = protocol::ErrorCodeFromWire(topic.error_code);
+    if (error == ErrorCode::kTopicAuthorizationFailed) throw TopicAuthorizationFailure(name);
+    if (error == ErrorCode::kInvalidTopicException) {
+      throw KafkaError("InvalidTopicException", "Invalid topics: [" + name + "]");
+    }
+    if (error != ErrorCode::kNone) {
+      return WarnOnce("Error while fetching metadata: {" + name + "=" +
+                      std::string(ToString(error)) + "}");
+    }
+    // A topic that is deleted under the consumer stays deleted.
+    if (name == state_.subscription.topic) may_create_ = false;
+    if (state_.pattern && state_.pattern->Matches(name) &&
+        !(topic.is_internal && state_.config.Bool("exclude.internal.topics"))) {
+      metadata.subscribed.push_back(name);
+    }
+    metadata.topic_names[topic.topic_id] = name;
+    metadata.partition_counts[name] = static_cast<std::int32_t>(topic.partitions.size());
+    for (const auto& partition : topic.partitions) {
+      metadata.leaders[{name, PartitionId(partition.partition_index)}] = {partition.leader_id,
+                                                                          partition.leader_epoch};
+    }
+  }
+
+  // Partitions that the metadata lacks keep their positions: the broker may only be behind.
+  void AssignAll(const ClusterMetadata& metadata) REQUIRES(state_.mutex) {
+    PartitionSet assignment;
+    for (const auto& [partition, assigned] : state_.partitions) {
+      if (std::ranges::binary_search(metadata.subscribed, partition.topic))
+        assignment.insert(partition);
+    }
+    PartitionSet added;
+    for (const auto& [partition, leader] : metadata.leaders) {
+      if (!std::ranges::binary_search(metadata.subscribed, partition.topic)) continue;
+      if (assignment.insert(partition).second &&
+          state_.metadata->partition_counts.contains(partition.topic)) {
+        added.insert(partition);
+      }
+    }
+    state_.Assign(assignment);
+    // All records of a partition that was added to a topic are new.
+    for (const TopicPartition& partition : added)
+      state_.partitions[partition].fetch.reset_to = kEarliestOffset;
+  }
+
+  ConsumerState& state_;
+  MetadataClient client_;
+  bool may_create_ = !state_.pattern && state_.config.Bool("allow.auto.create.topics");
+  steady_clock::time_point expires_;
+  std::set<std::int32_t> fetchers_;
+  std::set<std::string> warned_;
+};
+
+}  // namespace
+
+void RunMetadataUpdater(ConsumerState& state) { MetadataUpdater(state).Run(); }
+
+}  // namespace gneiss::tools::consumer
