@@ -311,7 +311,7 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
       continue;
     LOG_BURST(WARNING, "auto-creation failed")
         << " topic=" << topic.name
-        << " error=" << ToString(static_cast<ErrorCode>(topic.error_code)) << ": "
+        << " error=" << ToString(protocol::ErrorCodeFromWire(topic.error_code)) << ": "
         << topic.error_message.value_or("");
   }
 }
