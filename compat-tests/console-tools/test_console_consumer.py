@@ -93,7 +93,7 @@ class ConsoleConsumerTest(ToolCase):
         self.consume(self.filled(1), 1, "--group", self.unique("g"))
         for member in [[], ["--group", self.unique("g")]]:
             stem = self.unique("pattern")
-            process = self.background("--include", f"__.*|{stem}.*", *member, *settings("metadata.max.age.ms=100"))
+            process = self.background("--include", f"__consumer.*|.*{stem}.*", *member, *settings("metadata.max.age.ms=100"))
             for line in ["first", "second"]:
                 self.produce(self.create_topic(stem), [line])
                 self.assertEqual(process.stdout.readline().decode(), line + "\n")
@@ -124,7 +124,7 @@ class ConsoleConsumerTest(ToolCase):
     def start_own_broker(self, *flags: str) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         program = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "bin", "gneiss")
-        broker = BrokerProcess(program, folder, flags)
+        broker = BrokerProcess([str(program), *flags], folder / "data", folder / "log")
         broker.start()
         self.addCleanup(broker.kill)
         self.bootstrap = broker.bootstrap

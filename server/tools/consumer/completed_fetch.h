@@ -10,6 +10,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/records/record_iterator.h"
+#include "server/tools/consumer/partition_set.h"
 
 namespace gneiss::tools::consumer {
 

@@ -11,6 +11,7 @@
 
 namespace gneiss::tools::consumer {
 
+using gneiss::TopicPartition;  // not the one of the admin tools
 using PartitionSet = std::set<TopicPartition>;
 using PartitionCounts = std::map<std::string, std::int32_t>;  // by topic
 
