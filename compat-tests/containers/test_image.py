@@ -131,7 +131,7 @@ class ImageTest(ExchangeCase):
               done
             done
             bash kafka-console-consumer $to --consumer.config consumer.properties \
-              --partition 0 --offset 0 --max-messages 8 --timeout-ms 30000"""
+              --from-beginning --max-messages 8 --timeout-ms 30000"""
         self.assertEqual(self.run_in(container, "sh", "-ec", script).count("hello"), 8)
 
     def test_the_formatted_cluster_id_holds_for_data_elsewhere(self) -> None:
