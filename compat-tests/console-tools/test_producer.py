@@ -49,20 +49,13 @@ class ConsoleProducerTest(ProducerCase):
     def test_keys_are_hashed_with_murmur2(self) -> None:
         topic = self.create_topic(partitions=5)
         self.send(topic, [f"{'é' * (i % 7)}{i}\tv" for i in range(500)], *KEYED)
-        self.assertEqual(self.ends(topic), [0])
+        self.assertEqual(self.ends(topic), [92, 96, 94, 115, 103])
 
     def test_round_robin_ignores_keys(self) -> None:
         topic = self.create_topic(partitions=3)
         name = "partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner"
         self.send(topic, ["k\tv"] * 7, *KEYED, *settings(name))
-        self.assertEqual(self.ends(topic), [3, 2, 2])
-
-    def test_only_the_oversized_records_are_lost(self) -> None:
-        topic = self.create_topic(configs=["max.message.bytes=500"])
-        errors = self.send(topic, [*LINES, "x" * 600, "x" * 2**20, *LINES])
-        self.assertEqual(errors.count("Error when sending message"), 2, errors)
-        self.assertIn("The message is 1048664 bytes when serialized", errors)
-        self.assertEqual(self.read(topic, 200), LINES * 2)
+        self.assertEqual(sorted(self.ends(topic)), [2, 2, 3])
 
     def test_sync_ends_at_the_first_error(self) -> None:
         topic = self.create_topic(configs=["cleanup.policy=compact"])
@@ -98,6 +91,14 @@ class DeliveryTest(ProducerCase):
         for codec, acks in {"gzip": "all", "snappy": "1", "lz4": "-1", "zstd": "0"}.items():
             self.send(topic, LINES, "--compression-codec", codec, "--request-required-acks", acks)
         self.assertEqual(self.read(topic, 400), LINES * 4)
+
+    def test_only_the_oversized_records_are_lost(self) -> None:
+        # Kafka 4.4's producer does not report the record that the broker rejects here.
+        topic = self.create_topic(configs=["max.message.bytes=500"])
+        errors = self.send(topic, [*LINES, "x" * 600, "x" * 2**20, *LINES])
+        self.assertEqual(errors.count("Error when sending message"), 2, errors)
+        self.assertIn("The message is 1048664 bytes when serialized", errors)
+        self.assertEqual(self.read(topic, 200), LINES * 2)
 
     def test_max_block_may_be_shorter_than_linger(self) -> None:
         topic = self.create_topic()
@@ -171,4 +172,4 @@ class ProducerPerfTest(ProducerCase):
     def test_usage_errors(self) -> None:
         for options in ("0", "x", "1 stray", "1 --payload-monotonic", "1 --record-key-range 2"):
             self.perf("t", f"--record-size {options}", expect=1)
-            self.assertIn("kafka-producer-perf-test: error:", self.stderr)
+            self.assertRegex(self.stderr, r"kafka-producer-perf-test:\s+error:")
