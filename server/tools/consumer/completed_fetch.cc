@@ -50,8 +50,7 @@ Status FetchReader::ReadInto(std::vector<ConsumerRecord>& out) {
       if (!out.empty() && header.codec() != records::Codec::kNone) break;  // `out` borrows batch_
     } else if (record->offset.value() >= position_.offset) {
       position_ = {records::AddWrapping(record->offset.value(), 1), header.leader_epoch.value()};
-      out.push_back(
-          {*record, fetch_.partition.partition, position_.leader_epoch, header.timestamp_type()});
+      out.push_back({*record, fetch_.partition.partition, header.timestamp_type()});
     }
   }
   return {};

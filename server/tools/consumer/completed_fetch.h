@@ -24,7 +24,6 @@ struct Position {
 
 struct ConsumerRecord : records::RecordView {
   PartitionId partition{};
-  std::int32_t leader_epoch = -1;
   records::TimestampType timestamp_type = records::TimestampType::kCreateTime;
 };
 

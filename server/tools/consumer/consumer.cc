@@ -26,10 +26,9 @@ void AssignManually(ConsumerState& state) {
   }
 }
 
-void CheckConsumerSettings(const ConsumerState& state) {
-  if (const auto classes = state.config.List("interceptor.classes"); !classes.empty()) {
-    throw ConstructionFailure(
-        {"java.lang.ClassNotFoundException", classes.front() + " in interceptor.classes"});
+void CheckConsumerSettings(ConsumerState& state) {
+  if (!state.config.List("interceptor.classes").empty()) {
+    state.Warn("interceptor.classes is ignored: Java classes need a JVM");
   }
   if (state.group_id && state.group_id->empty()) {
     throw ConstructionFailure(KafkaError("InvalidGroupIdException", "group.id must not be empty"));
@@ -134,7 +133,8 @@ void Consumer::Acknowledge(std::size_t count) {
   if (all) {
     assigned->consumed = reader_->position();
   } else if (count > 0) {
-    assigned->consumed = Position{records_[count].offset.value(), records_[count].leader_epoch};
+    // Without a leader epoch, as after a seek in Java.
+    assigned->consumed = Position{records_[count].offset.value()};
   }
 }
 

@@ -54,6 +54,7 @@ struct FetchState {
   std::optional<std::int64_t> reset_to;  // a timestamp that overrides auto.offset.reset once
   std::int32_t validated_epoch = -1;     // the leader epoch in which the position is known to exist
   std::int32_t read_replica = -1;        // preferred by the leader (KIP-392)
+  steady_clock::time_point read_replica_expires;
   steady_clock::time_point retry_at;
 };
 

@@ -79,7 +79,8 @@ class Fetcher {
       if (leader == metadata.leaders.end()) continue;
       FetchTask task{assigned.fetch, assigned.assignment_id, assigned.revision,
                      leader->second.epoch};
-      if (task.NeedsValidation() || !metadata.brokers.contains(task.read_replica))
+      if (task.NeedsValidation() || now >= task.read_replica_expires ||
+          !metadata.brokers.contains(task.read_replica))
         task.read_replica = -1;
       if ((task.read_replica >= 0 ? task.read_replica : leader->second.node) == node_) {
         tasks_.emplace(partition, std::move(task));
@@ -302,6 +303,9 @@ class Fetcher {
                  const FetchResponse::PartitionData& data) {
     if (data.preferred_read_replica >= 0) {
       task.read_replica = data.preferred_read_replica;
+      task.read_replica_expires =
+          steady_clock::now() +
+          std::max(state_.config.Millis("metadata.max.age.ms"), state_.request_timeout);
       if (!state_.Metadata()->brokers.contains(task.read_replica)) BackOff(task);
     }
     if (!data.records || data.records->empty()) return;

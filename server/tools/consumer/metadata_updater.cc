@@ -55,6 +55,9 @@ class MetadataUpdater {
   }
 
   Status Update() {
+    // A broker that is cut off from the controller would name stale leaders forever.
+    constexpr std::uint64_t kUpdatesPerBroker = 10;
+    if (++updates_ % kUpdatesPerBroker == 0) client_.Disconnect();
     auto metadata = std::make_shared<ClusterMetadata>();
     std::set<std::string> wanted;
     {
@@ -137,6 +140,7 @@ class MetadataUpdater {
   ConsumerState& state_;
   MetadataClient client_;
   bool may_create_ = !state_.pattern && state_.config.Bool("allow.auto.create.topics");
+  std::uint64_t updates_ = 0;
   steady_clock::time_point expires_;
   std::set<std::int32_t> fetchers_;
   std::set<std::string> warned_;
