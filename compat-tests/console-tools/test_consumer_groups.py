@@ -224,7 +224,9 @@ class ResetOffsetsTest(GroupCase):
         topic = self.filled_topic()
         group = self.make_group(topic, 2)
         for scope in [self.unique("missing"), f"{topic}:7"]:
-            out = self.refused("--reset-offsets", "--group", group, "--topic", scope, "--to-earliest", "--execute")
+            out = self.refused(
+                "--reset-offsets", "--group", group, "--topic", scope, "--to-earliest", "--execute"
+            )
             self.assertIn("UnknownTopicOrPartitionException", out + self.stderr)
         self.assertEqual(self.offsets(group), {(topic, 0): "2"})
 

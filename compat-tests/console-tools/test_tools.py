@@ -246,7 +246,9 @@ class OffsetsTest(ToolCase):
                 request,
             )
             request.flush()
-            return self.run_tool("delete-records", "--offset-json-file", request.name, expect=expect)
+            return self.run_tool(
+                "delete-records", "--offset-json-file", request.name, expect=expect
+            )
 
 
 class BrokerTest(ToolCase):

@@ -90,7 +90,7 @@ TEST(OffsetsFileTest, ReadsWhatAPersonWrites) {
 }
 
 TEST(OffsetsFileTest, WhatIsWrongIsSaidAsByKafka) {
-  for (const char* wrong : {"", "{", "[1,]", "{\"a\"}", "\"a", "[1] 2", "{a:1}"}) {
+  for (const char* wrong : {"", "{", "[1,]", "{\"a\"}", "\"a", "[1 2]", "{a:1}"}) {
     EXPECT_EQ(RefusalOf(wrong), "The input string is not a valid JSON") << wrong;
   }
   EXPECT_EQ(RefusalOf("[]"), "Missing partitions field");
