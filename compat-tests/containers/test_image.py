@@ -134,6 +134,11 @@ class ImageTest(ExchangeCase):
               --from-beginning --max-messages 8 --timeout-ms 30000"""
         self.assertEqual(self.run_in(container, "sh", "-ec", script).count("hello"), 8)
 
+    def test_a_volume_may_hide_the_scripts(self) -> None:
+        empty = self.enterContext(tempfile.TemporaryDirectory())
+        container = self.start(volumes=[f"{empty}:/etc/kafka:ro", f"{empty}:/opt/bitnami:ro"])
+        self.run_in(container, "gneiss", "health")
+
     def test_the_formatted_cluster_id_holds_for_data_elsewhere(self) -> None:
         script = "kafka-storage format -t abc -c /etc/kafka/kafka.properties"
         script += " && exec /etc/confluent/docker/run KAFKA_LOG_DIRS=/tmp/data"

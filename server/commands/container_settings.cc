@@ -70,12 +70,9 @@ fs::path DataDirectory(const fs::path& root) {
 }
 
 // The advertised ones, on all interfaces.
-std::string ListenersFor(const ConfigMap& variables, const ConfigMap& settings) {
+std::string ListenersFor(const ConfigMap& settings) {
   const auto advertised = settings.find("advertised.listeners");
-  // Bitnami's image keeps Kafka's default, whichever port it advertises for it.
-  const std::string_view bitnami = Properties(variables).Text("KAFKA_CFG_ADVERTISED_LISTENERS", "");
-  const bool keeps_default = bitnami.starts_with("PLAINTEXT://") && !bitnami.contains(',');
-  if (advertised == settings.end() || keeps_default) return "PLAINTEXT://0.0.0.0:9092";
+  if (advertised == settings.end()) return "PLAINTEXT://0.0.0.0:9092";
   std::string listeners = advertised->second;
   for (std::size_t at = 0; (at = listeners.find("://", at)) != listeners.npos;) {
     at += 3;
@@ -116,6 +113,26 @@ Status AddVariables(const ConfigMap& variables, ConfigMap& settings) {
   return {};
 }
 
+// Release 0.2.0 took log.dirs from these files and the variables only. Where that leads to data, no
+// other file moves the broker to an empty directory.
+Status KeepExistingData(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
+  ConfigMap earlier;
+  for (const char* const directory : {"bitnami/kafka/config", "mnt/shared/config"}) {
+    earlier = ReadPropertiesFile(root / directory / "server.properties").value_or(earlier);
+  }
+  GNEISS_RETURN_IF_ERROR(AddVariables(variables, earlier));
+  const std::string by_default = DataDirectory(root).string();
+  const auto dirs_of = [&by_default](const ConfigMap& values) {
+    const Properties properties(values);
+    return properties.Text("log.dirs", properties.Text("log.dir", by_default));
+  };
+  if (std::ranges::any_of(SplitList(dirs_of(earlier)), HasData) &&
+      std::ranges::none_of(SplitList(dirs_of(settings)), HasData)) {
+    settings["log.dirs"] = dirs_of(earlier);
+  }
+  return {};
+}
+
 // Programs put lists together that end with a comma.
 void DropCommaAtEnd(ConfigMap& settings, const char* name) {
   const auto list = settings.find(name);
@@ -144,7 +161,7 @@ void AddControllerDefaults(const ConfigMap& variables, ConfigMap& settings) {
       settings.try_emplace("controller.listener.names", "CONTROLLER").first->second;
   if (settings.contains("listeners")) return;
   const bool has_others = HasBrokerRole(properties) || settings.contains("advertised.listeners");
-  std::string listeners = has_others ? ListenersFor(variables, settings) : "";
+  std::string listeners = has_others ? ListenersFor(settings) : "";
   if (!listeners.contains(name + "://")) listeners += (has_others ? "," : "") + name + "://:9093";
   settings["listeners"] = std::move(listeners);
 }
@@ -159,6 +176,7 @@ Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& 
   GNEISS_RETURN_IF_ERROR(AddVariables(variables, settings));
   GNEISS_ASSIGN_OR_RETURN(const ConfigMap edits, EditedSettings(root));
   for (const auto& [name, value] : edits) settings[name] = value;
+  GNEISS_RETURN_IF_ERROR(KeepExistingData(variables, root, settings));
   if (std::string file = JaasFileOfVariables(variables); !file.empty())
     settings[kJaasFileKey] = std::move(file);
   for (const char* const name : {"listeners", "advertised.listeners"}) {
@@ -170,7 +188,7 @@ Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& 
   if (IsBitnami(variables, root)) {
     GNEISS_RETURN_IF_ERROR(AddBitnamiSecrets(variables, root, settings));
   }
-  if (!settings.contains("listeners")) settings["listeners"] = ListenersFor(variables, settings);
+  if (!settings.contains("listeners")) settings["listeners"] = ListenersFor(settings);
   if (!settings.contains("log.dirs") && !settings.contains("log.dir")) {
     settings["log.dirs"] = DataDirectory(root).string();
   }

@@ -16,6 +16,8 @@
 #include "server/commands/image_secrets.h"
 #include "server/commands/image_variables.h"
 #include "server/config/config_schema.h"
+#include "server/config/properties.h"
+#include "server/config/properties_file.h"
 
 namespace gneiss::server {
 namespace {
@@ -142,6 +144,28 @@ Status RunInitScripts(ConfigMap variables, std::ostream& log, const fs::path& ro
   return {};
 }
 
+void LogOverriddenLogDirs(const ConfigMap& variables, const ConfigMap& settings, std::ostream& log,
+                          const fs::path& root) {
+  ConfigMap of_files = EditedSettings(root).value_or(ConfigMap());
+  if (const auto file = MountedSettingsFile(variables, root))
+    of_files.merge(ReadPropertiesFile(*file).value_or(ConfigMap()));
+  const auto given = Properties(of_files).Find("log.dirs");
+  if (given && given != Properties(settings).Find("log.dirs")) {
+    LogIgnored(log, "log.dirs of the settings file", "the data is in " + settings.at("log.dirs"));
+  }
+}
+
+void LogDerivedListeners(const ConfigMap& variables, const std::string& listeners,
+                         std::ostream& log) {
+  const bool is_derived = variables.contains("KAFKA_CFG_ADVERTISED_LISTENERS") &&
+                          !variables.contains("KAFKA_CFG_LISTENERS") &&
+                          !variables.contains("KAFKA_LISTENERS");
+  if (!is_derived || listeners.contains(":9092")) return;
+  LogSetup(log, "listening on " + listeners +
+                    ", where Bitnami's image defaults to port 9092; if that is the published port, "
+                    "set KAFKA_CFG_LISTENERS=PLAINTEXT://:9092");
+}
+
 Status SetUpBitnami(const ConfigMap& variables, std::ostream& log, const fs::path& root) {
   GNEISS_ASSIGN_OR_RETURN(const ConfigMap settings, ContainerSettings(variables, root));
   const Status filled =
@@ -168,6 +192,8 @@ Result<ConfigMap> SetUpContainer(const ConfigMap& variables, std::ostream& log,
   }
   // After the init scripts, which may change the files.
   GNEISS_ASSIGN_OR_RETURN(ConfigMap settings, ContainerSettings(variables, root));
+  LogOverriddenLogDirs(variables, settings, log, root);
+  LogDerivedListeners(variables, settings.at("listeners"), log);
   for (const std::string& name : UnusedSecretVariables(variables, settings)) {
     LogIgnored(log, name, "no listener with a matching security protocol uses it");
   }

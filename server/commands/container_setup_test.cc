@@ -102,9 +102,27 @@ TEST_F(ContainerSetupTest, ACommandOverridesItsVariable) {
   EXPECT_THAT(Refusal({{"BROKER_ID_COMMAND", "yes"}}), HasSubstr("64 KiB"));
 }
 
-TEST_F(ContainerSetupTest, OnlyBitnamiKeepsTheDefaultPort) {
+TEST_F(ContainerSetupTest, AFileThatWasOnceIgnoredDoesNotHideExistingData) {
+  Append("opt/bitnami/kafka/config/server.properties", "log.dirs=" + (dir_ / "new").string());
+  EXPECT_EQ(Bitnami()["log.dirs"], (dir_ / "new").string());
+  Append("bitnami/kafka/data/FORMAT", "3");
+  EXPECT_EQ(Bitnami()["log.dirs"], (dir_ / "bitnami/kafka/data").string());
+  EXPECT_THAT(log_.str(), HasSubstr("ignoring log.dirs"));
+  EXPECT_EQ(Bitnami({{"KAFKA_CFG_LOG_DIRS", "other"}})["log.dirs"], "other");
+}
+
+TEST_F(ContainerSetupTest, BitnamisUsersAreLeftoversBesideAnotherImagesJaasConfig) {
+  EXPECT_EQ(Refusal({{"KAFKA_LISTENERS", "SASL_PLAINTEXT://:9092"},
+                     {"KAFKA_SASL_JAAS_CONFIG", "x"},
+                     {"KAFKA_CLIENT_USERS", "a"}}),
+            "started");
+  EXPECT_THAT(log_.str(), HasSubstr("ignoring KAFKA_CLIENT_USERS"));
+}
+
+TEST_F(ContainerSetupTest, TheAdvertisedPortIsTheDefaultAndBitnamisUsersAreTold) {
   EXPECT_EQ(Bitnami({{"KAFKA_CFG_ADVERTISED_LISTENERS", "PLAINTEXT://a:1"}})["listeners"],
-            "PLAINTEXT://0.0.0.0:9092");
+            "PLAINTEXT://0.0.0.0:1");
+  EXPECT_THAT(log_.str(), HasSubstr("set KAFKA_CFG_LISTENERS"));
   EXPECT_EQ(Start({{"KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://a:1"}, {"KAFKA_LISTENERS", ""}})
                 .value()["listeners"],
             "PLAINTEXT://0.0.0.0:1");

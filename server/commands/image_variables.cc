@@ -40,7 +40,7 @@ constexpr std::pair<VariableUse, std::string_view> kImageVariables[] = {
     {VariableUse::kFormat, "KAFKA_SKIP_KRAFT_STORAGE_INIT KAFKA_KRAFT_VERSION"},
     {VariableUse::kFixedPath,
      "KAFKA_HOME KAFKA_BASE_DIR KAFKA_VOLUME_DIR KAFKA_DATA_DIR KAFKA_DATA_DIRS KAFKA_CONF_DIR "
-     "KAFKA_CONF_FILE KAFKA_CERTS_DIR KAFKA_INITSCRIPTS_DIR"},
+     "KAFKA_CONF_FILE KAFKA_CERTS_DIR KAFKA_INITSCRIPTS_DIR KAFKA_LOGS_DIRS"},
     {VariableUse::kUnsupported,
      "KAFKA_VERSION KAFKA_EXTRA_FLAGS KAFKA_DAEMON_ KAFKA_CREATE_TOPICS ALLOW_PLAINTEXT_LISTENER "
      "BITNAMI_DEBUG TRACE USE_SYSTEM_CA_CERTS CONFLUENT_SUPPORT_ CONFLUENT_METRICS_"},
@@ -49,7 +49,6 @@ constexpr std::pair<VariableUse, std::string_view> kImageVariables[] = {
 using VariablePair = std::pair<const char*, const char*>;
 
 constexpr VariablePair kLegacyVariables[] = {
-    {"KAFKA_LOGS_DIRS", "KAFKA_LOG_DIRS"},
     {"KAFKA_SEGMENT_BYTES", "KAFKA_LOG_SEGMENT_BYTES"},
     {"KAFKA_MAX_MESSAGE_BYTES", "KAFKA_MESSAGE_MAX_BYTES"},
     {"KAFKA_BROKER_USER", "KAFKA_CLIENT_USERS"},
@@ -182,7 +181,10 @@ bool IsBitnami(const ConfigMap& variables, const fs::path& root) {
   if (UsesBitnamiPrefix(variables) || fs::exists(MountedConfigDir(variables, root), error))
     return true;
   // Files for the other images have leftovers of Bitnami's, which must not replace their users.
-  if (!JaasFileOfVariables(variables).empty()) return false;
+  const bool has_jaas = std::ranges::any_of(variables, [](const auto& variable) {
+    return variable.first.ends_with("_SASL_JAAS_CONFIG");
+  });
+  if (has_jaas || !JaasFileOfVariables(variables).empty()) return false;
   return std::ranges::any_of(variables, [](const auto& variable) {
     const auto use = UseOfVariable(variable.first);
     return use == VariableUse::kSasl || use == VariableUse::kTls ||
