@@ -27,6 +27,9 @@ gneiss_library(gneiss_kafka_tools
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records)
+# An object of its own, so that a program can link the server's copy too.
+set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 
