@@ -77,9 +77,11 @@ class ConsoleProducerTest(ProducerCase):
 
 @unittest.skipUnless(native_program(), "too slow with a JVM per run")
 class DeliveryTest(ProducerCase):
-    def own_broker(self) -> BrokerProcess:
+    def own_broker(self, config: str = "") -> BrokerProcess:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         command = [native_program().removesuffix("-tools"), "--http_address=127.0.0.1:0"]
+        (folder / "server.properties").write_text(config)
+        command.append(f"--config={folder}/server.properties")
         broker = BrokerProcess(command, folder / "data", folder / "log")
         broker.start()
         self.addCleanup(broker.kill)
@@ -105,6 +107,10 @@ class DeliveryTest(ProducerCase):
         options = ("--max-block-ms=20000", "--timeout=600000", "--max-memory-bytes=1000")
         self.send(topic, LINES, *options)
         self.assertEqual(self.read(topic, 100), LINES)
+
+    def test_a_topic_that_cannot_be_created_yet_is_waited_for(self) -> None:
+        self.own_broker("default.replication.factor=3")
+        self.assertIn("not present in metadata", self.send("t", ["v"], "--max-block-ms=300"))
 
     def test_a_signal_flushes(self) -> None:
         topic = self.create_topic()

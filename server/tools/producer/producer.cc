@@ -13,8 +13,17 @@ namespace {
 constexpr Milliseconds kExpiryInterval{100};
 // How long a Send may block once a stop signal has come.
 constexpr Milliseconds kStopGracePeriod{1'000};
+// A broker that is cut off from the controller keeps responding, with stale leaders.
+constexpr std::int64_t kUpdatesPerBroker = 5;
 // Each leader costs a thread.
 constexpr std::size_t kLeadersMax = 1'000;
+
+// Any other metadata error may pass, such as too few brokers to create the topic.
+bool FailsSendAtOnce(const Failure& failure) {
+  using enum protocol::ErrorCode;
+  return IsAuthenticationFailure(failure) || failure.code() == kNone ||
+         failure.code() == kTopicAuthorizationFailed || failure.code() == kInvalidTopicException;
+}
 
 std::int32_t SizeOrNull(std::optional<std::string_view> bytes) {
   return bytes ? static_cast<std::int32_t>(bytes->size()) : -1;
@@ -82,7 +91,7 @@ std::optional<Failure> Producer::AwaitMetadata(TimePoint since) {
   topic_wanted_ = true;
   while (state_.accumulator.partition_count() == 0) {
     state_.RequestMetadata();
-    if (metadata_error_ && !IsRetriable(*metadata_error_)) return metadata_error_;
+    if (metadata_error_ && FailsSendAtOnce(*metadata_error_)) return metadata_error_;
     if (Block(since)) continue;
     return TimedOut("Topic " + state_.topic + " not present in metadata after " +
                     std::to_string(state_.config.max_block.count()) + " ms.");
@@ -167,7 +176,9 @@ ProducerTotals Producer::totals() {
 void Producer::RunMetadataUpdates() {
   MetadataClient client(state_.connector);
   std::int64_t failures = 0;
+  std::int64_t updates = 0;
   do {
+    if (++updates % kUpdatesPerBroker == 0) client.Disconnect();
     failures = Update(client) ? 0 : failures + 1;
   } while (AwaitUpdate(std::max(state_.config.Backoff(failures), kReconnectBackoffMin)));
 }
@@ -241,7 +252,7 @@ void Producer::UpdateLeaders(const protocol::MetadataResponse::MetadataResponseT
     metadata_error_ = TopicFailure(state_.topic, topic.error_code, std::nullopt);
     state_.config.Warn("Error while fetching metadata: {" + state_.topic + "=" +
                        std::string(protocol::ToString(metadata_error_->code())) + "}");
-    if (IsRetriable(*metadata_error_)) state_.accumulator.SetLeaders({});
+    if (!FailsSendAtOnce(*metadata_error_)) state_.accumulator.SetLeaders({});
     return;
   }
   std::vector<std::int32_t> leaders(topic.partitions.size(), kNoLeader);
