@@ -35,7 +35,9 @@ class ConsoleConsumerTest(ToolCase):
         return process
 
     def background(self, *arguments: str) -> subprocess.Popen[bytes]:
-        return self.owned(self.start("console-consumer", "--from-beginning", "--timeout-ms", "60000", *arguments))
+        return self.owned(
+            self.start("console-consumer", "--from-beginning", "--timeout-ms", "60000", *arguments)
+        )
 
     def await_members(self, group: str, partition_counts: list[int]) -> None:
         def reached() -> bool:
@@ -50,7 +52,9 @@ class ConsoleConsumerTest(ToolCase):
         topic = self.filled(5)
         for protocol in PROTOCOLS:
             member = ["--group", self.unique("g"), *settings(protocol, "group.instance.id=one")]
-            self.assertEqual(self.consume(topic, 2, *member) + self.consume(topic, 3, *member), numbers(5))
+            self.assertEqual(
+                self.consume(topic, 2, *member) + self.consume(topic, 3, *member), numbers(5)
+            )
 
     def test_a_signal_during_blocked_output_commits_what_was_written(self) -> None:
         topic = self.filled(3000)
@@ -67,7 +71,9 @@ class ConsoleConsumerTest(ToolCase):
         topic = self.filled(3000)
         for protocol in PROTOCOLS:
             group = self.unique("g")
-            process = self.background("--topic", topic, "--group", group, *settings(protocol, "max.poll.interval.ms=500"))
+            process = self.background(
+                "--topic", topic, "--group", group, *settings(protocol, "max.poll.interval.ms=500")
+            )
             process.stdout.peek()
             self.await_members(group, [])
             self.assertIn(b"%099d\n" % 2999, process.stdout)
@@ -81,7 +87,12 @@ class ConsoleConsumerTest(ToolCase):
             member += settings(FAST_HEARTBEAT, f"partition.assignment.strategy={strategy}")
             leader = self.background(*member)
             self.await_members(group, [4])
-            java = [*java_command(), TOOLS["console-consumer"], "--bootstrap-server", self.bootstrap]
+            java = [
+                *java_command(),
+                TOOLS["console-consumer"],
+                "--bootstrap-server",
+                self.bootstrap,
+            ]
             self.owned(subprocess.Popen(java + member, stderr=subprocess.DEVNULL))
             self.await_members(group, [2, 2])
             leader.terminate()
@@ -93,7 +104,12 @@ class ConsoleConsumerTest(ToolCase):
         self.consume(self.filled(1), 1, "--group", self.unique("g"))
         for member in [[], ["--group", self.unique("g")]]:
             stem = self.unique("pattern")
-            process = self.background("--include", f"__consumer.*|.*{stem}.*", *member, *settings("metadata.max.age.ms=100"))
+            process = self.background(
+                "--include",
+                f"__consumer.*|.*{stem}.*",
+                *member,
+                *settings("metadata.max.age.ms=100"),
+            )
             for line in ["first", "second"]:
                 self.produce(self.create_topic(stem), [line])
                 self.assertEqual(process.stdout.readline().decode(), line + "\n")
@@ -118,8 +134,14 @@ class ConsoleConsumerTest(ToolCase):
             self.assertIn(error, self.stderr)
 
     def test_extreme_values_that_java_accepts(self) -> None:
-        extremes = settings("max.poll.interval.ms=2147483647", "max.partition.fetch.bytes=2147483647", "receive.buffer.bytes=-1")
-        self.assertEqual(self.consume(self.filled(1), 1, "--group", self.unique("g"), *extremes), numbers(1))
+        extremes = settings(
+            "max.poll.interval.ms=2147483647",
+            "max.partition.fetch.bytes=2147483647",
+            "receive.buffer.bytes=-1",
+        )
+        self.assertEqual(
+            self.consume(self.filled(1), 1, "--group", self.unique("g"), *extremes), numbers(1)
+        )
 
     def start_own_broker(self, *flags: str) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -136,12 +158,20 @@ class ConsoleConsumerTest(ToolCase):
             "--set=sasl.enabled.mechanisms=PLAIN",
             f'--set=listener.name.plaintext.plain.{jaas} user_a="right";',
         )
-        login = settings("security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", f'{jaas} username="a" password="wrong";')
+        login = settings(
+            "security.protocol=SASL_PLAINTEXT",
+            "sasl.mechanism=PLAIN",
+            f'{jaas} username="a" password="wrong";',
+        )
         self.assertEqual(self.consume("orders", 1, *login), [])
         self.assertIn("SaslAuthenticationException: Authentication failed", self.stderr)
 
     def test_formatters_of_internal_topics_print_as_kafkas(self) -> None:
-        self.start_own_broker("--set=offsets.topic.num.partitions=1", "--set=transaction.state.log.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0")
+        self.start_own_broker(
+            "--set=offsets.topic.num.partitions=1",
+            "--set=transaction.state.log.num.partitions=1",
+            "--set=group.initial.rebalance.delay.ms=0",
+        )
         topic = self.create_topic()
         load = "--num-records 1 --record-size 1 --throughput -1 --transactional-id tx"
         self.run_tool("producer-perf-test", "--topic", topic, *load.split())
@@ -163,7 +193,9 @@ class ConsoleConsumerTest(ToolCase):
             self.assertEqual(out, kafka.run("console-consumer", arguments, b"")[1])
 
     def test_the_performance_test_counts_records_and_bytes(self) -> None:
-        out = self.run_tool("consumer-perf-test", "--topic", self.filled(1000), "--messages", "1000")
+        out = self.run_tool(
+            "consumer-perf-test", "--topic", self.filled(1000), "--messages", "1000"
+        )
         warning, header, line = out.splitlines()
         self.assertEqual(warning, "Warning: --messages is deprecated. Use --num-records instead.")
         row = dict(zip(header.split(", "), line.split(", "), strict=True))
