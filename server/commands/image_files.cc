@@ -87,7 +87,7 @@ std::optional<fs::path> MountedSettingsFile(const ConfigMap& variables, const fs
     if (fs::exists(directory / kServerProperties, error)) return directory / kServerProperties;
   }
   // Apache's default file is the same one, and counts only if no variable sets anything.
-  const fs::path in_place = root / kBitnamiConfigDir / kServerProperties;
+  fs::path in_place = root / kBitnamiConfigDir / kServerProperties;
   if (!IsUserFile(in_place)) return std::nullopt;
   const bool has_settings = std::ranges::any_of(variables, [&variables](const auto& variable) {
     return SettingOfVariable(variable.first, variables).has_value();
