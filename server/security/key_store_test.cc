@@ -142,7 +142,7 @@ TEST(KeyStoreTest, APemHasKeyAndChainInAnyOrder) {
 }
 
 TEST(KeyStoreTest, WhatCannotBeReadSaysWhyOrHowToConvertIt) {
-  EXPECT_THAT(Refusal("\xce\xce\xce\xce of JCEKS", {}), HasSubstr("keytool -importkeystore"));
+  EXPECT_THAT(Refusal("\xce\xce\xce\xce of JCEKS", {}), HasSubstr("it ends too early"));
   EXPECT_THAT(Refusal("", {}), HasSubstr("keytool -importkeystore"));
   const std::string jks = FromBase64(kJksWithKey).value();
   for (std::size_t size = 4; size < jks.size(); size += 7) {
