@@ -66,14 +66,15 @@ void RaftDriver::OnRequest(const protocol::RaftExchangeRequest& request,
         RespondsAtItsAddress(packet->sender, peers_)) {
       from = RaftIdOf(packet->sender);
     }
-    if (is_online() && packet->recipient == 0 && greeted_by_.size() < kRaftMembersMax &&
-        greeted_by_.insert(packet->sender.node_id).second) {
-      const RaftLinkState* const link = peers_.LinkTo(RaftIdOf(packet->sender));
-      if (link == nullptr || !link->is_connected) transport_.RetryNow();
-      if (from == 0 && link != nullptr) SendHello(link->address);
-    }
+    const bool is_first_hello = is_online() && packet->recipient == 0 &&
+                                greeted_by_.size() < kRaftMembersMax &&
+                                greeted_by_.insert(packet->sender.node_id).second;
+    const RaftLinkState* const link = peers_.LinkTo(RaftIdOf(packet->sender));
+    if (is_first_hello && (link == nullptr || !link->is_connected)) transport_.RetryNow();
     // The response shows whether the sender is the process at its address.
-    if (from == 0 && packet->recipient != 0) SendHello(peers_.AddressOf(RaftIdOf(packet->sender)));
+    if (from == 0 && link != nullptr && (is_first_hello || packet->recipient != 0)) {
+      SendHello(link->address);
+    }
     Receive(*packet);
   }
   open_requests_.push_back({from, std::move(respond)});
