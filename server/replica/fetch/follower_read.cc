@@ -25,6 +25,8 @@ namespace {
 using News = ReplicaFeed::News;
 
 constexpr std::chrono::milliseconds kNewsPatience{5};
+// Only a new request lets a follower join the ISR, so one that is about to be unfenced asks often.
+constexpr std::chrono::milliseconds kFencedFollowerWaitMax{50};
 
 // For whom a look is, and whether it is the first of its request, which tells how far that is.
 struct Looker {
@@ -137,12 +139,17 @@ asio::awaitable<std::expected<FollowerReadResult, ErrorCode>> ReadForFollower(
       feed->Begin(request.session_epoch, request.wanted, request.forgotten, now, request.last);
   if (!turn) co_return std::unexpected(ErrorCode::kInvalidFetchSessionEpoch);
 
-  FollowerRead look = co_await AwaitNews(
-      ctx, *feed, *turn,
-      {.replica =
-           FetcherIn(*ctx.broker().metadata().image(), request.replica, request.replica_epoch),
-       .bytes_max = static_cast<std::size_t>(std::max(0, request.max_bytes)),
-       .deadline = now + std::chrono::milliseconds(std::max(0, request.max_wait_ms))});
+  const ReplicaSet::Fetcher replica =
+      FetcherIn(*ctx.broker().metadata().image(), request.replica, request.replica_epoch);
+  std::chrono::milliseconds wait(std::max(0, request.max_wait_ms));
+  if (replica.registered_epoch != kNoBrokerEpoch && !replica.may_join) {
+    wait = std::min(wait, kFencedFollowerWaitMax);
+  }
+  FollowerRead look =
+      co_await AwaitNews(ctx, *feed, *turn,
+                         {.replica = replica,
+                          .bytes_max = static_cast<std::size_t>(std::max(0, request.max_bytes)),
+                          .deadline = now + wait});
 
   std::optional<std::vector<bool>> must_send = feed->Tell(*turn, look.answers);
   if (!must_send) co_return std::unexpected(ErrorCode::kInvalidFetchSessionEpoch);
