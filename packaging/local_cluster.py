@@ -16,11 +16,14 @@ import signal
 import socket
 import subprocess
 import sys
+import time
 
 HOST = "127.0.0.1"
 NODE_IDS = (1, 2, 3)
 CONTROLLER_PORT_OFFSET = 100
 STOP_SECONDS = 60
+ISR_SECONDS = 30
+ISR_POLL_SECONDS = 0.05
 LOG_TAIL_LINES = 5
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -93,14 +96,29 @@ def next_exited(nodes: list[Node]) -> list[Node]:
     return [node for node in readable if not node.read_output()]
 
 
-def supervise(nodes: list[Node]) -> None:
+def wait_for_full_isr(program: str, servers: str) -> None:
+    """After a restart, writes with acks=all fail until the followers have rejoined the ISR."""
+    command = [program, "topics", f"--bootstrap-server={servers}", "--describe"]
+    deadline = time.monotonic() + ISR_SECONDS
+    with contextlib.suppress(subprocess.SubprocessError):  # such as a listener with SASL
+        while subprocess.check_output(
+            [*command, "--under-replicated-partitions"],
+            stderr=subprocess.DEVNULL,
+            timeout=deadline - time.monotonic(),
+        ):
+            time.sleep(ISR_POLL_SECONDS)
+
+
+def supervise(program: str, nodes: list[Node]) -> None:
     """Returns if a node does not start, or when all have exited."""
     while not all(node.address for node in nodes):
         if failed := next_exited(nodes):
             lines = failed[0].log.read_text(errors="replace").splitlines()[-LOG_TAIL_LINES:]
             print(f"{failed[0].name} did not start:", *lines, sep="\n", file=sys.stderr)
             return
-    print(f"ready bootstrap.servers={','.join(node.address for node in nodes)}", flush=True)
+    servers = ",".join(node.address for node in nodes)
+    wait_for_full_isr(program, servers)
+    print(f"ready bootstrap.servers={servers}", flush=True)
     running = list(nodes)
     while running:
         for node in next_exited(running):
@@ -145,7 +163,7 @@ def main() -> int:
         for config in configs:
             nodes.append(node := Node(arguments.program, config))
             print(f"{node.name} pid={node.process.pid} log={node.log}", flush=True)
-        supervise(nodes)
+        supervise(arguments.program, nodes)
     except KeyboardInterrupt:
         return 0
     finally:
