@@ -14,7 +14,6 @@ namespace {
 
 // Before the settings are validated, which may be incomplete without it.
 Result<ConfigMap> ReadBootstrapFile(const Properties& properties) {
-  if (!HasControllerRole(properties)) return ConfigMap();
   std::vector<std::string_view> directories =
       SplitList(properties.Text("log.dirs", properties.Text("log.dir", "")));
   directories.push_back(properties.Text("metadata.log.dir", ""));
@@ -30,8 +29,10 @@ Result<ConfigMap> ReadBootstrapFile(const Properties& properties) {
 
 Result<ParsedBrokerConfig> ParseNodeConfig(ConfigMap properties) {
   GNEISS_ASSIGN_OR_RETURN(ConfigMap formatted, ReadBootstrapFile(Properties(properties)));
-  for (const char* const key : {kInitialControllersKey, kBootstrapFeaturesKey})
-    properties.insert(formatted.extract(key));
+  if (HasControllerRole(Properties(properties))) {
+    for (const char* const key : {kInitialControllersKey, kBootstrapFeaturesKey})
+      properties.insert(formatted.extract(key));
+  }
   GNEISS_ASSIGN_OR_RETURN(ParsedBrokerConfig parsed, ParseBrokerConfig(properties));
   parsed.config.first_cluster_id = formatted[kBootstrapClusterId];
   if (!parsed.config.quorum && formatted.contains(kBootstrapStandaloneClusterId)) {

@@ -149,20 +149,21 @@ std::string ChosenFeatures(const Options& options) {
   return Join(features, ",", [](const std::string& one) { return one; });
 }
 
-// Empty for a broker without the controller role, which learns everything from its controllers.
 std::string BootstrapText(const Options& options, const Settings& settings) {
   const server::ConfigMap choices = QuorumChoices(options);
   server::ConfigMap all(settings.begin(), settings.end());
   all.insert(choices.begin(), choices.end());
   const server::Properties properties(all);
-  if (!server::HasControllerRole(properties)) return "";
   if (!server::IsQuorumController(properties)) {
     if (options.Has("release-version") || options.Has("feature")) {
-      std::cerr << "--release-version and --feature are ignored for a standalone broker: use "
+      std::cerr << "--release-version and --feature are ignored without a controller quorum on "
+                   "this node: use "
                    "kafka-features.\n";
     }
-    return std::string(server::kBootstrapStandaloneClusterId) + "=" + GivenClusterId(options) +
-           "\n";
+    const char* const key = server::HasControllerRole(properties)
+                                ? server::kBootstrapStandaloneClusterId
+                                : server::kBootstrapClusterId;
+    return std::string(key) + "=" + GivenClusterId(options) + "\n";
   }
   std::string text =
       std::string(server::kBootstrapFeaturesKey) + "=" + ChosenFeatures(options) + "\n";
@@ -183,9 +184,9 @@ void KeepBootstrapChoices(const Options& options, const Settings& settings,
     std::cerr << formatted->string() << " is already formatted, and keeps its cluster id.\n";
   } else if (dirs.empty()) {
     std::cerr << "The cluster id is not saved, since the settings have no log.dirs.\n";
-  } else if (const std::string text = BootstrapText(options, settings); !text.empty()) {
+  } else {
     const fs::path path = *dirs.begin() / server::kBootstrapFile;
-    WritePrivateFile(path, text);
+    WritePrivateFile(path, BootstrapText(options, settings));
     // It holds no secret, and root may format for a broker that runs as another user.
     fs::permissions(path, fs::perms::group_read | fs::perms::others_read, fs::perm_options::add);
   }

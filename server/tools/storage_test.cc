@@ -68,6 +68,13 @@ TEST_F(StorageTest, AStandaloneBrokerKeepsOnlyTheClusterId) {
             (server::ConfigMap{{"standalone.cluster.id", "one"}}));
 }
 
+TEST_F(StorageTest, ABrokerOnlyNodeKeepsOnlyTheClusterId) {
+  std::ofstream(config_, std::ios::app) << "process.roles=broker\n";
+  EXPECT_EQ(RunStorage({"format", "-t", "one", "-c", config_, "-N"}), 0);
+  EXPECT_EQ(server::ReadPropertiesFile(dir_ / "BOOTSTRAP").value(),
+            (server::ConfigMap{{"cluster.id", "one"}}));
+}
+
 TEST_F(StorageTest, ASettingsFileWithoutANameIsNone) {
   EXPECT_EQ(RunStorage({"format", "--cluster-id", "x", "--config", ""}), 0);
 }

@@ -174,6 +174,15 @@ Status MakeLogOfOneAlone(engine::MetadataLog& log, const LeaveOptions& options) 
   return ReplaceLog(log, *alone);
 }
 
+// The broker may later join a cluster with another id.
+void RemoveFormattedClusterId(const BrokerConfig& config) {
+  std::error_code error;
+  if (config.metadata_log_dir)
+    std::filesystem::remove(*config.metadata_log_dir / kBootstrapFile, error);
+  for (const std::filesystem::path& log_dir : config.log_dirs)
+    std::filesystem::remove(log_dir / kBootstrapFile, error);
+}
+
 // A former voter must not return to a quorum with this log.
 Status RetireVoter(const BrokerConfig& config) {
   if (!HasQuorumDirectory(config)) return {};
@@ -211,6 +220,7 @@ Status LeaveCluster(const LeaveOptions& options) {
   GNEISS_RETURN_IF_ERROR(closed);
   GNEISS_RETURN_IF_ERROR(RetireVoter(options.config));
   if (!is_member) return {};
+  RemoveFormattedClusterId(options.config);
   TakeCleanStop(options.config.log_dirs);  // it would prove nothing to the cluster any more
   for (const auto& log_dir : options.config.log_dirs) {
     GNEISS_RETURN_IF_ERROR(engine::RemoveMembership(log_dir));
