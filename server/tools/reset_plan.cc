@@ -43,7 +43,6 @@ bool AddToResetPlan(const std::string& group, std::span<const std::string> field
   const std::optional<std::int32_t> partition = ParseInt(number(1));
   const std::optional<std::int64_t> offset = ParseLong(number(2));
   if (!partition || !offset) return false;
-  if (*offset < 0) throw IllegalArgument("Invalid negative offset");
   if (is_incomplete) {
     Log(LogLevel::kWarn, "A missing number counts as 0 in " + server::Quotable(Join(fields, ",")),
         "org.apache.kafka.tools.GroupOffsetsResetter");

@@ -2,6 +2,7 @@
 #include "server/tools/time_text.h"
 
 #include <array>
+#include <cmath>
 #include <string_view>
 
 #include <re2/re2.h>
@@ -12,6 +13,8 @@
 namespace gneiss::tools {
 namespace {
 
+constexpr std::array<std::int64_t, 4> kDurationUnitMs{86'400'000, 3'600'000, 60'000, 1000};
+
 // "Z", "+hh:mm" or "+hh"; no zone is UTC. Java ignores what follows, even the minutes of "+0530".
 std::optional<std::chrono::minutes> ParseZone(const std::string& text) {
   if (text.empty() || text.starts_with('Z')) return std::chrono::minutes(0);
@@ -19,7 +22,9 @@ std::optional<std::chrono::minutes> ParseZone(const std::string& text) {
   int hours = 0;
   std::string minutes;
   std::string ignored;
-  if (!RE2::PartialMatch(text, R"(^([-+])([01]\d|2[0-3])(?::([0-5]\d)|:?(\d*)))", &sign, &hours,
+  // Release 0.2.0 also took fields of one digit.
+  if (!RE2::FullMatch(text, R"(([-+])([01]?\d):([0-5]?\d))", &sign, &hours, &minutes) &&
+      !RE2::PartialMatch(text, R"(^([-+])([01]\d|2[0-3])(?::([0-5]\d)|:?(\d*)))", &sign, &hours,
                          &minutes, &ignored)) {
     return std::nullopt;
   }
@@ -75,16 +80,31 @@ std::optional<std::chrono::milliseconds> ParseDuration(const std::string& text) 
   }
   fraction.resize(3, '0');
   std::int64_t total = *ParseLong(fraction) * (seconds.starts_with('-') ? -1 : 1);
-  constexpr std::array<std::int64_t, 4> kUnitMs{86'400'000, 3'600'000, 60'000, 1000};
   constexpr std::int64_t kPartMsMax = std::int64_t{1} << 60;  // the sum cannot overflow
   for (std::size_t i = 0; i < amounts.size(); ++i) {
     if (amounts[i].empty()) continue;
     const std::optional<std::int64_t> amount = ParseLong(amounts[i]);
-    const std::int64_t limit = kPartMsMax / kUnitMs[i];
+    const std::int64_t limit = kPartMsMax / kDurationUnitMs[i];
     if (!amount || *amount > limit || *amount < -limit) return std::nullopt;
-    total += *amount * kUnitMs[i];
+    total += *amount * kDurationUnitMs[i];
   }
   return std::chrono::milliseconds(text.starts_with('-') ? -total : total);
+}
+
+std::optional<std::chrono::milliseconds> ParseLenientDuration(const std::string& text) {
+  if (const auto exact = ParseDuration(text)) return exact;
+  if (!RE2::FullMatch(text, R"((?i)P([\d.]+D)?(T([\d.]+[HMS]){1,3})?)") || text.size() == 1)
+    return std::nullopt;
+  const RE2 part(R"((?i)P?T?(\d{0,9}(?:\.\d*)?)([DHMS]))");
+  double total = 0;
+  for (re2::StringPiece rest(text); !rest.empty();) {
+    double amount = 0;
+    char unit = 0;
+    if (!RE2::Consume(&rest, part, &amount, &unit)) return std::nullopt;
+    total += amount *
+             static_cast<double>(kDurationUnitMs.at(std::string_view("DdHhMmSs").find(unit) / 2));
+  }
+  return std::chrono::milliseconds(std::llround(total));
 }
 
 }  // namespace gneiss::tools
