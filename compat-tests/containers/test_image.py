@@ -146,6 +146,13 @@ class ImageTest(ExchangeCase):
         self.assertIn(b"cluster_id=abc ", log)
         self.assertIn(b"data_dir=/tmp/data", log)
 
+    def test_a_variable_that_was_once_ignored_does_not_hide_data(self) -> None:
+        start = "kafka-server-start /opt/kafka/config/server.properties"
+        script = f"{start} >/dev/null 2>&1 & until gneiss health 2>/dev/null; do sleep 0.1; done"
+        script += f"; kill $!; wait; exec env KAFKA_CFG_LOG_DIRS=/tmp/data {start}"
+        log = self.start(entrypoint=["sh", "-c", script]).logs()
+        self.assertIn(b"data found data_dir=/var/lib/gneiss", log)
+
     def test_classes_of_kafka_are_its_tools(self) -> None:
         container = self.start()
         for command in (

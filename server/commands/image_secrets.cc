@@ -190,10 +190,11 @@ Status AddClientAuth(const ConfigMap& variables, ConfigMap& settings) {
 
 Status AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
   const std::string given_type = TextOf(variables, "KAFKA_TLS_TYPE");
-  const std::string type = given_type.empty() ? "jks" : LowerCase(Trim(given_type));
+  std::string type = LowerCase(Trim(given_type));
+  if (type.empty() || type == "pkcs12") type = "jks";  // a .jks file may have either format
   const bool is_pem = type == "pem";
   if (!is_pem && type != "jks")
-    return WrongSetting("KAFKA_TLS_TYPE", given_type, "it must be JKS or PEM");
+    return WrongSetting("KAFKA_TLS_TYPE", given_type, "it must be JKS, PKCS12 or PEM");
   const std::string password = TextOf(variables, "KAFKA_CERTIFICATE_PASSWORD");
   ConfigMap found = {{"ssl.key.password", password},
                      {"ssl.keystore.password", is_pem ? "" : password}};
