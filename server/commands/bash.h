@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -13,7 +14,9 @@ namespace gneiss::server {
 // Its output goes to stderr.
 Status RunBash(std::vector<std::string> arguments, const ConfigMap& environment);
 
-// What `command` prints, at most 64 KiB, without the line ends at its end.
-Result<std::string> BashOutput(const std::string& command, const ConfigMap& environment);
+// What `command` prints, at most 64 KiB, without the line ends at its end. After `timeout` it is
+// killed with its children.
+Result<std::string> BashOutput(const std::string& command, const ConfigMap& environment,
+                               std::chrono::milliseconds timeout);
 
 }  // namespace gneiss::server

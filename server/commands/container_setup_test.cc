@@ -11,6 +11,7 @@
 
 #include "engine/testing/temp_dir.h"
 #include "server/commands/image_variables.h"
+#include "server/commands/node_config.h"
 #include "server/config/properties_file.h"
 
 namespace gneiss::server {
@@ -24,7 +25,7 @@ class ContainerSetupTest : public ::testing::Test {
   Result<ConfigMap> Start(const ConfigMap& environment) {
     log_.str("");
     GNEISS_ASSIGN_OR_RETURN(const ConfigMap variables,
-                            ResolveImageVariables(environment, dir_ / ""));
+                            ResolveImageVariables(environment, std::chrono::minutes(1), dir_ / ""));
     return SetUpContainer(variables, log_, dir_ / "");
   }
   ConfigMap Bitnami(ConfigMap environment = {}) {
@@ -102,6 +103,24 @@ TEST_F(ContainerSetupTest, ACommandOverridesItsVariable) {
   EXPECT_THAT(Refusal({{"BROKER_ID_COMMAND", "yes"}}), HasSubstr("64 KiB"));
 }
 
+TEST_F(ContainerSetupTest, ACommandThatHangsTimesOut) {
+  for (const char* const command : {"sleep 999 | cat", "sleep 999 &", "exec >&-; sleep 999"}) {
+    const auto resolved = ResolveImageVariables({{"BROKER_ID_COMMAND", command}},
+                                                std::chrono::milliseconds(50), dir_ / "");
+    ASSERT_FALSE(resolved) << command;
+    EXPECT_EQ(resolved.error().detail, "BROKER_ID_COMMAND failed: timed out after 50 ms");
+  }
+}
+
+TEST_F(ContainerSetupTest, ABrokerOnlyNodeTakesTheFormattedIdOfACluster) {
+  const ConfigMap settings = Bitnami({{"KAFKA_CFG_PROCESS_ROLES", "broker"},
+                                      {"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS", "1@localhost:9093"}});
+  Append("var/lib/gneiss/BOOTSTRAP", "standalone.cluster.id=one\n");
+  EXPECT_EQ(ParseNodeConfig(settings).value().config.first_cluster_id, "");
+  Append("var/lib/gneiss/BOOTSTRAP", "cluster.id=two\n");
+  EXPECT_EQ(ParseNodeConfig(settings).value().config.first_cluster_id, "two");
+}
+
 TEST_F(ContainerSetupTest, AFileThatWasOnceIgnoredDoesNotHideExistingData) {
   Append("opt/bitnami/kafka/config/server.properties", "log.dirs=" + (dir_ / "new").string());
   EXPECT_EQ(Bitnami()["log.dirs"], (dir_ / "new").string());
@@ -158,6 +177,8 @@ TEST_F(ContainerSetupTest, TlsVariablesApplyWhereverTheKeyStoreIs) {
   EXPECT_EQ(settings["ssl.truststore.location"], "/ca.jks");
   EXPECT_EQ(settings["ssl.client.auth"], "required");
   EXPECT_EQ(settings["listener.name.sasl_ssl.ssl.client.auth"], "none");
+  variables["KAFKA_TLS_TYPE"] = "PKCS12";
+  EXPECT_EQ(Bitnami(variables), settings);
   variables["KAFKA_TLS_TYPE"] = "DER";
   EXPECT_THAT(Refusal(variables), HasSubstr("KAFKA_TLS_TYPE=DER"));
   variables["KAFKA_TLS_CLIENT_AUTH"] = "yes";

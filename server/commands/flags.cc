@@ -2,6 +2,7 @@
 #include "server/commands/flags.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -342,11 +343,15 @@ Status AddImageSettings(const ConfigMap& environment, CommandLine& line) {
   }
   // The health check of an image has no other way to know the port.
   const bool is_health_check = line.command == CommandLine::Command::kHealth &&
-                               FLAGS_config.empty() && SayHowToListen(environment);
+                               FLAGS_config.empty() && FLAGS_address.empty() &&
+                               SayHowToListen(environment);
   if (!is_health_check && line.command != CommandLine::Command::kContainer) return {};
   if (!FLAGS_config.empty())
     std::cerr << "gneiss: ignoring " << FLAGS_config << ": `container` takes no file, `run` does\n";
-  GNEISS_ASSIGN_OR_RETURN(const ConfigMap variables, ResolveImageVariables(environment));
+  // At the start, a command may wait for the names of other nodes to resolve.
+  const std::chrono::seconds command_timeout(is_health_check ? 2 : 300);
+  GNEISS_ASSIGN_OR_RETURN(const ConfigMap variables,
+                          ResolveImageVariables(environment, command_timeout));
   GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check ? ContainerSettings(variables)
                                                            : SetUpContainer(variables, std::cerr));
   if (is_health_check) return {};

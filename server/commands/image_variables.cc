@@ -120,11 +120,11 @@ void ReadVariableFiles(ConfigMap& variables) {
   }
 }
 
-Status RunVariableCommands(ConfigMap& variables) {
+Status RunVariableCommands(ConfigMap& variables, std::chrono::milliseconds timeout) {
   for (const auto& [name, target] : kCommandVariables) {
     const auto command = variables.extract(name);
     if (command.empty() || Trim(command.mapped()).empty()) continue;
-    const Result<std::string> output = BashOutput(command.mapped(), variables);
+    const Result<std::string> output = BashOutput(command.mapped(), variables, timeout);
     if (!output)
       return Fail(Errc::kInvalidArgument, std::string(name) + " failed: " + output.error().detail);
     const std::string prefixed = std::string(kBitnamiPrefix) + target;
@@ -220,9 +220,11 @@ Result<std::string> ReadSecret(const fs::path& path) {
   return Fail(Errc::kNotFound, path.string() + " cannot be read");
 }
 
-Result<ConfigMap> ResolveImageVariables(ConfigMap variables, const fs::path& root) {
+Result<ConfigMap> ResolveImageVariables(ConfigMap variables,
+                                        std::chrono::milliseconds command_timeout,
+                                        const fs::path& root) {
   ReadVariableFiles(variables);
-  GNEISS_RETURN_IF_ERROR(RunVariableCommands(variables));
+  GNEISS_RETURN_IF_ERROR(RunVariableCommands(variables, command_timeout));
   if (!IsBitnami(variables, root)) return variables;
   for (const auto& [legacy, current] : kLegacyVariables) {
     if (variables.contains(current)) continue;

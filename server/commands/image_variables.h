@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -54,6 +55,7 @@ Result<std::string> ReadSecret(const std::filesystem::path& path);
 // Replaces Bitnami's NAME_FILE, NAME_COMMAND and legacy names with the variables that they stand
 // for, and adds its default user names. A NAME_FILE whose file cannot be read stays.
 Result<ConfigMap> ResolveImageVariables(ConfigMap variables,
+                                        std::chrono::milliseconds command_timeout,
                                         const std::filesystem::path& root = "/");
 
 }  // namespace gneiss::server
