@@ -23,12 +23,18 @@ Result<BrokerConnection*> MetadataClient::AnyBroker(std::chrono::milliseconds wa
   return &connection_.emplace(std::move(connection));
 }
 
-void MetadataClient::Disconnect() { connection_.reset(); }
+void MetadataClient::Disconnect() {
+  connection_.reset();
+  fetches_ = 0;
+}
 
 Result<protocol::MetadataResponse> MetadataClient::Fetch(
     const std::optional<std::vector<std::string>>& topics, bool allow_auto_topic_creation,
     std::chrono::milliseconds wait_max) {
+  constexpr int kFetchesPerBroker = 5;
+  if (fetches_ == kFetchesPerBroker) Disconnect();
   GNEISS_ASSIGN_OR_RETURN(BrokerConnection* const connection, AnyBroker(wait_max));
+  ++fetches_;
   const std::chrono::milliseconds usual = connection->client().timeout();
   connection->client().set_timeout(std::min(usual, wait_max));
   auto response = connection->Call<protocol::MetadataResponse>(

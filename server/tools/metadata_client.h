@@ -15,8 +15,9 @@
 namespace gneiss::tools {
 
 // MetadataClient keeps a connection to any one broker. After an error it turns to the next of the
-// bootstrap servers and the brokers that it has learned of. Each call makes one attempt: the caller
-// retries. Errors: as in broker_connection.h. Threads: one at a time.
+// bootstrap servers and the brokers that it has learned of. It also does so every few fetches,
+// since a broker that is cut off from the controller keeps naming stale leaders. Each call makes
+// one attempt: the caller retries. Errors: as in broker_connection.h. Threads: one at a time.
 class MetadataClient {
  public:
   explicit MetadataClient(Connector connector)
@@ -35,6 +36,7 @@ class MetadataClient {
   Connector connector_;
   std::vector<ServerAddress> addresses_;
   std::size_t attempt_ = 0;
+  int fetches_ = 0;  // on this connection
   std::optional<BrokerConnection> connection_;
 };
 

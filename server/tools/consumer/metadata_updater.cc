@@ -55,9 +55,6 @@ class MetadataUpdater {
   }
 
   Status Update() {
-    // A broker that is cut off from the controller would name stale leaders forever.
-    constexpr std::uint64_t kUpdatesPerBroker = 10;
-    if (++updates_ % kUpdatesPerBroker == 0) client_.Disconnect();
     auto metadata = std::make_shared<ClusterMetadata>();
     std::set<std::string> wanted;
     {
@@ -73,7 +70,6 @@ class MetadataUpdater {
     }
     GNEISS_ASSIGN_OR_RETURN(const MetadataResponse response,
                             client_.Fetch(topics, may_create_, state_.request_timeout));
-    if (response.brokers.empty()) return Fail(Errc::kNotFound, "The metadata has no brokers");
     for (const auto& broker : response.brokers) {
       const std::int32_t node = broker.node_id;
       metadata->brokers[node] = {broker.host, broker.port};
@@ -140,7 +136,6 @@ class MetadataUpdater {
   ConsumerState& state_;
   MetadataClient client_;
   bool may_create_ = !state_.pattern && state_.config.Bool("allow.auto.create.topics");
-  std::uint64_t updates_ = 0;
   steady_clock::time_point expires_;
   std::set<std::int32_t> fetchers_;
   std::set<std::string> warned_;

@@ -13,8 +13,6 @@ namespace {
 constexpr Milliseconds kExpiryInterval{100};
 // How long a Send may block once a stop signal has come.
 constexpr Milliseconds kStopGracePeriod{1'000};
-// A broker that is cut off from the controller keeps responding, with stale leaders.
-constexpr std::int64_t kUpdatesPerBroker = 5;
 // Each leader costs a thread.
 constexpr std::size_t kLeadersMax = 1'000;
 
@@ -176,9 +174,7 @@ ProducerTotals Producer::totals() {
 void Producer::RunMetadataUpdates() {
   MetadataClient client(state_.connector);
   std::int64_t failures = 0;
-  std::int64_t updates = 0;
   do {
-    if (++updates % kUpdatesPerBroker == 0) client.Disconnect();
     failures = Update(client) ? 0 : failures + 1;
   } while (AwaitUpdate(std::max(state_.config.Backoff(failures), kReconnectBackoffMin)));
 }
