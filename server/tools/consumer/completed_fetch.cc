@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/consumer/completed_fetch.h"
 
+#include <utility>
+
+#include "protocol/base/big_endian.h"
 #include "protocol/records/control_record.h"
+#include "server/tools/consumer/legacy_message.h"
 #include "server/tools/failure.h"
 
 namespace gneiss::tools::consumer {
@@ -13,15 +17,29 @@ void AdvancePast(const records::BatchHeader& header, Position& position) {
   if (next > position.offset) position = {next, header.leader_epoch.value()};
 }
 
+// None at the end, which may be a truncated batch or message.
+Result<std::optional<records::RecordBatchView>> TakeBatch(std::span<const std::byte>& bytes) {
+  if (bytes.size() < records::kBatchOverheadBytes) return std::nullopt;
+  const auto length = LoadBigEndian<std::int32_t>(bytes.data() + sizeof(std::int64_t));
+  if (std::cmp_greater(length, bytes.size() - records::kBatchOverheadBytes)) return std::nullopt;
+  GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes));
+  bytes = bytes.subspan(batch.bytes().size());
+  return batch;
+}
+
 }  // namespace
 
 Position EndOf(const CompletedFetch& fetch) {
   Position end = fetch.start;
-  records::BatchScanner scanner(fetch.batches.view());
-  for (auto batch = scanner.Next(); batch && *batch; batch = scanner.Next()) {
+  std::span<const std::byte> rest = fetch.batches.view();
+  while (true) {
+    while (const auto message = TakeLegacyMessage(rest)) {
+      AdvancePast({.base_offset = Offset(message->offset)}, end);
+    }
+    const auto batch = TakeBatch(rest);
+    if (!batch || !*batch) return end;
     AdvancePast((*batch)->header(), end);
   }
-  return end;
 }
 
 std::vector<ConsumerRecord> FetchReader::Read() {
@@ -37,7 +55,7 @@ std::vector<ConsumerRecord> FetchReader::Read() {
 Status FetchReader::ReadInto(std::vector<ConsumerRecord>& out) {
   while (out.size() < options_.records_max) {
     if (!in_batch_) {
-      GNEISS_ASSIGN_OR_RETURN(const auto batch, scanner_.Next());
+      GNEISS_ASSIGN_OR_RETURN(const auto batch, NextBatch());
       if (!batch) break;
       GNEISS_RETURN_IF_ERROR(Open(*batch));
       continue;
@@ -47,13 +65,25 @@ Status FetchReader::ReadInto(std::vector<ConsumerRecord>& out) {
     if (!record) {
       in_batch_ = false;
       AdvancePast(header, position_);
-      if (!out.empty() && header.codec() != records::Codec::kNone) break;  // `out` borrows batch_
+      const bool is_copy = header.codec() != records::Codec::kNone || magic_ != records::kMagic;
+      if (is_copy && !out.empty()) break;  // `out` borrows what the next batch would replace
     } else if (record->offset.value() >= position_.offset) {
       position_ = {records::AddWrapping(record->offset.value(), 1), header.leader_epoch.value()};
-      out.push_back({*record, fetch_.partition.partition, header.timestamp_type()});
+      out.push_back({*record, fetch_.partition.partition, header.timestamp_type(), magic_ != 0});
     }
   }
   return {};
+}
+
+Result<std::optional<records::RecordBatchView>> FetchReader::NextBatch() {
+  const std::optional<LegacyMessage> message = TakeLegacyMessage(rest_);
+  magic_ = message ? message->magic : records::kMagic;
+  if (!message) return TakeBatch(rest_);
+  if (options_.check_crcs) GNEISS_RETURN_IF_ERROR(VerifyLegacyCrc(*message));
+  GNEISS_ASSIGN_OR_RETURN(std::string batch, UpConvert(*message));
+  converted_ = SharedBytes::Own(std::move(batch));
+  std::span<const std::byte> bytes = converted_.view();
+  return TakeBatch(bytes);
 }
 
 Status FetchReader::Open(const records::RecordBatchView& batch) {

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "protocol/base/ids.h"
@@ -25,6 +26,7 @@ struct Position {
 struct ConsumerRecord : records::RecordView {
   PartitionId partition{};
   records::TimestampType timestamp_type = records::TimestampType::kCreateTime;
+  bool has_timestamp = true;  // false in message format v0
 };
 
 // One partition of a Fetch response.
@@ -52,7 +54,7 @@ class FetchReader {
   FetchReader(CompletedFetch fetch, Options options)
       : fetch_(std::move(fetch)),
         options_(options),
-        scanner_(fetch_.batches.view()),
+        rest_(fetch_.batches.view()),
         position_(fetch_.start) {}
 
   // The next records, valid until the next call; none at the end. Throws Failure for a corrupt
@@ -64,12 +66,15 @@ class FetchReader {
 
  private:
   Status ReadInto(std::vector<ConsumerRecord>& out);
+  Result<std::optional<records::RecordBatchView>> NextBatch();
   Status Open(const records::RecordBatchView& batch);
   Result<bool> IsSkipped(const records::RecordBatchView& batch);
 
   CompletedFetch fetch_;
   Options options_;
-  records::BatchScanner scanner_;
+  std::span<const std::byte> rest_;
+  SharedBytes converted_;                // the current batch, if it was in an old message format
+  std::int8_t magic_ = records::kMagic;  // of the current batch, as fetched
   Position position_;
   std::optional<records::RecordIterator> batch_;  // owns the records if they were compressed
   bool in_batch_ = false;                         // batch_ may have more records

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
+#include <zlib.h>
 
 #include "protocol/records/batch_builder.h"
+#include "protocol/records/compression.h"
 #include "protocol/records/control_record.h"
 #include "server/tools/consumer/date_format.h"
 #include "server/tools/consumer/deserializer.h"
@@ -61,6 +63,63 @@ TEST(FetchReaderTest, ReportsAWrongCrcAfterTheRecordsBeforeIt) {
   FetchReader unchecked({.batches = SharedBytes::Own(bytes)},
                         {.check_crcs = false, .records_max = 9});
   EXPECT_EQ(ReadValues(unchecked), "ax");
+}
+
+std::string BigEndian(std::uint64_t number, int size) {
+  std::string bytes;
+  while (size-- > 0) bytes += static_cast<char>(number >> (8 * size));
+  return bytes;
+}
+
+// It has no key. In format v1, its timestamp is 100 + offset.
+std::string LegacyEntry(char magic, std::uint64_t offset, const std::string& value,
+                        char attributes = 0) {
+  const std::string body = std::string{magic, attributes} + BigEndian(100 + offset, 8 * magic) +
+                           BigEndian(UINT32_MAX, 4) + BigEndian(value.size(), 4) + value;
+  const auto crc = ::crc32_z(0, reinterpret_cast<const Bytef*>(body.data()), body.size());
+  return BigEndian(offset, 8) + BigEndian(body.size() + 4, 4) + BigEndian(crc, 4) + body;
+}
+
+std::string Gzipped(const std::string& bytes) {
+  return *records::Compress(records::Codec::kGzip, 1, AsBytes(bytes));
+}
+
+std::string PrintAll(const std::string& bytes) {
+  FetchReader reader({.batches = SharedBytes::Own(bytes)}, {.records_max = 9});
+  const Formatter format = MakeFormatter(
+      "DefaultMessageFormatter",
+      {{"print.timestamp", "true"}, {"print.offset", "true"}, {"key.separator", " "}});
+  std::string out;
+  for (auto read = reader.Read(); !read.empty(); read = reader.Read()) {
+    for (const ConsumerRecord& record : read) format(record, out);
+  }
+  EXPECT_EQ(reader.position(), EndOf(reader.fetch()));
+  return out;
+}
+
+TEST(FetchReaderTest, ReadsOldMessageFormatsAmongBatches) {
+  std::string lz4 = *records::Compress(records::Codec::kLz4, 1, AsBytes(LegacyEntry(0, 1, "b")));
+  lz4[6] = '\x1a';  // the header checksum that Kafka wrote in format v0
+  const std::string compacted = Gzipped(LegacyEntry(1, 1, "d") + LegacyEntry(1, 3, "e"));
+  EXPECT_EQ(PrintAll(LegacyEntry(0, 0, "a") + LegacyEntry(0, 1, lz4, 3) + BatchOf(2, "c") +
+                     LegacyEntry(1, 6, compacted, 1) +
+                     LegacyEntry(1, 10, compacted, 1 | records::kLogAppendTimeBit) +
+                     LegacyEntry(1, 11, std::string(99, 'x')).substr(0, 80)),
+            "NO_TIMESTAMP Offset:0 a\nNO_TIMESTAMP Offset:1 b\nCreateTime:1 Offset:2 c\n"
+            "CreateTime:101 Offset:4 d\nCreateTime:103 Offset:6 e\n"
+            "LogAppendTime:110 Offset:8 d\nLogAppendTime:110 Offset:10 e\n");
+}
+
+TEST(FetchReaderTest, RejectsCorruptOldMessages) {
+  std::string message = LegacyEntry(1, 0, "a");
+  for (const std::string& inner :
+       {std::string(), message + message, message + "x", LegacyEntry(1, 6, "a"),
+        LegacyEntry(1, 0, Gzipped(message), 1)}) {
+    EXPECT_THROW(PrintAll(LegacyEntry(1, 5, Gzipped(inner), 1)), Failure);
+  }
+  EXPECT_THROW(PrintAll(LegacyEntry(1, 0, "a", 7)), Failure);
+  message.back() = 'b';
+  EXPECT_THROW(PrintAll(message), Failure);
 }
 
 std::string Shown(const MemberAssignments& assignments) {

@@ -15,6 +15,12 @@ bool IsTrue(const Properties& properties, const std::string& name,
   return LowerCase(Trim(ValueOf(properties, name, otherwise))) == "true";
 }
 
+std::string TimestampColumn(const ConsumerRecord& record) {
+  if (!record.has_timestamp) return "NO_TIMESTAMP";
+  const bool is_create_time = record.timestamp_type == records::TimestampType::kCreateTime;
+  return (is_create_time ? "CreateTime:" : "LogAppendTime:") + std::to_string(record.timestamp);
+}
+
 class DefaultFormatter {
  public:
   explicit DefaultFormatter(const Properties& properties)
@@ -40,11 +46,7 @@ class DefaultFormatter {
       if (wanted && std::exchange(started, true)) out += separator_;
       return wanted;
     };
-    if (column(timestamp_)) {
-      out += record.timestamp_type == records::TimestampType::kCreateTime ? "CreateTime:"
-                                                                          : "LogAppendTime:";
-      out += std::to_string(record.timestamp);
-    }
+    if (column(timestamp_)) out += TimestampColumn(record);
     if (column(partition_)) out += "Partition:" + std::to_string(record.partition.value());
     if (column(offset_)) out += "Offset:" + std::to_string(record.offset.value());
     // Kafka's console consumer passes neither of these to its formatter.
