@@ -24,7 +24,7 @@ gneiss_library(gneiss_kafka_tools
     consumer/deserializer.cc consumer/embedded_protocol.cc consumer/fetcher.cc
     consumer/formatter.cc consumer/group_member.cc consumer/metadata_updater.cc
     consumer/record_output.cc consumer/console_consumer.cc consumer/consumer_perf.cc
-    consumer/legacy_message.cc
+    consumer/legacy_message.cc consumer/list_deserializer.cc consumer/mirror_formatters.cc
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records)

@@ -177,6 +177,23 @@ TEST(DeserializerTest, PrintsAsJava) {
     EXPECT_THROW(Deserialized(type, "x"), Failure);
 }
 
+std::string DeserializedList(const std::string& type, std::string_view bytes) {
+  std::string out;
+  MakeDeserializer({{"key.deserializer", "ListDeserializer"},
+                    {"key.deserializer.default.list.key.serde.type", "java.util.ArrayList"},
+                    {"key.deserializer.default.list.key.serde.inner", "Serdes$" + type + "Serde"}},
+                   "key")(bytes, out);
+  return out;
+}
+
+TEST(DeserializerTest, PrintsListsWithNulls) {
+  constexpr auto kShorts = "\0\0\0\0\1\0\0\0\1\0\0\0\3\0\5\0\7"sv;
+  EXPECT_EQ(DeserializedList("Short", kShorts), "[5, null, 7]");
+  EXPECT_EQ(DeserializedList("String", "\1\0\0\0\2\0\0\0\1x\xff\xff\xff\xff"sv), "[x, null]");
+  EXPECT_THROW(DeserializedList("String", kShorts), Failure);
+  EXPECT_THROW(DeserializedList("String", "\1\x7f\xff\xff\xff"), Failure);
+}
+
 std::string Formatted(std::string_view java_class, std::string_view key,
                       std::optional<std::string_view> value) {
   ConsumerRecord record;
@@ -197,6 +214,20 @@ TEST(FormatterTest, ReadsOffsetCommits) {
             "commitTimestamp=7, expireTimestamp=None)\n");
   EXPECT_EQ(Formatted("GroupMetadataMessageFormatter", kKey, "x"), "");
   EXPECT_THROW(Formatted("OffsetsMessageFormatter", kKey, "x"), Failure);
+}
+
+TEST(FormatterTest, ReadsMirrorMakerRecords) {
+  const std::string version = BigEndian(0, 2);
+  const std::string offsets = BigEndian(5, 8) + BigEndian(7, 8);
+  EXPECT_EQ(Formatted("OffsetSyncFormatter", "\0\1t\0\0\0\2"sv, offsets),
+            "OffsetSync{topicPartition=t-2, upstreamOffset=5, downstreamOffset=7}\n");
+  EXPECT_EQ(Formatted("CheckpointFormatter", "\0\1g\0\1t\0\0\0\2"sv,
+                      version + offsets + BigEndian(1, 2) + "m"),
+            "Checkpoint{consumerGroupId=g, topicPartition=t-2, upstreamOffset=5, "
+            "downstreamOffset=7, metadata=m}\n");
+  EXPECT_EQ(Formatted("HeartbeatFormatter", "\0\1a\0\1b"sv, version + BigEndian(9, 8)),
+            "Heartbeat{sourceClusterAlias=a, targetClusterAlias=b, timestamp=9}\n");
+  EXPECT_THROW(Formatted("HeartbeatFormatter", "\0\1a\0\1b"sv, std::nullopt), Failure);
 }
 
 TEST(DateFormatTest, FollowsSimpleDateFormat) {

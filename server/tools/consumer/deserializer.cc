@@ -9,6 +9,7 @@
 
 #include "protocol/base/big_endian.h"
 #include "protocol/base/utf8.h"
+#include "server/tools/consumer/list_deserializer.h"
 #include "server/tools/failure.h"
 #include "server/tools/text.h"
 
@@ -137,14 +138,8 @@ Deserializer StringDeserializer(const Properties& properties, const std::string&
   return nullptr;
 }
 
-}  // namespace
-
-std::string_view SimpleClassName(std::string_view java_class) {
-  return java_class.substr(java_class.rfind('.') + 1);
-}
-
-Deserializer MakeDeserializer(const Properties& properties, const std::string& part) {
-  const std::string java_class = ValueOf(properties, part + ".deserializer");
+Deserializer ScalarDeserializer(std::string_view simple_name, const Properties& properties,
+                                const std::string& part) {
   const std::pair<std::string_view, Deserializer> built_in[] = {
       {"", AppendRaw},
       {"BooleanDeserializer", AppendBoolean},
@@ -161,8 +156,36 @@ Deserializer MakeDeserializer(const Properties& properties, const std::string& p
       {"VoidDeserializer", RejectAnyBytes},
   };
   for (const auto& [name, deserializer] : built_in) {
-    if (deserializer && name == SimpleClassName(java_class)) return deserializer;
+    if (name == simple_name) return deserializer;
   }
+  return nullptr;
+}
+
+// The inner serde is a class such as org.apache.kafka.common.serialization.Serdes$LongSerde.
+Deserializer ListDeserializer(const Properties& properties, const std::string& part) {
+  constexpr std::string_view kSuffix = "Serde";
+  const std::string prefix =
+      part + ".deserializer.default.list." + (part == "key" ? "key" : "value") + ".serde.";
+  std::string type = ValueOf(properties, prefix + "inner");
+  if (!properties.contains(prefix + "type") || !type.ends_with(kSuffix)) return nullptr;
+  type.resize(type.size() - kSuffix.size());
+  type.erase(0, type.rfind('$') + 1);
+  Deserializer element = ScalarDeserializer(type + "Deserializer", properties, part);
+  return element ? MakeListDeserializer(type, std::move(element)) : nullptr;
+}
+
+}  // namespace
+
+std::string_view SimpleClassName(std::string_view java_class) {
+  return java_class.substr(java_class.rfind('.') + 1);
+}
+
+Deserializer MakeDeserializer(const Properties& properties, const std::string& part) {
+  const std::string java_class = ValueOf(properties, part + ".deserializer");
+  const std::string_view name = SimpleClassName(java_class);
+  Deserializer found = name == "ListDeserializer" ? ListDeserializer(properties, part)
+                                                  : ScalarDeserializer(name, properties, part);
+  if (found) return found;
   Log(LogLevel::kError, "Unable to instantiate a deserializer from " + java_class,
       "org.apache.kafka.tools.consumer.DefaultMessageFormatter");
   return AppendRaw;

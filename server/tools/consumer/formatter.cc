@@ -5,6 +5,7 @@
 
 #include "server/tools/consumer/coordinator_formatters.h"
 #include "server/tools/consumer/deserializer.h"
+#include "server/tools/consumer/mirror_formatters.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools::consumer {
@@ -118,6 +119,9 @@ Formatter MakeFormatter(std::string_view java_class, const Properties& propertie
   if (name == "OffsetsMessageFormatter") return FormatOffsetCommit;
   if (name == "GroupMetadataMessageFormatter") return FormatGroupMetadata;
   if (name == "TransactionLogMessageFormatter") return FormatTransactionLog;
+  if (name == "CheckpointFormatter") return FormatMirrorCheckpoint;
+  if (name == "HeartbeatFormatter") return FormatMirrorHeartbeat;
+  if (name == "OffsetSyncFormatter") return FormatMirrorOffsetSync;
   // The names before Kafka 4.0.
   if (name == "GroupMetadataManager$OffsetsMessageFormatter")
     return WithLineEnds(FormatOffsetCommitAsText);
