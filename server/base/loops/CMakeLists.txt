@@ -1,10 +1,13 @@
 # Event loops, storage threads, and the ways between them.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/asio.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/commit_relay.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/event_loop.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/live_tasks.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/pause_detector.cc)
+
+gneiss_library(gneiss_asio SOURCES asio.cc DEPS gneiss_base Boost::boost OpenSSL::SSL)
+target_compile_definitions(gneiss_asio PUBLIC ${GNEISS_ASIO_DEFINITIONS})
+target_link_libraries(gneiss_server PUBLIC gneiss_asio)
 
 gneiss_test(loops_test
   SOURCES commit_relay_test.cc pause_detector_test.cc storage_pool_test.cc

@@ -20,6 +20,7 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "server/base/text.h"
 #include "server/base/version.h"
 #include "server/net/http/beast.h"
 #include "server/net/http/http_stream.h"
@@ -45,12 +46,20 @@ std::unexpected<Error> NoAnswer(const std::string& why) {
   return Fail(Errc::kNotFound, "HTTP request failed: " + why);
 }
 
-asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const HttpUrl& url) {
-  http::request<http::empty_body> request(http::verb::get, url.target, 11);
+asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const HttpUrl& url,
+                                     const HttpFetch& fetch) {
+  http::request<http::string_body> request(http::verb::get, url.target, 11);
   request.set(http::field::host, url.authority);
   request.set(http::field::accept, "application/json");
   request.set(http::field::user_agent, std::string("gneiss/") + kVersion);
   request.set(http::field::connection, "close");
+  if (!fetch.form.empty()) {
+    request.method(http::verb::post);
+    request.set(http::field::authorization, fetch.authorization);
+    request.set(http::field::content_type, "application/x-www-form-urlencoded");
+    request.body() = fetch.form;
+    request.prepare_payload();
+  }
   std::ostringstream text;
   text << request;
   const std::string sent = std::move(text).str();
@@ -79,21 +88,39 @@ void Trust(asio::ssl::context& context, const std::vector<std::string>& certific
   context.set_verify_mode(asio::ssl::verify_peer);
 }
 
-asio::awaitable<Result<Fetched>> Fetch(const HttpUrl& url, const HttpGet& get) {
+asio::ssl::context TlsContextFor(const HttpFetch& fetch) {
+  if (fetch.tls != nullptr) {
+    ::SSL_CTX_up_ref(fetch.tls.get());  // Asio takes ownership
+    return asio::ssl::context(fetch.tls.get());
+  }
+  asio::ssl::context context(asio::ssl::context::tls_client);
+  Trust(context, fetch.trusted);
+  return context;
+}
+
+std::unexpected<Error> RejectedForm(const Fetched& response) {
+  const bool is_retriable = response.result_int() / 100 == 5 ||
+                            response.result() == http::status::request_timeout ||
+                            response.result() == http::status::too_many_requests;
+  return Fail(
+      is_retriable ? Errc::kNotFound : Errc::kInvalidArgument,
+      "HTTP status " + std::to_string(response.result_int()) + " " + Quotable(response.body()));
+}
+
+asio::awaitable<Result<Fetched>> Fetch(const HttpUrl& url, const HttpFetch& fetch) {
   const auto executor = co_await asio::this_coro::executor;
   tcp::resolver resolver(executor);
   const auto [unknown, addresses] = co_await resolver.async_resolve(url.host, url.port, kNoThrow);
   if (unknown) co_return NoAnswer(unknown.message());
   beast::tcp_stream stream(executor);
-  stream.expires_after(get.timeout);  // for all of it
+  stream.expires_after(fetch.timeout);  // for all of it
   const auto [refused, endpoint] = co_await stream.async_connect(addresses, kNoThrow);
   if (refused) co_return NoAnswer(refused.message());
   if (!url.uses_tls) {
     HttpStreamOver plain(stream);
-    co_return co_await Ask(plain, url);
+    co_return co_await Ask(plain, url, fetch);
   }
-  asio::ssl::context context(asio::ssl::context::tls_client);
-  Trust(context, get.trusted);
+  asio::ssl::context context = TlsContextFor(fetch);
   asio::ssl::stream<beast::tcp_stream> encrypted(std::move(stream), context);
   encrypted.set_verify_callback(asio::ssl::host_name_verification(url.host));
   ::SSL_set_tlsext_host_name(encrypted.native_handle(), url.host.c_str());
@@ -101,13 +128,17 @@ asio::awaitable<Result<Fetched>> Fetch(const HttpUrl& url, const HttpGet& get) {
       co_await encrypted.async_handshake(asio::ssl::stream_base::client, kNoThrow);
   if (distrusted) co_return NoAnswer(distrusted.message());
   HttpStreamOver bytes(encrypted);
-  co_return co_await Ask(bytes, url);
+  co_return co_await Ask(bytes, url, fetch);
 }
 
-asio::awaitable<Result<std::string>> FollowRedirects(HttpUrl url, const HttpGet& get) {
+asio::awaitable<Result<std::string>> FollowRedirects(HttpUrl url, const HttpFetch& fetch) {
   for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
-    GNEISS_CO_ASSIGN_OR_RETURN(Fetched response, co_await Fetch(url, get));
+    GNEISS_CO_ASSIGN_OR_RETURN(Fetched response, co_await Fetch(url, fetch));
     if (response.result() == http::status::ok) co_return std::move(response.body());
+    if (!fetch.form.empty()) {
+      if (response.result() == http::status::created) co_return std::move(response.body());
+      co_return RejectedForm(response);
+    }
     const std::string location{std::string_view(response[http::field::location])};
     if (response.result_int() / 100 != 3 || location.empty()) {
       co_return NoAnswer("HTTP status " + std::to_string(response.result_int()));
@@ -124,17 +155,17 @@ asio::awaitable<Result<std::string>> FollowRedirects(HttpUrl url, const HttpGet&
 
 }  // namespace
 
-Result<std::string> FetchBody(const HttpGet& get) {
-  const std::optional<HttpUrl> url = ParseHttpUrl(get.url);
+Result<std::string> FetchBody(const HttpFetch& fetch) {
+  const std::optional<HttpUrl> url = ParseHttpUrl(fetch.url);
   if (!url) return Fail(Errc::kInvalidArgument, "not a valid HTTP URL");
   asio::io_context context(1);
   Result<std::string> body = NoAnswer("timed out");
-  asio::co_spawn(context, FollowRedirects(*url, get),
+  asio::co_spawn(context, FollowRedirects(*url, fetch),
                  [&body](const std::exception_ptr& error, Result<std::string> result) {
                    if (error == nullptr) body = std::move(result);
                  });
   // A name may take longer to look up than anything else.
-  context.run_for(get.timeout + std::chrono::seconds(1));
+  context.run_for(fetch.timeout + std::chrono::seconds(1));
   return body;
 }
 
