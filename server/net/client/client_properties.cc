@@ -62,7 +62,7 @@ void AddDefaultTrustStore(ClientProperties& properties) {
 
 // The content of a store tells its type, but a name that Java does not know is a mistake.
 Status CheckStoreType(const ListenerSettings& settings, const std::string& store) {
-  constexpr std::string_view kStoreTypes[] = {"JKS", "JCEKS", "PKCS12", "PEM"};
+  constexpr std::string_view kStoreTypes[] = {"JKS", "CASEEXACTJKS", "JCEKS", "PKCS12", "PEM"};
   if (!settings.Find(store + "location")) return {};
   if (IsAmong(kStoreTypes, UpperCase(settings.Text(store + "type")))) return {};
   return settings.Wrong(store + "type", "it must be one of " + Join(kStoreTypes, ", "));
