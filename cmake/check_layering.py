@@ -22,7 +22,7 @@ FOLDERS = {
     "server/tools/producer": "tools",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
-        "engine/format",
+        "net/http engine/format",
     "server": "commands controller_server broker net/dispatch config",
     "server/commands":
         "broker admin cluster/member net/client net/http security config metadata engine/format "

@@ -14,7 +14,8 @@ if [ $# -eq 0 ]; then
   case $COMPAT_BROKER in
     *run_kafka.py*) ;;
     *) set -- "$@" test_security test_page test_admin_tools \
-      test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files ;;
+      test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files \
+      test_token_endpoint ;;
   esac
 fi
 exec "$python" -m harness.unit "$@"

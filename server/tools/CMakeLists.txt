@@ -17,7 +17,7 @@ gneiss_library(gneiss_kafka_tools
     reassign_partitions.cc reassignment_actions.cc reassignment_calls.cc reassignment_file.cc
     reassignment_throttles.cc reset_plan.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
-    topics.cc topics_describe.cc transaction_calls.cc transactions.cc
+    topics.cc topics_describe.cc transaction_calls.cc transactions.cc token_endpoint.cc
     consumer/assignors.cc consumer/classic_member.cc consumer/completed_fetch.cc
     consumer/consumer.cc consumer/consumer_protocol_member.cc consumer/consumer_state.cc
     consumer/coordinator_client.cc consumer/coordinator_formatters.cc consumer/date_format.cc
@@ -27,7 +27,7 @@ gneiss_library(gneiss_kafka_tools
     consumer/legacy_message.cc consumer/list_deserializer.cc consumer/mirror_formatters.cc
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
-       gneiss_records)
+       gneiss_records gneiss_http_client)
 # An object of its own, so that a program can link the server's copy too.
 set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)

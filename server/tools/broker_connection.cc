@@ -2,6 +2,7 @@
 #include "server/tools/broker_connection.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 
 #include <netdb.h>
@@ -11,6 +12,7 @@
 #include "server/net/client/client_credentials.h"
 #include "server/net/client/client_properties.h"
 #include "server/tools/client_settings.h"
+#include "server/tools/token_endpoint.h"
 
 namespace gneiss::tools {
 
@@ -79,7 +81,10 @@ ClientSecurity ReadClientSecurity(const ClientConfig& config) {
   const server::SecurityProtocol used = ValueOrThrow(server::ReadClientProtocol(settings));
   ClientSecurity security;
   if (UsesTls(used)) security.tls = ValueOrThrow(server::ReadClientTls(settings));
-  if (UsesSasl(used)) security.login = ValueOrThrow(server::ReadClientCredentials(settings));
+  if (UsesSasl(used)) {
+    const auto http = std::bind_front(MakeHttpTokenRetriever, std::cref(config));
+    security.login = ValueOrThrow(server::ReadClientCredentials(settings, http));
+  }
   return security;
 }
 

@@ -7,7 +7,6 @@
 
 #include "server/base/read_file.h"
 #include "server/base/text.h"
-#include "server/net/client/oauthbearer_login.h"
 #include "server/security/jaas_config.h"
 
 namespace gneiss::server {
@@ -69,24 +68,27 @@ Result<ClientModules> FindClientModules(const ClientProperties& properties) {
                   (modules.source.empty() ? "not set" : modules.source));
 }
 
-Result<SaslLogin> ReadBearerCredentials(const ClientProperties& properties) {
+Result<SaslLogin> ReadBearerCredentials(const ClientProperties& properties,
+                                        const HttpRetrieverFactory& http) {
   if (LowerCase(ClientProperty(properties, "enable.sasl.oauthbearer.unsecure.jwt")) == "true") {
     return OAuthBearerLogin(
-        properties, OptionsOfLibrdkafkaJwt(ClientProperty(properties, "sasl.oauthbearer.config")));
+        properties, OptionsOfLibrdkafkaJwt(ClientProperty(properties, "sasl.oauthbearer.config")),
+        http);
   }
   GNEISS_ASSIGN_OR_RETURN(const ClientModules modules, FindClientModules(properties));
   for (const JaasEntry& entry : modules.entries) {
     if (entry.module.ends_with("OAuthBearerLoginModule"))
-      return OAuthBearerLogin(properties, entry.options);
+      return OAuthBearerLogin(properties, entry.options, http);
   }
   return InvalidCredentials(modules.source, "OAUTHBEARER needs OAuthBearerLoginModule");
 }
 
 }  // namespace
 
-Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties) {
+Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties,
+                                        const HttpRetrieverFactory& http) {
   const std::string mechanism = ClientProperty(properties, "sasl.mechanism", "GSSAPI");
-  if (mechanism == "OAUTHBEARER") return ReadBearerCredentials(properties);
+  if (mechanism == "OAUTHBEARER") return ReadBearerCredentials(properties, http);
   if (mechanism != "PLAIN" && !ScramHashOf(mechanism)) {
     return InvalidCredentials("sasl.mechanism=" + Quotable(mechanism),
                               "it must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");

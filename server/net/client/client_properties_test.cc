@@ -104,7 +104,7 @@ TEST(ClientPropertiesTest, JaasConfigTakesPrecedenceOverSaslUsername) {
        R"(ScramLoginModule required username="a" password="b" tokenauth="TRUE";)"},
       {"sasl.mechanism", "SCRAM-SHA-256"},
       {"sasl.username", "other"}};
-  const SaslLogin credentials = ReadClientCredentials(properties).value();
+  const SaslLogin credentials = ReadClientCredentials(properties, nullptr).value();
   EXPECT_EQ(credentials.user, "a");
   EXPECT_EQ(credentials.password, "b");
   EXPECT_TRUE(credentials.by_token);
@@ -120,7 +120,8 @@ TEST(ClientPropertiesTest, JavaAndLibrdkafkaSettingsGiveAnUnsecuredJwt) {
       {"sasl.oauthbearer.config", "principal=alice scope=a,b extension_id=x"}};
   for (ClientProperties properties : {java, librdkafka}) {
     properties["sasl.mechanism"] = "OAUTHBEARER";
-    const std::string message = ReadClientCredentials(properties).value().bearer_message().value();
+    const std::string message =
+        ReadClientCredentials(properties, nullptr).value().bearer_message().value();
     const auto parts = Split(message, '.');
     ASSERT_THAT(parts, ::testing::ElementsAre("n,,\1auth=Bearer eyJhbGciOiJub25lIn0", ::testing::_,
                                               "\1id=x\1\1"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/client/oauthbearer_login.h"
 
+#include <algorithm>
 #include <ctime>
 #include <string>
 
@@ -13,6 +14,7 @@
 #include "server/base/read_file.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
+#include "server/security/jaas_config.h"
 
 namespace gneiss::server {
 namespace {
@@ -64,24 +66,31 @@ Result<std::string> UnsecuredJwt(const ClientProperties& options) {
   return Base64Url(R"({"alg":"none"})") + "." + Base64Url(boost::json::serialize(claims)) + ".";
 }
 
-Result<std::string> TokenOfFile(const std::string& url) {
-  constexpr std::string_view kFileScheme = "file:";
-  const std::string setting = "sasl.oauthbearer.token.endpoint.url=" + Quotable(url);
-  if (!url.starts_with(kFileScheme)) {
-    return Fail(Errc::kInvalidArgument, setting + ": only a file: URL of a token is supported");
-  }
-  const Result<std::string> token = ReadFileBytes(url.substr(kFileScheme.size()));
-  if (!token) return Fail(Errc::kInvalidArgument, setting + ": the file cannot be read");
+Result<std::string> TokenOfFile(const std::string& path) {
+  const Result<std::string> token = ReadFileBytes(path);
+  if (!token) return Fail(Errc::kInvalidArgument, "the token file cannot be read");
   return std::string(TrimWhitespace(*token));
 }
 
-Result<std::string> BearerMessage(const std::string& url, const ClientProperties& options) {
+Result<TokenRetriever> RetrieverFor(const std::string& url, const ClientProperties& options,
+                                    const HttpRetrieverFactory& http) {
+  constexpr std::string_view kFileScheme = "file:";
+  if (url.empty()) return TokenRetriever([options] { return UnsecuredJwt(options); });
+  const std::string property = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
+  const std::string allowed = JavaPropertyIn(JavaOptionsOfEnvironment(), property);
+  if (!allowed.empty() && std::ranges::count(SplitList(allowed), url) == 0) {
+    return Fail(Errc::kInvalidArgument, "the URL is not in -D" + property);
+  }
+  if (!url.starts_with(kFileScheme)) return http(options);
+  return TokenRetriever([path = url.substr(kFileScheme.size())] { return TokenOfFile(path); });
+}
+
+Result<std::string> BearerMessage(const TokenRetriever& retrieve,
+                                  const ClientProperties& extensions) {
   constexpr char kFieldEnd = '\x01';
-  GNEISS_ASSIGN_OR_RETURN(const std::string token,
-                          url.empty() ? UnsecuredJwt(options) : TokenOfFile(url));
+  GNEISS_ASSIGN_OR_RETURN(const std::string token, retrieve());
   std::string message = std::string("n,,") + kFieldEnd + "auth=Bearer " + token + kFieldEnd;
-  const char* const prefix = url.empty() ? "unsecuredLoginExtension_" : "extension_";
-  for (const auto& [name, value] : OptionsWithPrefix(options, prefix)) {
+  for (const auto& [name, value] : extensions) {
     message.append(name).append("=").append(value) += kFieldEnd;
   }
   return message + kFieldEnd;
@@ -90,12 +99,22 @@ Result<std::string> BearerMessage(const std::string& url, const ClientProperties
 }  // namespace
 
 Result<SaslLogin> OAuthBearerLogin(const ClientProperties& properties,
-                                   const ClientProperties& options) {
-  const std::string url = ClientProperty(properties, "sasl.oauthbearer.token.endpoint.url");
-  GNEISS_RETURN_IF_ERROR(BearerMessage(url, options));
+                                   const ClientProperties& options,
+                                   const HttpRetrieverFactory& http) {
+  const std::string key = "sasl.oauthbearer.token.endpoint.url";
+  const std::string url = ClientProperty(properties, key);
+  const auto invalid = [&](const Error& error) {
+    return Fail(Errc::kInvalidArgument,
+                (url.empty() ? "" : key + "=" + Quotable(url) + ": ") + error.detail);
+  };
+  const Result<TokenRetriever> retriever = RetrieverFor(url, options, http);
+  if (!retriever) return invalid(retriever.error());
+  if (const Result<std::string> first = (*retriever)(); !first) return invalid(first.error());
   SaslLogin login;
   login.mechanism = "OAUTHBEARER";
-  login.bearer_message = [url, options] { return BearerMessage(url, options); };
+  login.bearer_message = std::bind_front(
+      BearerMessage, *retriever,
+      OptionsWithPrefix(options, url.empty() ? "unsecuredLoginExtension_" : "extension_"));
   return login;
 }
 

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Gneiss's tools with an OAuth token endpoint."""
+
+import base64
+import http.server
+import json
+import ssl
+import threading
+import time
+
+from certificates import TokenIssuer
+from security_case import SecurityCase, properties
+from test_oauth import OAUTH, URL
+
+CLIENT = 'clientId=app clientSecret="s:t" scope="a b"'
+
+
+class TokenHandler(http.server.BaseHTTPRequestHandler):
+    server: "TokenServer"
+
+    def do_POST(self) -> None:
+        form = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        client = base64.b64decode(self.headers["Authorization"].removeprefix("Basic ")).decode()
+        self.server.requests.append((client, form))
+        responses = self.server.responses
+        status, body = responses.pop(0) if len(responses) > 1 else responses[0]
+        self.send_response_only(status)
+        self.send_header("Location", "/elsewhere")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+
+class TokenServer(http.server.HTTPServer):
+    """Sends the responses in order, and repeats the last."""
+
+    def __init__(self, *responses: tuple[int, str]) -> None:
+        super().__init__(("127.0.0.1", 0), TokenHandler)
+        self.responses = list(responses)
+        self.requests: list[tuple[str, str]] = []
+
+
+class TokenEndpointTest(SecurityCase):
+    def setUp(self) -> None:
+        super().setUp()
+        issuer = TokenIssuer(self.folder)
+        self.start(OAUTH | {URL: issuer.keys.as_uri()})
+        token = issuer.token(sub="eve", iat=time.time(), exp=time.time() + 600)
+        self.granted = 200, json.dumps({"access_token": token, "expires_in": 600})
+
+    def serve(self, *responses: tuple[int, str], scheme: str = "http") -> None:
+        self.endpoint = self.enterContext(TokenServer(*responses))
+        if scheme == "https":
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(self.key_store)
+            self.endpoint.socket = context.wrap_socket(self.endpoint.socket, server_side=True)
+        threading.Thread(target=self.endpoint.serve_forever, args=(0.01,)).start()
+        self.addCleanup(self.endpoint.shutdown)
+        self.settings = {
+            "security.protocol": "SASL_PLAINTEXT",
+            "sasl.mechanism": "OAUTHBEARER",
+            "sasl.oauthbearer.token.endpoint.url": f"{scheme}://127.0.0.1:{self.endpoint.server_port}/",
+        }
+
+    def produce(self, options: str = CLIENT, expect: int = 0, **environment: str) -> str:
+        jaas = {"sasl.jaas.config": f"OAuthBearerLoginModule required {options};"}
+        file = self.write("client.properties", properties(self.settings | jaas))
+        common = ("--bootstrap-server", self.broker.bootstrap, "--command-config", file)
+        tool = ("console-producer", "--topic=a", "--sync", "--timeout=0")
+        done = self.gneiss(*tool, *common, **environment)
+        self.assertEqual(done.returncode, expect, done.stdout)
+        return done.stdout
+
+    def test_one_token_serves_all_connections_after_a_retry(self) -> None:
+        self.serve((503, ""), self.granted)
+        self.produce()
+        request = "app:s:t", "grant_type=client_credentials&scope=a%20b"
+        self.assertEqual(self.endpoint.requests, [request] * 2)
+
+    def test_settings_override_the_login_module(self) -> None:
+        self.serve(self.granted)
+        self.settings |= {
+            "sasl.oauthbearer.client.credentials.client.id": "other",
+            "sasl.oauthbearer.header.urlencode": "true",
+            "sasl.oauthbearer.scope": "c",
+        }
+        self.produce()
+        request = "other:s%3At", "grant_type=client_credentials&scope=c"
+        self.assertEqual(self.endpoint.requests, [request])
+
+    def test_an_expired_token_is_replaced(self) -> None:
+        self.serve((200, '{"access_token": "old", "expires_in": 0}'), self.granted)
+        self.produce()
+        self.assertEqual(len(self.endpoint.requests), 2)
+
+    def test_refusals_are_named_and_not_retried(self) -> None:
+        for reason, response in {
+            "invalid_client": (401, '{"error": "invalid_client"}'),
+            "HTTP status 307": (307, ""),
+            "no access_token": (200, "<html>"),
+        }.items():
+            self.serve(response, self.granted)
+            self.assertIn(reason, self.produce(expect=1))
+        self.assertIn("clientSecret", self.produce("clientId=app", expect=1))
+        allowed = "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:///token"
+        self.assertIn("allowed.urls", self.produce(expect=1, KAFKA_OPTS=allowed))
+
+    def test_https_needs_a_trusted_certificate(self) -> None:
+        self.serve(self.granted, scheme="https")
+        self.settings["sasl.login.retry.backoff.max.ms"] = "0"
+        self.assertIn("certificate verify failed", self.produce(expect=1))
+        self.produce(f'{CLIENT} ssl.truststore.location="{self.authority.certificate}"')
