@@ -11,6 +11,7 @@
 
 #include "protocol/base/base64.h"
 #include "protocol/base/mutex.h"
+#include "server/config/config_schema.h"
 #include "server/net/http/http_client.h"
 #include "server/net/http/http_url.h"
 #include "server/tools/json_file.h"
