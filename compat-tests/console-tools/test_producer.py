@@ -57,6 +57,15 @@ class ConsoleProducerTest(ProducerCase):
         self.send(topic, ["k\tv"] * 7, *KEYED, *settings(name))
         self.assertEqual(sorted(self.ends(topic)), [2, 2, 3])
 
+    def test_oversized_records_are_reported(self) -> None:
+        topic = self.create_topic(configs=["max.message.bytes=500"])
+        # Otherwise Kafka's producer lets its second batch overtake the first, which is split.
+        options = settings("max.in.flight.requests.per.connection=1")
+        errors = self.send(topic, ["x" * 2**20, *LINES, "x" * 600], "--batch-size=600", *options)
+        self.assertEqual(errors.count("Error when sending message"), 2, errors)
+        self.assertIn("The message is 1048664 bytes when serialized", errors)
+        self.assertEqual(self.read(topic, 100), LINES)
+
     def test_sync_ends_at_the_first_error(self) -> None:
         topic = self.create_topic(configs=["cleanup.policy=compact"])
         errors = self.send(topic, LINES, "--sync", "--timeout", "0", expect=1)
@@ -95,7 +104,8 @@ class DeliveryTest(ProducerCase):
         self.assertEqual(self.read(topic, 400), LINES * 4)
 
     def test_only_the_oversized_records_are_lost(self) -> None:
-        # Kafka 4.4's producer does not report the record that the broker rejects here.
+        # Kafka 4.4's producer never separates the large record from the small ones after it. It
+        # splits that batch until its sender thread overflows the stack, and loses the rest.
         topic = self.create_topic(configs=["max.message.bytes=500"])
         errors = self.send(topic, [*LINES, "x" * 600, "x" * 2**20, *LINES])
         self.assertEqual(errors.count("Error when sending message"), 2, errors)
