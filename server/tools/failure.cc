@@ -163,7 +163,8 @@ Failure IllegalArgument(std::string message) {
 }
 
 Failure KafkaError(std::string_view name, std::string message) {
-  return {"org.apache.kafka.common.errors." + std::string(name), std::move(message)};
+  const std::string package = name == "InvalidRecordException" ? "" : "errors.";
+  return {"org.apache.kafka.common." + package + std::string(name), std::move(message)};
 }
 
 Failure CommandFailed(std::string message) {
