@@ -65,8 +65,6 @@ TEST(BrokerConfigParserTest, ABrokerThatMayBeMeantForAClusterWarnsThatItRunsAlon
   };
   EXPECT_TRUE(warns("zookeeper.connect", "zookeeper:2181"));
   EXPECT_FALSE(warns("zookeeper.connect", ""));
-  EXPECT_TRUE(warns("controller.quorum.voters", "1@kafka-1:9093"));
-  EXPECT_FALSE(warns("controller.quorum.voters", "2@localhost:9093"));
   const char* const servers = "controller.quorum.bootstrap.servers";
   EXPECT_TRUE(warns(servers, "kafka-1:9093"));
   EXPECT_TRUE(warns(servers, "localhost:19093"));

@@ -6,7 +6,6 @@
 #include "server/base/host_port.h"
 #include "server/base/text.h"
 #include "server/config/listener_config.h"
-#include "server/config/quorum_config.h"
 
 namespace gneiss::server {
 namespace {
@@ -32,12 +31,6 @@ bool IsOwnListenerAddress(std::string_view address, const Properties& properties
   return has_host && has_port;
 }
 
-bool IsAnotherNode(std::string_view voter, const Properties& properties) {
-  const auto parsed = ParseVoter(voter);
-  const auto self = ParseNumber<int>(properties.Text("node.id", properties.Text("broker.id", "")));
-  return parsed && self && parsed->first.value() != *self;
-}
-
 }  // namespace
 
 std::optional<std::string> StandaloneWarning(const Properties& properties) {
@@ -46,13 +39,6 @@ std::optional<std::string> StandaloneWarning(const Properties& properties) {
            " is not used, so it shares no topics, records or groups with other brokers of that "
            "ZooKeeper. For a cluster, give each broker a controller listener and the same "
            "controller.quorum.voters";
-  }
-  const auto voters = SplitList(properties.Text("controller.quorum.voters", ""));
-  if (!voters.empty() && IsAnotherNode(voters.front(), properties)) {
-    return "this broker runs alone: controller.quorum.voters=" + Quotable(voters.front()) +
-           " is another node, but a combined node with one voter is standalone and shares no "
-           "topics, records or groups with that node. For a cluster, list all controllers on every "
-           "node, or set process.roles=broker";
   }
   const auto servers = SplitList(properties.Text("controller.quorum.bootstrap.servers", ""));
   if (servers.empty() || IsOwnListenerAddress(servers.front(), properties)) return std::nullopt;
