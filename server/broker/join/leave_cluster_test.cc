@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/broker/join/leave_cluster.h"
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -99,6 +101,14 @@ TEST_F(LeaveClusterTest, ABrokerThatRunsAloneFindsItsTopics) {
     EXPECT_GT(topic->partitions.at(0).leader_epoch, LeaderEpoch(1));
   }
   ASSERT_TRUE(engine->Close());
+}
+
+TEST_F(LeaveClusterTest, TheFormattedClusterIdIsRemoved) {
+  BecomeMember(*metadata_.image());
+  const std::filesystem::path file = config_.log_dirs.front() / "BOOTSTRAP";
+  ASSERT_TRUE(std::ofstream(file) << "cluster.id=the-cluster\n");
+  ASSERT_TRUE(Leave());
+  EXPECT_FALSE(std::filesystem::exists(file));
 }
 
 TEST_F(LeaveClusterTest, WithoutACopyOfTheMetadataThereIsNoWay) {
