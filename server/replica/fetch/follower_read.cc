@@ -135,16 +135,16 @@ asio::awaitable<std::expected<FollowerReadResult, ErrorCode>> ReadForFollower(
   ReplicaFeeds& feeds = ctx.broker().fetch_sessions().replica_feeds();
   const std::shared_ptr<ReplicaFeed> feed = FeedFor(feeds, request);
   if (feed == nullptr) co_return std::unexpected(ErrorCode::kFetchSessionIdNotFound);
+  const ReplicaSet::Fetcher replica =
+      FetcherIn(*ctx.broker().metadata().image(), request.replica, request.replica_epoch);
+  const bool is_fenced = replica.registered_epoch != kNoBrokerEpoch && !replica.may_join;
+  feed->SetFenced(is_fenced);
   const std::optional<ReplicaFeed::Turn> turn =
       feed->Begin(request.session_epoch, request.wanted, request.forgotten, now, request.last);
   if (!turn) co_return std::unexpected(ErrorCode::kInvalidFetchSessionEpoch);
 
-  const ReplicaSet::Fetcher replica =
-      FetcherIn(*ctx.broker().metadata().image(), request.replica, request.replica_epoch);
   std::chrono::milliseconds wait(std::max(0, request.max_wait_ms));
-  if (replica.registered_epoch != kNoBrokerEpoch && !replica.may_join) {
-    wait = std::min(wait, kFencedFollowerWaitMax);
-  }
+  if (is_fenced) wait = std::min(wait, kFencedFollowerWaitMax);
   FollowerRead look =
       co_await AwaitNews(ctx, *feed, *turn,
                          {.replica = replica,

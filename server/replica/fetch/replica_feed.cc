@@ -57,6 +57,11 @@ ReplicaFeed::~ReplicaFeed() {
   for (const auto& [key, entry] : entries_) StopWatching(*entry);
 }
 
+void ReplicaFeed::SetFenced(bool is_fenced) {
+  const MutexLock lock(mutex_);
+  if (std::exchange(is_fenced_, is_fenced) && !is_fenced) looked_for_missed_ = {};
+}
+
 std::optional<ReplicaFeed::Turn> ReplicaFeed::Begin(std::int32_t session_epoch,
                                                     std::span<const FetchTarget> wanted,
                                                     std::span<const ForgottenTarget> forgotten,

@@ -49,6 +49,8 @@ class ReplicaFeed {
     kWritten,  // what it had is in the follower's logs, unless the request says otherwise
     kLost,     // it has not arrived
   };
+  // Before Begin. A follower that has just been unfenced joins the ISR of idle partitions at once.
+  void SetFenced(bool is_fenced);
   // Takes over what a request names. Nothing: it is not the one that follows the last.
   std::optional<Turn> Begin(std::int32_t session_epoch, std::span<const FetchTarget> wanted,
                             std::span<const ForgottenTarget> forgotten, TimePoint now,
@@ -128,6 +130,7 @@ class ReplicaFeed {
   std::vector<EntryPtr> looked_at_ GUARDED_BY(mutex_);  // what the last Due has given out
   std::vector<EntryPtr> told_ GUARDED_BY(mutex_);       // what the last answer was about
   TimePoint looked_for_missed_ GUARDED_BY(mutex_);
+  bool is_fenced_ GUARDED_BY(mutex_) = false;
 };
 
 // ReplicaFeeds keeps the feeds of all followers between their requests. Threads: any.

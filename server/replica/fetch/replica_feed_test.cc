@@ -97,6 +97,14 @@ class ReplicaFeedTest : public ::testing::Test {
     }
     return told;
   }
+  void ShrinkIsr(std::size_t partition) {
+    PartitionImage image;
+    image.replicas = {BrokerId(1), kFollower};
+    image.isr = {BrokerId(1)};
+    image.leader_epoch = partitions_[partition]->leader_epoch;
+    image.partition_epoch = 1;
+    partitions_[partition]->replicas->Changed(image, 1, now_);
+  }
   bool HasCalled() {
     const bool called = !feed_.Listen(turn_, [] {});
     feed_.StopListening(turn_);
@@ -243,16 +251,23 @@ TEST_F(ReplicaFeedTest, AReplicaThatIsNotInSyncIsLookedAtAgain) {
   Ask({From(0, 0), From(1, 0)});
   Look();
   Answer();
-  PartitionImage image;
-  image.replicas = {BrokerId(1), kFollower};
-  image.isr = {BrokerId(1)};
-  image.leader_epoch = partitions_[1]->leader_epoch;
-  image.partition_epoch = 1;
-  partitions_[1]->replicas->Changed(image, 1, now_);
+  ShrinkIsr(1);
   now_ += std::chrono::seconds(1);
   Ask({});
   Look();
   EXPECT_EQ(looked_at_, Ids{1});
+  EXPECT_TRUE(partitions_[1]->replicas->proposal().has_value());
+}
+
+TEST_F(ReplicaFeedTest, AnUnfencedFollowerJoinsTheIsrWithItsNextRequest) {
+  feed_.SetFenced(true);
+  Ask({From(0, 0), From(1, 0)});
+  Look();
+  Answer();
+  ShrinkIsr(1);
+  feed_.SetFenced(false);
+  Ask({});
+  Look();
   EXPECT_TRUE(partitions_[1]->replicas->proposal().has_value());
 }
 
