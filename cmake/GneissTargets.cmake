@@ -101,20 +101,45 @@ function(gneiss_fuzzer name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 endfunction()
 
-# gneiss_unity_by_folder(NAME): each unity file has sources of one folder, up to two levels below the
-# target's. With batches in the order of sources, one new file would recompile all that follow it.
+# gneiss_unity_by_folder(NAME COLD folder ...): each unity file has sources of one folder, up to two
+# levels below the target's. With batches in the order of sources, one new file would recompile all
+# that follow it.
 function(gneiss_unity_by_folder name)
+  cmake_parse_arguments(ARG "" "" "COLD" ${ARGN})
   set(batch_size 16)
-  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${name} SOURCES)
   foreach(source ${sources})
     cmake_path(ABSOLUTE_PATH source)
     cmake_path(RELATIVE_PATH source OUTPUT_VARIABLE relative)
     string(REGEX MATCH "^[^/]+/([^/]+/)?" folder ${relative})
+    set(cold OFF)
+    if("${folder}" IN_LIST ARG_COLD)
+      set(cold ON)
+    endif()
     string(MAKE_C_IDENTIFIER "${folder}" folder)
     list(LENGTH sources_of_${folder} earlier)
     list(APPEND sources_of_${folder} ${source})
     math(EXPR batch "${earlier} / ${batch_size}")
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder}${batch})
+    gneiss_unity_group(${name} ${folder}${batch} ${cold} ${source})
   endforeach()
+endfunction()
+
+# Code that records do not pass through is compiled with little inlining, in half the time. The
+# linker keeps the first copy of an inline function, so such code is linked last.
+set(GNEISS_COLD_OPTIONS)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  set(GNEISS_COLD_OPTIONS
+    -O1 -mllvm=-inline-threshold=0 -mllvm=-inlinehint-threshold=0 -mllvm=-fast-isel)
+endif()
+
+# gneiss_unity_group(NAME GROUP COLD SOURCE ...): one unity file; COLD is a boolean.
+function(gneiss_unity_group name group cold)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  if(cold)
+    string(PREPEND group cold_)
+    set_source_files_properties(
+      ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${name}.dir/Unity/unity_${group}_cxx.cxx
+      PROPERTIES COMPILE_OPTIONS "${GNEISS_COLD_OPTIONS}")
+  endif()
+  set_source_files_properties(${ARGN} PROPERTIES UNITY_GROUP ${group})
 endfunction()

@@ -40,7 +40,9 @@ add_subdirectory(controller_server)
 if(GNEISS_TESTS)
   add_subdirectory(testing)
 endif()
-gneiss_unity_by_folder(gneiss_server)
+gneiss_unity_by_folder(gneiss_server COLD
+  admin/telemetry/ broker/ broker/join/ cluster/member/ cluster/migration/ commands/
+  controller_server/ net/http/)
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc
@@ -50,6 +52,10 @@ gneiss_test(deleted_topics_test
 add_executable(gneiss main.cc commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc)
 target_link_libraries(gneiss PRIVATE gneiss_server gflags)
 gneiss_use_headers(gneiss libraries gneiss_server)
+# Objects come before libraries, and so before the code with GNEISS_COLD_OPTIONS.
+foreach(library gneiss_engine gneiss_server gneiss_groups gneiss_messages)
+  target_link_libraries(gneiss PRIVATE "$<FILTER:$<TARGET_OBJECTS:${library}>,EXCLUDE,unity_cold_>")
+endforeach()
 
 gneiss_test(process_test
   SOURCES process_test.cc

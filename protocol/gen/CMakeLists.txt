@@ -35,6 +35,12 @@ list(REMOVE_ITEM generated_sources ${not_served})
 gneiss_library(gneiss_messages
   SOURCES ${generated_sources}
   DEPS gneiss_wire)
+# APIs 30 to 69 and from 80 on are for administration, heartbeats and controllers.
+set(cold_sources ${generated_sources})
+list(FILTER cold_sources INCLUDE REGEX "/(apis_0[3-689]0_...|(data|raft|storage)/records)[.]cc$")
+list(REMOVE_ITEM generated_sources ${cold_sources})
+gneiss_unity_group(gneiss_messages messages OFF ${generated_sources})
+gneiss_unity_group(gneiss_messages messages ON ${cold_sources})
 add_dependencies(gneiss_messages gneiss_message_headers)
 target_include_directories(gneiss_messages PUBLIC ${PROJECT_BINARY_DIR}/gen)
 

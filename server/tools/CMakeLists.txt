@@ -18,13 +18,6 @@ gneiss_library(gneiss_kafka_tools
     reassignment_throttles.cc reset_plan.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc token_endpoint.cc
-    consumer/assignors.cc consumer/classic_member.cc consumer/completed_fetch.cc
-    consumer/consumer.cc consumer/consumer_protocol_member.cc consumer/consumer_state.cc
-    consumer/coordinator_client.cc consumer/coordinator_formatters.cc consumer/date_format.cc
-    consumer/deserializer.cc consumer/embedded_protocol.cc consumer/fetcher.cc
-    consumer/formatter.cc consumer/group_member.cc consumer/metadata_updater.cc
-    consumer/record_output.cc consumer/console_consumer.cc consumer/consumer_perf.cc
-    consumer/legacy_message.cc consumer/list_deserializer.cc consumer/mirror_formatters.cc
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records gneiss_http_client)
@@ -33,6 +26,19 @@ set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
+
+target_compile_options(gneiss_kafka_tools PRIVATE ${GNEISS_COLD_OPTIONS})
+
+gneiss_library(gneiss_consumer_tools
+  SOURCES
+    consumer/assignors.cc consumer/classic_member.cc consumer/completed_fetch.cc
+    consumer/consumer.cc consumer/consumer_protocol_member.cc consumer/consumer_state.cc
+    consumer/coordinator_client.cc consumer/coordinator_formatters.cc consumer/date_format.cc
+    consumer/deserializer.cc consumer/embedded_protocol.cc consumer/fetcher.cc
+    consumer/formatter.cc consumer/group_member.cc consumer/metadata_updater.cc
+    consumer/record_output.cc consumer/console_consumer.cc consumer/consumer_perf.cc
+    consumer/legacy_message.cc consumer/list_deserializer.cc consumer/mirror_formatters.cc
+  DEPS gneiss_kafka_tools)
 
 gneiss_library(gneiss_producer_tools
   SOURCES
@@ -44,10 +50,11 @@ gneiss_library(gneiss_producer_tools
 gneiss_test(producer_tools_test SOURCES producer/producer_test.cc DEPS gneiss_producer_tools)
 
 add_executable(gneiss-tools main.cc tool_scripts.cc)
-target_link_libraries(gneiss-tools PRIVATE gneiss_producer_tools gneiss_kafka_tools)
+target_link_libraries(gneiss-tools PRIVATE gneiss_consumer_tools gneiss_producer_tools
+  $<TARGET_OBJECTS:gneiss_consumer_tools> $<TARGET_OBJECTS:gneiss_producer_tools>)
 
 gneiss_test(tools_test
   SOURCES admin_input_test.cc client_config_test.cc
           options_test.cc reassignment_test.cc storage_test.cc text_forms_test.cc
   DEPS gneiss_kafka_tools)
-gneiss_test(tools_consumer_test SOURCES consumer/consumer_test.cc DEPS gneiss_kafka_tools)
+gneiss_test(tools_consumer_test SOURCES consumer/consumer_test.cc DEPS gneiss_consumer_tools)
