@@ -130,7 +130,12 @@ class Copier:
         """To what is committed."""
         for one in retried(self._consumer.committed, self._consumer.assignment(), TIMEOUT_SECONDS):
             offset = one.offset if one.offset >= 0 else OFFSET_BEGINNING
-            self._consumer.seek(TopicPartition(one.topic, one.partition, offset))
+            try:
+                self._consumer.seek(TopicPartition(one.topic, one.partition, offset))
+            except KafkaException as error:
+                # Not fetched yet: the client is still asking for the committed offset itself.
+                if error.args[0].name() != "_STATE":
+                    raise
 
     def _has_moved(self, _consumer: Consumer, _partitions: list[TopicPartition]) -> None:
         self._moved = True
