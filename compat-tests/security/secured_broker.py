@@ -52,7 +52,7 @@ class SecuredBroker:
         self.issuer = certificates.TokenIssuer(self.folder)
         # Kafka reads no other keys of tokens than these.
         keys = f"file://{self.issuer.keys}"
-        os.environ["KAFKA_OPTS"] = f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={keys}"
+        allowed = f"KAFKA_OPTS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={keys}"
         settings = {
             "listener.security.protocol.map": ",".join(
                 f"{name}:{protocol}"
@@ -71,7 +71,7 @@ class SecuredBroker:
             },
             **self._certificate_settings(),
         }
-        command = shlex.split(os.environ["COMPAT_BROKER"])
+        command = ["env", allowed, *shlex.split(os.environ["COMPAT_BROKER"])]
         command += [f"--set={name}={value}" for name, value in settings.items()]
         log = self.folder / "broker.log"
         self._process = BrokerProcess(command, self.folder / "data", log, PROTOCOLS)
