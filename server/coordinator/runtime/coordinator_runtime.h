@@ -250,7 +250,7 @@ template <class Shard>
 void CoordinatorRuntime<Shard>::Load(const Slot& slot) const {
   const PartitionPtr found = PartitionFinder(slot.partition, slot.epoch)();
   if (found == nullptr) return slot.shard->Close(ErrorCode::kNotCoordinator);
-  auto load = [loader = parts_.make_loader(slot.shard), log = found->log] { loader(*log); };
+  auto load = [loader = parts_.make_loader(slot.shard), found] { loader(*found->log); };
   WhenReplicated(*found->log, [&storage = parts_.storage, job = std::move(load)]() mutable {
     storage.Post(std::move(job));
   });
