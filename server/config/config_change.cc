@@ -68,9 +68,9 @@ ConfigResult<void> CheckTopicConfigs(const ConfigMap& configs, const BrokerConfi
 
 // They may stay and go, but not come or change.
 ConfigResult<void> CheckCreationKeys(const ConfigMap& before, const ConfigMap& after) {
-  for (const ConfigKey& key : TopicCreationKeys()) {
+  for (const ConfigKey& key : GneissTopicKeys()) {
     const auto wanted = after.find(std::string(key.name));
-    if (wanted == after.end()) continue;
+    if (key.dynamic || wanted == after.end()) continue;
     const auto present = before.find(wanted->first);
     if (present != before.end() && present->second == wanted->second) continue;
     return RefuseConfig(ErrorCode::kInvalidConfig,
@@ -79,12 +79,19 @@ ConfigResult<void> CheckCreationKeys(const ConfigMap& before, const ConfigMap& a
   return {};
 }
 
+ConfigResult<void> CheckTopicLink(const TopicLink& before, const TopicLink& after) {
+  if (CanChangeUpstreamMode(before.mode, after.mode) && before.source == after.source) return {};
+  return RefuseConfig(ErrorCode::kInvalidConfig,
+                      "The topic's link to the upstream cluster cannot be changed in this way");
+}
+
 ConfigResult<void> CheckChange(const ChangedResource& resource, const ConfigMap& after,
                                const BrokerConfig& broker) {
   switch (resource.type) {
     case ConfigResourceType::kTopic:
       if (auto created = CheckCreationKeys(resource.current, after); !created) return created;
-      return CheckTopicConfigs(after, broker);
+      if (auto valid = CheckTopicConfigs(after, broker); !valid) return valid;
+      return CheckTopicLink(ReadTopicLink(resource.current), ReadTopicLink(after));
     case ConfigResourceType::kBroker:
       if (resource.on_controller) return {};
       return CheckBrokerChange(resource, after, broker);
@@ -228,6 +235,10 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
   }
   if (const auto once = CheckNoneTwice(configs); !once) return std::unexpected(once.error());
   ConfigMap after;
+  for (const auto& config : resource.current) {
+    const bool is_topic = resource.type == ConfigResourceType::kTopic;
+    if (is_topic && IsTopicLinkConfig(config.first)) after.insert(config);
+  }
   for (const NamedConfig& config : configs) {
     if (!config.value) {
       return RefuseConfig(ErrorCode::kInvalidRequest,

@@ -224,7 +224,7 @@ std::string DoubleText(double value) {
 
 const ConfigKey* FindTopicKey(std::string_view name) {
   const ConfigKey* const key = Find(TopicKeys(), name);
-  return key != nullptr ? key : Find(TopicCreationKeys(), name);
+  return key != nullptr ? key : Find(GneissTopicKeys(), name);
 }
 const ConfigKey* FindBrokerKey(std::string_view name) { return Find(BrokerKeys(), name); }
 const ConfigKey* FindGroupKey(std::string_view name) { return Find(GroupKeys(), name); }

@@ -54,9 +54,9 @@ inline constexpr const char* kBootstrapFeaturesKey = "gneiss.bootstrap.features"
 // A property of Java's that names a file with the users of PLAIN, which people give in KAFKA_OPTS.
 inline constexpr const char* kJaasFileKey = "java.security.auth.login.config";
 std::span<const ConfigKey> GroupKeys();
-// Settings of our own that may be given only when a topic is created. Not among TopicKeys, which
-// every topic is described with.
-std::span<const ConfigKey> TopicCreationKeys();
+// Topic configs of our own; those that are not dynamic may be given only when a topic is created.
+// Not among TopicKeys, which every topic is described with.
+std::span<const ConfigKey> GneissTopicKeys();
 const ConfigKey* FindTopicKey(std::string_view name);   // of either kind; null when unknown
 const ConfigKey* FindBrokerKey(std::string_view name);  // null when unknown
 const ConfigKey* FindGroupKey(std::string_view name);   // null when unknown

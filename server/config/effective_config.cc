@@ -96,6 +96,7 @@ class Layers {
     std::set<std::string_view> names;
     for (const ConfigMap* values : {&node_, &cluster_, &file_}) {
       for (const auto& [name, value] : *values) {
+        if (ParseLinkAlias(name)) continue;
         if (FindBrokerKey(name) == nullptr && !IsInternalBrokerKey(name)) names.insert(name);
       }
     }
@@ -305,6 +306,7 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
       ThrottledIn(values.Text("leader.replication.throttled.replicas"), broker.node_id);
   config.follower_throttled =
       ThrottledIn(values.Text("follower.replication.throttled.replicas"), broker.node_id);
+  config.link = ReadTopicLink(overrides);
   config.producer_id_expiration_ms = values.BrokerLong("producer.id.expiration.ms");
   return config;
 }
@@ -326,7 +328,7 @@ std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
     entries.push_back(
         MakeEntry(key, TopicSynonyms(key, layers, overrides), DefaultValue(key, layers)));
   }
-  for (const ConfigKey& key : TopicCreationKeys()) {
+  for (const ConfigKey& key : GneissTopicKeys()) {
     if (!overrides.contains(std::string(key.name))) continue;
     entries.push_back(MakeEntry(key, TopicSynonyms(key, layers, overrides)));
   }
@@ -363,6 +365,7 @@ std::vector<ConfigEntry> DescribeBrokerConfigs(const BrokerConfig& broker,
 std::vector<ConfigEntry> DescribeClusterDefaults(const MetadataImage& image) {
   std::vector<ConfigEntry> entries;
   for (const auto& [name, value] : image.Configs(ConfigResourceType::kBroker, "")) {
+    if (ParseLinkAlias(name)) continue;
     entries.push_back(
         MakeEntry(BrokerKeyOf(name), {{name, value, ConfigSource::kDynamicDefaultBroker}}));
   }

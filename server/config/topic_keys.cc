@@ -81,8 +81,8 @@ constexpr ConfigKey kTopicKeys[] = {
      "unclean.leader.election.enable", "Out-of-sync replica may lead"},
 };
 
-// Ours. They act when a topic is created and are shown where they were given.
-constexpr ConfigKey kCreationKeys[] = {
+// Ours, sorted by name. They are described only where they are set.
+constexpr ConfigKey kGneissTopicKeys[] = {
     {"gneiss.clone.at",
      kString,
      {},
@@ -97,11 +97,25 @@ constexpr ConfigKey kCreationKeys[] = {
      !kDynamic,
      "",
      "The topic that this one is a clone of"},
+    {"gneiss.upstream",
+     kString,
+     {},
+     "cache|mirror|forward|promote|none",
+     kDynamic,
+     "",
+     "How the topic is linked to the upstream cluster. Users may set promote and none"},
+    {"gneiss.upstream.source",
+     kString,
+     {},
+     "",
+     !kDynamic,
+     "",
+     "Upstream's cluster id and topic id, written by the broker"},
 };
 
 }  // namespace
 
 std::span<const ConfigKey> TopicKeys() { return kTopicKeys; }
-std::span<const ConfigKey> TopicCreationKeys() { return kCreationKeys; }
+std::span<const ConfigKey> GneissTopicKeys() { return kGneissTopicKeys; }
 
 }  // namespace gneiss::server

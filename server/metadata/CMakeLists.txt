@@ -6,7 +6,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_image.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/recovery_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/striped_placement.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/striped_placement.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/topic_link.cc)
 
 gneiss_test(image_test
   SOURCES metadata_fold_test.cc metadata_records_test.cc recovery_plan_test.cc

@@ -121,6 +121,12 @@ Status MetadataFold::Fold(Offset, const protocol::TopicRecord& record) {
   topic->name = record.name;
   topic->id = record.topic_id;
   Place(std::move(topic));
+  for (const char* const config : kTopicLinkConfigs) {
+    const ConfigMap& defaults = image_.Configs(ConfigResourceType::kBroker, "");
+    const auto alias = defaults.find(LinkAlias(record.name, config));
+    if (alias == defaults.end()) continue;
+    SetConfig({ConfigResourceType::kTopic, record.name}, config, alias->second);
+  }
   return {};
 }
 
@@ -226,16 +232,26 @@ Status MetadataFold::Fold(Offset, const protocol::RemoveTopicRecord& record) {
 Status MetadataFold::Fold(Offset, const protocol::ConfigRecord& record) {
   const ConfigResource resource(static_cast<ConfigResourceType>(record.resource_type),
                                 record.resource_name);
+  SetConfig(resource, record.name, record.value);
+  if (resource != ConfigResource(ConfigResourceType::kBroker, "")) return {};
+  const std::optional<AliasedConfig> alias = ParseLinkAlias(record.name);
+  if (alias && image_.FindTopic(alias->topic) != nullptr) {
+    SetConfig({ConfigResourceType::kTopic, alias->topic}, alias->config, record.value);
+  }
+  return {};
+}
+
+void MetadataFold::SetConfig(const ConfigResource& resource, const std::string& name,
+                             const std::optional<std::string>& value) {
   MetadataImage::AllConfigs& configs = MutableConfigs();
-  if (record.value) {
-    configs[resource][record.name] = *record.value;
-    return {};
+  if (value) {
+    configs[resource][name] = *value;
+    return;
   }
   const auto found = configs.find(resource);
-  if (found == configs.end()) return {};
-  found->second.erase(record.name);
+  if (found == configs.end()) return;
+  found->second.erase(name);
   if (found->second.empty()) configs.erase(found);
-  return {};
 }
 
 Status MetadataFold::Fold(Offset, const protocol::ClientQuotaRecord& record) {

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
+#include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -76,6 +78,8 @@ class MetadataFold {
   Status Fold(Offset offset, const protocol::UnregisterControllerRecord& record);
   Status Fold(Offset offset, const protocol::UserScramCredentialRecord& record);
 
+  void SetConfig(const ConfigResource& resource, const std::string& name,
+                 const std::optional<std::string>& value);
   void ForgetCopies();
   Result<BrokerImage*> FindBroker(BrokerId id);
   // A copy of the topic that this fold may change; it stands in the image already.

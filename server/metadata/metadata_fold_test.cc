@@ -62,6 +62,23 @@ class MetadataFoldTest : public ::testing::Test {
   std::int64_t next_ = 0;
 };
 
+TEST_F(MetadataFoldTest, LinkAliasIsAConfigOfItsTopicWhicheverComesFirst) {
+  protocol::ConfigRecord alias;
+  alias.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
+  alias.name = "gneiss.topic.a.b.gneiss.upstream";
+  alias.value = "mirror";
+  ASSERT_TRUE(Apply(alias));
+  EXPECT_THAT(Configs("a.b"), IsEmpty());
+  ASSERT_TRUE(CreateTopic("a.b", Id(2)));
+  EXPECT_EQ(Configs("a.b"), (ConfigMap{{"gneiss.upstream", "mirror"}}));
+  alias.value = "none";
+  ASSERT_TRUE(Apply(alias));
+  EXPECT_EQ(Configs("a.b"), (ConfigMap{{"gneiss.upstream", "none"}}));
+  alias.value.reset();
+  ASSERT_TRUE(Apply(alias));
+  EXPECT_THAT(Configs("a.b"), IsEmpty());
+}
+
 TEST_F(MetadataFoldTest, TopicsAreFoundByNameAndById) {
   ASSERT_TRUE(CreateTopic("orders", Id(2)));
   ASSERT_TRUE(AddPartition(Id(2), 0));

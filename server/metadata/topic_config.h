@@ -13,6 +13,7 @@
 #include "protocol/base/result.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/record_batch.h"
+#include "server/metadata/topic_link.h"
 
 namespace gneiss::server {
 
@@ -60,6 +61,7 @@ struct TopicConfig {
   std::int64_t segment_ms = 604'800'000;
   ThrottledPartitions leader_throttled;    // leader.replication.throttled.replicas
   ThrottledPartitions follower_throttled;  // follower.replication.throttled.replicas
+  TopicLink link;                          // gneiss.upstream, gneiss.upstream.source
   std::int64_t producer_id_expiration_ms =
       86'400'000;  // the broker's; topics have none of their own
 };

@@ -22,6 +22,7 @@
 #include "server/broker/join/group_move.h"
 #include "server/broker/join/own_retention.h"
 #include "server/cluster/controller/join_state.h"
+#include "server/cluster/controller/link_configs.h"
 #include "server/cluster/controller/log_replay.h"
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/controller/topic_clone.h"
@@ -91,6 +92,7 @@ class Joining {
   Status CheckOffsetsTopic(const MetadataImage& cluster) const;
   Status CheckSettings(const MetadataImage& cluster);
   Status MapTopics(const MetadataImage& cluster);
+  Status CopyLink(const std::string& topic, const MetadataImage& cluster);
   Status Create(const CreateTopicsRequest& request);
   CreateTopicsRequest::CreatableTopic RequestFor(const TopicImage& topic,
                                                  const ConfigMap& retention) const;
@@ -158,6 +160,11 @@ Status Joining::MakeTopics() {
 
 Status Joining::CheckData() const {
   for (const auto& [name, topic] : local_->topics()) {
+    if (ReadTopicLink(*local_, name).IsForward()) {
+      return CannotJoin("topic " + name +
+                        " is forwarded upstream: wait until group gneiss.upstream has no lag, then "
+                        "delete the topic or set gneiss.upstream=none on it");
+    }
     std::vector<engine::Engine::PartitionToOpen> partitions;
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
       partitions.push_back({.tp = {name, PartitionId(static_cast<std::int32_t>(i))},
@@ -273,6 +280,7 @@ CreateTopicsRequest::CreatableTopic Joining::RequestFor(const TopicImage& topic,
   for (const auto& [name, value] : settings) {
     // Where a clone came from is nobody else's business.
     if (name == kCloneSourceConfig || name == kCloneAtConfig) continue;
+    if (IsTopicLinkConfig(name)) continue;  // see CopyLink
     request.configs.push_back({name, value});
   }
   return request;
@@ -298,6 +306,7 @@ Status Joining::MapTopics(const MetadataImage& cluster) {
       state_.topics[topic->id] = made->id;
       continue;
     }
+    GNEISS_RETURN_IF_ERROR(CopyLink(topic->name, cluster));
     request.topics.push_back(RequestFor(*topic, retention));
     partitions += topic->partitions.size();
     if (partitions < kPartitionsPerCall) continue;
@@ -305,6 +314,21 @@ Status Joining::MapTopics(const MetadataImage& cluster) {
     partitions = 0;
   }
   return request.topics.empty() ? Status() : Create(request);
+}
+
+// As aliases, which every controller accepts.
+Status Joining::CopyLink(const std::string& topic, const MetadataImage& cluster) {
+  const ConfigMap& configs = local_->Configs(ConfigResourceType::kTopic, topic);
+  if (!configs.contains(kUpstreamModeConfig) && !HasLinkAliases(cluster, topic)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          channel_.Call<protocol::IncrementalAlterConfigsResponse>(
+                              LinkAliasRequest(topic, configs), kJoinCallMax));
+  for (const auto& result : response.responses) {
+    if (result.error_code == 0) continue;
+    return CannotJoin("the cluster rejects gneiss.upstream of topic " + topic + ": " +
+                      std::string(ToString(protocol::ErrorCodeFromWire(result.error_code))));
+  }
+  return {};
 }
 
 Status Joining::Create(const CreateTopicsRequest& request) {

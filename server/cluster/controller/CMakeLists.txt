@@ -13,6 +13,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/internal_topics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/join_state.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/leader_epoch.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/link_configs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/local_controller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_replay.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_snapshots.cc

@@ -55,6 +55,13 @@ Checked<std::optional<TopicClone>> TakeClone(const MetadataImage& image, const C
                     .at = *at};
 }
 
+// The clone of a copy has the state of upstream's producers, like a promoted mirror.
+void InheritUpstreamSource(const TopicLink& cloned, ConfigMap& configs) {
+  if (!cloned.source) return;
+  configs[kUpstreamModeConfig] = UpstreamModeName(UpstreamMode::kNone);
+  configs[kUpstreamSourceConfig] = FormatUpstreamSource(*cloned.source);
+}
+
 // A clone has as many partitions as its source; who leaves that open gets them.
 Checked<Creatable> WithPartitionsOf(const TopicClone& clone, Creatable topic) {
   const std::int32_t asked = topic.assignments.empty()
@@ -194,6 +201,7 @@ Checked<TopicDraft> DraftTopic(const MetadataImage& image, const PlanContext& co
   }
   Checked<std::optional<TopicClone>> clone = TakeClone(image, *configs);
   if (!clone) return std::unexpected(std::move(clone.error()));
+  if (*clone) InheritUpstreamSource(ReadTopicLink(image, (*clone)->source), *configs);
   Checked<Creatable> counted =
       *clone ? WithPartitionsOf(**clone, topic) : Checked<Creatable>(topic);
   if (!counted) return std::unexpected(std::move(counted.error()));

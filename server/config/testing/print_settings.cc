@@ -21,7 +21,7 @@ void PrintKeys(std::string_view scope, std::span<const gneiss::server::ConfigKey
 
 int main() {
   PrintKeys("Topic", gneiss::server::TopicKeys());
-  PrintKeys("Topic", gneiss::server::TopicCreationKeys());
+  PrintKeys("Topic", gneiss::server::GneissTopicKeys());
   PrintKeys("Broker", gneiss::server::BrokerKeys());
   PrintKeys("Group", gneiss::server::GroupKeys());
 }
