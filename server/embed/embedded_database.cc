@@ -2,25 +2,14 @@
 // gneiss/database.h: topics change through the controller, as they do for a Kafka client.
 #include <utility>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/use_future.hpp>
-
 #include "gneiss/database.h"
 #include "protocol/error_codes.h"
+#include "server/base/loops/block_on.h"
 #include "server/embed/embedded_log.h"
 #include "server/embed/storage.h"
 
 namespace gneiss::server {
 namespace {
-
-template <class Response>
-Response WaitFor(boost::asio::awaitable<Response> call) {
-  boost::asio::io_context context(1);
-  auto response = boost::asio::co_spawn(context, std::move(call), boost::asio::use_future);
-  context.run();
-  return response.get();
-}
 
 Errc ErrcOfAdminError(protocol::ErrorCode code) {
   using enum protocol::ErrorCode;
@@ -62,7 +51,7 @@ class EmbeddedDatabase final : public embed::Database {
     wanted.replication_factor = 1;
     AddConfigs(settings, wanted.configs);
     return UseFor(topic, [&](const Parts& parts) {
-      return StatusOfTopic(WaitFor(parts.controller->CreateTopics({}, request)).topics.at(0));
+      return StatusOfTopic(BlockOn(parts.controller->CreateTopics({}, request)).topics.at(0));
     });
   }
 
@@ -74,7 +63,7 @@ class EmbeddedDatabase final : public embed::Database {
     AddConfigs(settings, resource.configs);
     return UseFor(topic, [&](const Parts& parts) {
       return StatusOfTopic(
-          WaitFor(parts.controller->IncrementalAlterConfigs({}, request)).responses.at(0));
+          BlockOn(parts.controller->IncrementalAlterConfigs({}, request)).responses.at(0));
     });
   }
 
@@ -85,7 +74,7 @@ class EmbeddedDatabase final : public embed::Database {
     return UseFor(topic, [&](const Parts& parts) {
       const ControllerRequest newest{.version = protocol::DeleteTopicsRequest::kMaxVersion};
       return StatusOfTopic(
-          WaitFor(parts.controller->DeleteTopics(newest, request)).responses.at(0));
+          BlockOn(parts.controller->DeleteTopics(newest, request)).responses.at(0));
     });
   }
 

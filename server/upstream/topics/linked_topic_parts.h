@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "protocol/base/ids.h"
+#include "protocol/base/result.h"
+
+namespace gneiss::server {
+
+class Controller;
+class MetadataSource;
+class PartitionTable;
+class PeerCalls;
+class UpstreamClient;
+struct Partition;
+
+// What the classes of this folder work with. All of it outlives them.
+struct LinkedTopicParts {
+  UpstreamClient& client;
+  Controller& controller;
+  MetadataSource& metadata;
+  PartitionTable& partitions;
+  BrokerId self;
+  PeerCalls* peers = nullptr;  // null: a standalone broker
+  // Stores the offsets that upstream's groups have committed for a mirror. Blocks.
+  std::function<Status(const std::string& topic)> copy_positions{};
+  // Whether a mirror partition that is led here is known to be a prefix of upstream's.
+  std::function<bool(const Partition&)> matches_upstream{};
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upstream/topics/linked_topics.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <utility>
+
+#include <glog/logging.h>
+#include <pthread.h>
+
+#include "protocol/messages/metadata.h"
+#include "server/base/text.h"
+#include "server/cluster/controller/refused_answers.h"
+#include "server/metadata/metadata_source.h"
+#include "server/upstream/client/upstream_client.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr std::size_t kQueuedLookupNamesMax = 10'000;
+constexpr std::size_t kQueuedCreationsMax = 64;
+
+// One result for each topic of the request, whatever upstream has sent. Topic ids are local.
+protocol::CreateTopicsResponse LocalizeCreated(const protocol::CreateTopicsRequest& request,
+                                               const protocol::CreateTopicsResponse& upstream,
+                                               const MetadataImage& image) {
+  std::map<std::string_view, const protocol::CreateTopicsResponse::CreatableTopicResult*> results;
+  for (const auto& result : upstream.topics) results[result.name] = &result;
+  protocol::CreateTopicsResponse response = server::Refused(
+      request, {ErrorCode::kUnknownServerError, "Missing from the upstream cluster's response."});
+  for (auto& result : response.topics) {
+    const auto found = results.find(result.name);
+    if (found == results.end()) continue;
+    result = *found->second;
+    const auto copy = image.FindTopic(result.name);
+    result.topic_id = copy != nullptr && result.error_code == 0 ? copy->id : Uuid();
+  }
+  return response;
+}
+
+}  // namespace
+
+LinkedTopics::LinkedTopics(Parts parts)
+    : parts_(std::move(parts)), sync_(parts_), refresher_(parts_, sync_) {}
+
+LinkedTopics::~LinkedTopics() { Stop(); }
+
+void LinkedTopics::Start() {
+  refresher_.Start();
+  if (HasCopyPattern()) thread_ = std::thread([this] { Run(); });
+}
+
+void LinkedTopics::Stop() {
+  {
+    const MutexLock lock(mutex_);
+    is_stopped_ = true;
+    changed_.NotifyOne();
+  }
+  refresher_.Stop();
+  if (thread_.joinable()) thread_.join();
+}
+
+bool LinkedTopics::HasCopyPattern() const {
+  const UpstreamConfig& config = parts_.client.config();
+  return !config.cache_topics.empty() || !config.mirror_topics.empty();
+}
+
+bool LinkedTopics::LooksUpFor(std::string_view client_id) const {
+  return HasCopyPattern() && !parts_.client.IsUpstreamsClientId(client_id);
+}
+
+void LinkedTopics::LookUp(TopicLookup lookup, std::function<void()> done) {
+  {
+    const MutexLock lock(mutex_);
+    const bool is_slow = busy_since_ && Clock::System().Now() - *busy_since_ > kTopicLookupWaitMax;
+    if (!is_stopped_ && !is_slow && work_.lookup.names.size() < kQueuedLookupNamesMax) {
+      work_.lookup.all = work_.lookup.all || lookup.all;
+      work_.lookup.names.merge(lookup.names);
+      work_.lookup.creatable.merge(lookup.creatable);
+      work_.waiters.push_back(std::move(done));
+      changed_.NotifyOne();
+      return;
+    }
+  }
+  done();
+}
+
+void LinkedTopics::Create(protocol::CreateTopicsRequest request, Created done) {
+  Refusal refusal{ErrorCode::kPolicyViolation,
+                  "A topic of this name is created upstream, and upstream.read.only is set."};
+  if (!parts_.client.config().read_only) {
+    const MutexLock lock(mutex_);
+    if (!is_stopped_ && work_.creations.size() < kQueuedCreationsMax) {
+      work_.creations.push_back({std::move(request), std::move(done)});
+      changed_.NotifyOne();
+      return;
+    }
+    refusal = {ErrorCode::kRequestTimedOut, "The request cannot be sent upstream now."};
+  }
+  done(server::Refused(request, refusal));
+}
+
+// What is queued at a stop is still run, and fails at once.
+std::optional<LinkedTopics::Work> LinkedTopics::TakeWork() {
+  const MutexLock lock(mutex_);
+  busy_since_.reset();
+  while (work_.waiters.empty() && work_.creations.empty()) {
+    if (is_stopped_) return std::nullopt;
+    changed_.Wait(mutex_);
+  }
+  busy_since_ = Clock::System().Now();
+  return std::exchange(work_, {});
+}
+
+void LinkedTopics::Run() {
+  ::pthread_setname_np(::pthread_self(), "upstream-lookup");
+  while (const std::optional<Work> work = TakeWork()) {
+    RunLookup(work->lookup);
+    for (const auto& done : work->waiters) done();
+    for (const Creation& creation : work->creations) creation.done(RunCreation(creation.request));
+  }
+}
+
+void LinkedTopics::RunLookup(const TopicLookup& lookup) {
+  if (!lookup.names.empty()) {
+    AutoCreate(lookup.creatable);
+    const auto topics = parts_.client.DescribeTopics({lookup.names.begin(), lookup.names.end()});
+    if (!topics) return;
+    for (const UpstreamTopicPtr& topic : *topics) {
+      if (topic->error != ErrorCode::kTopicAuthorizationFailed) continue;
+      // Clients choose these names, so there is one line for all of them.
+      LOG_EVERY_T(WARNING, 600) << "upstream denies access topic=" << topic->name
+                                << ": allow the upstream user Read on the topic";
+    }
+    sync_.CreateCopies(*topics);
+  }
+  if (!lookup.all) return;
+  const auto listed = parts_.client.ListTopics();
+  if (!listed) return;
+  refresher_.CheckCaches(*listed);
+  sync_.AddPartitions(*listed);
+  sync_.CreateCopies(*listed);
+}
+
+// By Metadata, so that upstream's auto.create.topics.enable and defaults apply.
+void LinkedTopics::AutoCreate(const std::set<std::string>& names) const {
+  if (names.empty() || parts_.client.config().read_only) return;
+  protocol::MetadataRequest request;
+  request.allow_auto_topic_creation = true;
+  request.topics.emplace();
+  for (const std::string& name : names) request.topics->emplace_back().name = name;
+  const auto response = parts_.client.Call<protocol::MetadataResponse>(kAnyUpstreamBroker, request);
+  if (!response) return;
+  for (const auto& topic : response->topics) {
+    if (topic.error_code != ToWire(ErrorCode::kTopicAuthorizationFailed)) continue;
+    LOG_EVERY_T(WARNING, 600) << "upstream denies auto-creation topic="
+                              << Quotable(topic.name.value_or(""))
+                              << ": create it there, or allow the upstream user Create";
+  }
+}
+
+protocol::CreateTopicsResponse LinkedTopics::RunCreation(
+    const protocol::CreateTopicsRequest& request) {
+  TopicLookup lookup;
+  for (const auto& topic : request.topics) lookup.names.insert(topic.name);
+  // This also finds the current controller.
+  if (!parts_.client.DescribeTopics({*lookup.names.begin()})) {
+    return server::Refused(request, {ErrorCode::kBrokerNotAvailable,
+                                     "A topic of this name is created in the upstream cluster, "
+                                     "which cannot be reached."});
+  }
+  const auto response =
+      parts_.client.Call<protocol::CreateTopicsResponse>(parts_.client.controller(), request);
+  if (!response) return UpstreamCreationTimedOut(request);
+  if (!request.validate_only) RunLookup(lookup);
+  return LocalizeCreated(request, *response, *parts_.metadata.image());
+}
+
+protocol::CreateTopicsResponse UpstreamCreationTimedOut(
+    const protocol::CreateTopicsRequest& request) {
+  return server::Refused(request, {ErrorCode::kRequestTimedOut,
+                                   "The upstream cluster did not respond: the topic may or may not "
+                                   "have been created."});
+}
+
+}  // namespace gneiss::server

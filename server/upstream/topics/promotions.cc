@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upstream/topics/promotions.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "protocol/messages/list_offsets.h"
+#include "server/cluster/member/peer_calls.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/upstream/client/upstream_client.h"
+#include "server/upstream/topics/copy_plan.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ListOffsetsRequest;
+using protocol::ListOffsetsResponse;
+
+// A promotion is checked often at first. Once it is slow, its reason is logged.
+constexpr std::chrono::milliseconds kPromotionCheckInterval{100};
+constexpr std::chrono::milliseconds kSlowPromotionCheckInterval{1'000};
+constexpr std::chrono::seconds kPromotionSlowAfter{10};
+
+void AskForLatest(const std::string& topic, std::size_t partition, ListOffsetsRequest& request) {
+  if (request.topics.empty()) request.topics.emplace_back().name = topic;
+  auto& asked = request.topics.front().partitions.emplace_back();
+  asked.partition_index = static_cast<std::int32_t>(partition);
+  asked.timestamp = -1;
+}
+
+void TakeListedOffsets(const Result<ListOffsetsResponse>& response, std::vector<Offset>& offsets) {
+  if (!response || response->topics.size() != 1) return;
+  for (const auto& partition : response->topics.front().partitions) {
+    const auto index = static_cast<std::size_t>(partition.partition_index);
+    if (partition.error_code == 0 && index < offsets.size() && partition.offset >= 0) {
+      offsets[index] = Offset(partition.offset);
+    }
+  }
+}
+
+// Gives up when the broker stops.
+template <class T>
+Result<T> AwaitUnlessStopped(const UpstreamClient& client, std::future<Result<T>>& result) {
+  while (result.wait_for(kPromotionCheckInterval) != std::future_status::ready) {
+    if (client.is_stopped()) return Fail(Errc::kShuttingDown, "the broker is shutting down");
+  }
+  return result.get();
+}
+
+}  // namespace
+
+Offset PromotableOffset(const LinkedTopicParts& parts, const Partition& partition) {
+  if (!partition.leads || !parts.matches_upstream(partition)) return kNoOffset;
+  return partition.log->offsets().last_stable;
+}
+
+TimePoint Promotions::Advance() {
+  const MetadataImagePtr image = parts_.metadata.image();
+  const Clock& clock = Clock::System();
+  std::map<Uuid, Promotion> earlier = std::exchange(pending_, {});
+  TimePoint next = TimePoint::max();
+  for (const auto& [name, topic] : image->topics()) {
+    const TopicLink link = ReadTopicLink(*image, name);
+    if (link.mode != UpstreamMode::kPromote) continue;
+    Promotion& promotion =
+        earlier.try_emplace(topic->id, Promotion{.began = clock.Now()}).first->second;
+    if (promotion.due <= clock.Now()) {
+      const std::string subject = "promotion of topic " + name;
+      const Status completed = TryToComplete(*topic, *link.source, promotion);
+      if (completed) {
+        parts_.client.problems().Resolve(subject);
+        LOG(INFO) << "mirror promoted topic=" << name;
+        continue;
+      }
+      const bool is_slow = clock.Now() - promotion.began > kPromotionSlowAfter;
+      if (is_slow && !parts_.client.is_stopped()) {
+        parts_.client.problems().Report(
+            subject, "the " + subject + " is waiting: " + completed.error().detail +
+                         ". To cut over without what is missing, set gneiss.upstream=none");
+      }
+      promotion.due =
+          clock.Now() + (is_slow ? kSlowPromotionCheckInterval : kPromotionCheckInterval);
+    }
+    next = std::min(next, promotion.due);
+    pending_.emplace(topic->id, std::move(promotion));
+  }
+  return next;
+}
+
+Status Promotions::TryToComplete(const TopicImage& topic, const UpstreamSource& source,
+                                 Promotion& promotion) const {
+  if (promotion.upstream_ends.empty()) {
+    GNEISS_ASSIGN_OR_RETURN(promotion.upstream_ends, UpstreamEnds(topic.name, source));
+  }
+  const Offsets copied = CopiedEnds(topic);
+  for (std::size_t i = 0; i < promotion.upstream_ends.size(); ++i) {
+    if (i < copied.size() && copied[i] >= promotion.upstream_ends[i]) continue;
+    return Fail(Errc::kTimedOut,
+                "partition " + std::to_string(i) + " is stopped, behind or in an open transaction");
+  }
+  if (!parts_.copy_positions(topic.name)) {
+    return Fail(Errc::kIo, "the offsets of upstream's groups cannot be copied");
+  }
+  GNEISS_RETURN_IF_ERROR(SyncLogs(topic));
+  const bool still_exists = parts_.metadata.image()->FindTopic(topic.id) != nullptr;
+  if (still_exists && sync_.SetMode(topic.name, UpstreamMode::kNone)) return {};
+  return Fail(Errc::kIo, "the controller has not changed the mode");
+}
+
+Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,
+                                                     const UpstreamSource& source) const {
+  const auto described = parts_.client.DescribeTopics({name});
+  if (!described) return Fail(Errc::kIo, "upstream cannot be reached");
+  const UpstreamTopic& topic = *described->front();
+  if (MatchSource(source, topic) != SourceMatch::kSame) {
+    return Fail(Errc::kNotFound, "upstream does not show the topic that was mirrored");
+  }
+  if (!sync_.AddPartitions(*described) || !sync_.CopyConfigs(*described)) {
+    return Fail(Errc::kIo, "upstream's partitions and configs cannot be copied");
+  }
+  std::map<BrokerId, ListOffsetsRequest> requests;
+  for (std::size_t i = 0; i < topic.leaders.size(); ++i) {
+    if (topic.leaders[i].id >= BrokerId(0)) AskForLatest(name, i, requests[topic.leaders[i].id]);
+  }
+  Offsets ends(topic.leaders.size(), kNoOffset);
+  for (auto& [leader, request] : requests) {
+    request.replica_id = -1;
+    TakeListedOffsets(parts_.client.Call<ListOffsetsResponse>(leader, request), ends);
+  }
+  if (std::ranges::count(ends, kNoOffset) == 0) return ends;
+  return Fail(Errc::kIo, "upstream does not tell the end offsets of all partitions");
+}
+
+Promotions::Offsets Promotions::CopiedEnds(const TopicImage& topic) const {
+  Offsets ends(topic.partitions.size(), kNoOffset);
+  std::map<BrokerId, ListOffsetsRequest> requests;
+  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+    const BrokerId leader = topic.partitions[i].leader;
+    const PartitionId id(static_cast<std::int32_t>(i));
+    if (const PartitionPtr led = parts_.partitions.Find(topic.name, id)) {
+      ends[i] = PromotableOffset(parts_, *led);
+    } else if (parts_.peers != nullptr && leader >= BrokerId(0) && leader != parts_.self) {
+      AskForLatest(topic.name, i, requests[leader]);
+    }
+  }
+  for (auto& [leader, request] : requests) {
+    // To the debugging replica with read_committed, a mirror tells its PromotableOffset.
+    request.replica_id = -2;
+    request.isolation_level = 1;
+    std::promise<Result<ListOffsetsResponse>> promise;
+    auto response = promise.get_future();
+    parts_.peers->Send<ListOffsetsResponse>(
+        leader, std::move(request),
+        [done = std::move(promise)](Result<ListOffsetsResponse> listed) mutable {
+          done.set_value(std::move(listed));
+        });
+    TakeListedOffsets(AwaitUnlessStopped(parts_.client, response), ends);
+  }
+  return ends;
+}
+
+// What other brokers lead is below the high watermark, and so on all in-sync replicas.
+Status Promotions::SyncLogs(const TopicImage& topic) const {
+  std::vector<std::future<Status>> syncs;
+  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+    const PartitionId id(static_cast<std::int32_t>(i));
+    const PartitionPtr led = parts_.partitions.Find(topic.name, id);
+    if (led == nullptr) continue;
+    std::promise<Status> promise;
+    syncs.push_back(promise.get_future());
+    led->log->Sync(
+        [done = std::move(promise)](Status synced) mutable { done.set_value(std::move(synced)); });
+  }
+  for (auto& synced : syncs) GNEISS_RETURN_IF_ERROR(AwaitUnlessStopped(parts_.client, synced));
+  return {};
+}
+
+}  // namespace gneiss::server

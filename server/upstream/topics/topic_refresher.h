@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <string>
+#include <thread>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/mutex.h"
+#include "server/upstream/topics/promotions.h"
+#include "server/upstream/topics/topic_sync.h"
+
+namespace gneiss::server {
+
+// TopicRefresher is the background thread of linked topics. On the live broker with the lowest id
+// it links topics, follows upstream every upstream.refresh.ms and completes promotions. On every
+// broker it replaces the caches that were found stale there. Threads: any.
+class TopicRefresher {
+ public:
+  // Subscribes to the metadata, which must stop changing before this is destroyed.
+  TopicRefresher(const LinkedTopicParts& parts, const TopicSync& sync);
+
+  void Start();
+  void Stop() EXCLUDES(mutex_);
+
+  void ReplaceCache(const std::string& name, const Uuid& local_id) EXCLUDES(mutex_);
+  // Has the caches checked whose source is not in this list of all upstream topics.
+  void CheckCaches(TopicSync::Topics listed) EXCLUDES(mutex_);
+
+ private:
+  struct StaleCache {
+    std::string name;
+    TimePoint due;
+    bool is_certain = false;  // else upstream is asked once more
+  };
+
+  void Run() EXCLUDES(mutex_);
+  // False: the thread is to end.
+  bool WaitUntil(TimePoint due) EXCLUDES(mutex_);
+  // Each returns when it is due again.
+  TimePoint RefreshIfDue();
+  TimePoint ReplaceDueCaches() EXCLUDES(mutex_);
+  bool Refresh();
+  bool Replace(const Uuid& local_id, const StaleCache& cache) const;
+
+  const LinkedTopicParts& parts_;
+  const TopicSync& sync_;
+  Promotions promotions_;
+  TimePoint refresh_due_{};
+  std::chrono::milliseconds retry_backoff_{0};
+  std::thread thread_;
+
+  Mutex mutex_;
+  CondVar changed_;
+  bool is_woken_ GUARDED_BY(mutex_) = false;
+  bool is_stopped_ GUARDED_BY(mutex_) = false;
+  std::map<Uuid, StaleCache> stale_ GUARDED_BY(mutex_);  // by local topic id
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upstream/topics/topic_sync.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+
+#include <glog/logging.h>
+
+#include "server/base/burst_log.h"
+#include "server/base/loops/block_on.h"
+#include "server/cluster/controller/link_configs.h"
+#include "server/cluster/controller/topic_name.h"
+#include "server/config/config_change.h"
+#include "server/upstream/client/upstream_client.h"
+#include "server/upstream/topics/copy_plan.h"
+
+namespace gneiss::server {
+namespace {
+
+// Together they keep a request below kRecordsPerRequestMax.
+constexpr std::size_t kTopicsPerBatch = 200;
+constexpr std::size_t kPartitionsPerBatch = 5'000;
+
+constexpr std::int32_t kTopicChangeTimeoutMs = 30'000;
+constexpr auto kTopicResourceType = static_cast<std::int8_t>(ConfigResourceType::kTopic);
+
+std::vector<TopicSync::Topics> InBatches(TopicSync::Topics topics) {
+  std::vector<TopicSync::Topics> batches;
+  while (!topics.empty()) {
+    std::size_t count = 1;
+    std::size_t partitions = topics.front()->leaders.size();
+    for (; count < std::min(topics.size(), kTopicsPerBatch); ++count) {
+      partitions += topics[count]->leaders.size();
+      if (partitions > kPartitionsPerBatch) break;
+    }
+    batches.push_back(topics.first(count));
+    topics = topics.subspan(count);
+  }
+  return batches;
+}
+
+}  // namespace
+
+UpstreamMode TopicSync::ModeFor(const std::string& name) const {
+  return CheckTopicName(name) ? parts_.client.config().ModeFor(name) : UpstreamMode::kLocal;
+}
+
+bool TopicSync::CreateCopies(Topics topics, std::optional<UpstreamMode> mode) const {
+  const MetadataImagePtr image = parts_.metadata.image();
+  std::vector<UpstreamTopicPtr> missing;
+  for (const UpstreamTopicPtr& topic : topics) {
+    if (topic->error != ErrorCode::kNone || topic->is_internal) continue;
+    if (!TopicLink{.mode = mode.value_or(ModeFor(topic->name))}.IsCopy()) continue;
+    if (image->FindTopic(topic->name) == nullptr) {
+      missing.push_back(topic);
+    } else if (ReadTopicLink(*image, topic->name).mode == UpstreamMode::kLocal) {
+      parts_.client.problems().Report(
+          "local topic " + topic->name,
+          "upstream's topic " + topic->name +
+              " is not copied, because a local topic has its name: delete the local topic, or set "
+              "gneiss.upstream=none on it to keep it");
+    }
+  }
+  bool is_complete = true;
+  for (const Topics batch : InBatches(missing)) {
+    const Result<ConfigsByTopic> configs = ReadConfigs(batch);
+    if (!configs) return false;
+    if (!CreateBatch(batch, *configs, mode)) is_complete = false;
+  }
+  return is_complete;
+}
+
+bool TopicSync::CreateBatch(Topics topics, const ConfigsByTopic& configs,
+                            std::optional<UpstreamMode> mode) const {
+  protocol::CreateTopicsRequest request;
+  for (const UpstreamTopicPtr& topic : topics) {
+    const auto copied = configs.find(topic->name);
+    if (copied == configs.end()) continue;
+    auto& copy = request.topics.emplace_back();
+    copy.name = topic->name;
+    copy.num_partitions = static_cast<std::int32_t>(topic->leaders.size());
+    copy.replication_factor = -1;
+    for (const auto& [name, value] :
+         ConfigsOfNewCopy(mode.value_or(ModeFor(topic->name)), *topic, copied->second)) {
+      copy.configs.push_back({name, value});
+    }
+  }
+  bool is_complete = request.topics.size() == topics.size();
+  const LinkConfigs links(parts_.controller, parts_.metadata);
+  const auto response = BlockOn(links.CreateTopics(std::move(request)));
+  for (const auto& result : response.topics) {
+    if (result.error_code == ToWire(ErrorCode::kTopicAlreadyExists)) continue;
+    if (!Succeeded("create the copy of " + result.name, result.error_code, result.error_message)) {
+      is_complete = false;
+      continue;
+    }
+    LOG_BURST(INFO, "copy of upstream topic created")
+        << " topic=" << result.name
+        << " mode=" << UpstreamModeName(mode.value_or(ModeFor(result.name)));
+  }
+  return is_complete;
+}
+
+bool TopicSync::AddPartitions(Topics topics) const {
+  bool is_complete = true;
+  for (const UpstreamTopicPtr& topic : topics) {
+    const auto copy = FindCopy(*topic);
+    if (copy == nullptr || copy->partitions.size() >= topic->leaders.size()) continue;
+    if (parts_.client.is_stopped()) return false;
+    protocol::CreatePartitionsRequest request;
+    request.timeout_ms = kTopicChangeTimeoutMs;
+    request.topics.push_back(
+        {topic->name, static_cast<std::int32_t>(topic->leaders.size()), std::nullopt});
+    const auto response = BlockOn(parts_.controller.CreatePartitions({}, std::move(request)));
+    for (const auto& result : response.results) {
+      if (result.error_code == ToWire(ErrorCode::kInvalidPartitions)) continue;  // added meanwhile
+      if (!Succeeded("add partitions to " + topic->name, result.error_code, result.error_message)) {
+        is_complete = false;
+      }
+    }
+  }
+  return is_complete;
+}
+
+bool TopicSync::CopyConfigs(Topics topics) const {
+  std::vector<UpstreamTopicPtr> copied;
+  std::ranges::copy_if(topics, std::back_inserter(copied),
+                       [this](const auto& topic) { return FindCopy(*topic) != nullptr; });
+  bool is_complete = true;
+  for (const Topics batch : InBatches(copied)) {
+    const Result<ConfigsByTopic> configs = ReadConfigs(batch);
+    if (!configs) return false;
+    if (!AlterBatch(batch, *configs)) is_complete = false;
+  }
+  return is_complete;
+}
+
+bool TopicSync::AlterBatch(Topics topics, const ConfigsByTopic& configs) const {
+  const MetadataImagePtr image = parts_.metadata.image();
+  protocol::IncrementalAlterConfigsRequest request;
+  for (const UpstreamTopicPtr& topic : topics) {
+    const auto wanted = configs.find(topic->name);
+    if (wanted == configs.end() || FindCopy(*topic) == nullptr) continue;
+    const ConfigMap& current = image->Configs(ConfigResourceType::kTopic, topic->name);
+    if (std::ranges::includes(current, wanted->second)) continue;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = kTopicResourceType;
+    resource.resource_name = topic->name;
+    for (const auto& [name, value] : wanted->second) {
+      resource.configs.push_back({name, static_cast<std::int8_t>(ConfigOp::kSet), value});
+    }
+  }
+  if (request.resources.empty()) return true;
+  const auto response = BlockOn(parts_.controller.IncrementalAlterConfigs({}, std::move(request)));
+  return std::ranges::count_if(response.responses, [this](const auto& result) {
+           return !Succeeded("copy the configs of " + result.resource_name, result.error_code,
+                             result.error_message);
+         }) == 0;
+}
+
+Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
+  protocol::DescribeConfigsRequest request;
+  ConfigsByTopic configs;
+  for (const UpstreamTopicPtr& topic : topics) {
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = kTopicResourceType;
+    resource.resource_name = topic->name;
+    resource.configuration_keys.emplace(std::begin(kCopiedConfigs), std::end(kCopiedConfigs));
+    configs.try_emplace(topic->name);
+  }
+  const auto response =
+      parts_.client.Call<protocol::DescribeConfigsResponse>(kAnyUpstreamBroker, request);
+  if (!response && response.error().code == Errc::kUnsupportedVersion) return configs;
+  if (!response) return std::unexpected(response.error());
+  for (const auto& result : response->results) {
+    const auto asked = configs.find(result.resource_name);
+    if (asked == configs.end()) continue;
+    const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
+    const std::string subject = "configs of topic " + result.resource_name;
+    if (code == ErrorCode::kNone) {
+      asked->second = CopiedConfigs(result);
+      parts_.client.problems().Resolve(subject);
+    } else if (code == ErrorCode::kUnknownTopicOrPartition) {
+      configs.erase(asked);
+    } else {
+      parts_.client.problems().Report(
+          subject, "cannot read upstream's " + subject + " (" + std::string(ToString(code)) +
+                       "): allow the upstream user DescribeConfigs on the topic");
+    }
+  }
+  return configs;
+}
+
+bool TopicSync::ReplaceCache(const Uuid& local_id, const UpstreamTopicPtr& topic) const {
+  const MetadataImagePtr image = parts_.metadata.image();
+  if (image->FindTopic(local_id) != nullptr) {
+    if (ReadTopicLink(*image, topic->name).mode != UpstreamMode::kCache) return true;
+    protocol::DeleteTopicsRequest request;
+    request.timeout_ms = kTopicChangeTimeoutMs;
+    request.topics.emplace_back().topic_id = local_id;
+    const ControllerRequest who{.version = protocol::DeleteTopicsRequest::kMaxVersion};
+    const auto response = BlockOn(parts_.controller.DeleteTopics(who, std::move(request)));
+    for (const auto& result : response.responses) {
+      if (result.error_code == ToWire(ErrorCode::kUnknownTopicId)) continue;
+      if (!Succeeded("delete the cache " + topic->name, result.error_code, result.error_message)) {
+        return false;
+      }
+      LOG_BURST(INFO, "cache deleted, as it no longer matches upstream")
+          << " topic=" << topic->name;
+    }
+  }
+  return CreateCopies({&topic, 1}, UpstreamMode::kCache);
+}
+
+bool TopicSync::LinkForwardTopics() const {
+  if (parts_.client.config().forward_topics.empty()) return true;
+  const MetadataImagePtr image = parts_.metadata.image();
+  bool is_complete = true;
+  for (const auto& [name, topic] : image->topics()) {
+    if (ReadTopicLink(*image, name).mode != UpstreamMode::kLocal) continue;
+    if (ModeFor(name) != UpstreamMode::kForward) continue;
+    if (parts_.client.is_stopped() || !SetMode(name, UpstreamMode::kForward)) is_complete = false;
+  }
+  return is_complete;
+}
+
+bool TopicSync::SetMode(const std::string& name, UpstreamMode mode) const {
+  const LinkConfigs links(parts_.controller, parts_.metadata);
+  const Checked<void> set = BlockOn(links.SetMode(name, mode));
+  const Refusal refusal = set ? Refusal() : set.error();
+  return Succeeded("set gneiss.upstream of " + name, ToWire(refusal.code), refusal.message);
+}
+
+std::shared_ptr<const TopicImage> TopicSync::FindCopy(const UpstreamTopic& topic) const {
+  const MetadataImagePtr image = parts_.metadata.image();
+  const TopicLink link = ReadTopicLink(*image, topic.name);
+  if (!link.IsCopy() || MatchSource(*link.source, topic) != SourceMatch::kSame) return nullptr;
+  return image->FindTopic(topic.name);
+}
+
+bool TopicSync::Succeeded(const std::string& action, std::int16_t error_code,
+                          const std::optional<std::string>& message) const {
+  const ErrorCode code = protocol::ErrorCodeFromWire(error_code);
+  if (code == ErrorCode::kNone) {
+    parts_.client.problems().Resolve(action);
+  } else if (!parts_.client.is_stopped()) {
+    parts_.client.problems().Report(action,
+                                    "cannot " + action + ": the local controller returned " +
+                                        std::string(ToString(code)) + " " + message.value_or(""));
+  }
+  return code == ErrorCode::kNone;
+}
+
+}  // namespace gneiss::server
