@@ -9,6 +9,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_replica_log_dirs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_user_scram_credentials.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/api_versions.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/linked_creation.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_acls.cc

@@ -8,6 +8,7 @@
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/link_changes.h"
 #include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
@@ -23,10 +24,13 @@ boost::asio::awaitable<AlterConfigsHandler::Response> AlterConfigsHandler::Handl
   const auto asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
+  const ModeChanges modes = TakeModeChanges(ctx, request, hidden);
   co_await TakeInvalidBrokerChanges(ctx.server(), &PlanAlterConfigs, request, hidden);
+  KeepLinkAliases(*ctx.server().metadata().image(), request);
   const ControllerRequest who = FromClient(ctx);
   Response response = co_await ctx.server().controller().AlterConfigs(who, request);
-  if (!request.validate_only) LogBrokerChanges(ctx, request.resources, response);
+  if (!request.validate_only) LogBrokerChanges(ctx, asked, response);
+  co_await ApplyModeChanges(ctx, modes, response);
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   RestoreRequestOrder(asked, response.responses);
   co_return response;

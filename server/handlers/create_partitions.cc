@@ -7,7 +7,9 @@
 #include "server/cluster/controller/controller.h"
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/link_changes.h"
 #include "server/handlers/common/unauthorized.h"
+#include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/charge.h"
 
@@ -27,10 +29,20 @@ boost::asio::awaitable<CreatePartitionsHandler::Response> CreatePartitionsHandle
   const auto hidden = TakeRefused(request.topics, [&](const auto& topic) {
     return access.MayTopic(AclOperation::kAlter, topic.name);
   });
+  const MetadataImagePtr image = ctx.server().metadata().image();
+  const auto copies = TakeRefused(request.topics, [&](const auto& topic) {
+    return !ReadTopicLink(*image, topic.name).IsCopy() || IsFromBrokerToController(ctx);
+  });
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithPartitionQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
   Response response = co_await ctx.server().controller().CreatePartitions(who, std::move(request));
   ctx.Pause(quota.pause());
+  for (const auto& topic : copies) {
+    auto& result = response.results.emplace_back();
+    result.name = topic.name;
+    result.error_code = ToWire(ErrorCode::kPolicyViolation);
+    result.error_message = "The topic is a copy: add the partitions in the upstream cluster.";
+  }
   for (const auto& topic : hidden) {
     auto& answer = response.results.emplace_back();
     answer.name = topic.name;

@@ -9,6 +9,7 @@
 #include "server/cluster/controller/topic_clone.h"
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/charge.h"
@@ -54,7 +55,7 @@ boost::asio::awaitable<CreateTopicsHandler::Response> CreateTopicsHandler::Handl
   });
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithCreationQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
-  Response response = co_await ctx.server().controller().CreateTopics(who, std::move(request));
+  Response response = co_await CreateLocalOrLinked(ctx, who, std::move(request));
   ctx.Pause(quota.pause());
   for (auto& topic : response.topics) HideConfigs(access, topic);
   for (const auto& topic : hidden) {

@@ -36,6 +36,7 @@ constexpr std::chrono::milliseconds kReplicaLookInterval{20};
 
 ErrorCode CheckTopic(const Partition& partition) {
   if (IsInternalTopic(partition.tp.topic)) return ErrorCode::kInvalidTopicException;
+  if (partition.config->link.IsCopy()) return ErrorCode::kPolicyViolation;
   // With neither policy this is the only way to free space.
   const TopicConfig& config = *partition.config;
   if (config.cleanup_compact && !config.cleanup_delete) return ErrorCode::kPolicyViolation;

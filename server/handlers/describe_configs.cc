@@ -18,6 +18,7 @@
 #include "server/config/effective_config.h"
 #include "server/coordinator/runtime/java_string.h"
 #include "server/handlers/common/config_access.h"
+#include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
@@ -163,6 +164,14 @@ DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRe
 
 boost::asio::awaitable<DescribeConfigsHandler::Response> DescribeConfigsHandler::Handle(
     RequestContext& ctx, Request request) {
+  if (LooksUpstream(ctx)) {
+    TopicLookup lookup;
+    for (const Asked& asked : request.resources) {
+      if (asked.resource_type != static_cast<std::int8_t>(ConfigResourceType::kTopic)) continue;
+      AddIfMissingCopy(ctx, asked.resource_name, lookup);
+    }
+    co_await LookUpUpstream(ctx, std::move(lookup));
+  }
   const MetadataImagePtr image = ctx.server().metadata().image();
   const Access access = AccessOf(ctx);
   Response response;

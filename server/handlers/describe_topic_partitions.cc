@@ -12,6 +12,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/topic_name.h"
+#include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
@@ -156,6 +157,11 @@ DescribeTopicPartitionsResponse DescribePage(const MetadataImage& image,
 
 boost::asio::awaitable<DescribeTopicPartitionsHandler::Response>
 DescribeTopicPartitionsHandler::Handle(RequestContext& ctx, Request request) {
+  if (LooksUpstream(ctx) && !request.cursor) {
+    TopicLookup lookup{.all = request.topics.empty()};
+    for (const auto& topic : request.topics) AddIfMissingCopy(ctx, topic.name, lookup);
+    co_await LookUpUpstream(ctx, std::move(lookup));
+  }
   const MetadataImagePtr image = ctx.broker().metadata().image();
   LoopShare share(ctx);
   const bool wants_all = request.topics.empty();

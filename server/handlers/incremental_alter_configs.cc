@@ -15,6 +15,7 @@
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/link_changes.h"
 #include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
@@ -70,6 +71,7 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   const std::vector<Altered> asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
+  const ModeChanges modes = TakeModeChanges(ctx, request, hidden);
   co_await TakeInvalidBrokerChanges(ctx.server(), &PlanIncrementalAlterConfigs, request, hidden);
   const std::vector<Altered> accepted = std::move(request.resources);
   request.resources.clear();
@@ -93,6 +95,7 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
     const bool once = loggers[resource.resource_name] == 1;
     response.responses.push_back(AlterLoggers(resource, ctx.server(), once, validate_only));
   }
+  co_await ApplyModeChanges(ctx, modes, response);
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   RestoreRequestOrder(asked, response.responses);
   co_return response;

@@ -24,6 +24,7 @@
 #include "server/cluster/controller/plan.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
@@ -294,6 +295,7 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
       if (auto topic = InternalTopic(broker.config(), name)) request.topics.push_back(*topic);
       continue;
     }
+    if (IsNameOfCopy(ctx, name)) continue;  // upstream has decided, in the lookup
     auto& topic = request.topics.emplace_back();
     topic.name = std::move(name);
     topic.num_partitions = -1;  // the broker's defaults
@@ -304,7 +306,7 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
   ControllerRequest who = FromClient(ctx, &quota);
   who.version = kAnyVersion;  // the client has asked for something else
   const protocol::CreateTopicsResponse response =
-      co_await broker.controller().CreateTopics(who, std::move(request));
+      co_await CreateLocalOrLinked(ctx, who, std::move(request));
   for (const auto& topic : response.topics) {
     LOG_IF(INFO, topic.error_code == 0) << "auto-created topic=" << topic.name;
     if (topic.error_code == 0 || topic.error_code == ToWire(ErrorCode::kTopicAlreadyExists))
@@ -314,6 +316,22 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
         << " error=" << ToString(protocol::ErrorCodeFromWire(topic.error_code)) << ": "
         << topic.error_message.value_or("");
   }
+}
+
+// Upstream auto-creates a topic only if the client, this broker and upstream itself all allow it.
+TopicLookup MissingCopies(const RequestContext& ctx, const MetadataRequest& request) {
+  const Access access = AccessOf(ctx);
+  const bool creates =
+      request.allow_auto_topic_creation && ctx.broker().config().auto_create_topics;
+  TopicLookup lookup;
+  for (const auto& topic : *request.topics) {
+    if (!topic.name || !AddIfMissingCopy(ctx, *topic.name, lookup) || !creates) continue;
+    if (access.AllowsCluster(AclOperation::kCreate) ||
+        access.AllowsTopic(AclOperation::kCreate, *topic.name)) {
+      lookup.creatable.insert(*topic.name);
+    }
+  }
+  return lookup;
 }
 
 // For a request that allows auto-creation: the reasons for which the controller is not asked.
@@ -345,12 +363,17 @@ boost::asio::awaitable<MetadataHandler::Response> MetadataHandler::Handle(Reques
   const ErrorCode refusal = CheckRequest(request, ctx.version());
   if (refusal != ErrorCode::kNone) co_return Refused(request, refusal);
 
+  const bool wants_all =
+      !request.topics || (request.topics->empty() && ctx.version() < kFirstVersionWithNullForAll);
+  if (LooksUpstream(ctx)) {
+    TopicLookup lookup = wants_all ? TopicLookup{.all = true} : MissingCopies(ctx, request);
+    co_await LookUpUpstream(ctx, std::move(lookup));
+  }
+
   const MetadataImagePtr image = ctx.broker().metadata().image();
   const KnownBrokers brokers(ctx, *image);
   Response response = DescribeCluster(ctx, brokers, request);
   MetadataAnswer answer(ctx, *image, brokers, request, response);
-  const bool wants_all =
-      !request.topics || (request.topics->empty() && ctx.version() < kFirstVersionWithNullForAll);
   if (wants_all) {
     answer.AddAll();
     co_return response;

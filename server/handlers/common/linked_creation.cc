@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/handlers/common/linked_creation.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include "protocol/base/mutex.h"
+#include "server/cluster/controller/link_configs.h"
+#include "server/handlers/common/link_changes.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/upstream/topics/linked_topics.h"
+#include "server/upstream/upstream.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::CreateTopicsRequest;
+using protocol::CreateTopicsResponse;
+
+// Clients give a request 30 seconds.
+constexpr std::chrono::seconds kUpstreamCreationWaitMax{25};
+
+// A request's wait for work on another thread, which may outlast the request and its loop.
+class TopicWorkWait : public std::enable_shared_from_this<TopicWorkWait> {
+ public:
+  void Finish() EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    is_finished_ = true;
+    if (timer_ == nullptr) return;
+    boost::asio::post(timer_->get_executor(), [self = shared_from_this()] { self->Wake(); });
+  }
+
+  // False: the time has passed, or the connection was closed.
+  boost::asio::awaitable<bool> Wait(RequestContext& ctx, std::chrono::seconds timeout) {
+    boost::asio::steady_timer timer(ctx.executor(), timeout);
+    if (!Attach(&timer) && !ctx.closed()) {
+      ctx.OnClose([self = shared_from_this()] { self->Wake(); });
+      co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+      ctx.OnClose({});
+    }
+    co_return Attach(nullptr);
+  }
+
+ private:
+  // Returns whether the work has finished.
+  bool Attach(boost::asio::steady_timer* timer) EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    timer_ = timer;
+    return is_finished_;
+  }
+  void Wake() EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    if (timer_ != nullptr) timer_->cancel();
+  }
+
+  Mutex mutex_;
+  boost::asio::steady_timer* timer_ GUARDED_BY(mutex_) = nullptr;
+  bool is_finished_ GUARDED_BY(mutex_) = false;
+};
+
+// Null: there is no upstream.
+LinkedTopics* LinkedTopicsOf(const RequestContext& ctx) {
+  const Broker* const broker = ctx.server().AsBroker();
+  Upstream* const upstream = broker == nullptr ? nullptr : broker->upstream();
+  return upstream == nullptr ? nullptr : &upstream->topics();
+}
+
+UpstreamMode ModeOfNewTopic(const RequestContext& ctx, const std::string& name) {
+  const LinkedTopics* const topics = LinkedTopicsOf(ctx);
+  return topics == nullptr ? UpstreamMode::kLocal : topics->ModeFor(name);
+}
+
+// The parts of a request, by where their topics are created.
+struct CreationRoutes {
+  CreateTopicsRequest local;
+  CreateTopicsRequest opted_out;  // with gneiss.upstream=none
+  CreateTopicsRequest upstream;
+};
+
+Checked<CreateTopicsRequest*> ChooseRoute(const RequestContext& ctx,
+                                          const CreateTopicsRequest::CreatableTopic& topic,
+                                          CreationRoutes& routes) {
+  bool opts_out = false;
+  bool is_clone = false;
+  for (const auto& config : topic.configs) {
+    is_clone = is_clone || config.name == kCloneSourceConfig;
+    if (!IsTopicLinkConfig(config.name)) continue;
+    const auto mode =
+        CheckLinkChange(ctx, UpstreamMode::kLocal, config.name, config.value.value_or(""));
+    if (!mode) return std::unexpected(mode.error());
+    opts_out = true;
+  }
+  if (opts_out) return &routes.opted_out;
+  if (!IsNameOfCopy(ctx, topic.name)) return &routes.local;
+  if (ctx.server().metadata().image()->FindTopic(topic.name) != nullptr) {
+    return Reject(ErrorCode::kTopicAlreadyExists, "Topic '" + topic.name + "' already exists.");
+  }
+  if (is_clone || !topic.assignments.empty()) {
+    return Reject(ErrorCode::kPolicyViolation,
+                  "A topic of this name is created upstream, so it cannot be a clone or have a "
+                  "replica assignment. Add gneiss.upstream=none to create a local topic.");
+  }
+  if (!LooksUpstream(ctx)) {
+    return Reject(ErrorCode::kPolicyViolation, "The two clusters are each other's upstream.");
+  }
+  return &routes.upstream;
+}
+
+boost::asio::awaitable<CreateTopicsResponse> CreateInUpstream(RequestContext& ctx,
+                                                              CreateTopicsRequest request) {
+  const auto wait = std::make_shared<TopicWorkWait>();
+  const auto response = std::make_shared<CreateTopicsResponse>();
+  LinkedTopicsOf(ctx)->Create(request, [wait, response](CreateTopicsResponse created) {
+    *response = std::move(created);
+    wait->Finish();
+  });
+  if (co_await wait->Wait(ctx, kUpstreamCreationWaitMax)) co_return std::move(*response);
+  co_return UpstreamCreationTimedOut(request);
+}
+
+void AppendCreated(CreateTopicsResponse part, CreateTopicsResponse& response) {
+  std::ranges::move(part.topics, std::back_inserter(response.topics));
+}
+
+}  // namespace
+
+bool IsNameOfCopy(const RequestContext& ctx, const std::string& name) {
+  return TopicLink{.mode = ModeOfNewTopic(ctx, name)}.IsCopy();
+}
+
+bool LooksUpstream(const RequestContext& ctx) {
+  const LinkedTopics* const topics = LinkedTopicsOf(ctx);
+  return topics != nullptr && topics->LooksUpFor(ctx.client_id());
+}
+
+bool AddIfMissingCopy(const RequestContext& ctx, const std::string& name, TopicLookup& lookup) {
+  return lookup.names.size() < kTopicLookupNamesMax &&
+         ctx.server().metadata().image()->FindTopic(name) == nullptr && IsNameOfCopy(ctx, name) &&
+         AccessOf(ctx).AllowsTopic(AclOperation::kDescribe, name) &&
+         lookup.names.insert(name).second;
+}
+
+boost::asio::awaitable<void> LookUpUpstream(RequestContext& ctx, TopicLookup lookup) {
+  if (!lookup.all && lookup.names.empty()) co_return;
+  const auto wait = std::make_shared<TopicWorkWait>();
+  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), [wait] { wait->Finish(); });
+  co_await wait->Wait(ctx, kTopicLookupWaitMax);
+}
+
+boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext& ctx,
+                                                                 ControllerRequest who,
+                                                                 CreateTopicsRequest request) {
+  Controller& controller = ctx.server().controller();
+  if (IsFromBrokerToController(ctx)) {
+    co_return co_await controller.CreateTopics(std::move(who), std::move(request));
+  }
+  const LinkConfigs links(controller, ctx.server().metadata());
+  auto topics = std::exchange(request.topics, {});
+  CreationRoutes routes{.local = request, .opted_out = request, .upstream = request};
+  CreateTopicsResponse refused;
+  for (auto& topic : topics) {
+    Checked<CreateTopicsRequest*> route = ChooseRoute(ctx, topic, routes);
+    if (route && *route == &routes.local && links.HasStaleAliases(topic.name)) {
+      const Checked<void> deleted = co_await links.DeleteAliases(topic.name);
+      if (!deleted) route = std::unexpected(deleted.error());
+    }
+    if (route) {
+      (*route)->topics.push_back(std::move(topic));
+    } else {
+      refused.topics.emplace_back().name = topic.name;
+      server::Refuse(refused.topics.back(), route.error());
+    }
+  }
+  CreateTopicsResponse response =
+      co_await controller.CreateTopics(std::move(who), std::move(routes.local));
+  for (const auto& created : response.topics) {
+    if (created.error_code != 0 || request.validate_only) continue;
+    if (ModeOfNewTopic(ctx, created.name) != UpstreamMode::kForward) continue;
+    // After a failure LinkedTopics sets it.
+    if (!co_await links.SetMode(created.name, UpstreamMode::kForward)) break;
+  }
+  if (!routes.opted_out.topics.empty()) {
+    AppendCreated(co_await links.CreateTopics(std::move(routes.opted_out)), response);
+  }
+  if (!routes.upstream.topics.empty()) {
+    AppendCreated(co_await CreateInUpstream(ctx, std::move(routes.upstream)), response);
+  }
+  AppendCreated(std::move(refused), response);
+  co_return response;
+}
+
+}  // namespace gneiss::server
