@@ -1,7 +1,7 @@
 # The Kafka client of peers, the health check and the tools. It links neither the engine nor Asio.
 gneiss_library(gneiss_client
   SOURCES api_versions.cc blocking_client.cc client_credentials.cc client_properties.cc
-          oauthbearer_login.cc peer_connection.cc secure_client.cc
+          interrupter.cc oauthbearer_login.cc peer_connection.cc secure_client.cc stall_timer.cc
   DEPS gneiss_json gneiss_credentials gneiss_common gneiss_messages gneiss_frame)
 target_link_libraries(gneiss_server PUBLIC gneiss_client)
 

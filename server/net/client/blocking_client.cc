@@ -16,6 +16,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "server/net/client/interrupter.h"
+#include "server/net/client/stall_timer.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -44,12 +47,43 @@ Status Await(int fd, short events, Deadline deadline) {
   }
 }
 
-Result<int> ConnectTo(const addrinfo& address, Deadline deadline) {
+using ResolvedAddresses = std::shared_ptr<const addrinfo>;
+
+Result<ResolvedAddresses> LookUpHost(const std::string& host, std::uint16_t port, int flags = 0) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  hints.ai_flags = flags;
+  addrinfo* found = nullptr;
+  const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
+  if (error != 0) return Fail(Errc::kNotFound, host + ": " + ::gai_strerror(error));
+  return ResolvedAddresses(found, &::freeaddrinfo);
+}
+
+Result<ResolvedAddresses> ResolveHost(const std::string& host, std::uint16_t port,
+                                      std::chrono::milliseconds timeout,
+                                      const RemoteOptions* remote) {
+  if (remote == nullptr) return LookUpHost(host, port);
+  if (auto numeric = LookUpHost(host, port, AI_NUMERICHOST)) return numeric;
+  const auto found = std::make_shared<Result<ResolvedAddresses>>();
+  const Status ran = remote->interrupter.Run([=] { *found = LookUpHost(host, port); }, timeout);
+  if (!ran) return Fail(ran.error().code, "DNS lookup: " + ran.error().detail);
+  return *found;
+}
+
+void CloseSocket(int fd, const RemoteOptions* remote) {
+  if (remote != nullptr) remote->interrupter.SetSocket(-1);
+  ::close(fd);
+}
+
+Result<int> ConnectTo(const addrinfo& address, Deadline deadline, const RemoteOptions* remote) {
   const int fd = ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return Failed("socket");
   Status connected;
-  if (::connect(fd, address.ai_addr, address.ai_addrlen) != 0) {
-    connected = errno == EINPROGRESS ? Await(fd, POLLOUT, deadline) : Status(Failed("connect"));
+  if (::connect(fd, address.ai_addr, address.ai_addrlen) != 0) connected = Failed("connect");
+  if (remote != nullptr)
+    remote->interrupter.SetSocket(fd);  // shutdown has no effect before connect
+  if (!connected && connected.error().os_error == EINPROGRESS) {
+    connected = Await(fd, POLLOUT, deadline);
     int error = 0;
     socklen_t size = sizeof error;
     if (connected && ::getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error != 0) {
@@ -58,7 +92,7 @@ Result<int> ConnectTo(const addrinfo& address, Deadline deadline) {
     }
   }
   if (!connected) {
-    ::close(fd);
+    CloseSocket(fd, remote);
     return std::unexpected(connected.error());
   }
   const int on = 1;
@@ -69,23 +103,21 @@ Result<int> ConnectTo(const addrinfo& address, Deadline deadline) {
 }  // namespace
 
 Result<BlockingClient> BlockingClient::Connect(const std::string& host, std::uint16_t port,
-                                               std::chrono::milliseconds timeout) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
-  if (error != 0) return Fail(Errc::kNotFound, host + ": " + ::gai_strerror(error));
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, &::freeaddrinfo);
+                                               std::chrono::milliseconds timeout,
+                                               const RemoteOptions* remote) {
+  GNEISS_ASSIGN_OR_RETURN(const ResolvedAddresses found, ResolveHost(host, port, timeout, remote));
   Result<int> fd = Fail(Errc::kNotFound, host + " has no address");
-  for (const addrinfo* address = found; address != nullptr && !fd; address = address->ai_next) {
-    fd = ConnectTo(*address, After(timeout));
+  for (const addrinfo* address = found.get(); address != nullptr && !fd;
+       address = address->ai_next) {
+    fd = ConnectTo(*address, After(timeout), remote);
   }
   if (!fd) return std::unexpected(fd.error());
-  return BlockingClient(*fd, timeout);
+  return BlockingClient(*fd, timeout, remote);
 }
 
 BlockingClient::BlockingClient(BlockingClient&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)),
+      remote_(other.remote_),
       channel_(std::move(other.channel_)),
       timeout_(other.timeout_),
       client_id_(std::move(other.client_id_)),
@@ -94,6 +126,7 @@ BlockingClient::BlockingClient(BlockingClient&& other) noexcept
 
 BlockingClient& BlockingClient::operator=(BlockingClient&& other) noexcept {
   std::swap(fd_, other.fd_);
+  std::swap(remote_, other.remote_);
   std::swap(channel_, other.channel_);
   timeout_ = other.timeout_;
   std::swap(client_id_, other.client_id_);
@@ -103,7 +136,7 @@ BlockingClient& BlockingClient::operator=(BlockingClient&& other) noexcept {
 }
 
 BlockingClient::~BlockingClient() {
-  if (fd_ >= 0) ::close(fd_);
+  if (fd_ >= 0) CloseSocket(fd_, remote_);
 }
 
 std::optional<HostPort> BlockingClient::PeerAddress() const {
@@ -137,15 +170,24 @@ Status BlockingClient::SendRequest(wire::Writer& out) {
   return SendRaw(AsBytes(bytes));
 }
 
+Status BlockingClient::AwaitSocket(short events, Deadline deadline) const {
+  if (remote_ == nullptr) return Await(fd_, events, deadline);
+  for (StallTimer timer(fd_, timeout_);;) {
+    Status ready = Await(fd_, events, timer.next_check());
+    if (ready || ready.error().code != Errc::kTimedOut || timer.HasExpired()) return ready;
+  }
+}
+
 Status BlockingClient::SendRaw(std::span<const std::byte> bytes) {
   const Deadline deadline = After(timeout_);
   while (!bytes.empty()) {
     const ssize_t sent =
         channel_ ? channel_->Send(bytes) : ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent >= 0) {
+      if (remote_ != nullptr) remote_->bytes.sent += static_cast<std::size_t>(sent);
       bytes = bytes.subspan(static_cast<std::size_t>(sent));
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-      GNEISS_RETURN_IF_ERROR(Await(fd_, POLLOUT, deadline));
+      GNEISS_RETURN_IF_ERROR(AwaitSocket(POLLOUT, deadline));
     } else if (errno == EPIPE || errno == ECONNRESET) {
       return Fail(Errc::kShuttingDown, "the peer closed the connection");
     } else if (errno != EINTR) {
@@ -164,7 +206,7 @@ Result<std::size_t> BlockingClient::ReceiveSome(std::span<std::byte> into, Deadl
       return Fail(Errc::kShuttingDown, "the peer closed the connection");
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) {
-      GNEISS_RETURN_IF_ERROR(Await(fd_, POLLIN, deadline));
+      GNEISS_RETURN_IF_ERROR(AwaitSocket(POLLIN, deadline));
     } else if (errno != EINTR) {
       return Failed("recv");
     }
@@ -176,6 +218,7 @@ Status BlockingClient::ReceiveExactly(std::span<std::byte> into) {
   Deadline deadline = After(timeout_);
   for (std::size_t progress = 0; !into.empty();) {
     GNEISS_ASSIGN_OR_RETURN(const std::size_t received, ReceiveSome(into, deadline));
+    if (remote_ != nullptr) remote_->bytes.received += received;
     into = into.subspan(received);
     progress += received;
     if (progress < kProgressBytes) continue;
@@ -189,7 +232,8 @@ Result<SharedBytes> BlockingClient::ReceiveFrame() {
   std::byte prefix[sizeof(std::int32_t)];
   GNEISS_RETURN_IF_ERROR(ReceiveExactly(prefix));
   const auto size = LoadBigEndian<std::int32_t>(prefix);
-  if (size < static_cast<std::int32_t>(sizeof(std::int32_t))) {
+  if (size < static_cast<std::int32_t>(sizeof(std::int32_t)) ||
+      (remote_ != nullptr && size > kRemoteResponseBytesMax)) {
     return Fail(Errc::kMalformed, "a response of " + std::to_string(size) + " bytes");
   }
   // All that brokers are asked for has room in the first piece. The size alone may be any number.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +22,21 @@
 
 namespace gneiss::server {
 
+class Interrupter;
+
+struct ByteCounts {
+  std::atomic<std::uint64_t> sent = 0;
+  std::atomic<std::uint64_t> received = 0;
+};
+
+// Marks a connection to another cluster, which is not trusted and may be behind a slow network:
+// responses are limited in size, and timeouts count from the last byte that moved.
+struct RemoteOptions {
+  Interrupter& interrupter;
+  ByteCounts& bytes;
+};
+inline constexpr std::int32_t kRemoteResponseBytesMax = 256 << 20;
+
 // BlockingClient speaks Kafka's protocol over one connection, without an event loop: for peers,
 // `gneiss health`, the tools and tests. secure_client.h adds TLS and SASL to it, and api_versions.h
 // chooses the version of a request.
@@ -35,10 +51,13 @@ class BlockingClient {
     virtual ~Channel() = default;
     virtual ssize_t Send(std::span<const std::byte> bytes) = 0;
     virtual ssize_t Receive(std::span<std::byte> into) = 0;
+    virtual bool HasBufferedInput() const = 0;
   };
 
+  // `remote`, if any, outlives the client.
   static Result<BlockingClient> Connect(const std::string& host, std::uint16_t port,
-                                        std::chrono::milliseconds timeout);
+                                        std::chrono::milliseconds timeout,
+                                        const RemoteOptions* remote = nullptr);
   BlockingClient(BlockingClient&& other) noexcept;
   BlockingClient& operator=(BlockingClient&& other) noexcept;
   ~BlockingClient();
@@ -83,12 +102,17 @@ class BlockingClient {
   Status WaitUntilClosed();
 
   std::int32_t last_correlation_id() const { return last_correlation_id_; }
+  std::int32_t last_sent_correlation_id() const { return next_correlation_id_ - 1; }
+  // Whether input is waiting that polling the socket does not show.
+  bool HasBufferedInput() const { return channel_ && channel_->HasBufferedInput(); }
   int fd() const { return fd_; }
   std::optional<HostPort> PeerAddress() const;  // numeric; none if the connection was reset
 
  private:
-  BlockingClient(int fd, std::chrono::milliseconds timeout) : fd_(fd), timeout_(timeout) {}
+  BlockingClient(int fd, std::chrono::milliseconds timeout, const RemoteOptions* remote)
+      : fd_(fd), remote_(remote), timeout_(timeout) {}
 
+  Status AwaitSocket(short events, std::chrono::steady_clock::time_point deadline) const;
   void BeginRequest(wire::Writer& out, std::int16_t api_key, std::int16_t version, bool flexible);
   Status SendRequest(wire::Writer& out);  // fills in the size prefix
   // At least one byte.
@@ -97,6 +121,7 @@ class BlockingClient {
   Status ReceiveExactly(std::span<std::byte> into);
 
   int fd_ = -1;
+  const RemoteOptions* remote_ = nullptr;
   std::unique_ptr<Channel> channel_;  // none: the socket itself
   std::chrono::milliseconds timeout_;
   std::string client_id_ = "gneiss";

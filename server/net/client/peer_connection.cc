@@ -17,6 +17,7 @@ namespace {
 
 // Every node of a cluster that has a KRaft quorum serves it.
 constexpr std::int16_t kApiVersionsVersion = 3;
+constexpr std::int16_t kRemoteApiVersionsVersion = 2;
 constexpr std::int16_t kApiVersionsWithIdentity = 5;
 // So long a call waits before it is asked whether it is in vain, and between two times.
 constexpr std::chrono::milliseconds kDoubtAfter{1000};
@@ -29,8 +30,9 @@ Result<std::unique_ptr<PeerConnection>> PeerConnection::Open(const HostPort& add
                                                              const PeerOptions& options) {
   const HostPort target = options.quick_connect_to.value_or(address);
   const auto connect_max = options.quick_connect_to ? kQuickConnectMax : options.timeout;
-  GNEISS_ASSIGN_OR_RETURN(BlockingClient client,
-                          BlockingClient::Connect(target.host, target.port, connect_max));
+  GNEISS_ASSIGN_OR_RETURN(
+      BlockingClient client,
+      BlockingClient::Connect(target.host, target.port, connect_max, options.remote));
   client.set_timeout(options.timeout);
   client.set_client_id(options.client_id);
   std::chrono::milliseconds renew_after{0};
@@ -42,9 +44,9 @@ Result<std::unique_ptr<PeerConnection>> PeerConnection::Open(const HostPort& add
   protocol::ApiVersionsRequest request;
   request.client_software_name = kSoftwareName;
   request.client_software_version = kVersion;
-  GNEISS_ASSIGN_OR_RETURN(
-      connection->versions_,
-      connection->Exchange<protocol::ApiVersionsResponse>(request, kApiVersionsVersion));
+  const auto version = options.remote != nullptr ? kRemoteApiVersionsVersion : kApiVersionsVersion;
+  GNEISS_ASSIGN_OR_RETURN(connection->versions_,
+                          connection->Exchange<protocol::ApiVersionsResponse>(request, version));
   auto error = protocol::ErrorCodeFromWire(connection->versions_.error_code);
   if (!options.cluster_id.empty() && options.node_id >= BrokerId(0) &&
       connection->VersionOf<protocol::ApiVersionsRequest>().value_or(0) >=
@@ -80,7 +82,7 @@ void PeerConnection::NoteLogin(std::chrono::milliseconds renew_after) {
 }
 
 Status PeerConnection::RenewLogin() {
-  if (Clock::System().Now() < renew_at_) return {};
+  if (!is_login_due()) return {};
   GNEISS_ASSIGN_OR_RETURN(const std::chrono::milliseconds renew_after, renew_login_(client_));
   NoteLogin(renew_after);
   return {};

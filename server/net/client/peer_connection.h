@@ -44,6 +44,8 @@ struct PeerOptions {
   // For a node that has probably died: its last numeric address, which is given only a moment to
   // accept. A dead container refuses nothing, and its name may take seconds not to resolve.
   std::optional<HostPort> quick_connect_to{};
+  // Set for a broker of another cluster, which may be as old as Kafka 2.1.
+  const RemoteOptions* remote = nullptr;
 };
 
 // PeerConnection is a connection to another node of the cluster: one call at a time, each in the
@@ -69,6 +71,11 @@ class PeerConnection {
     GNEISS_RETURN_IF_ERROR(RenewLogin());
     return Exchange<Response>(request, version);
   }
+
+  // For pipelining. RenewLogin does nothing unless it is due, and then no request may be in flight.
+  BlockingClient& client() { return client_; }
+  bool is_login_due() const { return Clock::System().Now() >= renew_at_; }
+  Status RenewLogin();
 
   // How long each following call waits for progress.
   void set_timeout(std::chrono::milliseconds timeout) { client_.set_timeout(timeout); }
@@ -102,7 +109,6 @@ class PeerConnection {
   Status AwaitAnswer() const;  // its first bytes
   Result<std::int16_t> ChooseVersion(std::int16_t api_key, std::string_view name, std::int16_t min,
                                      std::int16_t max) const;
-  Status RenewLogin();  // if it is time to
   void NoteLogin(std::chrono::milliseconds renew_after);
 
   BlockingClient client_;

@@ -9,7 +9,10 @@
 #include <glog/logging.h>
 
 #include "protocol/base/mutex.h"
+#include "protocol/messages/sasl_authenticate.h"
 #include "server/config/listener_settings.h"
+#include "server/net/client/api_versions.h"
+#include "server/net/client/client_credentials.h"
 #include "server/net/client/secure_client.h"
 #include "server/security/sasl_settings.h"
 #include "server/security/tls_context.h"
@@ -20,87 +23,116 @@ namespace {
 
 using RenewAfter = std::chrono::milliseconds;  // 0: never
 
+constexpr std::int16_t kSaslWithLifetime = 1;  // of SaslAuthenticate; since Kafka 2.2
+
+struct CredentialSource {
+  std::string name;  // for the log
+  SecurityProtocol protocol;
+  std::function<Result<ClientTls>()> read_tls;
+  std::function<Result<SaslLogin>()> read_login;
+  bool negotiates_sasl_version = false;
+};
+
+Result<std::int16_t> NegotiateSaslVersion(BlockingClient& client) {
+  GNEISS_ASSIGN_OR_RETURN(
+      const auto response,
+      (client.Call<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>({}, 0)));
+  return LatestUsableVersion(response.api_keys, protocol::SaslAuthenticateRequest::kApiKey, 0,
+                             kSaslWithLifetime)
+      .value_or(0);
+}
+
 // PeerEntrance gets connections past a listener. Settings are read anew each time, since files may
 // have been renewed. Threads: any.
 class PeerEntrance {
  public:
-  PeerEntrance(PeerListener listener, std::function<ConfigMap()> settings)
-      : listener_(std::move(listener)), settings_(std::move(settings)) {}
+  explicit PeerEntrance(CredentialSource source) : source_(std::move(source)) {}
 
   // Whether the settings can work.
   Status Check() const {
-    GNEISS_RETURN_IF_ERROR(OrLast(ReadTls(), last_tls_));
-    GNEISS_RETURN_IF_ERROR(OrLast(ReadLogin(), last_login_));
+    if (UsesTls(source_.protocol)) GNEISS_RETURN_IF_ERROR(OrLast(source_.read_tls(), last_tls_));
+    if (UsesSasl(source_.protocol))
+      GNEISS_RETURN_IF_ERROR(OrLast(source_.read_login(), last_login_));
     return {};
   }
 
   Result<RenewAfter> Begin(BlockingClient& client, const std::string& host) const {
-    GNEISS_ASSIGN_OR_RETURN(const std::shared_ptr<const TlsContext> tls,
-                            OrLast(ReadTls(), last_tls_));
-    if (tls != nullptr) {
-      const HostCheck check = tls->checks_host() ? HostCheck::kYes : HostCheck::kNo;
-      std::shared_ptr<ssl_ctx_st> context(tls, tls->ssl());
-      GNEISS_RETURN_IF_ERROR(BeginTls(client, std::move(context), host, check));
+    if (UsesTls(source_.protocol)) {
+      GNEISS_ASSIGN_OR_RETURN(const ClientTls tls, OrLast(source_.read_tls(), last_tls_));
+      GNEISS_RETURN_IF_ERROR(BeginTls(client, tls.context, host, tls.host_check));
     }
-    return LogInTo(client);
+    if (!UsesSasl(source_.protocol)) return RenewAfter(0);
+    if (!source_.negotiates_sasl_version) return LogInTo(client);
+    GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, NegotiateSaslVersion(client));
+    return LogInTo(client, version);
   }
 
-  Result<RenewAfter> LogInTo(BlockingClient& client) const {
-    GNEISS_ASSIGN_OR_RETURN(const std::optional<SaslLogin> login, OrLast(ReadLogin(), last_login_));
-    if (!login) return RenewAfter(0);
-    GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, *login));
+  Result<RenewAfter> LogInTo(BlockingClient& client,
+                             std::int16_t version = kSaslWithLifetime) const {
+    GNEISS_ASSIGN_OR_RETURN(const SaslLogin login, OrLast(source_.read_login(), last_login_));
+    GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, login, version));
     if (answer.code == protocol::ErrorCode::kNone) return ReauthenticationDelay(answer.lifetime);
     return Fail(Errc::kInvalidArgument,
-                "cannot authenticate as " + login->user + " with " + login->mechanism + ": " +
+                "cannot authenticate as " + login.user + " with " + login.mechanism + ": " +
                     answer.message.value_or(std::string(ToString(answer.code))));
   }
 
  private:
   // A key and its certificate do not match while their two files are being replaced.
   template <class T>
-  Result<T> OrLast(Result<T> read, T& last) const {
+  Result<T> OrLast(Result<T> read, std::optional<T>& last) const {
     const MutexLock lock(mutex_);
     if (read) last = *read;
     if (read || !last) return read;
-    LOG_EVERY_T(WARNING, 10) << "connecting with the old credentials listener=" << listener_.name
-                             << ": " << read.error().detail;
-    return last;
+    LOG_EVERY_T(WARNING, 10) << "connecting with the old credentials " << source_.name << ": "
+                             << read.error().detail;
+    return *last;
   }
 
-  Result<std::shared_ptr<const TlsContext>> ReadTls() const {
-    if (!UsesTls(listener_.protocol)) return std::shared_ptr<const TlsContext>();
-    WatchedFiles files;
-    return TlsContext::ReadForClient(ListenerSettings(settings_(), listener_.name), files);
-  }
-
-  Result<std::optional<SaslLogin>> ReadLogin() const {
-    if (!UsesSasl(listener_.protocol)) return std::optional<SaslLogin>();
-    WatchedFiles files;
-    GNEISS_ASSIGN_OR_RETURN(SaslLogin login,
-                            ReadSaslLogin(ListenerSettings(settings_(), listener_.name),
-                                          listener_.name, listener_.mechanism_key, files));
-    return std::optional(std::move(login));
-  }
-
-  const PeerListener listener_;
-  const std::function<ConfigMap()> settings_;
+  const CredentialSource source_;
   mutable Mutex mutex_;  // for the two below, which only OrLast touches
-  mutable std::shared_ptr<const TlsContext> last_tls_;
+  mutable std::optional<ClientTls> last_tls_;
   mutable std::optional<SaslLogin> last_login_;
 };
 
-}  // namespace
-
-Result<SecureConnection> ReadPeerSecurity(PeerListener listener,
-                                          std::function<ConfigMap()> settings) {
-  if (listener.protocol == SecurityProtocol::kPlaintext) return SecureConnection();
-  const auto entrance =
-      std::make_shared<const PeerEntrance>(std::move(listener), std::move(settings));
+Result<SecureConnection> SecureConnectionOf(CredentialSource source) {
+  if (source.protocol == SecurityProtocol::kPlaintext) return SecureConnection();
+  const auto entrance = std::make_shared<const PeerEntrance>(std::move(source));
   GNEISS_RETURN_IF_ERROR(entrance->Check());
   return SecureConnection{
       .begin = [entrance](BlockingClient& client,
                           const std::string& host) { return entrance->Begin(client, host); },
       .renew_login = [entrance](BlockingClient& client) { return entrance->LogInTo(client); }};
+}
+
+}  // namespace
+
+Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
+                                          const std::function<ConfigMap()>& settings) {
+  const auto read_tls = [listener, settings]() -> Result<ClientTls> {
+    WatchedFiles files;
+    GNEISS_ASSIGN_OR_RETURN(
+        const std::shared_ptr<const TlsContext> tls,
+        TlsContext::ReadForClient(ListenerSettings(settings(), listener.name), files));
+    return ClientTls{{tls, tls->ssl()}, tls->checks_host() ? HostCheck::kYes : HostCheck::kNo};
+  };
+  const auto read_login = [listener, settings] {
+    WatchedFiles files;
+    return ReadSaslLogin(ListenerSettings(settings(), listener.name), listener.name,
+                         listener.mechanism_key, files);
+  };
+  return SecureConnectionOf({"listener=" + listener.name, listener.protocol, read_tls, read_login});
+}
+
+Result<SecureConnection> ReadRemoteSecurity(const std::string& name,
+                                            const ClientProperties& properties) {
+  GNEISS_ASSIGN_OR_RETURN(const SecurityProtocol security, ReadClientProtocol(properties));
+  return SecureConnectionOf(
+      {.name = "cluster=" + name,
+       .protocol = security,
+       .read_tls = [properties] { return ReadClientTls(properties); },
+       .read_login = [properties] { return ReadClientCredentials(properties, {}); },
+       .negotiates_sasl_version = true});
 }
 
 }  // namespace gneiss::server

@@ -7,6 +7,7 @@
 #include "protocol/base/result.h"
 #include "server/base/security_protocol.h"
 #include "server/config/broker_config.h"
+#include "server/net/client/client_properties.h"
 #include "server/net/client/peer_connection.h"
 
 namespace gneiss::server {
@@ -28,7 +29,12 @@ inline PeerListener ControllerListenerOf(const BrokerConfig& config) {
 // files are read for each connection, so that renewed certificates count from the next one on;
 // while they cannot be read, the last good ones are used. Errors: one sentence for an operator,
 // when the settings cannot work.
-Result<SecureConnection> ReadPeerSecurity(PeerListener listener,
-                                          std::function<ConfigMap()> settings);
+Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
+                                          const std::function<ConfigMap()>& settings);
+
+// The same for the brokers of another cluster, from a Kafka client's settings. `name` is for the
+// log. REQUIRES: the mechanism is not OAUTHBEARER.
+Result<SecureConnection> ReadRemoteSecurity(const std::string& name,
+                                            const ClientProperties& properties);
 
 }  // namespace gneiss::server

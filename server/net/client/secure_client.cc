@@ -53,6 +53,7 @@ class TlsChannel final : public BlockingClient::Channel {
   ssize_t Receive(std::span<std::byte> into) override {
     return Outcome(SSL_read(connection_.get(), into.data(), Bounded(into.size())));
   }
+  bool HasBufferedInput() const override { return server::HasBufferedInput(*connection_); }
 
  private:
   static int Bounded(std::size_t size) {

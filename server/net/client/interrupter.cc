@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/client/interrupter.h"
+
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include <sys/socket.h>
+
+namespace gneiss::server {
+
+void Interrupter::Interrupt() {
+  const MutexLock lock(state_->mutex);
+  state_->is_interrupted = true;
+  if (state_->socket >= 0) ::shutdown(state_->socket, SHUT_RDWR);
+  state_->changed.NotifyAll();
+}
+
+bool Interrupter::is_interrupted() const {
+  const MutexLock lock(state_->mutex);
+  return state_->is_interrupted;
+}
+
+void Interrupter::SetSocket(int fd) {
+  const MutexLock lock(state_->mutex);
+  state_->socket = fd;
+  if (state_->is_interrupted && fd >= 0) ::shutdown(fd, SHUT_RDWR);
+}
+
+Status Interrupter::Run(std::function<void()> call, std::chrono::milliseconds timeout) {
+  const auto is_done = std::make_shared<bool>(false);
+  try {
+    std::thread([state = state_, is_done, owned = std::move(call)] {
+      owned();
+      const MutexLock lock(state->mutex);
+      *is_done = true;
+      state->changed.NotifyAll();
+    }).detach();
+  } catch (const std::system_error& error) {
+    return Fail(Errc::kResourceExhausted, error.what());
+  }
+  const MutexLock lock(state_->mutex);
+  while (!*is_done) {
+    if (state_->is_interrupted) return Fail(Errc::kShuttingDown, "interrupted");
+    if (!state_->changed.WaitFor(state_->mutex, timeout)) return Fail(Errc::kTimedOut, "timed out");
+  }
+  return {};
+}
+
+}  // namespace gneiss::server
