@@ -34,6 +34,9 @@ DEFINE_string(data_dir, "./gneiss-data", "directory of the data; may be a list, 
 DEFINE_string(listeners, "PLAINTEXT://127.0.0.1:9092",
               "addresses to listen on, as Kafka's listeners; port 0: the system picks one");
 DEFINE_string(config, "", "a server.properties file with Kafka's names");
+DEFINE_string(
+    upstream, "",
+    "host:port of a Kafka cluster to cache, mirror or forward to, as upstream.bootstrap.servers");
 DEFINE_int32(event_loops, 0, "network threads; 0: one for each core, up to 4");
 DEFINE_string(address, "", "host:port of the broker to ask; default: its first listener");
 DEFINE_string(
@@ -90,12 +93,12 @@ const std::vector<CommandInfo>& Commands() {
        "[run] [FILE.properties]  start a broker",
        {"data_dir", "listeners", "config", "set", "add_scram", "add_scram_file", "http_address",
         "event_loops", "from", "scratch_dir", "cluster_id", "join", "standalone", "found",
-        "found_from", "as_kafka", "print_api_table"}},
+        "found_from", "upstream", "as_kafka", "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
-       {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "found",
-        "found_from"}},
+       {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "found", "found_from",
+        "upstream"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker responds",
@@ -244,6 +247,7 @@ void TellWhereDataIs(const ConfigMap& properties) {
 // What the flags mean in Kafka's names; a flag's default holds only where the properties are
 // silent.
 void AddFlags(ConfigMap& properties) {
+  if (WasGiven("upstream")) properties["upstream.bootstrap.servers"] = FLAGS_upstream;
   if (WasGiven("data_dir")) {
     properties.erase("log.dir");
     properties["log.dirs"] = FLAGS_data_dir;

@@ -133,7 +133,8 @@ ConfigResult<void> CheckOne(const ChangedResource& resource, std::string_view na
                             std::string_view value, const BrokerConfig& broker) {
   const ConfigKey key = BrokerKeyOf(name);
   const bool is_known = FindBrokerKey(name) != nullptr;
-  if (IsInternalBrokerKey(name) || (is_known && !key.dynamic) || IsFileOnlySecurityKey(name)) {
+  if (IsInternalBrokerKey(name) || (is_known && !key.dynamic) || IsFileOnlySecurityKey(name) ||
+      name.starts_with(kUpstreamPrefix)) {
     return Forbid("Cannot update these configs dynamically: [" + std::string(name) + "]");
   }
   if (const Status valid = CheckConfigValue(key, value); !valid) {

@@ -236,8 +236,17 @@ std::string_view ListenerKeyBase(std::string_view name) {
   return dot == std::string_view::npos ? std::string_view() : name.substr(dot + 1);
 }
 
+std::optional<ConfigKey> FindUpstreamKey(std::string_view name) {
+  if (const ConfigKey* own = Find(UpstreamKeys(), name)) return *own;
+  if (!name.starts_with("upstream.ssl.")) return std::nullopt;
+  const ConfigKey* const base = FindBrokerKey(name.substr(kUpstreamPrefix.size()));
+  if (base == nullptr) return std::nullopt;
+  return ConfigKey{.name = name, .type = base->type, .allowed = base->allowed, .dynamic = false};
+}
+
 ConfigKey BrokerKeyOf(std::string_view name) {
   if (const ConfigKey* known = FindBrokerKey(name)) return *known;
+  if (const auto of_upstream = FindUpstreamKey(name)) return *of_upstream;
   // Rates that have no default and that Kafka describes only when they are set: bytes per second.
   constexpr std::string_view kReplicationRates[] = {
       "follower.replication.throttled.rate",
@@ -265,6 +274,7 @@ ConfigKey BrokerKeyOf(std::string_view name) {
 std::string_view NearestBrokerKey(std::string_view name) {
   std::vector<std::string_view> names;
   for (const ConfigKey& key : BrokerKeys()) names.push_back(key.name);
+  for (const ConfigKey& key : UpstreamKeys()) names.push_back(key.name);
   return NearestName(name, names);
 }
 

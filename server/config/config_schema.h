@@ -53,6 +53,10 @@ inline constexpr const char* kInitialControllersKey = "gneiss.initial.controller
 inline constexpr const char* kBootstrapFeaturesKey = "gneiss.bootstrap.features";
 // A property of Java's that names a file with the users of PLAIN, which people give in KAFKA_OPTS.
 inline constexpr const char* kJaasFileKey = "java.security.auth.login.config";
+// Broker settings for the upstream cluster. Besides these, each ssl.* key may have the prefix.
+inline constexpr std::string_view kUpstreamPrefix = "upstream.";
+std::span<const ConfigKey> UpstreamKeys();
+std::optional<ConfigKey> FindUpstreamKey(std::string_view name);  // borrows `name`
 std::span<const ConfigKey> GroupKeys();
 // Topic configs of our own; those that are not dynamic may be given only when a topic is created.
 // Not among TopicKeys, which every topic is described with.

@@ -61,7 +61,7 @@ constexpr std::string_view kUnfilled = "only config.providers fill in what is in
 bool IsKnown(std::string_view name) {
   return FindBrokerKey(name) != nullptr || IsInternalBrokerKey(name) ||
          IsAmong(kUnlistedKeys, name) || name.starts_with("listener.name.") ||
-         name.starts_with("config.providers.");
+         name.starts_with("config.providers.") || FindUpstreamKey(name);
 }
 
 // The further lines of a key or a password that lack their backslashes are read as names, too.

@@ -23,5 +23,6 @@ int main() {
   PrintKeys("Topic", gneiss::server::TopicKeys());
   PrintKeys("Topic", gneiss::server::GneissTopicKeys());
   PrintKeys("Broker", gneiss::server::BrokerKeys());
+  PrintKeys("Broker", gneiss::server::UpstreamKeys());
   PrintKeys("Group", gneiss::server::GroupKeys());
 }

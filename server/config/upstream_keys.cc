@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/config/config_schema.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr ConfigKey kUpstreamKeys[] = {
+    {"upstream.bootstrap.servers", ConfigType::kList, std::nullopt, "", !kDynamic, "",
+     "Brokers of the upstream cluster, as host:port"},
+    {"upstream.cache.retention.ms", ConfigType::kLong, "-1", "-1..", !kDynamic, "",
+     "Age of the oldest records in a cache that is not compacted; -1: as upstream"},
+    {"upstream.cache.topics", ConfigType::kString, std::nullopt, "", !kDynamic, "",
+     "Pattern of topics to cache; all if no topic pattern is set"},
+    {"upstream.forward.topics", ConfigType::kString, std::nullopt, "", !kDynamic, "",
+     "Pattern of topics to store and forward"},
+    {"upstream.groups", ConfigType::kString, ".*", "", !kDynamic, "",
+     "Pattern of groups whose committed offsets are taken from upstream"},
+    {"upstream.mirror.topics", ConfigType::kString, std::nullopt, "", !kDynamic, "",
+     "Pattern of topics to mirror"},
+    {"upstream.read.only", ConfigType::kBoolean, "false", "", !kDynamic, "",
+     "Reject writes to caches and mirrors"},
+    {"upstream.refresh.ms", ConfigType::kInt, "30000", "1..", !kDynamic, "",
+     "How often topics, configs and committed offsets are read from upstream"},
+    {"upstream.sasl.jaas.config", ConfigType::kPassword, std::nullopt, "", !kDynamic, "",
+     "Login module with the user name and password for upstream"},
+    {"upstream.sasl.mechanism", ConfigType::kString, std::nullopt,
+     "PLAIN|SCRAM-SHA-256|SCRAM-SHA-512", !kDynamic, "", "SASL mechanism for upstream"},
+    {"upstream.security.protocol", ConfigType::kString, "PLAINTEXT", "", !kDynamic, "",
+     "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"},
+};
+
+}  // namespace
+
+std::span<const ConfigKey> UpstreamKeys() { return kUpstreamKeys; }
+
+}  // namespace gneiss::server
