@@ -12,7 +12,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/request_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/security_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/storage_metrics.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/transaction_metrics.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/transaction_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/upstream_link_metrics.cc)
 target_link_libraries(gneiss_server PRIVATE prometheus-cpp::core)
 
 gneiss_test(server_metrics_test

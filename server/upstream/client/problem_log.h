@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "protocol/base/mutex.h"
+
+namespace gneiss::server {
+
+// ProblemLog logs a problem once, however often it is retried. Threads: any.
+class ProblemLog {
+ public:
+  // `subject` identifies the problem, such as "configs of topic orders". `advice` says what
+  // happened and what to do. True if it was logged: it differs from the subject's last one.
+  bool Report(const std::string& subject, const std::string& advice) EXCLUDES(mutex_);
+  // The problem is over, and is logged again if it returns. True if there was one.
+  bool Resolve(const std::string& subject) EXCLUDES(mutex_);
+
+ private:
+  Mutex mutex_;
+  std::map<std::size_t, std::size_t> open_ GUARDED_BY(mutex_);  // hashes of subject and advice
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/ids.h"
+#include "protocol/base/result.h"
+#include "server/net/client/interrupter.h"
+#include "server/net/client/peer_connection.h"
+#include "server/net/client/stall_timer.h"
+#include "server/upstream/client/upstream_brokers.h"
+
+namespace gneiss::server {
+
+class UpstreamClient;
+
+inline constexpr std::chrono::milliseconds kUpstreamTimeout{30'000};
+
+// UpstreamConnection is a blocking connection to one upstream broker, opened on demand. It logs
+// connection problems and counts bytes. Every error but kUnsupportedVersion closes it, and the
+// responses in flight are lost. It never repeats a request. UpstreamClient::Stop interrupts it.
+// Threads: one at a time, but for Wake and Interrupt.
+class UpstreamConnection {
+ public:
+  // Does not block. `client` outlives the connection.
+  UpstreamConnection(UpstreamClient& client, BrokerId broker);
+  ~UpstreamConnection();
+  UpstreamConnection(const UpstreamConnection&) = delete;
+  UpstreamConnection& operator=(const UpstreamConnection&) = delete;
+
+  // Connects unless it is open; replaces an idle connection that upstream has closed. Fails at once
+  // before retry_at(). After an error here, no request was sent.
+  Status Connect();
+  void Close();
+  bool is_open() const { return peer_ != nullptr; }
+  TimePoint retry_at() const;  // the end of the broker's reconnect back-off
+  std::uint64_t generation() const { return generation_; }  // rises with each new TCP connection
+  // Of the last TCP connection.
+  const HostPort& address() const { return address_; }
+  const std::string& cluster_id() const { return cluster_id_; }
+
+  // Counts from the last byte that moved.
+  void set_timeout(std::chrono::milliseconds timeout);
+
+  // Connects, and returns the version that Call and Send would use.
+  template <class Request>
+  Result<std::int16_t> VersionOf(std::int16_t version_max = Request::kMaxVersion) {
+    GNEISS_RETURN_IF_ERROR(Connect());
+    return peer_->VersionOf<Request>(version_max);
+  }
+
+  template <class Response, class Request>
+  Result<Response> Call(const Request& request, std::int16_t version_max = Request::kMaxVersion) {
+    GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, Send(request, version_max));
+    return Receive<Response>(version);
+  }
+
+  // The halves of Call, for pipelining. Send connects, and returns the version for Receive.
+  // REQUIRES: the request has a response (no acks=0).
+  template <class Request>
+  Result<std::int16_t> Send(const Request& request,
+                            std::int16_t version_max = Request::kMaxVersion) {
+    GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, VersionOf<Request>(version_max));
+    GNEISS_RETURN_IF_ERROR(AfterSend(peer_->client().Send(request, version)));
+    return version;
+  }
+  template <class Response>
+  Result<Response> Receive(std::int16_t version) {
+    GNEISS_RETURN_IF_ERROR(BeforeReceive());
+    Result<Response> response = peer_->client().Receive<Response>(version);
+    GNEISS_RETURN_IF_ERROR(AfterReceive(response ? nullptr : &response.error()));
+    return response;
+  }
+  std::size_t in_flight() const { return in_flight_.size(); }
+  // Whether to receive all responses before the next Send, which then re-authenticates (KIP-368).
+  bool must_drain() const;
+
+  enum class Event : std::uint8_t {
+    kResponse,  // call Receive: a response has begun, or has failed or timed out
+    kWoken,
+    kDeadline,
+    kInterrupted,
+  };
+  // Also works while the connection is closed or idle.
+  Event Wait(TimePoint deadline = TimePoint::max());
+  void Wake();       // ends the current Wait, or else the next one
+  void Interrupt();  // the current operation and all later ones fail
+
+ private:
+  bool IsReusable() const;
+  Status Open(const HostPort& address);
+  bool IsBrokersFault(const Error& error) const;
+  Status CloseWith(const Error& error);
+  Status AfterSend(Status sent);
+  Status BeforeReceive();
+  Status AfterReceive(const Error* error);
+  bool PollForResponse(TimePoint until);
+
+  UpstreamClient& client_;
+  const BrokerId broker_;
+  const int wake_fd_;  // -1 if the process was out of descriptors
+  std::atomic<bool> is_woken_ = false;
+  Interrupter interrupter_;
+  const RemoteOptions remote_;
+  std::chrono::milliseconds timeout_ = kUpstreamTimeout;
+  std::unique_ptr<PeerConnection> peer_;
+  HostPort address_;
+  std::string cluster_id_;
+  TimePoint used_at_;
+  std::uint64_t generation_ = 0;
+  std::deque<std::int32_t> in_flight_;        // correlation ids
+  std::optional<StallTimer> response_timer_;  // while Wait waits for the next response
+  bool has_timed_out_ = false;
+};
+
+}  // namespace gneiss::server
