@@ -144,7 +144,7 @@ gneiss_test(engine_cleaner_test
   SOURCES
     cleaner/cleanable_range_test.cc cleaner/cleaner_random_test.cc cleaner/cleaner_retention_test.cc
     cleaner/cleaning_judge_test.cc
-    cleaner/formerly_compacted_test.cc
+    cleaner/formerly_compacted_test.cc log/linked_log_test.cc
     cleaner/key_map_test.cc
     cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc testing/cleaner_fixture.cc
     cleaner/cut_log_cleaner_test.cc cleaner/replica_cleaner_test.cc

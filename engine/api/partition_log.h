@@ -49,6 +49,12 @@ struct LogConfig {
   // An assigned replica is out of the ISR, and has yet to see tombstones and transaction markers:
   // log compaction keeps them beyond delete_retention_ms.
   bool keeps_tombstones = false;
+  // retention_ms and log compaction stop at the offset given to PartitionLog::KeepFrom, and do
+  // nothing before its first call. retention_bytes is not affected.
+  bool uses_keep_from = false;
+  // The leader copies the log from another cluster (AppendMirrored). Records that were lost at its
+  // end are fetched again, so their offsets are not skipped.
+  bool is_mirrored = false;
   bool operator==(const LogConfig&) const = default;
 };
 
@@ -117,6 +123,7 @@ struct AppendTerms {
   // Of a transaction marker: from 2 on it carries the epoch that its producer goes on with
   // (KIP-890), which is higher than that of the transaction.
   std::int16_t transaction_version = 0;
+  bool sync = false;  // waits for an fsync, whatever flush.messages says
 };
 
 enum class ReadTier {
@@ -214,8 +221,21 @@ class PartitionLog {
                              FetchedDone done) = 0;
   // Cuts off what lies at `to` and behind, where this log went another way than its leader's.
   virtual void Truncate(LeaderEpoch as, Offset to, FetchedDone done) = 0;
-  // Forgets all records and begins anew at `log_start`: the leader's log begins behind our end.
+  // Forgets all records, producers and open transactions, and begins anew at `log_start`: the log
+  // that is copied begins behind our end. For a follower, and for the leader of a mirrored log.
   virtual void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) = 0;
+  // As AppendFetched, for a leader that copies a partition of another cluster: the batches keep
+  // their offsets and get the leader epoch `as`. The caller has checked their CRCs. A gap is filled
+  // with empty batches. kNotLeader when this log does not lead in that epoch or is not mirrored
+  // (LogConfig::is_mirrored); kOutOfRange for offsets above 2^62 and gaps above 2^40.
+  virtual void AppendMirrored(LeaderEpoch as, std::vector<SharedBytes> batches,
+                              FetchedDone done) = 0;
+
+  // `done` runs once, when all that was appended before this call is fsynced. It must not block.
+  // Concurrent calls share an fsync.
+  virtual void Sync(std::move_only_function<void(Status)> done) = 0;
+  // See LogConfig::uses_keep_from. Not persisted.
+  virtual void KeepFrom(Offset offset) = 0;
 
   // Gives the batch its offsets and hands it to the committer: the order of two appends is the
   // order of the two calls. `done` runs exactly once: before Append returns when the batch is

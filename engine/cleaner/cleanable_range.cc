@@ -48,6 +48,12 @@ Result<MemoryStart> FindMemoryStart(const std::shared_ptr<const Family>& family,
       .base_offset = cursor->base_offset(), .timestamp = header.max_timestamp, .empty = false};
 }
 
+Result<Offset> FindBatchStart(const std::shared_ptr<const Family>& family, Offset offset) {
+  const auto cursor = BatchCursor::Open(family, ReadTier::kAll, Pinning::kPass);
+  GNEISS_RETURN_IF_ERROR(cursor->Seek(offset));
+  return cursor->valid() ? std::min(offset, cursor->base_offset()) : offset;
+}
+
 CleanableRange Measure(const std::vector<LogFile>& files, Offset log_start, Offset from,
                        Offset to) {
   CleanableRange range{.from = from, .to = std::max(from, to)};

@@ -23,6 +23,9 @@ struct MemoryStart {
 };
 Result<MemoryStart> FindMemoryStart(const std::shared_ptr<const Family>& family, Offset log_end);
 
+// The base offset of the batch that contains `offset`: log compaction takes whole batches. Blocks.
+Result<Offset> FindBatchStart(const std::shared_ptr<const Family>& family, Offset offset);
+
 struct CleanableRange {
   Offset from{};  // the first dirty offset
   Offset to{};    // what is at or above it has to wait

@@ -89,9 +89,13 @@ Result<std::optional<CleanableRange>> CleanerPool::LookAt(RocksPartitionLog& log
     return std::nullopt;
   }
   GNEISS_RETURN_IF_ERROR(RollIfDue(log, view));
+  LogOffsets offsets = view.offsets;
+  if (view.keep_from && *view.keep_from < offsets.last_stable) {
+    GNEISS_ASSIGN_OR_RETURN(offsets.last_stable, FindBatchStart(view.family, *view.keep_from));
+  }
   GNEISS_ASSIGN_OR_RETURN(
       const CleanableRange range,
-      FindCleanable(view.family, view.config, view.offsets, view.first_dirty, clock_.WallMs()));
+      FindCleanable(view.family, view.config, offsets, view.first_dirty, clock_.WallMs()));
   {
     MutexLock lock(mutex_);
     CleaningStatus& status = *entries_[&log].status;

@@ -116,7 +116,8 @@ RetentionQuestion PartitionHousekeeper::Ask(RocksPartitionLog& log, const View& 
           .visible_bytes = view.config.retention_bytes >= 0 ? log.size_bytes() : 0,
           .log_start = view.log_start.offset,
           .high_watermark = view.high_watermark,
-          .now = now};
+          .now = now,
+          .keep_from = view.keep_from};
 }
 
 // A full segment is as good as a file: what expires in it never has to become one. What lies before

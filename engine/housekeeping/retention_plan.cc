@@ -34,11 +34,14 @@ RetentionAnswer DecideRetention(const RetentionQuestion& question, const LogConf
   const auto is_committed = [&](const LogPart& part) {
     return part.max_offset < question.high_watermark;
   };
+  const auto may_expire = [&](const LogPart& part) {
+    return by_time && (!question.keep_from || part.max_offset < *question.keep_from);
+  };
   while (by_size && !rest().empty() && excess >= rest().front().bytes &&
          is_committed(rest().front())) {
     take(rest().front(), LogStartReason::kRetentionBytes);
   }
-  while (by_time && !rest().empty() && is_committed(rest().front()) &&
+  while (!rest().empty() && may_expire(rest().front()) && is_committed(rest().front()) &&
          question.now > ExpiryOf(rest().front().newest, config.retention_ms)) {
     take(rest().front(), LogStartReason::kRetentionMs);
   }
@@ -46,7 +49,7 @@ RetentionAnswer DecideRetention(const RetentionQuestion& question, const LogConf
   if (rest().empty() || (!by_size && !by_time)) return answer;
   const LogPart& next = rest().front();
   answer.next_log_start = next.max_offset + 1;
-  if (by_time) answer.next_expiry = ExpiryOf(next.newest, config.retention_ms);
+  if (may_expire(next)) answer.next_expiry = ExpiryOf(next.newest, config.retention_ms);
   if (by_size) answer.bytes_until_expiry = next.bytes - excess;
   return answer;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "engine/api/partition_log.h"
@@ -23,6 +24,7 @@ struct RetentionQuestion {
   Offset log_start;
   Offset high_watermark;
   TimestampMs now = 0;
+  std::optional<Offset> keep_from = std::nullopt;  // retention.ms stops here
 };
 
 struct RetentionAnswer {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <limits>
+#include <optional>
 #include <vector>
 
 namespace gneiss::engine {
@@ -24,10 +25,12 @@ class RetentionPlanTest : public ::testing::Test {
                             .visible_bytes = kBytes * static_cast<std::int64_t>(parts.size()),
                             .log_start = Offset(0),
                             .high_watermark = high_watermark_,
-                            .now = now},
+                            .now = now,
+                            .keep_from = keep_from_},
                            config_);
   }
 
+  std::optional<Offset> keep_from_;
   LogConfig config_{.retention_ms = 1000};
   Offset high_watermark_{std::numeric_limits<std::int64_t>::max()};
 };
@@ -39,6 +42,14 @@ TEST_F(RetentionPlanTest, OlderThanRetentionMsGoes) {
   EXPECT_EQ(answer.bytes, 2 * kBytes);
   EXPECT_EQ(answer.next_log_start, Offset(30));
   EXPECT_EQ(answer.next_expiry, 1300);
+}
+
+TEST_F(RetentionPlanTest, OnlyRetentionBytesPassesTheKeptOffset) {
+  keep_from_ = Offset(19);
+  EXPECT_EQ(Decide({1, 2, 3}, 5000).log_start, Offset(10));
+  EXPECT_EQ(Decide({1, 2, 3}, 5000).next_expiry, kNoTimestamp);
+  config_.retention_bytes = kBytes;
+  EXPECT_EQ(Decide({1, 2, 3}, 5000).log_start, Offset(20));
 }
 
 TEST_F(RetentionPlanTest, ExactlyRetentionMsOldStays) {

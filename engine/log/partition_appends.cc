@@ -80,6 +80,7 @@ std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::Valida
 
   const CommittedBatch committed = WillCommit(batch, terms.acks);
   Commit commit = MakeCommit(std::move(batch), *marker, *admission);
+  commit.sync = commit.sync || terms.sync;
   commit.append = Commit::Append{shared_from_this(), committed, std::move(done)};
   Submit(std::move(commit));
   return std::nullopt;
@@ -174,9 +175,9 @@ Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker
 }
 
 void RocksPartitionLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
-  const bool has_doubled =
-      follows_ && state_.producers().entries().size() >
-                      std::max(2 * producers_left_, kProducersBeforeEarlyCheck);
+  const bool has_doubled = (follows_ || config_.is_mirrored) &&
+                           state_.producers().entries().size() >
+                               std::max(2 * producers_left_, kProducersBeforeEarlyCheck);
   if (!has_doubled && now - producers_checked_ < kProducerCheckIntervalMs) return;
   producers_checked_ = now;
   state_.ForgetIdleProducers(now - config_.producer_id_expiration_ms, facts);
@@ -194,6 +195,24 @@ void RocksPartitionLog::ScheduleSync(const records::BatchHeader& header, Commit&
   } else if (config_.flush_ms < std::numeric_limits<std::int32_t>::max()) {
     commit.sync_by = options_.clock->Now() + std::chrono::milliseconds(config_.flush_ms);
   }
+}
+
+void RocksPartitionLog::Sync(std::move_only_function<void(Status)> done) {
+  Commit commit;
+  commit.sync = commit.syncs_segments = true;
+  Status queued = [&]() -> Status {
+    const MutexLock lock(mutex_);
+    GNEISS_RETURN_IF_ERROR(CheckOpen());
+    GNEISS_ASSIGN_OR_RETURN(commit.admission, committer().Admit(0));
+    commit.done = std::move(done);
+    if (family_requested_) {
+      waiting_.push_back(std::move(commit));  // behind the first batches
+    } else {
+      Enqueue(std::move(commit));
+    }
+    return {};
+  }();
+  if (!queued) done(std::move(queued));
 }
 
 void RocksPartitionLog::Submit(Commit&& commit) {

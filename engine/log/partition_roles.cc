@@ -202,24 +202,54 @@ void RocksPartitionLog::AppendFetched(LeaderEpoch as, std::vector<SharedBytes> b
                       self->AppendFetched(as, std::move(batches), std::move(done));
                     });
   }
+  AppendAll(FetchedFrom::kLeader, as, std::move(batches), std::move(done));
+}
+
+void RocksPartitionLog::AppendMirrored(LeaderEpoch as, std::vector<SharedBytes> batches,
+                                       FetchedDone done) {
+  AppendAll(FetchedFrom::kOtherCluster, as, std::move(batches), std::move(done));
+}
+
+void RocksPartitionLog::AppendAll(FetchedFrom source, LeaderEpoch as,
+                                  std::vector<SharedBytes> batches, FetchedDone done) {
   const CommitBurst burst;
   const auto write = std::make_shared<FetchedWrite>(std::move(done));
   Status taken;
   for (SharedBytes& batch : batches) {
-    if (taken = TakeFetched(as, std::move(batch), write); !taken) break;
+    if (taken = TakeFetched(source, as, std::move(batch), write); !taken) break;
   }
   write->End(taken);
 }
 
-Status RocksPartitionLog::TakeFetched(LeaderEpoch as, SharedBytes bytes,
+// Another cluster's offsets are not trusted: later appends must not overflow, and a gap costs one
+// empty batch for every 2^31 offsets.
+Status RocksPartitionLog::CheckMirrored(LeaderEpoch as, const records::BatchHeader& header) const {
+  constexpr std::int64_t kGapMax = std::int64_t{1} << 40;
+  GNEISS_RETURN_IF_ERROR(CheckLeads(as));
+  if (!config_.is_mirrored) return Fail(Errc::kNotLeader, "the log is not mirrored");
+  if (header.base_offset < Offset(0) || header.base_offset.value() > kEndless.value() / 2) {
+    return Fail(Errc::kOutOfRange, "the batch's base offset is not between 0 and 2^62");
+  }
+  if (header.base_offset - state_.next_offset() > kGapMax) {
+    return Fail(Errc::kOutOfRange, "the batch starts more than 2^40 above the log end offset");
+  }
+  return {};
+}
+
+Status RocksPartitionLog::TakeFetched(FetchedFrom source, LeaderEpoch as, SharedBytes bytes,
                                       const std::shared_ptr<FetchedWrite>& write) {
   GNEISS_ASSIGN_OR_RETURN(const auto view, records::RecordBatchView::Parse(bytes.view()));
   GNEISS_ASSIGN_OR_RETURN(const Marker marker, records::ReadMarker(view));
-  const records::BatchHeader& header = view.header();
+  records::BatchHeader header = view.header();
+  records::StampedHeader stamped(view.bytes());
   if (header.last_offset_delta < 0) return Fail(Errc::kCorrupt, "a batch ends before it begins");
   const MutexLock lock(mutex_);
   GNEISS_RETURN_IF_ERROR(CheckOpen());
-  if (!follows_ || as != role_epoch_) {
+  if (source == FetchedFrom::kOtherCluster) {
+    GNEISS_RETURN_IF_ERROR(CheckMirrored(as, header));
+    header.leader_epoch = state_.epochs().latest();
+    stamped.SetLeaderEpoch(header.leader_epoch);
+  } else if (!follows_ || as != role_epoch_) {
     return Fail(Errc::kNotLeader,
                 "this replica is not a follower in epoch " + std::to_string(as.value()));
   }
@@ -232,8 +262,7 @@ Status RocksPartitionLog::TakeFetched(LeaderEpoch as, SharedBytes bytes,
   GNEISS_RETURN_IF_ERROR(FillGapBefore(header, write));
   SharedBytes records =
       bytes.Slice(records::kHeaderBytes, view.bytes().size() - records::kHeaderBytes);
-  return WriteFetched(header, marker, records::StampedHeader(view.bytes()), std::move(records),
-                      write);
+  return WriteFetched(header, marker, stamped, std::move(records), write);
 }
 
 // What log compaction has left out in the leader's log is a batch without records here: whoever
@@ -253,10 +282,12 @@ Status RocksPartitionLog::FillGapBefore(const records::BatchHeader& next,
 }
 
 // When the producer of a fetched batch counts as last active. A batch above the leader's high
-// watermark was appended just now, whatever its timestamps say. Of an older one only they tell.
+// watermark was appended just now, whatever its timestamps say. Of an older or a mirrored one only
+// they tell.
 TimestampMs RocksPartitionLog::ProducerTimeOf(const records::BatchHeader& fetched,
                                               TimestampMs now) const {
-  if (fetched.last_offset() >= replicated_to_ || fetched.max_timestamp < 0) return now;
+  const bool is_new = !config_.is_mirrored && fetched.last_offset() >= replicated_to_;
+  if (is_new || fetched.max_timestamp < 0) return now;
   const ProducerState::Entry* const known = state_.producers().Find(fetched.producer_id);
   return std::min(now, std::max(fetched.max_timestamp, known != nullptr ? known->last_update : 0));
 }

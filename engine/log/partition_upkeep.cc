@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What RocksPartitionLog does for the housekeeper, the cleaner and who deletes records.
+#include <algorithm>
 #include <future>
 #include <optional>
 #include <utility>
@@ -18,7 +19,17 @@ std::optional<RocksPartitionLog::View> RocksPartitionLog::GetView() const {
               .log_start = state_.log_start_fact(),
               .high_watermark = high_watermark_,
               .expires = !follows_,
-              .cuts = cuts_};
+              .cuts = cuts_,
+              .keep_from = KeptFrom()};
+}
+
+void RocksPartitionLog::KeepFrom(Offset offset) {
+  const MutexLock lock(mutex_);
+  keep_from_ = std::clamp(offset, Offset(0), log_end_);
+}
+
+std::optional<Offset> RocksPartitionLog::KeptFrom() const {
+  return config_.uses_keep_from ? std::optional(keep_from_) : std::nullopt;
 }
 
 void RocksPartitionLog::SetForecast(const LogSize::Forecast& forecast) {
@@ -69,6 +80,8 @@ void RocksPartitionLog::MoveLogStart(const Move& move,
     Commit commit;
     commit.admission = *admission;
     commit.sync = true;  // a filter may act on it only when it cannot be lost
+    // A transaction marker that a power cut took from below the log start is not fetched again.
+    commit.syncs_segments = config_.is_mirrored;
     // One that moves nothing waits for its fsync as well: the log start in memory may be ahead of
     // the disk.
     if (move.to > state_.log_start()) {
@@ -107,7 +120,8 @@ RocksPartitionLog::CleaningView RocksPartitionLog::cleaning_view() const {
           .config = config_,
           .offsets = now,
           .first_dirty = known ? state_.first_dirty() : now.log_start,
-          .cuts = cuts_};
+          .cuts = cuts_,
+          .keep_from = KeptFrom()};
 }
 
 std::uint64_t RocksPartitionLog::cuts() const {

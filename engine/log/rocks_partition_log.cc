@@ -88,11 +88,12 @@ Status RocksPartitionLog::ReadBackLocked(Offset ended_at) {
   damaged_ = !loaded;
   if (!loaded) return std::unexpected(std::move(loaded.error()));
   state_ = std::move(*loaded);
-  if (replication_ == Replication::kReplicated) state_.EndWhereFound();
+  if (replication_ == Replication::kReplicated || config_.is_mirrored) state_.EndWhereFound();
   // An epoch in which nothing was written yet is in memory only.
   if (!follows_) state_.BeginEpoch(role_epoch_);
   if (family_ != nullptr) family_->rules()->DropBelow(state_.log_start());
   log_end_ = state_.next_offset();
+  keep_from_ = std::min(keep_from_, log_end_);
   // A damaged disk may have lost either end of the log.
   high_watermark_ = std::clamp(high_watermark_, state_.log_start(), log_end_);
   recent_times_ = RecentTimes(log_end_);

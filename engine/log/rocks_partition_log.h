@@ -74,6 +74,9 @@ class RocksPartitionLog final : public PartitionLog,
   void AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) override;
   void Truncate(LeaderEpoch as, Offset to, FetchedDone done) override;
   void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override;
+  void AppendMirrored(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) override;
+  void Sync(std::move_only_function<void(Status)> done) override EXCLUDES(mutex_);
+  void KeepFrom(Offset offset) override EXCLUDES(mutex_);
   using PartitionLog::Append;
   void Append(records::ValidatedBatch batch, const AppendTerms& terms, AppendDone done) override;
   TransactionTicket BeginTransaction(const records::BatchHeader& batch,
@@ -104,6 +107,7 @@ class RocksPartitionLog final : public PartitionLog,
     Offset high_watermark;
     bool expires;            // by retention: a follower's records go when its leader's do
     std::uint64_t cuts = 0;  // another number: what was known of the log's end may be wrong
+    std::optional<Offset> keep_from = std::nullopt;
   };
   // Nothing when nothing was written yet, or nothing may be done any more.
   std::optional<View> GetView() const EXCLUDES(mutex_);
@@ -144,6 +148,7 @@ class RocksPartitionLog final : public PartitionLog,
     LogOffsets offsets;
     Offset first_dirty;
     std::uint64_t cuts = 0;
+    std::optional<Offset> keep_from = std::nullopt;
   };
   CleaningView cleaning_view() const EXCLUDES(mutex_);
   std::vector<format::AbortedTxn> AbortedBelow(Offset end) const EXCLUDES(mutex_);
@@ -174,6 +179,7 @@ class RocksPartitionLog final : public PartitionLog,
     AppendDone done;
   };
   class FetchedWrite;
+  enum class FetchedFrom : std::uint8_t { kLeader, kOtherCluster };
   static constexpr Offset kEndless{std::numeric_limits<std::int64_t>::max()};
   // What a read needs to know; then it goes on without the mutex.
   struct ReadBounds {
@@ -250,8 +256,12 @@ class RocksPartitionLog final : public PartitionLog,
   static void FailWaits(std::vector<ReplicaWaits::Wait> waits, const Status& why);
   void KeepHole() REQUIRES(mutex_);
   bool HasHoleToCut() EXCLUDES(mutex_);
-  Status TakeFetched(LeaderEpoch as, SharedBytes bytes, const std::shared_ptr<FetchedWrite>& write)
-      EXCLUDES(mutex_);
+  void AppendAll(FetchedFrom source, LeaderEpoch as, std::vector<SharedBytes> batches,
+                 FetchedDone done) EXCLUDES(mutex_);
+  Status CheckMirrored(LeaderEpoch as, const records::BatchHeader& header) const REQUIRES(mutex_);
+  std::optional<Offset> KeptFrom() const REQUIRES(mutex_);
+  Status TakeFetched(FetchedFrom source, LeaderEpoch as, SharedBytes bytes,
+                     const std::shared_ptr<FetchedWrite>& write) EXCLUDES(mutex_);
   Status FillGapBefore(const records::BatchHeader& next, const std::shared_ptr<FetchedWrite>& write)
       REQUIRES(mutex_);
   TimestampMs ProducerTimeOf(const records::BatchHeader& fetched, TimestampMs now) const
@@ -291,6 +301,7 @@ class RocksPartitionLog final : public PartitionLog,
   ReplicaWaits waits_ GUARDED_BY(mutex_);
   bool is_answering_ GUARDED_BY(mutex_) = false;  // AnswerReplicated
   Offset last_stable_ GUARDED_BY(mutex_);
+  Offset keep_from_ GUARDED_BY(mutex_){0};
   bool dropped_ GUARDED_BY(mutex_) = false;
   bool closed_ GUARDED_BY(mutex_) = false;
   bool damaged_ GUARDED_BY(mutex_) = false;  // the state could not be read back

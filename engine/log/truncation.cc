@@ -136,7 +136,8 @@ Status Truncation::Hold() {
 // The cut is what a leader has told; in another epoch the log may lead, and what was to go is
 // what others are to have.
 Status Truncation::CheckFollows() const {
-  if (log_->follows_ && log_->role_epoch_ == aim_.as) return {};
+  const bool follows_other_cluster = aim_.kind == Kind::kRestart && log_->config_.is_mirrored;
+  if ((log_->follows_ || follows_other_cluster) && log_->role_epoch_ == aim_.as) return {};
   return Fail(Errc::kNotLeader, "this replica is not a follower in that epoch");
 }
 

@@ -69,6 +69,7 @@ struct Commit {
   bool joins_previous = false;  // is one write with the commit before it
   bool is_proof = false;        // that all are on disk which it joins: not there without them
   bool sync = false;            // completes only after an fsync
+  bool syncs_segments = false;  // with `sync` and no batch: also of the segments of `family`
   std::optional<TimePoint> sync_by{};  // an fsync is due by then, but nobody waits for it
   // Runs once on the thread that writes, in the order of Enqueue. Must not block.
   std::move_only_function<void(const Status&)> done;

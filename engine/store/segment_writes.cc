@@ -44,6 +44,7 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
   if (options_.directory == nullptr || family == nullptr) return false;
   SegmentList& list = family->segments();
   if (!commit.batch) {
+    if (commit.syncs_segments) awaited_.push_back(family);
     if (!list.segmented()) return false;
     std::vector<format::StateFact>& written = ShareOf(family).written;
     written.insert(written.end(), commit.facts.begin(), commit.facts.end());

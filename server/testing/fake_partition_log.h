@@ -135,6 +135,11 @@ class FakePartitionLog final : public engine::PartitionLog {
   void AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) override {
     done(TakeFetched(as, batches));
   }
+  void AppendMirrored(LeaderEpoch, std::vector<SharedBytes>, FetchedDone done) override {
+    done(Fail(Errc::kNotLeader, "the log is not mirrored"));
+  }
+  void Sync(std::move_only_function<void(Status)> done) override { done({}); }
+  void KeepFrom(Offset) override {}
   void Truncate(LeaderEpoch as, Offset to, FetchedDone done) override {
     if (!FollowsIn(as)) return done(Fail(Errc::kNotLeader, "it does not follow"));
     {

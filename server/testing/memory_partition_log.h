@@ -70,6 +70,11 @@ class MemoryPartitionLog final : public engine::PartitionLog {
   void ReplicatedTo(LeaderEpoch as, Offset end) override;
   bool HoldAt(LeaderEpoch as, Offset end) override;
   void AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) override;
+  void AppendMirrored(LeaderEpoch, std::vector<SharedBytes>, FetchedDone done) override {
+    done(Fail(Errc::kNotLeader, "the log is not mirrored"));
+  }
+  void Sync(std::move_only_function<void(Status)> done) override { done({}); }
+  void KeepFrom(Offset) override {}
   void Truncate(LeaderEpoch as, Offset to, FetchedDone done) override;
   void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) override;
 

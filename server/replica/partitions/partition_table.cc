@@ -38,7 +38,8 @@ struct TextHash {
 engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
                               const PartitionImage& partition) {
   engine::LogConfig config;
-  config.cleanup_delete = topic.cleanup_delete;
+  // The log start offset of a copy follows upstream's.
+  config.cleanup_delete = topic.cleanup_delete && !topic.link.IsCopy();
   config.cleanup_compact = topic.cleanup_compact;
   config.retention_ms = topic.retention_ms;
   config.retention_bytes = topic.retention_bytes;
@@ -56,6 +57,8 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   // On followers too: any of them may be the leader when the replica returns.
   config.keeps_tombstones =
       topic.cleanup_compact && partition.isr.size() < partition.replicas.size();
+  config.uses_keep_from = topic.link.IsForward();
+  config.is_mirrored = topic.link.IsCopy();
   return config;
 }
 
