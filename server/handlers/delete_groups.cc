@@ -8,6 +8,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/group_access.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 
@@ -20,7 +21,7 @@ asio::awaitable<DeleteGroupsHandler::Response> DeleteGroupsHandler::Handle(Reque
   std::unordered_set<std::string> seen;
   for (const std::string& group : request.groups_names) {
     if (!seen.insert(group).second) continue;
-    if (!access.MayGroup(AclOperation::kDelete, group)) {
+    if (!MayChangeOffsets(access, AclOperation::kDelete, group)) {
       response.results.push_back({.group_id = group,
                                   .error_code = ToWire(ErrorCode::kGroupAuthorizationFailed),
                                   .error_message = {}});

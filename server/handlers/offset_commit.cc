@@ -11,6 +11,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/group_access.h"
 #include "server/handlers/common/split_commit.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -20,9 +21,17 @@ namespace {
 
 using protocol::OffsetCommitRequest;
 
+ErrorCode AuthorizeCommit(const Access& access, const OffsetCommitRequest& request) {
+  const bool may = MayChangeOffsets(access, AclOperation::kRead, request.group_id) &&
+                   (request.member_id != kCopiedOffsetsMemberId ||
+                    access.MayCluster(AclOperation::kClusterAction));
+  return may ? ErrorCode::kNone : ErrorCode::kGroupAuthorizationFailed;
+}
+
 // Who commits, and by which rules of the version.
 CommitRequest ToCommit(OffsetCommitRequest request, std::int16_t version) {
   CommitRequest commit;
+  commit.is_copied = request.member_id == kCopiedOffsetsMemberId;
   commit.caller = {{std::move(request.member_id), std::move(request.group_instance_id)},
                    request.generation_id_or_member_epoch};
   if (request.retention_time_ms >= 0) {
@@ -44,10 +53,9 @@ asio::awaitable<OffsetCommitHandler::Response> OffsetCommitHandler::Handle(Reque
   std::erase_if(request.topics, [&](const auto& topic) {  // Kafka names these only if unknown
     return topic.partitions.empty() && FindTopic(*image, topic, naming) != nullptr;
   });
-  auto split = SplitOffsetCommit<Response>(*image, access, std::move(request.topics), naming,
-                                           access.MayGroup(AclOperation::kRead, group)
-                                               ? ErrorCode::kNone
-                                               : ErrorCode::kGroupAuthorizationFailed);
+  const ErrorCode refusal = AuthorizeCommit(access, request);
+  auto split =
+      SplitOffsetCommit<Response>(*image, access, std::move(request.topics), naming, refusal);
   if (split.slots.empty()) co_return std::move(split.response);
   CommitRequest commit = ToCommit(std::move(request), ctx.version());
   commit.items = std::move(split.items);

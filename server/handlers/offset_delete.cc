@@ -13,8 +13,10 @@
 #include "server/base/limits.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/group_access.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/topic_link.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
@@ -24,13 +26,15 @@ using protocol::OffsetDeleteRequest;
 using protocol::OffsetDeleteResponse;
 
 // Why the offset of a partition is not deleted.
-ErrorCode Check(const MetadataImage& image, const Access& access, const std::string& topic,
-                std::int32_t partition) {
+ErrorCode Check(const MetadataImage& image, const Access& access, const std::string& group,
+                const std::string& topic, std::int32_t partition) {
   if (!access.MayTopic(AclOperation::kRead, topic)) return ErrorCode::kTopicAuthorizationFailed;
   const std::shared_ptr<const TopicImage> known = image.FindTopic(topic);
   const bool exists =
       known != nullptr && static_cast<std::size_t>(partition) < known->partitions.size();
-  return exists ? ErrorCode::kNone : ErrorCode::kUnknownTopicOrPartition;
+  if (!exists) return ErrorCode::kUnknownTopicOrPartition;
+  const bool is_cursor = group == kUpstreamGroup && ReadTopicLink(image, topic).IsForward();
+  return is_cursor ? ErrorCode::kGroupSubscribedToTopic : ErrorCode::kNone;
 }
 
 // The partitions that pass, in the order of the request.
@@ -39,7 +43,8 @@ std::vector<TopicPartition> Passing(const MetadataImage& image, const Access& ac
   std::vector<TopicPartition> partitions;
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
-      if (Check(image, access, topic.name, partition.partition_index) != ErrorCode::kNone) {
+      if (Check(image, access, request.group_id, topic.name, partition.partition_index) !=
+          ErrorCode::kNone) {
         continue;
       }
       partitions.push_back({topic.name, PartitionId(partition.partition_index)});
@@ -61,7 +66,8 @@ OffsetDeleteResponse ToResponse(const MetadataImage& image, const Access& access
     auto& answered = response.topics.emplace_back();
     answered.name = topic.name;
     for (const auto& partition : topic.partitions) {
-      ErrorCode code = Check(image, access, topic.name, partition.partition_index);
+      ErrorCode code =
+          Check(image, access, request.group_id, topic.name, partition.partition_index);
       if (code == ErrorCode::kNone) code = result.partitions[next++];
       answered.partitions.push_back(
           {.partition_index = partition.partition_index, .error_code = ToWire(code)});
@@ -76,7 +82,7 @@ asio::awaitable<OffsetDeleteHandler::Response> OffsetDeleteHandler::Handle(Reque
                                                                            Request request) {
   const MetadataImagePtr image = ctx.broker().metadata().image();
   const Access access = AccessOf(ctx);
-  if (!access.MayGroup(AclOperation::kDelete, request.group_id)) {
+  if (!MayChangeOffsets(access, AclOperation::kDelete, request.group_id)) {
     co_return Unauthorized<Response>(ErrorCode::kGroupAuthorizationFailed);
   }
   const std::vector<TopicPartition> partitions = Passing(*image, access, request);

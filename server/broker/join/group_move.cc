@@ -18,9 +18,11 @@
 #include "server/broker/join/own_retention.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/log_replay.h"
+#include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/group/records/group_replay.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/metadata/metadata_image.h"
+#include "server/metadata/topic_link.h"
 
 namespace gneiss::server {
 namespace {
@@ -68,14 +70,18 @@ ErrorCode FirstErrorIn(const OffsetCommitResponse& response) {
 }
 
 // As one who is not in the group. Offsets of topics that the cluster does not have are left out.
+// Those that still follow upstream's go with kCopiedOffsetsMemberId, the others with no member id.
 OffsetCommitRequest RequestFor(
-    const std::string& group, const MetadataImage& image,
+    const std::string& group, const std::string& member_id, const MetadataImage& image,
     const std::vector<std::pair<TopicPartition, CommittedOffset>>& offsets) {
   OffsetCommitRequest request;
   request.group_id = group;
+  request.member_id = member_id;
   for (const auto& [tp, committed] : offsets) {
     const auto topic = image.FindTopic(tp.topic);
     if (topic == nullptr) continue;
+    const bool is_copied = committed.is_copied && ReadTopicLink(image, tp.topic).IsCopy();
+    if (is_copied != (member_id == kCopiedOffsetsMemberId)) continue;
     if (request.topics.empty() || request.topics.back().name != tp.topic) {
       auto& named = request.topics.emplace_back();
       named.name = tp.topic;
@@ -168,9 +174,11 @@ Status GroupMove::Read(const engine::PartitionLog& log) {
 
 Status GroupMove::Finish(const Cluster& cluster) {
   for (const Group& group : groups_) {
-    const OffsetCommitRequest request =
-        RequestFor(group.name, *cluster.metadata.image(), group.offsets);
-    if (!request.topics.empty()) GNEISS_RETURN_IF_ERROR(Commit(cluster, request));
+    for (const char* const member_id : {"", kCopiedOffsetsMemberId}) {
+      const OffsetCommitRequest request =
+          RequestFor(group.name, member_id, *cluster.metadata.image(), group.offsets);
+      if (!request.topics.empty()) GNEISS_RETURN_IF_ERROR(Commit(cluster, request));
+    }
   }
   GNEISS_RETURN_IF_ERROR(DropOld(*cluster.metadata.image()));
   LOG(INFO) << "joining: done groups=" << groups_.size();

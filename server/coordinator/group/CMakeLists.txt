@@ -10,7 +10,7 @@ gneiss_library(gneiss_groups
     consumer/consumer_group_regex.cc consumer/consumer_group.cc
     consumer/consumer_group_target.cc consumer/consumer_group_writes.cc
     consumer/group_subscriptions.cc consumer/member_reconciliation.cc consumer/regex_resolution.cc
-    offsets/offset_store.cc
+    offsets/offset_store.cc offsets/upstream_group.cc
     protocol/consumer_protocol.cc
     records/consumer_group_records.cc records/group_records.cc records/group_replay.cc
   DEPS gneiss_java_string gneiss_messages gneiss_frame gneiss_records gneiss_base)
@@ -55,6 +55,7 @@ gneiss_test(assignor_test SOURCES assignor/assignor_test.cc DEPS gneiss_groups)
 gneiss_test(group_shard_test
   SOURCES group_shard_consumer_test.cc group_shard_simulation_test.cc group_shard_test.cc
           group_shard_transactions_test.cc group_shard_writes_test.cc common/group_type_test.cc
+          group_shard_upstream_test.cc
   DEPS gneiss_server)
 
 gneiss_test(group_coordinator_test

@@ -8,9 +8,11 @@
 #include "server/base/loops/storage_pool.h"
 #include "server/config/group_config.h"
 #include "server/coordinator/group/image_topics.h"
+#include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/runtime/coordinator_runtime.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/topic_link.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -46,6 +48,13 @@ bool IsOrphan(const MetadataImage& image, const TopicPartition& tp, const Commit
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(tp.topic);
   if (topic == nullptr) return true;
   return !offset.topic_id.IsZero() && offset.topic_id != topic->id;
+}
+
+bool HasForwardedTopic(const MetadataImage& image) {
+  for (const auto& [name, topic] : image.topics()) {
+    if (ReadTopicLink(image, name).IsForward()) return true;
+  }
+  return false;
 }
 
 // Why the assignor that a member asks for cannot be had; none if it can.
@@ -144,8 +153,9 @@ std::optional<PartitionId> GroupCoordinator::PartitionOf(const std::string& grou
 }
 
 GroupCoordinator::Route GroupCoordinator::RouteTo(const std::string& group, GroupName rule) const {
-  const bool is_valid =
-      group.size() <= kGroupNameBytesMax && (rule == GroupName::kMayBeEmpty || !group.empty());
+  const bool is_valid = group.size() <= kGroupNameBytesMax &&
+                        (rule == GroupName::kMayBeEmpty || !group.empty()) &&
+                        (rule != GroupName::kJoinable || group != kUpstreamGroup);
   if (!is_valid) return {ErrorCode::kInvalidGroupId, nullptr};
   std::shared_ptr<GroupShard> shard = runtime_->ShardOf(group);
   if (shard == nullptr) return {ErrorCode::kNotCoordinator, nullptr};
@@ -156,7 +166,7 @@ GroupCoordinator::Route GroupCoordinator::RouteTo(const std::string& group, Grou
 
 void GroupCoordinator::Join(const std::string& group, JoinRequest request,
                             Answer<JoinResult> answer) {
-  Route route = RouteTo(group, GroupName::kNotEmpty);
+  Route route = RouteTo(group, GroupName::kJoinable);
   const bool timeout_is_valid =
       request.session_timeout >= parts_.config.group_min_session_timeout &&
       request.session_timeout <= parts_.config.group_max_session_timeout;
@@ -197,7 +207,7 @@ void GroupCoordinator::Leave(const std::string& group, const std::vector<MemberI
 void GroupCoordinator::ConsumerHeartbeat(const std::string& group,
                                          const ConsumerHeartbeatRequest& request,
                                          Answer<ConsumerHeartbeatResult> answer) {
-  const Route route = RouteTo(group, GroupName::kNotEmpty);
+  const Route route = RouteTo(group, GroupName::kJoinable);
   ConsumerHeartbeatResult refusal;
   refusal.error = route.error;
   if (const std::optional<std::string> why = WhyNoAssignor(assignors_, request.server_assignor)) {
@@ -242,6 +252,10 @@ void GroupCoordinator::DeleteGroup(const std::string& group, Answer<ErrorCode> a
     answer(route.error);
     return;
   }
+  // Without their cursors all records would be forwarded again.
+  if (group == kUpstreamGroup && HasForwardedTopic(*parts_.metadata.image())) {
+    return answer(ErrorCode::kNonEmptyGroup);
+  }
   route.shard->DeleteGroup(group, std::move(answer));
 }
 
@@ -249,7 +263,10 @@ void GroupCoordinator::DeleteGroup(const std::string& group, Answer<ErrorCode> a
 
 void GroupCoordinator::CommitOffsets(const std::string& group, CommitRequest request,
                                      Answer<std::vector<ErrorCode>> answer) {
-  const Route route = RouteTo(group, GroupName::kMayBeEmpty);
+  Route route = RouteTo(group, GroupName::kMayBeEmpty);
+  if ((request.transaction || request.is_copied) && group == kUpstreamGroup) {
+    route.error = ErrorCode::kInvalidGroupId;
+  }
   if (route.error != ErrorCode::kNone) {
     answer(std::vector<ErrorCode>(request.items.size(), route.error));
     return;

@@ -59,7 +59,7 @@ class GroupCoordinator {
   // Every call is answered with kNotCoordinator for a group that is not served here, with
   // kCoordinatorLoadInProgress while its shard is loading (but Heartbeat with kNone), and with
   // kInvalidGroupId for an empty name (offsets of the group "" are legal), or one that no record
-  // can hold.
+  // can hold. So are members, transactions and copied offsets for kUpstreamGroup.
 
   void Join(const std::string& group, JoinRequest request, Answer<JoinResult> answer);
   void Sync(const std::string& group, const SyncRequest& request, Answer<SyncResult> answer);
@@ -99,7 +99,7 @@ class GroupCoordinator {
 
  private:
   using Runtime = CoordinatorRuntime<GroupShard>;
-  enum class GroupName { kMayBeEmpty, kNotEmpty };
+  enum class GroupName { kMayBeEmpty, kNotEmpty, kJoinable };
   struct Route {
     ErrorCode error = ErrorCode::kNone;
     std::shared_ptr<GroupShard> shard;  // set if there is no error

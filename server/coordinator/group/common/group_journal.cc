@@ -43,9 +43,9 @@ class GroupJournal::Wait {
 };
 
 void GroupJournal::Enqueue(std::vector<CoordinatorRecord> records, Done done,
-                           std::optional<CommitTransaction> transaction) {
+                           const JournalOptions& options) {
   const MutexLock lock(mutex_);
-  queue_.push_back({std::move(records), std::move(done), transaction});
+  queue_.push_back({std::move(records), std::move(done), options});
 }
 
 std::size_t GroupJournal::batch_bytes_max() const {
@@ -88,13 +88,14 @@ void GroupJournal::Append(Entry entry) {
     return;
   }
   Result<records::ValidatedBatch> batch = MakeCoordinatorBatch(
-      entry.records, *partition->config, clock_.WallMs(), OptionsOf(entry.transaction));
+      entry.records, *partition->config, clock_.WallMs(), OptionsOf(entry.options.transaction));
   if (!batch.has_value()) {
     entry.done(std::unexpected(batch.error()));
     return;
   }
   engine::AppendTerms terms = CoordinatorTerms(partition->leader_epoch);
-  if (entry.transaction) terms.ticket = entry.transaction->ticket;
+  if (entry.options.transaction) terms.ticket = entry.options.transaction->ticket;
+  terms.sync = entry.options.syncs_sole_replica && partition->replicas == nullptr;
   if (partition->replicas != nullptr) entry.done = MayBeGivenUp(std::move(entry.done));
   partition->log->Append(
       std::move(*batch), terms,

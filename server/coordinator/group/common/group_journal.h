@@ -23,6 +23,11 @@ namespace gneiss::server {
 // A record's length, attributes, deltas and count of headers, and the lengths of key and value.
 inline constexpr std::size_t kRecordFrameBytesMax = 24;
 
+struct JournalOptions {
+  std::optional<CommitTransaction> transaction = std::nullopt;
+  bool syncs_sole_replica = false;  // waits for an fsync if the partition is not replicated
+};
+
 // GroupJournal appends the records of one shard to its partition of __consumer_offsets: in the
 // order in which they were queued, each entry as one batch, so whole or not at all.
 //
@@ -46,7 +51,7 @@ class GroupJournal {
   // Without records `done` runs when what was queued before has been handed on. `transaction`: the
   // records are part of it.
   void Enqueue(std::vector<CoordinatorRecord> records, Done done,
-               std::optional<CommitTransaction> transaction = std::nullopt);
+               const JournalOptions& options = {});
 
   // What the records of one entry may measure together, each with its frame: the topic's
   // max.message.bytes without a batch's header.
@@ -64,7 +69,7 @@ class GroupJournal {
   struct Entry {
     std::vector<CoordinatorRecord> records;
     Done done;
-    std::optional<CommitTransaction> transaction;
+    JournalOptions options;
   };
 
   // An entry that is written here, and perhaps not on the other replicas.

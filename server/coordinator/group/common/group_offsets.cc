@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/runtime/java_string.h"
 
 namespace gneiss::server {
@@ -50,8 +51,8 @@ void GroupOffsets::Commit(const std::string& name, const CommitRequest& request,
   // A consumer that assigns partitions itself has no generation: its group only keeps offsets.
   if (group == nullptr && request.caller.generation < 0) group = &groups_.Restore(name, {});
   const Instant now = groups_.Now();
-  const ErrorCode error =
-      group != nullptr ? group->state->CheckCommit(request, now) : request.unknown_group;
+  ErrorCode error = group != nullptr ? ErrorCode::kNone : request.unknown_group;
+  if (group != nullptr && !request.is_copied) error = group->state->CheckCommit(request, now);
   CommitWrite write;
   write.codes.assign(request.items.size(), error);
   if (error == ErrorCode::kNone) BeginCommit(*group, request, now, write);
@@ -65,7 +66,9 @@ void GroupOffsets::Commit(const std::string& name, const CommitRequest& request,
     }
     respond(std::move(write.codes));
   };
-  groups_.writer().WriteCommit(name, std::move(records), request.transaction, std::move(done));
+  const JournalOptions options{.transaction = request.transaction,
+                               .syncs_sole_replica = request.is_copied || name == kUpstreamGroup};
+  groups_.writer().WriteCommit(name, std::move(records), options, std::move(done));
 }
 
 // Fills `write` with the codes of what is refused and the records of the rest.
@@ -74,9 +77,10 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
   write.group = group.name;
   write.transaction = request.transaction;
   write.incarnation = group.incarnation;
+  const bool is_cursor = group.name == kUpstreamGroup;
   for (std::size_t i = 0; i < request.items.size(); ++i) {
     const CommitItem& item = request.items[i];
-    if (JavaLength(item.metadata) > metadata_max_) {
+    if (JavaLength(item.metadata) > (is_cursor ? kCursorMetadataMax : metadata_max_)) {
       write.codes[i] = ErrorCode::kOffsetMetadataTooLarge;
       continue;
     }
@@ -87,7 +91,18 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
                            .expire_time = request.retention
                                               ? ExpireTime(now.wall_ms, *request.retention)
                                               : kNoTimestamp,
-                           .topic_id = item.topic_id};
+                           .topic_id = item.topic_id,
+                           .is_copied = request.is_copied};
+    std::optional<ErrorCode> unwritten;
+    if (is_cursor) {
+      unwritten = AdmitCursor(group.offsets, item.tp, offset);
+    } else if (request.is_copied) {
+      unwritten = AdmitCopiedOffset(group.offsets, item.tp, offset, retention_);
+    }
+    if (unwritten) {
+      write.codes[i] = *unwritten;
+      continue;
+    }
     Result<CoordinatorRecord> record = OffsetRecord(group.name, item.tp, offset);
     if (!record.has_value()) {
       write.codes[i] = OffsetWriteError(record.error().code);
@@ -256,6 +271,7 @@ void GroupOffsets::EraseNow(GroupEntry& group, const std::vector<TopicPartition>
 }
 
 void GroupOffsets::Expire(GroupEntry& group) {
+  if (group.name == kUpstreamGroup && !group.offsets.empty()) return;
   const std::vector<TopicPartition> expired =
       group.offsets.Expired(group.state->ExpiryRule(), retention_, groups_.Now().wall_ms);
   counters_.offsets_expired += expired.size();

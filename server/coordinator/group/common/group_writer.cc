@@ -121,10 +121,9 @@ void GroupWriter::EndWrite(const std::string& group, const GroupBacklog::WritePt
 // --- at once ---
 
 void GroupWriter::WriteCommit(const std::string& group, std::vector<CoordinatorRecord> offsets,
-                              std::optional<CommitTransaction> transaction,
-                              GroupJournal::Done done) {
+                              const JournalOptions& options, GroupJournal::Done done) {
   WriteNoted(group);
-  journal_.Enqueue(std::move(offsets), std::move(done), transaction);
+  journal_.Enqueue(std::move(offsets), std::move(done), options);
 }
 
 void GroupWriter::Append(const std::string& group, std::vector<CoordinatorRecord> records,

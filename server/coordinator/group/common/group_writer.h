@@ -61,7 +61,7 @@ class GroupWriter {
   // Queues the offsets of a commit as one batch, behind what was noted of the group. `done` gets
   // the offset of the first.
   void WriteCommit(const std::string& group, std::vector<CoordinatorRecord> offsets,
-                   std::optional<CommitTransaction> transaction, GroupJournal::Done done);
+                   const JournalOptions& options, GroupJournal::Done done);
 
   // Queues the records in as few batches as they fit into. `done` runs without the mutex when all
   // have ended, with an error if there was one. A batch that is refused ends at once, ahead of

@@ -26,6 +26,7 @@ struct CommittedOffset {
   TimestampMs commit_time = kNoTimestamp;
   TimestampMs expire_time = kNoTimestamp;  // asked for by the client (v2-4); -1: the broker decides
   Uuid topic_id{};                         // zero in records of old brokers
+  bool is_copied = false;  // from the upstream cluster: the group has not committed here yet
 
   bool operator==(const CommittedOffset&) const = default;
 };

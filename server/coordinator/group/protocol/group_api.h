@@ -156,6 +156,7 @@ struct CommitRequest {
   ErrorCode stale_epoch = ErrorCode::kStaleMemberEpoch;  // and one whose epoch is over
   std::optional<CommitTransaction> transaction = std::nullopt;
   std::vector<CommitItem> items;
+  bool is_copied = false;  // by a broker, from the upstream cluster
 };
 
 // Who fetches offsets. Only consumer groups look at who it is.

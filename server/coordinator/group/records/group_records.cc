@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/group/records/group_records.h"
 
+#include <string_view>
 #include <utility>
 
 #include "protocol/messages/group/group_metadata.h"
@@ -21,6 +22,25 @@ using protocol::OffsetCommitValue;
 constexpr std::int16_t kGroupVersion = 3;
 constexpr std::int16_t kOffsetVersion = 4;
 constexpr std::int16_t kExpiringOffsetVersion = 1;  // the only one with an expire timestamp
+
+// ON DISK: CommittedOffset::is_copied is tagged field 10000, of length 0. It is not in the schema,
+// which is imported from Kafka. Kafka and earlier releases skip it.
+constexpr std::string_view kCopiedTag{"\x90\x4e\x00", 3};
+constexpr std::size_t kTopicIdTagBytes = 18;  // tag, length and id
+
+// A value ends with the count of its tagged fields and the topic id, unless that is zero.
+void AddCopiedTag(const CommittedOffset& offset, std::string& value) {
+  ++value[value.size() - 1 - (offset.topic_id.IsZero() ? 0 : kTopicIdTagBytes)];
+  value += kCopiedTag;
+}
+
+bool HasCopiedTag(const OffsetCommitValue& fields, std::span<const std::byte> value) {
+  if (!AsText(value).ends_with(kCopiedTag)) return false;
+  if (LoadBigEndian<std::int16_t>(value.data()) != kOffsetVersion) return false;
+  // A topic id or a timestamp may end with the same bytes.
+  const Result<std::string> untagged = EncodeTagged(kOffsetVersion, fields, kOffsetVersion);
+  return untagged && untagged->size() + kCopiedTag.size() == value.size();
+}
 
 GroupMetadataValue::MemberMetadata ToValue(const MemberSnapshot& member) {
   return {.member_id = member.identity.member_id,
@@ -76,7 +96,9 @@ Result<StoredRecord> ParseOffset(wire::Reader& in,
   if (value) {
     GNEISS_ASSIGN_OR_RETURN(OffsetCommitValue fields,
                             DecodeCoordinatorValue<OffsetCommitValue>(*value));
+    const bool is_copied = HasCopiedTag(fields, *value);
     stored.offset = FromValue(std::move(fields));
+    stored.offset->is_copied = is_copied;
   }
   return stored;
 }
@@ -129,7 +151,10 @@ Result<CoordinatorRecord> OffsetRecord(const std::string& group, const TopicPart
   value.topic_id = offset.topic_id;
   const std::int16_t version =
       offset.expire_time == kNoTimestamp ? kOffsetVersion : kExpiringOffsetVersion;
-  return EncodeRecord(OffsetKey(group, tp), value, version);
+  GNEISS_ASSIGN_OR_RETURN(CoordinatorRecord record,
+                          EncodeRecord(OffsetKey(group, tp), value, version));
+  if (offset.is_copied && version == kOffsetVersion) AddCopiedTag(offset, *record.value);
+  return record;
 }
 
 Result<StoredRecord> ParseRecord(std::span<const std::byte> key,
