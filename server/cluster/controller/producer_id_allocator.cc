@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "server/base/loops/await_callback.h"
+#include "server/base/random_producer_id.h"
 #include "server/cluster/controller/controller.h"
 
 namespace gneiss::server {
 
 boost::asio::awaitable<Result<ProducerId>> ProducerIdAllocator::Next() {
+  if (uses_random_ids_) co_return RandomProducerId();
   ProducerId id = kNoProducerId;
   while (true) {
     const Turn turn = TakeTurn(id);

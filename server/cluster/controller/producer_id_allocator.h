@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <vector>
 
@@ -26,6 +27,11 @@ class ProducerIdAllocator {
   // all of them get its error if it fails.
   boost::asio::awaitable<Result<ProducerId>> Next();
 
+  // From now on ids are random (RandomProducerId): producers share partitions with another
+  // cluster's.
+  void UseRandomIds() { uses_random_ids_ = true; }
+  bool uses_random_ids() const { return uses_random_ids_; }
+
  private:
   using Waiter = std::move_only_function<void(Status)>;
 
@@ -38,6 +44,7 @@ class ProducerIdAllocator {
   Result<ProducerId> EndFetch(Result<std::int64_t> first) EXCLUDES(mutex_);
 
   Controller& controller_;
+  std::atomic<bool> uses_random_ids_ = false;
   Mutex mutex_;
   std::int64_t next_ GUARDED_BY(mutex_) = 0;  // [next_, end_) is what is left of the block
   std::int64_t end_ GUARDED_BY(mutex_) = 0;

@@ -109,6 +109,7 @@ TransactionShard::Parts TransactionCoordinator::PartsOfShard(
   return {.clock = parts_.clock,
           .partition = std::move(find_partition),
           .cluster_version = [this] { return cluster_version_.load(); },
+          .uses_random_ids = [this] { return parts_.producer_ids.uses_random_ids(); },
           .exists =
               [&metadata = parts_.metadata](const TopicPartition& tp) {
                 const std::shared_ptr<const TopicImage> topic =

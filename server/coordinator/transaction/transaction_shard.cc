@@ -147,7 +147,8 @@ TransactionShard::Call TransactionShard::NewCall(std::string transactional_id,
 TransactionContext TransactionShard::Context(std::optional<ProducerId> fresh_id) const {
   return {.now = parts_.clock.WallMs(),
           .cluster_version = parts_.cluster_version(),
-          .fresh_id = fresh_id};
+          .fresh_id = fresh_id,
+          .uses_random_ids = parts_.uses_random_ids()};
 }
 
 void TransactionShard::Make(Call call) {

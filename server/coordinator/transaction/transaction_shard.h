@@ -65,6 +65,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
     Clock& clock;
     std::function<PartitionPtr()> partition;        // that it writes to; null: it is not led here
     std::function<std::int16_t()> cluster_version;  // transaction.version
+    std::function<bool()> uses_random_ids = [] { return false; };
     std::function<bool(const TopicPartition&)> exists;
     std::function<void(Answer<Result<ProducerId>>)> new_producer_id;
     // See TransactionMarkers::WriteMarkers.

@@ -6,6 +6,8 @@
 
 #include <glog/logging.h>
 
+#include "server/base/random_producer_id.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -72,8 +74,10 @@ TransactionStep Transaction::Init(std::chrono::milliseconds timeout,
 // Its epoch is looked at in GiveEpoch. A producer whose id was replaced, and that did not hear of
 // it, still names the old one.
 bool Transaction::MayInit(const ProducerIdentity& caller) const {
+  const bool became_random =
+      caller.id < kRandomProducerIdMin && state_.producer.id >= kRandomProducerIdMin;
   return is_new() || caller.id == state_.producer.id ||
-         (caller.id == state_.previous_id && IsUsedUp(caller.epoch));
+         (caller.id == state_.previous_id && (IsUsedUp(caller.epoch) || became_random));
 }
 
 TransactionStep Transaction::GiveEpoch(TransactionSnapshot next,
@@ -90,7 +94,8 @@ TransactionStep Transaction::GiveEpoch(TransactionSnapshot next,
     pending_->previous_id = state_.previous_id;
     return step;
   }
-  const bool needs_id = is_new() || IsUsedUp(present.epoch);
+  const bool needs_id = is_new() || IsUsedUp(present.epoch) ||
+                        (context.uses_random_ids && present.id < kRandomProducerIdMin);
   if (needs_id && !context.fresh_id) return {.next = TransactionStep::Next::kProducerId};
   next.last_epoch = caller ? std::min(present.epoch, kLastGivenEpoch) : kNoEpoch;
   next.producer = needs_id ? ProducerIdentity{*context.fresh_id, 0}

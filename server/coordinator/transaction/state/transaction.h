@@ -21,6 +21,7 @@ struct TransactionContext {
   TimestampMs now = 0;
   std::int16_t cluster_version = kTransactionV2;  // transaction.version
   std::optional<ProducerId> fresh_id{};           // that nobody had before
+  bool uses_random_ids = false;                   // Init replaces an id that is not random
 };
 
 // What a producer is told, and what it is to go on with.

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/base/random_producer_id.h"
 #include "server/coordinator/transaction/testing/driven_transaction.h"
 
 namespace gneiss::server {
@@ -52,6 +53,24 @@ TEST_F(TransactionTest, TheFirstProducerGetsAnIdOfItsOwnAndEpochZero) {
   EXPECT_EQ(phase(), kEmpty);
   EXPECT_EQ(transaction.state().started, kNoTimestamp);
   EXPECT_EQ(transaction.state().timeout, testing::kTestTimeout);
+}
+
+TEST_F(TransactionTest, ASequentialIdIsReplacedByARandomOneOnce) {
+  ASSERT_EQ(Init().producer, Id(100, 0));
+  context.uses_random_ids = true;
+  next_id = RandomProducerId();
+  const std::int64_t id = next_id.value();
+  EXPECT_EQ(Init(Id(100, 0)).producer, Id(id, 0));
+  EXPECT_EQ(Init(Id(100, 0)).producer, Id(id, 0)) << "a retry after a lost response";
+  EXPECT_EQ(Init().producer, Id(id, 1));
+}
+
+TEST_F(TransactionTest, ARandomIdFencesTheProducerWithTheSequentialOne) {
+  ASSERT_EQ(Init().producer, Id(100, 0));
+  context.uses_random_ids = true;
+  next_id = RandomProducerId();
+  ASSERT_GE(Init().producer.id, kRandomProducerIdMin);
+  EXPECT_EQ(Init(Id(100, 0)).error, ErrorCode::kProducerFenced);
 }
 
 TEST_F(TransactionTest, ANewIdTakesAnyProducerThatSaysWhatItHad) {
