@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upstream/offsets/broker_offsets.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "protocol/base/mutex.h"
+#include "server/base/loops/live_tasks.h"
+#include "server/cluster/controller/internal_topics.h"
+#include "server/cluster/member/peer_calls.h"
+#include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/group/offsets/upstream_group.h"
+#include "server/coordinator/runtime/java_string.h"
+#include "server/metadata/metadata_source.h"
+
+namespace gneiss::server {
+namespace {
+
+// A commit is one batch. This many offsets with 4 KB of metadata fit the default max.message.bytes.
+constexpr std::size_t kOffsetsPerChunk = 200;
+
+template <class T>
+std::span<const T> ChunkAt(const std::vector<T>& all, std::size_t begin) {
+  return std::span(all).subspan(begin, std::min(kOffsetsPerChunk, all.size() - begin));
+}
+
+boost::asio::awaitable<void> CreateOffsetsTopic(Controller* controller, const BrokerConfig* config,
+                                                std::move_only_function<void(Status)> done) {
+  Status created = co_await EnsureInternalTopic(*controller, *config, kOffsetsTopic);
+  done(std::move(created));
+}
+
+StoredCursor ToStoredCursor(const CursorKey& key, const std::optional<CommittedOffset>& stored) {
+  if (!stored || (!stored->topic_id.IsZero() && stored->topic_id != key.topic_id)) return {};
+  CursorMetadata metadata = ParseCursorMetadata(stored->metadata).value_or(CursorMetadata());
+  StoredCursor cursor{.offset = stored->offset,
+                      .leader_epoch = stored->leader_epoch,
+                      .serial = metadata.serial,
+                      .state = std::move(metadata.state)};
+  if (metadata.offset != kNoOffset && metadata.offset != stored->offset) {
+    cursor.reset_from = metadata.offset;
+  }
+  return cursor;
+}
+
+}  // namespace
+
+struct BrokerOffsets::Waits {
+  Mutex mutex;
+  CondVar changed;
+  bool stopped GUARDED_BY(mutex) = false;
+};
+
+BrokerOffsets::BrokerOffsets(Parts parts)
+    : parts_(std::move(parts)), waits_(std::make_shared<Waits>()) {}
+
+void BrokerOffsets::Stop() {
+  const MutexLock lock(waits_->mutex);
+  waits_->stopped = true;
+  waits_->changed.NotifyAll();
+}
+
+template <class T, class Start>
+Result<T> BrokerOffsets::Await(Start start) {
+  const auto stopping = [] { return Fail(Errc::kShuttingDown, "the broker is stopping"); };
+  {
+    const MutexLock lock(waits_->mutex);
+    if (waits_->stopped) return stopping();
+  }
+  const auto slot = std::make_shared<std::optional<Result<T>>>();
+  start([waits = waits_, slot](Result<T> result) {
+    const MutexLock lock(waits->mutex);
+    slot->emplace(std::move(result));
+    waits->changed.NotifyAll();
+  });
+  const MutexLock lock(waits_->mutex);
+  while (!slot->has_value() && !waits_->stopped) waits_->changed.Wait(waits_->mutex);
+  if (!slot->has_value()) return stopping();
+  return std::move(**slot);
+}
+
+template <class Response, class Request>
+Result<Response> BrokerOffsets::CallPeer(BrokerId broker, Request request) {
+  return Await<Response>([&](auto done) {
+    parts_.peers->Send<Response>(broker, std::move(request), std::move(done));
+  });
+}
+
+Result<BrokerId> BrokerOffsets::FindCoordinator(const std::string& group) {
+  if (!parts_.groups.PartitionOf(group)) {
+    GNEISS_RETURN_IF_ERROR(Await<void>([this](auto done) {
+      Supervise(parts_.tasks, parts_.loop, "offsets topic",
+                CreateOffsetsTopic(&parts_.controller, &parts_.config, std::move(done)));
+    }));
+  }
+  if (parts_.peers == nullptr) return parts_.config.node_id;
+  const std::optional<PartitionId> partition = parts_.groups.PartitionOf(group);
+  const auto topic = parts_.metadata.image()->FindTopic(kOffsetsTopic);
+  if (partition && topic != nullptr) {
+    const auto index = static_cast<std::size_t>(partition->value());
+    if (index < topic->partitions.size() && topic->partitions[index].leader >= BrokerId(0)) {
+      return topic->partitions[index].leader;
+    }
+  }
+  return Fail(Errc::kNotLeader, "the group coordinator is not available");
+}
+
+Result<std::vector<StoredCursor>> BrokerOffsets::ReadCursors(const std::vector<CursorKey>& keys) {
+  std::vector<StoredCursor> cursors;
+  while (cursors.size() < keys.size()) {
+    GNEISS_ASSIGN_OR_RETURN(const FoundOffsets found, FetchChunk(ChunkAt(keys, cursors.size())));
+    for (const auto& stored : found)
+      cursors.push_back(ToStoredCursor(keys[cursors.size()], stored));
+  }
+  return cursors;
+}
+
+Result<FoundOffsets> BrokerOffsets::FetchChunk(std::span<const CursorKey> keys) {
+  GNEISS_ASSIGN_OR_RETURN(const BrokerId coordinator, FindCoordinator(kUpstreamGroup));
+  if (coordinator != parts_.config.node_id) {
+    GNEISS_ASSIGN_OR_RETURN(const auto response, CallPeer<protocol::OffsetFetchResponse>(
+                                                     coordinator, MakeCursorFetch(keys)));
+    return ParseCursorFetch(response, keys);
+  }
+  std::vector<TopicPartition> partitions;
+  for (const CursorKey& key : keys) partitions.push_back(key.tp);
+  FetchedOffsets fetched = parts_.groups.FetchOffsets(kUpstreamGroup, partitions);
+  GNEISS_RETURN_IF_ERROR(CoordinatorStatus(fetched.error));
+  FoundOffsets found;
+  for (FetchedOffset& one : fetched.offsets) found.push_back(std::move(one.offset));
+  return found;
+}
+
+std::vector<Status> BrokerOffsets::CommitCursors(const std::vector<CursorCommit>& commits) {
+  CommitRequest request;
+  for (const auto& [key, cursor] : commits) {
+    const CursorMetadata metadata{
+        .serial = cursor.serial, .offset = cursor.offset, .state = cursor.state};
+    request.items.push_back({.tp = key.tp,
+                             .topic_id = key.topic_id,
+                             .offset = cursor.offset,
+                             .leader_epoch = cursor.leader_epoch,
+                             .metadata = FormatCursorMetadata(metadata)});
+  }
+  return Commit(kUpstreamGroup, std::move(request));
+}
+
+Status BrokerOffsets::CommitCopiedPositions(const std::string& group,
+                                            const std::vector<CopiedPosition>& positions) {
+  if (group == kUpstreamGroup) return {};  // upstream's own cursors
+  CommitRequest request;
+  request.is_copied = true;
+  for (const auto& [key, offset, metadata] : positions) {
+    // Upstream may allow more metadata. The position matters more.
+    const bool fits =
+        std::cmp_less_equal(JavaLength(metadata), parts_.config.offset_metadata_max_bytes);
+    request.items.push_back({.tp = key.tp,
+                             .topic_id = key.topic_id,
+                             .offset = offset,
+                             .metadata = fits ? metadata : ""});
+  }
+  for (const Status& status : Commit(group, std::move(request))) GNEISS_RETURN_IF_ERROR(status);
+  return {};
+}
+
+std::vector<Status> BrokerOffsets::Commit(const std::string& group, CommitRequest request) {
+  const std::vector<CommitItem> items = std::exchange(request.items, {});
+  std::vector<Status> statuses;
+  while (statuses.size() < items.size()) {
+    const std::span<const CommitItem> chunk = ChunkAt(items, statuses.size());
+    request.items.assign(chunk.begin(), chunk.end());
+    if (const auto codes = CommitChunk(group, request)) {
+      for (const ErrorCode code : *codes) statuses.push_back(CoordinatorStatus(code));
+    } else {
+      statuses.resize(items.size(), std::unexpected(codes.error()));
+    }
+  }
+  return statuses;
+}
+
+Result<std::vector<ErrorCode>> BrokerOffsets::CommitChunk(const std::string& group,
+                                                          const CommitRequest& request) {
+  GNEISS_ASSIGN_OR_RETURN(const BrokerId coordinator, FindCoordinator(group));
+  if (coordinator != parts_.config.node_id) {
+    GNEISS_ASSIGN_OR_RETURN(
+        const auto response,
+        CallPeer<protocol::OffsetCommitResponse>(coordinator, MakeOffsetCommit(group, request)));
+    return ParseOffsetCommit(response, request.items);
+  }
+  // A late commit must not replace the offset of a re-created topic.
+  const MetadataImagePtr image = parts_.metadata.image();
+  for (const CommitItem& item : request.items) {
+    if (image->FindTopic(item.topic_id) == nullptr) {
+      return Fail(Errc::kNotFound, "topic " + item.tp.topic + " was deleted");
+    }
+  }
+  return Await<std::vector<ErrorCode>>(
+      [&](auto done) { parts_.groups.CommitOffsets(group, request, std::move(done)); });
+}
+
+}  // namespace gneiss::server
