@@ -20,7 +20,9 @@
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
+#include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/metadata/acl.h"
+#include "server/testing/group_calls.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/raw_client.h"
 
@@ -88,6 +90,21 @@ class AclsTest : public ::testing::Test {
                                                    {"allow.everyone.if.no.acl.found", "true"}}}};
   testing::RawClient client_ = broker_.Connect();
 };
+
+TEST_F(AclsTest, CursorsAndCopiedOffsetsNeedRightsOnTheCluster) {
+  const std::int16_t denied = ToWire(ErrorCode::kGroupAuthorizationFailed);
+  testing::FindGroup(client_);
+  ASSERT_EQ(testing::Commit(client_, kUpstreamGroup, "open", 0, 1), 0);
+  ASSERT_EQ(Create(AclResourceType::kCluster, "kafka-cluster", AclOperation::kAlter), 0);
+  EXPECT_EQ(testing::Commit(client_, kUpstreamGroup, "open", 0, 2), denied);
+  EXPECT_EQ(testing::Commit(client_, "g", "open", 0, 2), 0);
+  protocol::OffsetCommitRequest copy;
+  copy.group_id = "g";
+  copy.member_id = kCopiedOffsetsMemberId;
+  copy.topics.emplace_back().partitions.emplace_back();
+  EXPECT_EQ(Call<protocol::OffsetCommitResponse>(copy).topics.at(0).partitions.at(0).error_code,
+            denied);
+}
 
 TEST_F(AclsTest, WhatIsCreatedIsDescribedAndDeletedOnce) {
   EXPECT_EQ(Create(AclResourceType::kTopic, "secret", AclOperation::kRead), 0);
