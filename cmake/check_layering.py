@@ -27,7 +27,8 @@ FOLDERS = {
     "server/commands":
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
-    "server/embed": "broker replica/partitions cluster/controller config metadata <boost/asio>",
+    "server/embed":
+        "broker replica/partitions cluster/controller config metadata base/loops <boost/asio>",
     "server/embed/example": "",
     "server/embed/include/gneiss": "",
     "server/controller_server":
@@ -35,6 +36,7 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
+        "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
@@ -48,11 +50,13 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
+        "upstream upstream/topics upstream/proxy upstream/client "
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
         "<boost/asio>",
     "server/handlers/common":
+        "upstream upstream/topics upstream/client coordinator/group/offsets security/authorizer "
         "coordinator/group/protocol coordinator/transaction replica/partitions cluster/controller "
         "net/dispatch security config metadata base/loops <boost/asio>",
     "server/admin":
@@ -61,11 +65,26 @@ FOLDERS = {
     "server/admin/metrics":
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
-        "coordinator/group/protocol <boost/asio>",
+        "coordinator/group/protocol upstream/client <boost/asio>",
+    "server/upstream":
+        "upstream/topics upstream/proxy upstream/mirror upstream/forward upstream/offsets "
+        "upstream/client replica/partitions net/dispatch metadata",
+    "server/upstream/topics":
+        "upstream/client cluster/member cluster/controller replica/partitions config metadata "
+        "base/loops",
+    "server/upstream/proxy":
+        "upstream/mirror upstream/offsets upstream/client replica/partitions metadata",
+    "server/upstream/mirror": "upstream/client replica/replication replica/partitions metadata",
+    "server/upstream/forward": "upstream/offsets upstream/client replica/partitions",
+    "server/upstream/offsets":
+        "coordinator/group coordinator/group/offsets coordinator/group/protocol "
+        "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "
+        "base/loops <boost/asio>",
+    "server/upstream/client": "net/client config metadata",
     "server/coordinator/group":
         "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
         "coordinator/group/protocol coordinator/runtime replica/partitions config metadata "
-        "base/loops <boost/asio>",
+        "coordinator/group/offsets base/loops <boost/asio>",
     "server/coordinator/group/consumer":
         "coordinator/group/classic coordinator/group/common coordinator/group/records "
         "coordinator/group/protocol coordinator/group/assignor config",

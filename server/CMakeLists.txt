@@ -23,6 +23,7 @@ add_subdirectory(handlers)
 add_subdirectory(coordinator/runtime)
 add_subdirectory(coordinator/group)
 add_subdirectory(coordinator/transaction)
+add_subdirectory(upstream)
 add_subdirectory(net/http)
 add_subdirectory(admin)
 add_subdirectory(broker)
@@ -42,7 +43,7 @@ if(GNEISS_TESTS)
 endif()
 gneiss_unity_by_folder(gneiss_server COLD
   admin/telemetry/ broker/ broker/join/ cluster/member/ cluster/migration/ commands/
-  controller_server/ net/http/)
+  controller_server/ net/http/ upstream/ upstream/client/ upstream/topics/)
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc

@@ -13,6 +13,7 @@
 #include "server/admin/metrics/cluster_metrics.h"
 #include "server/admin/metrics/process_metrics.h"
 #include "server/admin/metrics/security_metrics.h"
+#include "server/admin/metrics/upstream_link_metrics.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
 #include "server/broker/bootstrap_access.h"
@@ -34,6 +35,7 @@
 #include "server/config/replication_limits.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/replica/replication/replica_set.h"
+#include "server/upstream/client/upstream_client.h"
 
 namespace gneiss::server {
 namespace {
@@ -64,6 +66,7 @@ std::vector<LoopWithConnections*> Pointers(
 Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
   // Before the first event loop, which could not tell what it lacks.
   GNEISS_RETURN_IF_ERROR(engine::CheckDescriptors(1, engine::DescriptorLimit()));
+  GNEISS_ASSIGN_OR_RETURN(auto upstream_config, ReadUpstreamConfig(options.config.static_values));
   GNEISS_ASSIGN_OR_RETURN(engine::FoundData found, FindDataOf(options.config));
   if (!options.config.quorum && options.join_mode == JoinMode::kNone) {
     GNEISS_RETURN_IF_ERROR(CheckHasNoQuorumStore(options.config));
@@ -84,6 +87,7 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
   const Status opened = broker->OpenData();
   if (!bound && broker->listeners().empty()) return std::unexpected(bound.error());
   GNEISS_RETURN_IF_ERROR(opened);
+  if (upstream_config) broker->OpenUpstream(std::move(*upstream_config));
   broker->OpenMetrics();
   GNEISS_RETURN_IF_ERROR(broker->Serve());
   return broker;
@@ -309,6 +313,17 @@ void BrokerImpl::OpenCoordinators() {
                                     .others = others});
 }
 
+void BrokerImpl::OpenUpstream(UpstreamConfig config) {
+  for (const auto& listener : listeners()) {
+    LOG_IF(WARNING, config.has_credentials && listener->IsOpenToAnyone())
+        << "upstream: unauthenticated clients on other machines can use this broker's upstream "
+           "credentials; require authentication or bind to loopback listener="
+        << listener->Uri();
+  }
+  upstream_ = std::make_unique<Upstream>(std::move(config), *this, *offsets_,
+                                         cluster_ != nullptr ? &cluster_->peers() : nullptr);
+}
+
 // What was changed at run time before is in force from the start.
 void BrokerImpl::FollowDynamicConfig() {
   auto apply = [this, listeners = config_.listeners](const MetadataImage& image) mutable {
@@ -365,6 +380,7 @@ std::string BrokerImpl::MetricsText() const {
   AddProcessMetrics(families);
   if (data_is_open_) {
     metrics_->AddTo(families);
+    AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
     ControllerContact contact;
     if (cluster_ != nullptr) {
       contact = {.is_fenced = !cluster_->member().is_serving(),
@@ -441,6 +457,7 @@ Status BrokerImpl::Serve() {
     LOG(WARNING) << "still writing markers of transactions that were decided before startup";
   }
   GNEISS_RETURN_IF_ERROR(listeners_.Listen());
+  if (upstream_ != nullptr) upstream_->Start();
   listeners_.Start();
   if (cluster_ != nullptr) {
     pause_detector_.Start();
@@ -474,6 +491,7 @@ Status BrokerImpl::Stop() {
     groups_->Stop();  // lets go of the requests that wait for a group
     transactions_->Stop();
     if (cluster_ != nullptr) cluster_->Stop();  // and of those that wait for other nodes
+    if (upstream_ != nullptr) upstream_->Stop();
     if (!tasks_.WaitForNone(limits::kStopTimeout)) {
       stopped = Fail(Errc::kTimedOut, std::to_string(tasks_.count()) +
                                           " requests did not end in time; stopping without them");

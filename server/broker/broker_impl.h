@@ -41,6 +41,7 @@
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
+#include "server/upstream/upstream.h"
 
 namespace gneiss::server {
 
@@ -95,6 +96,7 @@ class BrokerImpl final : public Broker {
   StoragePool& storage() const override { return *storage_; }
   ClientQuotas& quotas() const override { return quotas_; }
   TransactionMarkers& transaction_markers() const override { return *transaction_markers_; }
+  Upstream* upstream() const override { return upstream_.get(); }
   Status CheckSecurity(const std::vector<ListenerConfig>& listeners,
                        const ConfigMap& own) const override;
 
@@ -112,6 +114,7 @@ class BrokerImpl final : public Broker {
   void AwaitQuorum();
   Status OpenPartitions();
   void OpenCoordinators();
+  void OpenUpstream(UpstreamConfig config);
   void FollowDynamicConfig();
   void OpenMetrics();
   Status Serve();
@@ -157,6 +160,7 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<TransactionMarkers> transaction_markers_;
   std::unique_ptr<TransactionCoordinator> transactions_;
+  std::unique_ptr<Upstream> upstream_;  // null: none is configured
   std::unique_ptr<ClientTelemetry> telemetry_;
   std::unique_ptr<IdleTrim> idle_trim_;
   std::unique_ptr<BrokerMetrics> metrics_;

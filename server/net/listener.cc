@@ -106,8 +106,12 @@ Status Listener::Listen() {
   return {};
 }
 
+bool Listener::IsOpenToAnyone() const {
+  return !options_.security.demands_login() && AreReachable(acceptors_);
+}
+
 void Listener::Start() {
-  if (!options_.security.demands_login() && AreReachable(acceptors_)) {
+  if (IsOpenToAnyone()) {
     LOG(WARNING) << "other machines can connect without authentication listener=" << Uri();
   }
   for (const std::unique_ptr<Acceptor>& acceptor : acceptors_) {

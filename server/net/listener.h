@@ -68,6 +68,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   // For one that was bound only. An error is a sentence that names the address.
   Status Listen();
+  // Whether other machines can connect without authentication. REQUIRES: not yet started.
+  bool IsOpenToAnyone() const;
   void Start();
   // No connection is accepted once this has returned; the sockets stay until Close.
   void StopAccepting();

@@ -21,6 +21,7 @@ class PartitionTable;
 class ProducerIdAllocator;
 class TransactionCoordinator;
 class TransactionMarkers;
+class Upstream;
 
 // Broker is the composition root: it builds the parts, starts them in order and stops them in
 // reverse. Handlers reach every part through it.
@@ -40,6 +41,7 @@ class Broker : public ApiServer {
   virtual ProducerIdAllocator& producer_ids() const = 0;
   virtual ClientTelemetry& telemetry() const = 0;
   virtual TransactionMarkers& transaction_markers() const = 0;
+  virtual Upstream* upstream() const { return nullptr; }  // null: none is configured
 
   // Whether key stores and credentials can be read if the broker has these listeners, and `own` as
   // its dynamic settings. Blocks. An error is a sentence.

@@ -1,0 +1,8 @@
+# Caching, mirroring and forwarding for an upstream Kafka cluster.
+target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/led_links.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/upstream.cc)
+
+add_subdirectory(client)
+add_subdirectory(offsets)
+add_subdirectory(topics)

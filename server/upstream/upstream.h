@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+
+namespace gneiss::server {
+
+class Broker;
+class LedLinks;
+class LinkedTopics;
+class OffsetsClient;
+class PeerCalls;
+class UpstreamClient;
+struct UpstreamConfig;
+
+// Upstream is the composition root of everything that talks to the upstream cluster. A broker has
+// one only if upstream.bootstrap.servers is set. Neither starting nor stopping waits for upstream.
+// Threads: the accessors any, the rest the owner's.
+class Upstream {
+ public:
+  // The arguments outlive this, and this outlives the last metadata change. `peers` is null on a
+  // standalone broker.
+  Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets, PeerCalls* peers);
+  ~Upstream();
+
+  void Start();
+  // Joins all threads, and completes the requests that wait for upstream. Idempotent.
+  // REQUIRES: calls to `offsets` and to other nodes no longer block.
+  void Stop();
+
+  UpstreamClient& client() const { return *client_; }
+  LinkedTopics& topics() const { return *topics_; }
+
+ private:
+  // In order of construction.
+  std::unique_ptr<UpstreamClient> client_;
+  std::unique_ptr<LinkedTopics> topics_;
+  std::unique_ptr<LedLinks> led_;
+  bool is_running_ = false;
+};
+
+}  // namespace gneiss::server
