@@ -66,7 +66,10 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
     }
     if (log->family_ != nullptr) {
       log->FitSegments();
-      GNEISS_RETURN_IF_ERROR(store.RecoverSegments(log->ref_, log->family_, log->replication_));
+      // A mirrored log ends at its first lost batch, as a follower's does: the rest is fetched
+      // again.
+      const Replication copies = config.is_mirrored ? Replication::kReplicated : log->replication_;
+      GNEISS_RETURN_IF_ERROR(store.RecoverSegments(log->ref_, log->family_, copies));
       if (log->replication_ == Replication::kReplicated) {
         GNEISS_RETURN_IF_ERROR(store.LookForHole(log->ref_, log->family_));
       }

@@ -90,6 +90,17 @@ TEST_F(DamagedSegmentsTest, ASegmentThatIsGoneIsAGapAndNotAnEnd) {
   ExpectHolds(lost);
 }
 
+TEST_F(DamagedSegmentsTest, AMirroredLogEndsAtASegmentThatIsGone) {
+  Write(0, kRecords);
+  const auto segments = OpenSegments();
+  ASSERT_GE(segments.size(), 3u);
+  Abandon();
+  std::filesystem::remove(segments[1]);
+  config_.is_mirrored = true;
+  Open();
+  EXPECT_EQ(log_->offsets().log_end, SegmentFile::Parse(segments[1].filename().string())->begin);
+}
+
 // Whose family it is, and that it has segments, stands in the first record of RocksDB's log, and
 // nowhere else yet.
 TEST_F(DamagedSegmentsTest, ADamagedLogDoesNotTakeThemAlong) {
