@@ -75,7 +75,7 @@ FOLDERS = {
     "server/upstream/proxy":
         "upstream/mirror upstream/offsets upstream/client replica/partitions metadata",
     "server/upstream/mirror": "upstream/client replica/replication replica/partitions metadata",
-    "server/upstream/forward": "upstream/offsets upstream/client replica/partitions",
+    "server/upstream/forward": "upstream/offsets upstream/client replica/partitions metadata",
     "server/upstream/offsets":
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "

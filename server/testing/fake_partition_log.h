@@ -22,7 +22,7 @@ namespace gneiss::server::testing {
 // FakePartitionLog is a log in memory whose batches are put in by the test, or, if the test takes
 // them, by appends. What is below `memory_from` counts as being in a file.
 // Threads: one at a time, except Put, which wakes watchers and may come from any thread.
-class FakePartitionLog final : public engine::PartitionLog {
+class FakePartitionLog : public engine::PartitionLog {
  public:
   explicit FakePartitionLog(TopicPartition tp) : tp_(std::move(tp)) {}
 

@@ -4,5 +4,6 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream.cc)
 
 add_subdirectory(client)
+add_subdirectory(forward)
 add_subdirectory(offsets)
 add_subdirectory(topics)

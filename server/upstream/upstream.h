@@ -6,6 +6,7 @@
 namespace gneiss::server {
 
 class Broker;
+class Forwarder;
 class LedLinks;
 class LinkedTopics;
 class OffsetsClient;
@@ -35,6 +36,7 @@ class Upstream {
   // In order of construction.
   std::unique_ptr<UpstreamClient> client_;
   std::unique_ptr<LinkedTopics> topics_;
+  std::unique_ptr<Forwarder> forwarder_;
   std::unique_ptr<LedLinks> led_;
   bool is_running_ = false;
 };

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <thread>
+#include <vector>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/mutex.h"
+#include "server/replica/partitions/partition_table.h"
+
+namespace gneiss::server {
+
+class OffsetsClient;
+class UpstreamClient;
+
+// Forwarder sends the records of the `forward` partitions that this broker leads to the upstream
+// cluster. It has no thread until there is such a partition. Threads: any.
+class Forwarder {
+ public:
+  // REQUIRES: `client` is not started yet.
+  Forwarder(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata);
+  ~Forwarder();
+
+  // Ignores partitions in other modes. Does not block.
+  void SetLedPartitions(std::vector<PartitionPtr> led);
+  // REQUIRES: calls to the client and to `offsets` no longer block.
+  void Stop();
+
+ private:
+  // Shared with the watches of logs, which may still be running when they are removed.
+  struct Signal;
+
+  void Run();
+  bool AwaitPoll(TimePoint deadline);  // false: stopped
+  std::optional<std::vector<PartitionPtr>> TakePartitions();
+
+  UpstreamClient& client_;
+  OffsetsClient& offsets_;
+  const MetadataSource& metadata_;
+  const std::shared_ptr<Signal> signal_;
+  std::thread thread_;  // started under the signal's mutex
+};
+
+}  // namespace gneiss::server
