@@ -18,6 +18,8 @@
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
+#include "server/upstream/topics/linked_topics.h"
+#include "server/upstream/upstream.h"
 
 namespace gneiss::server {
 
@@ -166,6 +168,10 @@ class PartitionQuery {
           answer.error_code = ToWire(error_if_late);
           return std::nullopt;
         }
+        if (IsPromotionCheck(*partition)) {
+          answer.offset = ctx_.broker().upstream()->topics().PromotableOffset(*partition).value();
+          return std::nullopt;
+        }
         AnswerMark(upper_bound, EpochOfLatest(*partition, upper_bound), answer);
         return std::nullopt;
       case kEarliest:
@@ -178,6 +184,12 @@ class PartitionQuery {
       default:
         return Search{partition, timestamp, upper_bound, error_if_late, &answer};
     }
+  }
+
+  // This is how the broker that completes a promotion asks the other leaders.
+  bool IsPromotionCheck(const Partition& partition) const {
+    return request_.replica_id == kAnyReplica && request_.isolation_level == kReadCommitted &&
+           partition.config->link.IsMirror() && ctx_.broker().upstream() != nullptr;
   }
 
   // The high watermark of a new leader may be behind that of the last one for a moment. Consumers
