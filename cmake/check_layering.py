@@ -50,13 +50,14 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
-        "upstream upstream/topics upstream/proxy upstream/client "
+        "upstream upstream/topics upstream/proxy upstream/client coordinator/group/offsets "
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
         "<boost/asio>",
     "server/handlers/common":
-        "upstream upstream/topics upstream/client coordinator/group/offsets security/authorizer "
+        "upstream upstream/topics upstream/proxy upstream/client "
+        "coordinator/group/offsets security/authorizer "
         "coordinator/group/protocol coordinator/transaction replica/partitions cluster/controller "
         "net/dispatch security config metadata base/loops <boost/asio>",
     "server/admin":
@@ -69,11 +70,11 @@ FOLDERS = {
     "server/upstream":
         "upstream/topics upstream/proxy upstream/mirror upstream/forward upstream/offsets "
         "upstream/client replica/partitions net/dispatch metadata",
+    "server/upstream/proxy":
+        "upstream/topics upstream/offsets upstream/client replica/partitions metadata",
     "server/upstream/topics":
         "upstream/client cluster/member cluster/controller replica/partitions config metadata "
         "base/loops",
-    "server/upstream/proxy":
-        "upstream/mirror upstream/offsets upstream/client replica/partitions metadata",
     "server/upstream/mirror": "upstream/client replica/replication replica/partitions metadata",
     "server/upstream/forward": "upstream/offsets upstream/client replica/partitions metadata",
     "server/upstream/offsets":

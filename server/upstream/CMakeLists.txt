@@ -6,4 +6,5 @@ target_sources(gneiss_server PRIVATE
 add_subdirectory(client)
 add_subdirectory(forward)
 add_subdirectory(offsets)
+add_subdirectory(proxy)
 add_subdirectory(topics)

@@ -1,24 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/upstream/upstream.h"
 
+#include <functional>
 #include <utility>
 
 #include "server/net/dispatch/broker.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/forward/forwarder.h"
 #include "server/upstream/led_links.h"
+#include "server/upstream/proxy/proxy.h"
 #include "server/upstream/topics/linked_topics.h"
 
 namespace gneiss::server {
 
 Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets, PeerCalls* peers)
     : client_(std::make_unique<UpstreamClient>(std::move(config), broker.cluster_id())) {
-  topics_ = std::make_unique<LinkedTopics>(LinkedTopicParts{.client = *client_,
-                                                            .controller = broker.controller(),
-                                                            .metadata = broker.metadata(),
-                                                            .partitions = broker.partitions(),
-                                                            .self = broker.config().node_id,
-                                                            .peers = peers});
+  proxy_ = std::make_unique<Proxy>(
+      ProxyParts{.client = *client_,
+                 .offsets = offsets,
+                 .partitions = broker.partitions(),
+                 .progress_of = [](const Partition&) { return CopyProgress(); },
+                 .start_cache = [](const Partition&) {}});
+  topics_ = std::make_unique<LinkedTopics>(LinkedTopicParts{
+      .client = *client_,
+      .controller = broker.controller(),
+      .metadata = broker.metadata(),
+      .partitions = broker.partitions(),
+      .self = broker.config().node_id,
+      .peers = peers,
+      .copy_positions = std::bind_front(&PositionCopier::CopyTopic, &proxy_->positions())});
   forwarder_ = std::make_unique<Forwarder>(*client_, offsets, broker.metadata());
   led_ = std::make_unique<LedLinks>(broker.metadata(), broker.partitions());
 }
@@ -28,7 +38,11 @@ Upstream::~Upstream() { Stop(); }
 void Upstream::Start() {
   is_running_ = true;
   client_->Start();
-  led_->Start([this](const std::vector<PartitionPtr>& led) { forwarder_->SetLedPartitions(led); });
+  led_->Start([this](const std::vector<PartitionPtr>& led) {
+    forwarder_->SetLedPartitions(led);
+    proxy_->SetLedPartitions(led);
+  });
+  proxy_->Start();
   topics_->Start();
 }
 
@@ -37,6 +51,7 @@ void Upstream::Stop() {
   led_->Stop();
   client_->Stop();
   forwarder_->Stop();
+  proxy_->Stop();
   topics_->Stop();
 }
 

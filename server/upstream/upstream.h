@@ -11,6 +11,7 @@ class LedLinks;
 class LinkedTopics;
 class OffsetsClient;
 class PeerCalls;
+class Proxy;
 class UpstreamClient;
 struct UpstreamConfig;
 
@@ -31,10 +32,12 @@ class Upstream {
 
   UpstreamClient& client() const { return *client_; }
   LinkedTopics& topics() const { return *topics_; }
+  Proxy& proxy() const { return *proxy_; }
 
  private:
   // In order of construction.
   std::unique_ptr<UpstreamClient> client_;
+  std::unique_ptr<Proxy> proxy_;
   std::unique_ptr<LinkedTopics> topics_;
   std::unique_ptr<Forwarder> forwarder_;
   std::unique_ptr<LedLinks> led_;

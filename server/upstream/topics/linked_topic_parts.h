@@ -2,7 +2,7 @@
 #pragma once
 
 #include <functional>
-#include <string>
+#include <vector>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
@@ -15,6 +15,7 @@ class PartitionTable;
 class PeerCalls;
 class UpstreamClient;
 struct Partition;
+struct TopicImage;
 
 // What the classes of this folder work with. All of it outlives them.
 struct LinkedTopicParts {
@@ -25,7 +26,7 @@ struct LinkedTopicParts {
   BrokerId self;
   PeerCalls* peers = nullptr;  // null: a standalone broker
   // Stores the offsets that upstream's groups have committed for a mirror. Blocks.
-  std::function<Status(const std::string& topic)> copy_positions{};
+  std::function<Status(const TopicImage&, const std::vector<Offset>& local_ends)> copy_positions{};
   // Whether a mirror partition that is led here is known to be a prefix of upstream's.
   std::function<bool(const Partition&)> matches_upstream{};
 };

@@ -102,7 +102,7 @@ Status Promotions::TryToComplete(const TopicImage& topic, const UpstreamSource& 
     return Fail(Errc::kTimedOut,
                 "partition " + std::to_string(i) + " is stopped, behind or in an open transaction");
   }
-  if (!parts_.copy_positions(topic.name)) {
+  if (!parts_.copy_positions(topic, copied)) {
     return Fail(Errc::kIo, "the offsets of upstream's groups cannot be copied");
   }
   GNEISS_RETURN_IF_ERROR(SyncLogs(topic));

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+#include <thread>
+#include <vector>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/ids.h"
+#include "protocol/base/mutex.h"
+
+namespace gneiss::server {
+
+// How long a client's request waits for upstream before it is served from local data.
+inline constexpr std::chrono::seconds kUpstreamLookupWait{2};
+
+// LookupWorkers runs blocking lookups on a few threads for each upstream broker, which start on
+// demand. Threads: any; only Stop blocks.
+class LookupWorkers {
+ public:
+  ~LookupWorkers() { Stop(); }
+  void Stop() EXCLUDES(mutex_);
+
+  // `lookup` is destroyed without running if the broker is slower than kUpstreamLookupWait, or too
+  // many are queued.
+  void Post(BrokerId broker, std::function<void()> lookup) EXCLUDES(mutex_);
+
+ private:
+  struct Task {
+    std::function<void()> run;
+    TimePoint deadline;
+  };
+  struct Queue {
+    std::deque<Task> tasks;
+    std::multiset<TimePoint> running_since;
+    std::size_t threads = 0;
+    CondVar changed;
+  };
+
+  void Run(Queue& queue) EXCLUDES(mutex_);
+
+  Mutex mutex_;
+  bool is_stopped_ GUARDED_BY(mutex_) = false;
+  std::map<BrokerId, Queue> queues_ GUARDED_BY(mutex_);
+  std::vector<std::thread> threads_ GUARDED_BY(mutex_);
+};
+
+}  // namespace gneiss::server

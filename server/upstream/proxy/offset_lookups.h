@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "protocol/base/mutex.h"
+#include "server/metadata/metadata_image.h"
+#include "server/upstream/proxy/lookup_workers.h"
+#include "server/upstream/proxy/proxy_parts.h"
+#include "server/upstream/proxy/upstream_positions.h"
+
+namespace gneiss::server {
+
+// What the upstream brokers have responded so far. Threads: any.
+template <class Map>
+class LookupResults {
+ public:
+  void Add(Map results) EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    results_.merge(results);
+  }
+  Map Take() EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return std::exchange(results_, {});
+  }
+
+ private:
+  Mutex mutex_;
+  Map results_ GUARDED_BY(mutex_);
+};
+
+struct UpstreamOffsetQuery {
+  PartitionPtr partition;
+  std::int64_t timestamp = -1;  // as in ListOffsets, -3 at least
+};
+struct UpstreamOffset {
+  bool must_retry = false;  // upstream's leader is changing
+  Offset offset = kNoOffset;
+  TimestampMs timestamp = kNoTimestamp;
+};
+using UpstreamOffsets = std::map<TopicPartition, UpstreamOffset>;
+using UpstreamGroups = std::map<std::string, UpstreamPositions>;
+
+enum class PositionStability : std::uint8_t { kAny, kStable };
+
+// OffsetLookups asks upstream for offsets on behalf of clients. What upstream does not tell is
+// missing from the results. `done` runs once, on any thread, when nothing more will be added; it
+// must not block. Threads: any; only Stop blocks.
+class OffsetLookups {
+ public:
+  explicit OffsetLookups(const ProxyParts& parts) : parts_(parts) {}
+  void Stop() { workers_.Stop(); }
+
+  std::shared_ptr<LookupResults<UpstreamOffsets>> ListOffsets(
+      const std::vector<UpstreamOffsetQuery>& queries, std::int8_t isolation_level,
+      std::function<void()> done);
+  // The groups' positions in the caches and mirrors of `image`.
+  std::shared_ptr<LookupResults<UpstreamGroups>> FetchPositions(const std::set<std::string>& groups,
+                                                                PositionStability stability,
+                                                                const MetadataImagePtr& image,
+                                                                std::function<void()> done);
+
+ private:
+  using Timestamps = std::map<TopicPartition, std::int64_t>;
+  UpstreamOffsets ListAt(BrokerId leader, const Timestamps& wanted,
+                         std::int8_t isolation_level) const;
+  UpstreamPositions FetchAt(BrokerId coordinator, const std::string& group,
+                            PositionStability stability, const MetadataImage& image) const;
+  bool IsCopied(const MetadataImage& image, const std::string& topic) const;
+
+  const ProxyParts& parts_;
+  LookupWorkers workers_;
+};
+
+}  // namespace gneiss::server
