@@ -11,6 +11,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/api_versions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/linked_creation.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/request_wakeup.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/upstream_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_acls.cc
@@ -37,6 +39,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/end_txn.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/expire_delegation_token.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/get_telemetry_subscriptions.cc
@@ -55,10 +58,12 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_commit.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_delete.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_fetch.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/offset_fetch_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_for_leader_epoch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_answer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_transaction.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/push_telemetry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/remove_raft_voter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/renew_delegation_token.cc

@@ -14,6 +14,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/isolation_level.h"
+#include "server/handlers/fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -119,6 +120,7 @@ struct Look {
   PartitionFinder finder;
   std::vector<FetchItem> items;
   std::vector<FetchedPartition> answers;  // one per item
+  bool has_copies = false;
 };
 
 // A replica in the consumer's rack, if it has what he wants and this broker is elsewhere.
@@ -126,6 +128,8 @@ BrokerId ReplicaNear(const Partition& partition, const FetchTarget& target, cons
                      const Broker& broker) {
   constexpr BrokerId kHere{-1};
   if (partition.replicas == nullptr || broker.config().rack == terms.rack) return kHere;
+  // Only a fetch at its leader starts a cache.
+  if (partition.config->link.mode == UpstreamMode::kCache) return kHere;
   const MetadataImagePtr image = broker.metadata().image();
   for (const BrokerId id : partition.replicas->HoldersOf(target.fetch_offset)) {
     const auto found = image->brokers().find(id);
@@ -186,6 +190,7 @@ Look LookUp(const Broker& broker, const Access& access, const FetchScope& scope,
       if (refusal != ErrorCode::kNone) found = {nullptr, refusal};
     }
     FetchItem& item = look.items.emplace_back(&target, std::move(found.partition), found.error);
+    look.has_copies = look.has_copies || CopyFetch::IsCopy(item);
     if (terms.rack.empty() || item.partition == nullptr) continue;
     item.preferred_replica = ReplicaNear(*item.partition, target, terms, broker);
   }
@@ -221,8 +226,13 @@ bool IsOfNow(const PartitionTable& partitions, const Look& look) {
 asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, const Terms& terms,
                              const FetchScope& scope) {
   bool last = false;
+  std::optional<CopyFetch> copies;
   while (true) {
     Look look = LookUp(ctx.broker(), *access, scope, terms);
+    if (look.has_copies) {
+      if (!copies) co_await copies.emplace().Begin(ctx, look.items);
+      copies->AllowOffsetsAhead(look.items);
+    }
     FetchPass pass(look.items, terms.limits);
     if (pass.Run(engine::ReadTier::kMemory) == FetchPass::Progress::kNeedsThread) {
       // The pass lives in this frame, which stays until the work is done.
@@ -234,7 +244,10 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     }
     look.answers = pass.TakeAnswers();
     last = last || pass.must_answer() || pass.readable_bytes() >= terms.bytes_min;
-    if (last || ctx.broker().clock().Now() >= terms.deadline || ctx.closed()) co_return look;
+    if (last || ctx.broker().clock().Now() >= terms.deadline || ctx.closed()) {
+      if (copies) copies->HideLocalEnds(look.items, look.answers);
+      co_return look;
+    }
 
     FetchWaiter waiter(ctx, ctx.broker().clock());
     for (FetchedPartition& answer : look.answers) answer.view = {};  // parked, nothing is pinned

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/list_offsets.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <unordered_map>
 #include <utility>
@@ -13,6 +15,7 @@
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/isolation_level.h"
+#include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -242,6 +245,51 @@ std::vector<Search> Answers(const PartitionQuery& query, const ListOffsetsReques
   return searches;
 }
 
+// Upstream's offset replaces the local one, but is never below the local log start.
+void TakeUpstreamOffset(const UpstreamOffsetQuery& query, const UpstreamOffset& upstream,
+                        OffsetAnswer& answer) {
+  if (upstream.must_retry) {
+    answer = {.partition_index = answer.partition_index,
+              .error_code = ToWire(ErrorCode::kLeaderNotAvailable)};
+    return;
+  }
+  const Offset log_start = query.partition->log->offsets().log_start;
+  const Offset floor = query.timestamp == kLatest ? Offset(answer.offset) : log_start;
+  if (upstream.offset < Offset(0) || (upstream.offset < floor && answer.offset >= 0)) return;
+  answer.timestamp = upstream.timestamp;
+  AnswerMark(std::max(upstream.offset, log_start), kNoLeaderEpoch, answer);
+}
+
+// For the caches and mirrors that were served without an error.
+asio::awaitable<void> AskUpstream(RequestContext& ctx, const ListOffsetsRequest& request,
+                                  ListOffsetsResponse& response) {
+  std::vector<UpstreamOffsetQuery> queries;
+  std::map<TopicPartition, OffsetAnswer*> answers;
+  for (std::size_t i = 0; i < request.topics.size(); ++i) {
+    std::unordered_map<std::int32_t, std::int64_t> timestamps;
+    for (const auto& asked : request.topics[i].partitions) {
+      timestamps[asked.partition_index] =
+          asked.timestamp == kEarliestLocal ? kEarliest : asked.timestamp;
+    }
+    for (OffsetAnswer& answer : response.topics[i].partitions) {
+      const std::int64_t timestamp = timestamps[answer.partition_index];
+      if (answer.error_code != 0 || timestamp < kMaxTimestamp) continue;
+      PartitionPtr partition = ctx.broker().partitions().Find(request.topics[i].name,
+                                                              PartitionId(answer.partition_index));
+      if (partition == nullptr || !partition->config->link.IsCopy()) continue;
+      if (answers.emplace(partition->tp, &answer).second)
+        queries.push_back({std::move(partition), timestamp});
+    }
+  }
+  if (queries.empty()) co_return;
+  const UpstreamOffsets offsets =
+      co_await ListUpstreamOffsets(ctx, queries, request.isolation_level);
+  for (const UpstreamOffsetQuery& query : queries) {
+    const auto found = offsets.find(query.partition->tp);
+    if (found != offsets.end()) TakeUpstreamOffset(query, found->second, *answers[found->first]);
+  }
+}
+
 }  // namespace
 
 asio::awaitable<ListOffsetsHandler::Response> ListOffsetsHandler::Handle(RequestContext& ctx,
@@ -256,6 +304,9 @@ asio::awaitable<ListOffsetsHandler::Response> ListOffsetsHandler::Handle(Request
   for (std::size_t done = 0; done < searches.size();) {
     auto work = [&searches, &done] { return RunSome(searches, done); };
     done = co_await broker.storage().Run(std::move(work));
+  }
+  if (request.replica_id != kAnyReplica && MayAskUpstream(ctx)) {
+    co_await AskUpstream(ctx, request, response);
   }
   if (ctx.version() < kFirstVersionWithLeaderEpochs) DropLeaderEpochs(response);
   co_return response;

@@ -15,6 +15,7 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/answer_bound.h"
 #include "server/handlers/common/loop_share.h"
+#include "server/handlers/offset_fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -58,8 +59,10 @@ bool BelongsTo(const CommittedOffset& offset, const TopicImage* topic) {
 // GroupOffsetQuery answers what a request asks about one group.
 class GroupOffsetQuery {
  public:
-  GroupOffsetQuery(RequestContext& ctx, const MetadataImage& image, bool wants_stable)
+  GroupOffsetQuery(RequestContext& ctx, const MetadataImage& image, bool wants_stable,
+                   UpstreamOverlay& upstream)
       : groups_(ctx.broker().groups()),
+        upstream_(upstream),
         image_(image),
         wants_stable_(wants_stable),
         by_id_(ctx.version() >= 10),
@@ -140,6 +143,7 @@ class GroupOffsetQuery {
         wanted.push_back({topic != nullptr ? topic->name : asked.name, PartitionId(partition)});
       }
       FetchedOffsets fetched = groups_.FetchOffsets(group.group_id, wanted, ReaderOf(group));
+      upstream_.ApplyToTopic(group.group_id, fetched);
       if (fetched.error != ErrorCode::kNone) return fetched.error;
       for (FetchedOffset& one : fetched.offsets) {
         if (one.is_unstable) {
@@ -159,6 +163,7 @@ class GroupOffsetQuery {
   void AskForAll(const AskedGroup& group, AnsweredGroup& answer) {
     if (!share_.Take(groups_.CountOffsets(group.group_id))) return;
     FetchedOffsets fetched = groups_.FetchAllOffsets(group.group_id, ReaderOf(group));
+    upstream_.ApplyToAll(group.group_id, fetched);
     answer.error_code = ToWire(fetched.error);
     std::string name;                             // of the topic that answer.topics.back() is about
     for (FetchedOffset& one : fetched.offsets) {  // by topic
@@ -179,6 +184,7 @@ class GroupOffsetQuery {
   }
 
   const GroupCoordinator& groups_;
+  UpstreamOverlay& upstream_;
   const MetadataImage& image_;
   const bool wants_stable_;
   const bool by_id_;
@@ -188,7 +194,7 @@ class GroupOffsetQuery {
 };
 
 // Versions below 8 ask about one group, in fields of their own.
-AskedGroup OnlyGroup(OffsetFetchRequest request) {
+AskedGroup TakeOnlyGroup(OffsetFetchRequest& request) {
   AskedGroup group;
   group.group_id = std::move(request.group_id);
   if (!request.topics) {
@@ -232,22 +238,32 @@ OffsetFetchResponse OnlyAnswer(AnsweredGroup group, const AskedGroup& asked, std
   return response;
 }
 
-}  // namespace
-
-asio::awaitable<OffsetFetchHandler::Response> OffsetFetchHandler::Handle(RequestContext& ctx,
-                                                                         Request request) {
-  const MetadataImagePtr image = ctx.broker().metadata().image();
-  GroupOffsetQuery query(ctx, *image, request.require_stable);
-  if (ctx.version() < 8) {
-    const AskedGroup asked = OnlyGroup(std::move(request));
-    co_return OnlyAnswer(query.Ask(asked), asked, ctx.version());
-  }
-  Response response;
+OffsetFetchResponse FetchGroups(RequestContext& ctx, const OffsetFetchRequest& request,
+                                const MetadataImage& image, UpstreamOverlay& upstream) {
+  GroupOffsetQuery query(ctx, image, request.require_stable, upstream);
+  if (ctx.version() < 8)
+    return OnlyAnswer(query.Ask(request.groups[0]), request.groups[0], ctx.version());
+  OffsetFetchResponse response;
   for (const AskedGroup& asked : request.groups) {
     response.groups.push_back(query.Ask(asked));
     if (query.is_too_large()) break;
   }
-  co_return response;
+  return response;
+}
+
+}  // namespace
+
+asio::awaitable<OffsetFetchHandler::Response> OffsetFetchHandler::Handle(RequestContext& ctx,
+                                                                         Request request) {
+  if (ctx.version() < 8) request.groups.push_back(TakeOnlyGroup(request));
+  const MetadataImagePtr image = ctx.broker().metadata().image();
+  UpstreamOverlay upstream(ctx, *image);
+  Response response = FetchGroups(ctx, request, *image, upstream);
+  if (!upstream.is_needed() || ctx.has_left_loop()) co_return response;
+  response = {};
+  co_await upstream.Fetch(request.require_stable ? PositionStability::kStable
+                                                 : PositionStability::kAny);
+  co_return FetchGroups(ctx, request, *image, upstream);
 }
 
 }  // namespace gneiss::server

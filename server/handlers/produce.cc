@@ -27,6 +27,7 @@
 #include "server/handlers/produce_answer.h"
 #include "server/handlers/produce_batch.h"
 #include "server/handlers/produce_transaction.h"
+#include "server/handlers/produce_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/metadata/validation_rules.h"
 #include "server/net/dispatch/access_of.h"
@@ -50,7 +51,7 @@
 //     have them. With acks=0 there is none, and an error can only close the connection.
 //
 // Most requests wait in step 6 only. PendingProduce takes those through the same steps without a
-// coroutine.
+// coroutine. The batches of caches and mirrors go to upstream in place of step 4 (PassedWrites).
 
 namespace gneiss::server {
 
@@ -169,6 +170,8 @@ class ProducePlan {
     if (error == ErrorCode::kNone) error = CheckRights(*found.partition, records);
     if (error == ErrorCode::kNone) {
       batches.push_back({std::move(found.partition), std::move(records), &answer, {}});
+      const bool is_local = batches.back().partition->config->link.mode == UpstreamMode::kLocal;
+      if (!is_local && !CheckLinkedWrite(ctx_, batches.back())) batches.pop_back();
       return;
     }
     Refuse(error, answer);
@@ -227,6 +230,8 @@ bool Validate(std::vector<Batch>& batches, std::int16_t version, TimestampMs now
               Unpacking unpacking) {
   for (Batch& batch : batches) {
     records::ValidationRules rules = ValidationRulesOf(*batch.partition->config);
+    if (IsPassedThrough(batch))
+      rules = {.max_message_bytes = rules.max_message_bytes};  // upstream's apply
     if (version < kFirstVersionWithZstd) rules.zstd = records::ZstdSupport::kRefused;
     const bool little = unpacking == Unpacking::kLittle;
     if (little) rules.decompressed_bytes_max = limits::kUnpackedBytesOnLoopMax;
@@ -341,6 +346,7 @@ std::shared_ptr<Appends> BeginAppends(RequestContext& ctx, const ProduceRequest&
                                       std::vector<Batch>& batches,
                                       std::optional<ReplicaWait>& wait) {
   DropRefused(batches);
+  if (ctx.broker().upstream() != nullptr) DropOvertaking(ctx, batches);
   std::shared_ptr<Appends> appends = Append(ctx, request.acks, batches, wait);
   if (wait) wait->Begin(ReplicaTime(request.timeout_ms, batches));
   ctx.LetNextBegin();  // the order of these batches is fixed
@@ -367,10 +373,11 @@ class PendingProduce final : public PendingResponse {
   explicit PendingProduce(RequestContext& ctx)
       : ctx_(ctx), relay_(CommitRelay::Of(ctx.executor())) {}
 
-  // False: the batches cannot be validated on the loop, and none was appended.
+  // False: the batches go to upstream or cannot be validated on the loop, and none was appended.
   bool Begin(ProduceRequest& request) {
     acks_ = request.acks;
     batches_ = PlanBatches(ctx_, request, response_);
+    if (std::ranges::any_of(batches_, IsPassedThrough)) return false;
     if (acks_ == kAllReplicas) DropUnsafe(batches_);
     if (!ValidateOnLoop(batches_, ctx_.version(), ctx_.broker().clock().WallMs())) return false;
     engine::CommitBurst burst;
@@ -435,10 +442,17 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
     co_await ctx.broker().storage().Run(std::move(work));
   }
 
+  std::optional<PassedWrites> passed;
+  if (std::ranges::any_of(batches, IsPassedThrough)) {
+    DropRefused(batches);
+    co_await passed.emplace(ctx, request).Send(batches);
+  }
   std::optional<ReplicaWait> wait;
   const auto appends = BeginAppends(ctx, request, batches, wait);
   const std::vector<Result<engine::AppendResult>> results = co_await All(appends);
   for (std::size_t i = 0; i < batches.size(); ++i) AnswerAppend(batches[i], results[i]);
+  wait.reset();
+  if (passed) co_await passed->AwaitResults();
   FinishProduce(ctx, request.acks, response);
   co_return response;
 }

@@ -24,15 +24,14 @@ bool TellsLogStart(ErrorCode error) {
   }
 }
 
-void CountProduced(const ProduceBatch& batch, const engine::AppendResult& appended) {
-  TopicTraffic& traffic = *batch.partition->traffic;
-  traffic.produced_bytes.Add(batch.bytes);
-  traffic.produced_batches.Add();
-  traffic.produced_records.Add(
-      static_cast<std::uint64_t>(appended.last_offset.value() - appended.base_offset.value() + 1));
-}
-
 }  // namespace
+
+void CountProduced(const Partition& partition, std::size_t bytes, std::int64_t record_count) {
+  TopicTraffic& traffic = *partition.traffic;
+  traffic.produced_bytes.Add(bytes);
+  traffic.produced_batches.Add();
+  traffic.produced_records.Add(static_cast<std::uint64_t>(record_count));
+}
 
 bool HasShapeOfABatch(const SharedBytes& records) {
   records::BatchScanner scanner(records.view());
@@ -62,7 +61,10 @@ void AnswerAppend(const ProduceBatch& batch, const Result<engine::AppendResult>&
     answer.base_offset = appended->base_offset.value();
     answer.log_append_time_ms = appended->log_append_time;
     answer.log_start_offset = appended->log_start_offset.value();
-    if (!appended->duplicate) CountProduced(batch, *appended);
+    if (!appended->duplicate) {
+      CountProduced(*batch.partition, batch.bytes,
+                    appended->last_offset - appended->base_offset + 1);
+    }
     const bool waited = batch.terms.acks == engine::Acks::kInSync;
     if (waited && LacksReplicas(batch.partition->replicas)) {
       // They were there when it was appended.

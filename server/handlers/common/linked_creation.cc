@@ -8,14 +8,9 @@
 #include <optional>
 #include <utility>
 
-#include <boost/asio/as_tuple.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
-
-#include "protocol/base/mutex.h"
 #include "server/cluster/controller/link_configs.h"
 #include "server/handlers/common/link_changes.h"
+#include "server/handlers/common/request_wakeup.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/upstream/topics/linked_topics.h"
 #include "server/upstream/upstream.h"
@@ -28,44 +23,6 @@ using protocol::CreateTopicsResponse;
 
 // Clients give a request 30 seconds.
 constexpr std::chrono::seconds kUpstreamCreationWaitMax{25};
-
-// A request's wait for work on another thread, which may outlast the request and its loop.
-class TopicWorkWait : public std::enable_shared_from_this<TopicWorkWait> {
- public:
-  void Finish() EXCLUDES(mutex_) {
-    const MutexLock lock(mutex_);
-    is_finished_ = true;
-    if (timer_ == nullptr) return;
-    boost::asio::post(timer_->get_executor(), [self = shared_from_this()] { self->Wake(); });
-  }
-
-  // False: the time has passed, or the connection was closed.
-  boost::asio::awaitable<bool> Wait(RequestContext& ctx, std::chrono::seconds timeout) {
-    boost::asio::steady_timer timer(ctx.executor(), timeout);
-    if (!Attach(&timer) && !ctx.closed()) {
-      ctx.OnClose([self = shared_from_this()] { self->Wake(); });
-      co_await timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
-      ctx.OnClose({});
-    }
-    co_return Attach(nullptr);
-  }
-
- private:
-  // Returns whether the work has finished.
-  bool Attach(boost::asio::steady_timer* timer) EXCLUDES(mutex_) {
-    const MutexLock lock(mutex_);
-    timer_ = timer;
-    return is_finished_;
-  }
-  void Wake() EXCLUDES(mutex_) {
-    const MutexLock lock(mutex_);
-    if (timer_ != nullptr) timer_->cancel();
-  }
-
-  Mutex mutex_;
-  boost::asio::steady_timer* timer_ GUARDED_BY(mutex_) = nullptr;
-  bool is_finished_ GUARDED_BY(mutex_) = false;
-};
 
 // Null: there is no upstream.
 LinkedTopics* LinkedTopicsOf(const RequestContext& ctx) {
@@ -117,13 +74,14 @@ Checked<CreateTopicsRequest*> ChooseRoute(const RequestContext& ctx,
 
 boost::asio::awaitable<CreateTopicsResponse> CreateInUpstream(RequestContext& ctx,
                                                               CreateTopicsRequest request) {
-  const auto wait = std::make_shared<TopicWorkWait>();
+  const auto wait = std::make_shared<RequestWakeup>();
   const auto response = std::make_shared<CreateTopicsResponse>();
   LinkedTopicsOf(ctx)->Create(request, [wait, response](CreateTopicsResponse created) {
     *response = std::move(created);
-    wait->Finish();
+    wait->Notify();
   });
-  if (co_await wait->Wait(ctx, kUpstreamCreationWaitMax)) co_return std::move(*response);
+  if (co_await wait->Wait(ctx, Clock::System().Now() + kUpstreamCreationWaitMax))
+    co_return std::move(*response);
   co_return UpstreamCreationTimedOut(request);
 }
 
@@ -151,9 +109,9 @@ bool AddIfMissingCopy(const RequestContext& ctx, const std::string& name, TopicL
 
 boost::asio::awaitable<void> LookUpUpstream(RequestContext& ctx, TopicLookup lookup) {
   if (!lookup.all && lookup.names.empty()) co_return;
-  const auto wait = std::make_shared<TopicWorkWait>();
-  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), [wait] { wait->Finish(); });
-  co_await wait->Wait(ctx, kTopicLookupWaitMax);
+  const auto wait = std::make_shared<RequestWakeup>();
+  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), wait->Notifier());
+  co_await wait->Wait(ctx, Clock::System().Now() + kTopicLookupWaitMax);
 }
 
 boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext& ctx,

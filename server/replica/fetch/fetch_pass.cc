@@ -103,7 +103,8 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
     if (!CheckEpochs(item, *end, offsets, answer)) return Outcome::kRead;
   }
   const Offset from = item.target->fetch_offset;
-  if (!answer.diverging_epoch && (from < offsets.log_start || from > offsets.log_end)) {
+  const bool is_beyond_end = from > offsets.log_end && !item.may_be_ahead;
+  if (!answer.diverging_epoch && (from < offsets.log_start || is_beyond_end)) {
     Refuse(ErrorCode::kOffsetOutOfRange, answer);
     return Outcome::kRead;
   }

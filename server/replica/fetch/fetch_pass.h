@@ -40,6 +40,7 @@ struct FetchItem {
   PartitionPtr partition;
   ErrorCode error = ErrorCode::kNone;
   BrokerId preferred_replica{-1};  // who is to be asked instead; -1: nobody
+  bool may_be_ahead = false;       // an offset beyond the log end waits, and is not out of range
 };
 
 // FetchPass reads the partitions of a fetch once, in their order, within its limits. It begins on

@@ -60,6 +60,8 @@ TransactionMarkers::Targets TransactionMarkers::FindTargets(
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     PartitionLookup found = finder.Find(partitions[i].topic, partitions[i].partition);
     codes[i] = found.error;
+    // A copy has no records of local transactions, and a marker would take an offset of upstream's.
+    if (found.error == ErrorCode::kNone && found.partition->config->link.IsCopy()) continue;
     if (found.error == ErrorCode::kNone && parts_.lacks_replicas &&
         parts_.lacks_replicas(*found.partition)) {
       codes[i] = ErrorCode::kNotEnoughReplicas;
