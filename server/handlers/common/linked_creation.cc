@@ -12,6 +12,7 @@
 #include "server/handlers/common/link_changes.h"
 #include "server/handlers/common/request_wakeup.h"
 #include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
 #include "server/upstream/topics/linked_topics.h"
 #include "server/upstream/upstream.h"
 

@@ -103,24 +103,24 @@ Status Promotions::TryToComplete(const TopicImage& topic, const UpstreamSource& 
                 "partition " + std::to_string(i) + " is stopped, behind or in an open transaction");
   }
   if (!parts_.copy_positions(topic, copied)) {
-    return Fail(Errc::kIo, "the offsets of upstream's groups cannot be copied");
+    return Fail(Errc::kWouldBlock, "the offsets of upstream's groups cannot be copied");
   }
   GNEISS_RETURN_IF_ERROR(SyncLogs(topic));
   const bool still_exists = parts_.metadata.image()->FindTopic(topic.id) != nullptr;
   if (still_exists && sync_.SetMode(topic.name, UpstreamMode::kNone)) return {};
-  return Fail(Errc::kIo, "the controller has not changed the mode");
+  return Fail(Errc::kWouldBlock, "the controller has not changed the mode");
 }
 
 Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,
                                                      const UpstreamSource& source) const {
   const auto described = parts_.client.DescribeTopics({name});
-  if (!described) return Fail(Errc::kIo, "upstream cannot be reached");
+  if (!described) return Fail(Errc::kWouldBlock, "upstream cannot be reached");
   const UpstreamTopic& topic = *described->front();
   if (MatchSource(source, topic) != SourceMatch::kSame) {
     return Fail(Errc::kNotFound, "upstream does not show the topic that was mirrored");
   }
   if (!sync_.AddPartitions(*described) || !sync_.CopyConfigs(*described)) {
-    return Fail(Errc::kIo, "upstream's partitions and configs cannot be copied");
+    return Fail(Errc::kWouldBlock, "upstream's partitions and configs cannot be copied");
   }
   std::map<BrokerId, ListOffsetsRequest> requests;
   for (std::size_t i = 0; i < topic.leaders.size(); ++i) {
@@ -132,7 +132,7 @@ Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,
     TakeListedOffsets(parts_.client.Call<ListOffsetsResponse>(leader, request), ends);
   }
   if (std::ranges::count(ends, kNoOffset) == 0) return ends;
-  return Fail(Errc::kIo, "upstream does not tell the end offsets of all partitions");
+  return Fail(Errc::kWouldBlock, "upstream does not tell the end offsets of all partitions");
 }
 
 Promotions::Offsets Promotions::CopiedEnds(const TopicImage& topic) const {
