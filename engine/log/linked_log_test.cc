@@ -68,7 +68,7 @@ TEST_P(LinkedLogTest, MirroredMarkersEndTransactions) {
 TEST_P(LinkedLogTest, ImpossibleOffsetsAreRefused) {
   ASSERT_TRUE(Mirror(0, BatchOf({"a"})));
   for (const std::int64_t offset : {-1L, 0L, 1L << 50, INT64_MAX}) {
-    EXPECT_FALSE(Mirror(offset, BatchOf({"b", "c"}))) << offset;
+    EXPECT_FALSE(Mirror(offset, BatchOf(Values{"b", "c"}))) << offset;
   }
   EXPECT_EQ(log_->offsets().log_end, Offset(1));
 }
@@ -85,7 +85,7 @@ TEST_P(LinkedLogTest, AnotherEpochAndAPromotionFenceTheFetcher) {
 TEST_P(LinkedLogTest, ALeaderStartsAnewWithoutItsOpenTransactions) {
   ASSERT_TRUE(Mirror(0, BatchOf({"a"}, kInTransaction)));
   ASSERT_TRUE(testing::RestartAndWait(*log_, kEpoch, Offset(100)));
-  ASSERT_TRUE(Mirror(99, BatchOf({"b", "c"})));  // a log may start within a batch
+  ASSERT_TRUE(Mirror(99, BatchOf(Values{"b", "c"})));  // a log may start within a batch
   ASSERT_TRUE(Sync());
   LosePower();
   EXPECT_EQ(log_->offsets().log_start, Offset(100));
