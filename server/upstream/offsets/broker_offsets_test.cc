@@ -15,7 +15,9 @@
 #include "server/base/loops/block_on.h"
 #include "server/base/loops/event_loop.h"
 #include "server/base/loops/live_tasks.h"
+#include "server/base/random_producer_id.h"
 #include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/producer_id_allocator.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/group/offsets/upstream_group.h"
@@ -154,6 +156,21 @@ TEST_P(BrokerOffsetsTest, OnlyForwardedRecordsExpire) {
 TEST_P(BrokerOffsetsTest, CallsFailAfterStop) {
   offsets_.Stop();
   EXPECT_EQ(Commit(Key(), 1, 10).error().code, Errc::kShuttingDown);
+}
+
+TEST(PromotedTopicTest, ProducerIdsAreRandomEvenWithoutAnUpstream) {
+  testing::InProcessBroker server;
+  const auto next_id = [&] { return BlockOn(server.broker().producer_ids().Next()).value(); };
+  EXPECT_LT(next_id(), kRandomProducerIdMin);
+  const std::string source = FormatUpstreamSource({"other", Uuid::Random()});
+  protocol::CreateTopicsRequest request;
+  request.topics = {
+      testing::NewTopic("t", 1, {{kUpstreamModeConfig, "none"}, {kUpstreamSourceConfig, source}})};
+  ASSERT_EQ(BlockOn(server.broker().controller().CreateTopics({}, request)).topics.at(0).error_code,
+            0);
+  EXPECT_GE(next_id(), kRandomProducerIdMin);
+  server.Restart();
+  EXPECT_GE(next_id(), kRandomProducerIdMin);
 }
 
 }  // namespace
