@@ -56,7 +56,8 @@ compat_suite(crash 40 LONG)
 compat_suite(cluster 700 LONG)
 compat_suite(cluster 350 LONG PART operations ARGUMENTS test_operations test_secured
   ENVIRONMENT COMPAT_IPV6=1)
-compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java test_linked_topics)
+compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java test_linked_topics
+  test_linked_logs)
 compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_failover test_linked_topics
   ENVIRONMENT COMPAT_CONTROLLERS=java)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)

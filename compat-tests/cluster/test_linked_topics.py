@@ -2,18 +2,15 @@
 """All brokers agree on a topic's link to upstream, under either kind of controller."""
 
 import os
-import pathlib
 import shlex
-import tempfile
 from typing import Any
 from unittest import mock
 
 from confluent_kafka import Producer
 
-from cluster import Cluster, broker_kinds
-from cluster_case import ClusterCase
 from harness.broker_process import BrokerProcess
 from harness.stored import read_partitions
+from linked_case import LinkedCase
 from workload import create_topic
 
 TOPIC, BROKER = 2, 4
@@ -21,23 +18,14 @@ MODE = "gneiss.upstream"
 PARTITIONS = 4
 
 
-class LinkedTopicsTest(ClusterCase):
-    upstream: BrokerProcess
-
+class LinkedTopicsTest(LinkedCase):
     @classmethod
     def setUpClass(cls) -> None:
-        scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
-        folder = pathlib.Path(cls.enterClassContext(scratch))
-        command = shlex.split(os.environ["COMPAT_BROKER"])
-        cls.upstream = BrokerProcess(command, folder / "upstream", folder / "upstream.log")
-        cls.upstream.start()
-        cls.addClassCleanup(cls.upstream.kill)
         settings = {
-            "upstream.bootstrap.servers": cls.upstream.bootstrap,
             "upstream.mirror.topics": "mirror.*",
             "upstream.forward.topics": "forward.*",
         }
-        cls.cluster = cls.enterClassContext(Cluster(folder, broker_kinds(), 1, settings))
+        cls.start_with_upstream(settings)
 
     def modes(self, topic: str) -> set[str | None]:
         """As the running brokers describe it."""
