@@ -33,6 +33,7 @@
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
+#include "server/metadata/topic_link.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/upstream/client/upstream_client.h"
@@ -186,6 +187,7 @@ Status BrokerImpl::OpenData() {
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
   OpenCoordinators();
+  PrepareLinkedTopics();
   telemetry_ = std::make_unique<ClientTelemetry>(
       *metadata_, Clock::System(), static_cast<std::size_t>(config_.telemetry_max_bytes),
       admin_.serves_tcp() ? ClientTelemetry::Offer::kAdvertised : ClientTelemetry::Offer::kSilent);
@@ -313,7 +315,31 @@ void BrokerImpl::OpenCoordinators() {
                                     .others = others});
 }
 
+void BrokerImpl::PrepareLinkedTopics() {
+  offsets_ = std::make_unique<BrokerOffsets>(
+      BrokerOffsets::Parts{.config = config_,
+                           .metadata = *metadata_,
+                           .controller = *controller_,
+                           .groups = *groups_,
+                           .peers = cluster_ != nullptr ? &cluster_->peers() : nullptr,
+                           .tasks = tasks_,
+                           .loop = loops_.front()->loop.executor()});
+  cursor_retention_ =
+      std::make_unique<CursorRetention>(config_, *metadata_, *partitions_, *offsets_);
+  // A promoted topic still has the producer ids of the cluster that it was copied from.
+  const auto find_copies = [this](const MetadataImage& before, const MetadataImage& after) {
+    for (const auto& [type, name] : ChangedConfigs(before, after)) {
+      if (type == ConfigResourceType::kTopic && ReadTopicLink(after, name).IsOrWasCopy()) {
+        producer_ids_->UseRandomIds();
+      }
+    }
+  };
+  find_copies(MetadataImage(), *metadata_->image());
+  metadata_->Subscribe(find_copies);
+}
+
 void BrokerImpl::OpenUpstream(UpstreamConfig config) {
+  producer_ids_->UseRandomIds();
   for (const auto& listener : listeners()) {
     LOG_IF(WARNING, config.has_credentials && listener->IsOpenToAnyone())
         << "upstream: unauthenticated clients on other machines can use this broker's upstream "
@@ -444,6 +470,7 @@ Status BrokerImpl::Serve() {
   serves_peers_only_ = group_move_ != nullptr;
   groups_->Start();
   transactions_->Start();
+  cursor_retention_->Start();
   idle_trim_ = std::make_unique<IdleTrim>(loops_.front()->loop.context(), tasks_, *storage_);
   idle_trim_->Start();
   work_loops_.Start();
@@ -488,6 +515,8 @@ Status BrokerImpl::Stop() {
   if (std::exchange(serving_, false)) {
     if (cluster_ != nullptr) cluster_->Leave(limits::kLeaveMax);
     CloseConnections();
+    offsets_->Stop();
+    cursor_retention_->Stop();
     groups_->Stop();  // lets go of the requests that wait for a group
     transactions_->Stop();
     if (cluster_ != nullptr) cluster_->Stop();  // and of those that wait for other nodes

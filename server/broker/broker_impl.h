@@ -41,6 +41,8 @@
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
+#include "server/upstream/offsets/broker_offsets.h"
+#include "server/upstream/offsets/cursor_retention.h"
 #include "server/upstream/upstream.h"
 
 namespace gneiss::server {
@@ -114,6 +116,8 @@ class BrokerImpl final : public Broker {
   void AwaitQuorum();
   Status OpenPartitions();
   void OpenCoordinators();
+  // What linked topics need even in a start without an upstream cluster.
+  void PrepareLinkedTopics();
   void OpenUpstream(UpstreamConfig config);
   void FollowDynamicConfig();
   void OpenMetrics();
@@ -160,6 +164,8 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<TransactionMarkers> transaction_markers_;
   std::unique_ptr<TransactionCoordinator> transactions_;
+  std::unique_ptr<BrokerOffsets> offsets_;
+  std::unique_ptr<CursorRetention> cursor_retention_;
   std::unique_ptr<Upstream> upstream_;  // null: none is configured
   std::unique_ptr<ClientTelemetry> telemetry_;
   std::unique_ptr<IdleTrim> idle_trim_;
