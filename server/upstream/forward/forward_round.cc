@@ -184,10 +184,7 @@ void CommitAndSend(const ForwardRoundParts& parts, const ForwardedPartitions& pr
 }  // namespace
 
 void RunForwardRound(const ForwardRoundParts& parts, const ForwardedPartitions& partitions) {
-  for (ForwardedPartition* partition : partitions) {
-    partition->has_more = false;
-    partition->state->BeginRound();
-  }
+  for (ForwardedPartition* partition : partitions) partition->has_more = false;
   CheckArrivals(parts, partitions);
   for (ForwardedPartition* partition : partitions)
     partition->state->Reconcile(partition->local->log->offsets().log_start);
@@ -207,6 +204,7 @@ void RunForwardRound(const ForwardRoundParts& parts, const ForwardedPartitions& 
     }
   }
   CommitAndSend(parts, prepared, batches);
+  for (ForwardedPartition* partition : partitions) partition->state->EndRound();
 }
 
 }  // namespace gneiss::server

@@ -39,7 +39,7 @@ void ForwardState::Route(PartitionId local, const Uuid& topic_id, std::int32_t p
   cursor_.upstream_partition = PartitionId(local.value() % partition_count);
 }
 
-void ForwardState::BeginRound() {
+void ForwardState::EndRound() {
   if (arrival_ == Arrival::kAbsent) arrival_ = Arrival::kUnchecked;  // a request may arrive late
 }
 

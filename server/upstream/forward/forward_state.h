@@ -36,7 +36,7 @@ enum class SendOutcome : std::uint8_t {
 // producers, so a batch that may have arrived is searched for before it is sent again.
 //
 // A round calls: OnChecked if needs_check(); Reconcile; NextRead and OnRead; then, once the records
-// and cursor() are durable, OnSent. Threads: one at a time.
+// and cursor() are durable, OnSent; EndRound. Threads: one at a time.
 class ForwardState {
  public:
   // From `valid_end` on, the log no longer has the records that the cursor was written for.
@@ -55,7 +55,6 @@ class ForwardState {
   // Chooses the upstream partition, once for each upstream topic. REQUIRES: partition_count > 0.
   void Route(PartitionId local, const Uuid& topic_id, std::int32_t partition_count);
 
-  void BeginRound();
   // `found_end` is the local offset after the records found, or kNoOffset if they are gone.
   void OnChecked(const ArrivalCheck& check, Offset found_end);
   // Follows truncation, resets, the log start and sequence errors, unless a check must come first.
@@ -68,6 +67,7 @@ class ForwardState {
   bool OnRead(const ForwardBatch& batch, TimestampMs wall_time);
   // False if upstream refuses the batch and a smaller one would not help.
   bool OnSent(SendOutcome outcome, Offset base_offset, TimePoint sent_at, TimePoint now);
+  void EndRound();
 
  private:
   void Advance(ForwardRange arrived);
