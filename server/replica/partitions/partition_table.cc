@@ -19,6 +19,7 @@
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
+#include "server/replica/partitions/copied_transactions.h"
 #include "server/replica/partitions/replica_roles.h"
 
 namespace gneiss::server {
@@ -335,6 +336,7 @@ class OwnPartitions {
     } else if (roles_ != nullptr) {
       roles_->BecomeFollower(partition, image);
     }
+    AbortCopiedTransactions(*partition, draft.Led(index) ? draft.old[index].get() : nullptr);
     return partition;
   }
 

@@ -24,21 +24,6 @@ constexpr char kOffsetsTopicName[] = "__consumer_offsets";
 
 using Appended = Result<engine::AppendResult>;
 
-records::ValidatedBatch MakeBatch(const TransactionMarker& marker, const TopicConfig& config,
-                                  TimestampMs now) {
-  const records::TransactionMarker record{
-      .type = marker.committed ? records::ControlType::kCommit : records::ControlType::kAbort,
-      .coordinator_epoch = marker.coordinator_epoch};
-  std::string bytes =
-      records::BuildMarkerBatch(record, marker.producer_id, marker.producer_epoch, now);
-  const records::ValidationRules rules{.origin = records::AppendOrigin::kCoordinator,
-                                       .timestamp_type = config.timestamp_type};
-  records::ValidationResult valid =
-      records::ValidateForAppend(SharedBytes::Own(std::move(bytes)), rules, now);
-  CHECK(valid.has_value()) << valid.error().detail;  // it was made here
-  return std::move(*valid);
-}
-
 engine::AppendTerms TermsOf(const Partition& partition) {
   return {.as = partition.leader_epoch, .acks = engine::Acks::kInSync};
 }
@@ -51,6 +36,21 @@ ErrorCode CodeOf(const Appended& appended) {
 }
 
 }  // namespace
+
+records::ValidatedBatch MakeMarkerBatch(const TransactionMarker& marker, const TopicConfig& config,
+                                        TimestampMs now) {
+  const records::TransactionMarker record{
+      .type = marker.committed ? records::ControlType::kCommit : records::ControlType::kAbort,
+      .coordinator_epoch = marker.coordinator_epoch};
+  std::string bytes =
+      records::BuildMarkerBatch(record, marker.producer_id, marker.producer_epoch, now);
+  const records::ValidationRules rules{.origin = records::AppendOrigin::kCoordinator,
+                                       .timestamp_type = config.timestamp_type};
+  records::ValidationResult valid =
+      records::ValidateForAppend(SharedBytes::Own(std::move(bytes)), rules, now);
+  CHECK(valid.has_value()) << valid.error().detail;  // it was made here
+  return std::move(*valid);
+}
 
 TransactionMarkers::Targets TransactionMarkers::FindTargets(
     const std::vector<TopicPartition>& partitions, const CoordinatorAppend* completion,
@@ -92,7 +92,7 @@ engine::JointAppend TransactionMarkers::AppendOf(const TransactionMarker& marker
     };
   }
   return {.log = partition.log,
-          .batch = MakeBatch(marker, *partition.config, parts_.clock.WallMs()),
+          .batch = MakeMarkerBatch(marker, *partition.config, parts_.clock.WallMs()),
           .terms = {.as = partition.leader_epoch,
                     .acks = engine::Acks::kInSync,
                     .transaction_version = marker.transaction_version},

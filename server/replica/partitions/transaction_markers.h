@@ -40,6 +40,9 @@ struct MarkerOrder {
   std::vector<TopicPartition> partitions;
 };
 
+records::ValidatedBatch MakeMarkerBatch(const TransactionMarker& marker, const TopicConfig& config,
+                                        TimestampMs now);
+
 // A batch of the transaction coordinator's, and the partition of its log that it goes to.
 struct CoordinatorAppend {
   PartitionPtr partition;

@@ -15,7 +15,9 @@
 #include <boost/asio/use_future.hpp>
 
 #include "engine/testing/batches.h"
+#include "server/base/random_producer_id.h"
 #include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/copied_transactions.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/testing/fake_metadata.h"
 #include "server/testing/in_process_broker.h"
@@ -79,6 +81,31 @@ TEST_F(TransactionMarkersTest, ATransactionEndsInAllItsPartitionsTogetherWithIts
     EXPECT_EQ(OffsetsOf("orders", partition).last_stable, Offset(2));
   }
   EXPECT_EQ(OffsetsOf("coordinator", 0).log_end, Offset(2));
+}
+
+TEST_F(TransactionMarkersTest, AFormerCopyAbortsOnlyUpstreamsTransactions) {
+  const auto in_mode = [this](UpstreamMode mode) {
+    Partition partition = *Find("orders", 0);
+    auto config = std::make_shared<TopicConfig>(*partition.config);
+    config->link = {mode, UpstreamSource()};
+    partition.config = config;
+    return partition;
+  };
+  const auto aborted = [this] {
+    Append("orders", 0);  // completes after the markers
+    return Find("orders", 0)->log->AbortedTransactions(Offset(0), Offset(2)).size();
+  };
+  Append("orders", 0, kProducer);
+  Append("orders", 0,
+         {.producer_id = kRandomProducerIdMin.value(), .epoch = 0, .transactional = true});
+  const Partition mirror = in_mode(UpstreamMode::kMirror);
+  AbortCopiedTransactions(mirror, nullptr);
+  EXPECT_EQ(aborted(), 0U);
+  AbortCopiedTransactions(in_mode(UpstreamMode::kNone), nullptr);  // a start or an election
+  EXPECT_EQ(aborted(), 1U);
+  EXPECT_EQ(OffsetsOf("orders", 0).last_stable, Offset(1));
+  AbortCopiedTransactions(in_mode(UpstreamMode::kNone), &mirror);
+  EXPECT_EQ(aborted(), 2U);
 }
 
 // Those cannot join a write: their column families come to be by it.
