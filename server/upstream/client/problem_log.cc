@@ -5,7 +5,7 @@
 
 #include <glog/logging.h>
 
-#include "protocol/base/text.h"
+#include "protocol/base/utf8.h"
 
 namespace gneiss::server {
 
