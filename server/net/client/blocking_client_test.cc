@@ -10,6 +10,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "server/net/client/blocking_client.h"
+#include "server/net/client/interrupter.h"
 #include "server/net/client/secure_client.h"
 
 namespace gneiss::server {
@@ -17,14 +18,15 @@ namespace {
 
 // The error of `call` when the server sends `prefix`, then one byte at a time for some seconds.
 template <class Call>
-Errc ErrorBesideATrickle(const std::string& prefix, const Call& call) {
+Errc ErrorBesideATrickle(const std::string& prefix, const Call& call,
+                         const RemoteOptions* remote = nullptr) {
   using std::chrono::milliseconds;
   boost::asio::io_context context;
   boost::asio::ip::tcp::acceptor server(context, {boost::asio::ip::address_v4::loopback(), 0});
-  auto client =
-      BlockingClient::Connect("127.0.0.1", server.local_endpoint().port(), milliseconds(60'000))
-          .value();
-  client.set_timeout(milliseconds(200));
+  auto client = BlockingClient::Connect("127.0.0.1", server.local_endpoint().port(),
+                                        milliseconds(60'000), remote)
+                    .value();
+  client.set_timeout(milliseconds(remote != nullptr ? 2000 : 200));
   auto socket = server.accept();
   socket.send(boost::asio::buffer(prefix));
   auto running = std::async(std::launch::async, [&] { return call(client); });
@@ -39,6 +41,16 @@ Errc ErrorBesideATrickle(const std::string& prefix, const Call& call) {
 TEST(BlockingClientTest, ATricklingResponseTimesOut) {
   const auto receive = [](BlockingClient& client) { return client.ReceiveFrame(); };
   EXPECT_EQ(ErrorBesideATrickle(std::string("\0\0\x10\0", 4), receive), Errc::kTimedOut);
+}
+
+TEST(BlockingClientTest, ARemoteResponseMayTrickleButIsLimitedInSize) {
+  Interrupter interrupter;
+  ByteCounts bytes;
+  const RemoteOptions remote{interrupter, bytes};
+  const auto receive = [](BlockingClient& client) { return client.ReceiveFrame(); };
+  ErrorBesideATrickle(std::string("\0\0\1\0", 4), receive, &remote);  // longer than the timeout
+  EXPECT_EQ(bytes.received, 4u + 256u);
+  EXPECT_EQ(ErrorBesideATrickle("HTTP", receive, &remote), Errc::kMalformed);
 }
 
 TEST(BlockingClientTest, ATricklingTlsHandshakeTimesOut) {
