@@ -131,11 +131,12 @@ def produce_all(client: Client, partitions: list[Partition], batch: bytes) -> tu
 
 
 def list_offsets(
-    port: int, topic: str, partitions: int, timestamp: int = LATEST
+    port: int, topic: str, partitions: int, timestamp: int = LATEST, replica_id: int = -1
 ) -> list[int] | None:
     """The offset at `timestamp` of each partition of the topic; None until all are served."""
     asked = b"".join(struct.pack(">iq", index, timestamp) for index in range(partitions))
-    request = struct.pack(">ii", -1, 1) + text(topic) + struct.pack(">i", partitions) + asked
+    request = struct.pack(">ii", replica_id, 1) + text(topic)
+    request += struct.pack(">i", partitions) + asked
     try:
         answer = Client(port).call(2, 1, request)
     except OSError:
