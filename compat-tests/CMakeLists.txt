@@ -40,6 +40,9 @@ compat_suite(exactly-once 30 PART librdkafka ARGUMENTS librdkafka)
 compat_suite(crash 20 PART short ENVIRONMENT COMPAT_KILLS=8)
 compat_suite(cluster 40 PART fast_failover ARGUMENTS test_fast_failover)
 compat_suite(cluster 20 PART quorum_short ARGUMENTS test_quorum.BootstrapTest test_quorum.FencingTest)
+compat_suite(upstream 15 PART short ENVIRONMENT COMPAT_TOOLS=native ARGUMENTS test_manual test_cache
+  test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
+  test_mirror.PromotionTest.test_under_load)
 compat_suite(released 60)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
@@ -62,6 +65,7 @@ compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_fai
   ENVIRONMENT COMPAT_CONTROLLERS=java)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(controller 60 LONG)
+compat_suite(upstream 180 LONG ENVIRONMENT COMPAT_UPSTREAM=kafka)
 compat_suite(migrate 330 LONG)
 compat_suite(security 450 LONG)
 compat_suite(containers 400 LONG)

@@ -47,6 +47,7 @@ SUITES = [
     "migrate",
     "released",
     "security",
+    "upstream",
     "containers",
 ]
 STARTS_ITS_OWN_BROKER = {
@@ -61,6 +62,7 @@ STARTS_ITS_OWN_BROKER = {
     "released",
     "security",
     "streams",
+    "upstream",
 }
 SKIPPED = 77
 # Suites start Kafka more often than they keep it busy: this takes two thirds of the processor time.
@@ -147,7 +149,7 @@ def run_suite(suite, flags, work_dir):
     )
     environment.setdefault("KAFKA_JVM_PERFORMANCE_OPTS", FRUGAL_JVM)
     external = os.environ.get("BOOTSTRAP")
-    if suite in {"containers", "migrate", "released"} and flags.broker == "kafka":
+    if suite in {"containers", "migrate", "released", "upstream"} and flags.broker == "kafka":
         print(f"skipped: {suite}: its data or settings are Gneiss's")
         return SKIPPED
     command = broker_command(flags, work_dir) + SUITE_SETTINGS.get(suite, [])

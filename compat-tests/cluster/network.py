@@ -28,6 +28,8 @@ CLIENTS = -1  # whoever is not a node
 
 Link: TypeAlias = tuple[int, int]  # from, to
 Address: TypeAlias = tuple[str, int]
+Stream: TypeAlias = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+Directions: TypeAlias = list[Coroutine[Any, Any, None]]
 
 
 def peer_of(client_id: str) -> int:
@@ -178,11 +180,10 @@ class Network:
             target = other
         other_reader, other_writer = await asyncio.open_connection(*target, limit=CHUNK)
         try:
-            other_writer.write(head + client_id)
-            ways = [
-                asyncio.create_task(self._pass_on(reader, other_writer, (peer, node))),
-                asyncio.create_task(self._pass_on(other_reader, writer, (node, peer))),
-            ]
+            directions = self._directions(
+                head + client_id, (reader, writer), (other_reader, other_writer), (peer, node)
+            )
+            ways = [asyncio.create_task(direction) for direction in directions]
             try:
                 await asyncio.wait(ways, return_when=asyncio.FIRST_COMPLETED)
             finally:
@@ -191,6 +192,14 @@ class Network:
                 await asyncio.gather(*ways, return_exceptions=True)
         finally:
             other_writer.close()
+
+    def _directions(self, first: bytes, client: Stream, server: Stream, link: Link) -> Directions:
+        """What moves the bytes of a connection. `first` has been read from the client already."""
+        server[1].write(first)
+        return [
+            self._pass_on(client[0], server[1], link),
+            self._pass_on(server[0], client[1], (link[1], link[0])),
+        ]
 
     async def _pass_on(
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, link: Link

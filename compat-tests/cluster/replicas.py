@@ -47,7 +47,7 @@ def batches(data: bytes) -> Iterator[Batch]:
 
 def read_log(client: WireClient, topic: str, partition: int) -> list[Batch]:
     """All that this broker has of the partition."""
-    return [batch for data in _fetch_all(client, topic, partition) for batch in batches(data)]
+    return [batch for data in fetch_all(client, topic, partition) for batch in batches(data)]
 
 
 def read_keys(client: WireClient, topic: str, partition: int) -> dict[bytes | None, bytes]:
@@ -55,14 +55,14 @@ def read_keys(client: WireClient, topic: str, partition: int) -> dict[bytes | No
     this is all that has to be equal. REQUIRES: no batch is compressed."""
     newest = {
         key: value
-        for data in _fetch_all(client, topic, partition)
+        for data in fetch_all(client, topic, partition)
         for batch in records.batches(data)
         for key, value in batch.records
     }
     return {key: value for key, value in newest.items() if value is not None}
 
 
-def _fetch_all(client: WireClient, topic: str, partition: int) -> Iterator[bytes]:
+def fetch_all(client: WireClient, topic: str, partition: int) -> Iterator[bytes]:
     offset = 0
     while True:
         answer: Any = client.call(

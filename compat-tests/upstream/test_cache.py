@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: Apache-2.0
+"""With nothing but upstream's address, the broker is a caching proxy."""
+
+from confluent_kafka import KafkaError
+
+from harness.records import batch
+from relay import FETCH
+from upstream_case import UpstreamCase
+
+
+class CacheTest(UpstreamCase):
+    def test_readers_share_one_fetch_and_go_on_without_upstream(self) -> None:
+        self.create_upstream()
+        local = self.start(None)
+        values = [b"%010000d" % number for number in range(300)]
+        local.write(self.topic, values)
+        self.assertEqual(self.relay.responses[FETCH], 0)
+        expected = self.upstream.read(self.topic)
+        self.assertEqual(len(expected), len(values))
+        self.relay.response_bytes = 0
+        for _ in range(3):
+            self.assert_same(local.read(self.topic), expected)
+        self.assertLess(self.relay.response_bytes, 1.1 * sum(map(len, values)))
+        with self.relay.outage():
+            self.assert_same(local.read(self.topic), expected)
+            local.stop()
+            local.start()
+            self.assert_same(local.read(self.topic), expected)
+            error, _ = local.produce(self.topic, batch([b"refused"]))
+            self.assertEqual(error, KafkaError.NOT_ENOUGH_REPLICAS)
+        local.write(self.topic, [b"upstream is back"])
+        self.assert_copied(local)
+
+    def test_creation_goes_upstream_and_deletion_does_not(self) -> None:
+        local = self.start("cache")
+        local.create(self.topic, 2)
+        local.write(self.topic, [b"a"], partition=1)
+        local.delete(self.topic)
+        self.assertEqual(self.upstream.values(self.topic, 1), [b"a"])
+
+    def test_recreated_topic_replaces_the_cache(self) -> None:
+        self.create_upstream()
+        local = self.start("cache")
+        local.write(self.topic, [b"old"])
+        self.assertEqual(local.values(self.topic), [b"old"])
+        source = local.config(self.topic, "gneiss.upstream.source")
+        with self.relay.outage():
+            self.upstream.delete(self.topic)
+            self.create_upstream()
+            self.upstream.write(self.topic, [b"new", b"newer"])
+        self.wait_until(
+            lambda: local.config(self.topic, "gneiss.upstream.source") not in (source, None),
+            "a new cache",
+        )
+        self.assertEqual(local.values(self.topic), [b"new", b"newer"])
+
+    def test_read_only(self) -> None:
+        self.create_upstream()
+        local = self.start("cache", {"upstream.read.only": "true"})
+        self.await_mode(local, "cache")
+        error, _ = local.produce(self.topic, batch([b"refused"]))
+        self.assertEqual(error, KafkaError.POLICY_VIOLATION)
+        self.assertEqual(self.upstream.offset(self.topic), 0)
