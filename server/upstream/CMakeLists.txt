@@ -5,6 +5,7 @@ target_sources(gneiss_server PRIVATE
 
 add_subdirectory(client)
 add_subdirectory(forward)
+add_subdirectory(mirror)
 add_subdirectory(offsets)
 add_subdirectory(proxy)
 add_subdirectory(topics)

@@ -8,6 +8,7 @@
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/forward/forwarder.h"
 #include "server/upstream/led_links.h"
+#include "server/upstream/mirror/mirror.h"
 #include "server/upstream/proxy/proxy.h"
 #include "server/upstream/topics/linked_topics.h"
 
@@ -15,12 +16,23 @@ namespace gneiss::server {
 
 Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets, PeerCalls* peers)
     : client_(std::make_unique<UpstreamClient>(std::move(config), broker.cluster_id())) {
+  mirror_ = std::make_unique<Mirror>(
+      *client_, offsets, broker.metadata(),
+      [this](const std::string& topic, const Uuid& id) { topics_->ReplaceCache(topic, id); });
+  const auto progress_of = [this](const Partition& partition) {
+    const MirrorStatus status = mirror_->StatusOf(partition);
+    return CopyProgress{status.is_stopped, status.upstream_end, status.behind_since};
+  };
+  const auto matches_upstream = [this](const Partition& partition) {
+    const MirrorStatus status = mirror_->StatusOf(partition);
+    return status.is_verified && !status.is_stopped;
+  };
   proxy_ = std::make_unique<Proxy>(
       ProxyParts{.client = *client_,
                  .offsets = offsets,
                  .partitions = broker.partitions(),
-                 .progress_of = [](const Partition&) { return CopyProgress(); },
-                 .start_cache = [](const Partition&) {}});
+                 .progress_of = progress_of,
+                 .start_cache = std::bind_front(&Mirror::StartCache, mirror_.get())});
   topics_ = std::make_unique<LinkedTopics>(LinkedTopicParts{
       .client = *client_,
       .controller = broker.controller(),
@@ -28,7 +40,8 @@ Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets
       .partitions = broker.partitions(),
       .self = broker.config().node_id,
       .peers = peers,
-      .copy_positions = std::bind_front(&PositionCopier::CopyTopic, &proxy_->positions())});
+      .copy_positions = std::bind_front(&PositionCopier::CopyTopic, &proxy_->positions()),
+      .matches_upstream = matches_upstream});
   forwarder_ = std::make_unique<Forwarder>(*client_, offsets, broker.metadata());
   led_ = std::make_unique<LedLinks>(broker.metadata(), broker.partitions());
 }
@@ -40,6 +53,7 @@ void Upstream::Start() {
   client_->Start();
   led_->Start([this](const std::vector<PartitionPtr>& led) {
     forwarder_->SetLedPartitions(led);
+    mirror_->SetLedPartitions(led);
     proxy_->SetLedPartitions(led);
   });
   proxy_->Start();
@@ -51,6 +65,7 @@ void Upstream::Stop() {
   led_->Stop();
   client_->Stop();
   forwarder_->Stop();
+  mirror_->Stop();
   proxy_->Stop();
   topics_->Stop();
 }

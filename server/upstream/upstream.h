@@ -9,6 +9,7 @@ class Broker;
 class Forwarder;
 class LedLinks;
 class LinkedTopics;
+class Mirror;
 class OffsetsClient;
 class PeerCalls;
 class Proxy;
@@ -37,6 +38,7 @@ class Upstream {
  private:
   // In order of construction.
   std::unique_ptr<UpstreamClient> client_;
+  std::unique_ptr<Mirror> mirror_;
   std::unique_ptr<Proxy> proxy_;
   std::unique_ptr<LinkedTopics> topics_;
   std::unique_ptr<Forwarder> forwarder_;

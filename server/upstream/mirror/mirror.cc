@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upstream/mirror/mirror.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "server/upstream/client/upstream_client.h"
+#include "server/upstream/mirror/mirror_fetcher.h"
+#include "server/upstream/topics/copy_plan.h"
+
+namespace gneiss::server {
+
+Mirror::Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata,
+               ReplaceCacheFn replace_cache)
+    : client_(client),
+      replace_cache_(std::move(replace_cache)),
+      checkpoints_(client, offsets, metadata) {
+  client_.Subscribe([this] {
+    const MutexLock lock(mutex_);
+    Route();
+  });
+}
+
+Mirror::~Mirror() { Stop(); }
+
+void Mirror::SetLedPartitions(const std::vector<PartitionPtr>& led) {
+  const MutexLock lock(mutex_);
+  if (is_stopped_) return;
+  std::map<Key, Entry> earlier = std::exchange(entries_, {});
+  for (const PartitionPtr& partition : led) {
+    if (!partition->config->link.IsCopy()) continue;
+    const Key key(partition->topic_id, partition->tp.partition);
+    entries_.insert(earlier.extract(key));
+    Entry& entry = entries_[key];
+    entry.partition = partition;
+    if (entry.assignment.mirrored != nullptr) continue;
+    entry.assignment.mirrored = std::make_shared<MirroredPartition>(
+        client_, *partition, replace_cache_, [this] { checkpoints_.Wake(); });
+    entry.is_started =
+        partition->config->link.IsMirror() || partition->log->offsets().log_end > Offset(0);
+  }
+  for (const auto& [key, entry] : earlier) {
+    entry.assignment.mirrored->Reassign();
+    entry.assignment.mirrored->report().Close();
+  }
+  Route();
+}
+
+void Mirror::StartCache(const Partition& partition) {
+  const MutexLock lock(mutex_);
+  const auto found = entries_.find({partition.topic_id, partition.tp.partition});
+  if (found == entries_.end() || std::exchange(found->second.is_started, true)) return;
+  client_.RequestRefresh(partition.tp.topic);  // routes off the event loop, and once for many
+}
+
+MirrorStatus Mirror::StatusOf(const Partition& partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = entries_.find({partition.topic_id, partition.tp.partition});
+  if (found == entries_.end()) return {};
+  return found->second.assignment.mirrored->report().status();
+}
+
+void Mirror::Stop() {
+  std::vector<std::unique_ptr<MirrorFetcher>> ending;
+  {
+    const MutexLock lock(mutex_);
+    is_stopped_ = true;
+    entries_.clear();
+    Distribute({});
+    ending.swap(ending_);
+  }
+  ending.clear();
+  checkpoints_.Stop();
+}
+
+void Mirror::Route() {
+  const std::vector<BrokerId> brokers = client_.brokers();
+  std::vector<MirrorAssignment> started;
+  std::map<BrokerId, std::vector<MirrorAssignment>> by_leader;
+  for (auto& [key, entry] : entries_) {
+    if (!entry.is_started) continue;
+    Reassign(entry, brokers);
+    const MirrorAssignment& as = started.emplace_back(entry.assignment);
+    if (as.leader.id >= BrokerId(0)) by_leader[as.leader.id].push_back(as);
+  }
+  checkpoints_.SetPartitions(std::move(started));
+  Distribute(std::move(by_leader));
+}
+
+void Mirror::Reassign(Entry& entry, const std::vector<BrokerId>& brokers) {
+  MirrorAssignment next{.mirrored = entry.assignment.mirrored,
+                        .partition = entry.partition,
+                        .number = entry.assignment.number};
+  if (const UpstreamTopicPtr topic = FindSource(entry)) {
+    const UpstreamLeader leader = topic->LeaderOf(entry.partition->tp.partition);
+    if (std::ranges::count(brokers, leader.id) > 0) {
+      next.leader = leader;
+      next.upstream_topic_id = topic->id;
+    } else {
+      client_.RequestRefresh(topic->name);
+    }
+  }
+  if (next == entry.assignment) return;
+  next.number = next.mirrored->Reassign();
+  entry.assignment = std::move(next);
+}
+
+// Null unless upstream is known to have the partition that was copied.
+UpstreamTopicPtr Mirror::FindSource(Entry& entry) {
+  // One upstream broker's metadata may be behind, for instance while it starts.
+  constexpr std::chrono::seconds kGoneAfter{2}, kLookedForAtMost{60};
+  const Partition& partition = *entry.partition;
+  UpstreamTopicPtr topic = client_.FindTopic(partition.tp.topic);
+  if (topic == nullptr) return nullptr;
+  SourceMatch match = MatchSource(*partition.config->link.source, *topic);
+  if (match == SourceMatch::kSame && partition.tp.partition.value() >= std::ssize(topic->leaders)) {
+    match = SourceMatch::kGone;
+  }
+  if (match != SourceMatch::kGone) entry.gone_since.reset();
+  if (match == SourceMatch::kSame) return topic;
+  MirrorReport& report = entry.assignment.mirrored->report();
+  if (match == SourceMatch::kGone) {
+    if (!entry.gone_since) entry.gone_since = Clock::System().Now();
+    const auto gone_for = topic->requested_at - *entry.gone_since;
+    if (gone_for >= kGoneAfter) report.Stop(MirrorStop::kTopicGone);
+    if (gone_for >= kLookedForAtMost) return nullptr;
+  } else if (topic->error == protocol::ErrorCode::kTopicAuthorizationFailed) {
+    report.Stop(MirrorStop::kNotAuthorized);
+  }
+  client_.RequestRefresh(topic->name);
+  return nullptr;
+}
+
+void Mirror::Distribute(std::map<BrokerId, std::vector<MirrorAssignment>> by_leader) {
+  constexpr std::int32_t kAllResponsesBytes = 16 << 20, kResponseBytesMax = 4 << 20;
+  std::erase_if(ending_, [](const auto& fetcher) { return fetcher->has_ended(); });
+  for (auto& [broker, fetcher] : fetchers_) {
+    if (by_leader.contains(broker)) continue;
+    fetcher->Assign({});
+    ending_.emplace_back(std::move(fetcher))->Interrupt();
+  }
+  std::erase_if(fetchers_, [](const auto& entry) { return entry.second == nullptr; });
+  const auto count = static_cast<std::int32_t>(by_leader.size());
+  for (auto& [broker, assignments] : by_leader) {
+    std::unique_ptr<MirrorFetcher>& fetcher = fetchers_[broker];
+    if (fetcher == nullptr) fetcher = std::make_unique<MirrorFetcher>(client_, broker);
+    fetcher->set_bytes_max(std::min(kAllResponsesBytes / count, kResponseBytesMax));
+    fetcher->Assign(std::move(assignments));
+  }
+}
+
+}  // namespace gneiss::server

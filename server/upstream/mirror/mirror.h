@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "server/upstream/mirror/mirror_checkpoints.h"
+#include "server/upstream/mirror/mirrored_partition.h"
+
+namespace gneiss::server {
+
+class MirrorFetcher;
+
+// Mirror copies the cache and mirror partitions that this broker leads: it assigns each to the
+// fetcher of its upstream leader. Threads: any; only Stop blocks.
+class Mirror {
+ public:
+  // REQUIRES: `client` is not started yet.
+  Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata,
+         ReplaceCacheFn replace_cache);
+  ~Mirror();
+
+  // Ignores partitions in other modes.
+  void SetLedPartitions(const std::vector<PartitionPtr>& led) EXCLUDES(mutex_);
+  // A cache partition that has never had records is not copied until this is called.
+  void StartCache(const Partition& partition) EXCLUDES(mutex_);
+  MirrorStatus StatusOf(const Partition& partition) const EXCLUDES(mutex_);
+  // REQUIRES: calls to `offsets` no longer block.
+  void Stop() EXCLUDES(mutex_);
+
+ private:
+  using Key = std::pair<Uuid, PartitionId>;
+  struct Entry {
+    PartitionPtr partition;
+    MirrorAssignment assignment;
+    bool is_started = false;
+    std::optional<TimePoint> gone_since;
+  };
+
+  void Route() REQUIRES(mutex_);
+  void Reassign(Entry& entry, const std::vector<BrokerId>& brokers);
+  UpstreamTopicPtr FindSource(Entry& entry);
+  void Distribute(std::map<BrokerId, std::vector<MirrorAssignment>> by_leader) REQUIRES(mutex_);
+
+  UpstreamClient& client_;
+  const ReplaceCacheFn replace_cache_;
+  MirrorCheckpoints checkpoints_;
+  mutable Mutex mutex_;
+  bool is_stopped_ GUARDED_BY(mutex_) = false;
+  std::map<Key, Entry> entries_ GUARDED_BY(mutex_);
+  std::map<BrokerId, std::unique_ptr<MirrorFetcher>> fetchers_ GUARDED_BY(mutex_);
+  std::vector<std::unique_ptr<MirrorFetcher>> ending_ GUARDED_BY(mutex_);
+};
+
+}  // namespace gneiss::server

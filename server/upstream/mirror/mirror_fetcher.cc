@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upstream/mirror/mirror_fetcher.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include <pthread.h>
+
+#include "protocol/messages/list_offsets.h"
+#include "server/upstream/client/upstream_client.h"
+#include "server/upstream/topics/copy_plan.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ErrorCode;
+
+constexpr std::chrono::milliseconds kMirrorFetchWait{5'000};
+constexpr std::chrono::milliseconds kMirrorFetchPause{100};
+constexpr std::int16_t kLastFetchByName = 12;
+constexpr std::int16_t kFirstFetchById = 13;
+
+// The entry for the assignment's topic: the last of `topics`, or a new one.
+template <class Topic>
+Topic& FetchEntryFor(std::vector<Topic>& topics, const MirrorAssignment& as) {
+  if (topics.empty() || topics.back().topic != as.partition->tp.topic) {
+    topics.emplace_back().topic = as.partition->tp.topic;
+    topics.back().topic_id = as.upstream_topic_id;
+  }
+  return topics.back();
+}
+
+}  // namespace
+
+MirrorFetcher::MirrorFetcher(UpstreamClient& client, BrokerId broker)
+    : client_(client), connection_(client, broker), thread_([this] { Run(); }) {}
+
+MirrorFetcher::~MirrorFetcher() {
+  Interrupt();
+  thread_.join();
+}
+
+void MirrorFetcher::Assign(std::vector<MirrorAssignment> assignments) {
+  const MutexLock lock(mutex_);
+  if (assignments != given_) is_given_new_ = true;
+  given_ = std::move(assignments);
+  connection_.Wake();  // also without a change: the broker's back-off may have ended
+}
+
+bool MirrorFetcher::HasNewAssignments() {
+  const MutexLock lock(mutex_);
+  return is_given_new_;
+}
+
+void MirrorFetcher::TakeAssignments() {
+  const MutexLock lock(mutex_);
+  if (!std::exchange(is_given_new_, false)) return;
+  for (const auto& [key, as] : assignments_) session_.Unwant(key);
+  session_.Lost();
+  assignments_.clear();
+  has_topic_ids_ = true;
+  for (const MirrorAssignment& as : given_) {
+    assignments_[{as.partition->topic_id, as.partition->tp.partition}] = as;
+    if (as.upstream_topic_id.IsZero()) has_topic_ids_ = false;
+  }
+}
+
+void MirrorFetcher::Run() {
+  ::pthread_setname_np(::pthread_self(), "upstream-fetch");
+  for (TimePoint due; connection_.Wait(due) != UpstreamConnection::Event::kInterrupted;) {
+    TakeAssignments();
+    // The promise is never set: its future is ready when the last write has released it.
+    auto writes = std::make_shared<std::promise<void>>();
+    const std::future<void> written = writes->get_future();
+    const Result<TimePoint> next = RunRound(writes);
+    writes.reset();
+    written.wait();
+    if (next) {
+      due = *next;
+      continue;
+    }
+    connection_.Close();
+    generation_ = 0;
+    for (const auto& [key, as] : assignments_) client_.RequestRefresh(as.partition->tp.topic);
+    due = std::max(connection_.retry_at(), Clock::System().Now() + kMirrorFetchPause);
+  }
+  connection_.Close();
+  assignments_.clear();
+  has_ended_ = true;
+}
+
+Result<TimePoint> MirrorFetcher::RunRound(const MirroredPartition::Writes& writes) {
+  if (assignments_.empty()) return TimePoint::max();
+  GNEISS_RETURN_IF_ERROR(connection_.Connect());
+  // Even in the same leader epoch: a broker may have restarted with less data.
+  if (std::exchange(generation_, connection_.generation()) != connection_.generation()) {
+    session_.Lost();
+    for (const auto& [key, as] : assignments_) as.mirrored->OnNewConnection(as);
+  }
+  Round round = Plan();
+  if (!round.need_log_start.empty() || !round.need_cache_start.empty()) {
+    GNEISS_RETURN_IF_ERROR(FindStarts(round, writes));
+    round.next_retry = {};
+  }
+  if (round.fetched.empty()) return round.next_retry;
+  return Fetch(round, writes);
+}
+
+MirrorFetcher::Round MirrorFetcher::Plan() {
+  using enum MirrorNeed::Kind;
+  const TimePoint now = Clock::System().Now();
+  Round round;
+  for (const auto& [key, as] : assignments_) {
+    const MirrorNeed need = as.mirrored->Next(as, now);
+    round.next_retry = std::min(round.next_retry, need.until);
+    if (need.kind == kLogStart) round.need_log_start.push_back(&as);
+    if (need.kind == kCacheStart) round.need_cache_start.push_back(&as);
+    if (need.kind != kFetch) {
+      session_.Unwant(key);
+      continue;
+    }
+    round.fetched.push_back(&as);
+    if (!need.is_verified) round.unverified.push_back(&as);
+    if (session_.OffsetOf(key) == need.fetch_offset) continue;
+    session_.Want(key,
+                  {as.leader.epoch, {need.fetch_offset, kNoLeaderEpoch, kNoOffset, kNoOffset}});
+  }
+  return round;
+}
+
+// Any request may reconnect.
+Status MirrorFetcher::CheckSameConnection() const {
+  if (connection_.generation() == generation_) return {};
+  return Fail(Errc::kShuttingDown, "the connection was replaced");
+}
+
+Status MirrorFetcher::FindStarts(const Round& round, const MirroredPartition::Writes& writes) {
+  constexpr TimestampMs kLatest = -1, kEarliest = -2;
+  GNEISS_ASSIGN_OR_RETURN(auto starts, ListOffsets(round.need_log_start, kEarliest));
+  if (const auto retention = client_.config().cache_retention) {
+    // In this order, so that records which arrive in between are not skipped.
+    const auto oldest = std::max<TimestampMs>(Clock::System().WallMs() - retention->count(), 0);
+    GNEISS_ASSIGN_OR_RETURN(auto ends, ListOffsets(round.need_cache_start, kLatest));
+    GNEISS_ASSIGN_OR_RETURN(const auto firsts, ListOffsets(round.need_cache_start, oldest));
+    for (const auto& [tp, first] : firsts) {
+      if (ends.contains(tp)) starts[tp] = first < Offset(0) ? ends[tp] : first;
+    }
+  }
+  Assignments found = round.need_log_start;
+  found.insert(found.end(), round.need_cache_start.begin(), round.need_cache_start.end());
+  std::erase_if(found, [&starts](const auto* as) { return !starts.contains(as->partition->tp); });
+  GNEISS_ASSIGN_OR_RETURN(found, WithSameSource(found));
+  for (const auto* as : found) as->mirrored->OnStartOffset(*as, starts[as->partition->tp], writes);
+  return {};
+}
+
+// The partitions that the result lacks have been given their error.
+Result<std::map<TopicPartition, Offset>> MirrorFetcher::ListOffsets(const Assignments& of,
+                                                                    TimestampMs time) {
+  constexpr std::int16_t kVersionMax = 6;
+  std::map<TopicPartition, Offset> offsets;
+  if (of.empty()) return offsets;
+  protocol::ListOffsetsRequest request;
+  request.replica_id = -1;
+  std::map<TopicPartition, std::pair<ErrorCode, Offset>> results;
+  for (const auto* as : of) {
+    const TopicPartition& tp = as->partition->tp;
+    if (request.topics.empty() || request.topics.back().name != tp.topic) {
+      request.topics.emplace_back().name = tp.topic;
+    }
+    auto& partition = request.topics.back().partitions.emplace_back();
+    partition.partition_index = tp.partition.value();
+    partition.current_leader_epoch = as->leader.epoch.value();
+    partition.timestamp = time;
+    results[tp] = {ErrorCode::kOffsetNotAvailable, kNoOffset};
+  }
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          connection_.Call<protocol::ListOffsetsResponse>(request, kVersionMax));
+  for (const auto& topic : response.topics) {
+    for (const auto& one : topic.partitions) {
+      const auto result = results.find({topic.name, PartitionId(one.partition_index)});
+      if (result == results.end() || (one.error_code == 0 && one.offset < 0 && time < 0)) continue;
+      result->second = {protocol::ErrorCodeFromWire(one.error_code), Offset(one.offset)};
+    }
+  }
+  for (const auto* as : of) {
+    const auto [error, offset] = results[as->partition->tp];
+    if (error == ErrorCode::kNone) {
+      offsets[as->partition->tp] = offset;
+    } else {
+      as->mirrored->OnError(*as, error);
+    }
+  }
+  return offsets;
+}
+
+// For requests that name topics: this broker's topic of that name may be a new one.
+Result<MirrorFetcher::Assignments> MirrorFetcher::WithSameSource(const Assignments& candidates) {
+  Assignments same;
+  if (candidates.empty()) return same;
+  std::map<std::string, UpstreamTopicPtr> topics;
+  for (const auto* as : candidates) topics.try_emplace(as->partition->tp.topic);
+  protocol::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics = decltype(request.topics)::value_type();
+  for (const auto& [name, topic] : topics) request.topics->emplace_back().name = name;
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          connection_.Call<protocol::MetadataResponse>(request));
+  GNEISS_RETURN_IF_ERROR(CheckSameConnection());
+  for (const auto& topic : ReadUpstreamTopics(response, {})) topics[topic->name] = topic;
+  for (const auto* as : candidates) {
+    const UpstreamTopicPtr& topic = topics[as->partition->tp.topic];
+    if (topic && MatchSource(*as->partition->config->link.source, *topic) == SourceMatch::kSame) {
+      same.push_back(as);
+    } else {
+      as->mirrored->OnError(*as, ErrorCode::kUnknownTopicOrPartition);
+    }
+  }
+  return same;
+}
+
+Result<TimePoint> MirrorFetcher::Fetch(const Round& round,
+                                       const MirroredPartition::Writes& writes) {
+  constexpr int kFruitlessFetchesMax = 10;
+  GNEISS_ASSIGN_OR_RETURN(const std::int16_t version_max,
+                          connection_.VersionOf<protocol::FetchRequest>(
+                              has_topic_ids_ ? kFirstFetchById : kLastFetchByName));
+  if (version_max < kFirstFetchById) {
+    GNEISS_ASSIGN_OR_RETURN(const Assignments same, WithSameSource(round.unverified));
+    if (same != round.unverified) return TimePoint();
+  }
+  const protocol::FetchRequest request = MakeRequest(round);
+  const TimePoint sent_at = Clock::System().Now();
+  GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, connection_.Send(request, version_max));
+  GNEISS_RETURN_IF_ERROR(CheckSameConnection());
+  if (!AwaitResponse(request.max_wait_ms)) {
+    connection_.Close();
+    ++generation_;  // closed by us, so the partitions stay verified
+    return TimePoint();
+  }
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          connection_.Receive<protocol::FetchResponse>(version));
+  const bool has_progress =
+      session_.Answered(protocol::ErrorCodeFromWire(response.error_code), response.session_id) &&
+      Apply(round, response, version >= kFirstFetchById, writes);
+  fruitless_fetches_ = has_progress ? 0 : std::min(fruitless_fetches_ + 1, kFruitlessFetchesMax);
+  if (response.throttle_time_ms > 0) {
+    return Clock::System().Now() +
+           std::min(std::chrono::milliseconds(response.throttle_time_ms), kUpstreamTimeout);
+  }
+  return fruitless_fetches_ < kFruitlessFetchesMax ? TimePoint() : sent_at + kMirrorFetchPause;
+}
+
+protocol::FetchRequest MirrorFetcher::MakeRequest(const Round& round) {
+  LinkSession::Request next = session_.Next();
+  // Without a session upstream does not rotate, and the first partitions would starve the others.
+  if (next.epoch == 0 && !next.named.empty()) {
+    const auto first = static_cast<std::ptrdiff_t>(rotation_++ % next.named.size());
+    std::ranges::rotate(next.named, next.named.begin() + first);
+  }
+  const TimePoint now = Clock::System().Now();
+  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(
+      std::clamp(round.next_retry, now, now + kMirrorFetchWait) - now);
+  protocol::FetchRequest request;
+  request.max_wait_ms = round.unverified.empty() ? static_cast<std::int32_t>(wait.count()) : 0;
+  request.min_bytes = 1;
+  request.max_bytes = bytes_max_;
+  request.session_id = next.id;
+  request.session_epoch = next.epoch;
+  for (const LinkSession::Named& named : next.named) {
+    auto& one = FetchEntryFor(request.topics, assignments_.at(named.key)).partitions.emplace_back();
+    one.partition = named.key.partition.value();
+    one.current_leader_epoch = named.wanted.leader_epoch.value();
+    one.fetch_offset = named.wanted.position.offset.value();
+    one.partition_max_bytes = request.max_bytes;
+  }
+  for (const PartitionKey& key : next.forgotten) {
+    FetchEntryFor(request.forgotten_topics_data, assignments_.at(key))
+        .partitions.push_back(key.partition.value());
+  }
+  return request;
+}
+
+// False if the fetch is to be abandoned: new partitions do not wait for the end of a long poll.
+bool MirrorFetcher::AwaitResponse(std::int32_t wait_ms) {
+  const TimePoint patience = Clock::System().Now() + kMirrorFetchPause;
+  const bool is_long = wait_ms > kMirrorFetchPause.count();
+  while (true) {
+    const auto event =
+        connection_.Wait(is_long && HasNewAssignments() ? patience : TimePoint::max());
+    if (event != UpstreamConnection::Event::kWoken) {
+      return event == UpstreamConnection::Event::kResponse;
+    }
+  }
+}
+
+bool MirrorFetcher::Apply(const Round& round, const protocol::FetchResponse& response, bool has_ids,
+                          const MirroredPartition::Writes& writes) {
+  using Key = std::tuple<std::int32_t, Uuid, std::string_view>;
+  std::map<Key, const MirroredPartition::Fetched*> news;
+  for (const auto& topic : response.responses) {
+    for (const auto& one : topic.partitions) {
+      news.try_emplace({one.partition_index, topic.topic_id, topic.topic}, &one);
+    }
+  }
+  const auto news_of = [&](const MirrorAssignment* as) {
+    const TopicPartition& tp = as->partition->tp;
+    const auto found = news.find(has_ids ? Key(tp.partition.value(), as->upstream_topic_id, "")
+                                         : Key(tp.partition.value(), Uuid(), tp.topic));
+    return found == news.end() ? nullptr : found->second;
+  };
+  if (news.empty() && response.throttle_time_ms > 0) return false;
+  bool has_progress = false;
+  for (const auto* as : round.fetched) {
+    if (as->partition->config->link.source->cluster_id != connection_.cluster_id()) {
+      as->mirrored->OnError(*as, ErrorCode::kUnknownTopicOrPartition);
+    } else if (as->mirrored->OnFetched(*as, news_of(as), writes)) {
+      has_progress = true;
+    }
+  }
+  // Only a full response has the partitions without news.
+  if (!std::ranges::all_of(round.unverified, news_of)) session_.Lost();
+  return has_progress;
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/mutex.h"
+#include "server/replica/partitions/partition_table.h"
+
+namespace gneiss::server {
+
+class UpstreamClient;
+class UpstreamMetrics;
+
+// Has a cache topic deleted, and created again if upstream has it. Must not block.
+using ReplaceCacheFn = std::function<void(const std::string& topic, const Uuid& local_id)>;
+
+enum class MirrorStop : std::uint8_t {
+  kDiverged,
+  kTruncated,
+  kMissedTombstones,
+  kTopicGone,
+  kNotAuthorized,
+  kOldFormat,
+  kInvalidBatch,
+  kStorageError,
+};
+
+struct MirrorStatus {
+  bool is_stopped = false;
+  bool is_verified = false;         // the local log is a prefix of upstream's
+  Offset upstream_end = kNoOffset;  // its high watermark, as last seen
+  std::optional<TimePoint> behind_since{};
+};
+
+// MirrorReport holds the status of one partition, and writes its metrics and log lines.
+// Threads: any; nothing blocks.
+class MirrorReport {
+ public:
+  MirrorReport(UpstreamMetrics& metrics, const Partition& partition, ReplaceCacheFn replace);
+
+  MirrorStatus status() const EXCLUDES(mutex_);
+  void SetVerified(bool is_verified) EXCLUDES(mutex_);
+  void SetUpstreamEnd(Offset end) EXCLUDES(mutex_);
+  // Ends a stop if the log has grown or is complete.
+  void SetProgress(Offset local_end, Offset upstream_end, TimePoint now) EXCLUDES(mutex_);
+  void AddDropped(Offset from, Offset to) EXCLUDES(mutex_);
+  // Has a cache replaced if retrying cannot help.
+  void Stop(MirrorStop stop, const std::string& detail = "") EXCLUDES(mutex_);
+  // Removes the metrics. Later calls report nothing.
+  void Close() EXCLUDES(mutex_);
+
+ private:
+  UpstreamMetrics& metrics_;
+  const TopicPartition tp_;
+  const Uuid topic_id_;
+  const ReplaceCacheFn replace_;  // empty for a mirror
+
+  mutable Mutex mutex_;
+  bool is_closed_ GUARDED_BY(mutex_) = false;
+  MirrorStatus status_ GUARDED_BY(mutex_);
+  std::optional<MirrorStop> stop_ GUARDED_BY(mutex_);
+  Offset local_end_ GUARDED_BY(mutex_);
+  Offset lag_target_ GUARDED_BY(mutex_) = kNoOffset;  // upstream's end at behind_since
+  std::int64_t lag_ GUARDED_BY(mutex_) = -1;
+  std::int64_t dropped_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upstream/mirror/mirrored_partition.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/upstream/client/upstream_client.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ErrorCode;
+
+constexpr std::chrono::milliseconds kMirrorBackoffMax{1'000};
+constexpr std::chrono::milliseconds kStoppedMirrorRetry{10'000};
+constexpr std::chrono::milliseconds kLocalWorkPoll{50};
+
+Result<std::optional<MirrorBatch>> ReadLastBatch(const engine::PartitionLog& log, Offset start,
+                                                 Offset end) {
+  constexpr int kEmptyBatchesMax = 1'000;
+  for (int i = 0; i < kEmptyBatchesMax && end > start; ++i) {
+    GNEISS_ASSIGN_OR_RETURN(const engine::ReadView view,
+                            log.Read(end - 1, {.bytes_max = 1, .upper_bound = end}));
+    if (view.batches.empty()) break;
+    const SharedBytes bytes = view.batches.front();
+    GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(bytes.view()));
+    if (header.record_count > 0) return MirrorBatch{header, bytes};
+    end = header.base_offset;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::chrono::milliseconds> CacheRetentionOf(const UpstreamConfig& config,
+                                                          const Partition& partition) {
+  if (partition.config->link.IsMirror() || partition.config->cleanup_compact) return std::nullopt;
+  return config.cache_retention;
+}
+
+bool MayHaveCheckpoint(const Partition& partition) {
+  return partition.log->offsets().log_end > Offset(0) &&
+         (partition.config->link.IsMirror() || partition.config->cleanup_compact);
+}
+
+MirrorStop StopFor(Divergence divergence) {
+  if (divergence == Divergence::kMissedTombstones) return MirrorStop::kMissedTombstones;
+  return divergence == Divergence::kTruncated ? MirrorStop::kTruncated : MirrorStop::kDiverged;
+}
+
+}  // namespace
+
+MirroredPartition::MirroredPartition(UpstreamClient& client, const Partition& partition,
+                                     ReplaceCacheFn replace, std::function<void()> store_checkpoint)
+    : client_(client),
+      report_(client.metrics(), partition, std::move(replace)),
+      store_checkpoint_(std::move(store_checkpoint)),
+      is_restored_(!MayHaveCheckpoint(partition)) {}
+
+std::uint64_t MirroredPartition::Reassign() {
+  const std::uint64_t number = ++assignment_;
+  report_.SetVerified(false);
+  return number;
+}
+
+MirrorCheckpoint MirroredPartition::checkpoint() const {
+  const MutexLock lock(mutex_);
+  return {state_.caught_up_at(), state_.divergence()};
+}
+
+void MirroredPartition::Restore(const MirrorCheckpoint& checkpoint) {
+  const MutexLock lock(mutex_);
+  state_.RestoreCaughtUpAt(checkpoint.caught_up_at);
+  if (checkpoint.divergence) state_.RestoreDivergence(*checkpoint.divergence);
+  is_restored_ = true;
+  Publish();
+}
+
+bool MirroredPartition::Admit(const MirrorAssignment& as) {
+  if (as.number != assignment_ || state_.divergence()) return false;
+  if (std::exchange(admitted_, as.number) != as.number) {
+    Retry();
+    retry_at_ = {};
+  }
+  return true;
+}
+
+MirrorNeed MirroredPartition::Next(const MirrorAssignment& as, TimePoint now) {
+  const MutexLock lock(mutex_);
+  if (!Admit(as)) return {};
+  // Writes in flight are those of an earlier fetcher.
+  if (!is_restored_ || writes_in_flight_ > 0) return {.until = now + kLocalWorkPoll};
+  if (const auto error = TakeWriteError()) HandleFailure(*error);
+  if (now < retry_at_) return {.until = retry_at_};
+  if (NeedsCacheStart(*as.partition)) return {.kind = MirrorNeed::Kind::kCacheStart};
+  if (is_out_of_range_) return {.kind = MirrorNeed::Kind::kLogStart};
+  const auto log = ReadLog(*as.partition);
+  if (!log) return {.until = retry_at_};
+  // Only here is it known that the last response was written, too.
+  if (state_.is_verified()) {
+    backoff_ = {};
+    report_.SetProgress(log->end, state_.upstream_end(), now);
+  }
+  fetch_offset_ = state_.FetchOffset(*log);
+  return {.kind = MirrorNeed::Kind::kFetch,
+          .fetch_offset = fetch_offset_,
+          .is_verified = state_.is_verified()};
+}
+
+std::optional<MirrorState::Log> MirroredPartition::ReadLog(const Partition& partition) {
+  const engine::LogOffsets offsets = partition.log->offsets();
+  MirrorState::Log log{.start = offsets.log_start, .end = offsets.log_end};
+  if (partition.config->cleanup_compact) {
+    log.delete_retention_ms = partition.config->delete_retention_ms;
+  }
+  if (state_.is_verified()) return log;
+  auto last = ReadLastBatch(*partition.log, log.start, log.end);
+  if (!last) {
+    Retry(MirrorStop::kStorageError, last.error().detail);
+    return std::nullopt;
+  }
+  log.last_batch = std::move(*last);
+  return log;
+}
+
+bool MirroredPartition::NeedsCacheStart(const Partition& partition) const {
+  return !has_cache_start_ && CacheRetentionOf(client_.config(), partition) &&
+         partition.log->offsets().log_end == Offset(0);
+}
+
+bool MirroredPartition::OnFetched(const MirrorAssignment& as, const Fetched* fetched,
+                                  const Writes& writes) {
+  const MutexLock lock(mutex_);
+  if (!Admit(as) || (fetched == nullptr && !state_.is_verified())) return false;
+  if (fetched != nullptr && fetched->error_code != 0) {
+    HandleError(*as.partition, protocol::ErrorCodeFromWire(fetched->error_code));
+    return true;
+  }
+  const bool has_records = fetched != nullptr && fetched->records;
+  const auto batches =
+      SplitUpstreamBatches(has_records ? fetched->records->Contiguous() : SharedBytes());
+  if (!batches) {
+    HandleFailure(batches.error());
+    return false;
+  }
+  const auto log = ReadLog(*as.partition);
+  if (!log || state_.FetchOffset(*log) != fetch_offset_) return false;  // compacted meanwhile
+  MirrorState::Fetched news{state_.upstream_start(), state_.upstream_end(), *batches};
+  if (fetched != nullptr) {
+    news.log_start = Offset(fetched->log_start_offset);
+    news.high_watermark = std::max(Offset(fetched->high_watermark), kNoOffset);
+  }
+  const bool was_verified = state_.is_verified();
+  std::vector<SharedBytes> appended = state_.OnFetched(*log, news, Clock::System().WallMs());
+  if (!was_verified || !state_.is_verified()) Publish();
+  if (!state_.is_verified()) {
+    if (news.high_watermark < log->end) BackOff();
+    return false;
+  }
+  if (!was_verified && log->delete_retention_ms) store_checkpoint_();
+  FollowLogStart(as, writes);
+  if (appended.empty()) return !was_verified;
+  report_.SetUpstreamEnd(state_.upstream_end());  // before a consumer can reach the new local end
+  as.partition->log->AppendMirrored(as.partition->leader_epoch, std::move(appended),
+                                    BeginWrite(as, writes));
+  return true;
+}
+
+void MirroredPartition::FollowLogStart(const MirrorAssignment& as, const Writes& writes) {
+  engine::PartitionLog& log = *as.partition->log;
+  const engine::LogOffsets offsets = log.offsets();
+  Offset start = std::min(state_.upstream_start(), offsets.high_watermark);
+  const auto retention = CacheRetentionOf(client_.config(), *as.partition);
+  const Clock& clock = Clock::System();
+  if (retention && clock.Now() >= retention_due_) {
+    retention_due_ = clock.Now() + client_.config().refresh_interval;
+    const TimestampMs oldest = std::max<TimestampMs>(clock.WallMs() - retention->count(), 0);
+    if (const auto found = log.FindTimestamp(oldest, offsets.last_stable)) {
+      start = std::max(
+          start, found->value_or(engine::TimestampOffset{.offset = offsets.last_stable}).offset);
+    }
+  }
+  if (start <= offsets.log_start) return;
+  // A failure is retried with a later response.
+  log.AdvanceLogStart(start,
+                      [done = BeginWrite(as, writes)](const Result<Offset>&) mutable { done({}); });
+}
+
+void MirroredPartition::OnStartOffset(const MirrorAssignment& as, Offset start,
+                                      const Writes& writes) {
+  const MutexLock lock(mutex_);
+  if (!Admit(as)) return;
+  const auto log = ReadLog(*as.partition);
+  if (!log) return;
+  if (!std::exchange(is_out_of_range_, false)) {
+    has_cache_start_ = start <= log->end;
+    if (has_cache_start_) return;
+  } else if (!state_.OnOutOfRange(*log, start)) {
+    BackOff();
+    return Publish();
+  }
+  auto done = [this, end = log->end, start, write = BeginWrite(as, writes)](Status status) mutable {
+    if (status && end > Offset(0)) report_.AddDropped(end, start);
+    write(std::move(status));
+  };
+  as.partition->log->TruncateFullyAndStartAt(as.partition->leader_epoch, start, std::move(done));
+}
+
+void MirroredPartition::OnError(const MirrorAssignment& as, ErrorCode error) {
+  const MutexLock lock(mutex_);
+  if (Admit(as)) HandleError(*as.partition, error);
+}
+
+void MirroredPartition::OnNewConnection(const MirrorAssignment& as) {
+  const MutexLock lock(mutex_);
+  if (!Admit(as)) return;
+  Retry();
+  retry_at_ = {};
+}
+
+void MirroredPartition::HandleError(const Partition& partition, ErrorCode error) {
+  if (error == ErrorCode::kOffsetOutOfRange && !is_out_of_range_ && !NeedsCacheStart(partition)) {
+    is_out_of_range_ = true;
+    report_.SetVerified(false);
+  } else if (error == ErrorCode::kTopicAuthorizationFailed) {
+    Retry(MirrorStop::kNotAuthorized);
+  } else if (error == ErrorCode::kCorruptMessage || error == ErrorCode::kUnsupportedVersion ||
+             error == ErrorCode::kUnsupportedCompressionType) {
+    Retry(MirrorStop::kInvalidBatch, std::string(ToString(error)));
+  } else {
+    client_.RequestRefresh(partition.tp.topic);
+    Retry();
+  }
+}
+
+void MirroredPartition::HandleFailure(const Error& error) {
+  switch (error.code) {
+    case Errc::kNotLeader:
+    case Errc::kNotFound:
+    case Errc::kShuttingDown:
+    case Errc::kResourceExhausted:
+      return Retry();
+    case Errc::kStorage:
+    case Errc::kDiskFull:
+      return Retry(MirrorStop::kStorageError, error.detail);
+    case Errc::kUnsupportedVersion:
+      return Retry(MirrorStop::kOldFormat);
+    default:
+      return Retry(MirrorStop::kInvalidBatch, error.detail);
+  }
+}
+
+void MirroredPartition::Retry(std::optional<MirrorStop> stop, const std::string& detail) {
+  state_.RequireVerification();
+  is_out_of_range_ = false;
+  Publish();
+  if (!stop) return BackOff();
+  report_.Stop(*stop, detail);
+  retry_at_ = Clock::System().Now() + kStoppedMirrorRetry;
+}
+
+void MirroredPartition::BackOff() {
+  backoff_ = std::clamp(2 * backoff_, kLocalWorkPoll, kMirrorBackoffMax);
+  retry_at_ = Clock::System().Now() + backoff_;
+}
+
+void MirroredPartition::Publish() {
+  if (const auto divergence = state_.divergence()) {
+    report_.Stop(StopFor(*divergence));
+    store_checkpoint_();
+  }
+  report_.SetVerified(state_.is_verified());
+  if (admitted_ != assignment_) report_.SetVerified(false);  // Reassign does not take the mutex
+}
+
+engine::PartitionLog::FetchedDone MirroredPartition::BeginWrite(const MirrorAssignment& as,
+                                                                const Writes& writes) {
+  ++writes_in_flight_;
+  return [self = as.mirrored, held = writes](Status status) mutable {
+    if (!status) {
+      const MutexLock lock(self->write_mutex_);
+      self->write_error_ = std::move(status.error());
+    }
+    --self->writes_in_flight_;
+    held.reset();
+  };
+}
+
+std::optional<Error> MirroredPartition::TakeWriteError() {
+  const MutexLock lock(write_mutex_);
+  return std::exchange(write_error_, std::nullopt);
+}
+
+}  // namespace gneiss::server

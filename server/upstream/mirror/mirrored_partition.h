@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/mutex.h"
+#include "protocol/messages/fetch.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/upstream/client/upstream_topic.h"
+#include "server/upstream/mirror/mirror_report.h"
+#include "server/upstream/mirror/mirror_state.h"
+
+namespace gneiss::server {
+
+class MirroredPartition;
+using MirroredPartitionPtr = std::shared_ptr<MirroredPartition>;
+
+// A fetcher's right to work on a partition. It ends when the next one is given, so a fetcher that
+// hangs on a dead broker delays nobody.
+struct MirrorAssignment {
+  MirroredPartitionPtr mirrored{};
+  PartitionPtr partition{};
+  UpstreamLeader leader{};
+  Uuid upstream_topic_id{};
+  std::uint64_t number = 0;
+
+  bool operator==(const MirrorAssignment&) const = default;
+};
+
+// What the next leader cannot learn from the two logs.
+struct MirrorCheckpoint {
+  TimestampMs caught_up_at = kNoTimestamp;
+  std::optional<Divergence> divergence{};
+};
+
+// What a partition needs next.
+struct MirrorNeed {
+  enum class Kind : std::uint8_t { kWait, kFetch, kLogStart, kCacheStart };
+  Kind kind = Kind::kWait;
+  Offset fetch_offset = kNoOffset;
+  bool is_verified = false;
+  TimePoint until = TimePoint::max();  // of kWait
+};
+
+// MirroredPartition applies a MirrorState to the local log. Calls with an outdated assignment do
+// nothing. Each write keeps a copy of `writes` until it has completed.
+// Threads: any. The functions that take an assignment may wait for the disk.
+class MirroredPartition {
+ public:
+  using Fetched = protocol::FetchResponse::PartitionData;
+  using Writes = std::shared_ptr<void>;
+
+  MirroredPartition(UpstreamClient& client, const Partition& partition, ReplaceCacheFn replace,
+                    std::function<void()> store_checkpoint);
+
+  MirrorReport& report() { return report_; }
+  std::uint64_t Reassign();  // the number of the next assignment
+
+  // A partition that may have a stored checkpoint fetches nothing until it is restored.
+  bool is_restored() const { return is_restored_; }
+  void Restore(const MirrorCheckpoint& checkpoint) EXCLUDES(mutex_);
+  MirrorCheckpoint checkpoint() const EXCLUDES(mutex_);
+
+  MirrorNeed Next(const MirrorAssignment& as, TimePoint now) EXCLUDES(mutex_);
+  // `fetched` is null if the fetch session has no news of the partition. True on progress.
+  bool OnFetched(const MirrorAssignment& as, const Fetched* fetched, const Writes& writes)
+      EXCLUDES(mutex_);
+  // The result of kLogStart or kCacheStart.
+  void OnStartOffset(const MirrorAssignment& as, Offset start, const Writes& writes)
+      EXCLUDES(mutex_);
+  void OnError(const MirrorAssignment& as, protocol::ErrorCode error) EXCLUDES(mutex_);
+  void OnNewConnection(const MirrorAssignment& as) EXCLUDES(mutex_);
+
+ private:
+  bool Admit(const MirrorAssignment& as) REQUIRES(mutex_);
+  std::optional<MirrorState::Log> ReadLog(const Partition& partition) REQUIRES(mutex_);
+  bool NeedsCacheStart(const Partition& partition) const REQUIRES(mutex_);
+  void FollowLogStart(const MirrorAssignment& as, const Writes& writes) REQUIRES(mutex_);
+  engine::PartitionLog::FetchedDone BeginWrite(const MirrorAssignment& as, const Writes& writes);
+  std::optional<Error> TakeWriteError() EXCLUDES(write_mutex_);
+  void HandleError(const Partition& partition, protocol::ErrorCode error) REQUIRES(mutex_);
+  void HandleFailure(const Error& error) REQUIRES(mutex_);
+  void Retry(std::optional<MirrorStop> stop = std::nullopt, const std::string& detail = "")
+      REQUIRES(mutex_);
+  void BackOff() REQUIRES(mutex_);
+  void Publish() REQUIRES(mutex_);
+
+  UpstreamClient& client_;
+  MirrorReport report_;
+  const std::function<void()> store_checkpoint_;
+  std::atomic<bool> is_restored_;
+  std::atomic<std::uint64_t> assignment_ = 0;
+
+  mutable Mutex mutex_;
+  MirrorState state_ GUARDED_BY(mutex_);
+  std::uint64_t admitted_ GUARDED_BY(mutex_) = 0;
+  bool is_out_of_range_ GUARDED_BY(mutex_) = false;
+  bool has_cache_start_ GUARDED_BY(mutex_) = false;
+  Offset fetch_offset_ GUARDED_BY(mutex_) = kNoOffset;
+  TimePoint retry_at_ GUARDED_BY(mutex_);
+  TimePoint retention_due_ GUARDED_BY(mutex_);
+  std::chrono::milliseconds backoff_ GUARDED_BY(mutex_){0};
+
+  std::atomic<int> writes_in_flight_ = 0;
+  Mutex write_mutex_;  // a write may complete at once, under mutex_
+  std::optional<Error> write_error_ GUARDED_BY(write_mutex_);
+};
+
+}  // namespace gneiss::server
