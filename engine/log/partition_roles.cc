@@ -282,11 +282,15 @@ Status RocksPartitionLog::FillGapBefore(const records::BatchHeader& next,
 }
 
 // When the producer of a fetched batch counts as last active. A batch above the leader's high
-// watermark was appended just now, whatever its timestamps say. Of an older or a mirrored one only
-// they tell.
+// watermark was appended just now, whatever its timestamps say. Of an older one only they tell.
+// A mirrored batch may be a pass-through write, whose retry has to be recognised after a promotion;
+// it counts as new unless a long backlog has brought many producers.
 TimestampMs RocksPartitionLog::ProducerTimeOf(const records::BatchHeader& fetched,
                                               TimestampMs now) const {
-  const bool is_new = !config_.is_mirrored && fetched.last_offset() >= replicated_to_;
+  constexpr std::size_t kNewMirroredProducersMax = 1000;
+  const bool is_new = config_.is_mirrored
+                          ? state_.producers().entries().size() < kNewMirroredProducersMax
+                          : fetched.last_offset() >= replicated_to_;
   if (is_new || fetched.max_timestamp < 0) return now;
   const ProducerState::Entry* const known = state_.producers().Find(fetched.producer_id);
   return std::min(now, std::max(fetched.max_timestamp, known != nullptr ? known->last_update : 0));
