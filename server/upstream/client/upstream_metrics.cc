@@ -55,6 +55,13 @@ void UpstreamMetrics::Remove(const TopicPartition& tp) {
   if (topic->second.empty()) topics_.erase(topic);
 }
 
+void UpstreamMetrics::KeepDropped(const std::string& topic, std::int64_t records) {
+  constexpr std::size_t kKeptTopicsMax = 10'000;
+  const MutexLock lock(mutex_);
+  if (kept_dropped_.size() >= kKeptTopicsMax) kept_dropped_.erase(kept_dropped_.begin());
+  kept_dropped_[topic] += records;
+}
+
 std::map<std::string, UpstreamMetrics::Topic> UpstreamMetrics::Topics(TimePoint now) const {
   std::map<std::string, Topic> sums;
   const MutexLock lock(mutex_);
@@ -69,6 +76,7 @@ std::map<std::string, UpstreamMetrics::Topic> UpstreamMetrics::Topics(TimePoint 
       if (!values.stop_reason.empty()) ++sum.stopped_partitions[values.stop_reason];
     }
   }
+  for (const auto& [name, records] : kept_dropped_) sums[name].dropped_records += records;
   return sums;
 }
 

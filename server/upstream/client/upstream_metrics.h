@@ -40,6 +40,8 @@ class UpstreamMetrics {
   void ClearStopped(const TopicPartition& tp) EXCLUDES(mutex_);
   // This broker no longer works on the partition.
   void Remove(const TopicPartition& tp) EXCLUDES(mutex_);
+  // For a partition that is no longer linked. A new topic of the same name continues the count.
+  void KeepDropped(const std::string& topic, std::int64_t records) EXCLUDES(mutex_);
 
   std::map<std::string, Topic> Topics(TimePoint now) const EXCLUDES(mutex_);
 
@@ -54,6 +56,7 @@ class UpstreamMetrics {
 
   mutable Mutex mutex_;
   std::map<std::string, std::map<PartitionId, PartitionValues>> topics_ GUARDED_BY(mutex_);
+  std::map<std::string, std::int64_t> kept_dropped_ GUARDED_BY(mutex_);
 };
 
 }  // namespace gneiss::server

@@ -62,12 +62,13 @@ bool ForwardReport::UpdateLag(TimePoint now) {
   return lag > 0;
 }
 
-void ForwardReport::OnTopicDeleted() {
-  const std::int64_t unsent = cursor_ ? local_->log->offsets().high_watermark - cursor_->offset : 0;
-  if (unsent <= 0) return;
-  metrics_.SetDropped(local_->tp, cursor_->dropped + unsent);
-  LOG(WARNING) << "upstream: unsent records were dropped with their topic partition=" << local_->tp
-               << " dropped=" << unsent;
+std::int64_t ForwardReport::OnUnlinked() {
+  if (!cursor_) return 0;
+  const auto unsent =
+      std::max<std::int64_t>(local_->log->offsets().high_watermark - cursor_->offset, 0);
+  if (const std::int64_t total = cursor_->dropped + unsent; total > 0)
+    metrics_.KeepDropped(local_->tp.topic, total);
+  return unsent;
 }
 
 // While upstream is unreachable, a cursor with pending records cannot follow the log start.

@@ -18,8 +18,8 @@ class ForwardReport {
   void Update(const ForwardedPartition& partition);
   // Needs only the log, so it also works while a sender has the partition. True if there is lag.
   bool UpdateLag(TimePoint now);
-  // Counts what is unsent as dropped.
-  void OnTopicDeleted();
+  // The topic was deleted or set to `none`: counts what is unsent as dropped, and returns it.
+  std::int64_t OnUnlinked();
 
  private:
   std::int64_t DroppedBelow(Offset log_start) const;

@@ -45,10 +45,17 @@ void ForwardScheduler::SetPartitions(const std::vector<PartitionPtr>& partitions
     }
   }
   const MetadataImagePtr image = metadata_.image();
+  std::map<std::string, std::int64_t> unsent;
   for (const auto& [tp, entry] : former) {
     client_.metrics().Remove(tp);
-    if (image->FindTopic(entry->partition.local->topic_id) == nullptr)
-      entry->report.OnTopicDeleted();
+    if (image->FindTopic(entry->partition.local->topic_id) == nullptr ||
+        !ReadTopicLink(*image, tp.topic).IsForward())
+      unsent[tp.topic] += entry->report.OnUnlinked();
+  }
+  for (const auto& [topic, records] : unsent) {
+    LOG_IF(WARNING, records > 0)
+        << "upstream: unsent records were dropped by DeleteTopics or gneiss.upstream=none topic="
+        << topic << " dropped=" << records;
   }
 }
 

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/comes_true.h"
+#include "protocol/messages/alter_configs.h"
+#include "protocol/messages/delete_topics.h"
 #include "protocol/messages/offset_commit.h"
 #include "server/net/dispatch/broker.h"
 #include "server/testing/data_test.h"
@@ -85,6 +87,26 @@ TEST_F(ForwarderTest, ARefusedRecordStopsOnlyItsPartitionUntilItIsSkipped) {
   EXPECT_EQ(AwaitUpstream(0, 3), (Values{"a", "b", "c"}));
   EXPECT_TRUE(ComesTrue([&] { return Metrics().dropped_records == 1; }));
   EXPECT_EQ(Metrics().doubtful_records, 0);
+}
+
+TEST_F(ForwarderTest, ABacklogCountsAsDroppedWhenItsTopicIsDeletedOrUnlinked) {
+  broker_.Stop();
+  auto client = edge_.Connect();
+  Write(0, {"a", "b"});
+  ASSERT_TRUE(ComesTrue([&] { return Metrics().lag_records == 2; }));
+  protocol::DeleteTopicsRequest deletion;
+  deletion.topic_names = {"t"};
+  deletion.timeout_ms = 10'000;
+  client.Call<protocol::DeleteTopicsRequest, protocol::DeleteTopicsResponse>(deletion, 5);
+  testing::CreateTopic(client, "t", 3);
+  Write(0, {"c"});
+  ASSERT_TRUE(ComesTrue([&] { return Metrics().lag_records == 1; }));
+  EXPECT_EQ(Metrics().dropped_records, 2);
+
+  protocol::AlterConfigsRequest unlink;
+  unlink.resources.push_back({2, "t", {{"gneiss.upstream", "none"}}});
+  client.Call<protocol::AlterConfigsRequest, protocol::AlterConfigsResponse>(unlink, 2);
+  EXPECT_TRUE(ComesTrue([&] { return Metrics().dropped_records == 3; }));
 }
 
 }  // namespace
