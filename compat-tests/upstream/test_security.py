@@ -204,6 +204,14 @@ class UpstreamAclTest(SecuredCase):
         self.assertEqual(local.config(self.topic, "retention.ms"), "-1")
         self.assertEqual(local.values(self.topic), [b"direct"])
 
+    def test_denied_creation_of_a_cache_is_logged_and_counted(self) -> None:
+        local = self.start("cache", self.link())
+        asked = [{"Name": self.topic, "NumPartitions": 1, "ReplicationFactor": 1}]
+        (result,) = local.call("CreateTopics", 7, Topics=asked)["Topics"]
+        self.assertEqual(result["ErrorCode"], DENIED)
+        self.await_advice(local, "allow the upstream user Create")
+        self.assertGreaterEqual(local.metric("errors_total"), 1)
+
 
 class LocalAclTest(SecuredCase):
     """The link is a super user upstream, so only the local ACLs restrict USER."""

@@ -42,10 +42,13 @@ void AddUpstreamMetrics(UpstreamClient* client, MetricFamilies& out) {
                              "Offsets that were never copied or forwarded.");
   auto doubtful = out.Counter("gneiss_upstream_doubtful_records_total",
                               "Forwarded records that upstream may have twice.");
+  auto errors = out.Counter("gneiss_upstream_errors_total",
+                            "Failures that need an operator but stop no partition.");
   if (client == nullptr) return;
   connected.Add({}, client->is_connected() ? 1.0 : 0.0);
   bytes.Add({{"direction", "in"}}, client->bytes().received.load());
   bytes.Add({{"direction", "out"}}, client->bytes().sent.load());
+  errors.Add({}, client->problems().reports());
   for (const auto& [name, topic] : LinkedTopicRows(client->metrics())) {
     const Labels labels{{"topic", name}};
     lag.Add(labels, static_cast<double>(topic.lag_records));

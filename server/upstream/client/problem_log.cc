@@ -14,6 +14,7 @@ bool ProblemLog::Report(const std::string& subject, const std::string& advice) {
   constexpr std::size_t kTextBytesMax = 1000;
   const std::string text = PrintableText(Utf8Prefix(advice, kTextBytesMax));
   const std::hash<std::string> hash;
+  Count();
   {
     const MutexLock lock(mutex_);
     if (open_.size() >= kProblemsMax && !open_.contains(hash(subject))) open_.erase(open_.begin());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <map>
 #include <string>
 
@@ -16,8 +18,13 @@ class ProblemLog {
   bool Report(const std::string& subject, const std::string& advice) EXCLUDES(mutex_);
   // The problem is over, and is logged again if it returns. True if there was one.
   bool Resolve(const std::string& subject) EXCLUDES(mutex_);
+  // For a problem whose log line is the caller's.
+  void Count() { ++reports_; }
+  // The calls of Count and of Report, logged or not.
+  std::uint64_t reports() const { return reports_; }
 
  private:
+  std::atomic<std::uint64_t> reports_{0};
   Mutex mutex_;
   std::map<std::size_t, std::size_t> open_ GUARDED_BY(mutex_);  // hashes of subject and advice
 };

@@ -39,6 +39,12 @@ protocol::CreateTopicsResponse LocalizeCreated(const protocol::CreateTopicsReque
   return response;
 }
 
+void ReportDeniedCreation(ProblemLog& problems, const std::string& topic) {
+  problems.Count();
+  LOG_EVERY_T(WARNING, 600) << "upstream denies creation topic=" << Quotable(topic)
+                            << ": create it there, or allow the upstream user Create";
+}
+
 }  // namespace
 
 LinkedTopics::LinkedTopics(Parts parts)
@@ -129,6 +135,7 @@ void LinkedTopics::RunLookup(const TopicLookup& lookup) {
     if (!topics) return;
     for (const UpstreamTopicPtr& topic : *topics) {
       if (topic->error != ErrorCode::kTopicAuthorizationFailed) continue;
+      parts_.client.problems().Count();
       // Clients choose these names, so there is one line for all of them.
       LOG_EVERY_T(WARNING, 600) << "upstream denies access topic=" << topic->name
                                 << ": allow the upstream user Read on the topic";
@@ -154,9 +161,7 @@ void LinkedTopics::AutoCreate(const std::set<std::string>& names) const {
   if (!response) return;
   for (const auto& topic : response->topics) {
     if (topic.error_code != ToWire(ErrorCode::kTopicAuthorizationFailed)) continue;
-    LOG_EVERY_T(WARNING, 600) << "upstream denies auto-creation topic="
-                              << Quotable(topic.name.value_or(""))
-                              << ": create it there, or allow the upstream user Create";
+    ReportDeniedCreation(parts_.client.problems(), topic.name.value_or(""));
   }
 }
 
@@ -173,6 +178,10 @@ protocol::CreateTopicsResponse LinkedTopics::RunCreation(
   const auto response =
       parts_.client.Call<protocol::CreateTopicsResponse>(parts_.client.controller(), request);
   if (!response) return UpstreamCreationTimedOut(request);
+  for (const auto& topic : response->topics) {
+    if (topic.error_code != ToWire(ErrorCode::kTopicAuthorizationFailed)) continue;
+    ReportDeniedCreation(parts_.client.problems(), topic.name);
+  }
   if (!request.validate_only) RunLookup(lookup);
   return LocalizeCreated(request, *response, *parts_.metadata.image());
 }

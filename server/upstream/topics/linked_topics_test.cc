@@ -12,8 +12,11 @@
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/partition_table.h"
+#include "server/testing/captured_log.h"
 #include "server/testing/data_test.h"
 #include "server/testing/topic_calls.h"
+#include "server/upstream/client/upstream_client.h"
+#include "server/upstream/upstream.h"
 
 namespace gneiss::server {
 namespace {
@@ -104,6 +107,15 @@ TEST_F(LinkedTopicsTest, CopiesAreCreatedUpstreamOrNotAtAll) {
   EXPECT_EQ(CreateAtEdge("offline"), ErrorCode::kBrokerNotAvailable);
   EXPECT_EQ(PartitionsAtEdge("offline", true), 0U);
   EXPECT_EQ(PartitionsAtEdge("automatic"), 3U);
+}
+
+TEST_F(LinkedTopicsTest, AMirrorPatternWithoutAMatchIsLoggedOnceAndCounted) {
+  const testing::CapturedLog log;
+  CreateTopic("orders");
+  StartEdge({{"upstream.mirror.topics", "ord*"}, {"upstream.refresh.ms", "10"}});
+  const ProblemLog& problems = edge_->broker().upstream()->client().problems();
+  ASSERT_TRUE(ComesTrue([&] { return problems.reports() > 2; }));
+  EXPECT_EQ(log.Count("upstream.mirror.topics matches no topic"), 1);
 }
 
 TEST_F(LinkedTopicsTest, ReadOnlyCreatesNothingUpstream) {

@@ -33,6 +33,21 @@ bool HasAnythingToCopy(const UpstreamConfig& config, const MetadataImage& image)
          });
 }
 
+// Upstream lists only the topics that our user may describe, so a missing ACL gives no error.
+void CheckMirrorPattern(UpstreamClient& client, TopicSync::Topics listed) {
+  const std::string subject = "upstream.mirror.topics";
+  const NamePattern& pattern = client.config().mirror_topics;
+  const auto matches = [&pattern](const auto& topic) { return pattern.Matches(topic->name); };
+  if (pattern.empty() || std::ranges::any_of(listed, matches)) {
+    client.problems().Resolve(subject);
+  } else {
+    client.problems().Report(subject,
+                             subject +
+                                 " matches no topic yet: it is a regular expression for whole "
+                                 "names, and the upstream user needs Read on the topics");
+  }
+}
+
 }  // namespace
 
 TopicRefresher::TopicRefresher(const LinkedTopicParts& parts, const TopicSync& sync)
@@ -131,6 +146,7 @@ TimePoint TopicRefresher::RefreshIfDue() {
 bool TopicRefresher::Refresh() {
   const auto listed = parts_.client.ListTopics();
   if (!listed) return false;
+  CheckMirrorPattern(parts_.client, *listed);
   CheckCaches(*listed);
   const bool has_partitions = sync_.AddPartitions(*listed);
   const bool has_configs = sync_.CopyConfigs(*listed);

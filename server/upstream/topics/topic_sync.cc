@@ -245,9 +245,13 @@ bool TopicSync::Succeeded(const std::string& action, std::int16_t error_code,
   if (code == ErrorCode::kNone) {
     parts_.client.problems().Resolve(action);
   } else if (!parts_.client.is_stopped()) {
-    parts_.client.problems().Report(action,
-                                    "cannot " + action + ": the local controller returned " +
-                                        std::string(ToString(code)) + " " + message.value_or(""));
+    const bool is_denied = code == ErrorCode::kTopicAuthorizationFailed ||
+                           code == ErrorCode::kClusterAuthorizationFailed;
+    const std::string advice =
+        is_denied ? "add the brokers' principal to super.users" : message.value_or("");
+    parts_.client.problems().Report(action, "cannot " + action +
+                                                ": the local controller returned " +
+                                                std::string(ToString(code)) + "; " + advice);
   }
   return code == ErrorCode::kNone;
 }
