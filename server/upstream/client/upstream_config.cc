@@ -32,7 +32,7 @@ Result<std::vector<HostPort>> ParseUpstreamServers(std::string_view list) {
 }
 
 Result<NamePattern> ReadNamePattern(const Properties& properties, const char* key,
-                                    std::string_view fallback = "") {
+                                    std::string_view fallback) {
   const std::string expression(properties.Text(key, fallback));
   Result<NamePattern> pattern = NamePattern::Parse(expression);
   if (pattern) return pattern;
@@ -40,14 +40,24 @@ Result<NamePattern> ReadNamePattern(const Properties& properties, const char* ke
                       "it must be an RE2 regular expression (" + pattern.error().detail + ")");
 }
 
+// No topic name has a comma, so a list would silently match nothing.
+Result<NamePattern> ReadTopicPattern(const Properties& properties, const char* key,
+                                     std::string_view fallback = "") {
+  const std::string_view expression = properties.Text(key, fallback);
+  if (expression.find(',') < expression.find_first_of("{[")) {
+    return WrongSetting(key, expression, "it must be one regular expression: join names with |");
+  }
+  return ReadNamePattern(properties, key, fallback);
+}
+
 Status ReadUpstreamPatterns(const Properties& properties, UpstreamConfig& config) {
   GNEISS_ASSIGN_OR_RETURN(config.forward_topics,
-                          ReadNamePattern(properties, "upstream.forward.topics"));
+                          ReadTopicPattern(properties, "upstream.forward.topics"));
   GNEISS_ASSIGN_OR_RETURN(config.mirror_topics,
-                          ReadNamePattern(properties, "upstream.mirror.topics"));
+                          ReadTopicPattern(properties, "upstream.mirror.topics"));
   const bool caches_all = config.forward_topics.empty() && config.mirror_topics.empty();
-  GNEISS_ASSIGN_OR_RETURN(config.cache_topics, ReadNamePattern(properties, "upstream.cache.topics",
-                                                               caches_all ? ".*" : ""));
+  GNEISS_ASSIGN_OR_RETURN(config.cache_topics, ReadTopicPattern(properties, "upstream.cache.topics",
+                                                                caches_all ? ".*" : ""));
   GNEISS_ASSIGN_OR_RETURN(config.groups, ReadNamePattern(properties, "upstream.groups", ".*"));
   return {};
 }

@@ -36,7 +36,7 @@ TEST(UpstreamConfigTest, AllButInternalTopicsAreCachedByDefault) {
 
 TEST(UpstreamConfigTest, TheFirstPatternThatMatchesTheWholeNameWins) {
   const UpstreamConfig config = ParseUpstream({{"upstream.forward.topics", "a"},
-                                               {"upstream.mirror.topics", "a|b"},
+                                               {"upstream.mirror.topics", "a|b{1,2}"},
                                                {"upstream.groups", ""}})
                                     .value();
   EXPECT_EQ(config.ModeFor("a"), UpstreamMode::kForward);
@@ -47,6 +47,7 @@ TEST(UpstreamConfigTest, TheFirstPatternThatMatchesTheWholeNameWins) {
 
 TEST(UpstreamConfigTest, AnErrorNamesKeyAndValue) {
   for (const auto& [key, value] : ConfigMap{{"upstream.bootstrap.servers", "noport"},
+                                            {"upstream.forward.topics", "a,b"},
                                             {"upstream.mirror.topics", "*"},
                                             {"upstream.refresh.ms", "0"},
                                             {"upstream.sasl.mechanism", "OAUTHBEARER"},
