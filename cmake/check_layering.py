@@ -72,12 +72,12 @@ FOLDERS = {
         "upstream/client replica/partitions net/dispatch metadata",
     "server/upstream/proxy":
         "upstream/topics upstream/offsets upstream/client replica/partitions metadata",
-    "server/upstream/topics":
-        "upstream/client cluster/member cluster/controller replica/partitions config metadata "
-        "base/loops",
     "server/upstream/mirror":
         "upstream/topics upstream/offsets upstream/client replica/replication replica/partitions "
         "metadata",
+    "server/upstream/topics":
+        "upstream/client cluster/member cluster/controller replica/partitions config metadata "
+        "base/loops",
     "server/upstream/forward": "upstream/offsets upstream/client replica/partitions metadata",
     "server/upstream/offsets":
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "

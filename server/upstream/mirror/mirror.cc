@@ -122,7 +122,11 @@ UpstreamTopicPtr Mirror::FindSource(Entry& entry) {
   if (match == SourceMatch::kGone) {
     if (!entry.gone_since) entry.gone_since = Clock::System().Now();
     const auto gone_for = topic->requested_at - *entry.gone_since;
-    if (gone_for >= kGoneAfter) report.Stop(MirrorStop::kTopicGone);
+    const TopicLink& link = partition.config->link;
+    const bool is_other_cluster = link.IsMirror() && link.source->cluster_id != topic->cluster_id;
+    if (gone_for >= kGoneAfter) {
+      report.Stop(is_other_cluster ? MirrorStop::kOtherCluster : MirrorStop::kTopicGone);
+    }
     if (gone_for >= kLookedForAtMost) return nullptr;
   } else if (topic->error == protocol::ErrorCode::kTopicAuthorizationFailed) {
     report.Stop(MirrorStop::kNotAuthorized);

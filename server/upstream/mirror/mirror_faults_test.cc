@@ -147,6 +147,8 @@ class MirrorFaultsTest : public ::testing::Test {
   MirrorFaultsTest() {
     log_.Add({"a", "b"});
     log_.Add({"c"});
+    // All records have one key: keep the local log cleaner away from them.
+    log_.configs["min.compaction.lag.ms"] = "9000000000000";
   }
 
   void Start(ConfigMap settings) {
@@ -258,7 +260,7 @@ TEST_F(MirrorFaultsTest, AnotherClusterAtTheAddressDoesNotEmptyAMirror) {
   log_ = {.start = 10, .end = 10, .cluster_id = "other"};
   Publish();
   node().CloseConnections();
-  EXPECT_TRUE(Stops("topic_gone"));
+  EXPECT_TRUE(Stops("other_cluster"));
   EXPECT_TRUE(Serves(0, {"a", "b", "c"}));
 }
 
@@ -280,7 +282,7 @@ TEST_F(MirrorFaultsTest, TheLogStartFollowsAndAGapEndsOpenTransactions) {
 }
 
 TEST_F(MirrorFaultsTest, ACompactedMirrorTakesGapsWithinDeleteRetention) {
-  log_.configs = {{"cleanup.policy", "compact"}};
+  log_.configs["cleanup.policy"] = "compact";
   StartMirror();
   ASSERT_TRUE(StoresCheckpoint());
   edge_->Stop();
@@ -293,7 +295,8 @@ TEST_F(MirrorFaultsTest, ACompactedMirrorTakesGapsWithinDeleteRetention) {
 }
 
 TEST_F(MirrorFaultsTest, AGapAfterDeleteRetentionStopsACompactedMirror) {
-  log_.configs = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "0"}};
+  log_.configs["cleanup.policy"] = "compact";
+  log_.configs["delete.retention.ms"] = "0";
   StartMirror();
   ASSERT_TRUE(StoresCheckpoint());
   edge_->Stop();

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
-#include <string_view>
-#include <tuple>
 #include <utility>
 
 #include <pthread.h>
@@ -23,6 +21,10 @@ constexpr std::chrono::milliseconds kMirrorFetchWait{5'000};
 constexpr std::chrono::milliseconds kMirrorFetchPause{100};
 constexpr std::int16_t kLastFetchByName = 12;
 constexpr std::int16_t kFirstFetchById = 13;
+
+PartitionKey LocalKeyOf(const MirrorAssignment& as) {
+  return {as.partition->topic_id, as.partition->tp.partition};
+}
 
 // The entry for the assignment's topic: the last of `topics`, or a new one.
 template <class Topic>
@@ -62,9 +64,15 @@ void MirrorFetcher::TakeAssignments() {
   for (const auto& [key, as] : assignments_) session_.Unwant(key);
   session_.Lost();
   assignments_.clear();
+  active_.clear();
+  local_id_by_upstream_id_.clear();
+  local_id_by_name_.clear();
   has_topic_ids_ = true;
   for (const MirrorAssignment& as : given_) {
-    assignments_[{as.partition->topic_id, as.partition->tp.partition}] = as;
+    assignments_[LocalKeyOf(as)] = as;
+    active_.insert(LocalKeyOf(as));
+    local_id_by_upstream_id_[as.upstream_topic_id] = as.partition->topic_id;
+    local_id_by_name_[as.partition->tp.topic] = as.partition->topic_id;
     if (as.upstream_topic_id.IsZero()) has_topic_ids_ = false;
   }
 }
@@ -99,14 +107,17 @@ Result<TimePoint> MirrorFetcher::RunRound(const MirroredPartition::Writes& write
   // Even in the same leader epoch: a broker may have restarted with less data.
   if (std::exchange(generation_, connection_.generation()) != connection_.generation()) {
     session_.Lost();
-    for (const auto& [key, as] : assignments_) as.mirrored->OnNewConnection(as);
+    for (const auto& [key, as] : assignments_) {
+      as.mirrored->OnNewConnection(as);
+      active_.insert(key);
+    }
   }
   Round round = Plan();
   if (!round.need_log_start.empty() || !round.need_cache_start.empty()) {
     GNEISS_RETURN_IF_ERROR(FindStarts(round, writes));
     round.next_retry = {};
   }
-  if (round.fetched.empty()) return round.next_retry;
+  if (session_.wanted() == 0) return round.next_retry;
   return Fetch(round, writes);
 }
 
@@ -114,8 +125,10 @@ MirrorFetcher::Round MirrorFetcher::Plan() {
   using enum MirrorNeed::Kind;
   const TimePoint now = Clock::System().Now();
   Round round;
-  for (const auto& [key, as] : assignments_) {
+  for (const PartitionKey& key : std::exchange(active_, {})) {
+    const MirrorAssignment& as = assignments_.at(key);
     const MirrorNeed need = as.mirrored->Next(as, now);
+    if (!need.is_verified) active_.insert(key);
     round.next_retry = std::min(round.next_retry, need.until);
     if (need.kind == kLogStart) round.need_log_start.push_back(&as);
     if (need.kind == kCacheStart) round.need_cache_start.push_back(&as);
@@ -123,7 +136,6 @@ MirrorFetcher::Round MirrorFetcher::Plan() {
       session_.Unwant(key);
       continue;
     }
-    round.fetched.push_back(&as);
     if (!need.is_verified) round.unverified.push_back(&as);
     if (session_.OffsetOf(key) == need.fetch_offset) continue;
     session_.Want(key,
@@ -298,32 +310,48 @@ bool MirrorFetcher::AwaitResponse(std::int32_t wait_ms) {
   }
 }
 
-bool MirrorFetcher::Apply(const Round& round, const protocol::FetchResponse& response, bool has_ids,
-                          const MirroredPartition::Writes& writes) {
-  using Key = std::tuple<std::int32_t, Uuid, std::string_view>;
-  std::map<Key, const MirroredPartition::Fetched*> news;
+MirrorFetcher::News MirrorFetcher::ReadNews(const protocol::FetchResponse& response,
+                                            bool has_ids) const {
+  const auto find = [](const auto& ids, const auto& key) {
+    const auto found = ids.find(key);
+    return found == ids.end() ? Uuid() : found->second;
+  };
+  News news;
   for (const auto& topic : response.responses) {
+    const Uuid id = has_ids ? find(local_id_by_upstream_id_, topic.topic_id)
+                            : find(local_id_by_name_, topic.topic);
     for (const auto& one : topic.partitions) {
-      news.try_emplace({one.partition_index, topic.topic_id, topic.topic}, &one);
+      const PartitionKey key{id, PartitionId(one.partition_index)};
+      if (session_.Wants(key)) news.try_emplace(key, &one);
     }
   }
-  const auto news_of = [&](const MirrorAssignment* as) {
-    const TopicPartition& tp = as->partition->tp;
-    const auto found = news.find(has_ids ? Key(tp.partition.value(), as->upstream_topic_id, "")
-                                         : Key(tp.partition.value(), Uuid(), tp.topic));
-    return found == news.end() ? nullptr : found->second;
-  };
+  return news;
+}
+
+bool MirrorFetcher::Apply(const Round& round, const protocol::FetchResponse& response, bool has_ids,
+                          const MirroredPartition::Writes& writes) {
+  constexpr std::chrono::seconds kIdleVisitInterval{1};
+  News news = ReadNews(response, has_ids);
   if (news.empty() && response.throttle_time_ms > 0) return false;
+  // Only a full response has the partitions without news.
+  const auto has_news = [&news](const auto* as) { return news.contains(LocalKeyOf(*as)); };
+  if (!std::ranges::all_of(round.unverified, has_news)) session_.Lost();
+  if (const TimePoint now = Clock::System().Now(); now >= idle_visit_due_) {
+    idle_visit_due_ = now + kIdleVisitInterval;
+    for (const auto& [key, as] : assignments_) {
+      if (session_.Wants(key)) news.try_emplace(key, nullptr);
+    }
+  }
   bool has_progress = false;
-  for (const auto* as : round.fetched) {
-    if (as->partition->config->link.source->cluster_id != connection_.cluster_id()) {
-      as->mirrored->OnError(*as, ErrorCode::kUnknownTopicOrPartition);
-    } else if (as->mirrored->OnFetched(*as, news_of(as), writes)) {
+  for (const auto& [key, fetched] : news) {
+    const MirrorAssignment& as = assignments_.at(key);
+    active_.insert(key);
+    if (as.partition->config->link.source->cluster_id != connection_.cluster_id()) {
+      as.mirrored->OnError(as, ErrorCode::kUnknownTopicOrPartition);
+    } else if (as.mirrored->OnFetched(as, fetched, writes)) {
       has_progress = true;
     }
   }
-  // Only a full response has the partitions without news.
-  if (!std::ranges::all_of(round.unverified, news_of)) session_.Lost();
   return has_progress;
 }
 

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -31,9 +33,9 @@ class MirrorFetcher {
 
  private:
   using Assignments = std::vector<const MirrorAssignment*>;
+  using News = std::map<PartitionKey, const MirroredPartition::Fetched*>;
   struct Round {
-    Assignments fetched;
-    Assignments unverified;  // of `fetched`
+    Assignments unverified;  // of those that are fetched
     Assignments need_log_start;
     Assignments need_cache_start;
     TimePoint next_retry = TimePoint::max();
@@ -53,6 +55,7 @@ class MirrorFetcher {
   Result<TimePoint> Fetch(const Round& round, const MirroredPartition::Writes& writes);
   protocol::FetchRequest MakeRequest(const Round& round);
   bool AwaitResponse(std::int32_t wait_ms);
+  News ReadNews(const protocol::FetchResponse& response, bool has_ids) const;
   bool Apply(const Round& round, const protocol::FetchResponse& response, bool has_ids,
              const MirroredPartition::Writes& writes);
 
@@ -66,6 +69,11 @@ class MirrorFetcher {
 
   // The thread's own.
   std::map<PartitionKey, MirrorAssignment> assignments_;  // by local topic id
+  std::map<Uuid, Uuid> local_id_by_upstream_id_;
+  std::map<std::string, Uuid> local_id_by_name_;
+  // Those that the next round has to visit, so that idle partitions do not slow down the others.
+  std::set<PartitionKey> active_;
+  TimePoint idle_visit_due_;
   bool has_topic_ids_ = false;
   LinkSession session_;
   std::uint64_t generation_ = 0;  // of the connection that the verified partitions may use

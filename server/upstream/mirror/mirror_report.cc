@@ -28,6 +28,9 @@ MirrorStopText TextOf(MirrorStop stop) {
               "upstream compacted its log while the copy was more than delete.retention.ms behind"};
     case MirrorStop::kTopicGone:
       return {"topic_gone", "the upstream topic was deleted or replaced"};
+    case MirrorStop::kOtherCluster:
+      return {"other_cluster", "upstream is not the cluster that the mirror was copied from",
+              "check upstream.bootstrap.servers"};
     case MirrorStop::kNotAuthorized:
       return {"not_authorized", "upstream denies access", "grant Read on the topic upstream"};
     case MirrorStop::kOldFormat:

@@ -23,6 +23,7 @@ enum class MirrorStop : std::uint8_t {
   kTruncated,
   kMissedTombstones,
   kTopicGone,
+  kOtherCluster,
   kNotAuthorized,
   kOldFormat,
   kInvalidBatch,
