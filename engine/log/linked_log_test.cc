@@ -106,8 +106,9 @@ TEST_P(LinkedLogTest, WhatAPowerCutTookIsMirroredAgain) {
 
 TEST_P(LinkedLogTest, SyncCoversAppendsThatAreStillQueued) {
   ASSERT_TRUE(Sync());
-  const auto queued = StartAppend(BatchOf({"a"}));
+  auto queued = StartAppend(BatchOf({"a"}));
   ASSERT_TRUE(Sync());
+  EXPECT_TRUE(queued.get());
   LosePower();
   EXPECT_EQ(ReadAll(), Values{"a"});
 }
