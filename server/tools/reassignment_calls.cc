@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/reassignment_calls.h"
 
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 #include "protocol/messages/describe_log_dirs.h"
@@ -74,10 +75,7 @@ std::map<TopicPartition, Failure> AlterReassignments(Cluster& cluster,
   request.timeout_ms = cluster.timeout_ms();
   request.allow_replication_factor_change = change == ReplicationFactorChange::kAllow;
   for (const auto& [partition, replicas] : targets) {
-    if (request.topics.empty() || request.topics.back().name != partition.topic) {
-      request.topics.emplace_back().name = partition.topic;
-    }
-    auto& target = request.topics.back().partitions.emplace_back();
+    auto& target = EntryFor(request.topics, partition.topic).partitions.emplace_back();
     target.partition_index = partition.partition;
     if (!replicas.empty()) target.replicas = replicas;
   }

@@ -8,6 +8,7 @@
 #include <glog/logging.h>
 #include <pthread.h>
 
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/elect_leaders.h"
 #include "protocol/messages/list_offsets.h"
@@ -40,14 +41,6 @@ Status FirstErrorOf(const Result<Response>& response) {
         std::string(ToString(error)));
   });
   return status;
-}
-
-// The entry of a topic in a request whose partitions are added topic by topic.
-template <class Topic>
-Topic& EntryFor(std::vector<Topic>& topics, const std::string& name,
-                std::string Topic::* field = &Topic::name) {
-  if (topics.empty() || topics.back().*field != name) topics.emplace_back().*field = name;
-  return topics.back();
 }
 
 // Gneiss controllers do it themselves, from what LogEndReporter tells them.

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "protocol/base/big_endian.h"
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/data/consumer_protocol_assignment.h"
 #include "protocol/messages/data/consumer_protocol_subscription.h"
 #include "protocol/wire/codec.h"
@@ -44,7 +45,7 @@ template <class Entry>
 std::vector<Entry> ToEntries(const PartitionSet& partitions) {
   std::vector<Entry> entries;
   for (const TopicPartition& partition : partitions) {
-    EntryFor(entries, &Entry::topic, partition.topic)
+    EntryFor(entries, partition.topic, &Entry::topic)
         .partitions.push_back(partition.partition.value());
   }
   return entries;

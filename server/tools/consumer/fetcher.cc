@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
@@ -188,7 +189,7 @@ class Fetcher {
     for (auto& [partition, task] : tasks_) {
       if (task.position) continue;
       if (!task.reset_to) task.reset_to = ResetTimestamp(partition);
-      EntryFor(request.topics, &ListOffsetsRequest::ListOffsetsTopic::name, partition.topic)
+      EntryFor(request.topics, partition.topic)
           .partitions.push_back({partition.partition.value(), task.leader_epoch, *task.reset_to});
     }
     if (request.topics.empty()) return {};
@@ -220,8 +221,8 @@ class Fetcher {
         task.validated_epoch = task.leader_epoch;
         continue;
       }
-      EntryFor(request.topics, &OffsetForLeaderEpochRequest::OffsetForLeaderTopic::topic,
-               partition.topic)
+      EntryFor(request.topics, partition.topic,
+               &OffsetForLeaderEpochRequest::OffsetForLeaderTopic::topic)
           .partitions.push_back(
               {partition.partition.value(), task.leader_epoch, task.position->leader_epoch});
     }
@@ -264,7 +265,7 @@ class Fetcher {
       if (next == tasks_.end()) next = tasks_.begin();
       const auto& [partition, task] = *next;
       if (!task.position || task.NeedsValidation()) continue;
-      auto& entry = EntryFor(request.topics, &FetchRequest::FetchTopic::topic, partition.topic)
+      auto& entry = EntryFor(request.topics, partition.topic, &FetchRequest::FetchTopic::topic)
                         .partitions.emplace_back();
       entry.partition = partition.partition.value();
       entry.current_leader_epoch = task.leader_epoch;

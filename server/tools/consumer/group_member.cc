@@ -3,6 +3,7 @@
 
 #include <thread>
 
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/offset_fetch.h"
 
@@ -114,8 +115,7 @@ Status GroupMember::FetchCommittedOffsets() {
     const MutexLock lock(state.mutex);
     for (const auto& [partition, assigned] : state.partitions) {
       if (assigned.initialized) continue;
-      EntryFor(topics, &Request::OffsetFetchRequestTopic::name, partition.topic)
-          .partition_indexes.push_back(partition.partition.value());
+      EntryFor(topics, partition.topic).partition_indexes.push_back(partition.partition.value());
     }
   }
   if (topics.empty()) return {};
@@ -155,7 +155,7 @@ Status GroupMember::Commit() {
     for (const auto& [partition, assigned] : state.partitions) {
       if (!assigned.consumed) continue;
       const Position& position = sent[partition] = *assigned.consumed;
-      EntryFor(request.topics, &Request::OffsetCommitRequestTopic::name, partition.topic)
+      EntryFor(request.topics, partition.topic)
           .partitions.push_back(
               {partition.partition.value(), position.offset, position.leader_epoch, ""});
     }

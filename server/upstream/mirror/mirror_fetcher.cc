@@ -8,6 +8,7 @@
 
 #include <pthread.h>
 
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/list_offsets.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/copy_plan.h"
@@ -181,10 +182,7 @@ Result<std::map<TopicPartition, Offset>> MirrorFetcher::ListOffsets(const Assign
   std::map<TopicPartition, std::pair<ErrorCode, Offset>> results;
   for (const auto* as : of) {
     const TopicPartition& tp = as->partition->tp;
-    if (request.topics.empty() || request.topics.back().name != tp.topic) {
-      request.topics.emplace_back().name = tp.topic;
-    }
-    auto& partition = request.topics.back().partitions.emplace_back();
+    auto& partition = EntryFor(request.topics, tp.topic).partitions.emplace_back();
     partition.partition_index = tp.partition.value();
     partition.current_leader_epoch = as->leader.epoch.value();
     partition.timestamp = time;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/upstream/proxy/offset_lookups.h"
 
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/list_offsets.h"
 #include "server/base/error_mapping.h"
 #include "server/upstream/proxy/source_leader.h"
@@ -24,10 +25,7 @@ protocol::ListOffsetsRequest MakeOffsetLookup(const std::map<TopicPartition, std
   request.replica_id = -1;
   for (const auto& [tp, timestamp] : wanted) {
     if (timestamp == kOfMaxTimestamp && version < kFirstWithMaxTimestamp) continue;
-    if (request.topics.empty() || request.topics.back().name != tp.topic) {
-      request.topics.emplace_back().name = tp.topic;
-    }
-    auto& partition = request.topics.back().partitions.emplace_back();
+    auto& partition = EntryFor(request.topics, tp.topic).partitions.emplace_back();
     partition.partition_index = tp.partition.value();
     partition.timestamp = timestamp;
   }

@@ -5,6 +5,7 @@
 
 #include <pthread.h>
 
+#include "protocol/base/topic_entry.h"
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
 
@@ -93,10 +94,7 @@ void ProduceSender::SendNext() {
     const SharedBytes records = write->TakeRecords();
     if (records.empty()) continue;
     request.acks = write->upstream_acks();
-    if (request.topic_data.empty() || request.topic_data.back().name != tp.topic) {
-      request.topic_data.emplace_back().name = tp.topic;
-    }
-    auto& entry = request.topic_data.back().partition_data.emplace_back();
+    auto& entry = EntryFor(request.topic_data, tp.topic).partition_data.emplace_back();
     entry.index = tp.partition.value();
     entry.records.emplace(records);
     writes.emplace(tp, std::move(write));
