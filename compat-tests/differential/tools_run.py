@@ -52,11 +52,12 @@ EXCLUDED = {
 NORMAL = [
     (re.compile(pattern), text)
     for pattern, text in [
+        (r'"avg_throughput":[\d.E]+', '"avg_throughput":<n>'),
         (r"127\.0\.0\.1( |:)\d+", r"127.0.0.1\1<port>"),
         (r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "<uuid>"),
         (r"console-consumer-\d+", "console-consumer-<n>"),
         (r"(?<![\w.-])(?!A{15})(?=[\w-]*[A-Z0-9])[\w-]{22}(?![\w.(-])", "<id>"),
-        (r"\b1[6-9]\d{11}\b", "<time>"),
+        (r"(?<!\d\.)\b1[6-9]\d{11}\b", "<time>"),  # not the digits of a fraction
         (r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d([.,:]\d+)?Z?", "<time>"),
         (r"\d+ ms ago", "<n> ms ago"),
         (r"Epoch: \d+$", "Epoch: <n>"),
@@ -64,7 +65,6 @@ NORMAL = [
         (r"(Error while executing [\w ]+ command) : .*", r"\1: <message>"),
         (r"^(Can ?not \w+ \S+ to \S+|Can ?not \w+ \S+\.) .*", r"\1 <message>"),
         (r'"size":[1-9]\d*', '"size":<bytes>'),
-        (r'"avg_throughput":[\d.]+', '"avg_throughput":<n>'),
         (r"((HighWatermark|LeaderEpoch|MaxFollowerLag\w*):)\s+\d+", r"\1 <n>"),
         (r"^(1\s+A{22})\s+\d+", r"\1 <n>"),
     ]
