@@ -5,7 +5,7 @@ import json
 import re
 import time
 
-from harness import wire
+from harness import records, wire
 
 UNTIL_SECONDS = 30
 POLL_SECONDS = 0.02
@@ -138,6 +138,8 @@ class Conversation:
         if name == "PartitionIndex" and self.counts_partitions:
             return "one of them"
         if isinstance(value, bytes):
+            if name == "Records":
+                value = records.without_default_time(value)
             is_counted = name == "Assignment" and self.counts_partitions
             return f"{len(value)} bytes" if is_counted else DRAWN.sub(self._name, repr(value))
         return DRAWN.sub(self._name, value) if isinstance(value, str) else value

@@ -147,3 +147,15 @@ def _read_varint(data: bytes, at: int) -> tuple[int, int]:
         shift += 7
         if byte < 128:
             return number >> 1 ^ -(number & 1), at
+
+
+def without_default_time(data: bytes) -> bytes:
+    """The same bytes in every run: BEGAN_MS becomes zero, and so does a correct CRC."""
+    out = b""
+    while len(data) >= HEADER.size:
+        offset, length, epoch, magic, crc, *checked = HEADER.unpack_from(data)
+        one, data = data[: 12 + length], data[12 + length :]
+        checked = [0 if field == BEGAN_MS else field for field in checked]
+        out += HEADER.pack(offset, length, epoch, magic, crc ^ _crc32c(one[21:]), *checked)
+        out += one[HEADER.size :]
+    return out + data
