@@ -40,6 +40,7 @@ SUITES = [
     "differential",
     "groups",
     "exactly-once",
+    "share",
     "streams",
     "crash",
     "cluster",
@@ -61,6 +62,7 @@ STARTS_ITS_OWN_BROKER = {
     "migrate",
     "released",
     "security",
+    "share",
     "streams",
     "upstream",
 }
@@ -77,6 +79,14 @@ SHORT_SESSIONS = [
     "--set=group.consumer.session.timeout.ms=3000",
     "--set=group.consumer.min.heartbeat.interval.ms=300",
     "--set=group.consumer.heartbeat.interval.ms=300",
+]
+STREAMS_GROUPS = [
+    "--set=group.streams.min.session.timeout.ms=3000",
+    "--set=group.streams.session.timeout.ms=3000",
+    "--set=group.streams.min.heartbeat.interval.ms=300",
+    "--set=group.streams.heartbeat.interval.ms=300",
+    "--set=group.streams.initial.rebalance.delay.ms=0",
+    "--set=group.streams.num.standby.replicas=1",
 ]
 SHORT_TRANSACTIONS = ["--set=transaction.abort.timed.out.transaction.cleanup.interval.ms=500"]
 # A test whose records are older than its topic's retention then fails each time, and not only when
@@ -96,7 +106,7 @@ SUITE_SETTINGS = {
     "released": ["--set=log.retention.ms=-1", "--set=offsets.retention.minutes=2147483647"],
     "groups": SHORT_SESSIONS,
     "exactly-once": [*SHORT_SESSIONS, *SHORT_TRANSACTIONS],
-    "streams": [*SHORT_SESSIONS, *SHORT_TRANSACTIONS],
+    "streams": [*SHORT_SESSIONS, *SHORT_TRANSACTIONS, *STREAMS_GROUPS],
 }
 
 
@@ -153,7 +163,7 @@ def run_suite(suite, flags, work_dir):
         print(f"skipped: {suite}: its data or settings are Gneiss's")
         return SKIPPED
     command = broker_command(flags, work_dir) + SUITE_SETTINGS.get(suite, [])
-    if suite == "cluster" and flags.broker == "kafka":
+    if suite in {"cluster", "share"} and flags.broker == "kafka":
         environment.setdefault("COMPAT_CLUSTER", "java java java")
     if suite in STARTS_ITS_OWN_BROKER:
         if external:

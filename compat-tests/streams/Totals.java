@@ -12,7 +12,8 @@ import org.apache.kafka.streams.kstream.KTable;
  * Adds up orders by the country of their customer, exactly once: a join with a table, a topic by
  * which records change their partition, an aggregation in a store with a changelog.
  *
- * <p>{@code Totals BOOTSTRAP STATE_DIRECTORY}. Each order gives a record "count sum" of its country.
+ * <p>{@code Totals BOOTSTRAP STATE_DIRECTORY GROUP_PROTOCOL}. Each order gives a record "count sum"
+ * of its country.
  *
  * <p>Threads: those of Kafka Streams.
  */
@@ -29,8 +30,11 @@ public final class Totals {
                 // So that each order shows.
                 "statestore.cache.max.bytes", 0, "commit.interval.ms", 100));
         // Those who take over wait for the transaction of a dead one to end.
-        settings.putAll(Map.of("transaction.timeout.ms", 4000, "session.timeout.ms", 3000,
-                "heartbeat.interval.ms", 300, "reconnect.backoff.max.ms", 200));
+        settings.putAll(Map.of("transaction.timeout.ms", 4000, "reconnect.backoff.max.ms", 200));
+        settings.put("group.protocol", arguments[2]);
+        if (arguments[2].equals("classic")) {
+            settings.putAll(Map.of("session.timeout.ms", 3000, "heartbeat.interval.ms", 300));
+        }
         StreamsBuilder builder = new StreamsBuilder();
         KTable<String, String> countries = builder.table("customers");
         builder.<String, String>stream("orders")

@@ -75,6 +75,7 @@ class StreamsTrouble(Trouble):
     topics = ("customers", "orders", "totals")
     result = "totals"
     partitions = PARTITIONS
+    protocol = "classic"
 
     def begin(self) -> list[child.Child]:
         work_dir = os.environ["COMPAT_WORK_DIR"]
@@ -95,6 +96,7 @@ class StreamsTrouble(Trouble):
                     "Totals",
                     self.broker.bootstrap,
                     str(self.folder / f"state-{number}"),
+                    self.protocol,
                 ],
                 self.folder / f"streams-{number}.log",
             )
