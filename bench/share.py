@@ -1,0 +1,204 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Share groups beside a warm Kafka: rate, CPU time per record, first record, memory.
+
+    bench/share.py [--modes implicit single] [--workers 1 8] [--rounds 1] [--only Gneiss]
+
+Java workers drain a backlog of 100 B records in 16 KB batches, as a new group in each run. Only
+confirmed acknowledgements count. The modes:
+
+    implicit  each poll accepts the records of the last one
+    explicit  acknowledge() for each record
+    single    one record a poll (share.acquire.mode=record_limit)
+"""
+
+import argparse
+import contextlib
+import itertools
+import os
+import pathlib
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from typing import NamedTuple
+
+import brokers
+import raw_client
+from brokers import ROOT, Broker, Command, Figures
+from warm_up import Window, compiler_seconds, is_warm
+
+sys.path.insert(0, str(ROOT / "compat-tests"))
+
+from harness import java_programs, packages, share
+from harness.wire import WireClient
+
+MODES = ["implicit", "explicit", "single"]
+TOPIC, WIDE_TOPIC = "queue", "wide"
+WIDE_PARTITIONS = 100
+EARLIEST = {"share.auto.offset.reset": "earliest"}
+STEADY_WINDOWS = 2
+BACKLOG_USED_MAX = 0.7  # beyond it some partitions run empty
+
+
+class Run(NamedTuple):
+    join_seconds: float  # until every worker has had a record
+    rate: float
+    cpu_us_per_record: float
+    compiler_cores: float
+
+
+def connect(broker: Broker) -> contextlib.closing[WireClient]:
+    return contextlib.closing(WireClient(f"127.0.0.1:{broker.port}", "bench"))
+
+
+class Workers:
+    """Drives ShareLoad.java."""
+
+    def __init__(self, process: subprocess.Popen[str], broker: Broker, backlog: int) -> None:
+        self._process, self._broker, self._backlog = process, broker, backlog
+        self._groups = (f"run-{number}" for number in itertools.count())
+
+    def run(self, mode: str, workers: int, seconds: float) -> Run:
+        broker, group = self._broker, next(self._groups)
+        with connect(broker) as client:
+            share.configure_group(client.call, group, EARLIEST)
+        broker.settle()
+        started = time.monotonic()
+        self._send(f"start {group} {mode} {workers}")
+        join_seconds = time.monotonic() - started
+        compiled, cpu = compiler_seconds(broker.pids()), broker.cpu_seconds()
+        first = last = self._send("count")
+        began = time.monotonic()
+        while time.monotonic() < began + seconds and last < BACKLOG_USED_MAX * self._backlog:
+            time.sleep(0.1)
+            last = self._send("count")
+        elapsed = time.monotonic() - began
+        cpu = broker.cpu_seconds() - cpu
+        compiled = compiler_seconds(broker.pids()) - compiled
+        self._send("stop")
+        if not (records := last - first):
+            sys.exit(f"{broker.name}: no record was acknowledged; is --megabytes too small?")
+        return Run(join_seconds, records / elapsed, 1e6 * cpu / records, compiled / elapsed)
+
+    def _send(self, command: str) -> int:
+        assert self._process.stdin is not None and self._process.stdout is not None
+        print(command, file=self._process.stdin, flush=True)
+        if not (line := self._process.stdout.readline()):
+            sys.exit(f"the workers of {self._broker.name} failed")
+        return int(line)
+
+
+@contextlib.contextmanager
+def start_workers(flags: argparse.Namespace, broker: Broker, backlog: int) -> Iterator[Workers]:
+    archives = packages.classpath(flags.work_dir, ROOT / "compat-tests/kafka/pom.xml")
+    classes = pathlib.Path(flags.work_dir, "share-load-classes")
+    java_programs.compile_into(classes, archives, [ROOT / "bench/ShareLoad.java"])
+    command = ["java", "-Xmx1g", "-XX:+UseParallelGC", "-cp", f"{classes}{os.pathsep}{archives}"]
+    command += ["-Dorg.slf4j.simpleLogger.defaultLogLevel=error"]
+    command += ["ShareLoad", f"127.0.0.1:{broker.port}", TOPIC]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as jvm:
+        yield Workers(jvm, broker, backlog)
+
+
+def fill(flags: argparse.Namespace, broker: Broker) -> int:
+    """Returns the number of records."""
+    brokers.load(
+        flags.raw_load, broker, workload="create", topic=TOPIC, partitions=flags.partitions
+    )
+    shape = {"records": 148, "record_bytes": 100, "batches": flags.partitions}
+    brokers.load(flags.raw_load, broker, topic=TOPIC, megabytes=flags.megabytes, **shape)
+    os.sync()
+    return sum(raw_client.list_offsets(broker.port, TOPIC, flags.partitions) or [])
+
+
+def warm_up(flags: argparse.Namespace, workers: Workers, mode: str) -> bool:
+    """For every broker, since the client is a JVM too. False if the time ran out first."""
+    windows: list[Window] = []
+    deadline = time.monotonic() + flags.warm_up_seconds
+    while not is_warm(windows, STEADY_WINDOWS) and time.monotonic() < deadline:
+        run = workers.run(mode, 8, 2 * flags.seconds)
+        windows.append(Window(run.rate, run.compiler_cores))
+    return is_warm(windows, STEADY_WINDOWS)
+
+
+def hold_wide_topic(member: share.ShareMember) -> None:
+    """Leaves one accepted and one acquired record in every partition."""
+    deadline = time.monotonic() + raw_client.GIVE_UP
+    partitions = range(WIDE_PARTITIONS)
+    held = 0
+    while held < 2 * WIDE_PARTITIONS:
+        if time.monotonic() > deadline:
+            sys.exit(f"only {held} records of {WIDE_TOPIC} were delivered")
+        if len(member.poll_assignment(WIDE_TOPIC)) < WIDE_PARTITIONS:
+            time.sleep(0.02)
+            continue
+        ranges = share.acquired(member.fetch(partitions=partitions))
+        held += sum(one.last - one.first + 1 for one in ranges)
+    share.checked(member.acknowledge((1, 1, [share.ACCEPT]), partitions=partitions))
+
+
+def many_share_partitions(broker: Broker, groups: int) -> Figures:
+    with contextlib.ExitStack() as connections:
+        admin = connections.enter_context(connect(broker))
+        admin.call("FindCoordinator", 6, CoordinatorKeys=["any"])
+        topic_id = share.create_topic(admin.call, WIDE_TOPIC, WIDE_PARTITIONS)
+        partitions = [(WIDE_TOPIC, index) for index in range(WIDE_PARTITIONS)]
+        producer = raw_client.Client(broker.port)
+        for _ in range(2):
+            raw_client.produce_all(producer, partitions, raw_client.one_record_batch(100))
+        before = broker.private_mb()
+        for group in (f"wide-{number}" for number in range(groups)):
+            share.configure_group(admin.call, group, EARLIEST)
+            client = connections.enter_context(connect(broker))
+            hold_wide_topic(share.ShareMember(client.call, group, "member", topic_id))
+        title = f"{groups * WIDE_PARTITIONS} share partitions"
+        after = broker.private_mb()
+        return {f"{title}: private MB": after, f"{title}: MB added": after - before}
+
+
+def rates(flags: argparse.Namespace, broker: Broker) -> Figures:
+    figures: Figures = {}
+    with start_workers(flags, broker, fill(flags, broker)) as workers:
+        for mode in flags.modes:
+            if not warm_up(flags, workers, mode):
+                print(f"{broker.name} was not yet steady in mode {mode}.")
+            for count in flags.workers:
+                run = workers.run(mode, count, flags.seconds)
+                figures[f"{mode}, {count} workers: records/s"] = run.rate
+                figures[f"{mode}, {count} workers: CPU µs/record"] = run.cpu_us_per_record
+        figures["first record of a new group: s"] = workers.run("implicit", 1, 1).join_seconds
+    return figures
+
+
+def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
+    figures: Figures = {}
+    if flags.modes:
+        broker = Broker(command, f"{directory}/rates")
+        figures |= rates(flags, broker)
+        broker.kill()
+    if flags.groups:
+        broker = Broker(command, f"{directory}/memory")
+        figures |= many_share_partitions(broker, flags.groups)
+        broker.kill()
+    return figures
+
+
+def main() -> None:
+    parser = brokers.flag_parser(__doc__ or "")
+    parser.add_argument("--raw_load", default=str(ROOT / "build/bin/raw_load"))
+    parser.add_argument("--modes", nargs="*", choices=MODES, default=MODES)
+    parser.add_argument("--workers", nargs="+", type=int, default=[1, 8, 64])
+    parser.add_argument("--partitions", type=int, default=8)
+    parser.add_argument("--megabytes", type=int, default=1500, help="of the backlog")
+    parser.add_argument("--seconds", type=float, default=8, help="of one run")
+    parser.add_argument("--warm_up_seconds", type=float, default=240, help="limit for each mode")
+    parser.add_argument(
+        "--groups", type=int, default=100, help=f"of {WIDE_PARTITIONS} partitions each, for memory"
+    )
+    flags = parser.parse_args()
+    brokers.print_spreads(brokers.run_in_turn(flags, one_run, f"{flags.partitions} partitions"))
+
+
+if __name__ == "__main__":
+    main()
