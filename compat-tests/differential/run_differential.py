@@ -7,6 +7,8 @@
     run.sh native-tools    gneiss-tools and Kafka's tools, both on the broker of COMPAT_BROKER
     run.sh groups          raw requests about groups only
     run.sh more-groups     the same with other settings
+    run.sh share-groups    raw requests about share groups and their state
+    run.sh streams-groups  raw requests about streams groups
     run.sh quotas          raw requests about client quotas, and by those who are beyond them
     run.sh rights          every API in every version as users with different ACLs
     run.sh open-rights     ACLs at random, where what none is about is open to everybody
@@ -31,6 +33,9 @@ import time
 
 import groups_run
 import rights_run
+import share_cases
+import share_talk
+import streams_cases
 import token_run
 import tool_steps
 import tools_run
@@ -166,12 +171,10 @@ def native_tools_program(work_dir):
     return run
 
 
-def groups_program(name, cases):
+def groups_program(name, cases, program=groups_run.GroupsProgram):
     """Returns what makes a program of raw requests about groups."""
     return lambda _: (
-        lambda side: groups_run.GroupsProgram(
-            cases, side.broker.bootstrap, side.folder / f"{name}.txt"
-        ).run()
+        lambda side: program(cases, side.broker.bootstrap, side.folder / f"{name}.txt").run()
     )
 
 
@@ -208,6 +211,10 @@ PROGRAMS = {
     "native-tools": native_tools_program,
     "groups": groups_program("groups", groups_run.GROUP_CASES),
     "more-groups": groups_program("more-groups", groups_run.OTHER_CASES),
+    "share-groups": groups_program("share-groups", share_cases.CASES, share_talk.ShareProgram),
+    "streams-groups": groups_program(
+        "streams-groups", streams_cases.CASES, streams_cases.StreamsProgram
+    ),
     "quotas": groups_program("quotas", groups_run.QUOTA_CASES),
     "rights": rights_program("rights"),
     "open-rights": rights_program("open-rights", users=()),
@@ -219,6 +226,8 @@ PROGRAMS = {
 MORE_SETTINGS = {
     "groups": groups_run.SETTINGS,
     "more-groups": groups_run.OTHER_SETTINGS,
+    "share-groups": share_talk.SETTINGS,
+    "streams-groups": streams_cases.SETTINGS,
     "rights": rights_run.SETTINGS,
     "open-rights": rights_run.OPEN_SETTINGS,
     "tokens": token_run.SETTINGS,

@@ -144,7 +144,9 @@ class WorkQueue:
         self._wait(violations)  # dead letters are written after the response
         print(f"{len(self._plans)} records, settled by {dict(self._journal.confirmed_by)}")
 
-    def _wait(self, pending: Callable[[], list[str]], load: Callable[[], None] | None = None) -> None:
+    def _wait(
+        self, pending: Callable[[], list[str]], load: Callable[[], None] | None = None
+    ) -> None:
         deadline = time.monotonic() + WAIT_SECONDS
         while True:
             self._read_journal()

@@ -22,8 +22,8 @@ final class Recorded {
       new Excluded(".*UserScramCredentials", "security"),
       new Excluded(".*Transactions?", "transactions"),
       new Excluded("fenceProducers", "transactions"),
-      new Excluded(".*ShareGroup.*", "share groups"),
-      new Excluded(".*StreamsGroup.*", "streams groups"));
+      new Excluded(".*ShareGroup.*", "compared as raw requests in share_cases.py"),
+      new Excluded(".*StreamsGroup.*", "compared as raw requests in streams_cases.py"));
 
   private record Excluded(String names, String reason) {
     boolean holds(Method method) {

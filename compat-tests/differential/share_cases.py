@@ -1,0 +1,308 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Share groups: membership, sessions, acquisition, acknowledgements and the admin APIs."""
+
+import functools
+import random
+
+from harness import records, share
+from harness.share import ACCEPT, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW
+from harness.wire import WireClient
+from producers import Producer
+from share_talk import ShareConversation
+from transaction_talk import of_one
+
+SEEDS = range(6)
+STEPS = 60
+NO_FETCH = {"MaxWaitMs": 0, "MinBytes": 0, "MaxBytes": 0, "MaxRecords": 0}
+
+
+def invalid_heartbeats(talk: ShareConversation) -> None:
+    talk.prepare()
+    for fields in (
+        {"GroupId": ""},
+        {"MemberId": ""},
+        {"RackId": ""},
+        {"MemberEpoch": -2},
+        {"MemberEpoch": -1},
+        {"MemberEpoch": 1},
+        {"SubscribedTopicNames": None},
+        {"SubscribedTopicNames": []},
+    ):
+        talk.member("a").heartbeat(**{"SubscribedTopicNames": [talk.name], **fields})
+    talk.request("ShareGroupDescribe", 1, GroupIds=[talk.name])
+
+
+def membership(talk: ShareConversation) -> None:
+    talk.prepare()
+    a, b = talk.joined("a"), talk.joined("b")
+    a.heartbeat()
+    a.heartbeat(MemberEpoch=a.member_epoch - 1)
+    a.heartbeat(MemberEpoch=a.member_epoch + 1)
+    a.heartbeat(MemberId="unknown")
+    b.heartbeat(SubscribedTopicNames=["missing"], RackId="r")
+    for member in (b, b, a):
+        talk.request(
+            "ShareGroupDescribe", 1, GroupIds=[talk.name], IncludeAuthorizedOperations=True
+        )
+        member.heartbeat(MemberEpoch=-1)
+    listed = talk.ask("ListGroups", 5, TypesFilter=["share"])["Groups"]
+    talk.note("listed", [one for one in listed if one["GroupId"] == talk.name])
+
+
+def apis_of_other_group_types(talk: ShareConversation) -> None:
+    talk.prepare()
+    talk.joined("a")
+    topics = [{"Name": talk.name, "Partitions": [{"CommittedOffset": 1}]}]
+    talk.request("OffsetCommit", 9, GroupId=talk.name, Topics=topics)
+    talk.request("OffsetFetch", 9, Groups=[{"GroupId": talk.name, "Topics": None}])
+    talk.request("DescribeGroups", 6, Groups=[talk.name])
+    talk.request("ConsumerGroupDescribe", 1, GroupIds=[talk.name])
+    talk.request("StreamsGroupDescribe", 0, GroupIds=[talk.name])
+    talk.request("OffsetCommit", 9, GroupId="classic", Topics=topics)
+    talk.member("b").heartbeat(GroupId="classic", SubscribedTopicNames=[talk.name])
+
+
+def sessions(talk: ShareConversation) -> None:
+    talk.prepare()
+    a = talk.joined("a")
+    talk.produce(4)
+    talk.drain(a, 4)
+    for send in (a.fetch, a.acknowledge):
+        send(GroupId=None)
+        for member_id in (None, "", 37 * "m", "unknown"):
+            send(MemberId=member_id)
+        send(ShareSessionEpoch=a.session_epoch + 1)
+        send(ShareSessionEpoch=a.session_epoch - 1)
+        send((0, 0, [ACCEPT]), ShareSessionEpoch=0)
+    a.fetch(ShareSessionEpoch=0)
+    a.fetch((0, 0, [ACCEPT]))
+    a.fetch(partitions=[], ForgottenTopicsData=[{"TopicId": talk.topic_id, "Partitions": [0]}])
+    a.acknowledge((1, 1, [ACCEPT]))
+    a.fetch(partitions=[7])
+    a.acknowledge(partitions=[], ShareSessionEpoch=-1)
+    a.acknowledge(partitions=[], ShareSessionEpoch=-1)
+
+
+def end_of_session_releases(talk: ShareConversation) -> None:
+    talk.prepare()
+    connection = WireClient(talk.address, "tester")
+    a, b, c = talk.joined("a"), talk.joined("b", connection), talk.joined("c")
+    talk.produce(6)
+    talk.drain(a, 6)
+    a.acknowledge((1, 2, [ACCEPT]), ShareSessionEpoch=-1)
+    talk.drain(b, 4)
+    connection.close()
+    talk.drain(c, 4)
+
+
+def acquire_modes(talk: ShareConversation) -> None:
+    talk.prepare()
+    a, b = talk.joined("a"), talk.joined("b")
+    talk.produce(*10 * [10])
+    a.fetch(MaxRecords=15, MaxWaitMs=10_000)
+    a.fetch(MaxRecords=30, BatchSize=15)
+    a.fetch(MaxRecords=4, ShareAcquireMode=RECORD_LIMIT)
+    b.fetch(MaxRecords=16, ShareAcquireMode=RECORD_LIMIT)
+    a.fetch(MaxRecords=0)
+    a.fetch(MaxBytes=1)
+    b.version = 1
+    b.fetch()
+
+
+def acknowledgements(talk: ShareConversation) -> None:
+    talk.prepare()
+    a, b = talk.joined("a"), talk.joined("b")
+    for member in (a, b):
+        talk.produce(10)
+        talk.drain(member, 10)
+    for acks in (
+        [(3, 2, [ACCEPT])],
+        [(4, 5, [ACCEPT]), (0, 1, [ACCEPT])],
+        [(0, 1, [])],
+        [(0, 2, [ACCEPT, ACCEPT])],
+        [(0, 0, [5])],
+        [(0, 0, [RENEW])],
+        [(20, 21, [ACCEPT])],
+        [(0, 1, [ACCEPT]), (10, 10, [ACCEPT])],
+        [(0, 3, [ACCEPT, GAP, REJECT, ACCEPT])],
+        [(6, 6, [ACCEPT])],
+    ):
+        a.acknowledge(*acks)
+        a.fetch(*acks, MaxWaitMs=0)
+    a.acknowledge((4, 5, [RENEW, RELEASE]), IsRenewAck=True)
+    a.fetch((4, 4, [RENEW]), IsRenewAck=True)
+    a.fetch((4, 4, [RENEW]), IsRenewAck=True, **NO_FETCH)
+    talk.drain(b, 1)
+
+
+def lock_expiry(talk: ShareConversation) -> None:
+    talk.prepare({"share.record.lock.duration.ms": "2000"})
+    a, b = talk.joined("a"), talk.joined("b")
+    talk.produce(3)
+    a.fetch(MaxWaitMs=20_000)
+    b.fetch(MaxWaitMs=20_000)
+    a.acknowledge((0, 2, [ACCEPT]))
+
+
+def window(talk: ShareConversation) -> None:
+    talk.prepare({"share.partition.max.record.locks": "100"})
+    a = talk.joined("a")
+    talk.produce(*6 * [30])
+    talk.drain(a, 100)
+    a.acknowledge((1, 118, [ACCEPT]), (119, 119, [RELEASE]))
+    talk.drain(a, 1)
+    a.acknowledge((0, 0, [ACCEPT]))
+    talk.drain(a, 60)
+
+
+def poison_batch(talk: ShareConversation) -> None:
+    talk.prepare()
+    a = talk.joined("a")
+    talk.produce(16)
+    for _ in range(16):
+        held = share.acquired(a.fetch(MaxWaitMs=10_000))
+        a.acknowledge(*[(one.first, one.last, [RELEASE]) for one in held])
+
+
+def read_committed(talk: ShareConversation) -> None:
+    talk.prepare({"share.isolation.level": "read_committed"})
+    a = talk.joined("a")
+    producer = Producer(talk, "p", talk.name).begin()
+    for is_committed in (False, True):
+        producer.write(talk.name, "x", "y")
+        talk.drain(a)
+        producer.end(is_committed)
+        talk.drain(a, 1)
+
+
+def deleted_records(talk: ShareConversation) -> None:
+    talk.prepare()
+    a = talk.joined("a")
+    talk.produce(5, 5, 5)
+    a.fetch(MaxRecords=5, MaxWaitMs=10_000)
+    topics = [{"Name": talk.name, "Partitions": [{"Offset": 12}]}]
+    talk.request("DeleteRecords", 2, Topics=topics, TimeoutMs=30_000)
+    talk.drain(a, 3)
+    a.acknowledge((0, 4, [ACCEPT]))
+
+
+def dead_letters(talk: ShareConversation) -> None:
+    share.create_topic(talk.ask, "dlq.all", 1, {"errors.deadletterqueue.group.enable": "true"})
+    talk.prepare(
+        {
+            "errors.deadletterqueue.topic.name": "dlq.all",
+            "errors.deadletterqueue.copy.record.enable": "true",
+            "share.delivery.count.limit": "2",
+        }
+    )
+    a = talk.joined("a")
+    talk.produce(3)
+    talk.drain(a, 3)
+    for offset, types in enumerate(([REJECT, RELEASE, GAP], [RELEASE])):
+        a.acknowledge((offset, offset + len(types) - 1, types))
+        asked = {"FetchOffset": offset, "PartitionMaxBytes": 1 << 20}
+        topics = [{"Topic": "dlq.all", "Partitions": [asked]}]
+        response = talk.ask("Fetch", 12, MaxWaitMs=20_000, MinBytes=1, Topics=topics)
+        talk.note("letter", share.partitions_of(response)[0]["Records"][records.HEADER.size :])
+        talk.drain(a)
+
+
+def offsets(talk: ShareConversation) -> None:
+    talk.prepare()
+    name = talk.name
+    a = talk.joined("a")
+    talk.produce(10)
+    moved = [{"TopicName": name, "Partitions": [{"StartOffset": 4}]}]
+    changes = [
+        ("AlterShareGroupOffsets", 0, {"GroupId": name, "Topics": moved}),
+        ("DeleteShareGroupOffsets", 0, {"GroupId": name, "Topics": [{"TopicName": name}]}),
+        ("DeleteGroups", 2, {"GroupsNames": [name]}),
+    ]
+    for api, version, fields in changes:
+        talk.request(api, version, **fields)
+    a.acknowledge(partitions=[], ShareSessionEpoch=-1)
+    a.heartbeat(MemberEpoch=-1)
+    for api, version, fields in [*changes, *reversed(changes)]:
+        talk.request(api, version, **fields)
+        for topic in (None, name, "missing"):
+            topics = [{"TopicName": topic, "Partitions": [0]}] if topic else None
+            talk.request(
+                "DescribeShareGroupOffsets", 1, Groups=[{"GroupId": name, "Topics": topics}]
+            )
+
+
+def _random_workers(seed: int, talk: ShareConversation) -> None:
+    """Members acknowledge what they hold, and sometimes what they do not."""
+    rng = random.Random(seed)
+    talk.prepare({"share.delivery.count.limit": str(rng.randint(2, 5))})
+    held: dict[share.ShareMember, set[int]] = {talk.joined(name): set() for name in "abc"}
+    for _ in range(STEPS):
+        member = rng.choice(list(held))
+        if not held[member] or rng.random() < 0.15:
+            talk.produce(rng.randint(1, 8))
+            held[member] |= talk.drain(member, 1).keys()
+            continue
+        first = rng.choice(sorted(held[member]))
+        last = first + rng.choice([0, 0, 1, 2, 4])
+        kinds = [ACCEPT, RELEASE, RELEASE, RELEASE, REJECT, GAP]
+        types = rng.choices(kinds, k=rng.choice([1, last - first + 1]))
+        if not share.errors(member.acknowledge((first, last, types))):
+            held[member] -= set(range(first, last + 1))
+
+
+def _state(talk: ShareConversation, api: str, version: int, **partition: object) -> None:
+    topics = [{"TopicId": talk.topic_id, "Partitions": [partition]}]
+    talk.request(api, version, GroupId=talk.name, Topics=topics)
+
+
+def _random_state(seed: int, talk: ShareConversation) -> None:
+    """The share coordinator's APIs, with overlapping batches and stale epochs."""
+    rng = random.Random(seed)
+    talk.prepare()
+    for step in range(STEPS):
+        state_epoch, leader_epoch = (step // 15 + rng.choice([0, 1, 1, 1]) for _ in range(2))
+        if step % 20 == 1:
+            _state(talk, "InitializeShareGroupState", 0, StateEpoch=state_epoch, StartOffset=step)
+        if step == 38:
+            _state(talk, "DeleteShareGroupState", 0)
+        first = step + rng.randrange(20)
+        batch = {
+            "FirstOffset": first,
+            "LastOffset": first + rng.randrange(10),
+            "DeliveryState": rng.choice([0, 2, 3, 4]),
+            "DeliveryCount": rng.randint(1, 3),
+        }
+        _state(
+            talk,
+            "WriteShareGroupState",
+            1,
+            StateEpoch=state_epoch,
+            LeaderEpoch=leader_epoch,
+            StartOffset=rng.choice([-1, step // 2, step]),
+            DeliveryCompleteCount=rng.randrange(5),
+            StateBatches=[batch],
+        )
+        _state(talk, "ReadShareGroupState", 0, LeaderEpoch=leader_epoch)
+        _state(talk, "ReadShareGroupStateSummary", rng.randrange(2))
+
+
+CASES = {
+    **of_one(
+        invalid_heartbeats,
+        membership,
+        apis_of_other_group_types,
+        sessions,
+        end_of_session_releases,
+        acquire_modes,
+        acknowledgements,
+        lock_expiry,
+        window,
+        poison_batch,
+        read_committed,
+        deleted_records,
+        dead_letters,
+        offsets,
+    ),
+    **{f"workers, seed {seed}": functools.partial(_random_workers, seed) for seed in SEEDS},
+    **{f"state, seed {seed}": functools.partial(_random_state, seed) for seed in SEEDS},
+}
