@@ -36,6 +36,7 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
+        "share/dead_letters "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
@@ -50,6 +51,7 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
+        "coordinator/group/streams "
         "upstream upstream/topics upstream/proxy upstream/client coordinator/group/offsets "
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
@@ -64,6 +66,7 @@ FOLDERS = {
         "admin/metrics coordinator/group coordinator/transaction net/http net <boost/json>",
     "server/admin/telemetry": "admin/metrics config metadata",
     "server/admin/metrics":
+        "share/dead_letters "
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
         "coordinator/group/protocol upstream/client <boost/asio>",
@@ -83,11 +86,18 @@ FOLDERS = {
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "
         "base/loops <boost/asio>",
+    "server/share/dead_letters":
+        "replica/partitions replica/replication cluster/member cluster/controller config "
+        "metadata base/loops <boost/asio>",
     "server/upstream/client": "net/client config metadata",
     "server/coordinator/group":
+        "coordinator/group/streams "
         "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
         "coordinator/group/protocol coordinator/runtime replica/partitions config metadata "
         "coordinator/group/offsets base/loops <boost/asio>",
+    "server/coordinator/group/streams":
+        "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
+        "coordinator/group/records coordinator/group/offsets coordinator/group/protocol config",
     "server/coordinator/group/consumer":
         "coordinator/group/classic coordinator/group/common coordinator/group/records "
         "coordinator/group/protocol coordinator/group/assignor config",

@@ -119,6 +119,16 @@ ConfigResult<void> CheckGroupValues(const ConfigMap& configs) {
   return {};
 }
 
+// A group's integer setting in force, clamped to the broker's bounds if it has any.
+std::int64_t BoundedGroupValue(const BrokerConfig& broker, const MetadataImage& image,
+                               const std::string& group, std::string_view name) {
+  std::int64_t value = ConfigInteger(GroupConfigInForce(broker, image, group, name));
+  const auto* const bounds = std::ranges::find(kBounds, name, &Bounds::key);
+  if (bounds == std::end(kBounds)) return value;
+  if (!bounds->min.empty()) value = std::max(value, BrokerValue(broker.static_values, bounds->min));
+  return std::min(value, BrokerValue(broker.static_values, bounds->max));
+}
+
 }  // namespace
 
 ConfigResult<void> CheckGroupConfigs(const ConfigMap& configs, const BrokerConfig& broker) {
@@ -188,15 +198,30 @@ ConsumerGroupConfig ResolveConsumerGroupConfig(const BrokerConfig& broker,
                                                const MetadataImage& image,
                                                const std::string& group) {
   const auto value = [&](std::string_view name) {
-    const auto bounds = std::ranges::find(kBounds, name, &Bounds::key);
-    return std::chrono::milliseconds(
-        std::clamp(ConfigInteger(GroupConfigInForce(broker, image, group, name)),
-                   BrokerValue(broker.static_values, bounds->min),
-                   BrokerValue(broker.static_values, bounds->max)));
+    return std::chrono::milliseconds(BoundedGroupValue(broker, image, group, name));
   };
   return {.session_timeout = value("consumer.session.timeout.ms"),
           .heartbeat_interval = value("consumer.heartbeat.interval.ms"),
           .assignment_interval = value("consumer.assignment.interval.ms")};
+}
+
+StreamsGroupConfig ResolveStreamsGroupConfig(const BrokerConfig& broker, const MetadataImage& image,
+                                             const std::string& group) {
+  using std::chrono::milliseconds;
+  const auto value = [&](std::string_view name) {
+    return BoundedGroupValue(broker, image, group, name);
+  };
+  const std::string tag_list =
+      GroupConfigInForce(broker, image, group, "streams.rack.aware.assignment.tags");
+  const std::vector<std::string_view> tags = SplitList(tag_list);
+  return {.session_timeout = milliseconds(value("streams.session.timeout.ms")),
+          .heartbeat_interval = milliseconds(value("streams.heartbeat.interval.ms")),
+          .assignment_interval = milliseconds(value("streams.assignment.interval.ms")),
+          .initial_rebalance_delay = milliseconds(value("streams.initial.rebalance.delay.ms")),
+          .standby_replicas = static_cast<std::int32_t>(value("streams.num.standby.replicas")),
+          .size_max = static_cast<std::int32_t>(
+              BrokerValue(broker.static_values, "group.streams.max.size")),
+          .rack_aware_tags = std::vector<std::string>(tags.begin(), tags.end())};
 }
 
 }  // namespace gneiss::server

@@ -8,6 +8,7 @@
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
 #include "server/config/config_change.h"
+#include "server/config/streams_group_config.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_config.h"
 
@@ -42,5 +43,9 @@ struct ConsumerGroupConfig {
 ConsumerGroupConfig ResolveConsumerGroupConfig(const BrokerConfig& broker,
                                                const MetadataImage& image,
                                                const std::string& group);
+
+// Likewise for a streams group.
+StreamsGroupConfig ResolveStreamsGroupConfig(const BrokerConfig& broker, const MetadataImage& image,
+                                             const std::string& group);
 
 }  // namespace gneiss::server

@@ -19,6 +19,14 @@ gneiss_library(gneiss_topic_pattern SOURCES protocol/topic_pattern.cc DEPS gneis
 target_link_libraries(gneiss_groups PUBLIC gneiss_topic_pattern)
 target_link_libraries(gneiss_server PUBLIC gneiss_groups)
 
+gneiss_library(gneiss_streams_groups
+  SOURCES
+    streams/sticky_task_assignor.cc streams/streams_group.cc streams/streams_group_checks.cc
+    streams/streams_group_records.cc streams/streams_group_target.cc streams/streams_group_views.cc
+    streams/streams_members.cc streams/streams_topology.cc
+  DEPS gneiss_groups gneiss_common)
+target_link_libraries(gneiss_server PUBLIC gneiss_streams_groups)
+
 # The shells: storage, timers, metadata.
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/classic/classic_group_type.cc
@@ -29,6 +37,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/rebalance_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer/consumer_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer/group_migration.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/streams/streams_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_shard.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/image_topics.cc)
@@ -50,12 +59,18 @@ gneiss_test(consumer_group_test
     testing/simulated_consumer.cc
   DEPS gneiss_groups)
 
+gneiss_test(streams_group_test
+  SOURCES
+    streams/streams_group_simulation_test.cc streams/streams_group_test.cc
+    streams/streams_topology_test.cc
+  DEPS gneiss_streams_groups)
+
 gneiss_test(assignor_test SOURCES assignor/assignor_test.cc DEPS gneiss_groups)
 
 gneiss_test(group_shard_test
   SOURCES group_shard_consumer_test.cc group_shard_simulation_test.cc group_shard_test.cc
           group_shard_transactions_test.cc group_shard_writes_test.cc common/group_type_test.cc
-          group_shard_upstream_test.cc
+          group_shard_upstream_test.cc group_shard_streams_test.cc
   DEPS gneiss_server)
 
 gneiss_test(group_coordinator_test

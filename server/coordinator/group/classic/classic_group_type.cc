@@ -115,7 +115,7 @@ void ClassicGroupType::Adopt(GroupEntry& group, const GroupSnapshot& snapshot,
 void ClassicGroupType::Join(const std::string& name, JoinRequest request,
                             Responder<JoinResult> respond, Deliveries& out) {
   GroupEntry* const group = groups_.Find(name);
-  if (group == nullptr) {
+  if (group == nullptr || group->state->MayBecomeClassic()) {
     JoinNewGroup(name, std::move(request), std::move(respond), out);
   } else if (auto* const classic = MachineOf<ClassicGroup>(group)) {
     Apply(*group, ParkJoin(*classic, std::move(request), std::move(respond)), out);

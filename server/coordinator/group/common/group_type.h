@@ -41,6 +41,8 @@ class GroupState {
   virtual ErrorCode CheckDelete() const = 0;
   // Whether the group is removed once it has no offsets.
   virtual bool MayExpire() const = 0;
+  // For a type without a ClassicProtocol: whether a JoinGroup replaces the group.
+  virtual bool MayBecomeClassic() const { return false; }
 
   virtual ErrorCode CheckCommit(const CommitRequest& request, Instant now) = 0;
   virtual ErrorCode CheckFetch(const OffsetReader&) const { return ErrorCode::kNone; }

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/coordinator/group/streams/streams_group_type.h"
+
+#include "server/base/burst_log.h"
+#include "server/base/text.h"
+#include "server/coordinator/group/classic/classic_group.h"
+#include "server/coordinator/group/common/rebalance_log.h"
+#include "server/coordinator/group/streams/streams_group.h"
+
+namespace gneiss::server {
+namespace {
+
+class StreamsGroupState final : public MachineState<StreamsGroup> {
+ public:
+  using MachineState::MachineState;
+
+  GroupSummary Summary() const override {
+    return {.type = kStreamsGroupType,
+            .protocol_type = kStreamsGroupType,
+            .state = machine().state_name(),
+            .epoch = machine().data().metadata.epoch,
+            .members = machine().data().members.all().size()};
+  }
+  GroupRecordKeys RecordKeys() const override { return AllStreamsKeys(machine().data()); }
+  bool MayExpire() const override { return machine().empty(); }
+  bool MayBecomeClassic() const override { return machine().empty(); }
+  ErrorCode CheckCommit(const CommitRequest& request, Instant) override {
+    return machine().CheckCommit(request);
+  }
+  ErrorCode CheckFetch(const OffsetReader& reader) const override {
+    return machine().CheckFetch(reader);
+  }
+};
+
+std::string WhyNoStreamsGroup(const std::string& name, const GroupEntry* group) {
+  return "Group " + Quotable(name) +
+         (group == nullptr ? " not found." : " is not a streams group.");
+}
+
+}  // namespace
+
+std::set<std::int16_t> StreamsGroupType::RawRecordTypes() const { return StreamsRecordTypes(); }
+
+std::unique_ptr<GroupState> StreamsGroupType::Restore(const std::string& name,
+                                                      const ReplayedGroup& replayed) {
+  std::optional<StreamsGroupData> data = DecodeStreamsRecords(replayed.raw_records);
+  if (!data) return nullptr;
+  return std::make_unique<StreamsGroupState>(StreamsGroup(std::move(*data), Context(name)));
+}
+
+EncodedChanges StreamsGroupType::Encode(const std::string& name,
+                                        const GroupRecordKeys& keys) const {
+  if (keys.empty()) return {};
+  const auto* const streams = MachineOf<StreamsGroup>(groups_.Find(name));
+  return EncodeStreamsRecords(name, streams != nullptr ? &streams->data() : nullptr, keys,
+                              groups_.journal().record_bytes_max());
+}
+
+void StreamsGroupType::Tick(GroupEntry& group, Deliveries& out) {
+  MachineOf<StreamsGroup>(&group)->Tick(Context(group.name));
+  NoteChanges(group);
+  groups_.writer().TellWhenDurable(group.name, [](ErrorCode) {}, out);
+}
+
+void StreamsGroupType::Heartbeat(const StreamsHeartbeatRequest& request,
+                                 Responder<StreamsHeartbeatResult> respond, Deliveries& out) {
+  const std::string& name = request.fields.group_id;
+  auto* const streams = MachineOf<StreamsGroup>(groups_.Find(name));
+  StreamsHeartbeatResult result =
+      streams != nullptr ? streams->Heartbeat(request, Context(name)) : Create(request, out);
+  if (result.error == ErrorCode::kNone) NoteChanges(*groups_.Find(name));
+  groups_.RespondWhenDurable(name, std::move(result), std::move(respond), out);
+}
+
+// A successful join creates the group, or replaces an empty classic one and keeps its offsets.
+StreamsHeartbeatResult StreamsGroupType::Create(const StreamsHeartbeatRequest& request,
+                                                Deliveries& out) {
+  const std::string& name = request.fields.group_id;
+  GroupEntry* const group = groups_.Find(name);
+  const auto* const classic = MachineOf<ClassicGroup>(group);
+  const bool is_free =
+      group == nullptr || (classic != nullptr && classic->phase() == GroupPhase::kEmpty);
+  if (!is_free || request.fields.member_epoch != kJoinEpoch) {
+    return GroupIdNotFound<StreamsHeartbeatResult>(WhyNoStreamsGroup(name, group));
+  }
+  StreamsGroup streams;
+  StreamsHeartbeatResult result = streams.Heartbeat(request, Context(name));
+  if (result.error != ErrorCode::kNone) return result;
+  if (group != nullptr) group->type->FailParked(*group, ErrorCode::kRebalanceInProgress, out);
+  groups_.Put(name, *this, std::make_unique<StreamsGroupState>(std::move(streams)));
+  return result;
+}
+
+StreamsGroupDescription StreamsGroupType::Describe(const std::string& name) const {
+  const GroupEntry* const group = groups_.Find(name);
+  if (const auto* const streams = MachineOf<StreamsGroup>(group)) return streams->Describe();
+  return GroupIdNotFound<StreamsGroupDescription>(WhyNoStreamsGroup(name, group));
+}
+
+StreamsGroupContext StreamsGroupType::Context(const std::string& name) const {
+  return {.group = name,
+          .config = sources_.config(name),
+          .topics = sources_.topics(),
+          .record_bytes_max = groups_.journal().record_bytes_max(),
+          .now = groups_.Now()};
+}
+
+void StreamsGroupType::NoteChanges(GroupEntry& group) {
+  StreamsGroup& streams = *MachineOf<StreamsGroup>(&group);
+  StreamsGroupChanges changes = streams.TakeChanges();
+  if (!changes.rebalance_reason.empty()) {
+    LOG_BURST(INFO, "rebalancing") << " group=" << Quotable(group.name)
+                                   << " protocol=streams epoch=" << streams.data().metadata.epoch
+                                   << " members=" << streams.data().members.all().size()
+                                   << " reason=" << QuotedReason(changes.rebalance_reason);
+  }
+  groups_.ScheduleTick(group, streams.next_deadline());
+  if (changes.records.empty()) return;
+  groups_.writer().Note(group.name, {.records = std::move(changes.records)});
+}
+
+}  // namespace gneiss::server
