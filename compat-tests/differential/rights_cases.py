@@ -419,6 +419,24 @@ def _consumer_group_describe(talk, _):
     yield "", {"GroupIds": groups, "IncludeAuthorizedOperations": True}
 
 
+def _streams_group_heartbeat(*_):
+    """Without a rebalance timeout, so that nobody joins."""
+    for group in GROUPS:
+        for topics in (TOPICS, TOPICS[:1], TOPICS[2:]):
+            topology = {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": topics}]}
+            fields = {"GroupId": group, "MemberId": "somebody", "Topology": topology}
+            yield f"{group} {len(topics)} {topics[0]}", fields
+
+
+def _streams_group_describe(*_):
+    yield "", {"GroupIds": list(GROUPS), "IncludeAuthorizedOperations": True}
+
+
+def _streams_topology_description_update(*_):
+    for group in GROUPS:
+        yield group, {"GroupId": group, "MemberId": "somebody"}
+
+
 def _list_config_resources(_, version):
     yield "", {}
     for kind in (TOPIC, BROKER_CONFIG, GROUP_CONFIG, METRICS_CONFIG) if version else ():
@@ -497,6 +515,9 @@ REQUESTS = {
     "ListTransactions": _list_transactions,
     "ConsumerGroupHeartbeat": _consumer_group_heartbeat,
     "ConsumerGroupDescribe": _consumer_group_describe,
+    "StreamsGroupHeartbeat": _streams_group_heartbeat,
+    "StreamsGroupDescribe": _streams_group_describe,
+    "StreamsGroupTopologyDescriptionUpdate": _streams_topology_description_update,
     "ListConfigResources": _list_config_resources,
     "DescribeTopicPartitions": _describe_topic_partitions,
     "AddRaftVoter": _add_raft_voter,

@@ -70,6 +70,9 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_authenticate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_handshake.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_describe.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_heartbeat.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_topology_description_update.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_group.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/txn_offset_commit.cc
@@ -113,6 +116,7 @@ gneiss_test(data_handlers_test
 
 gneiss_test(group_handlers_test
   SOURCES consumer_group_describe_test.cc consumer_group_heartbeat_test.cc delete_groups_test.cc
+          streams_group_heartbeat_test.cc
           describe_groups_test.cc find_coordinator_test.cc heartbeat_test.cc
           join_group_test.cc leave_group_test.cc list_groups_test.cc offset_commit_test.cc
           offset_delete_test.cc offset_fetch_test.cc sync_group_test.cc txn_offset_commit_test.cc

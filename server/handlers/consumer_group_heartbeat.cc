@@ -13,6 +13,7 @@
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/group_version.h"
+#include "server/handlers/common/heartbeat_identity.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
@@ -44,22 +45,11 @@ const char* WhyNoJoin(const ConsumerGroupHeartbeatRequest& request) {
   return nullptr;
 }
 
-// To Java, which trims it: nothing, or nothing but control characters and blanks.
-bool IsBlank(std::string_view text) {
-  return std::ranges::all_of(text, [](char byte) { return byte >= 0 && byte <= ' '; });
-}
-
 // What is wrong with the request, or null.
 const char* WhyInvalid(const ConsumerGroupHeartbeatRequest& request, std::int16_t version) {
   const bool may_lack_id = version == 0 && request.member_epoch == kJoinEpoch;
-  if (IsBlank(request.member_id) && !may_lack_id) return "MemberId can't be empty.";
-  if (IsBlank(request.group_id)) return "GroupId can't be empty.";
-  if (request.instance_id && IsBlank(*request.instance_id)) return "InstanceId can't be empty.";
-  if (request.rack_id && IsBlank(*request.rack_id)) return "RackId can't be empty.";
-  if (request.member_epoch < kStaticLeaveEpoch) return "MemberEpoch is invalid.";
-  if (request.member_epoch == kStaticLeaveEpoch && !request.instance_id) {
-    return "InstanceId can't be null.";
-  }
+  if (IsBlankId(request.member_id) && !may_lack_id) return "MemberId can't be empty.";
+  if (const char* why = WhyInvalidIdentity(request)) return why;
   return request.member_epoch == kJoinEpoch ? WhyNoJoin(request) : nullptr;
 }
 

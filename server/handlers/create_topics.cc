@@ -42,17 +42,21 @@ void HideConfigs(const Access& access,
 
 }  // namespace
 
+bool MayCreateTopic(const Access& access,
+                    const protocol::CreateTopicsRequest::CreatableTopic& topic) {
+  return (access.AllowsCluster(AclOperation::kCreate) ||
+          access.MayTopic(AclOperation::kCreate, topic.name)) &&
+         MayClone(access, topic);
+}
+
 boost::asio::awaitable<CreateTopicsHandler::Response> CreateTopicsHandler::Handle(
     RequestContext& ctx, Request request) {
   Response refused;
   const auto name = [](const auto& topic, auto& answer) { answer.name = topic.name; };
   if (RefuseTooManyChanges(request.topics, refused.topics, name)) co_return refused;
   const Access access = AccessOf(ctx);
-  const bool may_all = access.AllowsCluster(AclOperation::kCreate);
-  const auto hidden = TakeRefused(request.topics, [&](const auto& topic) {
-    return (may_all || access.MayTopic(AclOperation::kCreate, topic.name)) &&
-           MayClone(access, topic);
-  });
+  const auto hidden =
+      TakeRefused(request.topics, [&](const auto& topic) { return MayCreateTopic(access, topic); });
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithCreationQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
   Response response = co_await CreateLocalOrLinked(ctx, who, std::move(request));

@@ -10,6 +10,12 @@
 
 namespace gneiss::server {
 
+class Access;
+
+// Whether the client has every permission that creating this topic needs.
+bool MayCreateTopic(const Access& access,
+                    const protocol::CreateTopicsRequest::CreatableTopic& topic);
+
 // CreateTopics (key 19), versions 2-7.
 //   The controller checks and creates; the answer comes when the new partitions are served here.
 //   v5 flexible, tells the counts and configs that came out; v7 topic ids.

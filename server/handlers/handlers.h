@@ -60,6 +60,9 @@
 #include "server/handlers/renew_delegation_token.h"
 #include "server/handlers/sasl_authenticate.h"
 #include "server/handlers/sasl_handshake.h"
+#include "server/handlers/streams_group_describe.h"
+#include "server/handlers/streams_group_heartbeat.h"
+#include "server/handlers/streams_group_topology_description_update.h"
 #include "server/handlers/sync_group.h"
 #include "server/handlers/txn_offset_commit.h"
 #include "server/handlers/unregister_broker.h"
@@ -137,6 +140,9 @@ using Handlers = HandlerList<
     DescribeTopicPartitionsHandler,
     AddRaftVoterHandler,
     RemoveRaftVoterHandler,
+    StreamsGroupHeartbeatHandler,
+    StreamsGroupDescribeHandler,
+    StreamsGroupTopologyDescriptionUpdateHandler,
     UnregisterControllerHandler,
     FetchWriteBatchesHandler
 >;

@@ -9,6 +9,7 @@
 #include "server/config/group_config.h"
 #include "server/coordinator/group/image_topics.h"
 #include "server/coordinator/group/offsets/upstream_group.h"
+#include "server/coordinator/group/streams/streams_group_type.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/runtime/coordinator_runtime.h"
 #include "server/metadata/metadata_source.h"
@@ -132,6 +133,12 @@ std::shared_ptr<GroupShard> GroupCoordinator::MakeShard(
                    parts_.storage](std::function<void()> work) { storage.Post(std::move(work)); }};
   auto shard = std::make_shared<GroupShard>(settings_, std::move(find_partition),
                                             std::move(sources), parts_.clock);
+  shard->AddType<StreamsGroupType>(StreamsGroupSources{
+      .topics = [this] { return MakeGroupTopics(parts_.metadata.image()); },
+      .config =
+          [this](const std::string& group) {
+            return ResolveStreamsGroupConfig(parts_.config, *parts_.metadata.image(), group);
+          }});
   shard->set_alarms(runtime_->MakeAlarm(shard), runtime_->MakeAlarm(shard));
   return shard;
 }
@@ -231,6 +238,24 @@ GroupDescription GroupCoordinator::Describe(const std::string& group) const {
   const Route route = RouteTo(group, GroupName::kMayBeEmpty);
   if (route.error == ErrorCode::kNone) return route.shard->Describe(group);
   return ErrorResult<GroupDescription>(route.error);
+}
+
+void GroupCoordinator::StreamsHeartbeat(const StreamsHeartbeatRequest& request,
+                                        Answer<StreamsHeartbeatResult> answer) {
+  const Route route = RouteTo(request.fields.group_id, GroupName::kJoinable);
+  const auto heartbeat = [&](GroupShard::State& state, Deliveries& out) {
+    state.groups.type<StreamsGroupType>().Heartbeat(request, std::move(answer), out);
+  };
+  const ErrorCode error = route.shard != nullptr ? route.shard->Write(heartbeat) : route.error;
+  if (error != ErrorCode::kNone) answer(ErrorResult<StreamsHeartbeatResult>(error));
+}
+
+StreamsGroupDescription GroupCoordinator::DescribeStreamsGroup(const std::string& group) const {
+  const Route route = RouteTo(group, GroupName::kNotEmpty);
+  if (route.error != ErrorCode::kNone) return ErrorResult<StreamsGroupDescription>(route.error);
+  return route.shard->Read([&](const GroupShard::State& state) {
+    return state.groups.type<StreamsGroupType>().Describe(group);
+  });
 }
 
 GroupList GroupCoordinator::List() const {

@@ -22,6 +22,9 @@ class CoordinatorRuntime;
 class MetadataSource;
 class PartitionTable;
 class StoragePool;
+struct StreamsGroupDescription;
+struct StreamsHeartbeatRequest;
+struct StreamsHeartbeatResult;
 
 inline constexpr char kOffsetsTopic[] = "__consumer_offsets";
 
@@ -71,6 +74,9 @@ class GroupCoordinator {
                          Answer<ConsumerHeartbeatResult> answer);
   GroupDescription Describe(const std::string& group) const;
   ConsumerGroupDescription DescribeConsumerGroup(const std::string& group) const;
+  void StreamsHeartbeat(const StreamsHeartbeatRequest& request,
+                        Answer<StreamsHeartbeatResult> answer);
+  StreamsGroupDescription DescribeStreamsGroup(const std::string& group) const;
   GroupList List() const;
   // How much there is to List(), and to FetchAllOffsets(group).
   std::size_t CountGroups() const;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "server/base/text.h"
 #include "server/cluster/controller/features.h"
@@ -12,18 +13,26 @@
 
 namespace gneiss::server {
 
-// Whether consumers may speak the consumer protocol (KIP-848): this broker's settings leave
-// it on, and the cluster has agreed on it. One that was made before it was served has not, until an
-// operator raises group.version.
-inline bool HasConsumerProtocol(const RequestContext& ctx) {
+// Whether this broker's settings leave a group protocol on, and the cluster has finalized its
+// feature.
+inline bool HasGroupProtocol(const RequestContext& ctx, std::string_view name,
+                             std::string_view feature) {
   const ConfigMap& settings = ctx.broker().config().static_values;
   const auto protocols = settings.find("group.coordinator.rebalance.protocols");
-  if (protocols != settings.end() && !Contains(SplitList(protocols->second), "consumer")) {
-    return false;
-  }
+  if (protocols != settings.end() && !Contains(SplitList(protocols->second), name)) return false;
   const MetadataImagePtr image = ctx.broker().metadata().image();
-  const auto level = image->features().find(std::string(kGroupVersionFeature));
+  const auto level = image->features().find(std::string(feature));
   return level != image->features().end() && level->second > 0;
+}
+
+// KIP-848.
+inline bool HasConsumerProtocol(const RequestContext& ctx) {
+  return HasGroupProtocol(ctx, "consumer", kGroupVersionFeature);
+}
+
+// KIP-1071.
+inline bool HasStreamsProtocol(const RequestContext& ctx) {
+  return HasGroupProtocol(ctx, "streams", kStreamsVersionFeature);
 }
 
 }  // namespace gneiss::server
