@@ -21,7 +21,7 @@ NOT_A_USE = re.compile(
     r"|config/(\w+_keys|\w+_change|broker_rules|config_schema|served_check|setting_hints)"
 )
 ONLY_CHECKED = re.compile(
-    r"(group\.)?(share|streams)\.|errors\.deadletterqueue\.|log\.roll\.jitter|early\.start"
+    r"(group\.)?share\.|errors\.deadletterqueue\.|log\.roll\.jitter|early\.start"
 )
 
 
