@@ -18,6 +18,8 @@ gneiss_library(gneiss_kafka_tools
     reassignment_throttles.cc reset_plan.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc token_endpoint.cc
+    dead_letters.cc group_command.cc record_calls.cc share_groups.cc streams_groups.cc
+    streams_groups_describe.cc typed_groups.cc
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records gneiss_http_client)
@@ -38,6 +40,7 @@ gneiss_library(gneiss_consumer_tools
     consumer/formatter.cc consumer/group_member.cc consumer/metadata_updater.cc
     consumer/record_output.cc consumer/console_consumer.cc consumer/consumer_perf.cc
     consumer/legacy_message.cc consumer/list_deserializer.cc consumer/mirror_formatters.cc
+    consumer/console_command.cc consumer/console_share_consumer.cc consumer/share_consumer.cc
   DEPS gneiss_kafka_tools)
 
 gneiss_library(gneiss_producer_tools

@@ -6,7 +6,10 @@
 #include <vector>
 
 #include "server/tools/cluster.h"
+#include "server/tools/group_calls.h"
+#include "server/tools/group_command.h"
 #include "server/tools/options.h"
+#include "server/tools/reset_plan.h"
 
 namespace gneiss::tools {
 
@@ -15,13 +18,29 @@ namespace gneiss::tools {
 // Those of --group, or all for --all-groups.
 std::vector<std::string> ChosenGroups(Cluster& cluster, const Options& options);
 
-// "\nError: ..." on stdout, which is how this tool tells of groups that it can do nothing with.
-void PrintGroupError(std::string_view message);
-
 void DescribeGroups(Cluster& cluster, const Options& options);
 // Both return false if they did nothing of what was asked.
 bool ResetOffsets(Cluster& cluster, const Options& options);
-bool DeleteOffsetsOfGroup(Cluster& cluster, const Options& options);
+bool DeleteOffsetsOfGroup(Cluster& cluster, const std::string& group,
+                          const std::vector<std::string>& topics);
+
+// The steps of --reset-offsets, which share and streams groups have too.
+using CurrentOffsets = std::map<TopicPartition, Committed> (*)(Cluster&, const std::string& group);
+struct ResetScope {
+  std::string group;
+  std::vector<TopicPartition> partitions;
+  CurrentOffsets current;
+};
+// The partitions of "topic" and "topic:0,1,2" arguments. Throws if one does not exist.
+std::vector<TopicPartition> PartitionsNamed(Cluster& cluster,
+                                            const std::vector<std::string>& topics);
+// What --topic or --all-topics select; nothing with --from-file alone.
+ResetScope ChosenScope(Cluster& cluster, const Options& options, const std::string& group,
+                       CurrentOffsets current);
+ResetPlan PlanInFile(const Options& options);
+std::map<TopicPartition, std::int64_t> NewOffsets(Cluster& cluster, const Options& options,
+                                                  const ResetPlan& plan, const ResetScope& scope);
+void PrintNewOffsets(const Options& options, const ResetPlan& groups);  // as CSV with --export
 
 // "topic" or "topic:0,1,2" as partitions; a topic alone stands for all of its partitions.
 struct TopicArgument {

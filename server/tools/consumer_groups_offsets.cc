@@ -35,25 +35,8 @@ std::vector<TopicPartition> PartitionsOf(Cluster& cluster, const std::string& ar
   return partitions;
 }
 
-// What --topic or --all-topics say; none with --from-file, which says it itself.
-std::vector<TopicPartition> Scope(Cluster& cluster, const Options& options,
-                                  const std::string& group) {
-  std::vector<TopicPartition> partitions;
-  if (options.Has("all-topics")) {
-    for (const auto& [partition, offset] : CommittedOffsets(cluster, group)) {
-      partitions.push_back(partition);
-    }
-    if (partitions.empty() && !options.Has("from-file")) {
-      Log(LogLevel::kWarn, "Group " + ForTerminal(group) + " has no committed offsets.", kLogger);
-    }
-  } else if (options.Has("topic")) {
-    for (const std::string& argument : options.All("topic")) {
-      const std::vector<TopicPartition> more = PartitionsOf(cluster, argument);
-      partitions.insert(partitions.end(), more.begin(), more.end());
-    }
-  } else if (!options.Has("from-file")) {
-    options.Refuse("One of the reset scopes should be defined: --all-topics, --topic.");
-  }
+std::vector<TopicPartition> RequireExisting(Cluster& cluster,
+                                            std::vector<TopicPartition> partitions) {
   const std::vector<TopicPartition> existing = Existing(cluster, partitions);
   std::vector<std::string> missing;
   for (const TopicPartition& partition : partitions) {
@@ -127,9 +110,8 @@ std::int64_t TimeAskedFor(const Options& options) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count() - duration->count();
 }
 
-Offsets Shifted(Cluster& cluster, const std::string& group,
+Offsets Shifted(Cluster& cluster, const std::map<TopicPartition, Committed>& committed,
                 const std::vector<TopicPartition>& partitions, std::int64_t by) {
-  const std::map<TopicPartition, Committed> committed = CommittedOffsets(cluster, group);
   Offsets offsets;
   for (const TopicPartition& partition : partitions) {
     const auto current = committed.find(partition);
@@ -145,9 +127,8 @@ Offsets Shifted(Cluster& cluster, const std::string& group,
 }
 
 // What was never committed stands at the end.
-Offsets Current(Cluster& cluster, const std::string& group,
+Offsets Current(Cluster& cluster, const std::map<TopicPartition, Committed>& committed,
                 const std::vector<TopicPartition>& partitions) {
-  const std::map<TopicPartition, Committed> committed = CommittedOffsets(cluster, group);
   Offsets offsets;
   std::vector<TopicPartition> fresh;
   for (const TopicPartition& partition : partitions) {
@@ -168,38 +149,12 @@ Offsets FromFile(Cluster& cluster, const ResetPlan& plan, const std::string& gro
   return WithinLogs(cluster, std::move(offsets));
 }
 
-// Read once for all groups, since the file may be a pipe.
-ResetPlan PlanInFile(const Options& options) {
-  if (!options.Has("from-file")) return {};
-  return ReadResetPlan(ReadFile(options.Get("from-file")),
-                       options.All("group").size() == 1 ? options.Find("group") : std::nullopt);
-}
-
-Offsets NewOffsets(Cluster& cluster, const Options& options, const ResetPlan& plan,
-                   const std::string& group) {
-  const std::vector<TopicPartition> partitions = Scope(cluster, options, group);
-  if (const std::optional<std::int64_t> offset = options.FindLong("to-offset")) {
-    Offsets wanted;
-    for (const TopicPartition& partition : partitions) wanted[partition] = *offset;
-    return WithinLogs(cluster, std::move(wanted));
-  }
-  if (options.Has("to-earliest")) return AllOf(ListOffsets(cluster, partitions, kEarliest));
-  if (options.Has("to-latest")) return AllOf(ListOffsets(cluster, partitions, kLatest));
-  if (const std::optional<std::int64_t> by = options.FindLong("shift-by")) {
-    return Shifted(cluster, group, partitions, *by);
-  }
-  if (options.Has("from-file")) return FromFile(cluster, plan, group);
-  if (options.Has("to-current")) return Current(cluster, group, partitions);
-  return AtTime(cluster, partitions, TimeAskedFor(options));
-}
-
 // Only groups without members can be set back.
 bool IsInactive(Cluster& cluster, const std::string& group) {
   try {
     const std::string state = DescribeGroup(cluster, group).state;
     if (state == "Empty" || state == "Dead") return true;
-    PrintGroupError("Assignments can only be reset if the group '" + group +
-                    "' is inactive, but the current state is " + state + ".");
+    PrintActiveGroupError(group, state);
     return false;
   } catch (const Failure& failure) {
     if (failure.code() != ErrorCode::kGroupIdNotFound) throw;
@@ -278,6 +233,65 @@ void Print(const Outcomes& outcomes) {
 
 }  // namespace
 
+std::vector<TopicPartition> PartitionsNamed(Cluster& cluster,
+                                            const std::vector<std::string>& topics) {
+  std::vector<TopicPartition> partitions;
+  for (const std::string& argument : topics) {
+    const std::vector<TopicPartition> more = PartitionsOf(cluster, argument);
+    partitions.insert(partitions.end(), more.begin(), more.end());
+  }
+  return RequireExisting(cluster, std::move(partitions));
+}
+
+ResetScope ChosenScope(Cluster& cluster, const Options& options, const std::string& group,
+                       CurrentOffsets current) {
+  ResetScope scope{group, {}, current};
+  if (options.Has("all-topics")) {
+    scope.partitions = RequireExisting(cluster, KeysIn(current(cluster, group)));
+    if (scope.partitions.empty() && !options.Has("from-file")) {
+      Log(LogLevel::kWarn, "Group " + ForTerminal(group) + " has no committed offsets.", kLogger);
+    }
+  } else if (options.Has("topic")) {
+    scope.partitions = PartitionsNamed(cluster, options.All("topic"));
+  } else if (!options.Has("from-file")) {
+    options.Refuse("One of the reset scopes should be defined: --all-topics, --topic.");
+  }
+  return scope;
+}
+
+// Read once for all groups, since the file may be a pipe.
+ResetPlan PlanInFile(const Options& options) {
+  if (!options.Has("from-file")) return {};
+  return ReadResetPlan(ReadFile(options.Get("from-file")),
+                       options.All("group").size() == 1 ? options.Find("group") : std::nullopt);
+}
+
+Offsets NewOffsets(Cluster& cluster, const Options& options, const ResetPlan& plan,
+                   const ResetScope& scope) {
+  const auto& [group, partitions, current] = scope;
+  if (const std::optional<std::int64_t> offset = options.FindLong("to-offset")) {
+    Offsets wanted;
+    for (const TopicPartition& partition : partitions) wanted[partition] = *offset;
+    return WithinLogs(cluster, std::move(wanted));
+  }
+  if (options.Has("to-earliest")) return AllOf(ListOffsets(cluster, partitions, kEarliest));
+  if (options.Has("to-latest")) return AllOf(ListOffsets(cluster, partitions, kLatest));
+  if (const std::optional<std::int64_t> by = options.FindLong("shift-by")) {
+    return Shifted(cluster, current(cluster, group), partitions, *by);
+  }
+  if (options.Has("from-file")) return FromFile(cluster, plan, group);
+  if (options.Has("to-current")) return Current(cluster, current(cluster, group), partitions);
+  return AtTime(cluster, partitions, TimeAskedFor(options));
+}
+
+void PrintNewOffsets(const Options& options, const ResetPlan& groups) {
+  if (options.Has("export")) {
+    Export(groups, options.All("group").size() != 1);
+  } else {
+    Print(groups);
+  }
+}
+
 TopicArgument ParseTopicArgument(const std::string& text) {
   const std::vector<std::string_view> parts = JavaSplit(text, ':');
   TopicArgument argument{std::string(parts[0]), {}};
@@ -302,22 +316,19 @@ bool ResetOffsets(Cluster& cluster, const Options& options) {
   for (const std::string& group : ChosenGroups(cluster, options)) {
     Offsets& offsets = groups[group];
     if (!IsInactive(cluster, group)) continue;
-    offsets = NewOffsets(cluster, options, plan, group);
+    offsets =
+        NewOffsets(cluster, options, plan, ChosenScope(cluster, options, group, CommittedOffsets));
     if (options.Has("execute")) CommitOffsets(cluster, group, offsets);
   }
-  if (options.Has("export")) {
-    Export(groups, options.All("group").size() != 1);
-  } else {
-    Print(groups);
-  }
+  PrintNewOffsets(options, groups);
   return groups.empty() ||
          std::ranges::any_of(groups, [](const auto& group) { return !group.second.empty(); });
 }
 
-bool DeleteOffsetsOfGroup(Cluster& cluster, const Options& options) {
-  const std::string group = options.Get("group");
+bool DeleteOffsetsOfGroup(Cluster& cluster, const std::string& group,
+                          const std::vector<std::string>& topics) {
   Outcomes outcomes;
-  const std::vector<TopicPartition> partitions = Resolve(cluster, options.All("topic"), outcomes);
+  const std::vector<TopicPartition> partitions = Resolve(cluster, topics, outcomes);
   bool all = true;
   try {
     for (const auto& [partition, code] : DeleteOffsets(cluster, group, partitions)) {

@@ -58,6 +58,14 @@ std::string UsageLine(const OptionSpec& spec) {
 
 }  // namespace
 
+std::vector<OptionSpec> MergeOptions(std::span<const OptionSpec> common,
+                                     std::span<const OptionSpec> own) {
+  std::vector<OptionSpec> specs(own.begin(), own.end());
+  specs.insert(specs.end(), std::begin(common), std::end(common));
+  std::ranges::sort(specs, {}, &OptionSpec::name);
+  return specs;
+}
+
 Options::Options(std::span<const OptionSpec> specs, const Arguments& arguments,
                  OnMistake on_mistake)
     : specs_(specs), empty_(arguments.empty()) {

@@ -25,6 +25,10 @@ struct OptionSpec {
   std::string_view help;
 };
 
+// Both lists, sorted by name.
+std::vector<OptionSpec> MergeOptions(std::span<const OptionSpec> common,
+                                     std::span<const OptionSpec> own);
+
 // Options reads a command line by the rules of Kafka's tools: --name value, --name=value, and one
 // dash as good as two. What is no option is ignored, as there.
 class Options {

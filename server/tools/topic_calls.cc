@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "protocol/messages/delete_records.h"
+#include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_topic_partitions.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
@@ -78,6 +79,19 @@ std::map<std::string, Topic> DescribeInPages(Cluster& cluster,
 }
 
 }  // namespace
+
+void DeleteTopics(Cluster& cluster, const std::vector<std::string>& names) {
+  if (names.empty()) return;
+  protocol::DeleteTopicsRequest request;
+  request.timeout_ms = cluster.timeout_ms();
+  request.topic_names = names;
+  constexpr std::int16_t kLastByNames = 5;
+  cluster.Insist([&] {
+    const auto response =
+        cluster.Ask<protocol::DeleteTopicsResponse>(request, Cluster::kAny, kLastByNames);
+    for (const auto& topic : response.responses) Check(topic.error_code, topic.error_message);
+  });
+}
 
 std::vector<Topic> ListTopics(Cluster& cluster) {
   const MetadataResponse metadata = cluster.Metadata(std::nullopt);

@@ -52,6 +52,8 @@ std::vector<Topic> ListTopics(Cluster& cluster);
 std::vector<Topic> DescribeTopics(Cluster& cluster, const std::vector<std::string>& names,
                                   std::int32_t partitions_max = 2000);
 
+void DeleteTopics(Cluster& cluster, const std::vector<std::string>& names);
+
 // Those of `partitions` that exist.
 std::vector<TopicPartition> Existing(Cluster& cluster,
                                      const std::vector<TopicPartition>& partitions);

@@ -8,7 +8,6 @@
 
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
-#include "protocol/messages/delete_topics.h"
 #include "server/tools/lists.h"
 #include "server/tools/name_filter.h"
 #include "server/tools/text.h"
@@ -23,8 +22,6 @@ using protocol::CreatePartitionsRequest;
 using protocol::CreatePartitionsResponse;
 using protocol::CreateTopicsRequest;
 using protocol::CreateTopicsResponse;
-using protocol::DeleteTopicsRequest;
-using protocol::DeleteTopicsResponse;
 
 constexpr std::string_view kAboutTopics =
     "This tool helps to create, delete, describe, or change a topic.";
@@ -209,19 +206,6 @@ void AlterTopics(Cluster& cluster, const Options& options) {
   });
 }
 
-void DeleteChosenTopics(Cluster& cluster, const Options& options) {
-  const std::vector<std::string> names = ChosenTopics(cluster, options);
-  if (names.empty()) return;
-  DeleteTopicsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  request.topic_names = names;
-  constexpr std::int16_t kLastByNames = 5;
-  cluster.Insist([&] {
-    const auto response = cluster.Ask<DeleteTopicsResponse>(request, Cluster::kAny, kLastByNames);
-    for (const auto& topic : response.responses) Check(topic.error_code, topic.error_message);
-  });
-}
-
 void ManageTopics(Cluster& cluster, const Options& options) {
   if (options.Has("create")) {
     CreateTopic(cluster, options);
@@ -232,7 +216,7 @@ void ManageTopics(Cluster& cluster, const Options& options) {
   } else if (options.Has("describe")) {
     DescribeChosenTopics(cluster, options);
   } else {
-    DeleteChosenTopics(cluster, options);
+    DeleteTopics(cluster, ChosenTopics(cluster, options));
   }
 }
 

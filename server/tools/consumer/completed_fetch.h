@@ -26,7 +26,8 @@ struct Position {
 struct ConsumerRecord : records::RecordView {
   PartitionId partition{};
   records::TimestampType timestamp_type = records::TimestampType::kCreateTime;
-  bool has_timestamp = true;  // false in message format v0
+  bool has_timestamp = true;        // false in message format v0
+  std::int16_t delivery_count = 0;  // in a share group
 };
 
 // One partition of a Fetch response.

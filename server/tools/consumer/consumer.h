@@ -7,26 +7,24 @@
 #include <vector>
 
 #include "server/tools/consumer/consumer_state.h"
+#include "server/tools/consumer/record_source.h"
 
 namespace gneiss::tools::consumer {
 
 // Consumer is the Kafka consumer of the tools, configured like Java's. Without a group.id it reads
 // all partitions of its subscription. Only acknowledged records are committed.
 // Threads: one. Its workers are detached, so the process has to end with ExitProcess.
-class Consumer {
+class Consumer final : public RecordSource {
  public:
   // Throws Failure for invalid settings.
   Consumer(const ClientConfig& config, Subscription subscription);
   // Commits and leaves the group. It waits 30 s at most.
-  ~Consumer();
+  ~Consumer() override;
   Consumer(const Consumer&) = delete;
   Consumer& operator=(const Consumer&) = delete;
 
-  // Up to max.poll.records records of one partition, valid until the next call; none after `wait`.
-  // Throws Failure for an error that is not retriable. REQUIRES: all earlier ones are acknowledged.
-  std::span<const ConsumerRecord> Poll(milliseconds wait);
-  // The first `count` records of the last Poll have been processed.
-  void Acknowledge(std::size_t count);
+  std::span<const ConsumerRecord> Poll(milliseconds wait) override;
+  void Acknowledge(std::size_t count) override;
 
   ConsumerMetrics Metrics() const;
 

@@ -7,6 +7,14 @@
 #include "protocol/base/base64.h"
 #include "protocol/messages/group/group_metadata.h"
 #include "protocol/messages/group/offset_commit.h"
+#include "protocol/messages/group/share_group_current_member_assignment.h"
+#include "protocol/messages/group/share_group_member_metadata.h"
+#include "protocol/messages/group/share_group_metadata.h"
+#include "protocol/messages/group/share_group_state_partition_metadata.h"
+#include "protocol/messages/group/share_group_target_assignment_member.h"
+#include "protocol/messages/group/share_group_target_assignment_metadata.h"
+#include "protocol/messages/share/share_snapshot.h"
+#include "protocol/messages/share/share_update.h"
 #include "protocol/messages/txn/transaction_log.h"
 #include "protocol/wire/dump.h"
 #include "protocol/wire/reader.h"
@@ -144,6 +152,97 @@ void AddFields(wire::Dump& json, const TransactionLogValue& value, std::int16_t 
     AddField(json, "clientTransactionVersion", value.client_transaction_version);
 }
 
+// The keys of share groups and of their state.
+template <class Key>
+  requires requires(Key key) { key.group_id; }
+void AddFields(wire::Dump& json, const Key& key, std::int16_t /*type*/) {
+  AddField(json, "groupId", key.group_id);
+  if constexpr (requires { key.member_id; }) AddField(json, "memberId", key.member_id);
+  if constexpr (requires { key.topic_id; }) {
+    AddField(json, "topicId", key.topic_id);
+    AddField(json, "partition", key.partition);
+  }
+}
+
+// ShareSnapshotValue and ShareUpdateValue.
+template <class Value>
+  requires requires(Value value) { value.state_batches; }
+void AddFields(wire::Dump& json, const Value& value, std::int16_t /*version*/) {
+  constexpr bool kIsSnapshot = std::is_same_v<Value, protocol::ShareSnapshotValue>;
+  AddField(json, "snapshotEpoch", value.snapshot_epoch);
+  if constexpr (kIsSnapshot) AddField(json, "stateEpoch", value.state_epoch);
+  AddField(json, "leaderEpoch", value.leader_epoch);
+  AddField(json, "startOffset", value.start_offset);
+  if (value.delivery_complete_count != -1)
+    AddField(json, "deliveryCompleteCount", value.delivery_complete_count);
+  if constexpr (kIsSnapshot) {
+    AddField(json, "createTimestamp", value.create_timestamp);
+    AddField(json, "writeTimestamp", value.write_timestamp);
+  }
+  json.Name("stateBatches");
+  json.Value(value.state_batches, [&](const auto& batch) {
+    json.Open();
+    AddField(json, "firstOffset", batch.first_offset);
+    AddField(json, "lastOffset", batch.last_offset);
+    AddField(json, "deliveryState", batch.delivery_state);
+    AddField(json, "deliveryCount", batch.delivery_count);
+    json.Close();
+  });
+}
+
+template <class Topic>
+void AddShareTopics(wire::Dump& json, std::string_view name, const std::vector<Topic>& topics) {
+  json.Name(name);
+  json.Value(topics, [&](const Topic& topic) {
+    json.Open();
+    AddField(json, "topicId", topic.topic_id);
+    if constexpr (requires { topic.topic_name; }) AddField(json, "topicName", topic.topic_name);
+    if constexpr (requires { topic.partitions; }) AddField(json, "partitions", topic.partitions);
+    json.Close();
+  });
+}
+
+void AddFields(wire::Dump& json, const protocol::ShareGroupMemberMetadataValue& value,
+               std::int16_t /*version*/) {
+  AddField(json, "rackId", value.rack_id);
+  AddField(json, "clientId", value.client_id);
+  AddField(json, "clientHost", value.client_host);
+  AddField(json, "subscribedTopicNames", value.subscribed_topic_names);
+}
+
+void AddFields(wire::Dump& json, const protocol::ShareGroupMetadataValue& value,
+               std::int16_t /*version*/) {
+  AddField(json, "epoch", value.epoch);
+  AddField(json, "metadataHash", value.metadata_hash);
+}
+
+void AddFields(wire::Dump& json, const protocol::ShareGroupTargetAssignmentMetadataValue& value,
+               std::int16_t /*version*/) {
+  AddField(json, "assignmentEpoch", value.assignment_epoch);
+  if (value.assignment_timestamp != 0)
+    AddField(json, "assignmentTimestamp", value.assignment_timestamp);
+}
+
+void AddFields(wire::Dump& json, const protocol::ShareGroupTargetAssignmentMemberValue& value,
+               std::int16_t /*version*/) {
+  AddShareTopics(json, "topicPartitions", value.topic_partitions);
+}
+
+void AddFields(wire::Dump& json, const protocol::ShareGroupCurrentMemberAssignmentValue& value,
+               std::int16_t /*version*/) {
+  AddField(json, "memberEpoch", value.member_epoch);
+  AddField(json, "previousMemberEpoch", value.previous_member_epoch);
+  AddField(json, "state", value.state);
+  AddShareTopics(json, "assignedPartitions", value.assigned_partitions);
+}
+
+void AddFields(wire::Dump& json, const protocol::ShareGroupStatePartitionMetadataValue& value,
+               std::int16_t /*version*/) {
+  AddShareTopics(json, "initializingTopics", value.initializing_topics);
+  AddShareTopics(json, "initializedTopics", value.initialized_topics);
+  AddShareTopics(json, "deletingTopics", value.deleting_topics);
+}
+
 template <class Message>
 void AddPart(wire::Dump& json, std::string_view number_name, std::int16_t number,
              const Message& data) {
@@ -182,6 +281,27 @@ void FormatOffsetCommit(const ConsumerRecord& record, std::string& out) {
 
 void FormatGroupMetadata(const ConsumerRecord& record, std::string& out) {
   out += ToJson(DecodeRecord<GroupMetadataKey, GroupMetadataValue>(record));
+}
+
+void FormatShareGroup(const ConsumerRecord& record, std::string& out) {
+  out += ToJson(
+      DecodeRecord<protocol::ShareGroupMemberMetadataKey, protocol::ShareGroupMemberMetadataValue>(
+          record));
+  out += ToJson(
+      DecodeRecord<protocol::ShareGroupMetadataKey, protocol::ShareGroupMetadataValue>(record));
+  out += ToJson(DecodeRecord<protocol::ShareGroupTargetAssignmentMetadataKey,
+                             protocol::ShareGroupTargetAssignmentMetadataValue>(record));
+  out += ToJson(DecodeRecord<protocol::ShareGroupTargetAssignmentMemberKey,
+                             protocol::ShareGroupTargetAssignmentMemberValue>(record));
+  out += ToJson(DecodeRecord<protocol::ShareGroupCurrentMemberAssignmentKey,
+                             protocol::ShareGroupCurrentMemberAssignmentValue>(record));
+  out += ToJson(DecodeRecord<protocol::ShareGroupStatePartitionMetadataKey,
+                             protocol::ShareGroupStatePartitionMetadataValue>(record));
+}
+
+void FormatShareGroupState(const ConsumerRecord& record, std::string& out) {
+  out += ToJson(DecodeRecord<protocol::ShareSnapshotKey, protocol::ShareSnapshotValue>(record));
+  out += ToJson(DecodeRecord<protocol::ShareUpdateKey, protocol::ShareUpdateValue>(record));
 }
 
 void FormatTransactionLog(const ConsumerRecord& record, std::string& out) {

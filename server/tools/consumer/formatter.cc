@@ -50,8 +50,10 @@ class DefaultFormatter {
     if (column(timestamp_)) out += TimestampColumn(record);
     if (column(partition_)) out += "Partition:" + std::to_string(record.partition.value());
     if (column(offset_)) out += "Offset:" + std::to_string(record.offset.value());
-    // Kafka's console consumer passes neither of these to its formatter.
-    if (column(delivery_)) out += "Delivery:NOT_PRESENT";
+    if (column(delivery_))
+      out += "Delivery:" +
+             (record.delivery_count > 0 ? std::to_string(record.delivery_count) : "NOT_PRESENT");
+    // Kafka's console consumers do not pass the leader epoch to their formatter.
     if (column(epoch_)) out += "Epoch:NOT_PRESENT";
     if (column(headers_)) AppendHeaders(record.headers, out);
     if (column(key_)) Append(key_deserializer_, record.key, out);
@@ -119,6 +121,8 @@ Formatter MakeFormatter(std::string_view java_class, const Properties& propertie
   if (name == "OffsetsMessageFormatter") return FormatOffsetCommit;
   if (name == "GroupMetadataMessageFormatter") return FormatGroupMetadata;
   if (name == "TransactionLogMessageFormatter") return FormatTransactionLog;
+  if (name == "ShareGroupMessageFormatter") return FormatShareGroup;
+  if (name == "ShareGroupStateMessageFormatter") return FormatShareGroupState;
   if (name == "CheckpointFormatter") return FormatMirrorCheckpoint;
   if (name == "HeartbeatFormatter") return FormatMirrorHeartbeat;
   if (name == "OffsetSyncFormatter") return FormatMirrorOffsetSync;

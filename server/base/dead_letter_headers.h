@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string_view>
+
+// The record headers of a dead letter (KIP-1191). All values are text.
+namespace gneiss::server::dlq_header {
+
+inline constexpr std::string_view kTopic = "__dlq.errors.topic";
+inline constexpr std::string_view kPartition = "__dlq.errors.partition";
+inline constexpr std::string_view kOffset = "__dlq.errors.offset";
+inline constexpr std::string_view kGroup = "__dlq.errors.group";
+inline constexpr std::string_view kDeliveryCount = "__dlq.errors.delivery.count";
+inline constexpr std::string_view kMessage = "__dlq.errors.message";
+
+}  // namespace gneiss::server::dlq_header

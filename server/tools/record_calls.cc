@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/tools/record_calls.h"
+
+#include "protocol/base/clock.h"
+#include "protocol/messages/fetch.h"
+#include "protocol/messages/produce.h"
+#include "protocol/records/batch_builder.h"
+
+namespace gneiss::tools {
+namespace {
+
+constexpr std::int16_t kLastDataVersionByName = 12;  // of both Fetch and Produce
+constexpr std::int32_t kRecordFetchBytes = 256 << 10;
+
+std::int32_t LeaderOfPartition(Cluster& cluster, const TopicPartition& partition) {
+  const auto metadata = cluster.Metadata(std::vector{partition.topic});
+  for (const auto& topic : metadata.topics) {
+    Check(topic.error_code);
+    for (const auto& known : topic.partitions) {
+      if (known.partition_index != partition.partition) continue;
+      if (known.leader_id >= 0) return known.leader_id;
+      throw Failure::Of(ToWire(protocol::ErrorCode::kLeaderNotAvailable));
+    }
+  }
+  throw Failure::Of(ToWire(protocol::ErrorCode::kUnknownTopicOrPartition));
+}
+
+Status CopyBatch(const records::RecordBatchView& batch, FetchedRecords& fetched) {
+  GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
+  fetched.end = batch.header().next_offset().value();
+  if (batch.header().is_control()) return {};
+  GNEISS_ASSIGN_OR_RETURN(auto iterator, records::RecordIterator::Open(batch));
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
+    if (!record) return {};
+    if (record->offset.value() < fetched.first) continue;
+    OwnedRecord& copy = fetched.by_offset[record->offset.value()];
+    copy.key = record->key;
+    copy.value = record->value;
+    for (const auto& header : record->headers) copy.headers.emplace_back(header.key, header.value);
+  }
+}
+
+Status CopyBatches(const SharedBytes& bytes, FetchedRecords& fetched) {
+  records::BatchScanner scanner(bytes.view());
+  while (true) {
+    const auto batch = scanner.Next();
+    // The last batch of a response may be truncated, but not the first.
+    if (!batch && fetched.end == fetched.first) return std::unexpected(batch.error());
+    if (!batch || !*batch) return {};
+    GNEISS_RETURN_IF_ERROR(CopyBatch(**batch, fetched));
+  }
+}
+
+// False: the batch is too large for the topic.
+bool ProduceOneBatch(Cluster& cluster, const TopicPartition& partition,
+                     std::span<const OwnedRecord> owned, records::Codec codec) {
+  records::BatchBuilder builder(records::BatchOptions{.codec = codec});
+  for (const OwnedRecord& record : owned) {
+    std::vector<records::HeaderView> headers;
+    for (const auto& [key, value] : record.headers) headers.push_back({key, value});
+    builder.Add(records::NewRecord{Clock::System().WallMs(), record.key, record.value, headers});
+  }
+  protocol::ProduceRequest request;
+  request.acks = -1;
+  request.timeout_ms = cluster.timeout_ms();
+  request.topic_data.emplace_back().name = partition.topic;
+  auto& data = request.topic_data.back().partition_data.emplace_back();
+  data.index = partition.partition;
+  data.records = wire::Records(SharedBytes::Own(ValueOrThrow(builder.Build())));
+  return cluster.Insist([&] {
+    const auto response = cluster.Ask<protocol::ProduceResponse>(
+        request, LeaderOfPartition(cluster, partition), kLastDataVersionByName);
+    const auto& result = response.responses.at(0).partition_responses.at(0);
+    if (result.error_code == ToWire(protocol::ErrorCode::kMessageTooLarge)) return false;
+    Check(result.error_code, result.error_message);
+    return true;
+  });
+}
+
+}  // namespace
+
+std::size_t OwnedRecord::size_in_bytes() const {
+  std::size_t bytes = (key ? key->size() : 0) + (value ? value->size() : 0);
+  for (const auto& [name, text] : headers) bytes += name.size() + (text ? text->size() : 0);
+  return bytes;
+}
+
+FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition,
+                            std::int64_t offset) {
+  protocol::FetchRequest request;
+  request.topics.emplace_back().topic = partition.topic;
+  auto& wanted = request.topics.back().partitions.emplace_back();
+  wanted.partition = partition.partition;
+  wanted.fetch_offset = offset;
+  wanted.partition_max_bytes = kRecordFetchBytes;
+  const auto attempt = [&] {
+    const auto response = cluster.Ask<protocol::FetchResponse>(
+        request, LeaderOfPartition(cluster, partition), kLastDataVersionByName);
+    Check(response.error_code);
+    if (!response.responses.empty()) {
+      const auto& data = response.responses[0].partitions.at(0);
+      Check(data.error_code);
+      if (data.records && !data.records->empty()) return data.records->Contiguous();
+      if (offset >= data.high_watermark) return SharedBytes();
+    }
+    // Throttled. Insist retries this code.
+    throw Failure::Of(ToWire(protocol::ErrorCode::kLeaderNotAvailable),
+                      "The leader returned no records.");
+  };
+  FetchedRecords fetched{.first = offset, .end = offset};
+  try {
+    const Status copied = CopyBatches(cluster.Insist(attempt), fetched);
+    if (!copied) throw KafkaError("CorruptRecordException", copied.error().detail);
+  } catch (const Failure& failure) {
+    if (failure.code() != protocol::ErrorCode::kOffsetOutOfRange &&
+        failure.code() != protocol::ErrorCode::kUnknownTopicOrPartition)
+      throw;
+  }
+  return fetched;
+}
+
+void ProduceRecords(Cluster& cluster, const TopicPartition& partition,
+                    std::span<const OwnedRecord> owned) {
+  std::size_t count = owned.size();
+  while (!owned.empty()) {
+    const auto batch = owned.first(std::min(count, owned.size()));
+    // A single record may only ever have fitted compressed.
+    if (ProduceOneBatch(cluster, partition, batch, records::Codec::kNone) ||
+        (batch.size() == 1 && ProduceOneBatch(cluster, partition, batch, records::Codec::kGzip))) {
+      owned = owned.subspan(batch.size());
+      continue;
+    }
+    count = batch.size() / 2;
+    if (count == 0) throw Failure::Of(ToWire(protocol::ErrorCode::kMessageTooLarge));
+  }
+}
+
+}  // namespace gneiss::tools

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/tools/topic_calls.h"
+
+// Synchronous Fetch and Produce requests for single partitions. They throw Failure.
+namespace gneiss::tools {
+
+struct OwnedRecord {
+  std::optional<std::string> key{};
+  std::optional<std::string> value{};
+  std::vector<std::pair<std::string, std::optional<std::string>>> headers{};
+
+  std::size_t size_in_bytes() const;  // without framing
+};
+
+// All data records from `first` to below `end`, read uncommitted.
+struct FetchedRecords {
+  std::int64_t first = 0;
+  std::int64_t end = 0;
+  std::map<std::int64_t, OwnedRecord> by_offset{};
+};
+// The range is empty if `offset` is outside the log, or the partition does not exist.
+FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition, std::int64_t offset);
+
+// In order, with acks=all and the current time. A retry may write records twice.
+void ProduceRecords(Cluster& cluster, const TopicPartition& partition,
+                    std::span<const OwnedRecord> owned);
+
+}  // namespace gneiss::tools

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+// kafka-streams-groups
+
+#include "server/tools/streams_groups.h"
+
+#include <algorithm>
+#include <iostream>
+
+#include "server/tools/text.h"
+#include "server/tools/tools.h"
+
+namespace gneiss::tools {
+namespace {
+
+constexpr OptionSpec kStreamsGroupsOptions[] = {
+    {"all-input-topics", Takes::kNothing, "", "Instead of --input-topic: all of the topology."},
+    {"by-duration", Takes::kValue, "PnDTnHnMnS", "Reset to the offsets of so long ago."},
+    {"delete-all-internal-topics", Takes::kNothing, "",
+     "With --delete or --reset-offsets: delete the changelog and repartition topics."},
+    {"delete-internal-topic", Takes::kValue, "topic", "With --reset-offsets: delete this one."},
+    {"input-topic", Takes::kValue, "topic[:0,1,2]", "The topic, or some of its partitions."},
+    {"shift-by", Takes::kValue, "number", "Move the offsets by so many records."},
+    {"topology", Takes::kNothing, "", "With --describe: the topology, if the broker stores it."},
+};
+constexpr std::string_view kStreamsGroupStates[] = {"Stable",    "Dead",        "Empty",
+                                                    "Assigning", "Reconciling", "NotReady"};
+
+void CheckStreamsGroupsOptions(const Options& options) {
+  options.Forbid("topology", {"members", "offsets", "state"});
+  options.Forbid("input-topic", {"list", "describe", "delete", "all-input-topics"});
+  options.Forbid("all-input-topics", {"delete"});
+  options.Forbid("delete-internal-topic", {"list", "describe", "delete", "delete-offsets"});
+  options.Forbid("delete-all-internal-topics", {"list", "describe", "delete-offsets", "dry-run"});
+  const bool needs_topics =
+      options.Has("delete-offsets") || (options.Has("reset-offsets") && !options.Has("from-file"));
+  if (needs_topics && !options.Has("input-topic") && !options.Has("all-input-topics"))
+    options.Refuse("One of these options is required: --all-input-topics, --input-topic.");
+}
+
+DescribedStreamsGroup DescribeStreamsGroup(Cluster& cluster, const std::string& group) {
+  return DescribeAtCoordinator<protocol::StreamsGroupDescribeResponse>(
+      cluster, group, protocol::StreamsGroupDescribeRequest());
+}
+
+bool IsStreamsInternalName(const std::string& topic, const std::string& group) {
+  const std::string name = LowerCase(topic);
+  const bool is_of_join =
+      name.ends_with("-topic") &&
+      (name.contains("-subscription-registration-") || name.contains("-subscription-response-"));
+  return topic.starts_with(group + "-") &&
+         (topic.ends_with("-changelog") || topic.ends_with("-repartition") || is_of_join);
+}
+
+std::vector<std::string> ChosenInputTopics(const Options& options,
+                                           const DescribedStreamsGroup& group) {
+  if (!options.Has("all-input-topics")) return options.All("input-topic");
+  const StreamsTopics topics = TopicsOfStreamsGroup(group);
+  return {topics.input.begin(), topics.input.end()};
+}
+
+std::vector<std::string> ChosenInternalTopics(const Options& options,
+                                              const DescribedStreamsGroup& group) {
+  const std::set<std::string> internal = TopicsOfStreamsGroup(group).internal;
+  if (options.Has("delete-all-internal-topics")) return {internal.begin(), internal.end()};
+  std::vector<std::string> named = options.All("delete-internal-topic");
+  for (const std::string& topic : named) {
+    if (!internal.contains(topic))
+      throw CommandFailed("'" + topic + "' is not an internal topic of group '" + group.group_id +
+                          "'.");
+  }
+  return named;
+}
+
+void DeleteInternalTopics(Cluster& cluster, const std::vector<std::string>& topics) {
+  for (const std::string& topic : topics) {
+    try {
+      DeleteTopics(cluster, {topic});
+    } catch (const Failure& failure) {
+      if (failure.code() != protocol::ErrorCode::kUnknownTopicOrPartition) throw;
+    }
+  }
+}
+
+bool DeleteStreamsGroups(Cluster& cluster, const Options& options,
+                         const std::vector<std::string>& groups) {
+  std::vector<std::string> topics;
+  std::vector<std::string> owners;
+  const bool deleted = DeleteAndReport("streams", groups, [&](const std::string& group) {
+    const auto internal = ChosenInternalTopics(options, DescribeStreamsGroup(cluster, group));
+    DeleteGroup(cluster, group);
+    topics.insert(topics.end(), internal.begin(), internal.end());
+    if (!internal.empty()) owners.push_back(group);
+  });
+  if (topics.empty()) return deleted;
+  DeleteInternalTopics(cluster, topics);
+  std::cout << "Deletion of associated internal topics of the streams groups ('"
+            << Join(owners, "', '", ForTerminal) << "') was successful.\n";
+  return deleted;
+}
+
+bool ResetStreamsOffsets(Cluster& cluster, const Options& options,
+                         const std::vector<std::string>& groups) {
+  const ResetPlan plan = PlanInFile(options);
+  ResetPlan reset;
+  for (const std::string& id : groups) {
+    DescribedStreamsGroup group;
+    group.group_id = id;
+    try {
+      group = DescribeStreamsGroup(cluster, id);
+    } catch (const Failure& failure) {
+      if (failure.code() != protocol::ErrorCode::kGroupIdNotFound) throw;  // the commit creates it
+    }
+    if (!group.members.empty()) {
+      PrintActiveGroupError(id, group.group_state);
+      continue;
+    }
+    const std::vector<std::string> internal = ChosenInternalTopics(options, group);
+    const ResetScope scope{id, PartitionsNamed(cluster, ChosenInputTopics(options, group)),
+                           CommittedOffsets};
+    const auto offsets = NewOffsets(cluster, options, plan, scope);
+    if (offsets.empty()) continue;
+    reset[id] = offsets;
+    if (!options.Has("execute")) continue;
+    CommitOffsets(cluster, id, offsets);
+    DeleteInternalTopics(cluster, internal);
+  }
+  PrintNewOffsets(options, reset);
+  return groups.empty() || !reset.empty();
+}
+
+bool DeleteStreamsOffsets(Cluster& cluster, const Options& options,
+                          const std::vector<std::string>& groups) {
+  const DescribedStreamsGroup group = DescribeStreamsGroup(cluster, groups.front());
+  return DeleteOffsetsOfGroup(cluster, group.group_id, ChosenInputTopics(options, group));
+}
+
+}  // namespace
+
+StreamsTopics TopicsOfStreamsGroup(const DescribedStreamsGroup& group) {
+  StreamsTopics topics;
+  if (!group.topology || !group.topology->subtopologies) return topics;
+  for (const auto& subtopology : *group.topology->subtopologies) {
+    topics.input.insert(subtopology.source_topics.begin(), subtopology.source_topics.end());
+    for (const auto& topic : subtopology.repartition_source_topics)
+      topics.repartition.insert(topic.name);
+    for (const auto& topic : subtopology.state_changelog_topics) topics.internal.insert(topic.name);
+  }
+  topics.internal.insert(topics.repartition.begin(), topics.repartition.end());
+  std::erase_if(topics.internal, [&](const std::string& topic) {
+    return topics.input.contains(topic) || !IsStreamsInternalName(topic, group.group_id);
+  });
+  return topics;
+}
+
+int RunStreamsGroups(const Arguments& arguments) {
+  return RunGroupTool({.type = "streams",
+                       .options = kStreamsGroupsOptions,
+                       .states = kStreamsGroupStates,
+                       .check = CheckStreamsGroupsOptions,
+                       .describe = DescribeStreamsGroups,
+                       .delete_groups = DeleteStreamsGroups,
+                       .reset_offsets = ResetStreamsOffsets,
+                       .delete_offsets = DeleteStreamsOffsets},
+                      arguments);
+}
+
+}  // namespace gneiss::tools
