@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/coordinator/share/share_coordinator.h"
+
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "server/coordinator/runtime/coordinator_runtime.h"
+#include "server/coordinator/share/share_state_shard.h"
+
+namespace gneiss::server {
+namespace {
+
+// Bounds the log that the next coordinator has to replay.
+constexpr std::chrono::seconds kSharePruneInterval{30};
+
+CoordinatorRuntime<ShareStateShard>::Loader MakeShareStateLoader(
+    const std::shared_ptr<ShareStateShard>& shard) {
+  return [shard](const engine::PartitionLog& log) {
+    Result<StoredShareStates> states = ReadShareStates(log);
+    if (states) return shard->Start(std::move(*states));
+    LOG(ERROR) << "failed to load share state partition=" << kShareStateTopic << '-'
+               << log.topic_partition().partition << " error=" << states.error().detail;
+    shard->Close(ErrorCode::kNotCoordinator);
+  };
+}
+
+}  // namespace
+
+bool HasTopicPartition(const MetadataImage& image, const SharePartitionKey& key) {
+  const std::shared_ptr<const TopicImage> topic = image.FindTopic(key.topic_id);
+  return topic != nullptr &&
+         static_cast<std::size_t>(key.partition.value()) < topic->partitions.size();
+}
+
+ShareCoordinator::ShareCoordinator(const Parts& parts)
+    : parts_(parts),
+      runtime_(std::make_unique<Runtime>(
+          Runtime::Parts{.topic = kShareStateTopic,
+                         .node_id = parts.config.node_id,
+                         .clock = parts.clock,
+                         .metadata = parts.metadata,
+                         .partitions = parts.partitions,
+                         .storage = parts.storage,
+                         .timers = parts.timers,
+                         .make_shard = std::bind_front(&ShareCoordinator::MakeShard, this),
+                         .make_loader = MakeShareStateLoader})) {}
+
+ShareCoordinator::~ShareCoordinator() = default;
+
+void ShareCoordinator::Start() {
+  runtime_->Start();
+  runtime_->RunEvery(kSharePruneInterval, &ShareStateShard::Prune);
+}
+
+void ShareCoordinator::Stop() { runtime_->Stop(); }
+
+std::optional<PartitionId> ShareCoordinator::PartitionOf(const std::string& key) const {
+  return runtime_->PartitionOf(key);
+}
+
+void ShareCoordinator::Submit(ShareStateRequest request, Done done) {
+  const auto shard = runtime_->ShardOf(request.key.ToString());
+  if (shard == nullptr) return done({ErrorCode::kNotCoordinator});
+  if (request.key.partition.value() < 0) {
+    return done({ErrorCode::kInvalidRequest, "The partition index is negative."});
+  }
+  shard->Submit(std::move(request), std::move(done));
+}
+
+std::shared_ptr<ShareStateShard> ShareCoordinator::MakeShard(
+    std::function<PartitionPtr()> find_partition) const {
+  auto shard = std::make_shared<ShareStateShard>(
+      ShareStateShard::Parts{.clock = parts_.clock,
+                             .write_timeout = parts_.config.share_coordinator_write_timeout,
+                             .partition = std::move(find_partition),
+                             .exists = [&metadata = parts_.metadata](const SharePartitionKey& key) {
+                               return HasTopicPartition(*metadata.image(), key);
+                             }});
+  shard->set_alarm(runtime_->MakeAlarm(shard));
+  return shard;
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/coordinator/share/state/share_state_table.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "server/coordinator/share/state/state_merge.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ErrorCode;
+
+constexpr std::size_t kEncodedStateBatchBytes = 20;
+
+ShareStateResult CheckEpoch(const char* name, std::int32_t epoch, std::int32_t stored,
+                            ErrorCode fenced) {
+  if (epoch < 0) return {ErrorCode::kInvalidRequest, std::string(name) + " is negative."};
+  if (epoch >= stored) return {};
+  return {fenced, std::string(name) + " is below " + std::to_string(stored) + "."};
+}
+
+ShareStateResult CheckStateEpoch(const ShareState& requested, const ShareState& stored) {
+  return CheckEpoch("The state epoch", requested.state_epoch, stored.state_epoch,
+                    ErrorCode::kFencedStateEpoch);
+}
+
+}  // namespace
+
+ShareStateResult ShareStateTable::Stage(const ShareStateRequest& request, TimestampMs now) {
+  const StoredShareState* const stored = Find(request.key);
+  switch (request.operation) {
+    case ShareStateOperation::kInitialize:
+      return Initialize(request, stored, now);
+    case ShareStateOperation::kDelete:
+      if (stored == nullptr) return {};
+      return Put(request.key, std::nullopt, EncodeShareStateTombstone(request.key));
+    case ShareStateOperation::kReadSummary:
+      if (stored == nullptr) return {};
+      return {.state = {stored->state.state_epoch, stored->state.leader_epoch,
+                        stored->state.start_offset, stored->state.delivery_complete_count}};
+    case ShareStateOperation::kRead:
+    case ShareStateOperation::kWrite:
+      break;
+  }
+  if (stored == nullptr) {
+    return {ErrorCode::kInvalidRequest, "The share partition is not initialized."};
+  }
+  ShareStateResult checked = CheckEpoch("The leader epoch", request.state.leader_epoch,
+                                        stored->state.leader_epoch, ErrorCode::kFencedLeaderEpoch);
+  if (checked.error != ErrorCode::kNone) return checked;
+  return request.operation == ShareStateOperation::kRead ? Read(request, *stored)
+                                                         : Write(request, *stored, now);
+}
+
+ShareStateResult ShareStateTable::StageSnapshot(const SharePartitionKey& key, TimestampMs now) {
+  const StoredShareState* const stored = Find(key);
+  return stored == nullptr ? ShareStateResult() : PutSnapshot(key, *stored, now);
+}
+
+std::vector<CoordinatorRecord> ShareStateTable::TakeRecords() {
+  staged_bytes_ = 0;
+  return std::exchange(records_, {});
+}
+
+void ShareStateTable::Commit(Offset base_offset) {
+  for (auto& [key, next] : staged_) {
+    if (!next) {
+      committed_.erase(key);
+      continue;
+    }
+    if (next->snapshot_offset == kNoOffset) next->snapshot_offset = base_offset;
+    committed_.insert_or_assign(key, std::move(*next));
+  }
+  staged_.clear();
+}
+
+void ShareStateTable::Abort() { staged_.clear(); }
+
+const StoredShareState* ShareStateTable::Find(const SharePartitionKey& key) const {
+  if (const auto staged = staged_.find(key); staged != staged_.end()) {
+    const std::optional<StoredShareState>& next = staged->second;
+    return next ? &*next : nullptr;
+  }
+  const auto found = committed_.find(key);
+  return found == committed_.end() ? nullptr : &found->second;
+}
+
+ShareStateResult ShareStateTable::Initialize(const ShareStateRequest& request,
+                                             const StoredShareState* stored, TimestampMs now) {
+  StoredShareState next = stored != nullptr ? *stored : StoredShareState();
+  ShareStateResult checked = CheckStateEpoch(request.state, next.state);
+  if (checked.error != ErrorCode::kNone) return checked;
+  const std::int64_t start_offset = std::max<std::int64_t>(request.state.start_offset, -1);
+  next.state = {.state_epoch = request.state.state_epoch,
+                .leader_epoch = next.state.leader_epoch,  // former leaders stay fenced
+                .start_offset = start_offset,
+                .delivery_complete_count = start_offset < 0 ? -1 : 0};
+  next.create_timestamp = now;
+  return PutSnapshot(request.key, std::move(next), now);
+}
+
+// Only a read raises the leader epoch, and thereby fences the previous leader.
+ShareStateResult ShareStateTable::Read(const ShareStateRequest& request,
+                                       const StoredShareState& stored) {
+  if (request.state.leader_epoch == stored.state.leader_epoch) return {.state = stored.state};
+  StoredShareState next = stored;
+  next.state.leader_epoch = request.state.leader_epoch;
+  ShareStateResult result = PutUpdate(request.key, next, {});
+  result.state = std::move(next.state);
+  return result;
+}
+
+ShareStateResult ShareStateTable::Write(const ShareStateRequest& request, StoredShareState next,
+                                        TimestampMs now) {
+  const ShareState& update = request.state;
+  ShareStateResult checked = CheckStateEpoch(update, next.state);
+  if (checked.error != ErrorCode::kNone) return checked;
+  if (update.batches.size() <= kShareStateBatchesMax) MergeShareState(next.state, update);
+  if (std::max(update.batches.size(), next.state.batches.size()) > kShareStateBatchesMax) {
+    return {ErrorCode::kInvalidRequest, "A share partition can have at most " +
+                                            std::to_string(kShareStateBatchesMax) +
+                                            " state batches."};
+  }
+  // A snapshot is due when the updates outweigh it. It also keeps invalid batches out of the log.
+  if (next.update_bytes + update.batches.size() * kEncodedStateBatchBytes <
+          next.state.batches.size() * kEncodedStateBatchBytes &&
+      std::ranges::all_of(update.batches, HasValidOffsets)) {
+    return PutUpdate(request.key, std::move(next), update.batches);
+  }
+  next.create_timestamp = now;
+  return PutSnapshot(request.key, std::move(next), now);
+}
+
+ShareStateResult ShareStateTable::PutSnapshot(const SharePartitionKey& key, StoredShareState next,
+                                              TimestampMs now) {
+  const bool wraps = next.snapshot_epoch == std::numeric_limits<std::int32_t>::max();
+  next.snapshot_epoch = wraps ? 0 : next.snapshot_epoch + 1;
+  next.snapshot_offset = kNoOffset;
+  next.update_bytes = 0;
+  Result<CoordinatorRecord> record = EncodeShareSnapshot(key, next, now);
+  return Put(key, std::move(next), std::move(record));
+}
+
+ShareStateResult ShareStateTable::PutUpdate(const SharePartitionKey& key, StoredShareState next,
+                                            const std::vector<ShareStateBatch>& batches) {
+  Result<CoordinatorRecord> record = EncodeShareUpdate(key, next, batches);
+  if (record) next.update_bytes += record->size() - record->key.size();
+  return Put(key, std::move(next), std::move(record));
+}
+
+ShareStateResult ShareStateTable::Put(const SharePartitionKey& key,
+                                      std::optional<StoredShareState> next,
+                                      Result<CoordinatorRecord> record) {
+  if (!record) return {ErrorCode::kInvalidRequest, record.error().detail};
+  staged_bytes_ += record->size();
+  records_.push_back(std::move(*record));
+  staged_.insert_or_assign(key, std::move(next));
+  return {};
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/coordinator/share/state/state_merge.h"
+
+#include <algorithm>
+#include <limits>
+#include <queue>
+#include <tuple>
+#include <utility>
+
+namespace gneiss::server {
+namespace {
+
+struct HasLowerPrecedence {
+  bool operator()(const ShareStateBatch& a, const ShareStateBatch& b) const {
+    return std::tie(a.delivery_count, a.delivery_state) <
+           std::tie(b.delivery_count, b.delivery_state);
+  }
+};
+
+void AppendCoalesced(std::vector<ShareStateBatch>& batches, const ShareStateBatch& next) {
+  if (!batches.empty() && batches.back().last_offset + 1 == next.first_offset &&
+      batches.back().delivery_state == next.delivery_state &&
+      batches.back().delivery_count == next.delivery_count) {
+    batches.back().last_offset = next.last_offset;
+  } else {
+    batches.push_back(next);
+  }
+}
+
+// Sweeps over the offsets from `offset` on, with a heap of the batches that have begun.
+std::vector<ShareStateBatch> ResolveOverlaps(const std::vector<ShareStateBatch>& sorted,
+                                             std::int64_t offset) {
+  std::vector<ShareStateBatch> resolved;
+  std::priority_queue<ShareStateBatch, std::vector<ShareStateBatch>, HasLowerPrecedence> begun;
+  auto next = sorted.begin();
+  while (next != sorted.end() || !begun.empty()) {
+    if (begun.empty()) offset = std::max(offset, next->first_offset);
+    for (; next != sorted.end() && next->first_offset <= offset; ++next) begun.push(*next);
+    ShareStateBatch piece = begun.top();
+    if (piece.last_offset < offset) {
+      begun.pop();
+      continue;
+    }
+    piece.first_offset = offset;
+    if (next != sorted.end())
+      piece.last_offset = std::min(piece.last_offset, next->first_offset - 1);
+    AppendCoalesced(resolved, piece);
+    offset = piece.last_offset + 1;
+  }
+  return resolved;
+}
+
+}  // namespace
+
+bool HasValidOffsets(const ShareStateBatch& batch) {
+  return batch.first_offset >= 0 && batch.first_offset <= batch.last_offset &&
+         batch.last_offset < std::numeric_limits<std::int64_t>::max();
+}
+
+void MergeShareState(ShareState& state, const ShareState& update) {
+  state.start_offset = std::max(state.start_offset, update.start_offset);
+  state.delivery_complete_count = update.delivery_complete_count;
+  for (const ShareStateBatch& batch : update.batches) {
+    if (HasValidOffsets(batch)) state.batches.push_back(batch);
+  }
+  std::ranges::sort(state.batches, {}, &ShareStateBatch::first_offset);
+  state.batches = ResolveOverlaps(state.batches, state.start_offset);
+}
+
+}  // namespace gneiss::server

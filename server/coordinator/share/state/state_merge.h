@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "server/coordinator/share/state/share_state.h"
+
+namespace gneiss::server {
+
+bool HasValidOffsets(const ShareStateBatch& batch);
+
+// Applies an update as Kafka does, except for the epochs. For each offset the higher delivery count
+// wins, then the higher state. Offsets below the start offset, which never decreases, are dropped,
+// and so are batches without valid offsets. The update's batches may overlap and be in any order.
+void MergeShareState(ShareState& state, const ShareState& update);
+
+}  // namespace gneiss::server
