@@ -13,6 +13,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/error_codes.h"
+#include "protocol/messages/alter_share_group_offsets.h"
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/offset_commit.h"
 #include "server/broker/join/own_retention.h"
@@ -21,6 +22,8 @@
 #include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/group/records/group_replay.h"
 #include "server/coordinator/runtime/coordinator_log.h"
+#include "server/coordinator/share/share_coordinator.h"
+#include "server/coordinator/share/share_state_shard.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_link.h"
 
@@ -60,8 +63,9 @@ Result<BrokerId> FindCoordinator(const GroupMove::Cluster& cluster, const std::s
               std::string(ToString(protocol::ErrorCodeFromWire(found.error_code))));
 }
 
-ErrorCode FirstErrorIn(const OffsetCommitResponse& response) {
-  for (const auto& topic : response.topics) {
+template <class Topics>
+ErrorCode FirstErrorIn(const Topics& topics) {
+  for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code != 0) return protocol::ErrorCodeFromWire(partition.error_code);
     }
@@ -102,7 +106,7 @@ std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
   if (!coordinator) return coordinator.error().detail;
   const auto response = Ask<OffsetCommitResponse>(cluster.brokers, *coordinator, request);
   if (!response) return response.error().detail;
-  const ErrorCode error = FirstErrorIn(*response);
+  const ErrorCode error = FirstErrorIn(response->topics);
   switch (error) {
     case ErrorCode::kNone:
       return std::nullopt;
@@ -118,13 +122,67 @@ std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
   }
 }
 
-Status Commit(const GroupMove::Cluster& cluster, const OffsetCommitRequest& request) {
+ShareStateResult SubmitAndWait(SharePersister& persister, ShareStateRequest request) {
+  std::promise<ShareStateResult> promise;
+  std::future<ShareStateResult> future = promise.get_future();
+  persister.Submit(std::move(request),
+                   [answer = std::move(promise)](ShareStateResult result) mutable {
+                     answer.set_value(std::move(result));
+                   });
+  return future.get();
+}
+
+// Writes the state batches with the epochs that the share partition has in the cluster.
+ErrorCode CopyShareState(SharePersister& persister, const SharePartitionKey& key,
+                         ShareState state) {
+  if (state.batches.empty()) return ErrorCode::kNone;
+  const ShareStateResult summary =
+      SubmitAndWait(persister, {ShareStateOperation::kReadSummary, key});
+  if (summary.error != ErrorCode::kNone) return summary.error;
+  state.state_epoch = summary.state.state_epoch;
+  state.leader_epoch = std::max(summary.state.leader_epoch, 0);
+  return SubmitAndWait(persister, {ShareStateOperation::kWrite, key, std::move(state)}).error;
+}
+
+// As TryToCommit. The start offset is set through the group coordinator, which would otherwise
+// initialize the share partition again when a member joins.
+std::optional<std::string> TryToMoveSharePartition(const GroupMove::Cluster& cluster,
+                                                   const std::string& group,
+                                                   const TopicPartition& tp,
+                                                   const ShareState& state) {
+  const auto topic = cluster.metadata.image()->FindTopic(tp.topic);
+  if (topic == nullptr) return std::nullopt;
+  const Result<BrokerId> coordinator = FindCoordinator(cluster, group);
+  if (!coordinator) return coordinator.error().detail;
+  protocol::AlterShareGroupOffsetsRequest request;
+  request.group_id = group;
+  request.topics.emplace_back().topic_name = tp.topic;
+  request.topics.back().partitions.push_back({tp.partition.value(), state.start_offset});
+  const auto response =
+      Ask<protocol::AlterShareGroupOffsetsResponse>(cluster.brokers, *coordinator, request);
+  if (!response) return response.error().detail;
+  ErrorCode error = protocol::ErrorCodeFromWire(response->error_code);
+  if (error == ErrorCode::kNonEmptyGroup || error == ErrorCode::kGroupIdNotFound) {
+    LOG(WARNING)
+        << "joining: a share group's id is in use in the cluster, dropping its state group="
+        << group << " partition=" << tp.topic << '-' << tp.partition;
+    return std::nullopt;
+  }
+  if (error == ErrorCode::kNone) error = FirstErrorIn(response->responses);
+  if (error == ErrorCode::kNone) {
+    error = CopyShareState(*cluster.share_persister, {group, topic->id, tp.partition}, state);
+  }
+  if (error == ErrorCode::kNone) return std::nullopt;
+  return std::string(ToString(error));
+}
+
+Status RetryMove(const std::string& group,
+                 const std::function<std::optional<std::string>()>& attempt) {
   const TimePoint deadline = Clock::System().Now() + kCoordinatorMax;
-  while (const auto why = TryToCommit(cluster, request)) {
+  while (const auto why = attempt()) {
     if (Clock::System().Now() >= deadline) {
       return Fail(Errc::kTimedOut,
-                  "the offsets of group " + request.group_id +
-                      " cannot be committed in the cluster (" + *why +
+                  "the offsets of group " + group + " cannot be committed in the cluster (" + *why +
                       "): start the broker again when its coordinator is available");
     }
     std::this_thread::sleep_for(kNoCoordinatorPause);
@@ -152,6 +210,7 @@ Status GroupMove::ReadAll() {
       GNEISS_ASSIGN_OR_RETURN(const auto log, engine_.OpenPartition(tp, topic->id, kKeepRecords));
       old_.push_back({tp, topic->id});
       if (name == kTopicOfOffsets) GNEISS_RETURN_IF_ERROR(Read(*log));
+      if (name == kShareStateTopic) GNEISS_RETURN_IF_ERROR(ReadShareGroups(*log, *local.image));
     }
   }
   return {};
@@ -172,12 +231,29 @@ Status GroupMove::Read(const engine::PartitionLog& log) {
   return {};
 }
 
+Status GroupMove::ReadShareGroups(const engine::PartitionLog& log, const MetadataImage& local) {
+  GNEISS_ASSIGN_OR_RETURN(StoredShareStates states, ReadShareStates(log));
+  for (auto& [key, stored] : states) {
+    const auto topic = local.FindTopic(key.topic_id);
+    if (topic == nullptr) continue;
+    share_groups_[key.group_id][{topic->name, key.partition}] = std::move(stored.state);
+  }
+  return {};
+}
+
 Status GroupMove::Finish(const Cluster& cluster) {
   for (const Group& group : groups_) {
     for (const char* const member_id : {"", kCopiedOffsetsMemberId}) {
       const OffsetCommitRequest request =
           RequestFor(group.name, member_id, *cluster.metadata.image(), group.offsets);
-      if (!request.topics.empty()) GNEISS_RETURN_IF_ERROR(Commit(cluster, request));
+      if (request.topics.empty()) continue;
+      GNEISS_RETURN_IF_ERROR(RetryMove(group.name, [&] { return TryToCommit(cluster, request); }));
+    }
+  }
+  for (const auto& [group, states] : share_groups_) {
+    for (const auto& [tp, state] : states) {
+      GNEISS_RETURN_IF_ERROR(
+          RetryMove(group, [&] { return TryToMoveSharePartition(cluster, group, tp, state); }));
     }
   }
   GNEISS_RETURN_IF_ERROR(DropOld(*cluster.metadata.image()));

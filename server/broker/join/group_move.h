@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "protocol/base/result.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/coordinator/group/offsets/offset_store.h"
+#include "server/coordinator/share/state/share_persister.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 
@@ -22,6 +24,7 @@ inline constexpr const char* kTopicOfOffsets = "__consumer_offsets";
 // GroupMove takes what a broker that ran alone has known of its groups to the coordinators of the
 // cluster that its data have joined: their offsets, as commits of today. Its own topic of offsets
 // is not taken over, for what is in there is about topics of other ids.
+// Share groups take along the state of their share partitions.
 //
 // A group whose consumers come back before that would begin anew: clients are to wait for it.
 // Threads: one at a time.
@@ -34,6 +37,7 @@ class GroupMove {
     MetadataSource& metadata;
     PeerCalls& brokers;
     BrokerId self;
+    SharePersister* share_persister = nullptr;  // required if there are share groups
   };
   // Commits them. A group that has members elsewhere already keeps what it has there. After an
   // error the next start does it all again; errors are sentences for an operator. Blocks.
@@ -53,10 +57,12 @@ class GroupMove {
   explicit GroupMove(engine::Engine& engine) : engine_(engine) {}
   Status ReadAll();
   Status Read(const engine::PartitionLog& log);
+  Status ReadShareGroups(const engine::PartitionLog& log, const MetadataImage& local);
   Status DropOld(const MetadataImage& cluster);
 
   engine::Engine& engine_;
   std::vector<Group> groups_;
+  std::map<std::string, std::map<TopicPartition, ShareState>> share_groups_;
   std::vector<Old> old_;
 };
 

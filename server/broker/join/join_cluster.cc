@@ -21,6 +21,7 @@
 #include "server/base/limits.h"
 #include "server/broker/join/group_move.h"
 #include "server/broker/join/own_retention.h"
+#include "server/cluster/controller/features.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/link_configs.h"
 #include "server/cluster/controller/log_replay.h"
@@ -28,6 +29,7 @@
 #include "server/cluster/controller/topic_clone.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/cluster_member.h"
+#include "server/coordinator/share/share_coordinator.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/client/active_controller.h"
 #include "server/net/client/controller_channel.h"
@@ -89,7 +91,9 @@ class Joining {
   Status CheckData() const;
   Status CheckCluster(const std::string& cluster_id, const MetadataImage& cluster);
   Status CheckInternalTopics(const MetadataImage& cluster) const;
-  Status CheckOffsetsTopic(const MetadataImage& cluster) const;
+  Status CheckGroupTopics(const MetadataImage& cluster) const;
+  Status CheckGroupTopic(const MetadataImage& cluster, const char* name, const char* setting,
+                         std::int16_t wanted) const;
   Status CheckSettings(const MetadataImage& cluster);
   Status MapTopics(const MetadataImage& cluster);
   Status CopyLink(const std::string& topic, const MetadataImage& cluster);
@@ -202,7 +206,7 @@ Status Joining::CheckCluster(const std::string& cluster_id, const MetadataImage&
     return CannotJoin("the cluster has a topic " + topic->name +
                       " already: delete it there, or on this broker before it joins");
   }
-  GNEISS_RETURN_IF_ERROR(CheckOffsetsTopic(cluster));
+  GNEISS_RETURN_IF_ERROR(CheckGroupTopics(cluster));
   GNEISS_RETURN_IF_ERROR(CheckSettings(cluster));
   state_ = {.step = Step::kMakeTopics, .cluster_id = cluster_id, .node = self_};
   return WriteJoinState(engine_->metadata_log(), state_);
@@ -220,21 +224,36 @@ Status Joining::CheckInternalTopics(const MetadataImage& cluster) const {
 }
 
 // The offsets of groups would have nowhere to go.
-Status Joining::CheckOffsetsTopic(const MetadataImage& cluster) const {
-  if (local_->FindTopic(kTopicOfOffsets) == nullptr) return {};
-  if (const auto topic = cluster.FindTopic(kTopicOfOffsets)) {
+Status Joining::CheckGroupTopics(const MetadataImage& cluster) const {
+  if (local_->FindTopic(kShareStateTopic) != nullptr &&
+      cluster.FeatureLevel(kShareVersionFeature) == 0) {
+    return CannotJoin(
+        "this broker has share groups and the cluster has share.version 0: upgrade that feature "
+        "with kafka-features, or delete __share_group_state here");
+  }
+  GNEISS_RETURN_IF_ERROR(CheckGroupTopic(cluster, kTopicOfOffsets,
+                                         "offsets.topic.replication.factor",
+                                         options_.config.offsets_topic_replication_factor));
+  return CheckGroupTopic(cluster, kShareStateTopic,
+                         "share.coordinator.state.topic.replication.factor",
+                         options_.config.share_state_topic_replication_factor);
+}
+
+Status Joining::CheckGroupTopic(const MetadataImage& cluster, const char* name, const char* setting,
+                                std::int16_t wanted) const {
+  if (local_->FindTopic(name) == nullptr) return {};
+  if (const auto topic = cluster.FindTopic(name)) {
     const bool is_led = std::ranges::all_of(
         topic->partitions, [](const PartitionImage& one) { return one.leader >= BrokerId(0); });
     if (is_led) return {};
-    return CannotJoin(std::string(kTopicOfOffsets) +
+    return CannotJoin(std::string(name) +
                       " has partitions without a leader in the cluster: start the brokers that "
                       "have them, or delete the topic there");
   }
   const auto others = std::ranges::count_if(
       cluster.brokers(), [](const auto& broker) { return !broker.second.fenced; });
-  const std::int16_t wanted = options_.config.offsets_topic_replication_factor;
   if (others + 1 >= wanted) return {};
-  return CannotJoin("offsets.topic.replication.factor=" + std::to_string(wanted) +
+  return CannotJoin(std::string(setting) + "=" + std::to_string(wanted) +
                     " needs as many brokers, and with this one there are " +
                     std::to_string(others + 1) + ": start the others first, or set it lower");
 }
