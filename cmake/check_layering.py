@@ -36,6 +36,7 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
+        "coordinator/share "
         "share/dead_letters "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
@@ -43,6 +44,7 @@ FOLDERS = {
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
     "server/broker/join":
+        "coordinator/share coordinator/share/state "
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
         "cluster/migration cluster/controller net/client config metadata engine/rebind",
     "server/cluster/quorum":
@@ -51,6 +53,7 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
+        "coordinator/share coordinator/share/state "
         "coordinator/group/streams "
         "upstream upstream/topics upstream/proxy upstream/client coordinator/group/offsets "
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
@@ -113,6 +116,10 @@ FOLDERS = {
     "server/coordinator/group/offsets": "",
     "server/coordinator/group/protocol": "coordinator/group/assignor",
     "server/coordinator/group/assignor": "",
+    "server/coordinator/share":
+        "coordinator/share/state coordinator/runtime replica/replication replica/partitions "
+        "cluster/member cluster/controller config metadata base/loops <boost/asio>",
+    "server/coordinator/share/state": "coordinator/runtime",
     "server/coordinator/transaction":
         "coordinator/transaction/state coordinator/runtime replica/replication replica/partitions "
         "cluster/member cluster/controller config metadata base/loops <boost/asio>",

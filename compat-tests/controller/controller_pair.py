@@ -110,12 +110,7 @@ class ControllerPair:
         kafka = nodes.java_controller(place, nodes.voters([place]), settings)
         nodes.format_controllers([place], CLUSTER_ID, static=True, release=release)
         self._kafka = _start(stack, kafka)
-        # Ours leaves out the features that only Java brokers serve, unless they are named.
-        levels = {"metadata.version": RELEASES[release]}
-        levels |= {
-            name: self.image.features.get(name, 0) for name in ("share.version", "streams.version")
-        }
-        settings["gneiss.bootstrap.features"] = ",".join(f"{k}={v}" for k, v in levels.items())
+        settings["gneiss.bootstrap.features"] = f"metadata.version={RELEASES[release]}"
         place = _place(stack, folder / "gneiss")
         ours = nodes.gneiss_controller(place, nodes.voters([place]), settings, CLUSTER_ID)
         self._ours = _start(stack, ours)

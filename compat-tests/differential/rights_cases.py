@@ -232,6 +232,11 @@ def _write_txn_markers(*_):
     yield "", {"Markers": [{**NO_PRODUCER, "Topics": absent}]}
 
 
+def _share_group_state(*_):
+    # A topic id of zero: no state is changed.
+    yield "", {"GroupId": "absent", "Topics": [{"Partitions": [{"Partition": 0}]}]}
+
+
 def _txn_offset_commit(talk, _):
     parts = [{"PartitionIndex": 0, "CommittedOffset": 1}]
     for id_, group in zip(TRANSACTIONS, GROUPS, strict=True):
@@ -522,5 +527,10 @@ REQUESTS = {
     "DescribeTopicPartitions": _describe_topic_partitions,
     "AddRaftVoter": _add_raft_voter,
     "RemoveRaftVoter": _add_raft_voter,
+    "InitializeShareGroupState": _share_group_state,
+    "ReadShareGroupState": _share_group_state,
+    "WriteShareGroupState": _share_group_state,
+    "DeleteShareGroupState": _share_group_state,
+    "ReadShareGroupStateSummary": _share_group_state,
     "UnregisterController": _unregister_controller,
 }

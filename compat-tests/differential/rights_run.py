@@ -113,8 +113,6 @@ EXCLUDED = {
     "ExpireDelegationToken": "the document tokens",
     "DescribeDelegationToken": "the document tokens",
 }
-# Keys of share groups and streams groups, which are not served.
-NOT_SERVED = {*range(76, 80), *range(83, 94)}
 
 # What differs from run to run. Only whether there is something is compared.
 DRAWN_NUMBERS = {
@@ -328,7 +326,6 @@ class Admin(UserTalk):
                 api["MaxVersion"] + 1,
             )
             for api in answer["ApiKeys"]
-            if api["ApiKey"] not in NOT_SERVED
         }
 
 

@@ -29,9 +29,6 @@ endfunction()
 
 gneiss_generate(generate.py ${PROJECT_BINARY_DIR}/gen/protocol/messages)
 add_custom_target(gneiss_message_headers DEPENDS ${generated_files})
-set(not_served ${generated_sources})
-list(FILTER not_served INCLUDE REGEX "/not_served[.]cc$")
-list(REMOVE_ITEM generated_sources ${not_served})
 gneiss_library(gneiss_messages
   SOURCES ${generated_sources}
   DEPS gneiss_wire)
@@ -48,7 +45,7 @@ if(GNEISS_TESTS)
   # For tests that go through all messages; never part of the broker.
   gneiss_generate(generate_cases.py ${PROJECT_BINARY_DIR}/gen/protocol/message_cases)
   gneiss_test_library(gneiss_message_cases
-    SOURCES ${generated_sources} ${not_served} testing/random_fill.cc
+    SOURCES ${generated_sources} testing/random_fill.cc
     DEPS gneiss_messages)
 
   gneiss_test(messages_test

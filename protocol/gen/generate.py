@@ -12,7 +12,6 @@ Files whose text does not change are left alone.
 
 import argparse
 import pathlib
-import re
 from collections.abc import Callable
 
 from error_codes import errors_text
@@ -20,14 +19,9 @@ from functions import source_text
 from headers import header_text
 from layout import SchemaFile, load
 
-# Share groups and streams groups. Only tests have the code of their messages: a quarter of it all.
-NOT_SERVED = re.compile("share|streams")
-
 
 def code_file(source: str) -> str:
     """The .cc file for a schema file: by tens of the API key, or by folder."""
-    if NOT_SERVED.search(source):
-        return "not_served.cc"
     if "/" in source:
         return str(pathlib.Path(source).parent / "records.cc")
     first = int(source[:3]) // 10 * 10

@@ -36,6 +36,7 @@
 #include "server/metadata/topic_link.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/replica/replication/replica_set.h"
+#include "server/share/dead_letters/dead_letter_producer.h"
 #include "server/upstream/client/upstream_client.h"
 
 namespace gneiss::server {
@@ -271,11 +272,39 @@ Status BrokerImpl::OpenPartitions() {
   return {};
 }
 
+void BrokerImpl::OpenShareCoordinator() {
+  share_coordinator_ = std::make_unique<ShareCoordinator>(
+      ShareCoordinator::Parts{.config = config_,
+                              .clock = Clock::System(),
+                              .metadata = *metadata_,
+                              .partitions = *partitions_,
+                              .storage = *storage_,
+                              .timers = loops_.front()->loop.executor()});
+  share_persister_ = std::make_unique<RoutingSharePersister>(
+      RoutingSharePersister::Parts{.config = config_,
+                                   .clock = Clock::System(),
+                                   .metadata = *metadata_,
+                                   .controller = *controller_,
+                                   .coordinator = *share_coordinator_,
+                                   .peers = cluster_ != nullptr ? &cluster_->peers() : nullptr,
+                                   .tasks = tasks_,
+                                   .loop = loops_.front()->loop.executor()});
+}
+
 void BrokerImpl::OpenCoordinators() {
   fetch_sessions_ = std::make_unique<FetchSessionCache>(
       static_cast<std::size_t>(std::max(0, config_.max_incremental_fetch_session_cache_slots)),
       Clock::System());
   producer_ids_ = std::make_unique<ProducerIdAllocator>(*controller_);
+  OpenShareCoordinator();
+  dead_letters_ = std::make_unique<DeadLetterQueue>(
+      MakeDeadLetterProducer({.config = config_,
+                              .metadata = *metadata_,
+                              .controller = *controller_,
+                              .partitions = *partitions_,
+                              .peers = cluster_ != nullptr ? &cluster_->peers() : nullptr,
+                              .tasks = tasks_,
+                              .loop = loops_.front()->loop.executor()}));
   groups_ = std::make_unique<GroupCoordinator>(
       GroupCoordinator::Parts{.config = config_,
                               .clock = Clock::System(),
@@ -468,6 +497,7 @@ Status BrokerImpl::Serve() {
   serving_ = true;
   // Consumers that came back now would find no offsets of their groups.
   serves_peers_only_ = group_move_ != nullptr;
+  share_coordinator_->Start();
   groups_->Start();
   transactions_->Start();
   cursor_retention_->Start();
@@ -491,8 +521,10 @@ Status BrokerImpl::Serve() {
     cluster_->Start();
   }
   if (group_move_ != nullptr) {
-    GNEISS_RETURN_IF_ERROR(group_move_->Finish(
-        {.metadata = *metadata_, .brokers = cluster_->peers(), .self = config_.node_id}));
+    GNEISS_RETURN_IF_ERROR(group_move_->Finish({.metadata = *metadata_,
+                                                .brokers = cluster_->peers(),
+                                                .self = config_.node_id,
+                                                .share_persister = share_persister_.get()}));
     group_move_.reset();
     serves_peers_only_ = false;
   }
@@ -515,10 +547,13 @@ Status BrokerImpl::Stop() {
   if (std::exchange(serving_, false)) {
     if (cluster_ != nullptr) cluster_->Leave(limits::kLeaveMax);
     CloseConnections();
+    dead_letters_->Stop();
     offsets_->Stop();
     cursor_retention_->Stop();
     groups_->Stop();  // lets go of the requests that wait for a group
     transactions_->Stop();
+    share_persister_->Stop();
+    share_coordinator_->Stop();
     if (cluster_ != nullptr) cluster_->Stop();  // and of those that wait for other nodes
     if (upstream_ != nullptr) upstream_->Stop();
     if (!tasks_.WaitForNone(limits::kStopTimeout)) {

@@ -29,6 +29,7 @@
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/share/routing_share_persister.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/net/complaint_log.h"
 #include "server/net/connection.h"
@@ -41,6 +42,7 @@
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
+#include "server/share/dead_letters/dead_letter_queue.h"
 #include "server/upstream/offsets/broker_offsets.h"
 #include "server/upstream/offsets/cursor_retention.h"
 #include "server/upstream/upstream.h"
@@ -90,6 +92,8 @@ class BrokerImpl final : public Broker {
   DeletedNames& deleted_names() const override { return deleted_names_; }
   PartitionTable& partitions() const override { return *partitions_; }
   GroupCoordinator& groups() const override { return *groups_; }
+  ShareCoordinator& share_coordinator() const override { return *share_coordinator_; }
+  SharePersister& share_persister() const override { return *share_persister_; }
   TransactionCoordinator& transactions() const override { return *transactions_; }
   FetchMemoryBudget& fetch_memory() const override { return fetch_memory_; }
   FetchSessionCache& fetch_sessions() const override { return *fetch_sessions_; }
@@ -116,6 +120,7 @@ class BrokerImpl final : public Broker {
   void AwaitQuorum();
   Status OpenPartitions();
   void OpenCoordinators();
+  void OpenShareCoordinator();
   // What linked topics need even in a start without an upstream cluster.
   void PrepareLinkedTopics();
   void OpenUpstream(UpstreamConfig config);
@@ -160,8 +165,11 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<PartitionTable> partitions_;
   std::unique_ptr<FetchSessionCache> fetch_sessions_;
   std::unique_ptr<ProducerIdAllocator> producer_ids_;
+  std::unique_ptr<ShareCoordinator> share_coordinator_;
+  std::unique_ptr<RoutingSharePersister> share_persister_;
   std::unique_ptr<GroupMove> group_move_;  // null: no groups are to come into the cluster
   std::unique_ptr<GroupCoordinator> groups_;
+  std::unique_ptr<DeadLetterQueue> dead_letters_;
   std::unique_ptr<TransactionMarkers> transaction_markers_;
   std::unique_ptr<TransactionCoordinator> transactions_;
   std::unique_ptr<BrokerOffsets> offsets_;

@@ -115,6 +115,11 @@ struct BrokerConfig {
   std::int32_t group_consumer_max_size = 2'147'483'647;
   std::vector<std::string> group_consumer_assignors{"uniform", "range"};  // the default one first
   GroupMigrationPolicy group_consumer_migration_policy = GroupMigrationPolicy::kBidirectional;
+  std::int32_t share_state_topic_num_partitions = 50;
+  std::int16_t share_state_topic_replication_factor = 3;
+  std::int32_t share_state_topic_min_isr = 2;
+  std::int32_t share_state_topic_segment_bytes = 104'857'600;
+  std::chrono::milliseconds share_coordinator_write_timeout{5000};
   std::int32_t transaction_topic_num_partitions = 50;
   std::int16_t transaction_topic_replication_factor = 3;  // in a cluster, as its min.isr
   std::int32_t transaction_topic_min_isr = 2;

@@ -128,6 +128,14 @@ void ReadGroups(const Properties& properties, BrokerConfig& config) {
 }
 
 void ReadTransactions(const Properties& properties, BrokerConfig& config) {
+  properties.Read("share.coordinator.state.topic.num.partitions",
+                  config.share_state_topic_num_partitions);
+  properties.Read("share.coordinator.state.topic.replication.factor",
+                  config.share_state_topic_replication_factor);
+  properties.Read("share.coordinator.state.topic.min.isr", config.share_state_topic_min_isr);
+  properties.Read("share.coordinator.state.topic.segment.bytes",
+                  config.share_state_topic_segment_bytes);
+  properties.Read("share.coordinator.write.timeout.ms", config.share_coordinator_write_timeout);
   properties.Read("transaction.state.log.num.partitions", config.transaction_topic_num_partitions);
   properties.Read("transaction.state.log.replication.factor",
                   config.transaction_topic_replication_factor);

@@ -73,6 +73,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_topology_description_update.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_group_state.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_group.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/txn_offset_commit.cc
@@ -120,6 +121,10 @@ gneiss_test(group_handlers_test
           describe_groups_test.cc find_coordinator_test.cc heartbeat_test.cc
           join_group_test.cc leave_group_test.cc list_groups_test.cc offset_commit_test.cc
           offset_delete_test.cc offset_fetch_test.cc sync_group_test.cc txn_offset_commit_test.cc
+  DEPS gneiss_server_testing)
+
+gneiss_test(share_group_state_test
+  SOURCES share_group_state_test.cc
   DEPS gneiss_server_testing)
 
 gneiss_test(transaction_handlers_test

@@ -13,6 +13,7 @@
 #include "server/base/error_mapping.h"
 #include "server/cluster/controller/internal_topics.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/share/share_coordinator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
@@ -30,6 +31,8 @@ using Coordinator = FindCoordinatorResponse::Coordinator;
 
 constexpr std::int8_t kGroupKey = 0;
 constexpr std::int8_t kTransactionKey = 1;
+constexpr std::int8_t kShareKey = 2;
+constexpr std::int16_t kFirstVersionWithShareKeys = 6;
 constexpr std::int16_t kFirstVersionWithList = 4;
 
 Coordinator NoCoordinator(std::string key, ErrorCode error, std::string message) {
@@ -81,11 +84,17 @@ ErrorCode CheckAccess(const Access& access, std::int8_t key_type, const std::str
   if (key_type == kTransactionKey && !access.MayTransact(AclOperation::kDescribe, key)) {
     return ErrorCode::kTransactionalIdAuthorizationFailed;
   }
+  if (key_type == kShareKey && !access.MayCluster(AclOperation::kClusterAction)) {
+    return ErrorCode::kClusterAuthorizationFailed;
+  }
   return ErrorCode::kNone;
 }
 
 Coordinator Find(const RequestContext& ctx, const Places& places, std::int8_t key_type,
                  std::string key) {
+  if (key_type == kShareKey && ctx.version() < kFirstVersionWithShareKeys) {
+    return NoCoordinator(std::move(key), ErrorCode::kInvalidRequest, "Share keys need version 6.");
+  }
   const ErrorCode refusal = CheckAccess(places.access, key_type, key);
   if (refusal != ErrorCode::kNone) {
     return NoCoordinator(std::move(key), refusal,
@@ -100,6 +109,12 @@ Coordinator Find(const RequestContext& ctx, const Places& places, std::int8_t ke
     case kTransactionKey:
       partition = broker.transactions().PartitionOf(key);
       return FindLeader(places, std::move(key), kTransactionTopic, partition);
+    case kShareKey:
+      if (!SharePartitionKey::Parse(key)) {
+        return NoCoordinator(std::move(key), ErrorCode::kInvalidRequest, "");
+      }
+      partition = broker.share_coordinator().PartitionOf(key);
+      return FindLeader(places, std::move(key), kShareStateTopic, partition);
     default:
       return NoCoordinator(std::move(key), ErrorCode::kInvalidRequest,
                            "There is no coordinator of this key type.");
@@ -108,6 +123,13 @@ Coordinator Find(const RequestContext& ctx, const Places& places, std::int8_t ke
 
 bool AllowsAnyKey(const RequestContext& ctx, const protocol::FindCoordinatorRequest& request) {
   const Access access = AccessOf(ctx);
+  if (request.key_type == kShareKey) {
+    return ctx.version() >= kFirstVersionWithShareKeys &&
+           access.AllowsCluster(AclOperation::kClusterAction) &&
+           std::ranges::any_of(request.coordinator_keys, [](const std::string& key) {
+             return SharePartitionKey::Parse(key).has_value();
+           });
+  }
   const AclResourceType type =
       request.key_type == kGroupKey ? AclResourceType::kGroup : AclResourceType::kTransactionalId;
   const auto allows = [&](const std::string& key) {
@@ -134,6 +156,7 @@ asio::awaitable<FindCoordinatorHandler::Response> FindCoordinatorHandler::Handle
   if (AllowsAnyKey(ctx, request)) {
     if (request.key_type == kGroupKey) co_await EnsureTopic(ctx.broker(), kOffsetsTopic);
     if (request.key_type == kTransactionKey) co_await EnsureTopic(ctx.broker(), kTransactionTopic);
+    if (request.key_type == kShareKey) co_await EnsureTopic(ctx.broker(), kShareStateTopic);
   }
   const Broker& broker = ctx.broker();
   const MetadataImagePtr image = broker.metadata().image();

@@ -13,8 +13,8 @@ namespace gneiss::server {
 //   Answers the leader of the partition of __consumer_offsets that a group belongs to, or of that
 //   of __transaction_state for a transactional id. The topic is made if it is missing;
 //   COORDINATOR_NOT_AVAILABLE, which clients retry, if that fails or nobody leads the partition.
-//   v1 key types, v3 flexible, v4 several keys at once, v6 the key type of share groups, which get
-//   INVALID_REQUEST, as from a Kafka on which they are switched off.
+//   v1 key types, v3 flexible, v4 several keys at once, v6 share partitions, whose
+//   coordinators lead the partitions of __share_group_state.
 struct FindCoordinatorHandler {
   static constexpr ApiKey kKey = ApiKey::kFindCoordinator;
   static constexpr VersionRange kVersions{0, 6};

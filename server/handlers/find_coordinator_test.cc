@@ -90,6 +90,12 @@ TEST_F(FindCoordinatorTest, TransactionsAreServedHereToo) {
   EXPECT_TRUE(metadata.topics.at(0).is_internal);
 }
 
+TEST_F(FindCoordinatorTest, ShareKeysNeedVersionSix) {
+  const std::string key = "a:b:" + Uuid::Random().ToString() + ":3";
+  EXPECT_EQ(Find(key, 2, 5).coordinators.at(0).error_code, ToWire(ErrorCode::kInvalidRequest));
+  EXPECT_EQ(Find(key, 2, 6).coordinators.at(0).port, broker_.port());
+}
+
 TEST_F(FindCoordinatorTest, OtherKeyTypesAreInvalid) {
   for (const std::int8_t type : {std::int8_t{2}, std::int8_t{7}, std::int8_t{-1}}) {
     const auto response = Find("k", type, 6);

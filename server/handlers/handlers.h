@@ -60,6 +60,7 @@
 #include "server/handlers/renew_delegation_token.h"
 #include "server/handlers/sasl_authenticate.h"
 #include "server/handlers/sasl_handshake.h"
+#include "server/handlers/share_group_state.h"
 #include "server/handlers/streams_group_describe.h"
 #include "server/handlers/streams_group_heartbeat.h"
 #include "server/handlers/streams_group_topology_description_update.h"
@@ -140,6 +141,11 @@ using Handlers = HandlerList<
     DescribeTopicPartitionsHandler,
     AddRaftVoterHandler,
     RemoveRaftVoterHandler,
+    InitializeShareGroupStateHandler,
+    ReadShareGroupStateHandler,
+    WriteShareGroupStateHandler,
+    DeleteShareGroupStateHandler,
+    ReadShareGroupStateSummaryHandler,
     StreamsGroupHeartbeatHandler,
     StreamsGroupDescribeHandler,
     StreamsGroupTopologyDescriptionUpdateHandler,

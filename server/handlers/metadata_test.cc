@@ -206,12 +206,11 @@ TEST_F(MetadataTest, TheOffsetsTopicIsMadeWithItsOwnSettings) {
   EXPECT_THAT(response.topics.at(0).partitions, SizeIs(50));
 }
 
-// Their features are not served, so nothing would read or write them.
-TEST_F(MetadataTest, InternalTopicsOfFeaturesThatAreNotServedAreNotMade) {
+TEST_F(MetadataTest, TheShareStateTopicIsCreatedWithItsOwnSettings) {
   MetadataRequest request;
   request.topics = {ByName("__share_group_state")};
   Call(request, 13);
-  EXPECT_THAT(Topics(Call(request, 13)), ElementsAre("__share_group_state:3"));
+  EXPECT_THAT(Call(request, 13).topics.at(0).partitions, SizeIs(50));
 }
 
 TEST(MetadataConfigTest, AutoCreationUsesTheBrokersDefaultsAndCanBeSwitchedOff) {

@@ -66,6 +66,8 @@ class BrokerWith final : public Broker {
   DeletedNames& deleted_names() const override { return other_.deleted_names(); }
   PartitionTable& partitions() const override { return partitions_; }
   GroupCoordinator& groups() const override { return other_.groups(); }
+  ShareCoordinator& share_coordinator() const override { return other_.share_coordinator(); }
+  SharePersister& share_persister() const override { return other_.share_persister(); }
   TransactionCoordinator& transactions() const override { return other_.transactions(); }
   FetchMemoryBudget& fetch_memory() const override { return other_.fetch_memory(); }
   FetchSessionCache& fetch_sessions() const override { return other_.fetch_sessions(); }

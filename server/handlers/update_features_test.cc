@@ -148,6 +148,7 @@ TEST_F(UpdateFeaturesTest, OfSeveralUpdatesOfAFeatureTheLastCounts) {
 
 // What `kafka-features upgrade --release-version 4.4` sends.
 TEST_F(UpdateFeaturesTest, AReleaseRaisesWhatIsServedOfIt) {
+  ASSERT_EQ(Update("share.version", 0, kSafeDowngrade), ErrorCode::kNone);
   ASSERT_EQ(Update(kElr, 0, kSafeDowngrade), ErrorCode::kNone);
   UpdateFeaturesRequest request;
   for (const auto& [feature, level] :
@@ -167,7 +168,7 @@ TEST_F(UpdateFeaturesTest, AReleaseRaisesWhatIsServedOfIt) {
   EXPECT_EQ(raise(), 0);
   EXPECT_EQ(LevelOf(kElr), 1);
   EXPECT_EQ(LevelOf("transaction.version"), 2);
-  EXPECT_EQ(LevelOf("share.version"), 0);
+  EXPECT_EQ(LevelOf("share.version"), 2);
   request.feature_updates.pop_back();  // without metadata.version it is no release
   EXPECT_EQ(raise(), ToWire(ErrorCode::kInvalidUpdateVersion));
 }

@@ -74,6 +74,8 @@ class ScriptBroker final : public Broker {
   ClientTelemetry& telemetry() const override { return Absent<ClientTelemetry>(); }
   StoragePool& storage() const override { return storage_; }
   TransactionMarkers& transaction_markers() const override { return Absent<TransactionMarkers>(); }
+  ShareCoordinator& share_coordinator() const override { return Absent<ShareCoordinator>(); }
+  SharePersister& share_persister() const override { return Absent<SharePersister>(); }
   TransactionCoordinator& transactions() const override { return Absent<TransactionCoordinator>(); }
   ClientQuotas& quotas() const override { return quotas_; }
 

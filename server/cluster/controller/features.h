@@ -32,6 +32,14 @@ inline constexpr std::int16_t kKraftVersionOfMembers = 1;
 // The protocol of consumer groups (KIP-848).
 inline constexpr std::string_view kGroupVersionFeature = "group.version";
 
+// Share groups (KIP-932); level 2 adds dead-letter queues (KIP-1191).
+inline constexpr std::string_view kShareVersionFeature = "share.version";
+// A cluster that begins at a lower metadata.version has at most level 1.
+inline constexpr std::int16_t kShareVersion2DefaultSince = 31;
+
+// Streams groups (KIP-1071).
+inline constexpr std::string_view kStreamsVersionFeature = "streams.version";
+
 // The rules of transactions: from 2 on each one has an epoch of its own (KIP-890).
 inline constexpr std::string_view kTransactionVersionFeature = "transaction.version";
 
@@ -41,19 +49,23 @@ inline constexpr std::array kFeatures{
     Feature{kGroupVersionFeature, 0, 1, 1, 22},
     Feature{kKraftVersionFeature, 0, 0, 0},
     Feature{kMetadataVersionFeature, kMetadataVersionMin, kMetadataVersion, kMetadataVersion},
+    Feature{kShareVersionFeature, 0, 2, 2, 28},
+    Feature{kStreamsVersionFeature, 0, 1, 1, 29},
     Feature{kTransactionVersionFeature, 0, 2, 2, 24},
 };
+
+// The level of a new cluster that begins at `metadata_version`.
+inline std::int16_t BootstrapLevel(const Feature& feature, std::int16_t metadata_version) {
+  if (metadata_version < feature.default_since) return 0;
+  if (feature.name == kShareVersionFeature && metadata_version < kShareVersion2DefaultSince)
+    return 1;
+  return feature.at_birth;
+}
 
 inline const Feature* FindFeature(std::string_view name) {
   const auto* const found = std::ranges::find(kFeatures, name, &Feature::name);
   return found == kFeatures.end() ? nullptr : found;
 }
-
-// Features that only Java brokers serve. Our controllers can finalize them, and our brokers declare
-// them, since a cluster takes no broker that does not. A broker's ApiVersions lists neither them
-// nor their APIs, so no client tries.
-inline constexpr std::array kJavaBrokerFeatures{Feature{"share.version", 0, 2},
-                                                Feature{"streams.version", 0, 1}};
 
 // Never finalized. A broker that registers it reports the log ends of offline partitions, and a
 // controller that registers it elects the longest log.
@@ -62,7 +74,6 @@ inline constexpr std::string_view kUncleanRecoveryFeature = "gneiss.unclean.reco
 // The features that our controller quorum can finalize.
 inline std::vector<Feature> QuorumFeatures() {
   std::vector<Feature> features(kFeatures.begin(), kFeatures.end());
-  features.insert(features.end(), kJavaBrokerFeatures.begin(), kJavaBrokerFeatures.end());
   std::ranges::find(features, kKraftVersionFeature, &Feature::name)->max = kKraftVersionOfMembers;
   return features;
 }

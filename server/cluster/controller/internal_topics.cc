@@ -34,12 +34,28 @@ Topic TransactionTopic(const BrokerConfig& config) {
   return topic;
 }
 
+// Never compacted: all updates of a share partition have the same key. The coordinator prunes it.
+Topic ShareStateTopic(const BrokerConfig& config) {
+  Topic topic;
+  topic.num_partitions = config.share_state_topic_num_partitions;
+  topic.replication_factor = config.share_state_topic_replication_factor;
+  const std::int32_t min_in_sync = config.quorum ? config.share_state_topic_min_isr : 1;
+  topic.configs = {{"cleanup.policy", "delete"},
+                   {"compression.type", "producer"},
+                   {"min.insync.replicas", std::to_string(min_in_sync)},
+                   {"retention.bytes", "-1"},  // else log.retention.bytes would delete state
+                   {"retention.ms", "-1"},
+                   {"segment.bytes", std::to_string(config.share_state_topic_segment_bytes)}};
+  return topic;
+}
+
 }  // namespace
 
 std::optional<Topic> InternalTopic(const BrokerConfig& config, std::string_view name) {
   std::optional<Topic> topic;
   if (name == "__consumer_offsets") topic = OffsetsTopic(config);
   if (name == "__transaction_state") topic = TransactionTopic(config);
+  if (name == "__share_group_state") topic = ShareStateTopic(config);
   if (!topic) return std::nullopt;
   topic->name = std::string(name);
   if (!config.quorum) topic->replication_factor = 1;  // whatever the settings say

@@ -14,9 +14,8 @@
 
 namespace gneiss::server {
 
-// __consumer_offsets and __transaction_state as Kafka makes them; with one replica where this
-// broker is alone. None for every other name, among them the internal topics of features that are
-// not served yet: those are not made by themselves.
+// __consumer_offsets, __transaction_state and __share_group_state as Kafka creates them; with one
+// replica in a standalone broker. None for every other name.
 std::optional<protocol::CreateTopicsRequest::CreatableTopic> InternalTopic(
     const BrokerConfig& config, std::string_view name);
 

@@ -301,7 +301,8 @@ TEST_F(LocalControllerTest, AnInternalTopicIsMadeOnceWithKafkasSettings) {
                        {"compression.type", "producer"},
                        {"segment.bytes", "104857600"}}));
   EXPECT_TRUE(ensure("__transaction_state").has_value());
-  EXPECT_EQ(ensure("__share_group_state").error().code, Errc::kInvalidArgument);
+  EXPECT_TRUE(ensure("__share_group_state").has_value());
+  EXPECT_EQ(ensure("other").error().code, Errc::kInvalidArgument);
 }
 
 }  // namespace

@@ -68,7 +68,7 @@ std::vector<MetadataRecord> BootstrapRecords(const BrokerConfig& config,
   if (version < kElrRecordsSince) levels[elr] = 0;
   for (const Feature& feature : QuorumFeatures()) {
     if (feature.name == kMetadataVersionFeature || feature.name == kKraftVersionFeature) continue;
-    append(feature.name, version >= feature.default_since ? feature.at_birth : std::int16_t{0});
+    append(feature.name, BootstrapLevel(feature, version));
   }
   if (levels[elr] > 0) {
     for (MetadataRecord& record : EligibleLeaderConfigs(MetadataImage(), config)) {

@@ -23,12 +23,6 @@ constexpr std::int8_t kUnsafeDowngrade = 3;
 
 constexpr std::string_view kMinInsyncReplicas = "min.insync.replicas";
 
-// Whether the upgrade to a release leaves this feature as it is.
-bool IsFixedInReleases(const PlanContext& context, std::string_view name) {
-  if (name == kKraftVersionFeature) return true;
-  return !context.IsQuorum() && std::ranges::count(kJavaBrokerFeatures, name, &Feature::name) > 0;
-}
-
 // v0 knows a flag only.
 std::int8_t DirectionOf(const Update& update, std::int16_t version) {
   if (version > 0) return update.upgrade_type;
@@ -175,7 +169,7 @@ Plan<protocol::UpdateFeaturesResponse> PlanUpdateFeatures(const MetadataImage& i
     if (last.at(update.feature) != &update) continue;
     const std::int16_t present = image.FeatureLevel(update.feature);
     const std::int8_t direction = DirectionOf(update, version);
-    if (is_release && direction == kUpgrade && IsFixedInReleases(context, update.feature)) continue;
+    if (is_release && direction == kUpgrade && update.feature == kKraftVersionFeature) continue;
     if (const auto why = WhyNot(image, context, update, direction, metadata_version)) {
       return RefuseAll(*why);
     }

@@ -19,6 +19,8 @@ class FetchSessionCache;
 class GroupCoordinator;
 class PartitionTable;
 class ProducerIdAllocator;
+class ShareCoordinator;
+class SharePersister;
 class TransactionCoordinator;
 class TransactionMarkers;
 class Upstream;
@@ -35,6 +37,8 @@ class Broker : public ApiServer {
   virtual DeletedNames& deleted_names() const = 0;
   virtual PartitionTable& partitions() const = 0;
   virtual GroupCoordinator& groups() const = 0;
+  virtual ShareCoordinator& share_coordinator() const = 0;
+  virtual SharePersister& share_persister() const = 0;
   virtual TransactionCoordinator& transactions() const = 0;
   virtual FetchMemoryBudget& fetch_memory() const = 0;
   virtual FetchSessionCache& fetch_sessions() const = 0;
