@@ -69,7 +69,7 @@ FOLDERS = {
         "admin/metrics coordinator/group coordinator/transaction net/http net <boost/json>",
     "server/admin/telemetry": "admin/metrics config metadata",
     "server/admin/metrics":
-        "share/dead_letters "
+        "share share/lag share/dead_letters "
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
         "coordinator/group/protocol upstream/client <boost/asio>",

@@ -11,6 +11,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/request_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/security_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/storage_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_link_metrics.cc)

@@ -13,6 +13,7 @@
 #include "server/admin/metrics/partition_metrics.h"
 #include "server/admin/metrics/replication_metrics.h"
 #include "server/admin/metrics/request_metrics.h"
+#include "server/admin/metrics/share_metrics.h"
 #include "server/admin/metrics/storage_metrics.h"
 #include "server/admin/metrics/transaction_metrics.h"
 #include "server/base/limits.h"
@@ -107,6 +108,7 @@ void BrokerMetrics::AddGroups(MetricFamilies& out) const {
                                     {.partitions_max = limits::kMetricGroupPartitionsMax,
                                      .read_time_max = limits::kMetricLagReadMax});
   AddGroupMetrics(metrics, shown, lag, out);
+  AddShareMetrics(parts_, shown, out);
 }
 
 }  // namespace gneiss::server

@@ -9,6 +9,7 @@
 #include "protocol/base/clock.h"
 #include "server/admin/metrics/metric_families.h"
 #include "server/net/counters/loop_metrics.h"
+#include "server/share/lag/share_lag.h"
 
 namespace gneiss::engine {
 class Engine;
@@ -17,12 +18,14 @@ class Engine;
 namespace gneiss::server {
 
 class ClientQuotas;
+class DeadLetterQueue;
 class FetchMemoryBudget;
 class FetchSessionCache;
 class GroupCoordinator;
 class MemoryBudget;
 class PartitionTable;
 class Replication;
+class SharePartitionManager;
 class TransactionCoordinator;
 
 // BrokerMetrics is the page of metrics of a broker that serves. Names and meanings:
@@ -43,6 +46,9 @@ class BrokerMetrics {
     const PartitionTable& partitions;
     const GroupCoordinator& groups;
     const TransactionCoordinator& transactions;
+    const SharePartitionManager& share_partitions;
+    ShareLagSources share_lag;
+    const DeadLetterQueue& dead_letters;
     const FetchMemoryBudget& fetch_memory;
     const FetchSessionCache& fetch_sessions;
     const ClientQuotas& quotas;

@@ -29,33 +29,19 @@ std::optional<TimestampMs> TimestampAt(const engine::PartitionLog& log, Offset o
   return timestamp;
 }
 
-// Reads as long as it may.
-class AgeReader {
- public:
-  AgeReader(Clock& clock, std::chrono::nanoseconds time_max)
-      : clock_(clock), now_ms_(clock.WallMs()), deadline_(clock.Now() + time_max) {}
-
-  std::optional<double> AgeAt(const engine::PartitionLog& log, Offset offset,
-                              const engine::LogOffsets& offsets) {
-    if (offset >= offsets.high_watermark) return 0;
-    if (clock_.Now() >= deadline_) {
-      ++unread_;
-      return std::nullopt;
-    }
-    const std::optional<TimestampMs> timestamp = TimestampAt(log, offset, offsets);
-    if (!timestamp) return std::nullopt;
-    return static_cast<double>(std::max<TimestampMs>(0, now_ms_ - *timestamp)) / 1000;
-  }
-  std::size_t unread() const { return unread_; }
-
- private:
-  Clock& clock_;
-  const TimestampMs now_ms_;
-  const TimePoint deadline_;
-  std::size_t unread_ = 0;
-};
-
 }  // namespace
+
+std::optional<double> AgeReader::AgeAt(const engine::PartitionLog& log, Offset offset,
+                                       const engine::LogOffsets& offsets) {
+  if (offset >= offsets.high_watermark) return 0;
+  if (clock_.Now() >= deadline_) {
+    ++unread_;
+    return std::nullopt;
+  }
+  const std::optional<TimestampMs> timestamp = TimestampAt(log, offset, offsets);
+  if (!timestamp) return std::nullopt;
+  return static_cast<double>(std::max<TimestampMs>(0, now_ms_ - *timestamp)) / 1000;
+}
 
 GroupLag ReadGroupLag(const GroupCoordinator& coordinator, const PartitionTable& partitions,
                       Clock& clock, std::span<const GroupMetrics> groups,

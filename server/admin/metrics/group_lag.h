@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/api/partition_log.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "server/coordinator/group/protocol/coordinator_metrics.h"
@@ -16,6 +17,23 @@ namespace gneiss::server {
 
 class GroupCoordinator;
 class PartitionTable;
+
+// Reads the age of records, in seconds, until a time limit.
+class AgeReader {
+ public:
+  AgeReader(Clock& clock, std::chrono::nanoseconds time_max)
+      : clock_(clock), now_ms_(clock.WallMs()), deadline_(clock.Now() + time_max) {}
+
+  std::optional<double> AgeAt(const engine::PartitionLog& log, Offset offset,
+                              const engine::LogOffsets& offsets);
+  std::size_t unread() const { return unread_; }
+
+ private:
+  Clock& clock_;
+  const TimestampMs now_ms_;
+  const TimePoint deadline_;
+  std::size_t unread_ = 0;
+};
 
 // How far a group is behind in one partition.
 struct PartitionLag {
