@@ -53,6 +53,7 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
+        "share/lag "
         "coordinator/share coordinator/share/state "
         "coordinator/group/streams "
         "upstream upstream/topics upstream/proxy upstream/client coordinator/group/offsets "
@@ -61,6 +62,7 @@ FOLDERS = {
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
         "<boost/asio>",
     "server/handlers/common":
+        "coordinator/group/share "
         "upstream upstream/topics upstream/proxy upstream/client "
         "coordinator/group/offsets security/authorizer "
         "coordinator/group/protocol coordinator/transaction replica/partitions cluster/controller "
@@ -89,15 +91,21 @@ FOLDERS = {
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "
         "base/loops <boost/asio>",
+    "server/share/lag": "coordinator/share/state replica/partitions cluster/member metadata",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "
         "metadata base/loops <boost/asio>",
     "server/upstream/client": "net/client config metadata",
     "server/coordinator/group":
+        "coordinator/group/share "
         "coordinator/group/streams "
         "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
         "coordinator/group/protocol coordinator/runtime replica/partitions config metadata "
         "coordinator/group/offsets base/loops <boost/asio>",
+    "server/coordinator/group/share":
+        "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
+        "coordinator/group/records coordinator/group/offsets coordinator/group/protocol "
+        "coordinator/group/assignor coordinator/share/state config",
     "server/coordinator/group/streams":
         "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
         "coordinator/group/records coordinator/group/offsets coordinator/group/protocol config",

@@ -442,6 +442,39 @@ def _streams_topology_description_update(*_):
         yield group, {"GroupId": group, "MemberId": "somebody"}
 
 
+def _share_group_heartbeat(*_):
+    """With a member epoch, so that nobody joins."""
+    for group in GROUPS:
+        for topics in (TOPICS, TOPICS[:1], TOPICS[2:]):
+            member = {"GroupId": group, "MemberId": "somebody", "MemberEpoch": 1}
+            yield f"{group} {len(topics)} {topics[0]}", {**member, "SubscribedTopicNames": topics}
+
+
+def _share_group_describe(*_):
+    for group in GROUPS:
+        yield group, {"GroupIds": [group], "IncludeAuthorizedOperations": True}
+
+
+def _describe_share_group_offsets(*_):
+    for group in GROUPS:
+        for topic in TOPICS:
+            topics = [{"TopicName": topic, "Partitions": [0]}]
+            yield f"{group} {topic}", {"Groups": [{"GroupId": group, "Topics": topics}]}
+
+
+def _alter_share_group_offsets(talk, _):
+    """On a consumer group, so that no share group is created."""
+    talk.admin.ensure_member("new-readers", ["orders"])
+    partitions = [{"PartitionIndex": 0, "StartOffset": 0}]
+    topics = [{"TopicName": topic, "Partitions": partitions} for topic in TOPICS]
+    yield "", {"GroupId": "new-readers", "Topics": topics}
+
+
+def _delete_share_group_offsets(*_):
+    for group in GROUPS:
+        yield group, {"GroupId": group, "Topics": [{"TopicName": topic} for topic in TOPICS]}
+
+
 def _list_config_resources(_, version):
     yield "", {}
     for kind in (TOPIC, BROKER_CONFIG, GROUP_CONFIG, METRICS_CONFIG) if version else ():
@@ -520,6 +553,11 @@ REQUESTS = {
     "ListTransactions": _list_transactions,
     "ConsumerGroupHeartbeat": _consumer_group_heartbeat,
     "ConsumerGroupDescribe": _consumer_group_describe,
+    "ShareGroupHeartbeat": _share_group_heartbeat,
+    "ShareGroupDescribe": _share_group_describe,
+    "DescribeShareGroupOffsets": _describe_share_group_offsets,
+    "DeleteShareGroupOffsets": _delete_share_group_offsets,
+    "AlterShareGroupOffsets": _alter_share_group_offsets,
     "StreamsGroupHeartbeat": _streams_group_heartbeat,
     "StreamsGroupDescribe": _streams_group_describe,
     "StreamsGroupTopologyDescriptionUpdate": _streams_topology_description_update,

@@ -286,7 +286,7 @@ void BrokerImpl::OpenShareCoordinator() {
                                    .metadata = *metadata_,
                                    .controller = *controller_,
                                    .coordinator = *share_coordinator_,
-                                   .peers = cluster_ != nullptr ? &cluster_->peers() : nullptr,
+                                   .peers = peer_calls(),
                                    .tasks = tasks_,
                                    .loop = loops_.front()->loop.executor()});
 }
@@ -302,7 +302,7 @@ void BrokerImpl::OpenCoordinators() {
                               .metadata = *metadata_,
                               .controller = *controller_,
                               .partitions = *partitions_,
-                              .peers = cluster_ != nullptr ? &cluster_->peers() : nullptr,
+                              .peers = peer_calls(),
                               .tasks = tasks_,
                               .loop = loops_.front()->loop.executor()}));
   groups_ = std::make_unique<GroupCoordinator>(
@@ -311,7 +311,8 @@ void BrokerImpl::OpenCoordinators() {
                               .metadata = *metadata_,
                               .partitions = *partitions_,
                               .storage = *storage_,
-                              .timers = loops_.front()->loop.executor()});
+                              .timers = loops_.front()->loop.executor(),
+                              .share_persister = *share_persister_});
   TransactionMarkers::Parts markers{.metadata = *metadata_,
                                     .partitions = *partitions_,
                                     .clock = Clock::System(),
@@ -350,7 +351,7 @@ void BrokerImpl::PrepareLinkedTopics() {
                            .metadata = *metadata_,
                            .controller = *controller_,
                            .groups = *groups_,
-                           .peers = cluster_ != nullptr ? &cluster_->peers() : nullptr,
+                           .peers = peer_calls(),
                            .tasks = tasks_,
                            .loop = loops_.front()->loop.executor()});
   cursor_retention_ =
@@ -375,8 +376,7 @@ void BrokerImpl::OpenUpstream(UpstreamConfig config) {
            "credentials; require authentication or bind to loopback listener="
         << listener->Uri();
   }
-  upstream_ = std::make_unique<Upstream>(std::move(config), *this, *offsets_,
-                                         cluster_ != nullptr ? &cluster_->peers() : nullptr);
+  upstream_ = std::make_unique<Upstream>(std::move(config), *this, *offsets_, peer_calls());
 }
 
 // What was changed at run time before is in force from the start.

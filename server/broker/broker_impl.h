@@ -102,6 +102,9 @@ class BrokerImpl final : public Broker {
   StoragePool& storage() const override { return *storage_; }
   ClientQuotas& quotas() const override { return quotas_; }
   TransactionMarkers& transaction_markers() const override { return *transaction_markers_; }
+  PeerCalls* peer_calls() const override {
+    return cluster_ != nullptr ? &cluster_->peers() : nullptr;
+  }
   Upstream* upstream() const override { return upstream_.get(); }
   Status CheckSecurity(const std::vector<ListenerConfig>& listeners,
                        const ConfigMap& own) const override;

@@ -224,4 +224,17 @@ StreamsGroupConfig ResolveStreamsGroupConfig(const BrokerConfig& broker, const M
           .rack_aware_tags = std::vector<std::string>(tags.begin(), tags.end())};
 }
 
+ShareMembershipConfig ResolveShareMembershipConfig(const BrokerConfig& broker,
+                                                   const MetadataImage& image,
+                                                   const std::string& group) {
+  const auto value = [&](std::string_view name) {
+    return std::chrono::milliseconds(BoundedGroupValue(broker, image, group, name));
+  };
+  return {.session_timeout = value("share.session.timeout.ms"),
+          .heartbeat_interval = value("share.heartbeat.interval.ms"),
+          .assignment_interval = value("share.assignment.interval.ms"),
+          .size_max =
+              static_cast<std::size_t>(BrokerValue(broker.static_values, "group.share.max.size"))};
+}
+
 }  // namespace gneiss::server

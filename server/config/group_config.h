@@ -8,6 +8,7 @@
 #include "protocol/base/result.h"
 #include "server/config/broker_config.h"
 #include "server/config/config_change.h"
+#include "server/config/share_membership_config.h"
 #include "server/config/streams_group_config.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_config.h"
@@ -47,5 +48,10 @@ ConsumerGroupConfig ResolveConsumerGroupConfig(const BrokerConfig& broker,
 // Likewise for a streams group.
 StreamsGroupConfig ResolveStreamsGroupConfig(const BrokerConfig& broker, const MetadataImage& image,
                                              const std::string& group);
+
+// Likewise for the members of a share group.
+ShareMembershipConfig ResolveShareMembershipConfig(const BrokerConfig& broker,
+                                                   const MetadataImage& image,
+                                                   const std::string& group);
 
 }  // namespace gneiss::server

@@ -7,6 +7,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_configs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_partition_reassignments.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_replica_log_dirs.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/alter_share_group_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_user_scram_credentials.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/api_versions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
@@ -22,6 +23,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/delete_acls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/delete_groups.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/delete_records.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/delete_share_group_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/delete_topics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_acls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_client_quotas.cc
@@ -32,6 +34,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_log_dirs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_producers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_quorum.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/describe_share_group_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_topic_partitions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_transactions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_user_scram_credentials.cc
@@ -70,6 +73,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_authenticate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_handshake.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_group_describe.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_topology_description_update.cc
@@ -117,6 +122,7 @@ gneiss_test(data_handlers_test
 
 gneiss_test(group_handlers_test
   SOURCES consumer_group_describe_test.cc consumer_group_heartbeat_test.cc delete_groups_test.cc
+          share_groups_test.cc
           streams_group_heartbeat_test.cc
           describe_groups_test.cc find_coordinator_test.cc heartbeat_test.cc
           join_group_test.cc leave_group_test.cc list_groups_test.cc offset_commit_test.cc

@@ -10,6 +10,7 @@
 #include "server/base/error_mapping.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/group_description.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
@@ -25,46 +26,9 @@ using DescribedGroup = ConsumerGroupDescribeResponse::DescribedGroup;
 constexpr std::int8_t kClassicMember = 0;
 constexpr std::int8_t kConsumerMember = 1;
 
-// Topics that are gone meanwhile have no name, and are left out.
-ConsumerGroupDescribeResponse::Assignment ToAssignment(const MetadataImage& image,
-                                                       PartitionsByTopic partitions) {
-  ConsumerGroupDescribeResponse::Assignment assignment;
-  for (auto& [id, ids] : partitions) {
-    const std::shared_ptr<const TopicImage> topic = image.FindTopic(id);
-    if (topic == nullptr) continue;
-    assignment.topic_partitions.push_back(
-        {.topic_id = id, .topic_name = topic->name, .partitions = std::move(ids)});
-  }
-  return assignment;
-}
-
-std::size_t SizeOf(const PartitionsByTopic& partitions) {
-  std::size_t bytes = 0;
-  for (const auto& [id, ids] : partitions) {
-    bytes +=
-        sizeof(ConsumerGroupDescribeResponse::TopicPartitions) + ids.size() * sizeof(std::int32_t);
-  }
-  return bytes;
-}
-
-std::size_t SizeOf(const ConsumerGroupDescription& description) {
-  std::size_t bytes = 0;
-  for (const DescribedConsumerMember& member : description.members) {
-    bytes += sizeof(ConsumerGroupDescribeResponse::Member) + member.client_id.size() +
-             member.topic_regex.size() + SizeOf(member.assigned) + SizeOf(member.target);
-    for (const std::string& topic : member.topic_names) bytes += sizeof(std::string) + topic.size();
-  }
-  return bytes;
-}
-
 DescribedGroup ToDescribed(const MetadataImage& image, ConsumerGroupDescription description) {
-  DescribedGroup group;
-  group.error_code = ToWire(description.error);
-  group.error_message = std::move(description.error_message);
-  group.group_state = std::move(description.state);
-  group.group_epoch = description.group_epoch;
-  group.assignment_epoch = description.target_epoch;
-  group.assignor_name = std::move(description.assignor);
+  using Assignment = ConsumerGroupDescribeResponse::Assignment;
+  auto group = DescribedWithoutMembers<DescribedGroup>(description);
   for (DescribedConsumerMember& member : description.members) {
     group.members.push_back(
         {.member_id = std::move(member.identity.member_id),
@@ -75,8 +39,8 @@ DescribedGroup ToDescribed(const MetadataImage& image, ConsumerGroupDescription 
          .client_host = std::move(member.client_host),
          .subscribed_topic_names = {member.topic_names.begin(), member.topic_names.end()},
          .subscribed_topic_regex = std::move(member.topic_regex),
-         .assignment = ToAssignment(image, std::move(member.assigned)),
-         .target_assignment = ToAssignment(image, std::move(member.target)),
+         .assignment = DescribedAssignment<Assignment>(image, std::move(member.assigned)),
+         .target_assignment = DescribedAssignment<Assignment>(image, std::move(member.target)),
          .member_type = member.speaks_classic ? kClassicMember : kConsumerMember});
   }
   return group;
@@ -108,12 +72,11 @@ boost::asio::awaitable<ConsumerGroupDescribeHandler::Response> ConsumerGroupDesc
       group = Unauthorized<DescribedGroup>(ErrorCode::kGroupAuthorizationFailed);
     } else if (is_served) {
       ConsumerGroupDescription description = ctx.broker().groups().DescribeConsumerGroup(id);
-      if (!bound.AddGroup(SizeOf(description))) co_return response;
+      if (!bound.AddGroup(DescribedBytes<Response>(description))) co_return response;
       group = ToDescribed(*image, std::move(description));
       if (!MaySeeTopics(access, group)) {
         group = Unauthorized<DescribedGroup>(ErrorCode::kTopicAuthorizationFailed);
-        group.error_message =
-            "The group has described topic(s) that the client is not authorized to describe.";
+        group.error_message = kAssignedTopicsUnauthorized;
       }
     } else {
       group.error_code = ToWire(ErrorCode::kUnsupportedVersion);

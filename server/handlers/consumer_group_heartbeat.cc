@@ -14,6 +14,7 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/heartbeat_identity.h"
+#include "server/handlers/common/heartbeat_response.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
@@ -82,21 +83,6 @@ ConsumerHeartbeatRequest ToHeartbeat(const RequestContext& ctx,
   return heartbeat;
 }
 
-ConsumerGroupHeartbeatResponse ToResponse(ConsumerHeartbeatResult result) {
-  ConsumerGroupHeartbeatResponse response;
-  response.error_code = ToWire(result.error);
-  response.error_message = std::move(result.error_message);
-  response.member_id = std::move(result.member_id);
-  response.member_epoch = result.member_epoch;
-  response.heartbeat_interval_ms = static_cast<std::int32_t>(result.heartbeat_interval.count());
-  if (!result.assignment) return response;
-  auto& assignment = response.assignment.emplace();
-  for (auto& [topic, partitions] : *result.assignment) {
-    assignment.topic_partitions.push_back({.topic_id = topic, .partitions = std::move(partitions)});
-  }
-  return response;
-}
-
 }  // namespace
 
 boost::asio::awaitable<ConsumerGroupHeartbeatHandler::Response>
@@ -132,7 +118,7 @@ ConsumerGroupHeartbeatHandler::Handle(RequestContext& ctx, Request request) {
   };
   ConsumerHeartbeatResult result =
       co_await AwaitCallback<ConsumerHeartbeatResult>(std::move(start));
-  co_return ToResponse(std::move(result));
+  co_return ToHeartbeatResponse<Response>(std::move(result));
 }
 
 }  // namespace gneiss::server

@@ -8,6 +8,7 @@
 #include "server/handlers/alter_configs.h"
 #include "server/handlers/alter_partition_reassignments.h"
 #include "server/handlers/alter_replica_log_dirs.h"
+#include "server/handlers/alter_share_group_offsets.h"
 #include "server/handlers/alter_user_scram_credentials.h"
 #include "server/handlers/api_versions.h"
 #include "server/handlers/consumer_group_describe.h"
@@ -19,6 +20,7 @@
 #include "server/handlers/delete_acls.h"
 #include "server/handlers/delete_groups.h"
 #include "server/handlers/delete_records.h"
+#include "server/handlers/delete_share_group_offsets.h"
 #include "server/handlers/delete_topics.h"
 #include "server/handlers/describe_acls.h"
 #include "server/handlers/describe_client_quotas.h"
@@ -29,6 +31,7 @@
 #include "server/handlers/describe_log_dirs.h"
 #include "server/handlers/describe_producers.h"
 #include "server/handlers/describe_quorum.h"
+#include "server/handlers/describe_share_group_offsets.h"
 #include "server/handlers/describe_topic_partitions.h"
 #include "server/handlers/describe_transactions.h"
 #include "server/handlers/describe_user_scram_credentials.h"
@@ -60,6 +63,8 @@
 #include "server/handlers/renew_delegation_token.h"
 #include "server/handlers/sasl_authenticate.h"
 #include "server/handlers/sasl_handshake.h"
+#include "server/handlers/share_group_describe.h"
+#include "server/handlers/share_group_heartbeat.h"
 #include "server/handlers/share_group_state.h"
 #include "server/handlers/streams_group_describe.h"
 #include "server/handlers/streams_group_heartbeat.h"
@@ -139,6 +144,8 @@ using Handlers = HandlerList<
     PushTelemetryHandler,
     ListConfigResourcesHandler,
     DescribeTopicPartitionsHandler,
+    ShareGroupHeartbeatHandler,
+    ShareGroupDescribeHandler,
     AddRaftVoterHandler,
     RemoveRaftVoterHandler,
     InitializeShareGroupStateHandler,
@@ -148,6 +155,9 @@ using Handlers = HandlerList<
     ReadShareGroupStateSummaryHandler,
     StreamsGroupHeartbeatHandler,
     StreamsGroupDescribeHandler,
+    DescribeShareGroupOffsetsHandler,
+    AlterShareGroupOffsetsHandler,
+    DeleteShareGroupOffsetsHandler,
     StreamsGroupTopologyDescriptionUpdateHandler,
     UnregisterControllerHandler,
     FetchWriteBatchesHandler

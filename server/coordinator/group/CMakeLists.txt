@@ -27,6 +27,13 @@ gneiss_library(gneiss_streams_groups
   DEPS gneiss_groups gneiss_common)
 target_link_libraries(gneiss_server PUBLIC gneiss_streams_groups)
 
+gneiss_library(gneiss_share_groups
+  SOURCES
+    share/share_assignor.cc share/share_group.cc share/share_group_records.cc
+    share/share_state_partitions.cc
+  DEPS gneiss_groups)
+target_link_libraries(gneiss_server PUBLIC gneiss_share_groups)
+
 # The shells: storage, timers, metadata.
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/classic/classic_group_type.cc
@@ -37,6 +44,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/rebalance_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer/consumer_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer/group_migration.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share/share_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams/streams_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_shard.cc
@@ -71,6 +79,10 @@ gneiss_test(group_shard_test
   SOURCES group_shard_consumer_test.cc group_shard_simulation_test.cc group_shard_test.cc
           group_shard_transactions_test.cc group_shard_writes_test.cc common/group_type_test.cc
           group_shard_upstream_test.cc group_shard_streams_test.cc
+  DEPS gneiss_server)
+
+gneiss_test(share_group_test
+  SOURCES share/share_assignor_test.cc share/share_group_simulation_test.cc share/share_group_test.cc
   DEPS gneiss_server)
 
 gneiss_test(group_coordinator_test

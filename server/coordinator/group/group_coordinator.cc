@@ -9,6 +9,7 @@
 #include "server/config/group_config.h"
 #include "server/coordinator/group/image_topics.h"
 #include "server/coordinator/group/offsets/upstream_group.h"
+#include "server/coordinator/group/share/share_group_type.h"
 #include "server/coordinator/group/streams/streams_group_type.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/runtime/coordinator_runtime.h"
@@ -139,6 +140,13 @@ std::shared_ptr<GroupShard> GroupCoordinator::MakeShard(
           [this](const std::string& group) {
             return ResolveStreamsGroupConfig(parts_.config, *parts_.metadata.image(), group);
           }});
+  shard->AddType<ShareGroupType>(ShareGroupSources{
+      .topics = [this] { return MakeGroupTopics(parts_.metadata.image()); },
+      .settings =
+          [this](const std::string& group) {
+            return ResolveShareMembershipConfig(parts_.config, *parts_.metadata.image(), group);
+          },
+      .persister = parts_.share_persister});
   shard->set_alarms(runtime_->MakeAlarm(shard), runtime_->MakeAlarm(shard));
   return shard;
 }
@@ -328,6 +336,55 @@ void GroupCoordinator::DeleteOffsets(const std::string& group,
     return;
   }
   route.shard->DeleteOffsets(group, partitions, std::move(answer));
+}
+
+// --- share groups ---
+
+void GroupCoordinator::ShareHeartbeat(const std::string& group,
+                                      const ShareHeartbeatRequest& request,
+                                      Answer<ShareHeartbeatResult> answer) {
+  const Route route = RouteTo(group, GroupName::kJoinable);
+  const auto event = [&](GroupShard::State& state, Deliveries& out) {
+    state.groups.type<ShareGroupType>().Heartbeat(group, request, std::move(answer), out);
+  };
+  const ErrorCode error = route.shard != nullptr ? route.shard->Write(event) : route.error;
+  if (error != ErrorCode::kNone) answer(ErrorResult<ShareHeartbeatResult>(error));
+}
+
+ShareGroupDescription GroupCoordinator::DescribeShareGroup(const std::string& group) const {
+  const Route route = RouteTo(group, GroupName::kNotEmpty);
+  if (route.error != ErrorCode::kNone) return ErrorResult<ShareGroupDescription>(route.error);
+  return route.shard->Read([&](const GroupShard::State& state) {
+    return state.groups.type<ShareGroupType>().Describe(group);
+  });
+}
+
+ShareGroupPartitions GroupCoordinator::SharePartitions(const std::string& group) const {
+  const Route route = RouteTo(group, GroupName::kNotEmpty);
+  if (route.error != ErrorCode::kNone) return ErrorResult<ShareGroupPartitions>(route.error);
+  return route.shard->Read([&](const GroupShard::State& state) {
+    return state.groups.type<ShareGroupType>().Partitions(group);
+  });
+}
+
+void GroupCoordinator::AlterShareOffsets(const std::string& group, const ShareStartOffsets& offsets,
+                                         Answer<ShareOffsetsResult> answer) {
+  const Route route = RouteTo(group, GroupName::kJoinable);
+  const auto event = [&](GroupShard::State& state, Deliveries& out) {
+    state.groups.type<ShareGroupType>().AlterOffsets(group, offsets, std::move(answer), out);
+  };
+  const ErrorCode error = route.shard != nullptr ? route.shard->Write(event) : route.error;
+  if (error != ErrorCode::kNone) answer(ErrorResult<ShareOffsetsResult>(error));
+}
+
+void GroupCoordinator::DeleteShareOffsets(const std::string& group, const std::set<Uuid>& topics,
+                                          Answer<ShareOffsetsResult> answer) {
+  const Route route = RouteTo(group, GroupName::kJoinable);
+  const auto event = [&](GroupShard::State& state, Deliveries& out) {
+    state.groups.type<ShareGroupType>().DeleteOffsets(group, topics, std::move(answer), out);
+  };
+  const ErrorCode error = route.shard != nullptr ? route.shard->Write(event) : route.error;
+  if (error != ErrorCode::kNone) answer(ErrorResult<ShareOffsetsResult>(error));
 }
 
 // --- metrics ---

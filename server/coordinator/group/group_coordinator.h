@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/coordinator/group/group_shard.h"
+#include "server/coordinator/group/share/share_group_api.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
@@ -21,6 +23,7 @@ template <class Shard>
 class CoordinatorRuntime;
 class MetadataSource;
 class PartitionTable;
+class SharePersister;
 class StoragePool;
 struct StreamsGroupDescription;
 struct StreamsHeartbeatRequest;
@@ -47,6 +50,7 @@ class GroupCoordinator {
     PartitionTable& partitions;  // follows the metadata before the coordinator does
     StoragePool& storage;
     boost::asio::any_io_executor timers;  // the loop that its timers run on
+    SharePersister& share_persister;
   };
   explicit GroupCoordinator(const Parts& parts);
   ~GroupCoordinator();
@@ -102,6 +106,16 @@ class GroupCoordinator {
   FetchedOffsets FetchAllOffsets(const std::string& group, const OffsetReader& reader = {}) const;
   void DeleteOffsets(const std::string& group, const std::vector<TopicPartition>& partitions,
                      Answer<OffsetDeleteResult> answer);
+
+  // Share groups (KIP-932). Their offsets are in the share coordinator.
+  void ShareHeartbeat(const std::string& group, const ShareHeartbeatRequest& request,
+                      Answer<ShareHeartbeatResult> answer);
+  ShareGroupDescription DescribeShareGroup(const std::string& group) const;
+  ShareGroupPartitions SharePartitions(const std::string& group) const;
+  void AlterShareOffsets(const std::string& group, const ShareStartOffsets& offsets,
+                         Answer<ShareOffsetsResult> answer);
+  void DeleteShareOffsets(const std::string& group, const std::set<Uuid>& topics,
+                          Answer<ShareOffsetsResult> answer);
 
  private:
   using Runtime = CoordinatorRuntime<GroupShard>;

@@ -26,6 +26,7 @@
 #include "protocol/records/validate.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/coordinator/group/records/group_records.h"
+#include "server/coordinator/group/testing/held_share_persister.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/testing/fake_metadata.h"
 #include "server/testing/fake_partition_log.h"
@@ -197,12 +198,14 @@ TEST(GroupCoordinatorTest, AMarkerThatComesWhileABrokerTakesOverCounts) {
   metadata.AddTopic(kOffsetsTopic, {1, 1});
   OffsetsTopicHere partitions;
   StoragePool storage(1);
+  HeldSharePersister persister;
   GroupCoordinator coordinator({.config = config,
                                 .clock = Clock::System(),
                                 .metadata = metadata,
                                 .partitions = partitions,
                                 .storage = storage,
-                                .timers = loop.get_executor()});
+                                .timers = loop.get_executor(),
+                                .share_persister = persister});
 
   records::BatchBuilder offsets(
       {.producer_id = kProducer, .producer_epoch = 0, .is_transactional = true});

@@ -178,7 +178,7 @@ void GroupShard::DeleteGroup(const std::string& group, Responder<ErrorCode> resp
     const ErrorCode refusal =
         found != nullptr ? found->state->CheckDelete() : ErrorCode::kGroupIdNotFound;
     if (refusal != ErrorCode::kNone) return RespondNow(refusal, std::move(respond), out);
-    state.groups.Delete(*found, std::move(respond));
+    found->type->Delete(state.groups, *found, std::move(respond), out);
   });
   if (error != ErrorCode::kNone) respond(error);
 }

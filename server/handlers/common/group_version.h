@@ -13,6 +13,12 @@
 
 namespace gneiss::server {
 
+inline bool HasFinalizedFeature(const RequestContext& ctx, std::string_view feature) {
+  const MetadataImagePtr image = ctx.broker().metadata().image();
+  const auto level = image->features().find(std::string(feature));
+  return level != image->features().end() && level->second > 0;
+}
+
 // Whether this broker's settings leave a group protocol on, and the cluster has finalized its
 // feature.
 inline bool HasGroupProtocol(const RequestContext& ctx, std::string_view name,
@@ -20,9 +26,7 @@ inline bool HasGroupProtocol(const RequestContext& ctx, std::string_view name,
   const ConfigMap& settings = ctx.broker().config().static_values;
   const auto protocols = settings.find("group.coordinator.rebalance.protocols");
   if (protocols != settings.end() && !Contains(SplitList(protocols->second), name)) return false;
-  const MetadataImagePtr image = ctx.broker().metadata().image();
-  const auto level = image->features().find(std::string(feature));
-  return level != image->features().end() && level->second > 0;
+  return HasFinalizedFeature(ctx, feature);
 }
 
 // KIP-848.
@@ -33,6 +37,11 @@ inline bool HasConsumerProtocol(const RequestContext& ctx) {
 // KIP-1071.
 inline bool HasStreamsProtocol(const RequestContext& ctx) {
   return HasGroupProtocol(ctx, "streams", kStreamsVersionFeature);
+}
+
+// KIP-932.
+inline bool HasShareGroups(const RequestContext& ctx) {
+  return HasFinalizedFeature(ctx, kShareVersionFeature);
 }
 
 }  // namespace gneiss::server

@@ -18,6 +18,7 @@ class FetchMemoryBudget;
 class FetchSessionCache;
 class GroupCoordinator;
 class PartitionTable;
+class PeerCalls;
 class ProducerIdAllocator;
 class ShareCoordinator;
 class SharePersister;
@@ -45,7 +46,8 @@ class Broker : public ApiServer {
   virtual ProducerIdAllocator& producer_ids() const = 0;
   virtual ClientTelemetry& telemetry() const = 0;
   virtual TransactionMarkers& transaction_markers() const = 0;
-  virtual Upstream* upstream() const { return nullptr; }  // null: none is configured
+  virtual PeerCalls* peer_calls() const { return nullptr; }  // null: standalone
+  virtual Upstream* upstream() const { return nullptr; }     // null: none is configured
 
   // Whether key stores and credentials can be read if the broker has these listeners, and `own` as
   // its dynamic settings. Blocks. An error is a sentence.

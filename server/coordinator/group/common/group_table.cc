@@ -110,6 +110,11 @@ void GroupTable::Delete(GroupEntry& group, Responder<ErrorCode> done) {
                        });
 }
 
+void GroupType::Delete(GroupTable& groups, GroupEntry& group, Responder<ErrorCode> respond,
+                       Deliveries&) {
+  groups.Delete(group, std::move(respond));
+}
+
 void GroupTable::Close(ErrorCode error, Deliveries& out) {
   for (auto& [name, group] : entries_) group.type->FailParked(group, error, out);
   writer_.Close(error, out);

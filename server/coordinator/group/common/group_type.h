@@ -69,6 +69,7 @@ class MachineState : public GroupState {
   Machine machine_;
 };
 
+class GroupTable;
 class GroupType;
 
 // One group of a shard. A migration replaces its type and state and keeps its offsets.
@@ -108,6 +109,9 @@ class GroupType {
   // A deadline that was given to GroupTable::ScheduleTick has passed.
   virtual void Tick(GroupEntry& group, Deliveries& out) = 0;
 
+  // Serves DeleteGroups. REQUIRES: the group's CheckDelete passes.
+  virtual void Delete(GroupTable& groups, GroupEntry& group, Responder<ErrorCode> respond,
+                      Deliveries& out);
   // The group's state is about to be dropped: fails the requests that wait on it.
   virtual void FailParked(GroupEntry&, ErrorCode, Deliveries&) {}
   virtual void AddMetrics(CoordinatorMetrics&) const {}

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/config/share_membership_config.h"
 #include "server/coordinator/group/classic/group_timers.h"
 #include "server/coordinator/group/consumer/group_subscriptions.h"
 #include "server/coordinator/group/offsets/offset_store.h"
@@ -17,16 +18,9 @@
 
 namespace gneiss::server {
 
-struct ShareMembershipSettings {
-  std::chrono::milliseconds session_timeout{45'000};
-  std::chrono::milliseconds heartbeat_interval{5'000};
-  std::chrono::milliseconds assignment_interval{1'000};
-  std::size_t size_max = 200;
-};
-
 struct ShareGroupContext {
   const std::string& group;
-  ShareMembershipSettings settings;
+  ShareMembershipConfig settings;
   const GroupTopics& topics;
   Instant now;
   std::size_t record_bytes_max;

@@ -18,7 +18,7 @@ class SharePersister;
 // What share groups depend on. Any thread may call them.
 struct ShareGroupSources {
   std::function<std::shared_ptr<const GroupTopics>()> topics;  // never null
-  std::function<ShareMembershipSettings(const std::string& group)> settings;
+  std::function<ShareMembershipConfig(const std::string& group)> settings;
   SharePersister& persister;
 };
 
