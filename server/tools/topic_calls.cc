@@ -85,10 +85,10 @@ void DeleteTopics(Cluster& cluster, const std::vector<std::string>& names) {
   protocol::DeleteTopicsRequest request;
   request.timeout_ms = cluster.timeout_ms();
   request.topic_names = names;
-  constexpr std::int16_t kLastByNames = 5;
+  constexpr std::int16_t kLastDeleteByNames = 5;
   cluster.Insist([&] {
     const auto response =
-        cluster.Ask<protocol::DeleteTopicsResponse>(request, Cluster::kAny, kLastByNames);
+        cluster.Ask<protocol::DeleteTopicsResponse>(request, Cluster::kAny, kLastDeleteByNames);
     for (const auto& topic : response.responses) Check(topic.error_code, topic.error_message);
   });
 }

@@ -104,7 +104,8 @@ class ShareConsumer final : public RecordSource {
       WarnIfFails("Closing a share session",
                   [&] { CallAcknowledge(node, server::kFinalFetchEpoch, {}); });
     }
-    if (member_epoch_ > 0) WarnIfFails("Leaving the group", [this] { CallHeartbeat(kLeaveEpoch); });
+    if (member_epoch_ > 0)
+      WarnIfFails("Leaving the group", [this] { CallHeartbeat(kShareLeaveEpoch); });
   }
 
   std::span<const ConsumerRecord> Poll(milliseconds wait) override {
@@ -135,7 +136,7 @@ class ShareConsumer final : public RecordSource {
   }
 
  private:
-  static constexpr std::int32_t kLeaveEpoch = -1;
+  static constexpr std::int32_t kShareLeaveEpoch = -1;
 
   struct Session {
     std::set<std::int32_t> partitions;
