@@ -227,6 +227,9 @@ void ShareGroupType::SubmitChange(const std::shared_ptr<PendingChange>& pending,
     for (const auto& [key, offset] : pending->change.partitions) {
       const ShareStateResult& result = results[index++];
       if (result.error == ErrorCode::kNone) continue;
+      // The state of a deleted topic is removed with it.
+      const bool is_delete = pending->change.kind == ShareStateChange::Kind::kDelete;
+      if (is_delete && result.error == ErrorCode::kUnknownTopicOrPartition) continue;
       pending->result.failed[key] = {result.error, result.error_message};
       LOG_EVERY_T(WARNING, 10) << "failed to initialize or delete share state group="
                                << Quotable(pending->group) << " error=" << ToWire(result.error);
