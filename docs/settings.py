@@ -18,11 +18,9 @@ TYPES = ["", "boolean", "string", "int", "short", "long", "double", "list", "cla
 # A setting has an effect if the broker's code names it. These files only declare or check names.
 NOT_A_USE = re.compile(
     r"_test\.cc|(testing|fuzz|tools|commands|embed)/"
-    r"|config/(\w+_keys|\w+_change|broker_rules|config_schema|served_check|setting_hints)"
+    r"|config/((?!share_)\w+_keys|\w+_change|broker_rules|config_schema|served_check|setting_hints)"
 )
-ONLY_CHECKED = re.compile(
-    r"(group\.)?share\.|errors\.deadletterqueue\.|log\.roll\.jitter|early\.start"
-)
+ONLY_CHECKED = re.compile(r"log\.roll\.jitter|early\.start")
 
 
 class Setting(NamedTuple):

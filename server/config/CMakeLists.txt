@@ -25,8 +25,8 @@ target_link_libraries(gneiss_server PRIVATE ${GNEISS_RE2})
 
 # Types, defaults and ranges of settings, for the broker and its tools.
 gneiss_library(gneiss_config_schema
-  SOURCES broker_keys.cc config_schema.cc group_keys.cc listener_settings.cc topic_keys.cc
-          upstream_keys.cc
+  SOURCES broker_keys.cc config_schema.cc group_keys.cc listener_settings.cc share_keys.cc
+          topic_keys.cc upstream_keys.cc
   DEPS gneiss_common gneiss_messages gneiss_frame)
 target_link_libraries(gneiss_server PUBLIC gneiss_config_schema)
 

@@ -11,6 +11,7 @@
 
 #include "protocol/base/nearest_name.h"
 #include "server/base/text.h"
+#include "server/config/share_keys.h"
 
 namespace gneiss::server {
 namespace {
@@ -148,7 +149,11 @@ std::string ListFault(const ConfigKey& key, std::string_view value) {
     if (element.empty() && !IsAmong(kWithGaps, key.name)) {
       return "there is a comma too many, as one element is empty";
     }
-    if (!IsOneOf(key, element)) return Quotable(element) + " is not known";
+    if (key.allowed == kGroupDurations) {
+      if (!ParseGroupDuration(element)) return Quotable(element) + " is not GROUP:MILLISECONDS";
+    } else if (!IsOneOf(key, element)) {
+      return Quotable(element) + " is not known";
+    }
   }
   return "";
 }
@@ -247,6 +252,7 @@ std::optional<ConfigKey> FindUpstreamKey(std::string_view name) {
 ConfigKey BrokerKeyOf(std::string_view name) {
   if (const ConfigKey* known = FindBrokerKey(name)) return *known;
   if (const auto of_upstream = FindUpstreamKey(name)) return *of_upstream;
+  if (const ConfigKey* share = Find(GneissShareKeys(), name)) return *share;
   // Rates that have no default and that Kafka describes only when they are set: bytes per second.
   constexpr std::string_view kReplicationRates[] = {
       "follower.replication.throttled.rate",
@@ -275,6 +281,7 @@ std::string_view NearestBrokerKey(std::string_view name) {
   std::vector<std::string_view> names;
   for (const ConfigKey& key : BrokerKeys()) names.push_back(key.name);
   for (const ConfigKey& key : UpstreamKeys()) names.push_back(key.name);
+  for (const ConfigKey& key : GneissShareKeys()) names.push_back(key.name);
   return NearestName(name, names);
 }
 

@@ -14,6 +14,7 @@
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
+#include "server/config/share_keys.h"
 
 namespace gneiss::server {
 namespace {
@@ -75,14 +76,32 @@ std::optional<std::string> OutOfBounds(const Bounds& bounds, std::string_view na
   return std::nullopt;
 }
 
-// latest, earliest, or how far back: a duration as Java reads one, without signs.
-bool IsOffsetReset(std::string_view value) {
+// "by_duration:" and a duration as Java reads one, without signs.
+std::optional<std::chrono::milliseconds> ParseResetDuration(std::string_view value) {
   static const re2::RE2 kByDuration(
-      "by_duration:(?i:P(?:\\d{1,12}D)?"
-      "(?:T(?:\\d{1,12}H)?(?:\\d{1,12}M)?(?:\\d{1,12}(?:[.,]\\d{0,9})?S)?)?)");
-  if (value == "latest" || value == "earliest") return true;
-  const bool has_part = !value.empty() && std::string_view("PpTt").find(value.back()) == value.npos;
-  return has_part && re2::RE2::FullMatch(re2::StringPiece(value.data(), value.size()), kByDuration);
+      "by_duration:(?i:P(?:(\\d{1,12})D)?"
+      "(?:T(?:(\\d{1,12})H)?(?:(\\d{1,12})M)?(?:(\\d{1,12}(?:[.,]\\d{0,9})?)S)?)?)");
+  if (value.empty() || std::string_view("PpTt").contains(value.back())) return std::nullopt;
+  std::string days;
+  std::string hours;
+  std::string minutes;
+  std::string seconds;
+  if (!re2::RE2::FullMatch(re2::StringPiece(value.data(), value.size()), kByDuration, &days, &hours,
+                           &minutes, &seconds)) {
+    return std::nullopt;
+  }
+  std::ranges::replace(seconds, ',', '.');
+  const std::chrono::duration<double> total = std::chrono::days(ConfigInteger(days)) +
+                                              std::chrono::hours(ConfigInteger(hours)) +
+                                              std::chrono::minutes(ConfigInteger(minutes)) +
+                                              std::chrono::duration<double>(ConfigDouble(seconds));
+  // Reaches back before 1970, and still fits when it is converted to nanoseconds.
+  constexpr std::chrono::duration<double> kLongest = std::chrono::years(200);
+  return std::chrono::round<std::chrono::milliseconds>(std::min(total, kLongest));
+}
+
+bool IsOffsetReset(std::string_view value) {
+  return value == "latest" || value == "earliest" || ParseResetDuration(value).has_value();
 }
 
 std::unexpected<ConfigError> RefuseGroupConfig(std::string message) {
@@ -235,6 +254,42 @@ ShareMembershipConfig ResolveShareMembershipConfig(const BrokerConfig& broker,
           .assignment_interval = value("share.assignment.interval.ms"),
           .size_max =
               static_cast<std::size_t>(BrokerValue(broker.static_values, "group.share.max.size"))};
+}
+
+SharePartitionConfig ResolveSharePartitionConfig(const BrokerConfig& broker,
+                                                 const MetadataImage& image,
+                                                 const std::string& group) {
+  const auto number = [&](std::string_view name) {
+    return BoundedGroupValue(broker, image, group, name);
+  };
+  const auto text = [&](std::string_view name) {
+    return GroupConfigInForce(broker, image, group, name);
+  };
+  const auto list = [&](std::string_view name) {
+    return BrokerSettingIfGiven(broker, image, name).value_or("");
+  };
+  SharePartitionConfig config;
+  config.lock_duration = std::chrono::milliseconds(number("share.record.lock.duration.ms"));
+  config.delivery_count_limit = static_cast<std::int16_t>(number("share.delivery.count.limit"));
+  config.max_record_locks = static_cast<std::int32_t>(number("share.partition.max.record.locks"));
+  config.renew_enabled = ConfigBoolean(text("share.renew.acknowledge.enable"));
+  config.read_committed = text("share.isolation.level") == "read_committed";
+  config.dead_letters = !text("errors.deadletterqueue.topic.name").empty();
+  const std::string reset = text("share.auto.offset.reset");
+  if (reset == "earliest") {
+    config.offset_reset = ShareOffsetReset::kEarliest;
+  } else if (const auto duration = ParseResetDuration(reset)) {
+    config.offset_reset = ShareOffsetReset::kByDuration;
+    config.offset_reset_duration = *duration;
+  }
+  config.backoff = FindGroupDuration(list(kShareBackoffKey), group).value_or(config.backoff);
+  config.backoff_max =
+      FindGroupDuration(list(kShareBackoffMaxKey), group).value_or(config.backoff_max);
+  const std::string sparse_groups = list(kShareSparseWindowKey);
+  config.sparse_window = std::ranges::any_of(
+      SplitList(sparse_groups),
+      [&](std::string_view pattern) { return MatchesGroupPattern(pattern, group); });
+  return config;
 }
 
 }  // namespace gneiss::server

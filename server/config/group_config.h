@@ -9,6 +9,7 @@
 #include "server/config/broker_config.h"
 #include "server/config/config_change.h"
 #include "server/config/share_membership_config.h"
+#include "server/config/share_partition_config.h"
 #include "server/config/streams_group_config.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_config.h"
@@ -53,5 +54,10 @@ StreamsGroupConfig ResolveStreamsGroupConfig(const BrokerConfig& broker, const M
 ShareMembershipConfig ResolveShareMembershipConfig(const BrokerConfig& broker,
                                                    const MetadataImage& image,
                                                    const std::string& group);
+
+// Likewise for the share partitions of a share group.
+SharePartitionConfig ResolveSharePartitionConfig(const BrokerConfig& broker,
+                                                 const MetadataImage& image,
+                                                 const std::string& group);
 
 }  // namespace gneiss::server

@@ -239,5 +239,36 @@ TEST(GroupDefaultsTest, MigrationPoliciesAreNamedInAnyCase) {
   EXPECT_FALSE(Start({{"group.consumer.migration.policy", "none"}}).has_value());
 }
 
+TEST_F(GroupConfigTest, SharePartitionsFollowTheGroupsSettings) {
+  Set(ConfigResourceType::kGroup, "g", "share.auto.offset.reset", "by_duration:P1DT1H1M1,5S");
+  Set(ConfigResourceType::kGroup, "g", "share.isolation.level", "read_committed");
+  Set(ConfigResourceType::kGroup, "g", "share.delivery.count.limit", "20");  // above the bound
+  Set(ConfigResourceType::kGroup, "g", "errors.deadletterqueue.topic.name", "dlq.g");
+  const SharePartitionConfig expected{.delivery_count_limit = 10,
+                                      .read_committed = true,
+                                      .dead_letters = true,
+                                      .offset_reset = ShareOffsetReset::kByDuration,
+                                      .offset_reset_duration = milliseconds(90'061'500)};
+  EXPECT_EQ(ResolveSharePartitionConfig(broker_, *image_, "g"), expected);
+  EXPECT_EQ(ResolveSharePartitionConfig(broker_, *image_, "other"), SharePartitionConfig());
+}
+
+TEST_F(GroupConfigTest, TheFirstMatchingGroupPatternApplies) {
+  Set(ConfigResourceType::kBroker, "", "gneiss.share.redelivery.backoff.ms", "bad, a:b:7, a*:9");
+  Set(ConfigResourceType::kBroker, "", "gneiss.share.sparse.window.groups", "x,ab*");
+  EXPECT_EQ(ResolveSharePartitionConfig(broker_, *image_, "a:b"),
+            SharePartitionConfig{.backoff = milliseconds(7)});
+  EXPECT_EQ(ResolveSharePartitionConfig(broker_, *image_, "abc"),
+            (SharePartitionConfig{.backoff = milliseconds(9), .sparse_window = true}));
+  EXPECT_EQ(ResolveSharePartitionConfig(broker_, *image_, "xy"), SharePartitionConfig());
+}
+
+TEST(GroupDefaultsTest, AMalformedBackoffStopsTheStart) {
+  EXPECT_TRUE(Start({{"gneiss.share.redelivery.backoff.ms", "g:0,*:1000"}}).has_value());
+  for (const char* value : {"1000", ":1", "g:", "g:-1", "g:1s", "g:2147483648"}) {
+    EXPECT_FALSE(Start({{"gneiss.share.redelivery.backoff.ms", value}}).has_value()) << value;
+  }
+}
+
 }  // namespace
 }  // namespace gneiss::server

@@ -9,14 +9,18 @@
 #include "server/base/text.h"
 #include "server/config/authorizer_config.h"
 #include "server/config/config_schema.h"
+#include "server/config/share_keys.h"
 
 namespace gneiss::server {
 namespace {
 
 // Settings of Kafka that its DescribeConfigs does not list, or that belong to plugins.
 constexpr std::string_view kUnlistedKeys[] = {
-    "super.users",   "allow.everyone.if.no.acl.found", kJaasFileKey,
-    kMemoryMaxBytes, kInitialControllersKey,           kBootstrapFeaturesKey};
+    "super.users",          "allow.everyone.if.no.acl.found",
+    kJaasFileKey,           kMemoryMaxBytes,
+    kInitialControllersKey, kBootstrapFeaturesKey,
+    kShareBackoffKey,       kShareBackoffMaxKey,
+    kShareSparseWindowKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

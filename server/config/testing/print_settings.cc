@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "server/config/config_schema.h"
+#include "server/config/share_keys.h"
 
 namespace {
 
@@ -24,5 +25,6 @@ int main() {
   PrintKeys("Topic", gneiss::server::GneissTopicKeys());
   PrintKeys("Broker", gneiss::server::BrokerKeys());
   PrintKeys("Broker", gneiss::server::UpstreamKeys());
+  PrintKeys("Broker", gneiss::server::GneissShareKeys());
   PrintKeys("Group", gneiss::server::GroupKeys());
 }
