@@ -92,6 +92,7 @@ FOLDERS = {
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "
         "base/loops <boost/asio>",
     "server/share/lag": "coordinator/share/state replica/partitions cluster/member metadata",
+    "server/share/partition": "coordinator/share/state config",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "
         "metadata base/loops <boost/asio>",

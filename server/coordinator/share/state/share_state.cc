@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/share/state/share_state.h"
 
-#include "protocol/base/text.h"
+#include "server/base/text.h"
 
 namespace gneiss::server {
 

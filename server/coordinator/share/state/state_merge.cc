@@ -17,16 +17,6 @@ struct HasLowerPrecedence {
   }
 };
 
-void AppendCoalesced(std::vector<ShareStateBatch>& batches, const ShareStateBatch& next) {
-  if (!batches.empty() && batches.back().last_offset + 1 == next.first_offset &&
-      batches.back().delivery_state == next.delivery_state &&
-      batches.back().delivery_count == next.delivery_count) {
-    batches.back().last_offset = next.last_offset;
-  } else {
-    batches.push_back(next);
-  }
-}
-
 // Sweeps over the offsets from `offset` on, with a heap of the batches that have begun.
 std::vector<ShareStateBatch> ResolveOverlaps(const std::vector<ShareStateBatch>& sorted,
                                              std::int64_t offset) {
@@ -51,6 +41,16 @@ std::vector<ShareStateBatch> ResolveOverlaps(const std::vector<ShareStateBatch>&
 }
 
 }  // namespace
+
+void AppendCoalesced(std::vector<ShareStateBatch>& batches, const ShareStateBatch& next) {
+  if (!batches.empty() && batches.back().last_offset + 1 == next.first_offset &&
+      batches.back().delivery_state == next.delivery_state &&
+      batches.back().delivery_count == next.delivery_count) {
+    batches.back().last_offset = next.last_offset;
+  } else {
+    batches.push_back(next);
+  }
+}
 
 bool HasValidOffsets(const ShareStateBatch& batch) {
   return batch.first_offset >= 0 && batch.first_offset <= batch.last_offset &&

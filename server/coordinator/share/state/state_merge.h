@@ -7,6 +7,9 @@ namespace gneiss::server {
 
 bool HasValidOffsets(const ShareStateBatch& batch);
 
+// Appends `next`, or extends the last batch if it is adjacent and in the same state.
+void AppendCoalesced(std::vector<ShareStateBatch>& batches, const ShareStateBatch& next);
+
 // Applies an update as Kafka does, except for the epochs. For each offset the higher delivery count
 // wins, then the higher state. Offsets below the start offset, which never decreases, are dropped,
 // and so are batches without valid offsets. The update's batches may overlap and be in any order.

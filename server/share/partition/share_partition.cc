@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/share/partition/share_partition.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "server/coordinator/share/state/state_merge.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ErrorCode;
+
+std::chrono::milliseconds RedeliveryBackoff(const SharePartitionConfig& config, int deliveries) {
+  constexpr int kMaxDoublings = 30;  // of a 31-bit setting
+  const std::int64_t factor = std::int64_t{1} << std::clamp(deliveries - 1, 0, kMaxDoublings);
+  return std::min(config.backoff * factor, std::max(config.backoff, config.backoff_max));
+}
+
+// An acquired range is stored as it was before the acquisition.
+void AppendStoredForm(const InFlightRange& range, std::vector<ShareStateBatch>& batches) {
+  const bool acquired = range.state == DeliveryState::kAcquired;
+  const std::int8_t state = std::to_underlying(acquired ? DeliveryState::kAvailable : range.state);
+  const auto count = static_cast<std::int16_t>(range.delivery_count - (acquired ? 1 : 0));
+  if (count > 0) AppendCoalesced(batches, {range.first, range.last, state, count});
+}
+
+}  // namespace
+
+SharePartition::SharePartition(const ShareState& stored, const SharePartitionConfig& config)
+    : config_(config),
+      state_epoch_(stored.state_epoch),
+      leader_epoch_(stored.leader_epoch),
+      records_(stored.start_offset) {
+  for (const ShareStateBatch& batch : stored.batches) Load(batch);
+  records_.Compact();
+  if (start_offset() > stored.start_offset) ScheduleWrite(TimePoint());
+}
+
+// The share coordinator stores batches unchecked. An unknown state counts as Available.
+void SharePartition::Load(const ShareStateBatch& batch) {
+  constexpr std::int16_t kMaxCount = std::numeric_limits<std::int16_t>::max() - 1;
+  if (!HasValidOffsets(batch)) return;
+  const bool is_settled = batch.delivery_state > std::to_underlying(DeliveryState::kAcquired) &&
+                          batch.delivery_state <= std::to_underlying(DeliveryState::kArchived);
+  records_.ExtendTo(batch.last_offset);
+  for (InFlightRange& range : records_.Isolate(batch.first_offset, batch.last_offset)) {
+    range.delivery_count = std::clamp<std::int16_t>(batch.delivery_count, 0, kMaxCount);
+    if (is_settled) {
+      range.state = static_cast<DeliveryState>(batch.delivery_state);
+    } else {
+      range.acquired_together = range.size();
+    }
+    range.rejected = range.state == DeliveryState::kArchiving &&
+                     range.delivery_count < config_.delivery_count_limit;
+  }
+}
+
+SharePartitionCounts SharePartition::Counts(std::int64_t log_end) const {
+  SharePartitionCounts counts;
+  counts.waiting = std::max(log_end, end_offset()) - end_offset();
+  counts.redeliveries = redeliveries_;
+  for (const InFlightRange& range : records_.ranges()) {
+    if (range.member != nullptr) {
+      counts.held += range.size();
+    } else if (range.state == DeliveryState::kAvailable) {
+      counts.waiting += range.size();
+    } else if (range.state == DeliveryState::kArchiving) {
+      counts.archiving += range.size();
+    }
+  }
+  return counts;
+}
+
+std::int64_t SharePartition::WindowRoom() const {
+  if (!config_.sparse_window) return config_.max_record_locks - (end_offset() - start_offset());
+  if (records_.ranges().size() >= kMaxRanges) return 0;
+  std::int64_t room = config_.max_record_locks;
+  for (const InFlightRange& range : records_.ranges()) {
+    if (!range.IsFinished()) room -= range.size();
+  }
+  return room;
+}
+
+std::optional<std::int64_t> SharePartition::NextFetchOffset() const {
+  for (const InFlightRange& range : records_.ranges()) {
+    if (range.IsAcquirable()) return range.first;
+  }
+  if (WindowRoom() <= 0) return std::nullopt;
+  return end_offset();
+}
+
+std::vector<AcquiredRange> SharePartition::Acquire(const AcquireRequest& request,
+                                                   std::int64_t fetch_offset,
+                                                   std::span<const ShareLogBatch> batches,
+                                                   TimePoint now) {
+  AcquisitionPlan plan(request, config_.delivery_count_limit);
+  std::int64_t room = WindowRoom();
+  std::int64_t next = fetch_offset;
+  for (const ShareLogBatch& batch : batches) {
+    if (plan.IsFull() || (room <= 0 && next >= end_offset())) break;
+    ArchiveAvailable(next, batch.aborted ? batch.last : batch.first - 1, now);
+    next = std::max(next, batch.last + 1);
+    const bool is_new = room > 0 && batch.last >= end_offset();
+    if (is_new) {
+      room -= batch.last + 1 - end_offset();
+      records_.ExtendTo(batch.last);
+    }
+    if (!batch.aborted) plan.Add(batch, records_, is_new);
+  }
+  std::vector<AcquiredRange> acquired = std::move(plan).Take();
+  if (!acquired.empty()) Lock(request.member, acquired, now);
+  records_.Compact();
+  return acquired;
+}
+
+void SharePartition::Lock(std::string_view member, std::span<const AcquiredRange> acquired,
+                          TimePoint now) {
+  const auto owner = std::make_shared<const std::string>(member);
+  for (const AcquiredRange& selected : acquired) {
+    const std::int64_t size = selected.last - selected.first + 1;
+    if (selected.delivery_count > 1) redeliveries_ += size;
+    for (InFlightRange& range : records_.Isolate(selected.first, selected.last)) {
+      range.state = DeliveryState::kAcquired;
+      range.member = owner;
+      range.deadline = now + config_.lock_duration;
+      range.delivery_count = selected.delivery_count;
+      range.acquired_together = size;
+    }
+  }
+}
+
+// Ends the lock or the back-off of a range that already has its new state.
+void SharePartition::Unlock(InFlightRange& range, TimePoint now) const {
+  const bool available = range.state == DeliveryState::kAvailable;
+  range.member = nullptr;
+  range.delayed = available && config_.backoff.count() > 0;
+  range.deadline = TimePoint();
+  if (range.delayed) range.deadline = now + RedeliveryBackoff(config_, range.delivery_count);
+  if (!available) range.acquired_together = 0;
+}
+
+void SharePartition::Skip(std::int64_t first, std::int64_t last, TimePoint now) {
+  if (last < start_offset()) return;
+  ArchiveAvailable(first, last, now);
+  records_.Compact();
+}
+
+// The write carries only the start offset and the count: a new leader finds these offsets in the
+// log again.
+void SharePartition::ArchiveAvailable(std::int64_t first, std::int64_t last, TimePoint now) {
+  if (last < first) return;
+  records_.ExtendTo(last);
+  for (InFlightRange& range : records_.Isolate(first, last)) {
+    if (!range.IsAvailable()) continue;
+    range.state = DeliveryState::kArchived;
+    Unlock(range, now);
+    ScheduleWrite(now + kWriteDelay);
+  }
+}
+
+AcknowledgeOutcome SharePartition::Acknowledge(std::string_view member,
+                                               std::span<const ShareAcknowledgement> batches,
+                                               bool renew_allowed, TimePoint now) {
+  if (const std::string_view why = WhyMalformed(batches, renew_allowed); !why.empty()) {
+    return {ErrorCode::kInvalidRequest, why};
+  }
+  // Before the batches are expanded, so that the window bounds the number of ranges.
+  if (!batches.empty() && batches.back().last_offset >= end_offset()) {
+    const bool none_in_flight = records_.ranges().empty();
+    return {none_in_flight ? ErrorCode::kInvalidRecordState : ErrorCode::kInvalidRequest,
+            "An acknowledged offset has not been acquired."};
+  }
+  const std::vector<AcknowledgedRange> acknowledged = AcknowledgedRanges(batches, start_offset());
+  AcknowledgeOutcome outcome = CheckOwnership(member, acknowledged);
+  if (outcome.error != ErrorCode::kNone) return outcome;
+  for (const auto& [first, last, type] : acknowledged) {
+    for (InFlightRange& range : records_.Isolate(first, last)) {
+      range.state = StateAfter(type, range.delivery_count);
+      if (type == AcknowledgeType::kRenew) {
+        range.deadline = now + config_.lock_duration;
+        continue;
+      }
+      range.rejected = type == AcknowledgeType::kReject && config_.dead_letters;
+      range.tentative = true;
+      range.dirty = true;
+      outcome.needs_write = true;
+    }
+  }
+  if (outcome.needs_write) ScheduleWrite(TimePoint());
+  return outcome;
+}
+
+AcknowledgeOutcome SharePartition::CheckOwnership(
+    std::string_view member, std::span<const AcknowledgedRange> acknowledged) const {
+  std::int64_t previous_last = -1;
+  for (const auto& [first, last, type] : acknowledged) {
+    if (type == AcknowledgeType::kRenew && !config_.renew_enabled) {
+      return {ErrorCode::kInvalidRecordState, "The group does not allow renewing locks."};
+    }
+    if (first == previous_last) {
+      return {ErrorCode::kInvalidRecordState, "An offset is acknowledged twice."};
+    }
+    for (const InFlightRange& range : records_.Overlapping(first, last)) {
+      if (range.state == DeliveryState::kAcquired && range.IsOwnedBy(member)) continue;
+      return {ErrorCode::kInvalidRecordState,
+              "The member does not hold the record's acquisition lock, which may have expired."};
+    }
+    previous_last = last;
+  }
+  return {};
+}
+
+DeliveryState SharePartition::StateAfter(AcknowledgeType type, std::int16_t delivery_count) const {
+  switch (type) {
+    case AcknowledgeType::kGap:
+      return DeliveryState::kArchived;
+    case AcknowledgeType::kAccept:
+      return DeliveryState::kAcknowledged;
+    case AcknowledgeType::kRenew:
+      return DeliveryState::kAcquired;
+    case AcknowledgeType::kRelease:
+      if (delivery_count < config_.delivery_count_limit) return DeliveryState::kAvailable;
+      break;
+    case AcknowledgeType::kReject:
+      break;
+  }
+  return config_.dead_letters ? DeliveryState::kArchiving : DeliveryState::kArchived;
+}
+
+// Tentative ranges get the deadline too, so that they expire at once after a rollback.
+void SharePartition::ReleaseMember(std::string_view member, TimePoint now) {
+  for (InFlightRange& range : records_.ranges()) {
+    if (range.IsOwnedBy(member)) range.deadline = now;
+  }
+  Tick(now);
+}
+
+void SharePartition::Tick(TimePoint now) {
+  for (InFlightRange& range : records_.ranges()) {
+    if (!range.HasDeadline() || range.deadline > now) continue;
+    if (range.delayed) {
+      range.delayed = false;
+      range.deadline = TimePoint();
+      continue;
+    }
+    range.state = StateAfter(AcknowledgeType::kRelease, range.delivery_count);
+    range.dirty = true;
+    Unlock(range, now);
+    ScheduleWrite(now + kWriteDelay);
+  }
+  records_.Compact();
+}
+
+std::optional<SharePartition::TimePoint> SharePartition::NextDeadline() const {
+  std::optional<TimePoint> next;
+  if (!write_in_progress_) next = write_due_;
+  for (const InFlightRange& range : records_.ranges()) {
+    if (range.HasDeadline() && (!next || range.deadline < *next)) next = range.deadline;
+  }
+  return next;
+}
+
+void SharePartition::ScheduleWrite(TimePoint due) {
+  if (!write_due_ || due < *write_due_) write_due_ = due;
+}
+
+void SharePartition::Flush(TimePoint now) {
+  if (write_due_) ScheduleWrite(now);
+}
+
+// The start offset is the one after this write, so records accepted in order need no batches.
+std::optional<ShareState> SharePartition::TakeWrite(TimePoint now) {
+  if (write_in_progress_ || !write_due_ || *write_due_ > now) return std::nullopt;
+  write_in_progress_ = true;
+  write_due_.reset();
+  ShareState state{
+      .state_epoch = state_epoch_, .leader_epoch = leader_epoch_, .start_offset = start_offset()};
+  std::int64_t complete = 0;
+  for (InFlightRange& range : records_.ranges()) {
+    range.writing = std::exchange(range.dirty, false);
+    if (range.IsTerminal() && range.first == state.start_offset) {
+      state.start_offset = range.last + 1;
+      continue;
+    }
+    if (range.IsTerminal()) complete += range.size();
+    if (range.writing) AppendStoredForm(range, state.batches);
+  }
+  state.delivery_complete_count = static_cast<std::int32_t>(
+      std::min<std::int64_t>(complete, std::numeric_limits<std::int32_t>::max()));
+  return state;
+}
+
+void SharePartition::CompleteWrite(bool success, TimePoint now) {
+  write_in_progress_ = false;
+  for (InFlightRange& range : records_.ranges()) {
+    // A range that has changed since is decided by the next write.
+    if (!std::exchange(range.writing, false) || range.dirty) continue;
+    range.dirty = !success;
+    if (!std::exchange(range.tentative, false)) continue;
+    if (success) {
+      Unlock(range, now);
+    } else {
+      range.state = DeliveryState::kAcquired;
+      range.rejected = false;
+    }
+  }
+  if (!success) ScheduleWrite(now + kWriteDelay);
+  records_.Compact();
+}
+
+std::vector<ArchivingRange> SharePartition::TakeDeadLetters() {
+  std::vector<ArchivingRange> letters;
+  for (InFlightRange& range : records_.ranges()) {
+    if (range.state != DeliveryState::kArchiving || range.dirty || range.writing) continue;
+    if (std::exchange(range.dead_lettered, true)) continue;
+    letters.push_back({range.first, range.last, range.delivery_count, range.rejected});
+  }
+  return letters;
+}
+
+void SharePartition::CompleteDeadLetters(std::int64_t first, std::int64_t last, TimePoint now) {
+  for (InFlightRange& range : records_.Isolate(first, last)) {
+    if (!std::exchange(range.dead_lettered, false)) continue;
+    range.state = DeliveryState::kArchived;
+    range.rejected = false;
+    range.dirty = true;
+    ScheduleWrite(now + kWriteDelay);
+  }
+  records_.Compact();
+}
+
+}  // namespace gneiss::server
