@@ -16,6 +16,12 @@ void BatchList::push_back(const SharedBytes& batch) {
   Add(batch.view());
 }
 
+void BatchList::AddFrom(const BatchList& other, std::size_t index) {
+  const Run& run = *std::prev(std::ranges::upper_bound(other.runs_, index, {}, &Run::first));
+  BeginRun(run.owner, run.is_mapped);
+  Add(other.batches_[index]);
+}
+
 void BatchList::BeginRun(std::shared_ptr<const void> owner, bool is_mapped) {
   if (!runs_.empty() && runs_.back().owner == owner && runs_.back().is_mapped == is_mapped) return;
   runs_.push_back({.first = size(), .owner = std::move(owner), .is_mapped = is_mapped});

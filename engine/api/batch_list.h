@@ -54,6 +54,7 @@ class BatchList {
   // The batches that Add gets from now on belong to `owner`. `is_mapped`: as in Fragment.
   void BeginRun(std::shared_ptr<const void> owner, bool is_mapped = false);
   void Add(std::span<const std::byte> batch) { batches_.push_back(batch); }
+  void AddFrom(const BatchList& other, std::size_t index);
 
   // All batches, to be sent.
   std::vector<Fragment> ToFragments() &&;
