@@ -36,6 +36,7 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
+        "share "
         "coordinator/share "
         "share/dead_letters "
         "upstream upstream/offsets upstream/client "
@@ -53,6 +54,7 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
+        "share "
         "share/lag "
         "coordinator/share coordinator/share/state "
         "coordinator/group/streams "
@@ -62,6 +64,7 @@ FOLDERS = {
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
         "<boost/asio>",
     "server/handlers/common":
+        "share share/partition "
         "coordinator/group/share "
         "upstream upstream/topics upstream/proxy upstream/client "
         "coordinator/group/offsets security/authorizer "
@@ -93,6 +96,9 @@ FOLDERS = {
         "base/loops <boost/asio>",
     "server/share/lag": "coordinator/share/state replica/partitions cluster/member metadata",
     "server/share/partition": "coordinator/share/state config",
+    "server/share":
+        "share/partition share/dead_letters coordinator/share/state coordinator/runtime "
+        "replica/partitions config metadata base/loops <boost/asio>",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "
         "metadata base/loops <boost/asio>",

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/share/share_log_read.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/records/record_batch.h"
+
+namespace gneiss::server {
+namespace {
+
+bool IsAbortedBatch(const engine::PartitionLog& log, const records::BatchHeader& header) {
+  if (!header.is_transactional() || header.is_control()) return false;
+  const auto aborted = log.AbortedTransactions(header.base_offset, header.next_offset());
+  return std::ranges::find(aborted, header.producer_id, &engine::AbortedTransaction::producer_id) !=
+         aborted.end();
+}
+
+}  // namespace
+
+Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const ShareReadRange& range,
+                                       std::size_t bytes_max, engine::ReadTier tier) {
+  const Offset clean_end = log.offsets().clean_end;
+  engine::ReadLimits bounds{.bytes_max = bytes_max, .upper_bound = range.wanted_end, .tier = tier};
+  Result<engine::ReadView> view = log.Read(range.from, bounds);
+  if (view && view->batches.empty()) {  // compacted: the next batch may be far away
+    bounds = {.bytes_max = 1, .upper_bound = range.readable_end, .tier = tier};
+    view = log.Read(range.from, bounds);
+  }
+  if (!view) return std::unexpected(view.error());
+
+  ShareLogRead read{.view = std::move(*view), .batches = {}};
+  read.batches.reserve(read.view.batches.size());
+  for (const SharedBytes batch : read.view.batches) {
+    GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
+    // An empty batch may span 2^31 offsets, which a client would acknowledge one by one.
+    const bool is_skipped =
+        header.record_count == 0 || (range.read_committed && IsAbortedBatch(log, header));
+    read.batches.push_back({header.base_offset.value(), header.last_offset().value(), is_skipped});
+  }
+  if (!range.read_committed) return read;
+  const engine::LogOffsets after = log.offsets();
+  if (after.log_start > range.from || after.clean_end != clean_end) {
+    return Fail(Errc::kOutOfRange, "aborted transactions were removed during the read");
+  }
+  return read;
+}
+
+wire::Records AcquiredBatches(ShareLogRead read, std::span<const AcquiredRange> acquired) {
+  engine::BatchList selected;
+  auto range = acquired.begin();
+  for (std::size_t i = 0; i < read.batches.size(); ++i) {
+    while (range != acquired.end() && range->last < read.batches[i].first) ++range;
+    if (range == acquired.end()) break;
+    if (range->first <= read.batches[i].last) selected.AddFrom(read.view.batches, i);
+  }
+  wire::Records out;
+  for (Fragment& run : std::move(selected).ToFragments()) out.Append(std::move(run));
+  return out;
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/share/share_partition_leader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+
+#include "server/share/dead_letters/dead_letter_writer.h"
+
+namespace gneiss::server {
+namespace {
+
+// A read acquires nothing if its batches are aborted, or another fetch was faster.
+constexpr int kShareReadAttempts = 4;
+
+bool MeetsByteLimits(const ShareLogRead& read, const ShareReadRange& range,
+                     const ShareFetchLimits& limits) {
+  if (read.batches.empty()) return true;
+  if (read.view.bytes > limits.bytes_max) return limits.at_least_one_batch;
+  const bool has_more = read.batches.back().last + 1 < range.readable_end.value();
+  return has_more || read.view.bytes >= limits.bytes_min;
+}
+
+}  // namespace
+
+SharePartitionLeader::SharePartitionLeader(const Services& services, std::string group,
+                                           PartitionPtr partition,
+                                           const SharePartitionConfig& config)
+    : services_(services),
+      group_(std::move(group)),
+      partition_(std::move(partition)),
+      latest_(partition_->log->offsets().high_watermark),
+      config_(config) {}
+
+template <class Change>
+void SharePartitionLeader::Update(Change change) {
+  std::optional<ShareState> write;
+  std::vector<ArchivingRange> dead_letters;
+  {
+    const MutexLock lock(mutex_);
+    if (state_ == nullptr) return;
+    const TimePoint now = services_.clock.Now();
+    change(*state_, now);
+    write = state_->TakeWrite(now);
+    if (write) in_current_write_.swap(in_next_write_);
+    dead_letters = state_->TakeDeadLetters();
+    if (const auto deadline = state_->NextDeadline()) SetAlarm(*deadline);
+    waiters_.NoteChange();
+    WakeOrWatch();
+  }
+  for (const ArchivingRange& range : dead_letters) WriteDeadLetters(range);
+  if (!write) return;
+  Submit(ShareStateOperation::kWrite, std::move(*write),
+         [](SharePartitionLeader& self, const ShareStateResult& result) {
+           self.OnStateWritten(result.error);
+         });
+}
+
+void SharePartitionLeader::Submit(ShareStateOperation operation, ShareState state,
+                                  StateHandler handler) {
+  services_.persister.Submit(
+      {.operation = operation,
+       .key = {group_, partition_->topic_id, partition_->tp.partition},
+       .state = std::move(state)},
+      [weak = weak_from_this(), then = std::move(handler)](ShareStateResult result) mutable {
+        if (const auto self = weak.lock()) then(*self, std::move(result));
+      });
+}
+
+void SharePartitionLeader::Close() {
+  const MutexLock lock(mutex_);
+  CloseWith(ErrorCode::kNotLeaderOrFollower);
+}
+
+bool SharePartitionLeader::CloseIfIdle() {
+  const MutexLock lock(mutex_);
+  if (state_ != nullptr &&
+      (state_->HasUnwrittenState() || state_->Counts(state_->end_offset()).archiving > 0)) {
+    return false;
+  }
+  CloseWith(ErrorCode::kNotLeaderOrFollower);
+  return true;
+}
+
+void SharePartitionLeader::CloseWith(ErrorCode error) {
+  close_error_ = error;
+  state_.reset();
+  alarm_.reset();
+  if (watch_ != 0) partition_->log->Unwatch(std::exchange(watch_, 0));
+  for (AcknowledgeDone& done : std::exchange(in_current_write_, {})) done(error, {});
+  for (AcknowledgeDone& done : std::exchange(in_next_write_, {})) done(error, {});
+  waiters_.WakeAll();
+}
+
+bool SharePartitionLeader::Serves(const Partition& current) const {
+  const MutexLock lock(mutex_);
+  return close_error_ == ErrorCode::kNone && current.log == partition_->log &&
+         current.leader_epoch <= partition_->leader_epoch;
+}
+
+void SharePartitionLeader::SetConfig(const SharePartitionConfig& config) {
+  const MutexLock lock(mutex_);
+  config_ = config;
+  if (state_ == nullptr) return;
+  state_->SetConfig(config);
+  waiters_.NoteChange();
+  WakeOrWatch();
+}
+
+std::optional<SharePartitionStats> SharePartitionLeader::Stats() const {
+  const MutexLock lock(mutex_);
+  if (state_ == nullptr) return std::nullopt;
+  const auto counts = state_->Counts(ReadableEnd(partition_->log->offsets()).value());
+  return SharePartitionStats{.group = group_,
+                             .tp = partition_->tp,
+                             .start_offset = Offset(state_->start_offset()),
+                             .waiting = counts.waiting,
+                             .held = counts.held,
+                             .archiving = counts.archiving,
+                             .redeliveries = counts.redeliveries};
+}
+
+Offset SharePartitionLeader::ReadableEnd(const engine::LogOffsets& offsets) const {
+  return config_.read_committed ? offsets.last_stable : offsets.high_watermark;
+}
+
+std::optional<ShareReadRange> SharePartitionLeader::PlanRead(std::int32_t max_records,
+                                                             ErrorCode& error) {
+  const MutexLock lock(mutex_);
+  error = close_error_;
+  if (state_ == nullptr) return std::nullopt;
+  const std::optional<std::int64_t> next = state_->NextFetchOffset();
+  const Offset end = ReadableEnd(partition_->log->offsets());
+  if (!next || *next >= end.value()) return std::nullopt;
+  // Records inside the window may be held or finished, and then do not count.
+  const std::int64_t window = config_.max_record_locks;
+  const std::int64_t in_flight = max_records == 1 ? 0 : state_->end_offset() - *next;
+  const Offset wanted_end(*next + std::min(window, in_flight + max_records));
+  return ShareReadRange{Offset(*next), std::min(wanted_end, end), end, config_.read_committed};
+}
+
+std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimits& limits,
+                                                            engine::ReadTier tier) {
+  const engine::PartitionLog& log = *partition_->log;
+  ShareFetchResult result;
+  for (int attempt = 0; attempt < kShareReadAttempts && result.acquired.empty(); ++attempt) {
+    const auto planned = PlanRead(limits.acquire.max_records, result.error);
+    if (!planned) break;
+    const ShareReadRange& range = *planned;
+    Result<ShareLogRead> read = ReadForShareFetch(log, range, limits.bytes_max, tier);
+    if (!read) {
+      const Errc code = read.error().code;
+      if (code == Errc::kWouldBlock) return std::nullopt;
+      if (code != Errc::kOutOfRange) return ShareFetchResult{.error = ToKafka(code)};
+      const std::int64_t log_start = log.offsets().log_start.value();
+      Update([&](SharePartition& state, TimePoint now) { state.Skip(0, log_start - 1, now); });
+      continue;
+    }
+    if (!MeetsByteLimits(*read, range, limits)) break;
+    Update([&](SharePartition& state, TimePoint now) {
+      if (read->batches.empty()) {
+        state.Skip(range.from.value(), range.readable_end.value() - 1, now);
+      } else {
+        result.acquired = state.Acquire(limits.acquire, range.from.value(), read->batches, now);
+      }
+    });
+    result.records = AcquiredBatches(std::move(*read), result.acquired);
+  }
+  return result;
+}
+
+void SharePartitionLeader::Acknowledge(std::string_view member,
+                                       std::span<const ShareAcknowledgement> batches,
+                                       bool renew_allowed, AcknowledgeDone done) {
+  {
+    const MutexLock lock(mutex_);
+    if (state_ == nullptr) {
+      done(ErrorCode::kInvalidRecordState, "The share partition was reloaded; its locks are gone.");
+      return;
+    }
+    const AcknowledgeOutcome outcome =
+        state_->Acknowledge(member, batches, renew_allowed, services_.clock.Now());
+    if (outcome.needs_write) {
+      in_next_write_.push_back(std::move(done));
+    } else {
+      done(outcome.error, outcome.error_message);
+    }
+  }
+  Update([](SharePartition&, TimePoint) {});
+}
+
+void SharePartitionLeader::OnStateWritten(ErrorCode error) {
+  {
+    const MutexLock lock(mutex_);
+    if (state_ == nullptr) return;
+    if (error == ErrorCode::kFencedLeaderEpoch || error == ErrorCode::kFencedStateEpoch ||
+        error == ErrorCode::kInvalidRequest) {  // the last: the state was deleted
+      CloseWith(ErrorCode::kNotLeaderOrFollower);
+      return;
+    }
+    state_->CompleteWrite(error == ErrorCode::kNone, services_.clock.Now());
+    for (AcknowledgeDone& done : in_current_write_) done(error, {});
+    in_current_write_.clear();
+  }
+  Update([](SharePartition&, TimePoint) {});
+}
+
+void SharePartitionLeader::ReleaseAll(std::string_view member) {
+  Update([member](SharePartition& state, TimePoint now) {
+    state.ReleaseMember(member, now);
+    state.Flush(now);
+  });
+}
+
+void SharePartitionLeader::WriteDeadLetters(const ArchivingRange& range) {
+  services_.dead_letters.Write(
+      {.group = group_,
+       .tp = partition_->tp,
+       .topic_id = partition_->topic_id,
+       .first = Offset(range.first),
+       .last = Offset(range.last),
+       .delivery_count = range.delivery_count,
+       .cause = range.rejected ? DeadLetterCause::kRejected : DeadLetterCause::kDeliveryLimit},
+      weak_from_this(), [weak = weak_from_this(), range] {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
+        self->Update([&range](SharePartition& state, TimePoint now) {
+          state.CompleteDeadLetters(range.first, range.last, now);
+        });
+      });
+}
+
+// The alarm is never postponed: under load it rings once per lock duration, and is set again.
+void SharePartitionLeader::SetAlarm(TimePoint time) {
+  if (time >= alarm_time_) return;
+  if (alarm_ == nullptr) {
+    alarm_ = std::make_unique<LoopAlarm>(services_.loop, [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->OnAlarm();
+    });
+  }
+  alarm_time_ = time;
+  alarm_->WakeAt(time);
+}
+
+void SharePartitionLeader::OnAlarm() {
+  bool is_loading = false;
+  {
+    const MutexLock lock(mutex_);
+    alarm_time_ = TimePoint::max();
+    is_loading = state_ == nullptr && close_error_ == ErrorCode::kNone;
+  }
+  if (is_loading) {
+    Load();
+  } else {
+    Update([](SharePartition& state, TimePoint now) { state.Tick(now); });
+  }
+}
+
+void SharePartitionLeader::Park(const ShareWaiter& waiter) {
+  const MutexLock lock(mutex_);
+  waiters_.Add(waiter);
+  if (close_error_ != ErrorCode::kNone) waiter.wake();
+  WakeOrWatch();
+}
+
+void SharePartitionLeader::Unpark(const ShareWaiter& waiter) {
+  const MutexLock lock(mutex_);
+  waiters_.Remove(waiter);
+  WakeOrWatch();
+}
+
+void SharePartitionLeader::WakeOrWatch() {
+  if (state_ == nullptr || waiters_.empty()) return;
+  const std::optional<std::int64_t> next = state_->NextFetchOffset();
+  if (!next) return;
+  engine::PartitionLog& log = *partition_->log;
+  engine::LogOffsets offsets = log.offsets();
+  while (watch_ == 0) {
+    const Offset seen = offsets.high_watermark;
+    // The log calls under its own mutex, which is taken here under ours.
+    watch_ = log.WatchHighWatermark(seen, [weak = weak_from_this(), loop = services_.loop] {
+      boost::asio::post(loop, [weak] {
+        if (const auto self = weak.lock()) self->OnHighWatermark();
+      });
+    });
+    if (watch_ != 0) break;
+    offsets = log.offsets();
+    if (offsets.high_watermark == seen) break;  // the log is closed
+  }
+  if (*next < ReadableEnd(offsets).value()) waiters_.WakeFirst();
+}
+
+void SharePartitionLeader::OnHighWatermark() {
+  const MutexLock lock(mutex_);
+  watch_ = 0;
+  waiters_.NoteChange();
+  WakeOrWatch();
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/any_io_executor.hpp>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/mutex.h"
+#include "server/base/error_mapping.h"
+#include "server/coordinator/runtime/loop_alarm.h"
+#include "server/coordinator/share/state/share_persister.h"
+#include "server/replica/partitions/partition_table.h"
+#include "server/share/partition/share_partition.h"
+#include "server/share/share_log_read.h"
+#include "server/share/share_wait_queue.h"
+
+namespace gneiss::server {
+
+class DeadLetterWriter;
+class StoragePool;
+
+struct SharePartitionStats {
+  std::string group;
+  TopicPartition tp;
+  Offset start_offset;
+  std::int64_t waiting = 0;
+  std::int64_t held = 0;
+  std::int64_t archiving = 0;
+  std::int64_t redeliveries = 0;
+};
+
+struct ShareFetchLimits {
+  AcquireRequest acquire;
+  std::size_t bytes_min = 0;
+  std::size_t bytes_max = 0;
+  bool at_least_one_batch = true;
+};
+
+struct ShareFetchResult {
+  ErrorCode error = ErrorCode::kNone;
+  std::vector<AcquiredRange> acquired{};
+  wire::Records records{};
+};
+
+// SharePartitionLeader runs one SharePartition during one leader epoch: it loads and writes the
+// state, reads the log, keeps the timer, and wakes parked fetches. At most one state write is in
+// progress; acknowledgements that arrive meanwhile share the next one.
+// Threads: any. The mutex is not held while the log is read or the persister is called.
+class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionLeader> {
+ public:
+  // Outlives all requests and callbacks.
+  struct Services {
+    Clock& clock;
+    SharePersister& persister;
+    DeadLetterWriter& dead_letters;
+    StoragePool& storage;
+    boost::asio::any_io_executor loop;
+  };
+  // Runs once, on any thread and under locks: it may only post. The message is a literal.
+  using AcknowledgeDone = std::move_only_function<void(ErrorCode, std::string_view)>;
+
+  SharePartitionLeader(const Services& services, std::string group, PartitionPtr partition,
+                       const SharePartitionConfig& config);
+
+  // Reads the stored state, and retries while the share coordinator is unavailable. Fetches
+  // acquire nothing until then.
+  void Load() EXCLUDES(mutex_);
+  // Fails parked fetches and pending acknowledgements with NOT_LEADER_OR_FOLLOWER.
+  void Close() EXCLUDES(mutex_);
+  // False while state or dead letters remain to be written.
+  bool CloseIfIdle() EXCLUDES(mutex_);
+  // False if it is closed, or `current` has a newer leader epoch or another log.
+  bool Serves(const Partition& current) const EXCLUDES(mutex_);
+  const Partition& partition() const { return *partition_; }
+  void SetConfig(const SharePartitionConfig& config) EXCLUDES(mutex_);
+  std::optional<SharePartitionStats> Stats() const EXCLUDES(mutex_);
+
+  // Returns nullopt if the read needs ReadTier::kAll.
+  std::optional<ShareFetchResult> Fetch(const ShareFetchLimits& limits, engine::ReadTier tier)
+      EXCLUDES(mutex_);
+  void Acknowledge(std::string_view member, std::span<const ShareAcknowledgement> batches,
+                   bool renew_allowed, AcknowledgeDone done) EXCLUDES(mutex_);
+  void ReleaseAll(std::string_view member) EXCLUDES(mutex_);
+
+  // The waiter is also woken for records that are available already.
+  void Park(const ShareWaiter& waiter) EXCLUDES(mutex_);
+  void Unpark(const ShareWaiter& waiter) EXCLUDES(mutex_);
+
+ private:
+  using StateHandler = std::move_only_function<void(SharePartitionLeader&, ShareStateResult)>;
+
+  void Submit(ShareStateOperation operation, ShareState state, StateHandler handler)
+      EXCLUDES(mutex_);
+  void OnStateRead(ShareStateResult result) EXCLUDES(mutex_);
+  void StoreStartOffset(ShareState stored, const SharePartitionConfig& config) EXCLUDES(mutex_);
+  void FinishLoad(ErrorCode error, const ShareState& stored) EXCLUDES(mutex_);
+
+  std::optional<ShareReadRange> PlanRead(std::int32_t max_records, ErrorCode& error)
+      EXCLUDES(mutex_);
+  Offset ReadableEnd(const engine::LogOffsets& offsets) const REQUIRES(mutex_);
+
+  // Applies `change` if the state is loaded, and starts what is due afterwards.
+  template <class Change>
+  void Update(Change change) EXCLUDES(mutex_);
+  void OnStateWritten(ErrorCode error) EXCLUDES(mutex_);
+  void WriteDeadLetters(const ArchivingRange& range) EXCLUDES(mutex_);
+  void SetAlarm(TimePoint time) REQUIRES(mutex_);
+  void OnAlarm() EXCLUDES(mutex_);
+  void WakeOrWatch() REQUIRES(mutex_);
+  void OnHighWatermark() EXCLUDES(mutex_);
+  void CloseWith(ErrorCode error) REQUIRES(mutex_);
+
+  const Services& services_;
+  const std::string group_;
+  const PartitionPtr partition_;
+  const Offset latest_;  // at the first fetch, however long the load takes
+
+  mutable Mutex mutex_;
+  SharePartitionConfig config_ GUARDED_BY(mutex_);
+  std::unique_ptr<SharePartition> state_ GUARDED_BY(mutex_);  // null while loading or closed
+  ErrorCode close_error_ GUARDED_BY(mutex_) = ErrorCode::kNone;
+  std::vector<AcknowledgeDone> in_current_write_ GUARDED_BY(mutex_);
+  std::vector<AcknowledgeDone> in_next_write_ GUARDED_BY(mutex_);
+  ShareWaitQueue waiters_ GUARDED_BY(mutex_);
+  engine::PartitionLog::WatchId watch_ GUARDED_BY(mutex_) = 0;
+  std::unique_ptr<LoopAlarm> alarm_ GUARDED_BY(mutex_);  // made on first use
+  TimePoint alarm_time_ GUARDED_BY(mutex_) = TimePoint::max();
+};
+using SharePartitionLeaderPtr = std::shared_ptr<SharePartitionLeader>;
+
+}  // namespace gneiss::server

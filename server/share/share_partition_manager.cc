@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/share/share_partition_manager.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "server/base/limits.h"
+#include "server/config/config_schema.h"
+#include "server/config/effective_config.h"
+#include "server/config/group_config.h"
+
+namespace gneiss::server {
+namespace {
+
+// How soon a closed connection or a new leader is noticed. No timer runs without share groups.
+constexpr std::chrono::milliseconds kShareSweepInterval{100};
+// A group without sessions stays loaded while its writes or dead letters fail. After this many
+// sweeps the next session reloads it regardless, and the dead letters resume from the stored state.
+constexpr int kShareSweepsUntilStale = 5;
+
+ShareSessionCache::Limits ShareSessionLimits(const SharePartitionManager::Parts& parts) {
+  const std::int64_t sessions = ConfigInteger(BrokerSettingInForce(
+      parts.config, *parts.metadata.image(), "group.share.max.share.sessions"));
+  return {.sessions = static_cast<std::size_t>(sessions),
+          .partitions = limits::kFetchSessionPartitionsMax};
+}
+
+}  // namespace
+
+SharePartitionManager::SharePartitionManager(Parts parts)
+    : parts_(std::move(parts)),
+      sessions_(ShareSessionLimits(parts_)),
+      sweep_alarm_(parts_.services.loop, [this] { Sweep(); }) {
+  parts_.metadata.Subscribe(
+      [this](const MetadataImage&, const MetadataImage&) { metadata_changed_ = true; });
+}
+
+void SharePartitionManager::Stop() {
+  const MutexLock lock(mutex_);
+  is_stopped_ = true;
+  sweep_alarm_.Cancel();
+  for (auto& [name, group] : groups_) UnloadAll(group);
+  groups_.clear();
+}
+
+std::expected<ShareSessionPartitions, ErrorCode> SharePartitionManager::UpdateSession(
+    const ShareSessionKey& key, ShareSessionUpdate update) {
+  const MutexLock lock(mutex_);
+  if (update.epoch == kInitialShareEpoch && !sessions_.HasGroup(key.group)) {
+    // The offsets may have been reset since the last sweep.
+    if (const auto group = groups_.find(key.group); group != groups_.end()) {
+      UnloadIdle(group->second);
+      const int sweeps = std::exchange(group->second.sweeps_without_session, 0);
+      if (sweeps == kShareSweepsUntilStale) UnloadAll(group->second);
+    }
+  }
+  ScheduleSweep();
+  return sessions_.Update(key, std::move(update));
+}
+
+void SharePartitionManager::CloseSession(const ShareSessionKey& key,
+                                         const ShareSessionPartitions& partitions) {
+  ReleaseSession(key, partitions);
+  const MutexLock lock(mutex_);
+  sessions_.Remove(key);
+}
+
+void SharePartitionManager::ReleaseSession(const ShareSessionKey& key,
+                                           const ShareSessionPartitions& partitions) const {
+  for (const ShareTopicPartition& id : *partitions) {
+    if (const SharePartitionLeaderPtr leader = Find(key.group, id)) leader->ReleaseAll(key.member);
+  }
+}
+
+SharePartitionLeaderPtr SharePartitionManager::Find(const std::string& group,
+                                                    const ShareTopicPartition& id) const {
+  const MutexLock lock(mutex_);
+  const auto found = groups_.find(group);
+  if (found == groups_.end()) return nullptr;
+  const auto leader = found->second.leaders.find(id);
+  return leader == found->second.leaders.end() ? nullptr : leader->second;
+}
+
+SharePartitionLeaderPtr SharePartitionManager::FindOrLoad(const std::string& group,
+                                                          const PartitionPtr& partition) {
+  SharePartitionLeaderPtr leader;
+  {
+    const MutexLock lock(mutex_);
+    if (is_stopped_) return nullptr;
+    Group& found = GroupWithCurrentConfig(group);
+    SharePartitionLeaderPtr& slot = found.leaders[{partition->topic_id, partition->tp.partition}];
+    if (slot != nullptr) {
+      if (slot->Serves(*partition)) return slot;
+      slot->Close();
+    }
+    slot = std::make_shared<SharePartitionLeader>(parts_.services, group, partition, found.config);
+    leader = slot;
+  }
+  metadata_changed_ = true;  // `partition` may be older than the last sweep
+  leader->Load();
+  return leader;
+}
+
+SharePartitionConfig SharePartitionManager::ConfigOf(const std::string& group) {
+  const MutexLock lock(mutex_);
+  return GroupWithCurrentConfig(group).config;
+}
+
+std::vector<SharePartitionStats> SharePartitionManager::Stats() const {
+  std::vector<SharePartitionLeaderPtr> leaders;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [name, group] : groups_) {
+      for (const auto& [id, leader] : group.leaders) leaders.push_back(leader);
+    }
+  }
+  std::vector<SharePartitionStats> all;
+  for (const SharePartitionLeaderPtr& leader : leaders) {
+    if (auto stats = leader->Stats()) all.push_back(std::move(*stats));
+  }
+  return all;
+}
+
+SharePartitionManager::Group& SharePartitionManager::GroupWithCurrentConfig(
+    const std::string& name) {
+  Group& group = groups_[name];
+  MetadataImagePtr image = parts_.metadata.image();
+  if (group.image == image) return group;
+  ScheduleSweep();
+  const SharePartitionConfig config = ResolveSharePartitionConfig(parts_.config, *image, name);
+  group.image = std::move(image);
+  if (group.config == config) return group;
+  group.config = config;
+  for (const auto& [id, leader] : group.leaders) leader->SetConfig(group.config);
+  return group;
+}
+
+void SharePartitionManager::UnloadDeposed(Group& group) const {
+  std::erase_if(group.leaders, [this](const auto& entry) {
+    SharePartitionLeader& leader = *entry.second;
+    const TopicPartition& tp = leader.partition().tp;
+    const PartitionPtr current = parts_.partitions.Find(tp.topic, tp.partition);
+    if (current != nullptr && leader.Serves(*current)) return false;
+    leader.Close();
+    return true;
+  });
+}
+
+void SharePartitionManager::UnloadIdle(Group& group) {
+  std::erase_if(group.leaders, [](const auto& entry) { return entry.second->CloseIfIdle(); });
+}
+
+void SharePartitionManager::UnloadAll(Group& group) {
+  for (const auto& [id, leader] : std::exchange(group.leaders, {})) leader->Close();
+}
+
+void SharePartitionManager::ScheduleSweep() {
+  if (is_stopped_ || std::exchange(is_sweep_scheduled_, true)) return;
+  sweep_alarm_.WakeAt(parts_.services.clock.Now() + kShareSweepInterval);
+}
+
+void SharePartitionManager::Sweep() {
+  std::map<ShareSessionKey, ShareSessionPartitions> disconnected;
+  {
+    const MutexLock lock(mutex_);
+    const bool changed = metadata_changed_.exchange(false);
+    for (auto at = groups_.begin(); at != groups_.end();) {
+      if (changed) UnloadDeposed(GroupWithCurrentConfig(at->first));
+      const bool is_unused = !sessions_.HasGroup(at->first);
+      if (is_unused) UnloadIdle(at->second);
+      int& sweeps = at->second.sweeps_without_session;
+      sweeps = is_unused ? std::min(sweeps + 1, kShareSweepsUntilStale) : 0;
+      at = is_unused && at->second.leaders.empty() ? groups_.erase(at) : std::next(at);
+    }
+    disconnected = sessions_.RemoveDisconnected();
+    is_sweep_scheduled_ = false;
+    if (!groups_.empty() || !sessions_.empty()) ScheduleSweep();
+  }
+  for (const auto& [key, partitions] : disconnected) ReleaseSession(key, partitions);
+}
+
+}  // namespace gneiss::server
