@@ -450,6 +450,12 @@ def _share_group_heartbeat(*_):
             yield f"{group} {len(topics)} {topics[0]}", {**member, "SubscribedTopicNames": topics}
 
 
+def _share_session(*_):
+    """With an epoch, so that no session is opened."""
+    for group in GROUPS:
+        yield group, {"GroupId": group, "MemberId": "somebody", "ShareSessionEpoch": 1}
+
+
 def _share_group_describe(*_):
     for group in GROUPS:
         yield group, {"GroupIds": [group], "IncludeAuthorizedOperations": True}
@@ -555,6 +561,8 @@ REQUESTS = {
     "ConsumerGroupDescribe": _consumer_group_describe,
     "ShareGroupHeartbeat": _share_group_heartbeat,
     "ShareGroupDescribe": _share_group_describe,
+    "ShareFetch": _share_session,
+    "ShareAcknowledge": _share_session,
     "DescribeShareGroupOffsets": _describe_share_group_offsets,
     "DeleteShareGroupOffsets": _delete_share_group_offsets,
     "AlterShareGroupOffsets": _alter_share_group_offsets,

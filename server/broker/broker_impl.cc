@@ -188,6 +188,7 @@ Status BrokerImpl::OpenData() {
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
   OpenCoordinators();
+  OpenSharePartitions();
   PrepareLinkedTopics();
   telemetry_ = std::make_unique<ClientTelemetry>(
       *metadata_, Clock::System(), static_cast<std::size_t>(config_.telemetry_max_bytes),
@@ -343,6 +344,18 @@ void BrokerImpl::OpenCoordinators() {
                                     .tasks = tasks_,
                                     .loop = loops_.front()->loop.executor(),
                                     .others = others});
+}
+
+void BrokerImpl::OpenSharePartitions() {
+  share_partitions_ = std::make_unique<SharePartitionManager>(
+      SharePartitionManager::Parts{.config = config_,
+                                   .metadata = *metadata_,
+                                   .partitions = *partitions_,
+                                   .services = {.clock = Clock::System(),
+                                                .persister = *share_persister_,
+                                                .dead_letters = *dead_letters_,
+                                                .storage = *storage_,
+                                                .loop = loops_.front()->loop.executor()}});
 }
 
 void BrokerImpl::PrepareLinkedTopics() {
@@ -550,6 +563,7 @@ Status BrokerImpl::Stop() {
   if (std::exchange(serving_, false)) {
     if (cluster_ != nullptr) cluster_->Leave(limits::kLeaveMax);
     CloseConnections();
+    share_partitions_->Stop();
     dead_letters_->Stop();
     offsets_->Stop();
     cursor_retention_->Stop();

@@ -43,6 +43,7 @@
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
 #include "server/share/dead_letters/dead_letter_queue.h"
+#include "server/share/share_partition_manager.h"
 #include "server/upstream/offsets/broker_offsets.h"
 #include "server/upstream/offsets/cursor_retention.h"
 #include "server/upstream/upstream.h"
@@ -93,6 +94,7 @@ class BrokerImpl final : public Broker {
   PartitionTable& partitions() const override { return *partitions_; }
   GroupCoordinator& groups() const override { return *groups_; }
   ShareCoordinator& share_coordinator() const override { return *share_coordinator_; }
+  SharePartitionManager& share_partitions() const override { return *share_partitions_; }
   SharePersister& share_persister() const override { return *share_persister_; }
   TransactionCoordinator& transactions() const override { return *transactions_; }
   FetchMemoryBudget& fetch_memory() const override { return fetch_memory_; }
@@ -124,6 +126,7 @@ class BrokerImpl final : public Broker {
   Status OpenPartitions();
   void OpenCoordinators();
   void OpenShareCoordinator();
+  void OpenSharePartitions();
   // What linked topics need even in a start without an upstream cluster.
   void PrepareLinkedTopics();
   void OpenUpstream(UpstreamConfig config);
@@ -173,6 +176,7 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<GroupMove> group_move_;  // null: no groups are to come into the cluster
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<DeadLetterQueue> dead_letters_;
+  std::unique_ptr<SharePartitionManager> share_partitions_;
   std::unique_ptr<TransactionMarkers> transaction_markers_;
   std::unique_ptr<TransactionCoordinator> transactions_;
   std::unique_ptr<BrokerOffsets> offsets_;

@@ -13,6 +13,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/linked_creation.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/request_wakeup.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/share_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/upstream_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_heartbeat.cc
@@ -73,6 +74,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_authenticate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_handshake.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_acknowledge.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_describe.cc
@@ -129,6 +132,9 @@ gneiss_test(group_handlers_test
           offset_delete_test.cc offset_fetch_test.cc sync_group_test.cc txn_offset_commit_test.cc
   DEPS gneiss_server_testing)
 
+gneiss_test(share_fetch_test
+  SOURCES share_fetch_test.cc
+  DEPS gneiss_server_testing)
 gneiss_test(share_group_state_test
   SOURCES share_group_state_test.cc
   DEPS gneiss_server_testing)

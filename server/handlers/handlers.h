@@ -63,6 +63,8 @@
 #include "server/handlers/renew_delegation_token.h"
 #include "server/handlers/sasl_authenticate.h"
 #include "server/handlers/sasl_handshake.h"
+#include "server/handlers/share_acknowledge.h"
+#include "server/handlers/share_fetch.h"
 #include "server/handlers/share_group_describe.h"
 #include "server/handlers/share_group_heartbeat.h"
 #include "server/handlers/share_group_state.h"
@@ -146,6 +148,8 @@ using Handlers = HandlerList<
     DescribeTopicPartitionsHandler,
     ShareGroupHeartbeatHandler,
     ShareGroupDescribeHandler,
+    ShareFetchHandler,
+    ShareAcknowledgeHandler,
     AddRaftVoterHandler,
     RemoveRaftVoterHandler,
     InitializeShareGroupStateHandler,

@@ -67,6 +67,7 @@ class BrokerWith final : public Broker {
   PartitionTable& partitions() const override { return partitions_; }
   GroupCoordinator& groups() const override { return other_.groups(); }
   ShareCoordinator& share_coordinator() const override { return other_.share_coordinator(); }
+  SharePartitionManager& share_partitions() const override { return other_.share_partitions(); }
   SharePersister& share_persister() const override { return other_.share_persister(); }
   TransactionCoordinator& transactions() const override { return other_.transactions(); }
   FetchMemoryBudget& fetch_memory() const override { return other_.fetch_memory(); }

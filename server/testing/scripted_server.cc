@@ -75,6 +75,9 @@ class ScriptBroker final : public Broker {
   StoragePool& storage() const override { return storage_; }
   TransactionMarkers& transaction_markers() const override { return Absent<TransactionMarkers>(); }
   ShareCoordinator& share_coordinator() const override { return Absent<ShareCoordinator>(); }
+  SharePartitionManager& share_partitions() const override {
+    return Absent<SharePartitionManager>();
+  }
   SharePersister& share_persister() const override { return Absent<SharePersister>(); }
   TransactionCoordinator& transactions() const override { return Absent<TransactionCoordinator>(); }
   ClientQuotas& quotas() const override { return quotas_; }

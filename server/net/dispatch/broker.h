@@ -21,6 +21,7 @@ class PartitionTable;
 class PeerCalls;
 class ProducerIdAllocator;
 class ShareCoordinator;
+class SharePartitionManager;
 class SharePersister;
 class TransactionCoordinator;
 class TransactionMarkers;
@@ -39,6 +40,7 @@ class Broker : public ApiServer {
   virtual PartitionTable& partitions() const = 0;
   virtual GroupCoordinator& groups() const = 0;
   virtual ShareCoordinator& share_coordinator() const = 0;
+  virtual SharePartitionManager& share_partitions() const = 0;
   virtual SharePersister& share_persister() const = 0;
   virtual TransactionCoordinator& transactions() const = 0;
   virtual FetchMemoryBudget& fetch_memory() const = 0;

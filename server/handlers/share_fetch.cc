@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/handlers/share_fetch.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "server/base/limits.h"
+#include "server/base/loops/storage_pool.h"
+#include "server/handlers/common/request_wakeup.h"
+#include "server/handlers/common/share_request.h"
+#include "server/handlers/common/upstream_lookup.h"
+#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/charge.h"
+#include "server/share/share_fetch_pass.h"
+#include "server/share/share_partition_manager.h"
+#include "server/upstream/proxy/proxy.h"
+#include "server/upstream/upstream.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ShareFetchRequest;
+using ShareFetchItems = std::vector<ShareFetchItem>;
+
+constexpr std::int8_t kBatchOptimizedMode = 0;
+constexpr std::int8_t kRecordLimitMode = 1;
+
+bool IsValidShareFetch(const ShareFetchRequest& request) {
+  const bool asks_for_records = request.max_wait_ms != 0 || request.min_bytes != 0 ||
+                                request.max_bytes != 0 || request.max_records != 0;
+  if (request.is_renew_ack && asks_for_records) return false;
+  return request.share_acquire_mode == kBatchOptimizedMode ||
+         request.share_acquire_mode == kRecordLimitMode;
+}
+
+ErrorCode BeginShareFetch(ShareRequest& share, ShareFetchRequest& request) {
+  const ErrorCode error = share.Identify(request.group_id, request.member_id);
+  if (error != ErrorCode::kNone) return error;
+  if (!IsValidShareFetch(request)) return ErrorCode::kInvalidRequest;
+  ShareSessionUpdate update{.epoch = request.share_session_epoch,
+                            .added = share.TakeAcknowledgements(request.topics)};
+  if (update.epoch == kInitialShareEpoch && share.has_acknowledgements()) {
+    return ErrorCode::kInvalidRequest;
+  }
+  for (const auto& topic : request.forgotten_topics_data) {
+    for (const std::int32_t index : topic.partitions) {
+      update.forgotten.push_back({topic.topic_id, PartitionId(index)});
+    }
+  }
+  return share.UpdateSession(std::move(update));
+}
+
+ShareFetchLimits ShareLimitsOf(const RequestContext& ctx, const ShareFetchRequest& request,
+                               std::string_view member) {
+  const double allowed = std::min({ctx.broker().quotas().BurstMax(QuotaKind::kFetch, PayerOf(ctx)),
+                                   static_cast<double>(ctx.broker().config().fetch_max_bytes),
+                                   static_cast<double>(limits::kFetchBytesOnLoopMax)});
+  const auto bytes_max = std::clamp(request.max_bytes, 0, std::max(1, static_cast<int>(allowed)));
+  return {.acquire = {.member = member,
+                      .max_records = request.max_records,
+                      .batch_size = request.batch_size,
+                      .record_limit = request.share_acquire_mode == kRecordLimitMode},
+          .bytes_min = static_cast<std::size_t>(std::clamp(request.min_bytes, 0, bytes_max)),
+          .bytes_max = static_cast<std::size_t>(bytes_max)};
+}
+
+// The partitions of the session. The first is chosen by a hash of the epoch: ShareAcknowledge
+// takes epochs too, so a plain rotation could skip the same partitions every time.
+ShareFetchItems LookUpShareItems(RequestContext& ctx, const ShareRequest& share,
+                                 std::int32_t epoch) {
+  constexpr std::uint32_t kGoldenRatio = 0x9e3779b9;
+  const std::vector<ShareTopicPartition>& ids = share.session_partitions();
+  const std::uint32_t fraction = static_cast<std::uint32_t>(epoch) * kGoldenRatio;
+  const std::size_t first = (fraction * ids.size()) >> 32U;
+  ShareFetchItems items(ids.size());
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    ShareFetchItem& item = items[i];
+    item.id = ids[(first + i) % ids.size()];
+    const PartitionLookup found = share.Find(item.id);
+    item.result.error = found.error;
+    if (found.partition == nullptr) continue;
+    if (found.partition->config->link.mode == UpstreamMode::kCache && MayAskUpstream(ctx)) {
+      ctx.broker().upstream()->proxy().StartCache(*found.partition);
+    }
+    item.leader = ctx.broker().share_partitions().FindOrLoad(share.key().group, found.partition);
+    if (item.leader == nullptr) item.result.error = ErrorCode::kNotLeaderOrFollower;
+  }
+  return items;
+}
+
+// Errors that a metadata refresh does not cure wait like an empty partition, or clients would spin.
+bool EndsShareWait(const ShareFetchItem& item) {
+  const ErrorCode error = item.result.error;
+  return !item.result.acquired.empty() || error == ErrorCode::kNotLeaderOrFollower ||
+         (error != ErrorCode::kNone && item.leader != nullptr);
+}
+
+boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareRequest& share,
+                                                 ShareFetchItems& items, ShareFetchLimits bounds,
+                                                 TimePoint deadline) {
+  if (bounds.acquire.max_records <= 0 || bounds.bytes_max == 0) co_return;
+  if (std::ranges::all_of(items, [](const auto& item) { return item.leader == nullptr; }))
+    co_return;
+  std::shared_ptr<RequestWakeup> wakeup;
+  std::optional<ParkedShareFetch> parked;
+  while (!ctx.closed()) {
+    if (share.RefreshMetadata()) {  // a leader or an ACL may have changed during a wait
+      if (!share.MayReadGroup()) co_return;
+      for (ShareFetchItem& item : items) {
+        if (item.leader != nullptr) item.result.error = share.Find(item.id).error;
+      }
+    }
+    const bool is_last = ctx.broker().clock().Now() >= deadline;
+    if (is_last) bounds.bytes_min = 0;
+    ShareFetchPass pass(items, bounds);
+    if (!pass.Run(engine::ReadTier::kMemory)) {
+      auto work = [&pass, &ctx] {
+        const ThreadTime time(ctx);
+        return pass.Run(engine::ReadTier::kAll);
+      };
+      co_await ctx.broker().storage().Run(std::move(work));
+    }
+    if (is_last || std::ranges::any_of(items, EndsShareWait)) co_return;
+    if (wakeup == nullptr) {
+      wakeup = std::make_shared<RequestWakeup>();
+      parked.emplace(items, ShareWaiter{wakeup->Notifier(), bounds.bytes_min > 1});
+    }
+    co_await wakeup->Wait(ctx, deadline);
+  }
+}
+
+// The partitions of the response. A new session without any records is told of all.
+std::map<ShareTopicPartition, ShareFetchResult> ShareResultsToSend(ShareFetchItems& items,
+                                                                   std::int32_t epoch) {
+  const auto has_records = [](const ShareFetchItem& item) { return !item.result.acquired.empty(); };
+  const bool sends_all = epoch == kInitialShareEpoch && std::ranges::none_of(items, has_records);
+  std::map<ShareTopicPartition, ShareFetchResult> results;
+  for (ShareFetchItem& item : items) {
+    if (sends_all || has_records(item) || item.result.error != ErrorCode::kNone) {
+      results.emplace(item.id, std::move(item.result));
+    }
+  }
+  return results;
+}
+
+}  // namespace
+
+boost::asio::awaitable<ShareFetchHandler::Response> ShareFetchHandler::Handle(RequestContext& ctx,
+                                                                              Request request) {
+  Response response;
+  ShareRequest share(ctx);
+  const ErrorCode error = BeginShareFetch(share, request);
+  response.error_code = ToWire(error);
+  if (error != ErrorCode::kNone) co_return response;
+
+  const TimePoint deadline =
+      ctx.broker().clock().Now() + std::chrono::milliseconds(request.max_wait_ms);
+  ShareAcknowledgeResults acknowledged = co_await share.Acknowledge(request.is_renew_ack);
+  const std::int32_t epoch = request.share_session_epoch;
+  ShareFetchItems items;
+  if (epoch != kFinalShareEpoch && !request.is_renew_ack) {
+    items = LookUpShareItems(ctx, share, epoch);
+    const ShareFetchLimits bounds = ShareLimitsOf(ctx, request, share.key().member);
+    co_await AcquireShareRecords(ctx, share, items, bounds, deadline);
+  }
+
+  auto results = ShareResultsToSend(items, epoch);
+  for (const auto& [id, result] : acknowledged) results.try_emplace(id);
+  std::size_t bytes = 0;
+  for (auto& [id, result] : results) {
+    auto& partition = share.AddPartition(response, id, result.error);
+    if (const auto found = acknowledged.find(id); found != acknowledged.end()) {
+      partition.acknowledge_error_code = ToWire(found->second.error);
+      partition.acknowledge_error_message = std::move(found->second.message);
+    }
+    for (const AcquiredRange& range : result.acquired) {
+      partition.acquired_records.push_back({range.first, range.last, range.delivery_count});
+    }
+    bytes += result.records.size();
+    partition.records = std::move(result.records);
+  }
+  response.acquisition_lock_timeout_ms = share.LockTimeoutMs();
+  // Acquired records are sent even beyond the quota: withholding them would use up a delivery.
+  Charge(ctx, QuotaKind::kFetch, static_cast<double>(bytes));
+  co_return response;
+}
+
+}  // namespace gneiss::server
