@@ -84,7 +84,12 @@ class Member:
         self._talk.record(step, "OffsetCommit", {"codes": sorted(codes)})
 
     def _ids(self) -> dict[str, Any]:
-        return {"GroupId": self._talk.title, "MemberId": self._name, "MemberEpoch": self.epoch}
+        return {
+            "GroupId": self._talk.title,
+            "MemberId": self._name,
+            "MemberEpoch": self.epoch,
+            "EndpointInformationEpoch": -1,  # always asks for the endpoints
+        }
 
     def _adopt(self, response: Any) -> None:
         if not response["ErrorCode"]:
@@ -156,11 +161,11 @@ def standby_tasks_and_endpoints(talk: StreamsConversation) -> None:
     stateful = subtopology("orders", StateChangelogTopics=[{"Name": talk.new_topic(4)}])
     talk.configure_group(talk.title, "streams.num.standby.replicas", "1")
     a, b = Member(talk, "a", stateful), Member(talk, "b", stateful)
-    a.join(UserEndpoint={"Host": "a", "Port": 1}, EndpointInformationEpoch=-1)
-    b.join(UserEndpoint={"Host": "b", "Port": 2}, EndpointInformationEpoch=-1)
+    a.join(UserEndpoint={"Host": "a", "Port": 1})
+    b.join(UserEndpoint={"Host": "b", "Port": 2})
     for member, host, port in 2 * [(a, "a", 1), (b, "b", 2)]:
         endpoint = {"Host": host, "Port": port}
-        member.heartbeat(**member.tasks, UserEndpoint=endpoint, EndpointInformationEpoch=-1)
+        member.heartbeat(**member.tasks, UserEndpoint=endpoint)
         talk.describe()
 
 

@@ -10,10 +10,15 @@ import tempfile
 import unittest
 from typing import Any
 
+from harness import records, share
 from harness.broker_process import BrokerProcess
 from harness.case import CompatCase
+from harness.share import ShareMember, checked
 from harness.wire import WireClient
 from work_queue import SETTINGS
+
+GROUP, TOPIC, LETTERS = "workers", "jobs", "dlq.jobs"
+beyond_kafka = unittest.skipIf("run_kafka.py" in os.environ["COMPAT_BROKER"], "Kafka differs")
 
 
 class StandaloneCase(CompatCase):
@@ -45,3 +50,39 @@ class StandaloneCase(CompatCase):
     def call(self, api: str, version: int, **fields: Any) -> Any:
         with contextlib.closing(WireClient(self.bootstrap, "test")) as client:
             return client.call(api, version, **fields)
+
+
+class RawMemberCase(StandaloneCase):
+    """One group on a topic of one partition."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.topic_id = share.create_topic(self.call, TOPIC, 1)
+
+    def join(self) -> ShareMember:
+        client = WireClient(self.bootstrap, "test")
+        self.addCleanup(client.close)
+        client.call("FindCoordinator", 6, CoordinatorKeys=[GROUP])
+        member = ShareMember(client.call, GROUP, self.unique("m"), self.topic_id)
+        self.wait_until(lambda: member.poll_assignment(TOPIC), "an assignment")
+        return member
+
+    def produce(self, count: int) -> None:
+        checked(share.produce(self.call, TOPIC, records.batch(count * [b"job"])))
+
+    def receive(self, member: ShareMember, count: int) -> dict[int, int]:
+        found: dict[int, int] = {}
+
+        def has_all() -> bool:
+            found.update(share.delivery_counts(member.fetch()))
+            return len(found) >= count
+
+        self.wait_until(has_all, f"{count} records")
+        return found
+
+    def hold(self, count: int) -> ShareMember:
+        share.configure_group(self.call, GROUP, {"share.auto.offset.reset": "earliest"})
+        member = self.join()
+        self.produce(count)
+        self.assertEqual(self.receive(member, count), dict.fromkeys(range(count), 1))
+        return member

@@ -1,52 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Exactly which records are delivered after kill -9, by raw requests."""
 
-import os
-import unittest
-
-from harness import records, share
-from harness.share import ACCEPT, REJECT, RELEASE, ShareMember, checked
-from harness.wire import WireClient
-from standalone_case import StandaloneCase
+from harness import share
+from harness.share import ACCEPT, REJECT, RELEASE, checked
+from standalone_case import GROUP, LETTERS, RawMemberCase, beyond_kafka
 from work_queue import DEAD_LETTER_TOPIC, dead_letters
 
-GROUP, TOPIC, LETTERS = "workers", "jobs", "dlq.jobs"
-beyond_kafka = unittest.skipIf("run_kafka.py" in os.environ["COMPAT_BROKER"], "Kafka differs")
 
-
-class RecoveryTest(StandaloneCase):
-    def setUp(self) -> None:
-        super().setUp()
-        self.topic_id = share.create_topic(self.call, TOPIC, 1)
-
-    def join(self) -> ShareMember:
-        client = WireClient(self.bootstrap, "test")
-        self.addCleanup(client.close)
-        client.call("FindCoordinator", 6, CoordinatorKeys=[GROUP])
-        member = ShareMember(client.call, GROUP, self.unique("m"), self.topic_id)
-        self.wait_until(lambda: member.poll_assignment(TOPIC), "an assignment")
-        return member
-
-    def produce(self, count: int) -> None:
-        checked(share.produce(self.call, TOPIC, records.batch(count * [b"job"])))
-
-    def receive(self, member: ShareMember, count: int) -> dict[int, int]:
-        found: dict[int, int] = {}
-
-        def has_all() -> bool:
-            found.update(share.delivery_counts(member.fetch()))
-            return len(found) >= count
-
-        self.wait_until(has_all, f"{count} records")
-        return found
-
-    def hold(self, count: int) -> ShareMember:
-        share.configure_group(self.call, GROUP, {"share.auto.offset.reset": "earliest"})
-        member = self.join()
-        self.produce(count)
-        self.assertEqual(self.receive(member, count), dict.fromkeys(range(count), 1))
-        return member
-
+class RecoveryTest(RawMemberCase):
     def test_only_held_and_released_records_come_again(self) -> None:
         checked(self.hold(5).acknowledge((1, 3, [ACCEPT, RELEASE, REJECT])))
         self.crash()
