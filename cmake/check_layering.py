@@ -94,11 +94,11 @@ FOLDERS = {
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "
         "base/loops <boost/asio>",
-    "server/share/lag": "coordinator/share/state replica/partitions cluster/member metadata",
-    "server/share/partition": "coordinator/share/state config",
     "server/share":
         "share/partition share/dead_letters coordinator/share/state coordinator/runtime "
         "replica/partitions config metadata base/loops <boost/asio>",
+    "server/share/lag": "coordinator/share/state replica/partitions cluster/member metadata",
+    "server/share/partition": "coordinator/share/state config",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "
         "metadata base/loops <boost/asio>",
