@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "server/base/internal_topic_names.h"
 #include "server/metadata/metadata_records.h"
 
 namespace gneiss::server {
@@ -137,8 +138,7 @@ const protocol::RegisterBrokerRecord::BrokerEndpoint* FindEndPoint(const BrokerI
 }
 
 bool IsInternalTopic(std::string_view name) {
-  return name == "__consumer_offsets" || name == "__transaction_state" ||
-         name == "__share_group_state";
+  return name == kOffsetsTopic || name == kTransactionTopic || name == kShareStateTopic;
 }
 
 }  // namespace gneiss::server

@@ -209,7 +209,7 @@ Status GroupMove::ReadAll() {
       const TopicPartition tp{name, PartitionId(static_cast<std::int32_t>(i))};
       GNEISS_ASSIGN_OR_RETURN(const auto log, engine_.OpenPartition(tp, topic->id, kKeepRecords));
       old_.push_back({tp, topic->id});
-      if (name == kTopicOfOffsets) GNEISS_RETURN_IF_ERROR(Read(*log));
+      if (name == kOffsetsTopic) GNEISS_RETURN_IF_ERROR(Read(*log));
       if (name == kShareStateTopic) GNEISS_RETURN_IF_ERROR(ReadShareGroups(*log, *local.image));
     }
   }

@@ -11,6 +11,7 @@
 #include "engine/api/engine.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "server/base/internal_topic_names.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/coordinator/group/offsets/offset_store.h"
 #include "server/coordinator/share/state/share_persister.h"
@@ -18,8 +19,6 @@
 #include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
-
-inline constexpr const char* kTopicOfOffsets = "__consumer_offsets";
 
 // GroupMove takes what a broker that ran alone has known of its groups to the coordinators of the
 // cluster that its data have joined: their offsets, as commits of today. Its own topic of offsets

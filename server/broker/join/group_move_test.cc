@@ -33,8 +33,8 @@ class GroupMoveTest : public ::testing::Test {
     config_.log_dirs = {dir_.path()};
     testing::FakeMetadata alone;
     alone.AddBroker(1, 9092);
-    alone.AddTopic(kTopicOfOffsets, {1});
-    old_id_ = alone.image()->FindTopic(kTopicOfOffsets)->id;
+    alone.AddTopic(kOffsetsTopic, {1});
+    old_id_ = alone.image()->FindTopic(kOffsetsTopic)->id;
     Open();
     engine::MetadataLog& log = engine_->metadata_log();
     EXPECT_TRUE(ReplaceLog(log, *alone.image()));
@@ -60,8 +60,8 @@ class GroupMoveTest : public ::testing::Test {
     Open();
   }
   std::shared_ptr<engine::PartitionLog> OldLog() {
-    const auto log = engine_->OpenPartition({kTopicOfOffsets, PartitionId(0)}, old_id_,
-                                            engine::testing::kForEver);
+    const auto log =
+        engine_->OpenPartition({kOffsetsTopic, PartitionId(0)}, old_id_, engine::testing::kForEver);
     EXPECT_TRUE(log.has_value());
     return *log;
   }
@@ -82,7 +82,7 @@ class GroupMoveTest : public ::testing::Test {
 
 TEST_F(GroupMoveTest, ATopicThatIsTheClustersOwnStays) {
   protocol::TopicRecord same;
-  same.name = kTopicOfOffsets;
+  same.name = kOffsetsTopic;
   same.topic_id = old_id_;
   cluster_.Apply({same});
   const auto log = OldLog();

@@ -231,8 +231,7 @@ Status Joining::CheckGroupTopics(const MetadataImage& cluster) const {
         "this broker has share groups and the cluster has share.version 0: upgrade that feature "
         "with kafka-features, or delete __share_group_state here");
   }
-  GNEISS_RETURN_IF_ERROR(CheckGroupTopic(cluster, kTopicOfOffsets,
-                                         "offsets.topic.replication.factor",
+  GNEISS_RETURN_IF_ERROR(CheckGroupTopic(cluster, kOffsetsTopic, "offsets.topic.replication.factor",
                                          options_.config.offsets_topic_replication_factor));
   return CheckGroupTopic(cluster, kShareStateTopic,
                          "share.coordinator.state.topic.replication.factor",

@@ -264,13 +264,13 @@ TEST_F(JoinClusterTest, WhatDecidesWhichRecordsGoStaysAsItWas) {
 TEST_F(JoinClusterTest, AnInternalTopicThatTheClusterHasByTheSameIdIsRefused) {
   testing::RawClient client = alone_.Connect();
   testing::FindGroup(client);
-  protocol::TopicRecord same = testing::Topic(kTopicOfOffsets);
-  same.topic_id = alone_.broker().partitions().Find(kTopicOfOffsets, PartitionId(0))->topic_id;
+  protocol::TopicRecord same = testing::Topic(kOffsetsTopic);
+  same.topic_id = alone_.broker().partitions().Find(kOffsetsTopic, PartitionId(0))->topic_id;
   quorum_.Write({same});
   EXPECT_THAT(Refusal(), HasSubstr("this broker was part of the cluster"));
 
   protocol::DeleteTopicsRequest request;
-  request.topics.emplace_back().name = kTopicOfOffsets;
+  request.topics.emplace_back().name = kOffsetsTopic;
   request.timeout_ms = 30'000;
   testing::RawClient again = alone_.Connect();
   const auto deleted =
@@ -283,7 +283,7 @@ TEST_F(JoinClusterTest, AnInternalTopicThatTheClusterHasByTheSameIdIsRefused) {
 TEST_F(JoinClusterTest, GroupsNeedLeadersForTheirOffsets) {
   testing::RawClient client = alone_.Connect();
   testing::FindGroup(client);
-  const protocol::TopicRecord topic = testing::Topic(kTopicOfOffsets);
+  const protocol::TopicRecord topic = testing::Topic(kOffsetsTopic);
   protocol::PartitionRecord partition;
   partition.topic_id = topic.topic_id;
   partition.partition_id = 0;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
+#include "server/base/internal_topic_names.h"
 
 namespace gneiss::server {
 
@@ -53,9 +54,9 @@ Topic ShareStateTopic(const BrokerConfig& config) {
 
 std::optional<Topic> InternalTopic(const BrokerConfig& config, std::string_view name) {
   std::optional<Topic> topic;
-  if (name == "__consumer_offsets") topic = OffsetsTopic(config);
-  if (name == "__transaction_state") topic = TransactionTopic(config);
-  if (name == "__share_group_state") topic = ShareStateTopic(config);
+  if (name == kOffsetsTopic) topic = OffsetsTopic(config);
+  if (name == kTransactionTopic) topic = TransactionTopic(config);
+  if (name == kShareStateTopic) topic = ShareStateTopic(config);
   if (!topic) return std::nullopt;
   topic->name = std::string(name);
   if (!config.quorum) topic->replication_factor = 1;  // whatever the settings say

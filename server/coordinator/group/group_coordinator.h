@@ -12,6 +12,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
+#include "server/base/internal_topic_names.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/group/group_shard.h"
 #include "server/coordinator/group/share/share_group_api.h"
@@ -28,8 +29,6 @@ class StoragePool;
 struct StreamsGroupDescription;
 struct StreamsHeartbeatRequest;
 struct StreamsHeartbeatResult;
-
-inline constexpr char kOffsetsTopic[] = "__consumer_offsets";
 
 // GroupCoordinator serves classic groups, consumer groups (KIP-848) and their committed offsets.
 //

@@ -8,6 +8,7 @@
 #include <boost/asio/any_io_executor.hpp>
 
 #include "protocol/base/clock.h"
+#include "server/base/internal_topic_names.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/share/state/share_persister.h"
@@ -19,8 +20,6 @@ namespace gneiss::server {
 template <class Shard>
 class CoordinatorRuntime;
 class ShareStateShard;
-
-inline constexpr char kShareStateTopic[] = "__share_group_state";
 
 bool HasTopicPartition(const MetadataImage& image, const SharePartitionKey& key);
 

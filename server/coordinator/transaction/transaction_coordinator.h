@@ -15,6 +15,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "protocol/base/mutex.h"
+#include "server/base/internal_topic_names.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/transaction/transaction_admission.h"
 #include "server/coordinator/transaction/transaction_shard.h"
@@ -30,8 +31,6 @@ class PartitionTable;
 class ProducerIdAllocator;
 class StoragePool;
 class TransactionCalls;
-
-inline constexpr char kTransactionTopic[] = "__transaction_state";
 
 // TransactionCoordinator serves the transactions of producers, by both client protocols.
 //

@@ -10,6 +10,7 @@
 
 #include "engine/api/commit_burst.h"
 #include "protocol/records/control_record.h"
+#include "server/base/internal_topic_names.h"
 #include "server/metadata/topic_config.h"
 #include "server/replica/partitions/marker_wait.h"
 #include "server/replica/partitions/partition_lookup.h"
@@ -19,8 +20,6 @@ namespace gneiss::server {
 namespace asio = boost::asio;
 
 namespace {
-
-constexpr char kOffsetsTopicName[] = "__consumer_offsets";
 
 using Appended = Result<engine::AppendResult>;
 
@@ -84,7 +83,7 @@ engine::JointAppend TransactionMarkers::AppendOf(const TransactionMarker& marker
                                                  const Target& target,
                                                  engine::AppendDone done) const {
   const Partition& partition = *target.partition;
-  if (partition.tp.topic == kOffsetsTopicName) {
+  if (partition.tp.topic == kOffsetsTopic) {
     done = [this, id = partition.tp.partition, marker,
             told = std::move(done)](Appended appended) mutable {
       if (appended) on_group_marker_(id, marker);

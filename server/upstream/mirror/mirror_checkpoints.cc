@@ -9,6 +9,7 @@
 
 #include <pthread.h>
 
+#include "server/base/internal_topic_names.h"
 #include "server/metadata/metadata_source.h"
 #include "server/upstream/client/upstream_client.h"
 
@@ -105,7 +106,7 @@ std::optional<MirrorCheckpoints::Partitions> MirrorCheckpoints::Await(TimePoint 
 }
 
 Result<std::vector<StoredCursor>> MirrorCheckpoints::Read(const Partitions& partitions) {
-  if (metadata_.image()->FindTopic("__consumer_offsets") == nullptr) {
+  if (metadata_.image()->FindTopic(kOffsetsTopic) == nullptr) {
     return std::vector<StoredCursor>(partitions.size());  // reading would create it
   }
   std::vector<CursorKey> keys;
