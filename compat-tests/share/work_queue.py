@@ -49,13 +49,18 @@ def _program(client: str) -> list[str]:
         except (packages.TooOldError, FileNotFoundError) as error:
             print(f"\nskipped: franz-go's share consumer: {error}", flush=True)
             return []
-    if not java_programs.is_installed():
-        return []
+    return [*java_command(), "Worker"] if java_programs.is_installed() else []
+
+
+@functools.cache
+def java_command() -> list[str]:
+    """Compiles this folder's programs. The caller appends the main class."""
+    work_dir = os.environ["COMPAT_WORK_DIR"]
     archives = packages.classpath(work_dir, HERE.parent / "kafka" / "pom.xml")
     classes = pathlib.Path(work_dir, "share-classes")
-    java_programs.compile_into(classes, archives, [HERE / "Worker.java"])
+    java_programs.compile_into(classes, archives, HERE.glob("*.java"))
     options = ["-Xmx96m", *FRUGAL_JVM, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
-    return ["java", *options, "-cp", f"{classes}{os.pathsep}{archives}", "Worker"]
+    return ["java", *options, "-cp", f"{classes}{os.pathsep}{archives}"]
 
 
 def dead_letters(bootstrap: str, topic: str) -> dict[Position, int]:
