@@ -46,8 +46,15 @@ void SharePartitionManager::Stop() {
 
 std::expected<ShareSessionPartitions, ErrorCode> SharePartitionManager::UpdateSession(
     const ShareSessionKey& key, ShareSessionUpdate update) {
+  if (update.epoch != kInitialShareEpoch) {
+    const MutexLock lock(mutex_);
+    return sessions_.Update(key, std::move(update));
+  }
+  // A member that reconnects must not keep the locks of records that it never received.
+  const MutexLock release_lock(release_mutex_);
+  ReleaseDisconnected();
   const MutexLock lock(mutex_);
-  if (update.epoch == kInitialShareEpoch && !sessions_.HasGroup(key.group)) {
+  if (!sessions_.HasGroup(key.group)) {
     // The offsets may have been reset since the last sweep.
     if (const auto group = groups_.find(key.group); group != groups_.end()) {
       UnloadIdle(group->second);
@@ -160,24 +167,30 @@ void SharePartitionManager::ScheduleSweep() {
   sweep_alarm_.WakeAt(parts_.services.clock.Now() + kShareSweepInterval);
 }
 
-void SharePartitionManager::Sweep() {
+void SharePartitionManager::ReleaseDisconnected() {
   std::map<ShareSessionKey, ShareSessionPartitions> disconnected;
   {
     const MutexLock lock(mutex_);
-    const bool changed = metadata_changed_.exchange(false);
-    for (auto at = groups_.begin(); at != groups_.end();) {
-      if (changed) UnloadDeposed(GroupWithCurrentConfig(at->first));
-      const bool is_unused = !sessions_.HasGroup(at->first);
-      if (is_unused) UnloadIdle(at->second);
-      int& sweeps = at->second.sweeps_without_session;
-      sweeps = is_unused ? std::min(sweeps + 1, kShareSweepsUntilStale) : 0;
-      at = is_unused && at->second.leaders.empty() ? groups_.erase(at) : std::next(at);
-    }
     disconnected = sessions_.RemoveDisconnected();
-    is_sweep_scheduled_ = false;
-    if (!groups_.empty() || !sessions_.empty()) ScheduleSweep();
   }
   for (const auto& [key, partitions] : disconnected) ReleaseSession(key, partitions);
+}
+
+void SharePartitionManager::Sweep() {
+  const MutexLock release_lock(release_mutex_);
+  ReleaseDisconnected();
+  const MutexLock lock(mutex_);
+  const bool changed = metadata_changed_.exchange(false);
+  for (auto at = groups_.begin(); at != groups_.end();) {
+    if (changed) UnloadDeposed(GroupWithCurrentConfig(at->first));
+    const bool is_unused = !sessions_.HasGroup(at->first);
+    if (is_unused) UnloadIdle(at->second);
+    int& sweeps = at->second.sweeps_without_session;
+    sweeps = is_unused ? std::min(sweeps + 1, kShareSweepsUntilStale) : 0;
+    at = is_unused && at->second.leaders.empty() ? groups_.erase(at) : std::next(at);
+  }
+  is_sweep_scheduled_ = false;
+  if (!groups_.empty() || !sessions_.empty()) ScheduleSweep();
 }
 
 }  // namespace gneiss::server

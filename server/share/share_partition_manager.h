@@ -59,6 +59,7 @@ class SharePartitionManager {
 
   void ReleaseSession(const ShareSessionKey& key, const ShareSessionPartitions& partitions) const
       EXCLUDES(mutex_);
+  void ReleaseDisconnected() REQUIRES(release_mutex_) EXCLUDES(mutex_);
   Group& GroupWithCurrentConfig(const std::string& name) REQUIRES(mutex_);
   void UnloadDeposed(Group& group) const;
   static void UnloadIdle(Group& group);
@@ -68,6 +69,9 @@ class SharePartitionManager {
 
   const Parts parts_;
   std::atomic<bool> metadata_changed_ = false;
+  // Taken before mutex_. No session opens between the removal of a disconnected one and the release
+  // of its records.
+  Mutex release_mutex_;
   mutable Mutex mutex_;
   ShareSessionCache sessions_ GUARDED_BY(mutex_);
   std::map<std::string, Group> groups_ GUARDED_BY(mutex_);

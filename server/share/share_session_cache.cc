@@ -34,7 +34,9 @@ std::expected<ShareSessionPartitions, ErrorCode> ShareSessionCache::Update(
   auto found = sessions_.find(key);
   const bool exists = found != sessions_.end();
   const bool opens = update.epoch == kInitialShareEpoch;
-  if (!exists && !opens) return std::unexpected(ErrorCode::kShareSessionNotFound);
+  if (!opens && (!exists || found->second.connection.expired())) {
+    return std::unexpected(ErrorCode::kShareSessionNotFound);
+  }
   const std::size_t others = partition_count_ - (exists ? found->second.partitions->size() : 0);
   if (update.epoch == kFinalShareEpoch) return found->second.partitions;
   if (!opens && update.epoch != found->second.next_epoch) {
@@ -67,8 +69,9 @@ std::map<ShareSessionKey, ShareSessionPartitions> ShareSessionCache::RemoveDisco
 }
 
 void ShareSessionCache::Remove(const ShareSessionKey& key) {
-  if (const auto node = sessions_.extract(key))
+  if (const auto node = sessions_.extract(key)) {
     partition_count_ -= node.mapped().partitions->size();
+  }
 }
 
 bool ShareSessionCache::HasGroup(const std::string& group) const {

@@ -54,6 +54,7 @@ TEST_F(ShareSessionCacheTest, ClosedConnectionsFreeBothLimits) {
   EXPECT_EQ(Update("c", 0), ErrorCode::kShareSessionLimitReached);
   EXPECT_TRUE(cache_.RemoveDisconnected().empty());
   connection_ = std::make_shared<int>();
+  EXPECT_EQ(Update("a", 1), ErrorCode::kShareSessionNotFound);
   EXPECT_EQ(cache_.RemoveDisconnected().size(), 2U);
   EXPECT_FALSE(cache_.HasGroup("g"));
   EXPECT_EQ(Update("c", 0, {0, 1, 2, 3}), ErrorCode::kNone);
