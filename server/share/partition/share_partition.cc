@@ -14,6 +14,10 @@ namespace {
 
 using protocol::ErrorCode;
 
+// A larger batch enters the window in parts, so that the share coordinator can store its state
+// however its records are acknowledged. It exceeds every window: no other batch follows a part.
+constexpr std::int64_t kAdmittedOffsetsMax = 15'000;
+
 std::chrono::milliseconds RedeliveryBackoff(const SharePartitionConfig& config, int deliveries) {
   constexpr int kMaxDoublings = 30;  // of a 31-bit setting
   const std::int64_t factor = std::int64_t{1} << std::clamp(deliveries - 1, 0, kMaxDoublings);
@@ -107,7 +111,7 @@ std::vector<AcquiredRange> SharePartition::Acquire(const AcquireRequest& request
     const bool is_new = room > 0 && batch.last >= end_offset();
     if (is_new) {
       room -= batch.last + 1 - end_offset();
-      records_.ExtendTo(batch.last);
+      records_.ExtendTo(std::min(batch.last, end_offset() + kAdmittedOffsetsMax - 1));
     }
     if (!batch.aborted) plan.Add(batch, records_, is_new);
   }
@@ -168,15 +172,17 @@ AcknowledgeOutcome SharePartition::Acknowledge(std::string_view member,
   if (const std::string_view why = WhyMalformed(batches, renew_allowed); !why.empty()) {
     return {ErrorCode::kInvalidRequest, why};
   }
-  // Before the batches are expanded, so that the window bounds the number of ranges.
-  if (!batches.empty() && batches.back().last_offset >= end_offset()) {
+  // Only batches within the window are expanded, so that it bounds the number of ranges.
+  const auto beyond =
+      std::ranges::lower_bound(batches, end_offset(), {}, &ShareAcknowledgement::last_offset);
+  const auto acknowledged = AcknowledgedRanges({batches.begin(), beyond}, start_offset());
+  AcknowledgeOutcome outcome = CheckOwnership(member, acknowledged);
+  if (outcome.error != ErrorCode::kNone) return outcome;
+  if (beyond != batches.end()) {
     const bool none_in_flight = records_.ranges().empty();
     return {none_in_flight ? ErrorCode::kInvalidRecordState : ErrorCode::kInvalidRequest,
             "An acknowledged offset has not been acquired."};
   }
-  const std::vector<AcknowledgedRange> acknowledged = AcknowledgedRanges(batches, start_offset());
-  AcknowledgeOutcome outcome = CheckOwnership(member, acknowledged);
-  if (outcome.error != ErrorCode::kNone) return outcome;
   for (const auto& [first, last, type] : acknowledged) {
     for (InFlightRange& range : records_.Isolate(first, last)) {
       range.state = StateAfter(type, range.delivery_count);

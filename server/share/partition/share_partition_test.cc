@@ -190,5 +190,13 @@ TEST_F(SharePartitionTest, SkipsHolesAbortedBatchesAndDeletedRecords) {
   EXPECT_EQ(Settle(30, 39, kAccept).start_offset, 100);
 }
 
+TEST_F(SharePartitionTest, AHugeBatchEntersTheWindowInParts) {
+  FillLog(20'000);
+  EXPECT_EQ(Fetch("a", 100'000), "0-14999/1");
+  EXPECT_EQ(Fetch("b", 100'000), "");
+  Settle(0, 14'999, kAccept);
+  EXPECT_EQ(Fetch("a", 100'000), "15000-19999/1");
+}
+
 }  // namespace
 }  // namespace gneiss::server
