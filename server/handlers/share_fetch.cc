@@ -9,13 +9,18 @@
 #include <utility>
 #include <vector>
 
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/common/share_request.h"
 #include "server/handlers/common/upstream_lookup.h"
+#include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/share/share_fetch_pass.h"
 #include "server/share/share_partition_manager.h"
 #include "server/upstream/proxy/proxy.h"
@@ -29,6 +34,7 @@ using ShareFetchItems = std::vector<ShareFetchItem>;
 
 constexpr std::int8_t kBatchOptimizedMode = 0;
 constexpr std::int8_t kRecordLimitMode = 1;
+constexpr std::chrono::milliseconds kShareLowMemoryThrottle{200};
 
 bool IsValidShareFetch(const ShareFetchRequest& request) {
   const bool asks_for_records = request.max_wait_ms != 0 || request.min_bytes != 0 ||
@@ -104,8 +110,8 @@ boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareReque
                                                  ShareFetchItems& items, ShareFetchLimits bounds,
                                                  TimePoint deadline) {
   if (bounds.acquire.max_records <= 0 || bounds.bytes_max == 0) co_return;
-  if (std::ranges::all_of(items, [](const auto& item) { return item.leader == nullptr; }))
-    co_return;
+  const auto is_readable = [](const ShareFetchItem& item) { return item.leader != nullptr; };
+  if (std::ranges::none_of(items, is_readable)) co_return;
   std::shared_ptr<RequestWakeup> wakeup;
   std::optional<ParkedShareFetch> parked;
   while (!ctx.closed()) {
@@ -129,8 +135,13 @@ boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareReque
     if (wakeup == nullptr) {
       wakeup = std::make_shared<RequestWakeup>();
       parked.emplace(items, ShareWaiter{wakeup->Notifier(), bounds.bytes_min > 1});
+    } else {
+      // A fetch that skips aborted batches wakes itself, and would not let other requests run.
+      co_await boost::asio::post(ctx.executor(), boost::asio::use_awaitable);
     }
+    ctx.metrics().parked_fetches.Add();
     co_await wakeup->Wait(ctx, deadline);
+    ctx.metrics().parked_fetches.Subtract(1);
   }
 }
 
@@ -162,11 +173,16 @@ boost::asio::awaitable<ShareFetchHandler::Response> ShareFetchHandler::Handle(Re
       ctx.broker().clock().Now() + std::chrono::milliseconds(request.max_wait_ms);
   ShareAcknowledgeResults acknowledged = co_await share.Acknowledge(request.is_renew_ack);
   const std::int32_t epoch = request.share_session_epoch;
+  const bool fetches = epoch != kFinalShareEpoch && !request.is_renew_ack;
+  const FetchMemoryBudget::Share memory(ctx.broker().fetch_memory(),
+                                        fetches ? share.session_partitions().size() : 0);
+  const bool may_park = memory.grant() == FetchMemoryBudget::Grant::kWhole;
+  if (!may_park) ctx.Pause(kShareLowMemoryThrottle);
   ShareFetchItems items;
-  if (epoch != kFinalShareEpoch && !request.is_renew_ack) {
+  if (fetches && memory.grant() != FetchMemoryBudget::Grant::kNone) {
     items = LookUpShareItems(ctx, share, epoch);
     const ShareFetchLimits bounds = ShareLimitsOf(ctx, request, share.key().member);
-    co_await AcquireShareRecords(ctx, share, items, bounds, deadline);
+    co_await AcquireShareRecords(ctx, share, items, bounds, may_park ? deadline : TimePoint());
   }
 
   auto results = ShareResultsToSend(items, epoch);

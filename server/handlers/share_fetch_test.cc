@@ -2,11 +2,16 @@
 #include "protocol/messages/share_fetch.h"
 
 #include <future>
+#include <thread>
 
+#include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/share_acknowledge.h"
+#include "protocol/records/control_record.h"
 #include "server/coordinator/share/state/share_persister.h"
 #include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/data_test.h"
+#include "server/testing/memory_partition_log.h"
 
 namespace gneiss::server::testing {
 namespace {
@@ -52,6 +57,7 @@ class ShareFetchTest : public DataTest {
     EXPECT_FALSE(partition.records.empty()) << response.Describe();
     std::string text;
     for (const auto& range : partition.acquired_records) {
+      if (!text.empty()) text += ' ';
       text += std::to_string(range.first_offset) + "-" + std::to_string(range.last_offset) + ":" +
               std::to_string(range.delivery_count);
     }
@@ -64,6 +70,37 @@ class ShareFetchTest : public DataTest {
         client_.Call<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(request, 2);
     if (response.error_code != 0) return static_cast<ErrorCode>(response.error_code);
     return static_cast<ErrorCode>(response.responses.at(0).partitions.at(0).error_code);
+  }
+  void UseReadCommitted() {
+    constexpr std::int8_t kGroupResource = 32;
+    protocol::IncrementalAlterConfigsRequest request;
+    request.resources.push_back(
+        {kGroupResource, "g", {{"share.isolation.level", 0, "read_committed"}}});
+    const auto response =
+        client_.Call<decltype(request), protocol::IncrementalAlterConfigsResponse>(request, 1);
+    ASSERT_EQ(response.responses.at(0).error_code, 0);
+  }
+  // Bypasses the transaction coordinator.
+  void AppendToLog(std::string batch) {
+    std::promise<bool> promise;
+    std::future<bool> appended = promise.get_future();
+    const PartitionPtr partition = broker_.broker().partitions().Find("t", PartitionId(0));
+    partition->log->Append(
+        ReadyToAppend(std::move(batch)),
+        [done = std::move(promise)](const Result<engine::AppendResult>& result) mutable {
+          done.set_value(result.has_value());
+        });
+    ASSERT_TRUE(appended.get());
+  }
+  void AppendTransactional(std::int64_t producer, std::int32_t sequence) {
+    AppendToLog(MakeBatch({"x"}, {.producer_id = producer,
+                                  .producer_epoch = 0,
+                                  .base_sequence = sequence,
+                                  .transactional = true}));
+  }
+  void EndTransaction(std::int64_t producer, records::ControlType type) {
+    AppendToLog(
+        records::BuildMarkerBatch({.type = type}, ProducerId(producer), 0, BatchShape().timestamp));
   }
 
   const Uuid topic_id_ = CreateTopic("t");
@@ -93,6 +130,37 @@ TEST_F(ShareFetchTest, AClosedConnectionReleasesItsRecords) {
     EXPECT_EQ(Acquire(client, "a"), "0-2:1");
   }
   EXPECT_EQ(Acquire(client_, "b"), "0-2:2");
+}
+
+TEST_F(ShareFetchTest, AMemberThatReconnectsGetsItsRecordsAgain) {
+  {
+    RawClient client = broker_.Connect();
+    EXPECT_EQ(Acquire(client, "a"), "0-2:1");
+  }
+  // A wrong epoch changes nothing, and shows when the broker has seen the connection close.
+  while (Accept("a", 7, 0) == ErrorCode::kInvalidShareSessionEpoch) std::this_thread::yield();
+  EXPECT_EQ(Acquire(client_, "a"), "0-2:2");
+}
+
+TEST_F(ShareFetchTest, ReadCommittedWaitsForOpenTransactionsAndSkipsAbortedOnes) {
+  UseReadCommitted();
+  AppendTransactional(1, 0);  // offset 3
+  AppendTransactional(2, 0);
+  EXPECT_EQ(Acquire(client_, "a"), "0-2:1");
+  AppendTransactional(1, 1);  // offset 5
+  EndTransaction(1, records::ControlType::kAbort);
+  AppendTransactional(1, 2);
+  EndTransaction(1, records::ControlType::kCommit);
+  EndTransaction(2, records::ControlType::kCommit);
+  EXPECT_EQ(Acquire(client_, "a"), "4-4:1 6-9:1");
+}
+
+TEST_F(ShareFetchTest, OneFetchSkipsALongAbortedTransaction) {
+  UseReadCommitted();
+  EXPECT_EQ(Acquire(client_, "a"), "0-2:1");
+  for (int sequence = 0; sequence < 50; ++sequence) AppendTransactional(1, sequence);
+  EndTransaction(1, records::ControlType::kAbort);
+  EXPECT_EQ(Acquire(client_, "a", 1), "53-53:1");
 }
 
 }  // namespace

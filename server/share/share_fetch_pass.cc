@@ -34,7 +34,9 @@ void ShareFetchPass::Count(const ShareFetchItem& item) {
   remaining_.bytes_min = 0;
   remaining_.at_least_one_batch = false;
   ++views_;
-  item.leader->partition().traffic->fetched_bytes.Add(bytes);
+  TopicTraffic& traffic = *item.leader->partition().traffic;
+  traffic.fetched_bytes.Add(bytes);
+  traffic.fetched_batches.Add(item.result.batch_count);
 }
 
 ParkedShareFetch::ParkedShareFetch(std::span<const ShareFetchItem> items, ShareWaiter waiter)

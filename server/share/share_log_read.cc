@@ -46,7 +46,8 @@ Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const Sh
   return read;
 }
 
-wire::Records AcquiredBatches(ShareLogRead read, std::span<const AcquiredRange> acquired) {
+engine::BatchList AcquiredBatches(const ShareLogRead& read,
+                                  std::span<const AcquiredRange> acquired) {
   engine::BatchList selected;
   auto range = acquired.begin();
   for (std::size_t i = 0; i < read.batches.size(); ++i) {
@@ -54,9 +55,7 @@ wire::Records AcquiredBatches(ShareLogRead read, std::span<const AcquiredRange> 
     if (range == acquired.end()) break;
     if (range->first <= read.batches[i].last) selected.AddFrom(read.view.batches, i);
   }
-  wire::Records out;
-  for (Fragment& run : std::move(selected).ToFragments()) out.Append(std::move(run));
-  return out;
+  return selected;
 }
 
 }  // namespace gneiss::server

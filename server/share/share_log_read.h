@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "engine/api/partition_log.h"
-#include "protocol/wire/records.h"
 #include "server/share/partition/acquisition.h"
 
 namespace gneiss::server {
@@ -29,6 +28,7 @@ Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const Sh
                                        std::size_t bytes_max, engine::ReadTier tier);
 
 // The batches that contain acquired offsets, without a copy.
-wire::Records AcquiredBatches(ShareLogRead read, std::span<const AcquiredRange> acquired);
+engine::BatchList AcquiredBatches(const ShareLogRead& read,
+                                  std::span<const AcquiredRange> acquired);
 
 }  // namespace gneiss::server

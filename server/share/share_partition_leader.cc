@@ -165,7 +165,9 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
         result.acquired = state.Acquire(limits.acquire, range.from.value(), read->batches, now);
       }
     });
-    result.records = AcquiredBatches(std::move(*read), result.acquired);
+    engine::BatchList batches = AcquiredBatches(*read, result.acquired);
+    result.batch_count = batches.size();
+    for (Fragment& run : std::move(batches).ToFragments()) result.records.Append(std::move(run));
   }
   return result;
 }

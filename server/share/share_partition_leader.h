@@ -14,6 +14,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "protocol/wire/records.h"
 #include "server/base/error_mapping.h"
 #include "server/coordinator/runtime/loop_alarm.h"
 #include "server/coordinator/share/state/share_persister.h"
@@ -48,6 +49,7 @@ struct ShareFetchResult {
   ErrorCode error = ErrorCode::kNone;
   std::vector<AcquiredRange> acquired{};
   wire::Records records{};
+  std::size_t batch_count = 0;
 };
 
 // SharePartitionLeader runs one SharePartition during one leader epoch: it loads and writes the

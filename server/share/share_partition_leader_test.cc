@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 #include <boost/asio/io_context.hpp>
 
+#include "protocol/records/batch_builder.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/share/dead_letters/dead_letter_writer.h"
 #include "server/testing/memory_partition_log.h"
@@ -55,6 +56,18 @@ class SharePartitionLeaderTest : public ::testing::Test {
     const ShareAcknowledgement batch{offset, offset, {std::to_underlying(type)}};
     leader_->Acknowledge("m", {&batch, 1}, false,
                          [this](ErrorCode error, std::string_view) { errors_.push_back(error); });
+  }
+  // Makes a log in which compaction has left only these offsets.
+  void PutAt(const std::vector<std::int64_t>& offsets) {
+    std::vector<SharedBytes> batches;
+    for (const std::int64_t offset : offsets) {
+      records::BatchBuilder builder({.base_offset = Offset(offset)});
+      builder.Add("k", "v", 1000);
+      batches.push_back(SharedBytes::Own(builder.Build().value()));
+    }
+    ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(2)));
+    log_->AppendFetched(LeaderEpoch(2), batches, [](const Status& done) { EXPECT_TRUE(done); });
+    ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(3)));
   }
 
   boost::asio::io_context loop_;
@@ -129,6 +142,44 @@ TEST_F(SharePartitionLeaderTest, StaysLoadedWhileADeadLetterIsPending) {
   leader_->ReleaseAll("m");
   EXPECT_EQ(persister_.Complete().start_offset, 1);
   EXPECT_TRUE(leader_->CloseIfIdle());
+}
+
+TEST_F(SharePartitionLeaderTest, CompactedOffsetsNeedNoAcknowledgement) {
+  PutAt({2, 5, 1'000'000});
+  Load(0);
+  EXPECT_EQ(Fetch().acquired, (Ranges{{2, 2, 1}, {5, 5, 1}}));
+  EXPECT_EQ(Fetch().acquired, (Ranges{{1'000'000, 1'000'000, 1}}));
+  for (const int offset : {2, 5, 1'000'000}) Acknowledge(offset);
+  persister_.Complete();
+  EXPECT_EQ(persister_.Complete().start_offset, 1'000'001);
+  EXPECT_EQ(errors_, Errors(3, ErrorCode::kNone));
+}
+
+TEST_F(SharePartitionLeaderTest, DeliveryContinuesAtALogStartInsideABatch) {
+  log_->Put(2);
+  Load(0);
+  Fetch();
+  log_->Put(5);
+  log_->AdvanceLogStart(Offset(4), [](const Result<Offset>& start) { EXPECT_TRUE(start); });
+  EXPECT_EQ(Fetch().acquired, (Ranges{{4, 6, 1}}));
+  Acknowledge(0);
+  Acknowledge(1, AcknowledgeType::kRelease);
+  while (!persister_.pending.empty()) persister_.Complete();
+  EXPECT_EQ(errors_, Errors(2, ErrorCode::kNone));
+  EXPECT_EQ(Fetch().acquired, Ranges());
+  EXPECT_EQ(leader_->Stats().value_or(SharePartitionStats()).start_offset, Offset(4));
+}
+
+TEST_F(SharePartitionLeaderTest, AFailedWriteLeavesTheLockWithItsMember) {
+  log_->Put(1);
+  Load(0);
+  Fetch();
+  Acknowledge(0);
+  persister_.Complete({.error = ErrorCode::kCoordinatorNotAvailable});
+  EXPECT_EQ(Fetch().acquired, Ranges());
+  Acknowledge(0);
+  while (!persister_.pending.empty()) persister_.Complete();
+  EXPECT_EQ(errors_, (Errors{ErrorCode::kCoordinatorNotAvailable, ErrorCode::kNone}));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <atomic>
 
+#include "engine/api/commit_burst.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/request_wakeup.h"
 #include "server/net/dispatch/access_of.h"
@@ -68,17 +69,21 @@ ErrorCode ShareRequest::UpdateSession(ShareSessionUpdate update) {
 boost::asio::awaitable<ShareAcknowledgeResults> ShareRequest::Acknowledge(bool renew_allowed) {
   SharePartitionManager& manager = ctx_.broker().share_partitions();
   const auto pending = std::make_shared<PendingAcknowledgements>();
-  for (const auto& [id, batches] : acknowledgements_) {
-    ShareAcknowledgeResult& result = pending->results[id];
-    result.error = Find(id).error;
-    if (result.error != ErrorCode::kNone) continue;
-    if (const SharePartitionLeaderPtr leader = manager.Find(key_.group, id)) {
-      leader->Acknowledge(key_.member, batches, renew_allowed, CompletionOf(pending, result));
-    } else {
-      result = {ErrorCode::kInvalidRecordState, "No record of the partition is acquired."};
+  {
+    // At the end of the burst an idle committer writes on this thread, and nothing has to wait.
+    const engine::CommitBurst burst;
+    for (const auto& [id, batches] : acknowledgements_) {
+      ShareAcknowledgeResult& result = pending->results[id];
+      result.error = Find(id).error;
+      if (result.error != ErrorCode::kNone) continue;
+      if (const SharePartitionLeaderPtr leader = manager.Find(key_.group, id)) {
+        leader->Acknowledge(key_.member, batches, renew_allowed, CompletionOf(pending, result));
+      } else {
+        result = {ErrorCode::kUnknownTopicOrPartition, "No record of the partition is acquired."};
+      }
     }
+    if (is_final_) manager.CloseSession(key_, partitions_);
   }
-  if (is_final_) manager.CloseSession(key_, partitions_);
   if (--pending->remaining > 0) {
     // The persister has a timeout, so only a closed connection ends this wait early.
     const bool is_complete = co_await pending->wakeup->Wait(ctx_, TimePoint::max());
