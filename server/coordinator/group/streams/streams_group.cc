@@ -7,6 +7,8 @@
 #include <set>
 #include <tuple>
 
+#include "server/base/text.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -66,12 +68,17 @@ StreamsHeartbeatResult StreamsGroup::Heartbeat(const StreamsHeartbeatRequest& re
   }
   Configure(*context.topics);
   StreamsHeartbeatResult result;
-  if (Check rejection = CheckHeartbeat(request, owned, context)) {
+  Check rejection = CheckHeartbeat(request, owned, context);
+  // A failing member may have been removed before it could leave. Its request still counts.
+  const bool may_shut_down = !rejection || (fields.member_epoch < kJoinEpoch && !empty());
+  if (fields.shutdown_application && may_shut_down && !shutdown_requester_) {
+    shutdown_requester_ = Quotable(fields.member_id);
+  }
+  if (rejection) {
     result.error = rejection->error;
     result.error_message = std::move(rejection->message);
     return result;
   }
-  if (fields.shutdown_application && !shutdown_requester_) shutdown_requester_ = fields.member_id;
   if (fields.member_epoch < kJoinEpoch) {
     Leave(fields);
     result.fields.member_epoch = fields.member_epoch;
@@ -132,6 +139,9 @@ void StreamsGroup::Join(const StreamsHeartbeatRequest& request,
   StreamsMember member;
   if (known != nullptr) {  // a static member returns under a new id
     member = RemoveMember(std::string(known->id));
+    // In another process it has to acquire its tasks again: a member there may hold them.
+    const std::optional<std::string>& process = request.fields.process_id;
+    if (process && *process != member.metadata.process_id) member.current = StreamsAssignment();
     member.current.member_epoch = member.current.previous_member_epoch = kJoinEpoch;
     changes_.records.merge(StreamsMemberKeys(id));
   } else {

@@ -96,6 +96,17 @@ TEST_F(StreamsGroupTest, StaticMemberReturnsWithoutRebalance) {
   EXPECT_EQ(SendStatic(StreamsBeat("a", 2)).error, ErrorCode::kFencedInstanceId);
 }
 
+// An instance that has lost its state directory has a new process id, and its threads return one
+// by one.
+TEST_F(StreamsGroupTest, StaticMemberInANewProcessWaitsForTasksHeldThere) {
+  SendStatic(StreamsJoin("a", "p"));
+  SendStatic(StreamsBeat("a", kStaticLeaveEpoch));
+  EXPECT_EQ(Told(Send(StreamsJoin("b", "q"))), "3: (1_0)");
+  EXPECT_EQ(Told(SendStatic(StreamsJoin("c", "q"))), "4: 0_0");
+  Send(StreamsBeat("b", 3, TaskRoles()));
+  EXPECT_EQ(Told(SendStatic(StreamsBeat("c", 4))), "4: 0_0 1_0");
+}
+
 TEST_F(StreamsGroupTest, GrownSourceTopicRevokesTasksAndEndpointPartitions) {
   StreamsHeartbeatRequest join = StreamsJoin("a", "p");
   join.fields.user_endpoint = protocol::StreamsGroupHeartbeatRequest::Endpoint{"host", 80};

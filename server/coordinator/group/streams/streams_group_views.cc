@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 
-#include "server/base/text.h"
 #include "server/coordinator/group/streams/streams_group.h"
 
 namespace gneiss::server {
@@ -103,7 +102,7 @@ std::vector<StreamsStatus> StreamsGroup::Statuses(const StreamsMember& member,
   if (shutdown_requester_) {
     statuses.push_back(MakeStreamsStatus(
         StreamsStatusCode::kShutdownApplication,
-        "Streams group member " + Quotable(*shutdown_requester_) +
+        "Streams group member " + *shutdown_requester_ +
             " encountered a fatal error and requested a shutdown for the entire application."));
   }
   return statuses;

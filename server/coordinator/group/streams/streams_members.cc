@@ -85,6 +85,10 @@ StreamsAssignment StreamsMembers::NextAssignment(const StreamsMember& member,
   RevokeUnwantedTasks(member.target, next);
   next.previous_member_epoch = next.member_epoch;
   if (AwaitsRevocation(next, owned)) {
+    // As in Kafka, a revocation that follows another one gets an epoch of its own.
+    if (!member.current.pending_revocation.empty() && next.member_epoch < target_epoch) {
+      ++next.member_epoch;
+    }
     next.state = StreamsMemberState::kUnrevokedTasks;
     return next;
   }
@@ -107,7 +111,8 @@ bool StreamsMembers::IsFree(const TaskId& task, TaskRole role, const StreamsMemb
   const auto holders = holders_.find(task);
   if (holders == holders_.end()) return true;
   return std::ranges::none_of(holders->second, [&](const std::string& id) {
-    if (id == taker.id) return false;
+    // As in Kafka, a member gets back a task that it has just revoked one heartbeat later.
+    if (id == taker.id) return taker.current.pending_revocation.contains(task);
     const StreamsMember& holder = members_.at(id);
     return holder.metadata.process_id == taker.metadata.process_id ||
            (role == TaskRole::kActive && holder.current.active_since.contains(task));

@@ -251,7 +251,12 @@ TopicReaders ReadersByTopic(const StreamsTopology& topology) {
 std::optional<std::string> WhyInvalidTopology(const StreamsTopology& topology) {
   std::set<std::string> ids;
   TopicPartitionCounts counts;
+  std::size_t inputs = 0;
   for (const Subtopology& subtopology : topology.subtopologies) {
+    inputs += subtopology.source_topics.size() + subtopology.repartition_source_topics.size();
+    if (inputs > kStreamsTasksMax) {
+      return "The topology reads more than " + std::to_string(kStreamsTasksMax) + " topics.";
+    }
     if (auto why = WhyInvalidSubtopology(subtopology)) return why;
     if (!ids.insert(subtopology.subtopology_id).second) {
       return "Subtopology id " + subtopology.subtopology_id + " is used twice.";
@@ -268,12 +273,10 @@ std::optional<std::string> WhyInvalidTopology(const StreamsTopology& topology) {
 ConfiguredTopology ConfigureTopology(const StreamsTopology& topology, const GroupTopics& topics) {
   ConfiguredTopology configured;
   configured.problem = DeriveCounts(topology, topics, configured);
-  if (configured.problem) {
-    configured.partitions.clear();
-  } else {
-    configured.problem = CheckInternalTopics(topology, topics, configured);
-  }
-  if (configured.problem) configured.tasks.clear();
+  if (!configured.problem) configured.problem = CheckInternalTopics(topology, topics, configured);
+  if (!configured.problem) return configured;
+  configured.tasks.clear();
+  if (configured.missing_topics.empty()) configured.partitions.clear();
   return configured;
 }
 

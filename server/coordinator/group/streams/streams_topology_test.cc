@@ -44,13 +44,14 @@ TEST_F(StreamsTopologyTest, TooManyPartitionsCreateNothing) {
 
 TEST_F(StreamsTopologyTest, InvalidTopologiesAreRecognized) {
   EXPECT_EQ(WhyInvalidTopology(topology_), std::nullopt);
-  std::vector<StreamsTopology> bad(5, topology_);
+  std::vector<StreamsTopology> bad(6, topology_);
   bad[0].subtopologies[1].subtopology_id = "0";
   bad[1].subtopologies[0].source_topics.clear();
   bad[2].subtopologies[1].state_changelog_topics[0].partitions = 1;
   bad[3].subtopologies[1].copartition_groups.push_back({{0}, {}, {}});
   std::swap(bad[4].subtopologies[0].repartition_sink_topics,
             bad[4].subtopologies[1].repartition_sink_topics);
+  bad[5].subtopologies[0].source_topics.resize(kStreamsTasksMax, "in");
   for (const StreamsTopology& one : bad) EXPECT_NE(WhyInvalidTopology(one), std::nullopt);
 }
 
