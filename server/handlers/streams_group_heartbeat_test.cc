@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/messages/create_acls.h"
 #include "server/coordinator/group/testing/streams_requests.h"
+#include "server/metadata/acl.h"
 #include "server/testing/consumer_group_calls.h"
 #include "server/testing/in_process_broker.h"
 #include "server/testing/topic_calls.h"
@@ -28,10 +30,25 @@ class StreamsGroupHeartbeatTest : public ::testing::Test {
     return client_.Call<decltype(request), protocol::StreamsGroupDescribeResponse>(request, version)
         .groups.at(0);
   }
+  // A resource without ACLs allows everything.
+  void AllowOnly(AclOperation operation, AclResourceType type, const std::string& name) {
+    protocol::CreateAclsRequest request;
+    request.creations.push_back(
+        {.resource_type = static_cast<std::int8_t>(type),
+         .resource_name = name,
+         .principal = "User:*",
+         .host = "*",
+         .operation = static_cast<std::int8_t>(operation),
+         .permission_type = static_cast<std::int8_t>(AclPermission::kAllow)});
+    client_.Call<decltype(request), protocol::CreateAclsResponse>(request, 3);
+  }
 
   testing::InProcessBroker broker_{
-      {.properties = {{"group.streams.initial.rebalance.delay.ms", "0"},
-                      {"group.streams.assignment.interval.ms", "0"}}}};
+      {.properties = {
+           {"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+           {"allow.everyone.if.no.acl.found", "true"},
+           {"group.streams.initial.rebalance.delay.ms", "0"},
+           {"group.streams.assignment.interval.ms", "0"}}}};
   testing::RawClient client_ = broker_.Connect();
   Handler::Request join_ = StreamsJoin("a", "p").fields;
 };
@@ -51,6 +68,18 @@ TEST_F(StreamsGroupHeartbeatTest, CreatesInternalTopicsAndThenAssigns) {
 TEST_F(StreamsGroupHeartbeatTest, StatusTellsWhyATopicWasNotCreated) {
   join_.topology->subtopologies[1].state_changelog_topics[0].replication_factor = 3;
   EXPECT_TRUE(Send(join_).status->at(0).status_detail.contains("; Creation failed: log ("));
+}
+
+TEST_F(StreamsGroupHeartbeatTest, TopicsNeedTheClientsPermissions) {
+  AllowOnly(AclOperation::kAlter, AclResourceType::kCluster, "kafka-cluster");
+  AllowOnly(AclOperation::kDescribe, AclResourceType::kTopic, "log");
+  Send(join_);
+  EXPECT_EQ(Send(join_).status->at(0).status_detail,
+            "Internal topics are missing: log; Unauthorized to CREATE on topics log.");
+  AllowOnly(AclOperation::kCreate, AclResourceType::kTopic, "rep");
+  EXPECT_EQ(Send(join_).error_code, ToWire(ErrorCode::kTopicAuthorizationFailed));
+  EXPECT_EQ(Describe().error_code, ToWire(ErrorCode::kTopicAuthorizationFailed));
+  EXPECT_FALSE(Describe().topology.has_value());
 }
 
 TEST_F(StreamsGroupHeartbeatTest, InvalidJoinsLeaveNoGroup) {

@@ -49,6 +49,15 @@ TEST_F(StreamsShardTest, EmptyGroupsMigrateBothWaysAndKeepTheirOffsets) {
   EXPECT_EQ(Fetch("g", kOrders0), 7);
 }
 
+TEST_F(StreamsShardTest, FailedWriteIsRepeatedBeforeTheNextResponse) {
+  SetAppends(FakePartitionLog::Appends::kRefused);
+  EXPECT_EQ(SendStreams(StreamsJoin("a", "p")), ErrorCode::kNotCoordinator);
+  SetAppends(FakePartitionLog::Appends::kTaken);
+  EXPECT_EQ(SendStreams(StreamsJoin("a", "p")), ErrorCode::kNone);
+  Reload();
+  EXPECT_EQ(SendStreams(StreamsBeat("a", 1)), ErrorCode::kNone);
+}
+
 TEST_F(StreamsShardTest, DeletionLeavesNoRecord) {
   SendStreams(StreamsJoin("a", "p"));
   EXPECT_EQ(Delete("g"), ErrorCode::kNonEmptyGroup);
