@@ -49,6 +49,9 @@ public final class Totals {
             error.printStackTrace();
             return StreamThreadExceptionResponse.REPLACE_THREAD;
         });
+        // After a kill Streams discards its local state anyway, and if it is killed during that,
+        // it cannot open what is left.
+        streams.cleanUp();
         streams.start();
     }
 

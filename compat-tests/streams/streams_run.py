@@ -83,25 +83,26 @@ class StreamsTrouble(Trouble):
         classes = pathlib.Path(work_dir, "streams-classes")
         java_programs.compile_into(classes, archives, [HERE / "Totals.java"])
         self.orders = Orders(self.broker.bootstrap, self.random.randrange(1 << 32))
-        return [
-            child.Child(
-                [
-                    "java",
-                    "-Xmx128m",
-                    "-XX:+UseSerialGC",
-                    "-XX:TieredStopAtLevel=1",
-                    "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                    "-cp",
-                    f"{classes}{os.pathsep}{archives}",
-                    "Totals",
-                    self.broker.bootstrap,
-                    str(self.folder / f"state-{number}"),
-                    self.protocol,
-                ],
-                self.folder / f"streams-{number}.log",
-            )
-            for number in range(INSTANCES)
-        ]
+        self._classpath = f"{classes}{os.pathsep}{archives}"
+        return [self.instance(number, self.protocol) for number in range(INSTANCES)]
+
+    def instance(self, number: int, protocol: str) -> child.Child:
+        return child.Child(
+            [
+                "java",
+                "-Xmx128m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                "-cp",
+                self._classpath,
+                "Totals",
+                self.broker.bootstrap,
+                str(self.folder / f"state-{number}"),
+                protocol,
+            ],
+            self.folder / f"streams-{number}.log",
+        )
 
     def finish(self) -> int:
         self.orders.stop()
