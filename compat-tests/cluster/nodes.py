@@ -50,6 +50,9 @@ BROKER = {
     "group.consumer.session.timeout.ms": 3000,
     "group.consumer.min.heartbeat.interval.ms": 300,
     "group.consumer.heartbeat.interval.ms": 300,
+    # Members made of raw requests send no heartbeats while their coordinator moves.
+    "group.streams.max.session.timeout.ms": 600_000,
+    "group.streams.session.timeout.ms": 600_000,
     # A follower that one hears nothing of leaves the in-sync replicas after this time.
     "replica.lag.time.max.ms": 6000,
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",

@@ -4,6 +4,7 @@
 from cluster_case import ClusterCase
 from harness.excuses import Excuses
 from nodes import Node
+from streams_group import StreamsGroup
 from workload import INTERNAL, Groups, Records, Transactions, differences
 
 
@@ -41,6 +42,42 @@ class MixedTest(ClusterCase):
         wrong += records.stop() + transactions.stop()
         wrong += groups.check() + records.check() + transactions.check() + excuses.check()
         self.assert_nothing_wrong(wrong + differences(self.cluster, topics[:2]))
+
+    def test_streams_group_moves_there_and_back_during_rebalances(self) -> None:
+        first, second, *_ = self.cluster.brokers
+        java, ours = [self.java.id, first, second], [first, self.java.id, second]
+        group = StreamsGroup(self.cluster, self.unique("application"))
+        group.move(ours)
+        group.join("a")
+        group.settle()
+        for old, new, replicas in (("a", "b", java), ("b", "c", ours), ("c", "d", java)):
+            group.join(new)
+            group.begin_revocation(old)
+            before = group.describe()
+            group.move(replicas)
+            group.wait_for_description(before)
+            group.heartbeat(new)
+            self.assertEqual(group.tasks(new, "ActiveTasks"), [], "they are not revoked yet")
+            group.settle()
+            # Each kind hashes topics in its own way, which raises the epoch but moves no task.
+            self.assertEqual(
+                [member["Assignment"] for member in group.describe()["Members"]],
+                [member["TargetAssignment"] for member in before["Members"]],
+            )
+            self.assertEqual(len(group.tasks(new, "ActiveTasks")), 2)
+            self.assertEqual(group.tasks(new, "ActiveTasks"), group.tasks(old, "StandbyTasks"))
+            group.leave(old)
+            group.settle()
+        group.leave("d")
+        group.move(ours)
+        group.delete()
+        group.move(java)
+        self.cluster.wait_for(lambda: not group.exists(), "the tombstones to be loaded")
+        group.join("e")
+        group.settle()
+        before = group.describe()
+        group.move(ours)
+        group.wait_for_description(before)  # with a topology that Kafka has written
 
     def test_leadership_goes_back_and_forth_between_the_kinds(self) -> None:
         java = self.java
