@@ -188,6 +188,58 @@ def shutdown(talk: StreamsConversation) -> None:
     a.report()
     a.heartbeat(MemberEpoch=-1)
     a.join()
+    b.heartbeat(MemberEpoch=-1, ShutdownApplication=True)  # no longer a member
+    a.report()
+
+
+def stale_topology_and_missing_tags(talk: StreamsConversation) -> None:
+    talk.configure_group(talk.title, "streams.rack.aware.assignment.tags", "zone")
+    a, b = Member(talk, "a"), Member(talk, "b")
+    a.join(Topology={"Epoch": 1, "Subtopologies": [subtopology("dozen")]})
+    a.heartbeat(version=0)
+    b.join(ClientTags=[{"Key": "zone", "Value": "east"}])
+    talk.describe()
+
+
+def consecutive_revocations(talk: StreamsConversation) -> None:
+    a = Member(talk, "a")
+    a.join()
+    for name in "bc":
+        Member(talk, name).join()
+        a.report()
+    a.report()
+
+
+def other_group_apis(talk: StreamsConversation) -> None:
+    """With a member and without; the last join makes the group a classic one."""
+    group = talk.title
+    commit(talk, "commit as a classic group", group, 7)
+    a = Member(talk, "a")
+    a.join()
+
+    def call(api: str, version: int, **fields: Any) -> None:
+        talk.call(talk.numbered(api), api, version, **fields)
+
+    for epoch in (a.epoch, -1):
+        a.heartbeat(MemberEpoch=epoch)
+        call("StreamsGroupDescribe", 1, GroupIds=[group], IncludeTopologyDescription=True)
+        call("StreamsGroupTopologyDescriptionUpdate", 0, GroupId=group, MemberId="a")
+        call("DescribeGroups", 6, Groups=[group])
+        call("ConsumerGroupDescribe", 1, GroupIds=[group])
+        call("Heartbeat", 4, GroupId=group, MemberId="a")
+        call("LeaveGroup", 5, GroupId=group, Members=[{"MemberId": "a"}])
+        source = {"Name": "dozen", "Partitions": [{"PartitionIndex": 0}]}
+        call("OffsetDelete", 0, GroupId=group, Topics=[source])
+        joining = {"GroupId": group, "RebalanceTimeoutMs": 60_000}
+        consumer = {"MemberId": "c", "SubscribedTopicNames": ["dozen"], "TopicPartitions": []}
+        call("ConsumerGroupHeartbeat", 1, **joining, **consumer)
+        classic = {"ProtocolType": "consumer", "Protocols": [{"Name": "stream"}]}
+        call("JoinGroup", 9, **joining, **classic, SessionTimeoutMs=60_000)
+    # Kafka responds to that join before its records are committed.
+    talk.until("DescribeGroups", 6, lambda one: not one["Groups"][0]["ErrorCode"], Groups=[group])
+    talk.describe()
+    call("StreamsGroupDescribe", 1, GroupIds=[""])
+    call("OffsetFetch", 7, GroupId=group, Topics=None)
 
 
 def offsets_and_migration(talk: StreamsConversation) -> None:
@@ -241,6 +293,9 @@ CASES = {
         standby_tasks_and_endpoints,
         static_members,
         shutdown,
+        stale_topology_and_missing_tags,
+        consecutive_revocations,
+        other_group_apis,
         offsets_and_migration,
     ),
     **{f"seed {seed}": functools.partial(_random_members, seed) for seed in SEEDS},
