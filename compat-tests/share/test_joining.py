@@ -6,7 +6,7 @@ import os
 import shutil
 from unittest import mock
 
-from cluster import Cluster
+from cluster import Cluster, broker_kinds
 from harness import share
 from harness.share import ACCEPT, REJECT, RELEASE, ShareMember, checked
 from harness.wire import WireClient
@@ -16,11 +16,12 @@ from work_queue import SETTINGS
 
 @beyond_kafka
 class JoiningTest(RawMemberCase):
-    def test_records_keep_their_states_and_delivery_counts(self) -> None:
+    def test_record_states_delivery_counts_and_group_configs_are_kept(self) -> None:
+        share.configure_group(self.call, GROUP, {"share.record.lock.duration.ms": "59000"})
         checked(self.hold(4).acknowledge((0, 3, [ACCEPT, RELEASE, REJECT, RELEASE])))
         self.produce(1)
         self.assertEqual(self.broker.stop(), 0)
-        cluster = self.enterContext(Cluster(self.folder, 3 * ["gneiss"], 1, SETTINGS))
+        cluster = self.enterContext(Cluster(self.folder, broker_kinds(), 1, SETTINGS))
         with mock.patch.dict(os.environ, COMPAT_BROKER=f"{os.environ['COMPAT_BROKER']} --join"):
             joining = cluster.add("gneiss")
         shutil.move(self.folder / "data", joining.place.folder / "data")
@@ -37,3 +38,4 @@ class JoiningTest(RawMemberCase):
         self.addCleanup(client.close)
         member = ShareMember(client.call, GROUP, "member", topic["TopicId"])
         self.assertEqual(self.receive(member, 3), {1: 2, 3: 2, 4: 1})
+        self.assertEqual(member.fetch()["AcquisitionLockTimeoutMs"], 59_000)

@@ -36,7 +36,11 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::string_view kClientIdOfBrokers = "broker-";  // Kafka's and ours
+// A Java broker calls share coordinators with a client id of its own.
+bool IsBrokerClientId(std::string_view id) {
+  return id.starts_with("broker-") || id.starts_with("Persister-client-");
+}
+
 constexpr std::chrono::milliseconds kTooEarlyPause{50};
 // So long after their request, records are taken to be in memory still.
 constexpr std::chrono::milliseconds kStaysInPageCache{200};
@@ -259,8 +263,7 @@ bool Connection::MayStart(const Request& request) const {
 
 bool Connection::IsTooEarlyFor(const Request& request) {
   const bool is_for_peers = services_.serves_peers_only != nullptr &&
-                            *services_.serves_peers_only &&
-                            !request.client_id().starts_with(kClientIdOfBrokers);
+                            *services_.serves_peers_only && !IsBrokerClientId(request.client_id());
   const bool has_missed_something = services_.pause_detector != nullptr &&
                                     services_.pause_detector->IsRecent(PauseDetector::Now());
   if (!is_for_peers && !has_missed_something) return false;

@@ -22,7 +22,6 @@
 #include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/group/records/group_replay.h"
 #include "server/coordinator/runtime/coordinator_log.h"
-#include "server/coordinator/share/share_coordinator.h"
 #include "server/coordinator/share/share_state_shard.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_link.h"
@@ -122,56 +121,67 @@ std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
   }
 }
 
-ShareStateResult SubmitAndWait(SharePersister& persister, ShareStateRequest request) {
-  std::promise<ShareStateResult> promise;
-  std::future<ShareStateResult> future = promise.get_future();
-  persister.Submit(std::move(request),
-                   [answer = std::move(promise)](ShareStateResult result) mutable {
-                     answer.set_value(std::move(result));
-                   });
+std::vector<ShareStateResult> SubmitAndWait(SharePersister& persister,
+                                            std::vector<ShareStateRequest> requests) {
+  std::promise<std::vector<ShareStateResult>> promise;
+  auto future = promise.get_future();
+  persister.SubmitAll(std::move(requests),
+                      [answer = std::move(promise)](std::vector<ShareStateResult> results) mutable {
+                        answer.set_value(std::move(results));
+                      });
   return future.get();
 }
 
-// Writes the state batches with the epochs that the share partition has in the cluster.
-ErrorCode CopyShareState(SharePersister& persister, const SharePartitionKey& key,
-                         ShareState state) {
-  if (state.batches.empty()) return ErrorCode::kNone;
-  const ShareStateResult summary =
-      SubmitAndWait(persister, {ShareStateOperation::kReadSummary, key});
-  if (summary.error != ErrorCode::kNone) return summary.error;
-  state.state_epoch = summary.state.state_epoch;
-  state.leader_epoch = std::max(summary.state.leader_epoch, 0);
-  return SubmitAndWait(persister, {ShareStateOperation::kWrite, key, std::move(state)}).error;
+// Submits `writes` with the epochs that their share partitions have in the cluster.
+ErrorCode CopyShareStates(SharePersister& persister, std::vector<ShareStateRequest> writes) {
+  std::vector<ShareStateRequest> reads;
+  reads.reserve(writes.size());
+  for (const auto& write : writes) reads.push_back({ShareStateOperation::kReadSummary, write.key});
+  const std::vector<ShareStateResult> summaries = SubmitAndWait(persister, std::move(reads));
+  for (std::size_t i = 0; i < writes.size(); ++i) {
+    if (summaries[i].error != ErrorCode::kNone) return summaries[i].error;
+    writes[i].state.state_epoch = summaries[i].state.state_epoch;
+    writes[i].state.leader_epoch = std::max(summaries[i].state.leader_epoch, 0);
+  }
+  for (const ShareStateResult& written : SubmitAndWait(persister, std::move(writes))) {
+    if (written.error != ErrorCode::kNone) return written.error;
+  }
+  return ErrorCode::kNone;
 }
 
-// As TryToCommit. The start offset is set through the group coordinator, which would otherwise
-// initialize the share partition again when a member joins.
-std::optional<std::string> TryToMoveSharePartition(const GroupMove::Cluster& cluster,
-                                                   const std::string& group,
-                                                   const TopicPartition& tp,
-                                                   const ShareState& state) {
-  const auto topic = cluster.metadata.image()->FindTopic(tp.topic);
-  if (topic == nullptr) return std::nullopt;
-  const Result<BrokerId> coordinator = FindCoordinator(cluster, group);
-  if (!coordinator) return coordinator.error().detail;
+// As TryToCommit. The start offsets are set through the group coordinator, which would otherwise
+// initialize the share partitions again when a member joins. They go in one request, since it
+// refuses them once a member has joined.
+std::optional<std::string> TryToMoveShareGroup(const GroupMove::Cluster& cluster,
+                                               const std::string& group,
+                                               const std::map<TopicPartition, ShareState>& states) {
   protocol::AlterShareGroupOffsetsRequest request;
   request.group_id = group;
-  request.topics.emplace_back().topic_name = tp.topic;
-  request.topics.back().partitions.push_back({tp.partition.value(), state.start_offset});
+  std::vector<ShareStateRequest> writes;
+  for (const auto& [tp, state] : states) {
+    const auto topic = cluster.metadata.image()->FindTopic(tp.topic);
+    if (topic == nullptr) continue;
+    if (request.topics.empty() || request.topics.back().topic_name != tp.topic) {
+      request.topics.emplace_back().topic_name = tp.topic;
+    }
+    request.topics.back().partitions.push_back({tp.partition.value(), state.start_offset});
+    if (state.batches.empty()) continue;
+    writes.push_back({ShareStateOperation::kWrite, {group, topic->id, tp.partition}, state});
+  }
+  const Result<BrokerId> coordinator = FindCoordinator(cluster, group);
+  if (!coordinator) return coordinator.error().detail;
   const auto response =
       Ask<protocol::AlterShareGroupOffsetsResponse>(cluster.brokers, *coordinator, request);
   if (!response) return response.error().detail;
   ErrorCode error = protocol::ErrorCodeFromWire(response->error_code);
   if (error == ErrorCode::kNonEmptyGroup || error == ErrorCode::kGroupIdNotFound) {
-    LOG(WARNING)
-        << "joining: a share group's id is in use in the cluster, dropping its state group="
-        << group << " partition=" << tp.topic << '-' << tp.partition;
+    LOG(WARNING) << "joining: dropping the state of a share group whose id is in use group="
+                 << group;
     return std::nullopt;
   }
   if (error == ErrorCode::kNone) error = FirstErrorIn(response->responses);
-  if (error == ErrorCode::kNone) {
-    error = CopyShareState(*cluster.share_persister, {group, topic->id, tp.partition}, state);
-  }
+  if (error == ErrorCode::kNone)
+    error = CopyShareStates(*cluster.share_persister, std::move(writes));
   if (error == ErrorCode::kNone) return std::nullopt;
   return std::string(ToString(error));
 }
@@ -251,13 +261,11 @@ Status GroupMove::Finish(const Cluster& cluster) {
     }
   }
   for (const auto& [group, states] : share_groups_) {
-    for (const auto& [tp, state] : states) {
-      GNEISS_RETURN_IF_ERROR(
-          RetryMove(group, [&] { return TryToMoveSharePartition(cluster, group, tp, state); }));
-    }
+    GNEISS_RETURN_IF_ERROR(
+        RetryMove(group, [&] { return TryToMoveShareGroup(cluster, group, states); }));
   }
   GNEISS_RETURN_IF_ERROR(DropOld(*cluster.metadata.image()));
-  LOG(INFO) << "joining: done groups=" << groups_.size();
+  LOG(INFO) << "joining: done groups=" << groups_.size() + share_groups_.size();
   return {};
 }
 

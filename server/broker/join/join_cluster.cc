@@ -19,6 +19,7 @@
 #include "protocol/messages/allocate_producer_ids.h"
 #include "protocol/messages/create_topics.h"
 #include "server/base/limits.h"
+#include "server/base/text.h"
 #include "server/broker/join/group_move.h"
 #include "server/broker/join/own_retention.h"
 #include "server/cluster/controller/features.h"
@@ -29,7 +30,7 @@
 #include "server/cluster/controller/topic_clone.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/cluster_member.h"
-#include "server/coordinator/share/share_coordinator.h"
+#include "server/config/config_change.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/client/active_controller.h"
 #include "server/net/client/controller_channel.h"
@@ -97,6 +98,7 @@ class Joining {
   Status CheckSettings(const MetadataImage& cluster);
   Status MapTopics(const MetadataImage& cluster);
   Status CopyLink(const std::string& topic, const MetadataImage& cluster);
+  Status CopyGroupConfigs(const MetadataImage& cluster);
   Status Create(const CreateTopicsRequest& request);
   CreateTopicsRequest::CreatableTopic RequestFor(const TopicImage& topic,
                                                  const ConfigMap& retention) const;
@@ -152,6 +154,7 @@ Status Joining::MakeTopics() {
     return Fail(Errc::kTimedOut, "the broker is still fenced: see the controllers' log");
   }
   GNEISS_RETURN_IF_ERROR(MapTopics(*member->image()));
+  GNEISS_RETURN_IF_ERROR(CopyGroupConfigs(*member->image()));
   GNEISS_RETURN_IF_ERROR(TakeProducerIds(member->broker_epoch()));
   state_.step = Step::kMoveData;
   state_.broker_epoch = member->broker_epoch();
@@ -345,6 +348,30 @@ Status Joining::CopyLink(const std::string& topic, const MetadataImage& cluster)
     if (result.error_code == 0) continue;
     return CannotJoin("the cluster rejects gneiss.upstream of topic " + topic + ": " +
                       std::string(ToString(protocol::ErrorCodeFromWire(result.error_code))));
+  }
+  return {};
+}
+
+// One by one, so that a value outside the cluster's bounds does not cost a share group its
+// isolation level or its dead-letter topic.
+Status Joining::CopyGroupConfigs(const MetadataImage& cluster) {
+  for (const auto& [resource, configs] : local_->all_configs()) {
+    const auto& [type, group] = resource;
+    if (type != ConfigResourceType::kGroup) continue;
+    for (const auto& [name, value] : configs) {
+      if (cluster.Configs(type, group).contains(name)) continue;
+      protocol::IncrementalAlterConfigsRequest request;
+      request.resources.push_back({std::to_underlying(type), group, {}});
+      request.resources.back().configs.push_back(
+          {name, static_cast<std::int8_t>(ConfigOp::kSet), value});
+      GNEISS_ASSIGN_OR_RETURN(
+          const auto response,
+          channel_.Call<protocol::IncrementalAlterConfigsResponse>(request, kJoinCallMax));
+      if (response.responses.empty() || response.responses.front().error_code == 0) continue;
+      LOG(WARNING) << "joining: the cluster rejects a group config group=" << Quotable(group)
+                   << " config=" << name
+                   << " error=" << response.responses.front().error_message.value_or("");
+    }
   }
   return {};
 }
