@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every archive of data that a released build stored: this build shows a client the same, before
-and after an upgrade of the metadata's version.
+and after an upgrade of its features.
 """
 
 import contextlib
@@ -9,23 +9,27 @@ import json
 import os
 import pathlib
 import shlex
+import subprocess
 import tarfile
 import tempfile
-import unittest
 
 from confluent_kafka import Producer
 
 from cluster import Cluster
+from harness import share
 from harness.broker_process import BrokerProcess
+from harness.case import CompatCase
 from harness.wire import WireClient
 from store import stored_cluster
 from what_is_read import AUTHORIZER, AUTHORIZER_FLAGS, SECONDS, what_is_read
 from workload import differences  # of cluster/
 
 HERE = pathlib.Path(__file__).resolve().parent
+UPGRADED = ("metadata.version", "share.version", "streams.version")
+UNSUPPORTED_VERSION, GROUP_ID_NOT_FOUND = 35, 69
 
 
-class ReleasedTest(unittest.TestCase):
+class ReleasedTest(CompatCase):
     maxDiff = 4000
 
     def unpack(self, archive, name):
@@ -48,8 +52,9 @@ class ReleasedTest(unittest.TestCase):
                 if when == "at the second start":
                     self.upgrade(broker.bootstrap)
                 elif when == "after the upgrade":
-                    self.assertEqual(*self.metadata_versions(broker.bootstrap))
+                    self.assertEqual(*self.feature_levels(broker.bootstrap))
                     self.assertEqual(self.append(broker.bootstrap), expected["plain-0"]["end"])
+                    self.check_share_group(broker.bootstrap)
                 self.assertEqual(broker.stop(), 0)
         finally:
             if broker.running:
@@ -88,34 +93,49 @@ class ReleasedTest(unittest.TestCase):
             self.assertEqual(differences(cluster, ["busy", "ledger", "plain"]), [])
 
     def upgrade(self, bootstrap):
-        """As `kafka-features upgrade` does it. A start alone leaves the version as it was."""
-        present, newest = self.metadata_versions(bootstrap)
-        self.assertLessEqual(present, newest)
+        """A start alone leaves the features as they were."""
+        present, newest = self.feature_levels(bootstrap)
+        self.assertLessEqual(present["metadata.version"], newest["metadata.version"])
+        self.check_new_group_types(bootstrap, UNSUPPORTED_VERSION)
+        tools = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "bin", "gneiss-tools")
+        command = [str(tools), "features", "--bootstrap-server", bootstrap, "upgrade"]
+        command += [f"--feature={name}={level}" for name, level in newest.items()]
+        subprocess.run(command, check=True, timeout=SECONDS)
+        self.assertEqual(self.feature_levels(bootstrap), (newest, newest))
+        self.check_new_group_types(bootstrap, GROUP_ID_NOT_FOUND)
+
+    def check_new_group_types(self, bootstrap: str, error: int) -> None:
         with contextlib.closing(WireClient(bootstrap, "upgrade")) as client:
-            answer = client.call(
-                "UpdateFeatures",
-                2,
-                FeatureUpdates=[
-                    {"Feature": "metadata.version", "MaxVersionLevel": newest, "UpgradeType": 1}
-                ],
-            )
-        self.assertEqual(answer["ErrorCode"], 0, answer["ErrorMessage"])
-        self.assertEqual(self.metadata_versions(bootstrap), (newest, newest))
+
+            def errors() -> set[int]:
+                apis = (("ShareGroupDescribe", 1), ("StreamsGroupDescribe", 0))
+                return share.errors([client.call(*api, GroupIds=["new"]) for api in apis])
+
+            self.wait_until(lambda: errors() == {error}, f"error {error} for both group types")
+
+    def check_share_group(self, bootstrap: str) -> None:
+        with contextlib.closing(WireClient(bootstrap, "worker")) as client:
+            share.configure_group(client.call, "new", {"share.auto.offset.reset": "earliest"})
+            (topic,) = client.call("Metadata", 12, Topics=[{"Name": "plain"}])["Topics"]
+            member = share.ShareMember(client.call, "new", "member", topic["TopicId"])
+            self.wait_until(lambda: member.poll_assignment("plain"), "an assignment")
+            held = self.wait_until(lambda: share.acquired(member.fetch()), "records")[0]
+            share.checked(member.acknowledge((held.first, held.last, [share.ACCEPT])))
 
     @staticmethod
-    def metadata_versions(bootstrap):
-        """The level in force and the highest that the broker knows."""
+    def feature_levels(bootstrap):
+        """The levels in force and the highest that the broker knows."""
         with contextlib.closing(WireClient(bootstrap, "upgrade")) as client:
             answer = client.call(
                 "ApiVersions", 4, ClientSoftwareName="upgrade", ClientSoftwareVersion="1"
             )
 
-        def level(features, field):
-            return next(f[field] for f in answer[features] if f["Name"] == "metadata.version")
+        def levels(features, field):
+            return {f["Name"]: f[field] for f in answer[features] if f["Name"] in UPGRADED}
 
         return (
-            level("FinalizedFeatures", "MaxVersionLevel"),
-            level("SupportedFeatures", "MaxVersion"),
+            levels("FinalizedFeatures", "MaxVersionLevel"),
+            levels("SupportedFeatures", "MaxVersion"),
         )
 
     @staticmethod
