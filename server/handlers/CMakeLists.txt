@@ -125,7 +125,6 @@ gneiss_test(data_handlers_test
 
 gneiss_test(group_handlers_test
   SOURCES consumer_group_describe_test.cc consumer_group_heartbeat_test.cc delete_groups_test.cc
-          share_groups_test.cc
           streams_group_heartbeat_test.cc
           describe_groups_test.cc find_coordinator_test.cc heartbeat_test.cc
           join_group_test.cc leave_group_test.cc list_groups_test.cc offset_commit_test.cc
@@ -135,8 +134,8 @@ gneiss_test(group_handlers_test
 gneiss_test(share_fetch_test
   SOURCES share_fetch_test.cc
   DEPS gneiss_server_testing)
-gneiss_test(share_group_state_test
-  SOURCES share_group_state_test.cc
+gneiss_test(share_group_handlers_test
+  SOURCES share_group_state_test.cc share_groups_test.cc
   DEPS gneiss_server_testing)
 
 gneiss_test(transaction_handlers_test

@@ -64,8 +64,8 @@ class ShareGroupHandlersTest : public ::testing::Test {
 TEST_F(ShareGroupHandlersTest, OffsetsAreAlteredDescribedAndDeleted) {
   const std::int16_t unknown = ToWire(ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(StartOffset(), -1);
-  EXPECT_EQ(DeleteOffsets(), ToWire(ErrorCode::kGroupIdNotFound));
   EXPECT_EQ(Alter("missing", 0, 7), unknown);
+  EXPECT_EQ(DeleteOffsets(), ToWire(ErrorCode::kGroupIdNotFound));
   EXPECT_EQ(Alter("jobs", 1, 7), unknown);
   EXPECT_EQ(Alter("jobs", 0, 7), 0);
   EXPECT_EQ(StartOffset(), 7);

@@ -13,6 +13,7 @@
 #include "protocol/messages/group/share_group_state_partition_metadata.h"
 #include "protocol/messages/group/share_group_target_assignment_member.h"
 #include "protocol/messages/group/share_group_target_assignment_metadata.h"
+#include "server/base/text.h"
 
 namespace gneiss::server {
 namespace {
@@ -258,6 +259,9 @@ EncodedChanges EncodeShareGroup(const std::string& group_id, const ShareGroupSna
     if (record.has_value() && record->size() <= record_bytes_max) {
       encoded.records.push_back(std::move(*record));
     } else {
+      LOG_EVERY_T(WARNING, 10)
+          << "share group metadata exceeds max.message.bytes of __consumer_offsets group="
+          << Quotable(group_id);
       encoded.is_whole = false;
     }
   }

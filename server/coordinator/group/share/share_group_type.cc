@@ -150,6 +150,7 @@ ShareOffsetsResult ShareGroupType::CheckOffsetsChange(const std::string& name) c
 void ShareGroupType::AlterOffsets(const std::string& name, const ShareStartOffsets& offsets,
                                   Responder<ShareOffsetsResult> respond, Deliveries& out) {
   if (groups_.Find(name) == nullptr) {
+    if (offsets.empty()) return RespondNow(ShareOffsetsResult(), std::move(respond), out);
     groups_.Put(name, *this, std::make_unique<ShareGroupMachineState>(ShareGroup()));
   }
   if (ShareOffsetsResult check = CheckOffsetsChange(name); check.error != ErrorCode::kNone) {
