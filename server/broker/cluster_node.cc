@@ -92,6 +92,14 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
                      .listener = config_.inter_broker_listener,
                      .options = OptionsFor(config_, "transaction-markers", ways.to_brokers,
                                            member_->cluster_id())}),
+      dead_letter_peers_(
+          {.metadata = *member_,
+           .listener = config_.inter_broker_listener,
+           .options = OptionsFor(config_, "dead-letters", ways.to_brokers, member_->cluster_id())}),
+      share_state_peers_(
+          {.metadata = *member_,
+           .listener = config_.inter_broker_listener,
+           .options = OptionsFor(config_, "share-state", ways.to_brokers, member_->cluster_id())}),
       transaction_calls_(peers_, marker_peers_, config_.transaction_wait_max),
       replication_(
           {.config = config_,
@@ -175,6 +183,8 @@ void ClusterNode::Stop() {
   replication_.Stop();
   peers_.Stop();
   marker_peers_.Stop();
+  dead_letter_peers_.Stop();
+  share_state_peers_.Stop();
   controller_.Stop();
 }
 

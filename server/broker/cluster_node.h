@@ -55,6 +55,8 @@ class ClusterNode {
   Replication& replication() { return replication_; }
   TransactionCalls& transaction_calls() { return transaction_calls_; }
   PeerCalls& peers() { return peers_; }
+  PeerCalls& dead_letter_peers() { return dead_letter_peers_; }
+  PeerCalls& share_state_peers() { return share_state_peers_; }
 
   // Once the partitions that this broker has are open: what else is on its disks goes, if the
   // metadata say so.
@@ -95,7 +97,9 @@ class ClusterNode {
   const std::unique_ptr<ClusterMember> member_;
   ForwardingController controller_;
   PeerCalls peers_;
-  PeerCalls marker_peers_;  // of transaction_calls_
+  PeerCalls marker_peers_;       // of transaction_calls_
+  PeerCalls dead_letter_peers_;  // separate, since a Produce may wait long for replicas
+  PeerCalls share_state_peers_;  // busy with every acknowledgement
   TransactionCalls transaction_calls_;
   Replication replication_;
   UncleanRecovery recovery_;

@@ -24,8 +24,8 @@ constexpr char kDlqCopyConfig[] = "errors.deadletterqueue.copy.record.enable";
 constexpr char kDlqEnableConfig[] = "errors.deadletterqueue.group.enable";
 constexpr char kDlqPrefixConfig[] = "errors.deadletterqueue.topic.name.prefix";
 constexpr char kDlqAutoCreateConfig[] = "errors.deadletterqueue.auto.create.topics.enable";
-// Other calls to the same broker wait behind the request.
-constexpr std::int32_t kDlqProduceTimeoutMs = 5'000;
+// A retry after a timeout writes duplicates, so this outlasts the fencing of a dead follower.
+constexpr std::int32_t kDlqProduceTimeoutMs = 20'000;
 
 bool IsDlqFlagSet(std::string_view value) { return EqualsIgnoringCase(Trim(value), "true"); }
 
