@@ -97,7 +97,7 @@ FOLDERS = {
     "server/share":
         "share/partition share/dead_letters coordinator/share/state coordinator/runtime "
         "replica/partitions config metadata base/loops <boost/asio>",
-    "server/share/lag": "coordinator/share/state replica/partitions cluster/member metadata",
+    "server/share/lag": "coordinator/share/state replica/partitions cluster/member config metadata",
     "server/share/partition": "coordinator/share/state config",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "

@@ -44,6 +44,7 @@ compat_suite(upstream 15 PART short ENVIRONMENT COMPAT_TOOLS=native ARGUMENTS te
   test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
   test_mirror.PromotionTest.test_under_load)
 compat_suite(share 15 PART short ARGUMENTS journal_test test_recovery test_extensions
+  test_metrics.StandaloneTest
   test_kills.KillsTest.test_librdkafka)
 compat_suite(released 60)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
@@ -57,6 +58,7 @@ compat_suite(cleanup 60 LONG)
 compat_suite(groups 120 LONG)
 compat_suite(exactly-once 100 LONG)
 compat_suite(share 130 LONG ARGUMENTS test_kills.KillsTest.test_all_clients_in_one_group test_roles
+  test_metrics.ClusterTest test_java
   test_joining)
 compat_suite(streams 200 LONG)
 compat_suite(crash 40 LONG)

@@ -22,6 +22,8 @@ beyond_kafka = unittest.skipIf("run_kafka.py" in os.environ["COMPAT_BROKER"], "K
 
 
 class StandaloneCase(CompatCase):
+    flags: tuple[str, ...] = ()  # of the broker
+
     def run(self, result: unittest.TestResult | None = None) -> unittest.TestResult | None:
         result = result or self.defaultTestResult()
         before = len(result.failures + result.errors)
@@ -35,7 +37,7 @@ class StandaloneCase(CompatCase):
         return result
 
     def setUp(self) -> None:
-        command = shlex.split(os.environ["COMPAT_BROKER"])
+        command = [*shlex.split(os.environ["COMPAT_BROKER"]), *self.flags]
         command += [f"--set={key}={value}" for key, value in SETTINGS.items()]
         self.broker = BrokerProcess(command, self.folder / "data", self.folder / "broker.log")
         self.broker.start()

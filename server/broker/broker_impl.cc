@@ -281,15 +281,15 @@ void BrokerImpl::OpenShareCoordinator() {
                               .partitions = *partitions_,
                               .storage = *storage_,
                               .timers = loops_.front()->loop.executor()});
-  share_persister_ = std::make_unique<RoutingSharePersister>(
-      RoutingSharePersister::Parts{.config = config_,
-                                   .clock = Clock::System(),
-                                   .metadata = *metadata_,
-                                   .controller = *controller_,
-                                   .coordinator = *share_coordinator_,
-                                   .peers = peer_calls(),
-                                   .tasks = tasks_,
-                                   .loop = loops_.front()->loop.executor()});
+  share_persister_ = std::make_unique<RoutingSharePersister>(RoutingSharePersister::Parts{
+      .config = config_,
+      .clock = Clock::System(),
+      .metadata = *metadata_,
+      .controller = *controller_,
+      .coordinator = *share_coordinator_,
+      .peers = cluster_ != nullptr ? &cluster_->share_state_peers() : nullptr,
+      .tasks = tasks_,
+      .loop = loops_.front()->loop.executor()});
 }
 
 void BrokerImpl::OpenCoordinators() {
@@ -298,14 +298,14 @@ void BrokerImpl::OpenCoordinators() {
       Clock::System());
   producer_ids_ = std::make_unique<ProducerIdAllocator>(*controller_);
   OpenShareCoordinator();
-  dead_letters_ = std::make_unique<DeadLetterQueue>(
-      MakeDeadLetterProducer({.config = config_,
-                              .metadata = *metadata_,
-                              .controller = *controller_,
-                              .partitions = *partitions_,
-                              .peers = peer_calls(),
-                              .tasks = tasks_,
-                              .loop = loops_.front()->loop.executor()}));
+  dead_letters_ = std::make_unique<DeadLetterQueue>(MakeDeadLetterProducer(
+      {.config = config_,
+       .metadata = *metadata_,
+       .controller = *controller_,
+       .partitions = *partitions_,
+       .peers = cluster_ != nullptr ? &cluster_->dead_letter_peers() : nullptr,
+       .tasks = tasks_,
+       .loop = loops_.front()->loop.executor()}));
   groups_ = std::make_unique<GroupCoordinator>(
       GroupCoordinator::Parts{.config = config_,
                               .clock = Clock::System(),
@@ -494,6 +494,7 @@ void BrokerImpl::OpenMetrics() {
       .transactions = *transactions_,
       .share_partitions = share_partitions(),
       .share_lag = {*metadata_, *partitions_, share_persister(), peer_calls()},
+      .config = config_,
       .dead_letters = *dead_letters_,
       .fetch_memory = fetch_memory_,
       .fetch_sessions = *fetch_sessions_,

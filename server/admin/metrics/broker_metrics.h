@@ -12,8 +12,9 @@
 #include "server/share/lag/share_lag.h"
 
 namespace gneiss::engine {
+struct BrokerConfig;
 class Engine;
-}
+}  // namespace gneiss::engine
 
 namespace gneiss::server {
 
@@ -48,6 +49,7 @@ class BrokerMetrics {
     const TransactionCoordinator& transactions;
     const SharePartitionManager& share_partitions;
     ShareLagSources share_lag;
+    const BrokerConfig& config;
     const DeadLetterQueue& dead_letters;
     const FetchMemoryBudget& fetch_memory;
     const FetchSessionCache& fetch_sessions;

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/admin/metrics/share_metrics.h"
 
-#include <algorithm>
-#include <future>
+#include <iterator>
 #include <map>
-#include <tuple>
 #include <utility>
 
 #include "server/admin/metrics/group_lag.h"
@@ -12,13 +10,14 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/share/dead_letters/dead_letter_queue.h"
+#include "server/share/lag/share_backlog.h"
 #include "server/share/share_partition_manager.h"
 
 namespace gneiss::server {
 namespace {
 
 using ShareSeries = std::pair<std::string, TopicPartition>;  // with the group
-using ShareSeriesStarts = std::map<ShareSeries, Offset>;
+using ShareSeriesStats = std::map<ShareSeries, SharePartitionStats>;
 
 Labels ShareLabels(const ShareSeries& series) {
   const auto& [group, tp] = series;
@@ -26,20 +25,9 @@ Labels ShareLabels(const ShareSeries& series) {
       {"group", group}, {"topic", tp.topic}, {"partition", std::to_string(tp.partition.value())}};
 }
 
-// Empty if other brokers do not answer in time.
-std::vector<ShareLag> AwaitShareLags(const ShareLagSources& sources,
-                                     std::vector<SharePartitionKey> keys) {
-  if (keys.empty()) return {};
-  const auto promise = std::make_shared<std::promise<std::vector<ShareLag>>>();
-  auto future = promise->get_future();
-  ReadShareLags(sources, std::move(keys),
-                [promise](std::vector<ShareLag> lags) { promise->set_value(std::move(lags)); });
-  if (future.wait_for(limits::kMetricLagReadMax) != std::future_status::ready) return {};
-  return future.get();
-}
-
-ShareSeriesStarts AddShareLags(const BrokerMetrics::Parts& parts,
-                               std::span<const GroupMetrics> groups, MetricFamilies& out) {
+// Of the groups that this broker coordinates.
+std::map<ShareSeries, ShareBacklog> CoordinatedBacklogs(const BrokerMetrics::Parts& parts,
+                                                        std::span<const GroupMetrics> groups) {
   std::vector<SharePartitionKey> keys;
   std::vector<ShareSeries> series;
   for (const GroupMetrics& group : groups) {
@@ -53,60 +41,55 @@ ShareSeriesStarts AddShareLags(const BrokerMetrics::Parts& parts,
       }
     }
   }
-  const std::vector<ShareLag> lags = AwaitShareLags(parts.share_lag, std::move(keys));
-  auto family = out.Gauge("gneiss_share_lag_records", "Records not yet acknowledged or archived.");
-  ShareSeriesStarts starts;
-  for (std::size_t i = 0; i < lags.size(); ++i) {
-    if (lags[i].error != ErrorCode::kNone || lags[i].lag < 0) continue;
-    family.Add(ShareLabels(series[i]), static_cast<double>(lags[i].lag));
-    starts.emplace(series[i], lags[i].start_offset);
+  const auto backlogs =
+      ReadShareBacklogs(parts.share_lag, parts.config, keys, limits::kMetricLagReadMax);
+  std::map<ShareSeries, ShareBacklog> known;
+  for (std::size_t i = 0; i < backlogs.size(); ++i) {
+    if (const auto& backlog = backlogs[i]) known.emplace(series[i], *backlog);
   }
-  return starts;
+  return known;
 }
 
-ShareSeriesStarts AddLoadedSharePartitions(std::vector<SharePartitionStats> all,
-                                           MetricFamilies& out) {
-  out.Gauge("gneiss_share_partitions", "Share partitions loaded on this leader.")
-      .Add({}, std::uint64_t{all.size()});
+void AddShareRecordCounts(const ShareSeriesStats& led, MetricFamilies& out) {
   auto waiting = out.Gauge("gneiss_share_available_records", "Records waiting for a consumer.");
   auto held = out.Gauge("gneiss_share_acquired_records", "Records locked by consumers.");
   auto archiving =
       out.Gauge("gneiss_share_archiving_records", "Records whose dead letter is not yet written.");
   auto redeliveries =
       out.Counter("gneiss_share_redeliveries_total", "Deliveries after a record's first.");
-  std::ranges::sort(all, {}, [](const auto& stats) { return std::tie(stats.group, stats.tp); });
-  ShareSeriesStarts starts;
-  for (const SharePartitionStats& stats : all) {
-    if (starts.size() == limits::kMetricGroupPartitionsMax) break;
-    const ShareSeries series(stats.group, stats.tp);
-    if (!starts.emplace(series, stats.start_offset).second) continue;  // a re-created topic
+  for (const auto& [series, stats] : led) {
     const Labels labels = ShareLabels(series);
     waiting.Add(labels, static_cast<double>(stats.waiting));
     held.Add(labels, static_cast<double>(stats.held));
     archiving.Add(labels, static_cast<double>(stats.archiving));
     redeliveries.Add(labels, static_cast<double>(stats.redeliveries));
   }
-  return starts;
 }
 
-void AddShareAges(const BrokerMetrics::Parts& parts, const ShareSeriesStarts& starts,
+void AddShareAges(const BrokerMetrics::Parts& parts, const ShareSeriesStats& led,
                   MetricFamilies& out) {
   auto family = out.Gauge("gneiss_share_lag_seconds", "Age of the record at the start offset.");
   AgeReader reader(parts.clock, limits::kMetricLagReadMax);
-  for (const auto& [series, start] : starts) {
-    const PartitionPtr partition =
-        parts.partitions.Find(series.second.topic, series.second.partition);
-    if (partition == nullptr || start < Offset(0)) continue;
+  for (const auto& [series, stats] : led) {
+    const PartitionPtr partition = parts.partitions.Find(stats.tp.topic, stats.tp.partition);
+    if (partition == nullptr) continue;
+    const Offset start = stats.start_offset;
     if (const auto age = reader.AgeAt(*partition->log, start, partition->log->offsets()))
       family.Add(ShareLabels(series), *age);
   }
 }
 
-void AddDeadLetterMetrics(const DeadLetterQueue& queue, MetricFamilies& out) {
+void AddDeadLetterMetrics(const DeadLetterQueue& queue, const ShareSeriesStats& led,
+                          MetricFamilies& out) {
+  // A counter that first appeared with 1 would hide that dead letter from rate().
+  std::map<std::string, DeadLetterCounters> by_group = queue.counters();
+  for (const auto& [series, stats] : led) {
+    if (by_group.size() < limits::kMetricGroupsMax) by_group.try_emplace(stats.group);
+  }
   auto written = out.Counter("gneiss_share_dead_letters_total", "Dead letters written.");
   auto failures = out.Counter("gneiss_share_dead_letter_failures_total",
                               "Failed attempts to write dead letters.");
-  for (const auto& [group, counters] : queue.counters()) {
+  for (const auto& [group, counters] : by_group) {
     const Labels labels{{"group", group}};
     written.Add(labels, counters.written);
     failures.Add(labels, counters.failures);
@@ -117,10 +100,23 @@ void AddDeadLetterMetrics(const DeadLetterQueue& queue, MetricFamilies& out) {
 
 void AddShareMetrics(const BrokerMetrics::Parts& parts, std::span<const GroupMetrics> groups,
                      MetricFamilies& out) {
-  ShareSeriesStarts starts = AddLoadedSharePartitions(parts.share_partitions.Stats(), out);
-  starts.merge(AddShareLags(parts, groups, out));
-  AddShareAges(parts, starts, out);
-  AddDeadLetterMetrics(parts.dead_letters, out);
+  ShareSeriesStats led;
+  for (const SharePartitionStats& stats : parts.share_partitions.Stats())
+    led.emplace(ShareSeries(stats.group, stats.tp), stats);
+  out.Gauge("gneiss_share_partitions", "Share partitions loaded on this leader.")
+      .Add({}, std::uint64_t{led.size()});
+  auto lag = out.Gauge("gneiss_share_lag_records", "Records not yet acknowledged or archived.");
+  for (const auto& [series, backlog] : CoordinatedBacklogs(parts, groups)) {
+    lag.Add(ShareLabels(series), static_cast<double>(backlog.records));
+    const auto& [group, tp] = series;
+    // While a share partition is not loaded, its whole backlog waits.
+    if (parts.partitions.Find(tp.topic, tp.partition) != nullptr)
+      led.try_emplace(series, SharePartitionStats{group, tp, backlog.start, backlog.records});
+  }
+  while (led.size() > limits::kMetricGroupPartitionsMax) led.erase(std::prev(led.end()));
+  AddShareRecordCounts(led, out);
+  AddShareAges(parts, led, out);
+  AddDeadLetterMetrics(parts.dead_letters, led, out);
 }
 
 }  // namespace gneiss::server

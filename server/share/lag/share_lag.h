@@ -28,6 +28,7 @@ struct ShareLag {
   std::int64_t start_offset = -1;
   std::int32_t leader_epoch = 0;
   std::int64_t lag = -1;  // high watermark - start offset - completed deliveries
+  std::int64_t high_watermark = -1;
 };
 
 // Asks the share coordinators for the state and the partitions' leaders for the high watermarks.

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/share/lag/leader_offsets.h"
+
+#include <atomic>
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "engine/api/partition_log.h"
+#include "protocol/messages/list_offsets.h"
+#include "server/base/error_mapping.h"
+#include "server/cluster/member/peer_calls.h"
+#include "server/metadata/metadata_source.h"
+#include "server/replica/partitions/partition_table.h"
+
+namespace gneiss::server {
+namespace {
+
+LeaderOffset LocalLeaderOffset(const engine::PartitionLog& log, TimestampMs timestamp) {
+  const engine::LogOffsets offsets = log.offsets();
+  if (timestamp == LeaderOffsetQuery::kLatest) return offsets.high_watermark.value();
+  if (timestamp == LeaderOffsetQuery::kEarliest) return offsets.log_start.value();
+  const auto found = log.FindTimestamp(timestamp, offsets.high_watermark);
+  if (!found) return std::unexpected(ToKafka(found.error().code));
+  return found->value_or(engine::TimestampOffset{.offset = kNoOffset}).offset.value();
+}
+
+// Threads: each leader's response touches only its own results.
+class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall> {
+ public:
+  LeaderOffsetsCall(const ShareLagSources& sources, LeaderOffsetsDone done)
+      : sources_(sources), done_(std::move(done)) {}
+
+  void Start(const std::vector<LeaderOffsetQuery>& queries) {
+    for (const LeaderOffsetQuery& query : queries) results_.push_back(ReadOrDefer(query));
+    remaining_ = remote_.size() + 1;
+    for (const auto& [key, indexes] : remote_) AskLeader(key.first, key.second, indexes);
+    FinishOne();
+  }
+
+ private:
+  using Indexes = std::map<TopicPartition, std::vector<std::size_t>>;  // into results_
+  using Response = protocol::ListOffsetsResponse;
+  static constexpr std::int32_t kConsumerReplicaId = -1;
+
+  LeaderOffset ReadOrDefer(const LeaderOffsetQuery& query) {
+    const auto index = static_cast<std::size_t>(query.partition.value());
+    const auto topic = sources_.metadata.image()->FindTopic(query.topic_id);
+    if (topic == nullptr || index >= topic->partitions.size()) return -1;
+    if (const PartitionPtr local = sources_.partitions.Find(topic->name, query.partition))
+      return LocalLeaderOffset(*local->log, query.timestamp);
+    const BrokerId leader = topic->partitions[index].leader;
+    if (sources_.peers != nullptr && leader.value() >= 0)
+      remote_[{leader, query.timestamp}][{topic->name, query.partition}].push_back(results_.size());
+    return std::unexpected(ErrorCode::kLeaderNotAvailable);  // until the leader responds
+  }
+
+  void AskLeader(BrokerId leader, TimestampMs timestamp, const Indexes& indexes) {
+    protocol::ListOffsetsRequest request;
+    request.replica_id = kConsumerReplicaId;
+    for (const auto& [tp, unused] : indexes) {
+      if (request.topics.empty() || request.topics.back().name != tp.topic) {
+        request.topics.emplace_back().name = tp.topic;
+      }
+      auto& partition = request.topics.back().partitions.emplace_back();
+      partition.partition_index = tp.partition.value();
+      partition.timestamp = timestamp;
+    }
+    auto done = [self = shared_from_this(), &indexes](const Result<Response>& response) {
+      if (response.has_value()) self->OnOffsets(indexes, *response);
+      self->FinishOne();
+    };
+    sources_.peers->Send<Response>(leader, std::move(request), std::move(done));
+  }
+
+  void OnOffsets(const Indexes& indexes, const Response& response) {
+    for (const auto& topic : response.topics) {
+      for (const auto& partition : topic.partitions) {
+        const auto asked = indexes.find({topic.name, PartitionId(partition.partition_index)});
+        if (asked == indexes.end()) continue;
+        LeaderOffset result = partition.offset;
+        if (partition.error_code != 0)
+          result = std::unexpected(protocol::ErrorCodeFromWire(partition.error_code));
+        for (const std::size_t i : asked->second) results_[i] = result;
+      }
+    }
+  }
+
+  void FinishOne() {
+    if (--remaining_ == 0) done_(std::move(results_));
+  }
+
+  const ShareLagSources sources_;
+  LeaderOffsetsDone done_;
+  std::vector<LeaderOffset> results_;
+  // One request for each timestamp, since a request may name a partition only once.
+  std::map<std::pair<BrokerId, TimestampMs>, Indexes> remote_;
+  std::atomic<std::size_t> remaining_ = 0;
+};
+
+}  // namespace
+
+void ListLeaderOffsets(const ShareLagSources& sources,
+                       const std::vector<LeaderOffsetQuery>& queries, LeaderOffsetsDone done) {
+  std::make_shared<LeaderOffsetsCall>(sources, std::move(done))->Start(queries);
+}
+
+}  // namespace gneiss::server

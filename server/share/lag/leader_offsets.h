@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <vector>
+
+#include "server/share/lag/share_lag.h"
+
+namespace gneiss::server {
+
+struct LeaderOffsetQuery {
+  static constexpr TimestampMs kLatest = -1;
+  static constexpr TimestampMs kEarliest = -2;
+
+  Uuid topic_id;
+  PartitionId partition;
+  TimestampMs timestamp = kLatest;  // looking up a real one may block
+};
+
+// -1: the partition does not exist, or no record is that recent.
+using LeaderOffset = std::expected<std::int64_t, protocol::ErrorCode>;
+using LeaderOffsetsDone = std::move_only_function<void(std::vector<LeaderOffset>)>;
+
+// ListOffsets at each partition's leader, which may be this broker. `done` gets the results in the
+// order of `queries`, on any thread, possibly before this returns.
+void ListLeaderOffsets(const ShareLagSources& sources,
+                       const std::vector<LeaderOffsetQuery>& queries, LeaderOffsetsDone done);
+
+}  // namespace gneiss::server
