@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """kafka-share-groups, kafka-console-share-consumer and kafka-dead-letters."""
 
+import functools
 import unittest
 
 from tools import ToolCase, native_program, table
@@ -80,3 +81,16 @@ class ShareGroups(ToolCase):
         self.recreate_source()
         self.send_back(name, "--execute", expect=1)
         self.assertEqual(self.send_back(name, "--execute", "--skip-missing"), 0)
+
+    def test_formatters_show_the_group_and_its_state(self) -> None:
+        for topic, formatter, field in (
+            ("__consumer_offsets", "ShareGroup", f'"topicName":"{self.topic}","partitions":[0]'),
+            ("__share_group_state", "ShareGroupState", '"startOffset":0'),
+        ):
+            options = ["--topic", topic, "--formatter", formatter + "MessageFormatter"]
+            options += ["--from-beginning", "--timeout-ms", "500"]
+            self.wait_until(functools.partial(self.prints, options, field), field)
+
+    def prints(self, options: list[str], field: str) -> bool:
+        found = self.run_tool("console-consumer", *options).split('{"key":')
+        return any(f'"groupId":"{self.group}"' in one and field in one for one in found)

@@ -16,6 +16,7 @@ TOOLS = ("topics", "configs", "consumer-groups", "console-producer", "console-co
 TOOLS += ("get-offsets", "delete-records", "broker-api-versions", "cluster", "storage")
 TOOLS += ("features", "groups", "log-dirs", "metadata-quorum", "transactions")
 TOOLS += ("leader-election", "reassign-partitions", "producer-perf-test", "consumer-perf-test")
+TOOLS += ("share-groups", "streams-groups", "console-share-consumer", "dead-letters")
 
 
 class ImageTest(ExchangeCase):

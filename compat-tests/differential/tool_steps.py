@@ -8,6 +8,9 @@ through, `until` is what its output then matches.
 
 import dataclasses
 import shlex
+from collections.abc import Callable, Iterator
+
+from tool_members import join_share_group, join_streams_group, leave_streams_group
 
 
 @dataclasses.dataclass(frozen=True)
@@ -21,6 +24,7 @@ class Step:
     alone: bool = False  # in a JVM of its own, which it ends itself
     lines: int = 0  # it runs on: stop it after so many lines
     runs_on: bool = False  # it runs beside the steps that follow, to the end of all
+    before: Callable[[str], None] | None = None  # called with host:port before each run
 
     @property
     def tool(self):
@@ -615,6 +619,113 @@ def _transactions():
     yield Step("terminate", run + "forceTerminateTransaction --transactionalId absent")
 
 
+GROUP_VIEWS = [
+    view + more for view in ("--offsets", "--members", "--state") for more in ("", " --verbose")
+]
+
+
+def _each(run: str, *options: str, before: Callable[[str], None] | None = None) -> Iterator[Step]:
+    """Steps whose titles are their options."""
+    for one in options:
+        yield Step(("live " if before else "") + one, run + one, before=before)
+
+
+def _share_consumer() -> Iterator[Step]:
+    yield Step("create jobs", "topics" + ADDRESS + "--create --topic jobs --partitions 1")
+    yield Step("produce jobs", "console-producer" + ADDRESS + "--topic jobs" + KEYED, stdin=RECORDS)
+    groups = "share-groups" + ADDRESS
+    for group in ("workers", "picky", "busy"):
+        yield from _each(
+            groups, f"--reset-offsets --group {group} --topic jobs --to-earliest --execute"
+        )
+    run = "console-share-consumer" + ADDRESS
+    take = run + "--topic jobs --max-messages 10 --timeout-ms 60000 --formatter-property "
+    yield Step("accept", take + "print.delivery=true --group workers", ordered=True)
+    yield Step("reject", take + "print.key=true --group picky --reject", ordered=True)
+    for group in ("workers", "picky"):
+        yield Step(f"{group} are done", groups + f"--describe --group {group}", until=r" 0\s*$")
+    yield Step("all have left", groups + "--list --state", until="^(?!.*Stable)")
+    yield from _each(run, "--group workers", "--topic jobs --reject --release")
+
+
+def _share_groups() -> Iterator[Step]:
+    run = "share-groups" + ADDRESS
+    yield from _each(
+        run,
+        *(f"--describe --group busy {view}" for view in GROUP_VIEWS),
+        "--list",
+        "--list --state stable",
+        "--reset-offsets --group busy --all-topics --to-latest --execute",
+        "--delete-offsets --group busy --topic jobs",
+        "--delete --group busy",
+        before=join_share_group,
+    )
+    reset = "--reset-offsets --group idle "
+    yield from _each(
+        run,
+        reset + "--topic jobs:0 --to-offset 4 --execute",
+        *(f"--describe --group idle {view}" for view in GROUP_VIEWS),
+        "--describe --group absent",
+        reset + "--all-topics --to-latest --dry-run",
+        reset + "--topic jobs --to-current --dry-run --export",
+        reset + "--topic jobs --to-offset 99 --dry-run",
+        reset + "--topic jobs --to-datetime 2001-01-01T00:00:00.000 --dry-run",
+        reset + "--topic jobs --to-latest",
+        reset + "--topic jobs --dry-run",
+        reset + "--to-latest --dry-run",
+        "--list --describe",
+        "--describe",
+        "--delete-offsets --group idle",
+    )
+    yield Step("reset from a file", run + reset + "--from-file FILE --execute", file="jobs,0,3\n")
+    yield from _each(
+        run,
+        "--delete-offsets --group idle --topic jobs --topic absent",
+        "--delete-offsets --group absent --topic jobs",
+        "--describe --group idle",
+        "--delete --group idle",
+        "--delete --group absent",
+    )
+
+
+def _streams_groups() -> Iterator[Step]:
+    run = "streams-groups" + ADDRESS
+    changelog = "--create --topic app-counts-changelog --partitions 1"
+    yield Step("create a changelog", "topics" + ADDRESS + changelog)
+    no_delay = "--alter --group app --add-config streams.initial.rebalance.delay.ms=0"
+    yield Step("alter a streams group", "configs" + ADDRESS + no_delay)
+    reset = "--reset-offsets --group app "
+    yield from _each(
+        run,
+        *(f"--describe --group app {view}" for view in [*GROUP_VIEWS, "--topology"]),
+        "--list",
+        "--list --state",
+        reset + "--all-input-topics --to-latest --execute",
+        "--delete-offsets --group app --input-topic jobs",
+        "--delete --group app",
+        before=join_streams_group,
+    )
+    yield Step("list empty", run + "--list --state empty", before=leave_streams_group)
+    yield from _each(
+        run,
+        reset + "--input-topic jobs:0 --to-offset 4 --execute",
+        *(f"--describe --group app {view}" for view in ("--verbose", "--members", "--state")),
+        "--describe --group absent",
+        reset + "--input-topic app-counts-changelog --to-latest --dry-run",
+        reset + "--all-input-topics --shift-by -1 --dry-run",
+        reset + "--input-topic jobs --by-duration PT1H --dry-run --export",
+        reset + "--input-topic jobs --to-latest",
+        reset + "--to-latest --dry-run",
+        "--list --describe",
+        "--describe",
+        "--delete-offsets --group app --all-input-topics",
+        "--delete --group app --delete-all-internal-topics",
+        "--delete --group absent",
+    )
+    yield Step("list without the changelog", "topics" + ADDRESS + "--list --topic 'jobs|app-.*'")
+
+
 STEPS = [*_topics(), *_configs(), *_quotas(), *_data(), *_groups(), *_cluster(), *_load()]
 # Of the tools that Gneiss has too.
 NATIVE_STEPS = [*_transactions(), *_moves(), *_mistakes()]
+NATIVE_STEPS += [*_share_consumer(), *_share_groups(), *_streams_groups()]

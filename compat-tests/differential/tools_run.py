@@ -29,11 +29,11 @@ EXCLUDED = {
     "OAuthCompatibilityTool": "security, and no broker",
     "TransactionsCommand": "transactions",
     "TransactionalMessageCopier": "transactions",
-    "ShareGroupCommand": "share groups",
-    "ConsoleShareConsumer": "share groups",
+    "ShareGroupCommand": "in NATIVE_STEPS",
+    "ConsoleShareConsumer": "in NATIVE_STEPS",
     "ShareConsumerPerformance": "share groups",
     "VerifiableShareConsumer": "share groups",
-    "StreamsGroupCommand": "streams groups",
+    "StreamsGroupCommand": "in NATIVE_STEPS",
     "StreamsResetter": "streams groups",
     "DumpLogSegments": "reads Kafka's files",
     "StorageTool": "formats Kafka's directories",
@@ -52,7 +52,7 @@ EXCLUDED = {
 NORMAL = [
     (re.compile(pattern), text)
     for pattern, text in [
-        (r'"avg_throughput":[\d.E]+', '"avg_throughput":<n>'),
+        (r'"avg_throughput":[^,}]+', '"avg_throughput":<n>'),
         (r"127\.0\.0\.1( |:)\d+", r"127.0.0.1\1<port>"),
         (r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "<uuid>"),
         (r"console-consumer-\d+", "console-consumer-<n>"),
@@ -71,11 +71,12 @@ NORMAL = [
 ]
 # Figures of speed and time.
 MEASURED = {"producer-perf-test", "consumer-perf-test", "e2e-latency"}
-NUMBER = re.compile(r"\d+(\.\d+)?")
-# Stack traces and what loggers print.
+NUMBER = re.compile(r"-?(\d+(\.\d+)?(E-?\d+)?|Infinity)")  # a duration may be 0 ms, or negative
+# Stack traces, what loggers print, and the interim reports of a slow producer-perf-test.
 NOISE = re.compile(
     r"\s+at [\w.$/<>]+\(|\s+\.\.\. \d+ more|\[[\w |:,-]+\] (ERROR|WARN|INFO) |"
-    r"ToolRunner\$Exited|exit \d$"
+    r"\d+ records sent, .* max latency\.$|"
+    r"ToolRunner\$Exited|exit \d$|Error: Executing (share|streams) .* due to exit \d$"
 )
 # A member whose first heartbeat comes before its group has an assignment is told of an empty one.
 BY_CHANCE = '"name":"partitions_assigned","partitions":[]'
@@ -146,6 +147,8 @@ class ToolsProgram:
             return
         deadline = time.monotonic() + UNTIL_SECONDS
         while True:
+            if step.before:
+                step.before(self._bootstrap)
             code, out, err = self._outcome(step, arguments, runner)
             if re.search(step.until, out, re.DOTALL) or time.monotonic() > deadline:
                 break

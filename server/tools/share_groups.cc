@@ -28,7 +28,11 @@ constexpr std::string_view kShareGroupStates[] = {"Stable", "Dead", "Empty"};
 void CheckShareGroupsOptions(const Options& options) {
   options.Forbid("topic", {"list", "describe", "delete"});
   options.Forbid("all-topics", {"delete"});
-  if (options.Has("delete-offsets")) options.Require({"topic"});
+  if (options.Has("delete-offsets") && !options.Has("topic"))
+    options.Refuse("Option [delete-offsets] takes the following options: [group], [topic]");
+  RequireOneOf(options, "reset-offsets", {"all-topics", "from-file", "topic"});
+  RequireOneOf(options, "reset-offsets",
+               {"from-file", "to-current", "to-datetime", "to-earliest", "to-latest", "to-offset"});
   if (options.Has("reset-offsets") && options.All("group").size() != 1)
     options.Refuse("Option [reset-offsets] takes the option: [group]");
 }
@@ -155,7 +159,7 @@ bool DescribeShareGroups(Cluster& cluster, const Options& options,
                          const std::vector<std::string>& groups) {
   for (const std::string& id : groups) {
     const ShareGroup group = DescribeShareGroup(cluster, id);
-    if (group.members.empty())
+    if (group.members.empty() && (options.Has("members") || options.Has("state")))
       std::cerr << "\nShare group '" << ForTerminal(id) << "' has no active members.\n";
     if (options.Has("members")) {
       PrintShareMembers(options, group);
@@ -198,24 +202,31 @@ bool DeleteShareOffsets(Cluster& cluster, const Options& options,
   request.group_id = groups.front();
   for (const std::string& topic : options.All("topic"))
     request.topics.emplace_back().topic_name = topic;
-  const auto topics =
-      AtCoordinator(cluster, Coordinated::kGroup, request.group_id, [&](std::int32_t node) {
-        const auto response = cluster.Ask<protocol::DeleteShareGroupOffsetsResponse>(request, node);
-        Check(response.error_code, response.error_message);
-        return response.responses;
-      });
   std::vector<Row> rows;
-  for (const auto& topic : topics) {
-    rows.push_back(
-        {topic.topic_name,
-         topic.error_code == 0
-             ? "Successful"
-             : "Error: " + Failure::Of(topic.error_code, topic.error_message).message()});
+  bool has_deleted = false;
+  try {
+    AtCoordinator(cluster, Coordinated::kGroup, request.group_id, [&](std::int32_t node) {
+      const auto response = cluster.Ask<protocol::DeleteShareGroupOffsetsResponse>(request, node);
+      Check(response.error_code, response.error_message);
+      for (const auto& topic : response.responses) {
+        has_deleted = has_deleted || topic.error_code == 0;
+        rows.push_back(
+            {topic.topic_name,
+             topic.error_code == 0
+                 ? "Successful"
+                 : "Error: " + Failure::Of(topic.error_code, topic.error_message).message()});
+      }
+    });
+  } catch (const Failure& failure) {
+    if (failure.code() == protocol::ErrorCode::kNone) throw;
+    PrintGroupError(failure.message());
+    for (const auto& topic : request.topics)
+      rows.push_back({topic.topic_name, "Error: " + failure.message()});
   }
   std::ranges::sort(rows);
   std::cout << "\n";
   PrintGroupTable(options, {{"TOPIC"}, {"STATUS"}}, rows);
-  return std::ranges::any_of(topics, [](const auto& topic) { return topic.error_code == 0; });
+  return has_deleted;
 }
 
 }  // namespace

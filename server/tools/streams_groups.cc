@@ -34,7 +34,7 @@ void CheckStreamsGroupsOptions(const Options& options) {
   const bool needs_topics =
       options.Has("delete-offsets") || (options.Has("reset-offsets") && !options.Has("from-file"));
   if (needs_topics && !options.Has("input-topic") && !options.Has("all-input-topics"))
-    options.Refuse("One of these options is required: --all-input-topics, --input-topic.");
+    options.Refuse("One of the reset scopes should be defined: --all-input-topics, --input-topic.");
 }
 
 DescribedStreamsGroup DescribeStreamsGroup(Cluster& cluster, const std::string& group) {
@@ -51,11 +51,21 @@ bool IsStreamsInternalName(const std::string& topic, const std::string& group) {
          (topic.ends_with("-changelog") || topic.ends_with("-repartition") || is_of_join);
 }
 
+// Includes those of earlier topologies for which the group still has offsets.
+std::set<std::string> InputTopicsOf(Cluster& cluster, const DescribedStreamsGroup& group) {
+  StreamsTopics topics = TopicsOfStreamsGroup(group);
+  for (const auto& [partition, committed] : CommittedOffsets(cluster, group.group_id)) {
+    const std::string& name = partition.topic;
+    if (!topics.repartition.contains(name) && !IsStreamsInternalName(name, group.group_id))
+      topics.input.insert(name);
+  }
+  return topics.input;
+}
+
 std::vector<std::string> ChosenInputTopics(const Options& options,
-                                           const DescribedStreamsGroup& group) {
+                                           const std::set<std::string>& all) {
   if (!options.Has("all-input-topics")) return options.All("input-topic");
-  const StreamsTopics topics = TopicsOfStreamsGroup(group);
-  return {topics.input.begin(), topics.input.end()};
+  return {all.begin(), all.end()};
 }
 
 std::vector<std::string> ChosenInternalTopics(const Options& options,
@@ -103,35 +113,42 @@ bool ResetStreamsOffsets(Cluster& cluster, const Options& options,
   const ResetPlan plan = PlanInFile(options);
   ResetPlan reset;
   for (const std::string& id : groups) {
+    auto& offsets = reset[id];
     DescribedStreamsGroup group;
     group.group_id = id;
     try {
       group = DescribeStreamsGroup(cluster, id);
     } catch (const Failure& failure) {
-      if (failure.code() != protocol::ErrorCode::kGroupIdNotFound) throw;  // the commit creates it
+      if (failure.code() != protocol::ErrorCode::kGroupIdNotFound) throw;
     }
     if (!group.members.empty()) {
       PrintActiveGroupError(id, group.group_state);
       continue;
     }
     const std::vector<std::string> internal = ChosenInternalTopics(options, group);
-    const ResetScope scope{id, PartitionsNamed(cluster, ChosenInputTopics(options, group)),
+    const std::set<std::string> input = InputTopicsOf(cluster, group);
+    const ResetScope scope{id, PartitionsNamed(cluster, ChosenInputTopics(options, input)),
                            CommittedOffsets};
-    const auto offsets = NewOffsets(cluster, options, plan, scope);
-    if (offsets.empty()) continue;
-    reset[id] = offsets;
-    if (!options.Has("execute")) continue;
+    const auto is_input = [&](const TopicPartition& one) { return input.contains(one.topic); };
+    if (!std::ranges::all_of(scope.partitions, is_input)) {
+      PrintGroupError("One or more topics are not part of the group '" + id + "'.");
+      continue;
+    }
+    offsets = NewOffsets(cluster, options, plan, scope);
+    if (offsets.empty() || !options.Has("execute")) continue;
     CommitOffsets(cluster, id, offsets);
     DeleteInternalTopics(cluster, internal);
   }
   PrintNewOffsets(options, reset);
-  return groups.empty() || !reset.empty();
+  return groups.empty() ||
+         std::ranges::any_of(reset, [](const auto& entry) { return !entry.second.empty(); });
 }
 
 bool DeleteStreamsOffsets(Cluster& cluster, const Options& options,
                           const std::vector<std::string>& groups) {
   const DescribedStreamsGroup group = DescribeStreamsGroup(cluster, groups.front());
-  return DeleteOffsetsOfGroup(cluster, group.group_id, ChosenInputTopics(options, group));
+  return DeleteOffsetsOfGroup(cluster, group.group_id,
+                              ChosenInputTopics(options, InputTopicsOf(cluster, group)));
 }
 
 }  // namespace

@@ -55,6 +55,8 @@ void PrintStreamsMembers(const Options& options, const DescribedStreamsGroup& gr
 
 void PrintStreamsState(Cluster& cluster, const Options& options,
                        const DescribedStreamsGroup& group) {
+  if (group.members.empty())
+    PrintGroupError("Streams group '" + group.group_id + "' has no active members.");
   const Row row{group.group_id,
                 CoordinatorColumn(cluster, group.group_id, " "),
                 group.assignor_name.value_or("-"),
@@ -172,8 +174,6 @@ bool DescribeStreamsGroups(Cluster& cluster, const Options& options,
   bool succeeded = true;
   for (const std::string& id : groups) {
     const auto group = DescribeAtCoordinator<StreamsGroupDescribeResponse>(cluster, id, request);
-    if (group.members.empty())
-      std::cerr << "Streams group '" << ForTerminal(id) << "' has no active members.\n";
     if (options.Has("topology")) {
       succeeded = PrintStreamsTopology(group) && succeeded;
     } else if (options.Has("members")) {

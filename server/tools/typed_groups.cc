@@ -9,12 +9,14 @@
 namespace gneiss::tools {
 namespace {
 
-void CheckGroupToolOptions(const Options& options) {
+void CheckGroupToolOptions(const GroupTool& tool, const Options& options) {
   constexpr std::string_view kToolActions[] = {"list", "describe", "delete", "reset-offsets",
                                                "delete-offsets"};
   options.Require({"bootstrap-server"});
+  for (const char* action : {"describe", "delete", "reset-offsets"})
+    RequireOneOf(options, action, {"all-groups", "group"});
   RequireOneAction(options, kToolActions);
-  RequireGroups(options);
+  tool.check(options);
   options.Forbid("group", {"all-groups", "list"});
   if (options.Has("describe")) CheckDescribe(options);
   if (options.Has("delete-offsets") && options.All("group").size() != 1)
@@ -66,14 +68,21 @@ int RunGroupTool(const GroupTool& tool, const Arguments& arguments) {
   const Options options(specs, arguments, Options::OnMistake::kUsage);
   options.AnswerHelpAndVersion("Lists, describes and deletes " + tool.type +
                                " groups, and changes their offsets.");
-  CheckGroupToolOptions(options);
-  tool.check(options);
+  CheckGroupToolOptions(tool, options);
   try {
     return RunGroupAction(tool, options) ? 0 : 1;
   } catch (const Failure& failure) {
     ReportGroupFailure(options, tool.type, failure);
     return 1;
   }
+}
+
+void RequireOneOf(const Options& options, const std::string& action,
+                  const std::vector<std::string>& names) {
+  const auto is_given = [&](const std::string& name) { return options.Has(name); };
+  if (!is_given(action) || std::ranges::any_of(names, is_given)) return;
+  options.Refuse("Option [" + action + "] takes one of these options: [" + Join(names, "], [") +
+                 "]");
 }
 
 std::string CoordinatorColumn(Cluster& cluster, const std::string& group, const std::string& gap) {

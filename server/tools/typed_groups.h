@@ -29,6 +29,10 @@ struct GroupTool {
 };
 int RunGroupTool(const GroupTool& tool, const Arguments& arguments);
 
+// Refuses `action` without any of the options `names`.
+void RequireOneOf(const Options& options, const std::string& action,
+                  const std::vector<std::string>& names);
+
 // ShareGroupDescribe or StreamsGroupDescribe. Throws the group's error.
 template <class Response, class Request>
 typename Response::DescribedGroup DescribeAtCoordinator(Cluster& cluster, const std::string& group,

@@ -21,8 +21,10 @@ int RunConsoleShareConsumer(const Arguments& arguments) {
   const std::vector<OptionSpec> specs = ConsoleOptionsWith(kConsoleShareConsumerOptions);
   const Options options(specs, arguments, Options::OnMistake::kUsage);
   options.AnswerHelpAndVersion("Prints the records of a topic as a member of a share group.");
-  options.Require({"topic", "bootstrap-server"});
-  options.Forbid("reject", {"release"});
+  if (!options.Has("topic")) options.Refuse("--topic is a required argument");
+  options.Require({"bootstrap-server"});
+  if (options.Has("reject") && options.Has("release"))
+    options.Refuse("At most one of --reject and --release may be specified.");
   Settings settings = ConsoleClientSettings(options, "consumer-config");
   settings.try_emplace("group.id", "console-share-consumer");
   settings.try_emplace("client.id", "console-share-consumer");
