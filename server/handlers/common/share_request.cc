@@ -70,7 +70,7 @@ boost::asio::awaitable<ShareAcknowledgeResults> ShareRequest::Acknowledge(bool r
   SharePartitionManager& manager = ctx_.broker().share_partitions();
   const auto pending = std::make_shared<PendingAcknowledgements>();
   {
-    // At the end of the burst an idle committer writes on this thread, and nothing has to wait.
+    // The state writes of all partitions join one group commit.
     const engine::CommitBurst burst;
     for (const auto& [id, batches] : acknowledgements_) {
       ShareAcknowledgeResult& result = pending->results[id];
