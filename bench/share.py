@@ -37,12 +37,16 @@ MODES = ["implicit", "explicit", "single"]
 TOPIC, WIDE_TOPIC = "queue", "wide"
 WIDE_PARTITIONS = 100
 EARLIEST = {"share.auto.offset.reset": "earliest"}
+# Only until the workers have their partitions: Kafka would idle for 5 s before each run.
+QUICK_JOIN = {"share.heartbeat.interval.ms": "500"}
+DEFAULT_HEARTBEAT = {"share.heartbeat.interval.ms": "5000"}
+BROKER_SETTINGS = ["group.share.min.heartbeat.interval.ms=500"]
+POLL_SECONDS = 0.1
 STEADY_WINDOWS = 2
 BACKLOG_USED_MAX = 0.7  # beyond it some partitions run empty
 
 
 class Run(NamedTuple):
-    join_seconds: float  # until every worker has had a record
     rate: float
     cpu_us_per_record: float
     compiler_cores: float
@@ -59,27 +63,37 @@ class Workers:
         self._process, self._broker, self._backlog = process, broker, backlog
         self._groups = (f"run-{number}" for number in itertools.count())
 
-    def run(self, mode: str, workers: int, seconds: float) -> Run:
-        broker, group = self._broker, next(self._groups)
-        with connect(broker) as client:
-            share.configure_group(client.call, group, EARLIEST)
-        broker.settle()
-        started = time.monotonic()
-        self._send(f"start {group} {mode} {workers}")
-        join_seconds = time.monotonic() - started
+    @contextlib.contextmanager
+    def group(self, mode: str, workers: int, *, quick_join: bool = True) -> Iterator[float]:
+        """Runs a new group. Yields the seconds until every worker has had a record."""
+        group = next(self._groups)
+        with connect(self._broker) as client:
+            share.configure_group(client.call, group, EARLIEST | (QUICK_JOIN if quick_join else {}))
+            started = time.monotonic()
+            self._send(f"start {group} {mode} {workers}")
+            join_seconds = time.monotonic() - started
+            share.configure_group(client.call, group, DEFAULT_HEARTBEAT)
+        yield join_seconds
+        self._send("stop")
+
+    def has_backlog(self) -> bool:
+        return self._send("count") < BACKLOG_USED_MAX * self._backlog
+
+    def measure(self, seconds: float) -> Run:
+        broker = self._broker
         compiled, cpu = compiler_seconds(broker.pids()), broker.cpu_seconds()
-        first = last = self._send("count")
+        first = self._send("count")
         began = time.monotonic()
-        while time.monotonic() < began + seconds and last < BACKLOG_USED_MAX * self._backlog:
-            time.sleep(0.1)
-            last = self._send("count")
+        time.sleep(POLL_SECONDS)
+        while time.monotonic() < began + seconds and self.has_backlog():
+            time.sleep(POLL_SECONDS)
+        records = self._send("count") - first
         elapsed = time.monotonic() - began
         cpu = broker.cpu_seconds() - cpu
         compiled = compiler_seconds(broker.pids()) - compiled
-        self._send("stop")
-        if not (records := last - first):
+        if not records:
             sys.exit(f"{broker.name}: no record was acknowledged; is --megabytes too small?")
-        return Run(join_seconds, records / elapsed, 1e6 * cpu / records, compiled / elapsed)
+        return Run(records / elapsed, 1e6 * cpu / records, compiled / elapsed)
 
     def _send(self, command: str) -> int:
         assert self._process.stdin is not None and self._process.stdout is not None
@@ -109,6 +123,7 @@ def fill(flags: argparse.Namespace, broker: Broker) -> int:
     shape = {"records": 148, "record_bytes": 100, "batches": flags.partitions}
     brokers.load(flags.raw_load, broker, topic=TOPIC, megabytes=flags.megabytes, **shape)
     os.sync()
+    broker.settle()
     return sum(raw_client.list_offsets(broker.port, TOPIC, flags.partitions) or [])
 
 
@@ -116,9 +131,15 @@ def warm_up(flags: argparse.Namespace, workers: Workers, mode: str) -> bool:
     """For every broker, since the client is a JVM too. False if the time ran out first."""
     windows: list[Window] = []
     deadline = time.monotonic() + flags.warm_up_seconds
-    while not is_warm(windows, STEADY_WINDOWS) and time.monotonic() < deadline:
-        run = workers.run(mode, 8, 2 * flags.seconds)
-        windows.append(Window(run.rate, run.compiler_cores))
+
+    def is_over() -> bool:
+        return is_warm(windows, STEADY_WINDOWS) or time.monotonic() >= deadline
+
+    while not is_over():
+        with workers.group(mode, 8):
+            while not is_over() and workers.has_backlog():
+                run = workers.measure(flags.seconds)
+                windows.append(Window(run.rate, run.compiler_cores))
     return is_warm(windows, STEADY_WINDOWS)
 
 
@@ -162,19 +183,22 @@ def rates(flags: argparse.Namespace, broker: Broker) -> Figures:
     with start_workers(flags, broker, fill(flags, broker)) as workers:
         for mode in flags.modes:
             if not warm_up(flags, workers, mode):
-                print(f"{broker.name} was not yet steady in mode {mode}.")
-            for count in flags.workers:
-                run = workers.run(mode, count, flags.seconds)
-                figures[f"{mode}, {count} workers: records/s"] = run.rate
-                figures[f"{mode}, {count} workers: CPU µs/record"] = run.cpu_us_per_record
-        figures["first record of a new group: s"] = workers.run("implicit", 1, 1).join_seconds
+                print(f"{mode}: not yet steady after the warm-up", file=sys.stderr, flush=True)
+        for mode, count in itertools.product(flags.modes, flags.workers):
+            with workers.group(mode, count):
+                run = workers.measure(flags.seconds)
+            print(f"{mode}, {count} workers: {run}", file=sys.stderr, flush=True)
+            figures[f"{mode}, {count} workers: records/s"] = run.rate
+            figures[f"{mode}, {count} workers: CPU µs/record"] = run.cpu_us_per_record
+        with workers.group("implicit", 1, quick_join=False) as join_seconds:
+            figures["first record of a new group: s"] = join_seconds
     return figures
 
 
 def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
     figures: Figures = {}
     if flags.modes:
-        broker = Broker(command, f"{directory}/rates")
+        broker = Broker(brokers.with_settings(command, BROKER_SETTINGS), f"{directory}/rates")
         figures |= rates(flags, broker)
         broker.kill()
     if flags.groups:
