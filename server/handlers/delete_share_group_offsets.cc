@@ -37,7 +37,9 @@ DeleteShareGroupOffsetsHandler::Handle(RequestContext& ctx, Request request) {
   if (result.error != ErrorCode::kNone) co_return ShareOffsetsErrorResponse<Response>(result);
   for (auto& topic : response.responses) {
     const ShareStateError* const failure = FirstErrorOf(result.failed, topic.topic_id);
-    if (failure != nullptr) SetShareStateError(*failure, topic);
+    if (failure == nullptr) continue;
+    SetShareStateError(*failure, topic);
+    if (failure->error == ErrorCode::kUnknownTopicOrPartition) topic.topic_id = {};
   }
   co_return response;
 }

@@ -31,8 +31,8 @@ class ShareOffsetsDescriber {
     if (!bound_.AddGroup()) return false;
     auto& group = response_.groups.emplace_back();
     group.group_id = asked.group_id;
-    SetShareStateError(CheckShareOffsetsAccess(ctx_, AclOperation::kDescribe, asked.group_id),
-                       group);
+    group.error_code =
+        ToWire(CheckShareOffsetsAccess(ctx_, AclOperation::kDescribe, asked.group_id).error);
     if (group.error_code != 0) return true;
     const ShareGroupPartitions known = ctx_.broker().groups().SharePartitions(asked.group_id);
     group.error_code = ToWire(known.error);

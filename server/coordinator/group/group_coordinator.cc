@@ -360,7 +360,7 @@ ShareGroupDescription GroupCoordinator::DescribeShareGroup(const std::string& gr
 }
 
 ShareGroupPartitions GroupCoordinator::SharePartitions(const std::string& group) const {
-  const Route route = RouteTo(group, GroupName::kNotEmpty);
+  const Route route = RouteTo(group, GroupName::kMayBeEmpty);
   if (route.error != ErrorCode::kNone) return ErrorResult<ShareGroupPartitions>(route.error);
   return route.shard->Read([&](const GroupShard::State& state) {
     return state.groups.type<ShareGroupType>().Partitions(group);

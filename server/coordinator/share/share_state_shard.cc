@@ -47,11 +47,16 @@ bool ShareStateShard::IsLoading() const {
 }
 
 void ShareStateShard::Submit(ShareStateRequest request, SharePersister::Done done) {
-  const bool exists = parts_.exists(request.key);
+  if (request.key.partition.value() < 0) return done({ErrorCode::kInvalidRequest});
+  // A read or write of an unknown partition fails later, as that of an uninitialized one.
+  const bool is_unknown = request.operation != ShareStateOperation::kRead &&
+                          request.operation != ShareStateOperation::kWrite &&
+                          !parts_.exists(request.key);
   ErrorCode error = ErrorCode::kNone;
   {
     const MutexLock lock(mutex_);
-    error = status_ == ErrorCode::kNone && !exists ? ErrorCode::kUnknownTopicOrPartition : status_;
+    error =
+        status_ == ErrorCode::kNone && is_unknown ? ErrorCode::kUnknownTopicOrPartition : status_;
     if (error == ErrorCode::kNone) Enqueue({std::move(request), std::exchange(done, nullptr)});
   }
   if (error != ErrorCode::kNone) return done({error});

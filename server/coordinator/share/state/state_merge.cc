@@ -58,8 +58,12 @@ bool HasValidOffsets(const ShareStateBatch& batch) {
 }
 
 void MergeShareState(ShareState& state, const ShareState& update) {
-  state.start_offset = std::max(state.start_offset, update.start_offset);
-  state.delivery_complete_count = update.delivery_complete_count;
+  // The count is relative to its start offset, and writes may arrive out of order.
+  if (std::tie(update.start_offset, update.delivery_complete_count) >
+      std::tie(state.start_offset, state.delivery_complete_count)) {
+    state.start_offset = update.start_offset;
+    state.delivery_complete_count = update.delivery_complete_count;
+  }
   for (const ShareStateBatch& batch : update.batches) {
     if (HasValidOffsets(batch)) state.batches.push_back(batch);
   }
