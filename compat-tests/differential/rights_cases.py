@@ -7,8 +7,11 @@ from harness import records
 
 TOPICS = ("orders", "secret", "absent")
 GROUPS = ("readers", "secrets", "absent")
+SHARE_GROUPS = {"new-workers": ["orders"], "new-secret-workers": ["orders", "secret"]}
+EMPTY_SHARE_GROUP = "new-queue"
 TRANSACTIONS = ("payments", "secrets", "absent")
 UNKNOWN_ID = "BEJaXWtHQ5mGhWnC8zYwVA"
+ACKNOWLEDGEMENT = {"FirstOffset": 0, "LastOffset": 0, "AcknowledgeTypes": [1]}
 NO_PRODUCER = {"ProducerId": 999_999_999, "ProducerEpoch": 0}
 
 TOPIC, GROUP, CLUSTER, TRANSACTION, TOKEN, USER = range(2, 8)
@@ -450,35 +453,60 @@ def _share_group_heartbeat(*_):
             yield f"{group} {len(topics)} {topics[0]}", {**member, "SubscribedTopicNames": topics}
 
 
-def _share_session(*_):
-    """With an epoch, so that no session is opened."""
+def _share_acknowledge(talk, version):
+    """In the session that _share_fetch has opened for this version."""
+    yield from _without_share_session()
+    yield "in a session", _share_session(talk, version, 2, ACKNOWLEDGEMENT)
+
+
+def _share_fetch(talk, version):
+    yield from _without_share_session()
+    yield "opens a session", _share_session(talk, version, 0)
+    yield "in a session", _share_session(talk, version, 1, ACKNOWLEDGEMENT)
+
+
+def _without_share_session():
     for group in GROUPS:
         yield group, {"GroupId": group, "MemberId": "somebody", "ShareSessionEpoch": 1}
 
 
+def _share_session(talk, version, epoch, *batches):
+    """For a partition that does not exist, so that nothing is acquired."""
+    partitions = [{"PartitionIndex": 7, "AcknowledgementBatches": batches}]
+    return {
+        "GroupId": "new-secret-workers",
+        "MemberId": f"{talk.title} {version}",
+        "ShareSessionEpoch": epoch,
+        "Topics": [
+            {"TopicId": talk.topic_ids[name], "Partitions": partitions} for name in TOPICS[:2]
+        ],
+    }
+
+
 def _share_group_describe(*_):
-    for group in GROUPS:
+    for group in (*GROUPS, *SHARE_GROUPS):
         yield group, {"GroupIds": [group], "IncludeAuthorizedOperations": True}
 
 
 def _describe_share_group_offsets(*_):
-    for group in GROUPS:
-        for topic in TOPICS:
-            topics = [{"TopicName": topic, "Partitions": [0]}]
-            yield f"{group} {topic}", {"Groups": [{"GroupId": group, "Topics": topics}]}
+    for group in (*GROUPS, EMPTY_SHARE_GROUP):
+        yield (
+            group,
+            {"Groups": [{"GroupId": group, "Topics": _topics("TopicName", Partitions=[0])}]},
+        )
+        yield f"all of {group}", {"Groups": [{"GroupId": group, "Topics": None}]}
 
 
-def _alter_share_group_offsets(talk, _):
-    """On a consumer group, so that no share group is created."""
-    talk.admin.ensure_member("new-readers", ["orders"])
-    partitions = [{"PartitionIndex": 0, "StartOffset": 0}]
-    topics = [{"TopicName": topic, "Partitions": partitions} for topic in TOPICS]
-    yield "", {"GroupId": "new-readers", "Topics": topics}
+def _alter_share_group_offsets(*_):
+    topics = _topics("TopicName", Partitions=[{"PartitionIndex": 0, "StartOffset": 0}])
+    for group in (*GROUPS[:2], EMPTY_SHARE_GROUP):
+        yield group, {"GroupId": group, "Topics": topics}
 
 
-def _delete_share_group_offsets(*_):
-    for group in GROUPS:
-        yield group, {"GroupId": group, "Topics": [{"TopicName": topic} for topic in TOPICS]}
+def _delete_share_group_offsets(talk, _):
+    for group in (*GROUPS, EMPTY_SHARE_GROUP):
+        yield group, {"GroupId": group, "Topics": _topics("TopicName")}
+    talk.admin.ensure_share_offsets(EMPTY_SHARE_GROUP, TOPICS[:2])
 
 
 def _list_config_resources(_, version):
@@ -561,8 +589,8 @@ REQUESTS = {
     "ConsumerGroupDescribe": _consumer_group_describe,
     "ShareGroupHeartbeat": _share_group_heartbeat,
     "ShareGroupDescribe": _share_group_describe,
-    "ShareFetch": _share_session,
-    "ShareAcknowledge": _share_session,
+    "ShareFetch": _share_fetch,
+    "ShareAcknowledge": _share_acknowledge,
     "DescribeShareGroupOffsets": _describe_share_group_offsets,
     "DeleteShareGroupOffsets": _delete_share_group_offsets,
     "AlterShareGroupOffsets": _alter_share_group_offsets,

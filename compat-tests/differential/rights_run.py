@@ -6,7 +6,7 @@ import random
 
 import conversation
 import rights_cases
-from harness import wire
+from harness import share, wire
 from rights_cases import (
     ALL,
     ALLOW,
@@ -95,6 +95,13 @@ def settings_for(users):
         # The records are some years old.
         "log.retention.ms": "-1",
         "transaction.state.log.num.partitions": "1",
+        "share.coordinator.state.topic.num.partitions": "1",
+        # Members send no heartbeats, and must stay however long the run takes.
+        **{
+            f"group.{kind}.{bound}session.timeout.ms": "3600000"
+            for kind in ("consumer", "share")
+            for bound in ("", "max.")
+        },
     }
 
 
@@ -188,6 +195,8 @@ class UserTalk(conversation.Conversation):
             return "none" if value in (None, -1) else "some"
         if isinstance(value, dict) and "ErrorMessage" in value:
             value = {**value, "ErrorMessage": _shown(value["ErrorCode"], value["ErrorMessage"])}
+        if name == "AcknowledgeErrorMessage":
+            return "our own words"
         normal = super()._normal(api, name, value)
         return sorted(normal, key=json.dumps) if name in HASHED.get(api, ()) else normal
 
@@ -279,6 +288,28 @@ class Admin(UserTalk):
             RebalanceTimeoutMs=30_000,
             TopicPartitions=[],
             SubscribedTopicNames=topics,
+        )
+
+    def ensure_share_member(self, group, topics):
+        """Returns when all topics are assigned to it."""
+        self.until(
+            "ShareGroupHeartbeat",
+            1,
+            lambda answer: (
+                len((answer["Assignment"] or {}).get("TopicPartitions", ())) == len(topics)
+            ),
+            GroupId=group,
+            MemberId="worker",
+            SubscribedTopicNames=topics,
+        )
+
+    def ensure_share_offsets(self, group, topics):
+        self.until(
+            "AlterShareGroupOffsets",
+            0,
+            lambda answer: not share.errors(answer),
+            GroupId=group,
+            Topics=[{"TopicName": topic, "Partitions": [{"StartOffset": 0}]} for topic in topics],
         )
 
     def ensure_transaction(self, name):
@@ -380,6 +411,9 @@ class RightsProgram:
             admin.ensure_group(name)
         for name in ("payments", "secrets"):
             admin.ensure_transaction(name)
+        admin.ensure_share_offsets(rights_cases.EMPTY_SHARE_GROUP, ["orders", "secret"])
+        for name, topics in rights_cases.SHARE_GROUPS.items():
+            admin.ensure_share_member(name, topics)
         admin.create_acls([acl(user, *right) for user, own in RIGHTS.items() for right in own])
 
     def _ask_as(self, user, admin):

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Share groups: membership, sessions, acquisition, acknowledgements and the admin APIs."""
+"""Share groups: membership, sessions, acquisition and acknowledgements."""
 
 import functools
 import random
+import time
 
+import share_state_cases
 from harness import records, share
 from harness.share import ACCEPT, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW
 from harness.wire import WireClient
 from producers import Producer
-from share_talk import ShareConversation
+from share_talk import WAIT_MS, ShareConversation
 from transaction_talk import of_one
 
 SEEDS = range(6)
@@ -55,11 +57,19 @@ def apis_of_other_group_types(talk: ShareConversation) -> None:
     topics = [{"Name": talk.name, "Partitions": [{"CommittedOffset": 1}]}]
     talk.request("OffsetCommit", 9, GroupId=talk.name, Topics=topics)
     talk.request("OffsetFetch", 9, Groups=[{"GroupId": talk.name, "Topics": None}])
+    talk.request("OffsetDelete", 0, GroupId=talk.name, Topics=[{**topics[0], "Partitions": [{}]}])
     talk.request("DescribeGroups", 6, Groups=[talk.name])
     talk.request("ConsumerGroupDescribe", 1, GroupIds=[talk.name])
     talk.request("StreamsGroupDescribe", 0, GroupIds=[talk.name])
     talk.request("OffsetCommit", 9, GroupId="classic", Topics=topics)
     talk.member("b").heartbeat(GroupId="classic", SubscribedTopicNames=[talk.name])
+    talk.request("ShareGroupDescribe", 1, GroupIds=["classic"])
+    for named in (None, [{"TopicName": talk.name, "Partitions": [0]}]):
+        talk.request(
+            "DescribeShareGroupOffsets", 1, Groups=[{"GroupId": "classic", "Topics": named}]
+        )
+    for api in ("AlterShareGroupOffsets", "DeleteShareGroupOffsets"):
+        talk.request(api, 0, GroupId="classic", Topics=[{"TopicName": talk.name}])
 
 
 def sessions(talk: ShareConversation) -> None:
@@ -99,14 +109,14 @@ def acquire_modes(talk: ShareConversation) -> None:
     talk.prepare()
     a, b = talk.joined("a"), talk.joined("b")
     talk.produce(*10 * [10])
-    a.fetch(MaxRecords=15, MaxWaitMs=10_000)
-    a.fetch(MaxRecords=30, BatchSize=15)
-    a.fetch(MaxRecords=4, ShareAcquireMode=RECORD_LIMIT)
-    b.fetch(MaxRecords=16, ShareAcquireMode=RECORD_LIMIT)
+    a.fetch(MaxRecords=15, MaxWaitMs=WAIT_MS)
+    a.fetch(MaxRecords=30, BatchSize=15, MaxWaitMs=WAIT_MS)
+    a.fetch(MaxRecords=4, ShareAcquireMode=RECORD_LIMIT, MaxWaitMs=WAIT_MS)
+    b.fetch(MaxRecords=16, ShareAcquireMode=RECORD_LIMIT, MaxWaitMs=WAIT_MS)
     a.fetch(MaxRecords=0)
-    a.fetch(MaxBytes=1)
+    a.fetch(MaxBytes=1, MaxWaitMs=WAIT_MS)
     b.version = 1
-    b.fetch()
+    b.fetch(MaxWaitMs=WAIT_MS)
 
 
 def acknowledgements(talk: ShareConversation) -> None:
@@ -124,6 +134,8 @@ def acknowledgements(talk: ShareConversation) -> None:
         [(0, 0, [RENEW])],
         [(20, 21, [ACCEPT])],
         [(0, 1, [ACCEPT]), (10, 10, [ACCEPT])],
+        [(10, 10, [ACCEPT]), (20, 21, [ACCEPT])],
+        [(19, 21, [ACCEPT])],
         [(0, 3, [ACCEPT, GAP, REJECT, ACCEPT])],
         [(6, 6, [ACCEPT])],
     ):
@@ -139,8 +151,8 @@ def lock_expiry(talk: ShareConversation) -> None:
     talk.prepare({"share.record.lock.duration.ms": "2000"})
     a, b = talk.joined("a"), talk.joined("b")
     talk.produce(3)
-    a.fetch(MaxWaitMs=20_000)
-    b.fetch(MaxWaitMs=20_000)
+    a.fetch(MaxWaitMs=WAIT_MS)
+    b.fetch(MaxWaitMs=WAIT_MS)
     a.acknowledge((0, 2, [ACCEPT]))
 
 
@@ -148,20 +160,69 @@ def window(talk: ShareConversation) -> None:
     talk.prepare({"share.partition.max.record.locks": "100"})
     a = talk.joined("a")
     talk.produce(*6 * [30])
-    talk.drain(a, 100)
+    talk.drain(a, 120)
     a.acknowledge((1, 118, [ACCEPT]), (119, 119, [RELEASE]))
     talk.drain(a, 1)
     a.acknowledge((0, 0, [ACCEPT]))
     talk.drain(a, 60)
 
 
+def nothing_in_flight(talk: ShareConversation) -> None:
+    talk.prepare(partitions=2)
+    a = talk.joined("a")
+    talk.produce(2)
+    talk.drain(a, 2)
+    a.acknowledge()
+    for first, last in ((0, 1), (0, 1), (2, 2), (5, 6)):
+        a.acknowledge((first, last, [ACCEPT]))
+    a.acknowledge((0, 0, [ACCEPT]), partitions=[1])  # never fetched
+    a.acknowledge((0, 0, [ACCEPT]), partitions=[7])
+
+
+def unknown_partition_ends_no_wait(talk: ShareConversation) -> None:
+    talk.prepare()
+    a = talk.joined("a")
+    began = time.monotonic()
+    a.fetch(partitions=[7], MaxWaitMs=1000)
+    talk.note("waited", time.monotonic() - began > 0.9)
+
+
+def window_with_record_limit(talk: ShareConversation) -> None:
+    talk.prepare({"share.partition.max.record.locks": "100"})
+    a = talk.joined("a")
+    talk.produce(*6 * [30])
+    for limit in (85, 10, 40):
+        a.fetch(MaxRecords=limit, ShareAcquireMode=RECORD_LIMIT, MaxWaitMs=WAIT_MS)
+    talk.drain(a)
+
+
+def _release_repeatedly(member: share.ShareMember, times: int, **fields: int) -> None:
+    for _ in range(times):
+        held = share.acquired(member.fetch(MaxWaitMs=WAIT_MS, **fields))
+        member.acknowledge(*[(one.first, one.last, [RELEASE]) for one in held])
+
+
 def poison_batch(talk: ShareConversation) -> None:
     talk.prepare()
     a = talk.joined("a")
     talk.produce(16)
-    for _ in range(16):
-        held = share.acquired(a.fetch(MaxWaitMs=10_000))
-        a.acknowledge(*[(one.first, one.last, [RELEASE]) for one in held])
+    _release_repeatedly(a, 16)
+
+
+def poison_rest_of_batch(talk: ShareConversation) -> None:
+    talk.prepare()
+    a = talk.joined("a")
+    talk.produce(16)
+    talk.drain(a, 16)
+    a.acknowledge((0, 5, [ACCEPT]), (6, 15, [RELEASE]))
+    _release_repeatedly(a, 8)
+
+
+def poison_with_record_limit(talk: ShareConversation) -> None:
+    talk.prepare()
+    a = talk.joined("a")
+    talk.produce(16)
+    _release_repeatedly(a, 7, MaxRecords=6, ShareAcquireMode=RECORD_LIMIT)
 
 
 def read_committed(talk: ShareConversation) -> None:
@@ -172,17 +233,17 @@ def read_committed(talk: ShareConversation) -> None:
         producer.write(talk.name, "x", "y")
         talk.drain(a)
         producer.end(is_committed)
-        talk.drain(a, 1)
+        talk.drain(a, 3 if is_committed else 1)  # with the marker
 
 
 def deleted_records(talk: ShareConversation) -> None:
     talk.prepare()
     a = talk.joined("a")
     talk.produce(5, 5, 5)
-    a.fetch(MaxRecords=5, MaxWaitMs=10_000)
-    topics = [{"Name": talk.name, "Partitions": [{"Offset": 12}]}]
+    a.fetch(MaxRecords=5, MaxWaitMs=WAIT_MS)
+    topics = [{"Name": talk.name, "Partitions": [{"Offset": 10}]}]
     talk.request("DeleteRecords", 2, Topics=topics, TimeoutMs=30_000)
-    talk.drain(a, 3)
+    talk.drain(a, 5)
     a.acknowledge((0, 4, [ACCEPT]))
 
 
@@ -202,33 +263,9 @@ def dead_letters(talk: ShareConversation) -> None:
         a.acknowledge((offset, offset + len(types) - 1, types))
         asked = {"FetchOffset": offset, "PartitionMaxBytes": 1 << 20}
         topics = [{"Topic": "dlq.all", "Partitions": [asked]}]
-        response = talk.ask("Fetch", 12, MaxWaitMs=20_000, MinBytes=1, Topics=topics)
+        response = talk.ask("Fetch", 12, MaxWaitMs=WAIT_MS, MinBytes=1, Topics=topics)
         talk.note("letter", share.partitions_of(response)[0]["Records"][records.HEADER.size :])
-        talk.drain(a)
-
-
-def offsets(talk: ShareConversation) -> None:
-    talk.prepare()
-    name = talk.name
-    a = talk.joined("a")
-    talk.produce(10)
-    moved = [{"TopicName": name, "Partitions": [{"StartOffset": 4}]}]
-    changes = [
-        ("AlterShareGroupOffsets", 0, {"GroupId": name, "Topics": moved}),
-        ("DeleteShareGroupOffsets", 0, {"GroupId": name, "Topics": [{"TopicName": name}]}),
-        ("DeleteGroups", 2, {"GroupsNames": [name]}),
-    ]
-    for api, version, fields in changes:
-        talk.request(api, version, **fields)
-    a.acknowledge(partitions=[], ShareSessionEpoch=-1)
-    a.heartbeat(MemberEpoch=-1)
-    for api, version, fields in [*changes, *reversed(changes)]:
-        talk.request(api, version, **fields)
-        for topic in (None, name, "missing"):
-            topics = [{"TopicName": topic, "Partitions": [0]}] if topic else None
-            talk.request(
-                "DescribeShareGroupOffsets", 1, Groups=[{"GroupId": name, "Topics": topics}]
-            )
+        talk.drain(a, 1 - offset)
 
 
 def _random_workers(seed: int, talk: ShareConversation) -> None:
@@ -236,11 +273,14 @@ def _random_workers(seed: int, talk: ShareConversation) -> None:
     rng = random.Random(seed)
     talk.prepare({"share.delivery.count.limit": str(rng.randint(2, 5))})
     held: dict[share.ShareMember, set[int]] = {talk.joined(name): set() for name in "abc"}
+    end_offset = 0
     for _ in range(STEPS):
         member = rng.choice(list(held))
         if not held[member] or rng.random() < 0.15:
-            talk.produce(rng.randint(1, 8))
-            held[member] |= talk.drain(member, 1).keys()
+            count = rng.randint(1, 8)
+            talk.produce(count)
+            end_offset += count
+            held[member] |= talk.acquire_up_to(member, end_offset - 1).keys()
             continue
         first = rng.choice(sorted(held[member]))
         last = first + rng.choice([0, 0, 1, 2, 4])
@@ -248,42 +288,6 @@ def _random_workers(seed: int, talk: ShareConversation) -> None:
         types = rng.choices(kinds, k=rng.choice([1, last - first + 1]))
         if not share.errors(member.acknowledge((first, last, types))):
             held[member] -= set(range(first, last + 1))
-
-
-def _state(talk: ShareConversation, api: str, version: int, **partition: object) -> None:
-    topics = [{"TopicId": talk.topic_id, "Partitions": [partition]}]
-    talk.request(api, version, GroupId=talk.name, Topics=topics)
-
-
-def _random_state(seed: int, talk: ShareConversation) -> None:
-    """The share coordinator's APIs, with overlapping batches and stale epochs."""
-    rng = random.Random(seed)
-    talk.prepare()
-    for step in range(STEPS):
-        state_epoch, leader_epoch = (step // 15 + rng.choice([0, 1, 1, 1]) for _ in range(2))
-        if step % 20 == 1:
-            _state(talk, "InitializeShareGroupState", 0, StateEpoch=state_epoch, StartOffset=step)
-        if step == 38:
-            _state(talk, "DeleteShareGroupState", 0)
-        first = step + rng.randrange(20)
-        batch = {
-            "FirstOffset": first,
-            "LastOffset": first + rng.randrange(10),
-            "DeliveryState": rng.choice([0, 2, 3, 4]),
-            "DeliveryCount": rng.randint(1, 3),
-        }
-        _state(
-            talk,
-            "WriteShareGroupState",
-            1,
-            StateEpoch=state_epoch,
-            LeaderEpoch=leader_epoch,
-            StartOffset=rng.choice([-1, step // 2, step]),
-            DeliveryCompleteCount=rng.randrange(5),
-            StateBatches=[batch],
-        )
-        _state(talk, "ReadShareGroupState", 0, LeaderEpoch=leader_epoch)
-        _state(talk, "ReadShareGroupStateSummary", rng.randrange(2))
 
 
 CASES = {
@@ -297,12 +301,16 @@ CASES = {
         acknowledgements,
         lock_expiry,
         window,
+        nothing_in_flight,
+        unknown_partition_ends_no_wait,
+        window_with_record_limit,
         poison_batch,
+        poison_rest_of_batch,
+        poison_with_record_limit,
         read_committed,
         deleted_records,
         dead_letters,
-        offsets,
     ),
     **{f"workers, seed {seed}": functools.partial(_random_workers, seed) for seed in SEEDS},
-    **{f"state, seed {seed}": functools.partial(_random_state, seed) for seed in SEEDS},
+    **share_state_cases.CASES,
 }

@@ -11,10 +11,17 @@ from harness import records, share
 from harness.wire import WireClient
 from transaction_talk import TransactionConversation
 
+WAIT_MS = 20_000  # of a fetch that expects records
 SETTINGS = {
     **transactions_run.SETTINGS,
     "share.coordinator.state.topic.num.partitions": "1",
     "group.share.min.record.lock.duration.ms": "1000",
+    # Nothing expires on a busy machine unless a case asks for it.
+    "group.share.record.lock.duration.ms": "600000",
+    "group.share.max.record.lock.duration.ms": "600000",
+    "group.share.session.timeout.ms": "600000",
+    "group.share.max.session.timeout.ms": "600000",
+    "share.coordinator.write.timeout.ms": "30000",
     "group.share.assignment.interval.ms": "0",
     "group.share.assignor.offload.enable": "false",
 }
@@ -51,7 +58,7 @@ class ShareConversation(TransactionConversation):
         for size in batch_sizes:
             share.checked(share.produce(self.ask, self.name, records.batch(size * [b"job"])))
 
-    def drain(self, member: share.ShareMember, at_least: int = 0) -> dict[int, int]:
+    def drain(self, member: share.ShareMember, at_least: int = 0) -> None:
         """Acquires all that is available. Records the delivery counts, not each response."""
         found: dict[int, int] = {}
 
@@ -63,6 +70,18 @@ class ShareConversation(TransactionConversation):
         with self.unrecorded():
             self.wait_for(is_drained, f"{at_least} records")
         self.note("drained", str(sorted(found.items())))
+
+    def acquire_up_to(self, member: share.ShareMember, offset: int) -> dict[int, int]:
+        """Like drain, where the number of records is not known: the lowest offsets come first."""
+        found: dict[int, int] = {}
+
+        def is_reached() -> bool:
+            found.update(share.delivery_counts(share.checked(member.fetch())))
+            return offset in found
+
+        with self.unrecorded():
+            self.wait_for(is_reached, f"offset {offset}")
+        self.note("acquired", str(sorted(found.items())))
         return found
 
     def request(self, api: str, version: int, **fields: Any) -> Any:
