@@ -14,6 +14,7 @@ from members import (
     until_state,
 )
 
+SHORT_MS = 3000  # but long enough for the next request on a busy machine
 KEEPS_OFFSETS = {"Topics": [{"Name": "orders", "Partitions": [{"PartitionIndex": 0}]}]}
 
 
@@ -236,14 +237,14 @@ def leaving(talk):
 
 def time_runs_out(talk):
     """Members that are not heard of, and members that do not do what the group waits for."""
-    silent = ClassicMember(talk, "silent", "sessions", SessionTimeoutMs=200)
+    silent = ClassicMember(talk, "silent", "sessions", SessionTimeoutMs=SHORT_MS)
     silent.join()
     silent.sync()
     until_state(talk, "sessions", "Empty")
     describe(talk, "describe", "sessions")
     silent.beat()
-    first = ClassicMember(talk, "m1", "joining", RebalanceTimeoutMs=300)
-    second = ClassicMember(talk, "m2", "joining", RebalanceTimeoutMs=300)
+    first = ClassicMember(talk, "m1", "joining", RebalanceTimeoutMs=SHORT_MS)
+    second = ClassicMember(talk, "m2", "joining", RebalanceTimeoutMs=SHORT_MS)
     first.join()
     first.sync()
     second.take_id()

@@ -26,8 +26,13 @@ UNORDERED = {
     "ConsumerGroupHeartbeat": {"TopicPartitions", "Partitions"},
     "ShareGroupHeartbeat": {"TopicPartitions", "Partitions"},
     "ShareGroupDescribe": {"Members", "TopicPartitions", "Partitions", "SubscribedTopicNames"},
+    "ShareFetch": {"Responses", "Partitions"},
+    "ShareAcknowledge": {"Responses", "Partitions"},
+    "DescribeShareGroupOffsets": {"Topics", "Partitions"},
+    "AlterShareGroupOffsets": {"Responses", "Partitions"},
+    "DeleteShareGroupOffsets": {"Responses"},
     "StreamsGroupHeartbeat": {"PartitionsByUserEndpoint"},
-    "StreamsGroupDescribe": {"Members", "Subtopologies", "SourceTopics"},
+    "StreamsGroupDescribe": {"Groups", "Members", "Subtopologies", "SourceTopics"},
     "OffsetCommit": {"Topics", "Partitions"},
     "OffsetFetch": {"Topics", "Partitions"},
     "OffsetDelete": {"Topics", "Partitions"},
@@ -72,6 +77,7 @@ class Conversation:
         self.counts_partitions = False
         self.client_id = "tester"
         self.reconnects = False
+        self.throttle_step_ms = THROTTLE_STEP_MS
         self._address = address
         self._client = None
         self._clients = []
@@ -138,7 +144,7 @@ class Conversation:
             is_set = name in UNORDERED.get(api, ())
             return sorted(parts, key=json.dumps) if is_set else parts
         if name == "ThrottleTimeMs":
-            return f"{-(-value // THROTTLE_STEP_MS)} x {THROTTLE_STEP_MS} ms at most"
+            return f"{-(-value // self.throttle_step_ms)} x {self.throttle_step_ms} ms at most"
         if name == "PartitionIndex" and self.counts_partitions:
             return "one of them"
         if isinstance(value, bytes):

@@ -14,6 +14,9 @@ PRODUCE, FETCH, REQUEST, MUTATION = (
 )
 CONNECTIONS = "connection_creation_rate"
 EXACT, DEFAULT, ANY = 0, 1, 2
+# A burst of 11 partitions, and a refill so slow that the duration of the case does not matter.
+SECONDS_PER_PARTITION = 100
+SETTINGS = {"controller.quota.window.size.seconds": str(SECONDS_PER_PARTITION)}
 
 
 def _entry(entity, *ops):
@@ -32,7 +35,13 @@ def _alter(talk, step, *entries, version=1, validate_only=False):
 
 
 def _settle(talk):
-    """Returns when what was changed before can be described: Kafka answers before that."""
+    """Returns when earlier changes are in force. Kafka describes a change before it applies it,
+    but applies it before it describes the next."""
+    _mark(talk)
+    _mark(talk)
+
+
+def _mark(talk):
     mark = {"EntityType": CLIENT, "EntityName": "mark"}
     talk.marks = getattr(talk, "marks", 0) + 1
     value = 1e9 + talk.marks
@@ -232,7 +241,8 @@ def _throttling(talk):
 
 def _changing_partitions(talk):
     talk.reconnects = True
-    _limited(talk, "creator", MUTATION, 1.0)
+    _limited(talk, "creator", MUTATION, 1 / SECONDS_PER_PARTITION)
+    talk.throttle_step_ms *= SECONDS_PER_PARTITION
 
     def create(step, name, count, version=7, validate_only=False):
         talk.call(

@@ -32,6 +32,7 @@ import threading
 import time
 
 import groups_run
+import quota_cases
 import rights_run
 import share_cases
 import share_talk
@@ -62,6 +63,8 @@ SETTINGS = {
     "group.initial.rebalance.delay.ms": "0",
     "group.consumer.heartbeat.interval.ms": "200",
     "group.consumer.min.heartbeat.interval.ms": "100",
+    # On a very busy machine Kafka's controller would fence its own broker.
+    "broker.session.timeout.ms": "300000",
     # Settings that stand in for others, see log.retention.ms.
     "log.retention.hours": "48",
     "log.retention.minutes": "1440",
@@ -228,6 +231,7 @@ MORE_SETTINGS = {
     "more-groups": groups_run.OTHER_SETTINGS,
     "share-groups": share_talk.SETTINGS,
     "streams-groups": streams_cases.SETTINGS,
+    "quotas": quota_cases.SETTINGS,
     "rights": rights_run.SETTINGS,
     "open-rights": rights_run.OPEN_SETTINGS,
     "tokens": token_run.SETTINGS,

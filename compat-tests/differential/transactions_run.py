@@ -26,8 +26,6 @@ SETTINGS = {
     "transaction.state.log.num.partitions": "1",
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": "100",
     "group.consumer.assignment.interval.ms": "0",
-    # On a very busy machine Kafka's controller would give its own broker up for a while.
-    "broker.session.timeout.ms": "300000",
 }
 OTHER_SETTINGS = {
     **SETTINGS,

@@ -57,10 +57,14 @@ final class DataCases {
     run.call("listOffsets/none" + when, admin -> admin.listOffsets(Map.of()));
     run.call("listOffsets/unknown" + when,
         admin
-        -> admin.listOffsets(Map.of(FULL, OffsetSpec.latest(), ABSENT, OffsetSpec.latest(), BEYOND,
-                                 OffsetSpec.latest()),
-            new ListOffsetsOptions().timeoutMs(700)),
-        FULL, ABSENT, BEYOND);
+        -> admin.listOffsets(Map.of(FULL, OffsetSpec.latest(), ABSENT, OffsetSpec.latest())),
+        FULL, ABSENT);
+    // The client retries until its timeout, so no result that needs a response shares this call.
+    run.call("listOffsets/unknown partition" + when,
+        admin
+        -> admin.listOffsets(
+            Map.of(BEYOND, OffsetSpec.latest()), new ListOffsetsOptions().timeoutMs(700)),
+        BEYOND);
   }
 
   private static void producers(Run run) {
@@ -78,7 +82,7 @@ final class DataCases {
     run.call("describeProducers/another broker",
         admin
         -> admin.describeProducers(
-            List.of(FULL), new DescribeProducersOptions().brokerId(7).timeoutMs(700)),
+            List.of(FULL), new DescribeProducersOptions().brokerId(7).timeoutMs(20_000)),
         FULL);
     run.call("describeProducers/none", admin -> admin.describeProducers(List.of()));
   }

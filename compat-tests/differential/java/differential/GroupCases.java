@@ -187,6 +187,8 @@ final class GroupCases {
         run.document.add("members/" + protocol, "did not settle: " + members.failure());
         return;
       }
+      // A member that keeps its partitions reaches the new epoch only with its next heartbeat.
+      Run.until("a stable group", () -> state(run, group) == GroupState.STABLE);
       describe(run, protocol, List.of(group));
       lists(run, "with " + protocol);
       refused(run, group);
@@ -196,7 +198,15 @@ final class GroupCases {
           -> admin.removeMembersFromConsumerGroup(
               group, new RemoveMembersFromConsumerGroupOptions()));
     }
-    removeRejoined(run, group);
+    Run.until("an empty group", () -> {
+      removeRejoined(run, group);
+      return state(run, group) == GroupState.EMPTY;
+    });
+  }
+
+  private static GroupState state(Run run, String group) {
+    var described = run.unwatched.describeConsumerGroups(List.of(group));
+    return Run.get(described.all()).get(group).groupState();
   }
 
   /**

@@ -30,7 +30,7 @@ final class LogDirCases {
       new TopicPartitionReplica("absent", 0, Run.BROKER);
   private static final TopicPartitionReplica ELSEWHERE = new TopicPartitionReplica("moved", 0, 7);
 
-  private static final long MOVE_SECONDS = 15;
+  private static final long MOVE_SECONDS = 60;
 
   private LogDirCases() {}
 

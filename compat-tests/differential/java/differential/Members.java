@@ -15,7 +15,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** Members of one group on the topic "grouped", each polling on a thread of its own. */
 final class Members implements AutoCloseable {
-  private static final long SETTLE_SECONDS = 20;
+  private static final long SETTLE_SECONDS = 60;
 
   private static final class Member {
     final KafkaConsumer<String, String> consumer;

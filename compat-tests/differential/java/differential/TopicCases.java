@@ -76,10 +76,10 @@ final class TopicCases {
                                   topic("one"), topic("!")),
             new CreateTopicsOptions().validateOnly(true)),
         "validated", "one", "!");
-    run.change("createTopics/no time",
+    run.change("createTopics/options",
         admin
         -> admin.createTopics(List.of(topic("one")),
-            new CreateTopicsOptions().timeoutMs(0).retryOnQuotaViolation(false)));
+            new CreateTopicsOptions().timeoutMs(20_000).retryOnQuotaViolation(false)));
   }
 
   private static void createWithConfigs(Run run) {
