@@ -44,7 +44,9 @@ TEST_F(ShareGroupStateTest, ThePersisterCreatesTheTopicAndWaitsForLoading) {
   ASSERT_EQ(Persist(ShareStateOperation::kInitialize, state_).error, ErrorCode::kNone);
   ASSERT_EQ(Persist(ShareStateOperation::kWrite, state_).error, ErrorCode::kNone);
   broker_.Restart();
-  EXPECT_EQ(Persist(ShareStateOperation::kRead).state, state_);
+  ShareState expected = state_;
+  expected.delivery_complete_count = 0;  // since the initialization
+  EXPECT_EQ(Persist(ShareStateOperation::kRead).state, expected);
 }
 
 TEST_F(ShareGroupStateTest, ServesOtherBrokers) {

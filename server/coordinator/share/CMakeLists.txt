@@ -12,5 +12,5 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/share_state_shard.cc)
 
 gneiss_test(share_coordinator_test
-  SOURCES share_state_shard_test.cc state/state_merge_test.cc
-  DEPS gneiss_server)
+  SOURCES remote_share_coordinators_test.cc share_state_shard_test.cc state/state_merge_test.cc
+  DEPS gneiss_server_testing)

@@ -62,9 +62,6 @@ std::optional<PartitionId> ShareCoordinator::PartitionOf(const std::string& key)
 void ShareCoordinator::Submit(ShareStateRequest request, Done done) {
   const auto shard = runtime_->ShardOf(request.key.ToString());
   if (shard == nullptr) return done({ErrorCode::kNotCoordinator});
-  if (request.key.partition.value() < 0) {
-    return done({ErrorCode::kInvalidRequest, "The partition index is negative."});
-  }
   shard->Submit(std::move(request), std::move(done));
 }
 
