@@ -24,7 +24,8 @@ class RolesTest(ClusterCase):
     def start(self, kinds: list[str], clients: list[str]) -> None:
         scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
         folder = pathlib.Path(self.enterClassContext(scratch))
-        self.cluster = self.enterContext(Cluster(folder, kinds, 1, SETTINGS | REPLICATED))
+        # The controller checks a group's configs against its own bounds.
+        self.cluster = self.enterContext(Cluster(folder, kinds, 1, SETTINGS | REPLICATED, SETTINGS))
         self.queue = WorkQueue("jobs", self.cluster.bootstrap, self.cluster.ask, folder)
         self.run_beside(self.queue).start(clients)
 
@@ -64,6 +65,9 @@ class RolesTest(ClusterCase):
         # One role at a time, so each kind calls the other and loads what the other has written.
         for replicas in (ours, java, ours):
             for topic in topics:
+                partitions = self.cluster.partitions(self.queue.name).values()
+                if any(one["LeaderId"] == java[0] for one in partitions):
+                    self.queue.drain()  # Kafka drops a dead letter that it fails to write
                 self.cluster.move_leader(topic, replicas)
                 self.queue.wait_for_progress()
         self.queue.drain_and_check(self.ask_group)

@@ -125,6 +125,7 @@ class WorkQueue:
 
     def wait_for_progress(self) -> None:
         """Until a new record of every partition is settled. Records are in flight on return."""
+        self._flush()  # or a record from before the fault could count as new
         known = len(self._plans)
 
         def stalled() -> list[str]:
@@ -136,18 +137,27 @@ class WorkQueue:
             self._produce()
         time.sleep(self.random.uniform(0, 0.05))  # varies the moment of the next fault
 
+    def drain(self) -> None:
+        """Until every record is accepted or a dead letter."""
+
+        def violations() -> list[str]:
+            return self._journal.check(self._plans, dead_letters(self._bootstrap, self.letters))
+
+        self._flush()
+        self._wait(violations)
+
     def drain_and_check(self, coordinator: share.Call) -> None:
         def lagging() -> list[str]:
             lags = share.lags(coordinator, self.name)
             return [] if lags == [0] * PARTITIONS else [f"the lags are {lags}"]
 
-        def violations() -> list[str]:
-            return self._journal.check(self._plans, dead_letters(self._bootstrap, self.letters))
-
-        self._wait(lambda: ["records are unsent"] if self._producer.flush(1) else [])
+        self._flush()
         self._wait(lagging)
-        self._wait(violations)  # dead letters are written after the response
+        self.drain()
         print(f"{len(self._plans)} records, settled by {dict(self._journal.confirmed_by)}")
+
+    def _flush(self) -> None:
+        self._wait(lambda: ["records are unsent"] if self._producer.flush(1) else [])
 
     def _wait(
         self, pending: Callable[[], list[str]], load: Callable[[], None] | None = None
