@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """A streams group of raw requests: four stateful tasks, each with one standby replica."""
 
+import contextlib
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from confluent_kafka import KafkaError
 
-from cluster import Cluster
+from cluster import SETTLE_SECONDS, Cluster
 from harness.share import errors
+from harness.wire import WireClient
 
 GROUP_CONFIG = 32
 NO_TASKS: dict[str, Any] = {"ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": []}
@@ -15,13 +17,16 @@ RETRIABLE = {
     KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
     KafkaError.COORDINATOR_NOT_AVAILABLE,
     KafkaError.NOT_COORDINATOR,
+    KafkaError.REQUEST_TIMED_OUT,
 }
 
 
 class StreamsGroup:
     """Each member is a process of its own. The source topic has the group's name. Threads: one."""
 
-    def __init__(self, cluster: Cluster, name: str) -> None:
+    def __init__(self, cluster: Cluster, prefix: str) -> None:
+        # The suffixes have the same Java hash code, so both groups are in one partition.
+        name, self._neighbour = f"{prefix}Aa", f"{prefix}BB"
         self._cluster, self._name = cluster, name
         self._members: dict[str, dict[str, Any]] = {}  # the epoch and the tasks
         standby = {"Name": "streams.num.standby.replicas", "Value": "1"}
@@ -33,6 +38,10 @@ class StreamsGroup:
     def move(self, replicas: Sequence[int]) -> None:
         """The first of these brokers becomes the coordinator."""
         self._cluster.move_leader("__consumer_offsets", replicas)
+        # Kafka's coordinator misses a high watermark that rises as it finishes loading, and
+        # describes an older state until the next write.
+        topic = {"Name": self._name, "Partitions": [{"PartitionIndex": 0}]}
+        self._call("OffsetCommit", 8, GroupId=self._neighbour, Topics=[topic])
 
     def join(self, member: str) -> None:
         subtopology = {
@@ -79,13 +88,6 @@ class StreamsGroup:
         del group["Topology"]["Subtopologies"][0]["StateChangelogTopics"][0]["Partitions"]
         return group
 
-    def wait_for_description(self, expected: Any) -> None:
-        """A new Java coordinator describes the state at its high watermark, which may lag."""
-        self._cluster.wait_for(
-            lambda: self.exists() and self.describe() == expected,
-            lambda: f"{expected} instead of {self.describe()}",
-        )
-
     def exists(self) -> bool:
         not_found = KafkaError.GROUP_ID_NOT_FOUND
         return not errors(self._call("StreamsGroupDescribe", 1, not_found, GroupIds=[self._name]))
@@ -108,7 +110,10 @@ class StreamsGroup:
             found = self._cluster.ask("FindCoordinator", 3, Key=self._name)
             if found["ErrorCode"]:
                 return None
-            response = self._cluster.ask(api, version, found["NodeId"], **fields)
+            # A long timeout, because Kafka does not repeat the tasks of a lost response.
+            address = self._cluster.brokers[found["NodeId"]].place.address
+            with contextlib.closing(WireClient(address, "test", SETTLE_SECONDS)) as client:
+                response = client.call(api, version, **fields)
             codes = set(errors(response)) - {accepted}
             if codes - RETRIABLE:
                 raise AssertionError(f"{api} failed: {response}")

@@ -55,7 +55,7 @@ class MixedTest(ClusterCase):
             group.begin_revocation(old)
             before = group.describe()
             group.move(replicas)
-            group.wait_for_description(before)
+            self.assertEqual(group.describe(), before)
             group.heartbeat(new)
             self.assertEqual(group.tasks(new, "ActiveTasks"), [], "they are not revoked yet")
             group.settle()
@@ -72,12 +72,12 @@ class MixedTest(ClusterCase):
         group.move(ours)
         group.delete()
         group.move(java)
-        self.cluster.wait_for(lambda: not group.exists(), "the tombstones to be loaded")
+        self.assertFalse(group.exists())
         group.join("e")
         group.settle()
         before = group.describe()
         group.move(ours)
-        group.wait_for_description(before)  # with a topology that Kafka has written
+        self.assertEqual(group.describe(), before)  # with a topology that Kafka has written
 
     def test_leadership_goes_back_and_forth_between_the_kinds(self) -> None:
         java = self.java
