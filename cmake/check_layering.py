@@ -54,10 +54,8 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
-        "share "
-        "share/lag "
-        "coordinator/share coordinator/share/state "
-        "coordinator/group/streams "
+        "share share/lag coordinator/share coordinator/share/state coordinator/group/streams "
+        "net/counters "
         "upstream upstream/topics upstream/proxy upstream/client coordinator/group/offsets "
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
