@@ -448,13 +448,14 @@ def _cluster():
 
 
 def _load():
+    yield Step("create load", "topics" + ADDRESS + "--create --topic load --partitions 1")
     yield Step(
         "load",
-        "producer-perf-test" + ADDRESS + "--topic one --num-records 1000 --record-size 100 "
+        "producer-perf-test" + ADDRESS + "--topic load --num-records 1000 --record-size 100 "
         "--throughput -1",
     )
     yield Step(
-        "load", "consumer-perf-test" + ADDRESS + "--topic one --num-records 500 --timeout 20000"
+        "load", "consumer-perf-test" + ADDRESS + "--topic load --num-records 500 --timeout 20000"
     )
     yield Step(
         "verifiable",
