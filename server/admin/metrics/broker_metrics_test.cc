@@ -18,6 +18,7 @@
 #include "server/controller_server/controller_metrics.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/http/control_client.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/data_test.h"
 #include "server/testing/group_calls.h"
 #include "server/testing/transaction_calls.h"
@@ -138,6 +139,44 @@ TEST_F(BrokerMetricsTest, LagIsBoundedInPartitionsAndInTime) {
   EXPECT_EQ(lag.partitions[0].records, 1);
   EXPECT_EQ(lag.partitions[0].seconds, std::nullopt);
   EXPECT_EQ(lag.unread, 2u);
+}
+
+// A broker that leads nothing and follows partition 0.
+class FollowerTable final : public PartitionTable {
+ public:
+  explicit FollowerTable(const PartitionTable& all) : all_(all) {}
+  PartitionPtr Find(std::string_view /*topic*/, PartitionId /*partition*/) const override {
+    return nullptr;
+  }
+  PartitionPtr FindReplica(std::string_view topic, PartitionId partition) const override {
+    return partition.value() == 0 ? all_.Find(topic, partition) : nullptr;
+  }
+  bool IsOffline(std::string_view /*topic*/, PartitionId /*partition*/) const override {
+    return false;
+  }
+  ServedTopics Topics(std::size_t /*shown_max*/) const override { return {}; }
+
+ private:
+  const PartitionTable& all_;
+};
+
+TEST_F(BrokerMetricsTest, TheCoordinatorReportsPartitionsThatOtherBrokersLead) {
+  CreateTopic("orders", 2);
+  FindGroup(client_, "g");
+  for (int partition = 0; partition < 2; ++partition) {
+    Append("orders", {"a", "b", "c"}, partition);
+    ASSERT_EQ(Commit(client_, "g", "orders", partition, 1), 0);
+  }
+  GroupMetrics group;
+  group.group = "g";
+  Broker& broker = broker_.broker();
+  const GroupLag lag =
+      ReadGroupLag(broker.groups(), FollowerTable(broker.partitions()), broker.clock(), {&group, 1},
+                   {.partitions_max = 10, .read_time_max = {}});
+  ASSERT_EQ(lag.partitions.size(), 2u);
+  EXPECT_EQ(lag.partitions[0].records, 2);
+  EXPECT_EQ(lag.partitions[1].records, std::nullopt);
+  EXPECT_EQ(lag.partitions[1].committed, Offset(1));
 }
 
 TEST_F(BrokerMetricsTest, AStableGroupShowsItsMembersAndRebalances) {

@@ -52,16 +52,16 @@ GroupLag ReadGroupLag(const GroupCoordinator& coordinator, const PartitionTable&
     const std::size_t room = limits.partitions_max - lag.partitions.size();
     if (room == 0) break;
     for (GroupPosition& position : coordinator.Positions(group.group, room)) {
-      const PartitionPtr partition = partitions.Find(position.tp.topic, position.tp.partition);
+      PartitionLag& row = lag.partitions.emplace_back(PartitionLag{.group = group.group,
+                                                                   .tp = std::move(position.tp),
+                                                                   .committed = position.committed,
+                                                                   .records = {},
+                                                                   .seconds = {}});
+      const PartitionPtr partition = partitions.FindReplica(row.tp.topic, row.tp.partition);
       if (partition == nullptr) continue;
       const engine::LogOffsets offsets = partition->log->offsets();
-      const std::int64_t behind = offsets.high_watermark - position.committed;
-      lag.partitions.push_back(
-          {.group = group.group,
-           .tp = std::move(position.tp),
-           .committed = position.committed,
-           .records = std::max<std::int64_t>(0, behind),
-           .seconds = reader.AgeAt(*partition->log, position.committed, offsets)});
+      row.records = std::max<std::int64_t>(0, offsets.high_watermark - row.committed);
+      row.seconds = reader.AgeAt(*partition->log, row.committed, offsets);
     }
   }
   lag.unread = reader.unread();

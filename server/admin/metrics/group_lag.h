@@ -40,7 +40,8 @@ struct PartitionLag {
   std::string group;
   TopicPartition tp;
   Offset committed;
-  std::int64_t records = 0;  // from the committed offset to the high watermark
+  // From the committed offset to the high watermark. No value without a replica on this broker.
+  std::optional<std::int64_t> records;
   // The age of the first record that is not consumed, by its own timestamp; 0 when there is none.
   // Without a value: not read, see GroupLag::unread, or the record has no timestamp.
   std::optional<double> seconds;
@@ -56,7 +57,7 @@ struct GroupLagLimits {
   std::chrono::nanoseconds read_time_max{0};
 };
 
-// The lags of `groups`, in their order. Of partitions that are not served here nothing is told.
+// The lags of `groups`, in their order. Followers count: the coordinator is rarely the leader.
 // Ages are those of batches, whose records were sent within a producer's linger.ms. Reads files:
 // not for event loops.
 GroupLag ReadGroupLag(const GroupCoordinator& coordinator, const PartitionTable& partitions,

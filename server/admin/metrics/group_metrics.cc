@@ -73,7 +73,7 @@ void AddLag(const GroupLag& lag, MetricFamilies& out) {
                         {"topic", partition.tp.topic},
                         {"partition", std::to_string(partition.tp.partition.value())}};
     committed.Add(labels, static_cast<double>(partition.committed.value()));
-    records.Add(labels, static_cast<double>(partition.records));
+    if (partition.records) records.Add(labels, static_cast<double>(*partition.records));
     if (partition.seconds) seconds.Add(labels, *partition.seconds);
   }
 }
