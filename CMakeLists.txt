@@ -64,6 +64,8 @@ if(GNEISS_TESTS)
   add_test(NAME settings_page_is_current
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/settings.py
             $<TARGET_FILE:print_settings> --check)
+  add_test(NAME dashboard_and_alerts
+    COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/packaging/monitoring/monitoring_test.py)
   add_test(NAME image_has_the_libraries
     COMMAND ${PROJECT_SOURCE_DIR}/packaging/library_packages_test.sh $<TARGET_FILE:gneiss>
             $<TARGET_FILE:gneiss-tools> $<TARGET_FILE:gneiss-ldb> $<TARGET_FILE:gneiss-sst-dump>)

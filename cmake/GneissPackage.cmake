@@ -25,6 +25,7 @@ install(FILES packaging/gneiss.1 packaging/gneiss-tools.1
 install(FILES packaging/completion.bash
   DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME gneiss COMPONENT programs)
 install(FILES packaging/gneiss.service packaging/server.properties LICENSE
+  packaging/monitoring/grafana-dashboard.json packaging/monitoring/prometheus-alerts.yml
   DESTINATION ${CMAKE_INSTALL_DATADIR}/gneiss COMPONENT programs)
 # Where a system looks for them, whatever the prefix: in the .deb alone.
 install(FILES packaging/gneiss.service

@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: Apache-2.0
+# Prometheus alert rules; see docs/metrics.md. They assume one scrape job per cluster.
+groups:
+  - name: gneiss-process
+    rules:
+      # In a job with another name, a target counts as a Gneiss node for a day after its last scrape.
+      - alert: GneissNodeDown
+        expr: |
+          up{job=~".*gneiss.*"} == 0
+          or (up == 0 and on (job, instance) last_over_time(gneiss_build_info[1d]))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot be scraped'
+          runbook: docs/troubleshooting.md#the-broker-does-not-start
+      - alert: GneissCrashLoop
+        expr: |
+          changes(process_start_time_seconds[15m]) > 2
+          and on (job, instance) last_over_time(gneiss_build_info[15m])
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} restarted {{ $value }} times in 15 minutes'
+          runbook: docs/troubleshooting.md#the-broker-does-not-start
+      - alert: GneissFileDescriptorsLow
+        expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) gneiss_build_info
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
+          runbook: docs/operations.md#file-descriptors
+      - alert: GneissCertificateExpiring
+        expr: gneiss_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificate of {{ $labels.listener }} on {{ $labels.instance }} has less than 14 days left'
+          runbook: docs/security.md
+
+  - name: gneiss-storage
+    rules:
+      - alert: GneissDiskNearlyFull
+        expr: gneiss_data_dir_free_bytes / gneiss_data_dir_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.directory }} on {{ $labels.instance }} has {{ $value | humanizePercentage }} free'
+          runbook: docs/troubleshooting.md#it-is-slow-or-the-disk-fills-up
+      - alert: GneissDiskFull
+        expr: gneiss_low_on_space == 1
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} refuses appends to {{ $labels.directory }}'
+          runbook: docs/troubleshooting.md#a-full-disk
+      - alert: GneissLogDirectoryOffline
+        expr: gneiss_data_dir_online == 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.directory }} on {{ $labels.instance }} is offline'
+          runbook: docs/troubleshooting.md#producing-or-fetching-fails
+      - alert: GneissStoreNotWritable
+        expr: gneiss_store_writable == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Store {{ $labels.store }} on {{ $labels.instance }} is offline or read-only'
+          runbook: docs/troubleshooting.md#producing-or-fetching-fails
+      - alert: GneissRecordsLost
+        expr: gneiss_records_lost_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} found {{ $value }} records missing at startup'
+          runbook: docs/troubleshooting.md#after-a-power-cut
+      # A series appears with its first error, which increase() alone misses.
+      - alert: GneissStorageErrors
+        expr: |
+          increase(gneiss_request_errors_total{error=~"KAFKA_STORAGE_ERROR|CORRUPT_MESSAGE|UNKNOWN_SERVER_ERROR"}[5m]) > 0
+          or (gneiss_request_errors_total{error=~"KAFKA_STORAGE_ERROR|CORRUPT_MESSAGE|UNKNOWN_SERVER_ERROR"}
+              unless gneiss_request_errors_total offset 5m)
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} answers {{ $labels.api }} with {{ $labels.error }}'
+          runbook: docs/troubleshooting.md#producing-or-fetching-fails
+      - alert: GneissWriteStalls
+        expr: increase(gneiss_store_write_stalls_total[10m]) > 10 or gneiss_store_writes_stopped == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'RocksDB stalls writes to store {{ $labels.store }} on {{ $labels.instance }}'
+          runbook: docs/troubleshooting.md#it-is-slow-or-the-disk-fills-up
+      - alert: GneissUncleanablePartitions
+        expr: gneiss_cleaner_uncleanable_partitions > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Log compaction fails for {{ $value }} partitions on {{ $labels.instance }}'
+          runbook: docs/troubleshooting.md#it-is-slow-or-the-disk-fills-up
+
+  - name: gneiss-clients
+    rules:
+      - alert: GneissProduceLatencyHigh
+        expr: histogram_quantile(0.99, rate(gneiss_request_duration_seconds_bucket{api="Produce"}[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'p99 produce latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}'
+          runbook: docs/troubleshooting.md#it-is-slow-or-the-disk-fills-up
+      # This rule and the next ignore a lag of 1, which is usually a transaction marker.
+      - alert: GneissConsumerLag
+        expr: max by (job, group, topic) (gneiss_group_lag_seconds and gneiss_group_lag_records > 1) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}'
+          runbook: docs/troubleshooting.md#consumer-groups
+      - alert: GneissConsumerStalled
+        expr: |
+          count by (job, group, topic) (
+            (gneiss_group_committed_offset == gneiss_group_committed_offset offset 10m) + 1
+            < on (job, topic, partition) group_left ()
+            max by (job, topic, partition) (gneiss_partition_high_watermark offset 10m))
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group {{ $labels.group }} has made no progress for 10 minutes on {{ $value }} partitions of {{ $labels.topic }}'
+          runbook: docs/troubleshooting.md#consumer-groups
+      - alert: GneissGroupRebalancing
+        expr: max by (job, group) (gneiss_group_state{state=~"PreparingRebalance|CompletingRebalance|Assigning|Reconciling"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group {{ $labels.group }} has been rebalancing for 10 minutes'
+          runbook: docs/troubleshooting.md#consumer-groups
+      - alert: GneissTransactionBlocksConsumers
+        expr: gneiss_partition_held_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: 'An open transaction of producer {{ $labels.producer_id }} blocks read_committed consumers of {{ $labels.topic }}-{{ $labels.partition }}'
+          runbook: docs/transactions.md#hanging-transactions
+      - alert: GneissShareGroupLag
+        expr: max by (job, group, topic) (gneiss_share_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Share group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}'
+          runbook: docs/troubleshooting.md#share-groups
+      - alert: GneissDeadLettersStuck
+        expr: sum by (job, group) (gneiss_share_archiving_records) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Share group {{ $labels.group }} cannot write its dead letters'
+          runbook: docs/troubleshooting.md#share-groups
+
+  - name: gneiss-cluster
+    rules:
+      - alert: GneissUnderReplicatedPartitions
+        expr: gneiss_replicated_partitions{state="under_replicated"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} leads {{ $value }} under-replicated partitions'
+          runbook: docs/troubleshooting.md#under-replicated-partitions
+      - alert: GneissUnderMinIsr
+        expr: gneiss_replicated_partitions{state="under_min_isr"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} refuses acks=all for {{ $value }} partitions'
+          runbook: docs/troubleshooting.md#under-replicated-partitions
+      - alert: GneissOfflinePartitions
+        expr: max by (job) (gneiss_offline_partitions) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} partitions of {{ $labels.job }} have no leader'
+          runbook: docs/troubleshooting.md#offline-partitions
+      - alert: GneissBrokerFenced
+        expr: gneiss_broker_fenced == 1 or gneiss_controller_connected == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is fenced or cannot reach the controllers'
+          runbook: docs/troubleshooting.md#a-fenced-broker
+      - alert: GneissActiveControllerCount
+        expr: sum by (job) (gneiss_controller_active) != 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} has {{ $value }} active controllers'
+          runbook: docs/cluster.md
+      - alert: GneissUncleanLeaderElection
+        expr: increase(gneiss_controller_unclean_elections_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'An unclean leader election in {{ $labels.job }} may have lost records'
+          runbook: docs/troubleshooting.md#records-are-missing
+
+  - name: gneiss-upstream
+    rules:
+      # A broker that leads no linked partition may never connect.
+      - alert: GneissUpstreamDisconnected
+        expr: gneiss_upstream_connected == 0 and on (job, instance) gneiss_upstream_lag_records
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot reach the upstream cluster'
+          runbook: docs/troubleshooting.md#upstream
+      - alert: GneissUpstreamLag
+        expr: max by (job, topic) (gneiss_upstream_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The upstream link of {{ $labels.topic }} is {{ $value | humanizeDuration }} behind'
+          runbook: docs/troubleshooting.md#upstream
+      - alert: GneissUpstreamPartitionsStopped
+        expr: gneiss_upstream_stopped_partitions > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The upstream link has stopped {{ $value }} partitions of {{ $labels.topic }} ({{ $labels.reason }})'
+          runbook: docs/troubleshooting.md#upstream
