@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <charconv>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace gneiss {
+
+// Two lower-case digits per byte.
+inline std::string ToHex(std::string_view bytes) {
+  constexpr std::string_view kAlphabet = "0123456789abcdef";
+  std::string text;
+  text.reserve(2 * bytes.size());
+  for (const char byte : bytes) {
+    text += kAlphabet[static_cast<std::uint8_t>(byte) / 16U];
+    text += kAlphabet[static_cast<std::uint8_t>(byte) % 16U];
+  }
+  return text;
+}
+
+// Accepts both cases, and whitespace between bytes.
+inline std::optional<std::string> FromHex(std::string_view text) {
+  std::string bytes;
+  for (std::size_t at = 0; (at = text.find_first_not_of(" \t\r\n", at)) != text.npos; at += 2) {
+    if (text.size() - at < 2) return std::nullopt;
+    const char* const pair = text.data() + at;
+    std::uint8_t byte = 0;
+    if (std::from_chars(pair, pair + 2, byte, 16).ptr != pair + 2) return std::nullopt;
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
+
+}  // namespace gneiss
