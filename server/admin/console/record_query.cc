@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/admin/console/record_query.h"
+
+#include <string_view>
+#include <utility>
+
+#include "server/admin/console/json_api.h"
+#include "server/base/text.h"
+
+namespace gneiss::server::console {
+namespace {
+
+constexpr std::size_t kQueryPartitionsMax = 100;
+constexpr std::int64_t kQueryRecordsMax = 500;
+constexpr std::string_view kRecordParameters[] = {
+    "partition", "direction", "offset",    "timestamp", "cursor",         "limit",
+    "key",       "contains",  "isolation", "format",    "max_field_bytes"};
+
+// For a parameter with two values, of which `usual` is the default.
+Result<bool> QueryChooses(const HttpParameters& query, const std::string& name,
+                          const std::string& choice, const std::string& usual) {
+  const std::string_view given = QueryText(query, name);
+  if (given.empty() || given == usual || given == choice) return given == choice;
+  return Fail(Errc::kInvalidArgument, name + " must be " + usual + " or " + choice);
+}
+
+Result<ScanOptions> ParseScanOptions(const HttpParameters& query) {
+  ScanOptions options;
+  GNEISS_ASSIGN_OR_RETURN(options.is_backward,
+                          QueryChooses(query, "direction", "backward", "forward"));
+  GNEISS_ASSIGN_OR_RETURN(const bool is_committed,
+                          QueryChooses(query, "isolation", "read_committed", "read_uncommitted"));
+  if (is_committed) options.isolation = Isolation::kCommitted;
+  GNEISS_ASSIGN_OR_RETURN(const auto limit, QueryInteger(query, "limit", {1, kQueryRecordsMax}));
+  if (limit) options.limit = static_cast<std::size_t>(*limit);
+  if (query.contains("key")) options.key = query.at("key");
+  options.contains = LowerCase(QueryText(query, "contains"));
+  GNEISS_ASSIGN_OR_RETURN(options.render, ParseRenderOptions(query));
+  return options;
+}
+
+Result<StartPosition> ParseStartPosition(const HttpParameters& query, const ScanOptions& options) {
+  GNEISS_ASSIGN_OR_RETURN(const auto timestamp, QueryInteger(query, "timestamp"));
+  std::string_view offset = QueryText(query, "offset");
+  if (timestamp) {
+    if (!offset.empty()) return Fail(Errc::kInvalidArgument, "give offset or timestamp, not both");
+    return StartPosition{.value = *timestamp, .is_timestamp = true};
+  }
+  if (offset.empty()) offset = options.is_backward ? "latest" : "earliest";
+  if (offset == "earliest") return StartPosition{};
+  if (offset == "latest") return StartPosition{.value = StartPosition::kLatestOffset};
+  const std::int64_t number = ParseNumber<std::int64_t>(offset).value_or(-1);
+  if (number >= 0) return StartPosition{.value = number};
+  return Fail(Errc::kInvalidArgument, "offset must be earliest, latest or an integer from 0");
+}
+
+Result<RecordCursor> ParseRecordCursor(std::string_view text) {
+  RecordCursor cursor;
+  for (auto [index, position] : SplitPairs(text).value_or(Pairs{})) {
+    const bool is_timestamp = position.starts_with('t');
+    if (is_timestamp) position.remove_prefix(1);
+    const auto partition = ParseNumber<std::int32_t>(index);
+    const std::int64_t value = ParseNumber<std::int64_t>(position).value_or(-1);
+    if (!partition || value < 0) {
+      cursor.clear();
+      break;
+    }
+    cursor[*partition] = {value, is_timestamp};
+  }
+  if (cursor.empty()) return Fail(Errc::kInvalidArgument, "cursor must be that of a response");
+  return cursor;
+}
+
+Result<RecordCursor> CursorOfQuery(const HttpParameters& query, const ScanOptions& options,
+                                   std::size_t partition_count) {
+  if (query.contains("cursor")) return ParseRecordCursor(query.at("cursor"));
+  GNEISS_ASSIGN_OR_RETURN(const StartPosition start, ParseStartPosition(query, options));
+  RecordCursor cursor;
+  for (const std::string_view index : SplitList(QueryText(query, "partition"))) {
+    const auto partition = ParseNumber<std::int32_t>(index);
+    if (!partition) return Fail(Errc::kInvalidArgument, "partition must be a list of integers");
+    cursor[*partition] = start;
+  }
+  if (!cursor.empty()) return cursor;
+  for (std::int32_t i = 0; std::cmp_less(i, partition_count); ++i) cursor[i] = start;
+  return cursor;
+}
+
+}  // namespace
+
+std::string FormatCursor(const RecordCursor& cursor) {
+  return Join(cursor, ",", [](const RecordCursor::value_type& entry) {
+    return std::to_string(entry.first) + (entry.second.is_timestamp ? ":t" : ":") +
+           std::to_string(entry.second.value);
+  });
+}
+
+Result<RecordQuery> ParseRecordQuery(const HttpParameters& query, std::size_t partition_count) {
+  for (const auto& [name, value] : query) {
+    if (IsAmong(kRecordParameters, name)) continue;
+    return Fail(Errc::kInvalidArgument, "unknown parameter " + Quotable(name) +
+                                            "; the parameters are " +
+                                            Join(kRecordParameters, ", "));
+  }
+  RecordQuery parsed;
+  GNEISS_ASSIGN_OR_RETURN(parsed.options, ParseScanOptions(query));
+  GNEISS_ASSIGN_OR_RETURN(parsed.cursor, CursorOfQuery(query, parsed.options, partition_count));
+  if (parsed.cursor.size() > kQueryPartitionsMax) {
+    return Fail(Errc::kInvalidArgument,
+                "a request reads at most " + std::to_string(kQueryPartitionsMax) +
+                    " partitions; choose them with the parameter partition");
+  }
+  for (const auto& [partition, start] : parsed.cursor) {
+    if (partition >= 0 && std::cmp_less(partition, partition_count)) continue;
+    return KafkaFailure(protocol::ErrorCode::kUnknownTopicOrPartition,
+                        "partition " + std::to_string(partition));
+  }
+  return parsed;
+}
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "server/admin/console/record_scan.h"
+
+// The parameters of GET /topics/T/records.
+namespace gneiss::server::console {
+
+struct StartPosition {
+  static constexpr std::int64_t kLatestOffset = INT64_MAX;
+
+  std::int64_t value = 0;
+  bool is_timestamp = false;  // otherwise an offset
+};
+
+using RecordCursor = std::map<std::int32_t, StartPosition>;  // by partition
+
+// "0:42,1:t1767225600000". A timestamp remains only while its partition is unavailable.
+std::string FormatCursor(const RecordCursor& cursor);
+
+struct RecordQuery {
+  RecordCursor cursor{};  // not empty; its partitions exist
+  ScanOptions options{};
+};
+
+Result<RecordQuery> ParseRecordQuery(const HttpParameters& query, std::size_t partition_count);
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "server/admin/console/console_routes.h"
+
+namespace gneiss::server::console {
+
+// One page of records, by ListOffsets and Fetch requests to the partitions' leaders.
+Result<boost::json::object> ReadTopicRecords(const ConsoleRequest& request,
+                                             const TopicImage& topic);
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "server/admin/console/console_routes.h"
+
+namespace gneiss::server::console {
+
+// GET and POST /topics/T/records.
+void AddRecordRoutes(ConsoleRoutes& routes);
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/admin/console/record_scan.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstring>
+#include <deque>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "protocol/base/text.h"
+
+namespace gneiss::server::console {
+namespace {
+
+constexpr std::chrono::milliseconds kScanTimeMax{500};
+constexpr std::size_t kScanResponseBytesMax = 4 << 20;
+constexpr std::size_t kScanBatchBytesMax = 64 << 20;  // decompressed
+// Work is counted in bytes examined and shared evenly, so that no partition starves the others.
+constexpr std::size_t kScanWorkMax = 32 << 20;
+constexpr std::size_t kScanWorkPerFetch = 16 << 10;
+constexpr std::size_t kScanWorkPerRecord = 64;
+constexpr std::int64_t kScanWindowMax = std::int64_t{1} << 40;
+
+struct ScanMatch {
+  ScanPartition* partition;
+  std::int64_t offset;
+  TimestampMs timestamp;
+  std::size_t bytes;
+  boost::json::object json;
+};
+
+// The matches that fit into one response.
+struct ScanPage {
+  std::deque<ScanMatch> matches{};
+  std::size_t bytes = 0;
+
+  bool IsFull(const ScanOptions& options) const {
+    return matches.size() >= options.limit || bytes >= kScanResponseBytesMax;
+  }
+  void Add(ScanMatch match) {
+    bytes += match.bytes;
+    matches.push_back(std::move(match));
+  }
+};
+
+struct ScanBatch {
+  records::RecordBatchView view;
+  TransactionOutcome outcome;
+
+  std::int64_t base_offset() const { return view.header().base_offset.value(); }
+  std::int64_t next_offset() const { return view.header().next_offset().value(); }
+};
+
+Result<std::vector<ScanBatch>> BatchesWithOutcomes(const FetchedBatches& fetched,
+                                                   Isolation isolation) {
+  std::vector<ScanBatch> batches;
+  std::set<std::int64_t> aborted_producers;
+  auto pending = fetched.aborted_transactions.begin();
+  records::BatchScanner scanner(fetched.bytes.view());
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const auto batch, scanner.Next());
+    if (!batch) return batches;
+    const records::BatchHeader& header = batch->header();
+    while (pending != fetched.aborted_transactions.end() &&
+           pending->first <= header.last_offset().value()) {
+      aborted_producers.insert((pending++)->second);
+    }
+    auto outcome = isolation == Isolation::kCommitted ? TransactionOutcome::kCommitted
+                                                      : TransactionOutcome::kUnstable;
+    if (header.is_transactional() && aborted_producers.contains(header.producer_id.value())) {
+      outcome = TransactionOutcome::kAborted;
+      if (header.is_control()) aborted_producers.erase(header.producer_id.value());
+    }
+    batches.push_back({*batch, outcome});
+  }
+}
+
+bool FieldContains(std::optional<std::string_view> field, const std::string& text) {
+  if (!field || field->size() < text.size()) return false;
+  const std::string lower = LowerCase(*field);
+  // Unlike std::string::find, memmem takes linear time on any input.
+  return ::memmem(lower.data(), lower.size(), text.data(), text.size()) != nullptr;
+}
+
+bool RecordMatches(const records::RecordView& record, const ScanOptions& options) {
+  if (options.key && record.key != std::string_view(*options.key)) return false;
+  const std::string& text = options.contains;
+  return text.empty() || FieldContains(record.key, text) || FieldContains(record.value, text) ||
+         std::any_of(record.headers.begin(), record.headers.end(), [&](const auto& header) {
+           return FieldContains(header.key, text) || FieldContains(header.value, text);
+         });
+}
+
+std::size_t RecordBytes(const records::RecordView& record, std::size_t field_bytes_max) {
+  const std::size_t headers = record.headers.bytes().size() +
+                              kScanWorkPerRecord * static_cast<std::size_t>(record.headers.size());
+  return kScanWorkPerRecord + std::min(record.key.value_or("").size(), field_bytes_max) +
+         std::min(record.value.value_or("").size(), field_bytes_max) +
+         std::min(headers, field_bytes_max);
+}
+
+// What the partitions of one scan share.
+struct ScanState {
+  const ScanOptions& options;
+  const FetchBatches& fetch;
+  const Clock& clock;
+  TimePoint deadline;
+  std::size_t work_per_partition;
+  std::int64_t scanned = 0;
+};
+
+// Collects up to a page of matches from one partition.
+class PartitionScanner {
+ public:
+  PartitionScanner(ScanState& state, ScanPartition& partition)
+      : state_(state), options_(state.options), partition_(partition), start_(partition.position) {}
+
+  ScanPage Run() {
+    const Status status = options_.is_backward ? Backward() : Forward();
+    if (!status) partition_.error = status.error().detail;
+    return std::move(page_);
+  }
+
+ private:
+  bool MustStop() const {
+    if (partition_.Remaining(options_) == 0 || page_.IsFull(options_)) return true;
+    if (partition_.position == start_) return false;  // however slow, a scan makes progress
+    return work_ >= state_.work_per_partition || state_.clock.Now() >= state_.deadline;
+  }
+
+  // The batches are valid until the next fetch.
+  Result<std::vector<ScanBatch>> Fetch(std::int64_t offset, Isolation isolation) {
+    work_ += kScanWorkPerFetch;
+    GNEISS_ASSIGN_OR_RETURN(fetched_, state_.fetch(partition_.index, offset, isolation));
+    GNEISS_ASSIGN_OR_RETURN(auto batches, BatchesWithOutcomes(fetched_, isolation));
+    std::erase_if(batches, [&](const ScanBatch& batch) { return batch.next_offset() <= offset; });
+    return batches;
+  }
+
+  // Only a read_committed fetch lists aborted transactions, so it is used wherever it can be. It is
+  // empty if compaction has removed everything up to the last stable offset.
+  Result<std::vector<ScanBatch>> Read(std::int64_t offset) {
+    const std::int64_t stable_end = partition_.last_stable_offset;
+    if (offset < stable_end) {
+      auto stable = Fetch(offset, Isolation::kCommitted);
+      if (!stable || !stable->empty()) return stable;
+    }
+    GNEISS_ASSIGN_OR_RETURN(auto batches, Fetch(offset, Isolation::kUncommitted));
+    if (!batches.empty() && batches.front().next_offset() <= stable_end) batches.clear();
+    return batches;
+  }
+
+  Status Forward() {
+    const std::int64_t end = partition_.EndFor(options_.isolation);
+    while (!MustStop()) {
+      GNEISS_ASSIGN_OR_RETURN(const auto batches, Read(partition_.position));
+      if (batches.empty()) break;
+      for (const ScanBatch& batch : batches) {
+        GNEISS_RETURN_IF_ERROR(
+            Consume(batch, partition_.position, std::min(batch.next_offset(), end)));
+        if (MustStop()) return {};
+      }
+    }
+    return {};
+  }
+
+  // Fetch only reads forward, so this looks for a window below the position that one fetch covers.
+  Status Backward() {
+    const std::int64_t log_start = partition_.log_start_offset;
+    auto window = static_cast<std::int64_t>(options_.limit);
+    while (!MustStop()) {
+      const std::int64_t end = partition_.position;
+      const std::int64_t from = std::max(log_start, end - window);
+      GNEISS_ASSIGN_OR_RETURN(const auto batches, Read(from));
+      if (batches.empty()) break;
+      if (const std::int64_t reached = batches.back().next_offset(); reached < end) {
+        window = std::min(reached - from, (end - from) / 2);
+        continue;
+      }
+      std::size_t bytes = 0;
+      for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
+        if (batch->base_offset() >= end) continue;
+        bytes += batch->view.bytes().size();
+        GNEISS_RETURN_IF_ERROR(
+            Consume(*batch, std::max(batch->base_offset(), log_start), partition_.position));
+        if (MustStop()) return {};
+      }
+      partition_.position = std::min(partition_.position, from);
+      if (bytes < kScanFetchBytes / 2) window = std::min(2 * window, kScanWindowMax);
+    }
+    return {};
+  }
+
+  bool IsHidden(const ScanBatch& batch) const {
+    const bool is_committed = options_.isolation == Isolation::kCommitted;
+    if (batch.view.header().is_control()) {
+      return is_committed || options_.key || !options_.contains.empty();
+    }
+    return batch.view.header().record_count == 0 ||
+           (is_committed && batch.outcome == TransactionOutcome::kAborted);
+  }
+
+  // Moves the position across [from, to), or as far as the page has room.
+  Status Consume(const ScanBatch& batch, std::int64_t from, std::int64_t to) {
+    if (IsHidden(batch)) {
+      work_ += batch.view.bytes().size();
+    } else if (const Status added = AddMatches(batch, from, to); !added) {
+      return Fail(added.error().code, "cannot read the batch at offsets " +
+                                          std::to_string(batch.base_offset()) + " to " +
+                                          std::to_string(batch.next_offset() - 1) + ": " +
+                                          added.error().detail);
+    }
+    if (page_.IsFull(options_)) {
+      from = page_.matches.back().offset;
+      to = from + 1;
+    }
+    partition_.position = options_.is_backward ? from : to;
+    return {};
+  }
+
+  Status AddMatches(const ScanBatch& batch, std::int64_t from, std::int64_t to) {
+    GNEISS_ASSIGN_OR_RETURN(
+        auto iterator,
+        records::RecordIterator::Open(batch.view, {.decompressed_bytes_max = kScanBatchBytesMax}));
+    const std::size_t room = options_.limit - page_.matches.size();
+    std::deque<records::RecordView> found;
+    while (options_.is_backward || found.size() < room) {
+      GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
+      if (!record || record->offset.value() >= to) break;
+      if (record->offset.value() < from) continue;
+      work_ += RecordBytes(*record, kScanBatchBytesMax);
+      ++state_.scanned;
+      if (RecordMatches(*record, options_)) found.push_back(*record);
+      if (found.size() > room) found.pop_front();
+    }
+    if (options_.is_backward) std::ranges::reverse(found);
+    for (const records::RecordView& record : found) {
+      if (page_.IsFull(options_)) break;
+      page_.Add({&partition_, record.offset.value(), record.timestamp,
+                 RecordBytes(record, options_.render.field_bytes_max),
+                 RenderRecord(partition_.index, batch.view.header(), record, batch.outcome,
+                              options_.render)});
+    }
+    return {};
+  }
+
+  ScanState& state_;
+  const ScanOptions& options_;
+  ScanPartition& partition_;
+  const std::int64_t start_;
+  FetchedBatches fetched_;
+  std::size_t work_ = 0;
+  ScanPage page_;
+};
+
+// Leaves a match for the next scan, which will also reach any error beyond it.
+void RewindToMatch(const ScanMatch& match, const ScanOptions& options) {
+  std::int64_t& position = match.partition->position;
+  position =
+      options.is_backward ? std::max(position, match.offset + 1) : std::min(position, match.offset);
+  match.partition->error.reset();
+}
+
+// Not std::merge: timestamps need not ascend, and each partition must stay in offset order.
+ScanPage MergeScanPages(ScanPage first, ScanPage second, const ScanOptions& options) {
+  const auto second_is_next = [&] {
+    if (first.matches.empty() || second.matches.empty()) return first.matches.empty();
+    const auto order = second.matches.front().timestamp <=> first.matches.front().timestamp;
+    return options.is_backward ? std::is_gt(order) : std::is_lt(order);
+  };
+  ScanPage merged;
+  while (!first.matches.empty() || !second.matches.empty()) {
+    std::deque<ScanMatch>& source = second_is_next() ? second.matches : first.matches;
+    if (merged.IsFull(options)) {
+      RewindToMatch(source.front(), options);
+    } else {
+      merged.Add(std::move(source.front()));
+    }
+    source.pop_front();
+  }
+  return merged;
+}
+
+}  // namespace
+
+std::int64_t ScanPartition::Remaining(const ScanOptions& options) const {
+  if (error) return 0;
+  return std::max<std::int64_t>(
+      0, options.is_backward ? position - log_start_offset : EndFor(options.isolation) - position);
+}
+
+ScanResult ScanRecords(std::span<ScanPartition> partitions, const ScanOptions& options,
+                       const FetchBatches& fetch, const Clock& clock) {
+  std::vector<ScanPartition*> unfinished;
+  for (ScanPartition& partition : partitions) {
+    if (partition.Remaining(options) > 0) unfinished.push_back(&partition);
+  }
+  if (unfinished.empty()) return {};
+  ScanState state{options, fetch, clock, clock.Now() + kScanTimeMax,
+                  kScanWorkMax / unfinished.size()};
+  ScanPage page;
+  for (ScanPartition* partition : unfinished) {
+    page = MergeScanPages(std::move(page), PartitionScanner(state, *partition).Run(), options);
+    if (clock.Now() >= state.deadline) break;
+  }
+  ScanResult result{.scanned = state.scanned};
+  for (ScanMatch& match : page.matches) result.records.emplace_back(std::move(match.json));
+  return result;
+}
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+
+#include <boost/json/array.hpp>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/shared_bytes.h"
+#include "server/admin/console/record_json.h"
+
+// One bounded step of reading or searching partitions, in either direction.
+namespace gneiss::server::console {
+
+enum class Isolation : std::int8_t { kUncommitted = 0, kCommitted = 1 };  // as on the wire
+
+struct ScanOptions {
+  bool is_backward = false;
+  Isolation isolation = Isolation::kUncommitted;
+  std::size_t limit = 50;
+  std::optional<std::string> key{};
+  std::string contains{};  // in lower case
+  RenderOptions render{};
+};
+
+struct ScanPartition {
+  std::int32_t index = 0;
+  std::int64_t log_start_offset = -1;
+  std::int64_t last_stable_offset = -1;
+  std::int64_t high_watermark = -1;
+  std::int64_t position = -1;  // the next offset to read; going backward, one above it
+  std::optional<std::string> error{};
+
+  std::int64_t EndFor(Isolation isolation) const {
+    return isolation == Isolation::kCommitted ? last_stable_offset : high_watermark;
+  }
+  // Offsets left to read; 0 with an error.
+  std::int64_t Remaining(const ScanOptions& options) const;
+};
+
+// One partition of a Fetch response.
+struct FetchedBatches {
+  SharedBytes bytes{};  // empty: nothing for now, as when the caller is throttled
+  std::multimap<std::int64_t, std::int64_t> aborted_transactions{};  // first offset -> producer id
+};
+inline constexpr std::int32_t kScanFetchBytes = 256 << 10;
+using FetchBatches =
+    std::function<Result<FetchedBatches>(std::int32_t partition, std::int64_t offset, Isolation)>;
+
+struct ScanResult {
+  boost::json::array records{};
+  std::int64_t scanned = 0;
+};
+
+// Advances each partition's position, so that the next scan neither repeats nor skips a match.
+ScanResult ScanRecords(std::span<ScanPartition> partitions, const ScanOptions& options,
+                       const FetchBatches& fetch, const Clock& clock);
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/admin/console/record_scan.h"
+
+#include <algorithm>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "engine/testing/manual_clock.h"
+#include "protocol/records/batch_builder.h"
+
+namespace gneiss::server::console {
+namespace {
+
+using ScannedOffsets = std::vector<std::int64_t>;
+
+// Every partition has the same log.
+class RecordScanTest : public ::testing::Test {
+ protected:
+  void Append(const ScannedOffsets& offsets, const std::string& value,
+              records::Codec codec = records::Codec::kNone) {
+    records::BatchBuilder builder({.base_offset = Offset(offsets.front()), .codec = codec});
+    for (const std::int64_t offset : offsets) {
+      builder.AddAt(Offset(offset), {.timestamp = offset % 7, .value = value});
+      all_.push_back(offset);
+    }
+    by_last_offset_[offsets.back()] = builder.Build().value();
+  }
+
+  void Start(std::int32_t count) {
+    const std::int64_t end = all_.back() + 1;
+    partitions_.clear();
+    for (std::int32_t i = 0; i < count; ++i) {
+      partitions_.push_back({i, 0, end, end, options_.is_backward ? end : 0});
+    }
+  }
+
+  ScanResult Scan() {
+    const auto fetch = [&](std::int32_t, std::int64_t offset, Isolation) {
+      clock_.Advance(fetch_ms_);
+      std::string bytes;
+      for (auto at = by_last_offset_.lower_bound(offset); at != by_last_offset_.end(); ++at) {
+        if (!bytes.empty() && bytes.size() + at->second.size() > kScanFetchBytes) break;
+        bytes += at->second;
+      }
+      return FetchedBatches{.bytes = SharedBytes::Own(std::move(bytes))};
+    };
+    return ScanRecords(partitions_, options_, fetch, clock_);
+  }
+
+  void ExpectEveryRecordOnce() {
+    Start(2);
+    std::map<std::int64_t, ScannedOffsets> seen;
+    for (int step = 0; step < 1000; ++step) {
+      const ScanResult result = Scan();
+      ASSERT_LE(result.records.size(), options_.limit);
+      for (const auto& record : result.records) {
+        seen[record.at("partition").as_int64()].push_back(record.at("offset").as_int64());
+      }
+    }
+    for (const ScanPartition& partition : partitions_) {
+      if (options_.is_backward) std::ranges::reverse(seen[partition.index]);
+      EXPECT_EQ(seen[partition.index], all_);
+      EXPECT_EQ(partition.Remaining(options_), 0);
+    }
+  }
+
+  std::map<std::int64_t, std::string> by_last_offset_;
+  ScannedOffsets all_;
+  std::vector<ScanPartition> partitions_;
+  ScanOptions options_;
+  engine::testing::ManualClock clock_;
+  std::int64_t fetch_ms_ = 0;
+};
+
+TEST_F(RecordScanTest, PagesCoverGapsAndUnevenBatchesInBothDirections) {
+  Append({3, 4, 9}, "a", records::Codec::kLz4);
+  for (std::int64_t offset = 10; offset < 16; ++offset) Append({offset}, std::string(100'000, 'b'));
+  Append({100, 101, 102, 103, 150}, "c");
+  Append({5'000'000'000}, std::string(300'000, 'd'));
+  Append({5'000'000'001, 5'000'000'002}, "e");
+  options_.render.field_bytes_max = 8;
+  for (const bool is_backward : {false, true}) {
+    for (const std::size_t limit : {1U, 2U, 7U, 500U}) {
+      options_.is_backward = is_backward;
+      options_.limit = limit;
+      ExpectEveryRecordOnce();
+    }
+  }
+}
+
+TEST_F(RecordScanTest, SlowFetchesEndAScanButNotItsProgress) {
+  for (std::int64_t offset = 0; offset < 6; ++offset) Append({offset}, std::string(100'000, 'a'));
+  fetch_ms_ = 1000;
+  for (const bool is_backward : {false, true}) {
+    options_.is_backward = is_backward;
+    Start(2);
+    EXPECT_EQ(Scan().scanned, 1);
+    ExpectEveryRecordOnce();
+  }
+}
+
+TEST_F(RecordScanTest, ResponsesAndSearchesAreBoundedInDecompressedBytes) {
+  for (std::int64_t offset = 0; offset < 40; ++offset) {
+    Append({offset}, std::string(1 << 20, 'a'), records::Codec::kZstd);
+  }
+  options_.render.field_bytes_max = 1 << 20;
+  Start(1);
+  EXPECT_EQ(Scan().records.size(), 4U);
+  EXPECT_EQ(partitions_[0].position, 4);
+
+  options_.key = "absent";
+  Start(2);
+  EXPECT_EQ(Scan().scanned, 32);
+  EXPECT_EQ(partitions_[1].position, 16);
+}
+
+TEST_F(RecordScanTest, AnOversizedBatchIsReportedAfterTheRecordsBeforeIt) {
+  Append({0}, "a");
+  Append({1}, std::string(64 << 20, 'a'), records::Codec::kZstd);
+  Start(1);
+  EXPECT_EQ(Scan().records.size(), 1U);
+  EXPECT_TRUE(partitions_[0].error.value_or("").contains("offsets 1 to 1"));
+  EXPECT_EQ(partitions_[0].position, 1);
+}
+
+TEST_F(RecordScanTest, AnEmptyFetchSkipsNothing) {
+  Append({0, 1}, "a");
+  by_last_offset_.clear();
+  for (const bool is_backward : {false, true}) {
+    options_.is_backward = is_backward;
+    Start(1);
+    EXPECT_TRUE(Scan().records.empty());
+    EXPECT_EQ(partitions_[0].Remaining(options_), 2);
+  }
+}
+
+}  // namespace
+}  // namespace gneiss::server::console
