@@ -54,6 +54,7 @@ gneiss_library(gneiss_engine
     stores/membership.cc stores/small_files.cc stores/write_ahead_logs.cc
     repair/wal_cuts.cc
     quorum/rocks_quorum_store.cc
+    key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
@@ -148,6 +149,7 @@ gneiss_test(engine_cleaner_test
     cleaner/key_map_test.cc
     cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc testing/cleaner_fixture.cc
     cleaner/cut_log_cleaner_test.cc cleaner/replica_cleaner_test.cc
+    key_index/key_index_test.cc
   DEPS gneiss_engine_testing)
 
 # The same over segments. Left out are tests that count files, or need a batch to stay in memory.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/api/partition_log.h"
 
+#include <algorithm>
+
 namespace gneiss::engine {
 
 const char* ToText(LogStartReason reason) {
@@ -17,6 +19,13 @@ const char* ToText(LogStartReason reason) {
       return "missing";
   }
   return "unknown";
+}
+
+bool IsAbortedBatch(const PartitionLog& log, const records::BatchHeader& header) {
+  if (!header.is_transactional() || header.is_control()) return false;
+  const auto aborted = log.AbortedTransactions(header.base_offset, header.next_offset());
+  return std::ranges::find(aborted, header.producer_id, &AbortedTransaction::producer_id) !=
+         aborted.end();
 }
 
 }  // namespace gneiss::engine

@@ -25,6 +25,9 @@ struct LogOffsets {
   Offset high_watermark;  // consumers see below it
   Offset log_end;         // the next offset to be given
   Offset clean_end{0};    // how far log compaction has got
+  // Changes when a truncation removes records below the high watermark. 0: none has, since the log
+  // was opened.
+  std::int64_t rewind_id = 0;
 };
 
 // The part of a topic's configuration that the log acts on. May change at any time.
@@ -290,5 +293,8 @@ class PartitionLog {
   // Has all who watch the high watermark look again: another broker leads, and they can know.
   virtual void WakeAll() = 0;
 };
+
+// Whether a batch of `log` holds records of an aborted transaction. See AbortedTransactions.
+bool IsAbortedBatch(const PartitionLog& log, const records::BatchHeader& header);
 
 }  // namespace gneiss::engine

@@ -191,7 +191,8 @@ LogOffsets RocksPartitionLog::OffsetsLocked() const {
           .last_stable = std::max(last_stable_, state_.log_start()),
           .high_watermark = high_watermark_,
           .log_end = log_end_,
-          .clean_end = state_.first_dirty()};
+          .clean_end = state_.first_dirty(),
+          .rewind_id = rewind_id_};
 }
 
 LeaderEpoch RocksPartitionLog::leader_epoch() const {

@@ -331,6 +331,7 @@ class RocksPartitionLog final : public PartitionLog,
   bool cut_is_final_ GUARDED_BY(mutex_) = false;  // it is being written, whatever comes
   CondVar cut_is_over_;
   std::uint64_t cuts_ GUARDED_BY(mutex_) = 0;
+  std::int64_t rewind_id_ GUARDED_BY(mutex_) = 0;  // see LogOffsets
 };
 
 }  // namespace gneiss::engine

@@ -396,6 +396,9 @@ Status Truncation::TakeUpState(Offset end) {
           begins_anew_ ? end : std::max(std::min(end, old_watermark), log_->state_.log_start());
     }
     log_->high_watermark_ = Offset(0);  // from which it rises to that, or to the log's end
+    if (begins_anew_ || end < old_watermark) {
+      log_->rewind_id_ = std::max(log_->rewind_id_ + 1, Clock::System().WallMs());
+    }
     ++log_->cuts_;
     log_->size_.Forget();
     log_->size_.SetForecast({});

@@ -7,16 +7,6 @@
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::server {
-namespace {
-
-bool IsAbortedBatch(const engine::PartitionLog& log, const records::BatchHeader& header) {
-  if (!header.is_transactional() || header.is_control()) return false;
-  const auto aborted = log.AbortedTransactions(header.base_offset, header.next_offset());
-  return std::ranges::find(aborted, header.producer_id, &engine::AbortedTransaction::producer_id) !=
-         aborted.end();
-}
-
-}  // namespace
 
 Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const ShareReadRange& range,
                                        std::size_t bytes_max, engine::ReadTier tier) {

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+
+#include "engine/api/key_index.h"
+#include "engine/api/partition_log.h"
+#include "protocol/records/record_iterator.h"
+
+namespace gneiss::engine {
+
+using KeyedRecordVisitor = std::function<void(const records::RecordView&)>;
+
+// Visits the records in [from, to) that have a key and were not aborted, until the budget runs out.
+// Returns where it stopped. REQUIRES: `to` is not above the last stable offset.
+// After an error the records visited must be discarded. kOutOfRange: retention, log compaction or a
+// truncation interfered.
+Result<Offset> ScanCommitted(const PartitionLog& log, Offset from, Offset to, ScanBudget& budget,
+                             const KeyedRecordVisitor& visit);
+
+}  // namespace gneiss::engine
