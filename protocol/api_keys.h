@@ -103,6 +103,7 @@ enum class ApiKey : std::int16_t {
   kFetchWriteBatches = 20000,  // not Kafka's: spoken among brokers of ours only
   kRaftExchange = 20001,       // between Gneiss controllers
   kReportLogEnds = 20002,      // from Gneiss brokers to Gneiss controllers
+  kFindKey = 20003,            // between Gneiss brokers
 };
 
 }  // namespace gneiss::protocol

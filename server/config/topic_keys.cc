@@ -97,6 +97,8 @@ constexpr ConfigKey kGneissTopicKeys[] = {
      !kDynamic,
      "",
      "The topic that this one is a clone of"},
+    {"gneiss.key.index", kBoolean, "false", "", kDynamic, "",
+     "Index the record keys, for GET /topics/T/keys/K"},
     {"gneiss.upstream",
      kString,
      {},

@@ -96,12 +96,7 @@ std::string FormatCursor(const RecordCursor& cursor) {
 }
 
 Result<RecordQuery> ParseRecordQuery(const HttpParameters& query, std::size_t partition_count) {
-  for (const auto& [name, value] : query) {
-    if (IsAmong(kRecordParameters, name)) continue;
-    return Fail(Errc::kInvalidArgument, "unknown parameter " + Quotable(name) +
-                                            "; the parameters are " +
-                                            Join(kRecordParameters, ", "));
-  }
+  GNEISS_RETURN_IF_ERROR(CheckQueryNames(query, kRecordParameters));
   RecordQuery parsed;
   GNEISS_ASSIGN_OR_RETURN(parsed.options, ParseScanOptions(query));
   GNEISS_ASSIGN_OR_RETURN(parsed.cursor, CursorOfQuery(query, parsed.options, partition_count));

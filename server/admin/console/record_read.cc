@@ -185,11 +185,16 @@ class RecordPageReader {
 
 }  // namespace
 
+Result<boost::json::object> ReadRecordPage(const ConsoleRequest& request, const TopicImage& topic,
+                                           RecordQuery query) {
+  return RecordPageReader(request, topic, std::move(query)).Read();
+}
+
 Result<boost::json::object> ReadTopicRecords(const ConsoleRequest& request,
                                              const TopicImage& topic) {
   GNEISS_ASSIGN_OR_RETURN(RecordQuery query,
                           ParseRecordQuery(request.http.target.query, topic.partitions.size()));
-  return RecordPageReader(request, topic, std::move(query)).Read();
+  return ReadRecordPage(request, topic, std::move(query));
 }
 
 }  // namespace gneiss::server::console

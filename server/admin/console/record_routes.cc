@@ -2,6 +2,7 @@
 #include "server/admin/console/record_routes.h"
 
 #include "server/admin/console/json_api.h"
+#include "server/admin/console/key_lookup.h"
 #include "server/admin/console/record_produce.h"
 #include "server/admin/console/record_read.h"
 #include "server/base/text.h"
@@ -31,6 +32,9 @@ HttpResponse RespondForTopic(const ConsoleRequest& request, AclOperation operati
 void AddRecordRoutes(ConsoleRoutes& routes) {
   routes.Get("/topics/{topic}/records", [](const ConsoleRequest& request) {
     return RespondForTopic(request, AclOperation::kRead, ReadTopicRecords);
+  });
+  routes.Get("/topics/{topic}/keys/{key}", [](const ConsoleRequest& request) {
+    return RespondForTopic(request, AclOperation::kRead, LookUpKey);
   });
   routes.Post("/topics/{topic}/records", ConsoleAction::kProduce,
               [](const ConsoleRequest& request) {

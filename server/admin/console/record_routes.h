@@ -5,7 +5,7 @@
 
 namespace gneiss::server::console {
 
-// GET and POST /topics/T/records.
+// GET and POST /topics/T/records, and GET /topics/T/keys/K.
 void AddRecordRoutes(ConsoleRoutes& routes);
 
 }  // namespace gneiss::server::console

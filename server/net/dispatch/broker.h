@@ -17,6 +17,7 @@ class DeletedNames;
 class FetchMemoryBudget;
 class FetchSessionCache;
 class GroupCoordinator;
+class KeyIndexer;
 class PartitionTable;
 class PeerCalls;
 class ProducerIdAllocator;
@@ -50,6 +51,7 @@ class Broker : public ApiServer {
   virtual TransactionMarkers& transaction_markers() const = 0;
   virtual PeerCalls* peer_calls() const { return nullptr; }  // null: standalone
   virtual Upstream* upstream() const { return nullptr; }     // null: none is configured
+  virtual KeyIndexer* key_indexer() const { return nullptr; }
 
   // Whether key stores and credentials can be read if the broker has these listeners, and `own` as
   // its dynamic settings. Blocks. An error is a sentence.

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/handlers/find_key.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "server/base/limits.h"
+#include "server/base/loops/storage_pool.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/key_indexer.h"
+#include "server/replica/partitions/partition_lookup.h"
+#include "server/replica/replication/replica_set.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr std::int64_t kFindKeyScanBytesMax = 16 << 20;
+
+struct KeySearch {
+  const protocol::FindKeyRequest& request;
+  const PartitionFinder& finder;
+  engine::KeyIndex& index;
+  engine::ScanBudget budget{kFindKeyScanBytesMax};
+  std::set<std::int32_t> searched{};
+  protocol::FindKeyResponse response{};
+
+  ErrorCode SearchPartition(std::int32_t id) {
+    if (!searched.insert(id).second) return ErrorCode::kInvalidRequest;
+    const auto [partition, error] = finder.Find(request.topic_id, PartitionId(id));
+    if (error != ErrorCode::kNone) return error;
+    // A new leader's high watermark may still be below acknowledged records (KIP-207).
+    if (partition->replicas != nullptr &&
+        partition->log->offsets().high_watermark < partition->replicas->epoch_start()) {
+      return ErrorCode::kLeaderNotAvailable;
+    }
+    const auto found = index.Find(*partition->log, request.key.text(), budget);
+    if (!found) {
+      const Errc code = found.error().code;
+      return code == Errc::kResourceExhausted ? ErrorCode::kOffsetNotAvailable : ToKafka(code);
+    }
+    if (*found) response.matches.push_back({id, (*found)->offset.value(), (*found)->timestamp});
+    return ErrorCode::kNone;
+  }
+
+  // One turn on a storage thread. True: the response is complete.
+  bool Continue() {
+    const TimePoint stop = Clock::System().Now() + limits::kStorageTurn;
+    while (response.error_code == 0 && searched.size() < request.partitions.size()) {
+      if (Clock::System().Now() >= stop) return false;
+      response.error_code = ToWire(SearchPartition(request.partitions[searched.size()]));
+    }
+    return true;
+  }
+};
+
+}  // namespace
+
+boost::asio::awaitable<FindKeyHandler::Response> FindKeyHandler::Handle(RequestContext& ctx,
+                                                                        Request request) {
+  Broker& broker = ctx.broker();
+  const Access access = AccessOf(ctx);
+  const PartitionFinder finder(broker.partitions(), broker.metadata().image(),
+                               broker.config().node_id, access, AclOperation::kRead);
+  KeySearch search{request, finder, broker.key_indexer()->index()};
+  for (bool is_complete = false; !is_complete;) {
+    auto work = [&search] { return search.Continue(); };
+    is_complete = co_await broker.storage().Run(std::move(work));
+  }
+  co_return std::move(search.response);
+}
+
+}  // namespace gneiss::server
