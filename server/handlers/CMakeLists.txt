@@ -10,9 +10,11 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_share_group_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_user_scram_credentials.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/api_versions.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/broker_envelope.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/linked_creation.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/request_wakeup.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/serve_envelope.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/share_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/upstream_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_describe.cc
@@ -46,6 +48,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_coordinator.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/find_key.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/get_telemetry_subscriptions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/handler_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/heartbeat.cc

@@ -11,6 +11,7 @@
 #include "server/handlers/alter_share_group_offsets.h"
 #include "server/handlers/alter_user_scram_credentials.h"
 #include "server/handlers/api_versions.h"
+#include "server/handlers/broker_envelope.h"
 #include "server/handlers/consumer_group_describe.h"
 #include "server/handlers/consumer_group_heartbeat.h"
 #include "server/handlers/create_acls.h"
@@ -41,6 +42,7 @@
 #include "server/handlers/fetch.h"
 #include "server/handlers/fetch_write_batches.h"
 #include "server/handlers/find_coordinator.h"
+#include "server/handlers/find_key.h"
 #include "server/handlers/get_telemetry_subscriptions.h"
 #include "server/handlers/heartbeat.h"
 #include "server/handlers/incremental_alter_configs.h"
@@ -135,6 +137,7 @@ using Handlers = HandlerList<
     AlterUserScramCredentialsHandler,
     DescribeQuorumHandler,
     UpdateFeaturesHandler,
+    BrokerEnvelopeHandler,
     DescribeClusterHandler,
     DescribeProducersHandler,
     UnregisterBrokerHandler,
@@ -164,7 +167,8 @@ using Handlers = HandlerList<
     DeleteShareGroupOffsetsHandler,
     StreamsGroupTopologyDescriptionUpdateHandler,
     UnregisterControllerHandler,
-    FetchWriteBatchesHandler
+    FetchWriteBatchesHandler,
+    FindKeyHandler
 >;
 // clang-format on
 

@@ -42,7 +42,8 @@ class ForwardedRequest final : public RequestContext {
   // The broker, not its client, has to find the new active controller.
   void CountError(std::int16_t code) override {
     using enum protocol::ErrorCode;
-    if (code == ToWire(kNotController) || code == ToWire(kNotLeaderOrFollower)) {
+    if (server().AsBroker() == nullptr &&
+        (code == ToWire(kNotController) || code == ToWire(kNotLeaderOrFollower))) {
       envelope_error_ = kNotController;
     } else {
       envelope_.CountError(code);
