@@ -55,6 +55,7 @@ class ClusterNode {
   Replication& replication() { return replication_; }
   TransactionCalls& transaction_calls() { return transaction_calls_; }
   PeerCalls& peers() { return peers_; }
+  PeerCalls& console_peers() { return console_peers_; }
   PeerCalls& dead_letter_peers() { return dead_letter_peers_; }
   PeerCalls& share_state_peers() { return share_state_peers_; }
 
@@ -98,6 +99,7 @@ class ClusterNode {
   ForwardingController controller_;
   PeerCalls peers_;
   PeerCalls marker_peers_;       // of transaction_calls_
+  PeerCalls console_peers_;      // separate, so that the console delays no transaction
   PeerCalls dead_letter_peers_;  // separate, since a Produce may wait long for replicas
   PeerCalls share_state_peers_;  // busy with every acknowledgement
   TransactionCalls transaction_calls_;

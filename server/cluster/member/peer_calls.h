@@ -60,16 +60,17 @@ class PeerCalls {
     return AwaitCallback<Result<Response>>(std::move(start));
   }
 
+  // Makes one call; false if the connection is of no more use.
+  using Job = std::move_only_function<bool(Result<PeerConnection*>)>;
+  // For a caller that chooses its request by what the broker supports. `job` runs as `done` does.
+  void Enqueue(BrokerId to, Job job) EXCLUDES(mutex_);
+
   // Ends the calls under way; these, those that wait and later ones fail with kShuttingDown or as
   // their connection does.
   void Stop() EXCLUDES(mutex_);
 
  private:
   class Peer;
-  // Makes one call; false if the connection is of no more use.
-  using Job = std::move_only_function<bool(Result<PeerConnection*>)>;
-
-  void Enqueue(BrokerId to, Job job) EXCLUDES(mutex_);
 
   const Parts parts_;
   Mutex mutex_;

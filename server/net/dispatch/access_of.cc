@@ -9,7 +9,9 @@
 namespace gneiss::server {
 
 Access AccessOf(const RequestContext& ctx) {
-  const AuthorizerConfig& config = ctx.server().config().authorizer;
+  static const AuthorizerConfig kNoAuthorizer;
+  const AuthorizerConfig& config =
+      ctx.origin() == RequestOrigin::kBroker ? kNoAuthorizer : ctx.server().config().authorizer;
   if (!config.enabled) return {config, ctx.principal(), "", nullptr};
   std::string host = ctx.connection().client_host;
   if (host.starts_with('/')) host.erase(0, 1);  // groups record addresses as Java prints them

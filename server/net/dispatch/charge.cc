@@ -12,6 +12,7 @@ QuotaPayer PayerOf(const RequestContext& ctx) {
 }
 
 void Charge(RequestContext& ctx, QuotaKind kind, double amount) {
+  if (ctx.origin() == RequestOrigin::kBroker) return;
   ctx.Pause(ctx.server().quotas().Charge(kind, PayerOf(ctx), amount));
 }
 
@@ -29,8 +30,9 @@ void ChargeThreadTime(RequestContext& ctx) {
 
 MutationQuota MutationQuotaOf(const RequestContext& ctx, std::int16_t first_strict_version) {
   return {ctx.server().quotas(), PayerOf(ctx),
-          ctx.version() < first_strict_version ? ClientQuotas::WhenOwing::kChargeAll
-                                               : ClientQuotas::WhenOwing::kRefuse};
+          ctx.version() < first_strict_version || ctx.origin() == RequestOrigin::kBroker
+              ? ClientQuotas::WhenOwing::kChargeAll
+              : ClientQuotas::WhenOwing::kRefuse};
 }
 
 }  // namespace gneiss::server

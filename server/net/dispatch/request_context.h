@@ -48,6 +48,7 @@ enum class RequestOrigin {
   kDirect,
   kForwarded,          // by a broker, in an Envelope
   kForwardedForToken,  // likewise, and the client has authenticated with a delegation token
+  kBroker,             // the broker's own work, such as a seed: ACLs do not apply
 };
 
 // RequestContext is one request on its way through its handler. It lives until the response has

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/admin/client/request_sender.h"
+
+#include <glog/logging.h>
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "server/admin/client/local_requests.h"
+#include "server/admin/client/remote_request.h"
+#include "server/cluster/member/peer_calls.h"
+#include "server/net/dispatch/broker.h"
+
+namespace gneiss::server {
+namespace {
+
+// A longer throttle time fails the call, so that one user cannot occupy the callers' threads.
+constexpr std::chrono::milliseconds kThrottleWaitMax{200};
+
+}  // namespace
+
+RequestSender::RequestSender(Broker& broker, LiveTasks& tasks, PeerCalls* peers)
+    : broker_(broker), peers_(peers), local_(std::make_unique<LocalRequests>(broker, tasks)) {}
+
+RequestSender::~RequestSender() = default;
+
+BrokerId RequestSender::self() const { return broker_.config().node_id; }
+
+Result<ResponseBody> RequestSender::Send(const ClientIdentity& client, BrokerId to,
+                                         const RequestToSend& request) {
+  const ServedApi* const api = FindApi(ServedApis(), request.api_key);
+  CHECK(api != nullptr) << "API key " << request.api_key << " is not served";
+  GNEISS_RETURN_IF_ERROR(AwaitThrottle(client));
+  if (to != self()) {
+    if (peers_ == nullptr)
+      return Fail(Errc::kNotFound, "unknown broker " + std::to_string(to.value()));
+    const Access access(broker_.config().authorizer, client.principal, client.host,
+                        broker_.metadata().image());
+    return SendToPeer(*peers_, to,
+                      {.client = client, .access = access, .api = *api, .request = request});
+  }
+  const std::int16_t version = std::min(api->served.max, request.version_max);
+  wire::Writer out;
+  GNEISS_RETURN_IF_ERROR(request.encode(out, version));
+  GNEISS_ASSIGN_OR_RETURN(SharedBytes body,
+                          local_->Serve(client, *api, version, SharedBytes::Own(out.TakeString())));
+  return ResponseBody{.reader = wire::Reader(std::move(body)), .version = version};
+}
+
+void RequestSender::Throttle(const ClientIdentity& client, std::chrono::milliseconds time) {
+  if (client.is_broker) return;
+  const TimePoint now = Clock::System().Now();
+  const MutexLock lock(mutex_);
+  std::erase_if(throttled_until_, [now](const auto& entry) { return entry.second <= now; });
+  TimePoint& until = throttled_until_[client.principal];
+  until = std::max<TimePoint>(until, now + time);
+}
+
+Status RequestSender::AwaitThrottle(const ClientIdentity& client) {
+  std::chrono::milliseconds left{0};
+  {
+    const MutexLock lock(mutex_);
+    const auto until = throttled_until_.find(client.principal);
+    if (client.is_broker || until == throttled_until_.end()) return {};
+    left = std::chrono::ceil<std::chrono::milliseconds>(until->second - Clock::System().Now());
+  }
+  if (left > kThrottleWaitMax) {
+    return Fail(Errc::kResourceExhausted,
+                "quota exceeded; retry in " + std::to_string(left.count()) + " ms");
+  }
+  std::this_thread::sleep_for(left);
+  return {};
+}
+
+void RequestSender::Stop() {
+  local_->Stop();
+  if (peers_ != nullptr) peers_->Stop();
+}
+
+}  // namespace gneiss::server
