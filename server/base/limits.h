@@ -161,6 +161,9 @@ inline constexpr std::chrono::milliseconds kHttpStreamPollInterval{50};
 // One for a snapshot, which may take minutes to another volume, and one for what must not wait for
 // it.
 inline constexpr std::size_t kHttpThreads = 2;
+// The console has threads and connection slots of its own, so it delays no probe and no scrape.
+inline constexpr std::size_t kHttpInteractiveThreads = 4;
+inline constexpr int kHttpInteractiveRequestsMax = 32;  // running or queued; more get 503
 
 // Partitions that have metrics of their own, the first by name: a scrape of 10 000 would be 3 MB.
 inline constexpr std::size_t kMetricPartitionsMax = 1000;

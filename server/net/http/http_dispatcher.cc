@@ -9,6 +9,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "server/base/limits.h"
+#include "server/net/http/http_json.h"
 #include "server/net/http/http_security.h"
 
 namespace gneiss::server {
@@ -36,6 +37,7 @@ asio::awaitable<std::optional<HttpResponse>> RejectHttpRequest(HttpExchange& exc
 void HttpDispatcher::Stop() {
   is_stopping_ = true;
   threads_.Join();
+  interactive_threads_.Join();
 }
 
 asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer) {
@@ -105,6 +107,12 @@ asio::awaitable<HttpResponse> HttpDispatcher::RunHandler(const HttpRoute& route,
                                                          const HttpRequest& request) {
   auto handle = [&] { return route.handler(request); };
   if (route.runs_on_loop) co_return handle();
+  if (route.is_interactive) {
+    if (!slots_.admits_interactive())
+      co_return JsonErrorResponse(503, "too many concurrent requests");
+    const HttpSlots::Slot slot = slots_.ForInteractive();
+    co_return co_await interactive_threads_.Run(handle);
+  }
   if (request.peer.authorization.empty()) co_return co_await threads_.Run(handle);
   const HttpSlots::Slot slot = slots_.ForCredentials();
   co_return co_await threads_.Run(handle);

@@ -19,7 +19,10 @@ class HttpDispatcher {
  public:
   // Both outlive it, and so does the loop.
   HttpDispatcher(const HttpServerOptions& options, HttpSlots& slots)
-      : options_(options), slots_(slots), threads_(options.handler_threads) {}
+      : options_(options),
+        slots_(slots),
+        threads_(options.handler_threads),
+        interactive_threads_(options.interactive_threads) {}
 
   // All requests of one connection.
   asio::awaitable<void> Serve(HttpStream& stream, HttpPeer peer);
@@ -43,6 +46,7 @@ class HttpDispatcher {
   HttpSlots& slots_;
   std::atomic<bool> is_stopping_ = false;
   StoragePool threads_;
+  StoragePool interactive_threads_;
 };
 
 }  // namespace gneiss::server

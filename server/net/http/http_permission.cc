@@ -32,7 +32,7 @@ HttpResponse DenialResponse(const HttpRequest& request, const HttpAction& action
   if (caller.authentication != HttpCaller::Authentication::kSucceeded) {
     return {.status = 401,
             .body = "authentication required\n",
-            .headers = {{"WWW-Authenticate", R"(Basic realm="Gneiss", charset="UTF-8")"}}};
+            .headers = {{"WWW-Authenticate", kBasicChallenge}}};
   }
   return {.status = 403,
           .body = "User:" + caller.user + " may not " + HttpActionText(action) + "\n"};
@@ -59,8 +59,15 @@ HttpPermission HttpPermission::OnResource(AclOperation operation, AclResourceTyp
   return permission;
 }
 
+HttpPermission HttpPermission::CheckedBy(Check check) {
+  HttpPermission permission(Kind::kCheck, {.operation = AclOperation::kAll});
+  permission.check_ = std::move(check);
+  return permission;
+}
+
 std::optional<HttpResponse> HttpPermission::DenialOf(const HttpRequest& request) const {
   if (is_public()) return std::nullopt;
+  if (kind_ == Kind::kCheck) return check_(request);
   HttpAction action = action_;
   if (path_parameter_) action.name = request.path_parameters.at(*path_parameter_);
   if (IsVisibleTo(request.peer) && request.caller.may(action)) return std::nullopt;

@@ -25,6 +25,7 @@ struct HttpServerOptions {
   std::optional<Address> address;  // none: no TCP
   RouteTable routes;
   std::size_t handler_threads = limits::kHttpThreads;
+  std::size_t interactive_threads = 0;  // REQUIRES: not 0 if a route is interactive
   // Of TCP; outlives the server. None: plain text, and nobody logs in.
   HttpSecurity* security = nullptr;
   // How long who could not log in waits for his answer.

@@ -16,6 +16,9 @@
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/write.hpp>
 
+#include <poll.h>
+#include <atomic>
+#include <vector>
 #include "engine/testing/temp_dir.h"
 #include "server/base/limits.h"
 #include "server/net/http/control_client.h"
@@ -37,14 +40,24 @@ class HttpServerTest : public ::testing::Test {
  protected:
   void Start() { Start(dir_.path()); }
   void Start(const std::filesystem::path& directory) {
-    auto server = HttpServer::Start(
-        {.address = HttpServerOptions::Address{"127.0.0.1", 0}, .routes = Routes()});
+    auto server = HttpServer::Start({.address = HttpServerOptions::Address{"127.0.0.1", 0},
+                                     .routes = Routes(),
+                                     .interactive_threads = 1});
     ASSERT_TRUE(server) << server.error().detail;
     server_ = std::move(*server);
     server_->OpenControlSocket(directory);
   }
   RouteTable Routes() {
     RouteTable routes;
+    routes.Add({.method = "GET",
+                .path = "/interactive",
+                .permission = HttpPermission::Public(),
+                .handler =
+                    [this](const HttpRequest&) {
+                      is_released_.wait(false);
+                      return HttpResponse();
+                    },
+                .is_interactive = true});
     routes.Add({.method = "POST",
                 .path = "/echo",
                 .permission = HttpPermission::OnCluster(AclOperation::kAlter),
@@ -113,10 +126,29 @@ class HttpServerTest : public ::testing::Test {
 
   engine::testing::TempDir dir_;
   asio::io_context context_;
+  std::atomic<bool> is_released_ = false;
   std::promise<void> gate_;
   std::function<std::function<HttpChunk()>()> make_stream_;
   std::unique_ptr<HttpServer> server_;
 };
+
+TEST_F(HttpServerTest, InteractiveRequestsAreBoundedAndDelayNoOthers) {
+  Start();
+  std::vector<tcp::socket> sockets;
+  std::vector<pollfd> responses;
+  for (int i = 0; i <= limits::kHttpInteractiveRequestsMax; ++i) {
+    tcp::socket& socket = sockets.emplace_back(Connect());
+    EXPECT_THAT(SendAndReadUntil(socket, "GET /a HTTP/1.1\r\n\r\n", "operator"), HasSubstr("200"));
+    asio::write(socket, asio::buffer(std::string("GET /interactive HTTP/1.1\r\n\r\n")));
+    responses.push_back({socket.native_handle(), POLLIN, 0});
+  }
+  EXPECT_EQ(::poll(responses.data(), responses.size(), -1), 1);
+  EXPECT_THAT(Exchange("GET /interactive HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 503"));
+  EXPECT_THAT(Exchange("GET /a HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
+  is_released_ = true;
+  is_released_.notify_all();
+  server_.reset();
+}
 
 TEST_F(HttpServerTest, AnswersOverTcp) {
   Start();

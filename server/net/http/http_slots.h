@@ -43,19 +43,22 @@ class HttpSlots {
 
   // At the limit it evicts the connection that has waited longest. False: all are being served.
   bool AdmitConnection() {
-    if (connections_ - with_credentials_ < limits::kHttpConnectionsMax) return true;
+    if (connections_ - with_credentials_ - interactive_ < limits::kHttpConnectionsMax) return true;
     if (waiting_.empty()) return false;
     waiting_.extract(waiting_.begin()).mapped()->Cancel();
     return true;
   }
   bool admits_credentials() const { return with_credentials_ < limits::kHttpAuthenticationsMax; }
+  bool admits_interactive() const { return interactive_ < limits::kHttpInteractiveRequestsMax; }
 
   Slot ForConnection() { return Slot(connections_); }
   Slot ForCredentials() { return Slot(with_credentials_); }
+  Slot ForInteractive() { return Slot(interactive_); }
 
  private:
   int connections_ = 0;
   int with_credentials_ = 0;                      // of connections_
+  int interactive_ = 0;                           // likewise
   std::map<std::uint64_t, HttpStream*> waiting_;  // oldest first
   std::uint64_t waits_ = 0;
 };

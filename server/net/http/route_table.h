@@ -23,6 +23,8 @@ struct HttpRoute {
   // For liveness probes: the handler runs on the server's event loop, without authentication, so it
   // waits for no other request. It must not block, and the route must be public.
   bool runs_on_loop = false;
+  // The handler runs on separate threads with a bounded queue, and delays no other kind of route.
+  bool is_interactive = false;
 };
 
 // RouteTable is the HTTP API of one service. Where several routes match a request, the one that was
