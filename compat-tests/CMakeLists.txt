@@ -46,6 +46,7 @@ compat_suite(upstream 15 PART short ENVIRONMENT COMPAT_TOOLS=native ARGUMENTS te
 compat_suite(share 15 PART short ARGUMENTS journal_test test_recovery test_extensions
   test_metrics.StandaloneTest
   test_kills.KillsTest.test_librdkafka)
+compat_suite(console 60)
 compat_suite(released 60)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
@@ -74,5 +75,6 @@ compat_suite(controller 60 LONG)
 compat_suite(upstream 180 LONG ENVIRONMENT COMPAT_UPSTREAM=kafka)
 compat_suite(migrate 330 LONG)
 compat_suite(security 450 LONG)
+compat_suite(test-packages 60 LONG)
 compat_suite(containers 400 LONG)
 compat_suite(differential 900 LONG)

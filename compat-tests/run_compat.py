@@ -32,6 +32,7 @@ ROOT = pathlib.Path(__file__).resolve().parent
 SUITES = [
     "librdkafka",
     "java",
+    "console",
     "console-tools",
     "kcat",
     "python",
@@ -48,11 +49,13 @@ SUITES = [
     "migrate",
     "released",
     "security",
+    "test-packages",
     "upstream",
     "containers",
 ]
 STARTS_ITS_OWN_BROKER = {
     "cluster",
+    "console",
     "containers",
     "controller",
     "crash",
@@ -64,6 +67,7 @@ STARTS_ITS_OWN_BROKER = {
     "security",
     "share",
     "streams",
+    "test-packages",
     "upstream",
 }
 SKIPPED = 77

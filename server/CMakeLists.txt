@@ -28,6 +28,7 @@ add_subdirectory(share)
 add_subdirectory(upstream)
 add_subdirectory(net/http)
 add_subdirectory(admin)
+add_subdirectory(seed)
 add_subdirectory(broker)
 add_subdirectory(commands)
 add_subdirectory(tools)
@@ -44,8 +45,9 @@ if(GNEISS_TESTS)
   add_subdirectory(testing)
 endif()
 gneiss_unity_by_folder(gneiss_server COLD
+  admin/client/ admin/console/
   admin/telemetry/ broker/ broker/join/ cluster/member/ cluster/migration/ commands/
-  controller_server/ net/http/ upstream/ upstream/client/ upstream/topics/)
+  controller_server/ net/http/ seed/ upstream/ upstream/client/ upstream/topics/)
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc

@@ -1,11 +1,14 @@
 # What operators see of the broker: the admin routes, metrics and client telemetry.
+add_subdirectory(client)
+add_subdirectory(console)
 add_subdirectory(metrics)
 add_subdirectory(telemetry)
 
 target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/console.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/pages.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/readiness.cc)
 
 gneiss_test(admin_test
-  SOURCES pages_test.cc
+  SOURCES console/console_guard_test.cc pages_test.cc
   DEPS gneiss_server gneiss_engine_testing)

@@ -4,12 +4,19 @@
 #include <algorithm>
 #include <utility>
 
+#include <glog/logging.h>
+#include "server/admin/console.h"
 #include "server/base/address_text.h"
 
 namespace gneiss::server {
 
+AdminServer::AdminServer(Parts parts) : parts_(std::move(parts)) {}
+
+AdminServer::~AdminServer() = default;
+
 Status AdminServer::Start(const PageSources& sources) {
   HttpServerOptions options;
+  options.routes = AdminRoutes(sources);
   if (serves_tcp()) {
     GNEISS_ASSIGN_OR_RETURN(const HostPort asked, ParseHostAndPort(parts_.address));
     options.address = {.host = asked.host, .port = asked.port};
@@ -27,10 +34,46 @@ Status AdminServer::Start(const PageSources& sources) {
     GNEISS_ASSIGN_OR_RETURN(security_, HttpSecurity::Read(std::move(parts)));
     options.security = security_.get();
     options.failed_login_delay = parts_.config.failed_login_delay;
+    GNEISS_RETURN_IF_ERROR(AddConsole(asked.host, options));
   }
-  options.routes = AdminRoutes(sources);
   GNEISS_ASSIGN_OR_RETURN(http_, HttpServer::Start(std::move(options)));
   return {};
+}
+
+Status AdminServer::AddConsole(const std::string& host, HttpServerOptions& options) {
+  ConsoleConfig config = ReadConsoleConfig(parts_.config.static_values);
+  if (parts_.broker == nullptr || config.access == ConsoleAccess::kOff) return {};
+  if (config.access == ConsoleAccess::kLogin && !security_->demands_login()) {
+    return Fail(
+        Errc::kInvalidArgument,
+        "console.access=login: the HTTP port has no authentication; add HTTP:SASL_SSL or "
+        "HTTP:SASL_PLAINTEXT to listener.security.protocol.map, or require client certificates");
+  }
+  auto is_secured = [this] {
+    return parts_.config.authorizer.enabled || security_->demands_login() ||
+           ListenersAuthenticate();
+  };
+  console_ =
+      std::make_unique<Console>(*parts_.broker, ConsoleGuard(std::move(config), host, is_secured));
+  console_->AddRoutes(options.routes);
+  options.interactive_threads = limits::kHttpInteractiveThreads;
+  return {};
+}
+
+bool AdminServer::has_console() const {
+  return console_ != nullptr && console_->guard().is_enabled();
+}
+
+void AdminServer::StartConsole(RequestSender& sender, std::vector<const LoopMetrics*> loops) {
+  console_->Start(sender, std::move(loops));
+  const bool is_published = console_->guard().config().access == ConsoleAccess::kContainer;
+  LOG(INFO) << "console at " << (security_->tls() != nullptr ? "https://" : "http://")
+            << (is_published ? HostAndPort("localhost", http_->port()) : address()) << "/";
+}
+
+void AdminServer::Stop() {
+  http_.reset();
+  if (console_ != nullptr) console_->Stop();
 }
 
 void AdminServer::OpenControlSocket() {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include <vector>
 #include "server/admin/metrics/security_metrics.h"
 #include "server/admin/pages.h"
 #include "server/broker/node_security.h"
@@ -15,8 +16,13 @@
 
 namespace gneiss::server {
 
+class Broker;
+class Console;
+class LoopMetrics;
+class RequestSender;
+
 // AdminServer serves a node's pages for operators, at --http_address and on the control socket.
-// Threads: Start, OpenControlSocket and Stop the owner's; the rest any.
+// Threads: Start, StartConsole, OpenControlSocket and Stop the owner's; the rest any.
 class AdminServer {
  public:
   // All of it outlives the server.
@@ -26,14 +32,19 @@ class AdminServer {
     const ListenerSet& listeners;
     std::function<MetadataImagePtr()> image;  // gives null until the metadata is loaded
     std::string address;                      // host:port; empty: no HTTP over TCP
+    Broker* broker = nullptr;                 // for the console; null on a controller
   };
-  explicit AdminServer(Parts parts) : parts_(std::move(parts)) {}
+  explicit AdminServer(Parts parts);
+  ~AdminServer();
 
   Status Start(const PageSources& sources);
   // REQUIRES: this process has claimed the metadata directory. Idempotent.
   void OpenControlSocket();
-  void Stop() { http_.reset(); }
+  // REQUIRES: has_console(); the broker is serving.
+  void StartConsole(RequestSender& sender, std::vector<const LoopMetrics*> loops);
+  void Stop();
 
+  bool has_console() const;  // that somebody may use
   bool serves_tcp() const { return !parts_.address.empty(); }
   std::string address() const;  // with the real port; empty: none
   Status CheckSecurity(const ConfigMap& settings) const;
@@ -42,9 +53,11 @@ class AdminServer {
  private:
   ListenerSecurity SecurityOf(Listener& listener) const;
   bool ListenersAuthenticate() const;
+  Status AddConsole(const std::string& host, HttpServerOptions& options);
 
   const Parts parts_;
   std::unique_ptr<HttpSecurity> security_;
+  std::unique_ptr<Console> console_;  // null: off
   std::unique_ptr<HttpServer> http_;
   bool has_control_socket_ = false;
 };

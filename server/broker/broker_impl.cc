@@ -69,12 +69,18 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
   // Before the first event loop, which could not tell what it lacks.
   GNEISS_RETURN_IF_ERROR(engine::CheckDescriptors(1, engine::DescriptorLimit()));
   GNEISS_ASSIGN_OR_RETURN(auto upstream_config, ReadUpstreamConfig(options.config.static_values));
+  if (upstream_config && !options.seed.path.empty()) {
+    return Fail(Errc::kInvalidArgument, "--seed cannot be combined with an upstream cluster");
+  }
+  GNEISS_RETURN_IF_ERROR(seed::SeedMarker::DiscardUnfinished(AllDataDirectories(options.config)));
   GNEISS_ASSIGN_OR_RETURN(engine::FoundData found, FindDataOf(options.config));
   if (!options.config.quorum && options.join_mode == JoinMode::kNone) {
     GNEISS_RETURN_IF_ERROR(CheckHasNoQuorumStore(options.config));
   }
   AddFirstUsers(options.config);
+  GNEISS_ASSIGN_OR_RETURN(auto seeder, PrepareSeed(options.seed, options.config, found));
   std::unique_ptr<BrokerImpl> broker(new BrokerImpl(std::move(options), std::move(found)));
+  broker->seeder_ = std::move(seeder);
   // The ports first: a second broker is refused before it touches the data. Unless there is some,
   // which may name other listeners: those that were set while a broker ran on it.
   const auto bound =
@@ -136,7 +142,8 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
               .security = security_,
               .listeners = listeners_,
               .image = [this] { return data_is_open_ ? metadata_->image() : nullptr; },
-              .address = std::move(options.http_address)}) {}
+              .address = std::move(options.http_address),
+              .broker = this}) {}
 
 BrokerImpl::~BrokerImpl() {
   if (const Status stopped = Stop(); !stopped) LOG(ERROR) << stopped.error().detail;
@@ -181,12 +188,18 @@ Status BrokerImpl::OpenData() {
   const auto clean_epoch = config_.quorum ? TakeCleanStop(config_.log_dirs) : std::nullopt;
   GNEISS_ASSIGN_OR_RETURN(engine_, engine::Engine::Open(std::move(options)));
   lacks_room_ = false;
+  // Again under the engine's lock: another process may have begun a seed meanwhile.
+  if (seeder_ == nullptr)
+    GNEISS_RETURN_IF_ERROR(seed::SeedMarker::CheckAbsent(AllDataDirectories(config_)));
   GNEISS_RETURN_IF_ERROR(config_.quorum ? JoinOthers(clean_epoch) : OpenOwnMetadata());
   FollowDynamicConfig();
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     deleted_names_.Follow(before, after);
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
+  key_indexer_ =
+      std::make_unique<KeyIndexer>(config_.metadata_log_dir.value_or(config_.log_dirs.front()),
+                                   *engine_, *metadata_, *partitions_);
   OpenCoordinators();
   OpenSharePartitions();
   PrepareLinkedTopics();
@@ -518,6 +531,7 @@ Status BrokerImpl::Serve() {
   groups_->Start();
   transactions_->Start();
   cursor_retention_->Start();
+  key_indexer_->Start();
   idle_trim_ = std::make_unique<IdleTrim>(loops_.front()->loop.context(), tasks_, *storage_);
   idle_trim_->Start();
   work_loops_.Start();
@@ -529,6 +543,10 @@ Status BrokerImpl::Serve() {
   const bool is_alone = cluster_ == nullptr;
   if (is_alone && !transactions_->WaitUntilSettled(limits::kTransactionSettleMax)) {
     LOG(WARNING) << "still writing markers of transactions that were decided before startup";
+  }
+  if (seeder_ != nullptr) {
+    GNEISS_RETURN_IF_ERROR(seeder_->Apply(*this, Sender()));
+    seeder_.reset();
   }
   GNEISS_RETURN_IF_ERROR(listeners_.Listen());
   if (upstream_ != nullptr) upstream_->Start();
@@ -545,8 +563,23 @@ Status BrokerImpl::Serve() {
     group_move_.reset();
     serves_peers_only_ = false;
   }
+  if (admin_.has_console()) StartConsole();
   listeners_are_open_ = true;
   return {};
+}
+
+RequestSender& BrokerImpl::Sender() {
+  if (sender_ == nullptr) {
+    sender_ = std::make_unique<RequestSender>(
+        *this, tasks_, cluster_ != nullptr ? &cluster_->console_peers() : nullptr);
+  }
+  return *sender_;
+}
+
+void BrokerImpl::StartConsole() {
+  std::vector<const LoopMetrics*> metrics = work_loops_.metrics();
+  for (const auto& loop : loops_) metrics.push_back(&loop->metrics);
+  admin_.StartConsole(Sender(), std::move(metrics));
 }
 
 void BrokerImpl::CloseConnections() {
@@ -558,6 +591,7 @@ void BrokerImpl::CloseConnections() {
 }
 
 Status BrokerImpl::Stop() {
+  if (sender_ != nullptr) sender_->Stop();
   if (engine_ != nullptr) engine_->EndSnapshots();  // or the next line waits for one
   admin_.Stop();                                    // it asks the engine
   Status stopped;
@@ -568,6 +602,7 @@ Status BrokerImpl::Stop() {
     dead_letters_->Stop();
     offsets_->Stop();
     cursor_retention_->Stop();
+    key_indexer_->Stop();
     groups_->Stop();  // lets go of the requests that wait for a group
     transactions_->Stop();
     share_persister_->Stop();

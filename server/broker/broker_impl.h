@@ -11,6 +11,7 @@
 #include "engine/stores/found_data.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
+#include "server/admin/client/request_sender.h"
 #include "server/admin/metrics/broker_metrics.h"
 #include "server/admin/pages.h"
 #include "server/admin/telemetry/client_telemetry.h"
@@ -40,8 +41,10 @@
 #include "server/quota/client_quotas.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_session_cache.h"
+#include "server/replica/partitions/key_indexer.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
+#include "server/seed/seeder.h"
 #include "server/share/dead_letters/dead_letter_queue.h"
 #include "server/share/share_partition_manager.h"
 #include "server/upstream/offsets/broker_offsets.h"
@@ -60,6 +63,7 @@ struct BrokerOptions {
   // The command line says what to listen on: what was set while a broker ran is forgotten.
   bool listeners_are_final = false;
   JoinMode join_mode = JoinMode::kNone;
+  seed::SeedOptions seed{};  // for a standalone broker
   // The start waits on a full disk. Only for who can end the process meanwhile.
   bool waits_for_room = false;
   const ColocatedController* colocated_controller = nullptr;  // outlives the broker
@@ -108,6 +112,7 @@ class BrokerImpl final : public Broker {
     return cluster_ != nullptr ? &cluster_->peers() : nullptr;
   }
   Upstream* upstream() const override { return upstream_.get(); }
+  KeyIndexer* key_indexer() const override { return key_indexer_.get(); }
   Status CheckSecurity(const std::vector<ListenerConfig>& listeners,
                        const ConfigMap& own) const override;
 
@@ -133,6 +138,8 @@ class BrokerImpl final : public Broker {
   void FollowDynamicConfig();
   void OpenMetrics();
   Status Serve();
+  RequestSender& Sender();  // created on first use
+  void StartConsole();
   // What HTTP asks for, on its threads, from before the data is open until Stop.
   PageSources Sources();
   std::string MetricsText() const;
@@ -140,6 +147,7 @@ class BrokerImpl final : public Broker {
   void CloseConnections();
 
   // In order of construction: what is above outlives what is below.
+  std::unique_ptr<seed::Seeder> seeder_;  // null unless a seed is still to be applied
   const BrokerConfig config_;
   const MemoryPlan memory_plan_;
   const engine::FoundData found_data_;
@@ -161,7 +169,8 @@ class BrokerImpl final : public Broker {
   // The loops' contexts outlive everything that may still post to them.
   std::vector<std::unique_ptr<LoopWithConnections>> loops_;
   WorkLoops work_loops_;
-  StoragePool handshakes_{1};  // of TLS: thousands at once only delay each other
+  std::unique_ptr<RequestSender> sender_;  // has a loop too
+  StoragePool handshakes_{1};              // of TLS: thousands at once only delay each other
   std::unique_ptr<StoragePool> storage_;
   std::unique_ptr<engine::Engine> engine_;
   std::unique_ptr<LocalController> local_;  // one of these two
@@ -169,6 +178,7 @@ class BrokerImpl final : public Broker {
   MetadataSource* metadata_ = nullptr;  // its parts
   Controller* controller_ = nullptr;
   std::unique_ptr<PartitionTable> partitions_;
+  std::unique_ptr<KeyIndexer> key_indexer_;
   std::unique_ptr<FetchSessionCache> fetch_sessions_;
   std::unique_ptr<ProducerIdAllocator> producer_ids_;
   std::unique_ptr<ShareCoordinator> share_coordinator_;

@@ -9,6 +9,7 @@
 #include "server/base/text.h"
 #include "server/config/authorizer_config.h"
 #include "server/config/config_schema.h"
+#include "server/config/console_keys.h"
 #include "server/config/share_keys.h"
 
 namespace gneiss::server {
@@ -20,7 +21,8 @@ constexpr std::string_view kUnlistedKeys[] = {
     kJaasFileKey,           kMemoryMaxBytes,
     kInitialControllersKey, kBootstrapFeaturesKey,
     kShareBackoffKey,       kShareBackoffMaxKey,
-    kShareSparseWindowKey};
+    kShareSparseWindowKey,  kConsoleAccessKey,
+    kConsoleAllowKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

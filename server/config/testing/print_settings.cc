@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "server/config/config_schema.h"
+#include "server/config/console_keys.h"
 #include "server/config/share_keys.h"
 
 namespace {
@@ -26,5 +27,6 @@ int main() {
   PrintKeys("Broker", gneiss::server::BrokerKeys());
   PrintKeys("Broker", gneiss::server::UpstreamKeys());
   PrintKeys("Broker", gneiss::server::GneissShareKeys());
+  PrintKeys("Broker", gneiss::server::kConsoleKeys);
   PrintKeys("Group", gneiss::server::GroupKeys());
 }

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The base of the console's tests: brokers of their own, and HTTP requests to them."""
+
+import base64
+import contextlib
+import dataclasses
+import http.client
+import json
+import os
+import pathlib
+import shlex
+import subprocess
+import tempfile
+from collections.abc import Mapping
+from typing import Any
+
+from harness.broker_process import BrokerProcess, reserve_port
+from harness.case import DEADLINE_SECONDS, CompatCase
+
+GNEISS = shlex.split(os.environ["COMPAT_BROKER"])
+WRITABLE = {"console.allow": "create-topic,produce,reset-offsets"}
+# Kafka clients and admin may do everything, eve only what ACLs allow. Passwords: NAME-secret.
+LOGIN = {
+    "console.access": "login",
+    "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,"
+    "HTTP:SASL_PLAINTEXT",
+    "sasl.enabled.mechanisms": "PLAIN",
+    "listener.name.http.plain.sasl.jaas.config": "org.apache.kafka.common.security.plain."
+    'PlainLoginModule required user_admin="admin-secret" user_eve="eve-secret";',
+    "connection.failed.authentication.delay.ms": "0",
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:admin;User:ANONYMOUS",
+}
+
+
+@dataclasses.dataclass
+class Response:
+    status: int
+    headers: http.client.HTTPMessage
+    text: str
+
+
+class ConsoleCase(CompatCase):
+    broker: BrokerProcess  # the one that was started last; requests go to it
+
+    def start(self, settings: Mapping[str, object] | None = None, *flags: str) -> BrokerProcess:
+        """Raises RuntimeError, with the log, if the broker refuses to start."""
+        scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
+        home = pathlib.Path(self.enterContext(scratch))
+        values = {"offsets.topic.num.partitions": 1, **(settings or {})}
+        config = home / "server.properties"
+        config.write_text("".join(f"{name}={value}\n" for name, value in values.items()))
+        command = [*GNEISS, f"--config={config}", "--http_address=127.0.0.1:0", *flags]
+        listeners = [] if "listeners" in values else ["PLAINTEXT"]
+        self.broker = BrokerProcess(command, home / "data", home / "log", listeners)
+        self.broker.start()
+        self.addCleanup(self.broker.kill)
+        self.bootstrap = self.broker.bootstrap
+        return self.broker
+
+    def start_cluster(self, settings: Mapping[str, object]) -> list[BrokerProcess]:
+        """Brokers 1 and 2; the first is also the controller."""
+        controller, first, second = (f"127.0.0.1:{reserve_port('127.0.0.1')}" for _ in range(3))
+        common = {
+            "controller.quorum.voters": f"1@{controller}",
+            "controller.listener.names": "CONTROLLER",
+            "offsets.topic.replication.factor": 1,
+            **settings,
+        }
+        return [
+            self.start({**common, "node.id": node, "process.roles": roles, "listeners": listeners})
+            for node, roles, listeners in (
+                (1, "broker,controller", f"PLAINTEXT://{first},CONTROLLER://{controller}"),
+                (2, "broker", f"PLAINTEXT://{second}"),
+            )
+        ]
+
+    def request(
+        self,
+        path: str,
+        body: object = None,
+        user: str = "",
+        headers: Mapping[str, str] | None = None,
+    ) -> Response:
+        """A GET, or with `body` a POST of it as JSON."""
+        sent = dict(headers or {})
+        if user:
+            pair = base64.b64encode(f"{user}:{user}-secret".encode()).decode()
+            sent["Authorization"] = f"Basic {pair}"
+        connection = http.client.HTTPConnection(
+            "127.0.0.1", self.broker.http_port, timeout=DEADLINE_SECONDS
+        )
+        with contextlib.closing(connection):
+            if body is None:
+                connection.request("GET", path, headers=sent)
+            else:
+                connection.request("POST", path, json.dumps(body), sent)
+            response = connection.getresponse()
+            return Response(response.status, response.headers, response.read().decode())
+
+    def api(self, path: str, body: object = None, user: str = "") -> dict[str, Any]:
+        """The JSON of a request that has to succeed."""
+        response = self.request(path, body, user)
+        self.assertIn(response.status, (200, 201), response.text)
+        return dict(json.loads(response.text))
+
+    def tool(self, line: str, stdin: str = "") -> str:
+        """Runs a `gneiss` tool against the broker."""
+        command = [GNEISS[0], *shlex.split(line), "--bootstrap-server", self.broker.bootstrap]
+        return subprocess.check_output(command, input=stdin, text=True, timeout=DEADLINE_SECONDS)

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "server/config/config_schema.h"
+
+namespace gneiss::server {
+
+inline constexpr char kConsoleAccessKey[] = "console.access";
+inline constexpr char kConsoleAllowKey[] = "console.allow";
+
+inline constexpr ConfigKey kConsoleKeys[] = {
+    {kConsoleAccessKey, ConfigType::kString, "loopback", "off|loopback|container|login", !kDynamic,
+     "", "Who may use the web console"},
+    {kConsoleAllowKey, ConfigType::kList, "", "create-topic|produce|reset-offsets", !kDynamic, "",
+     "What the web console may change; empty: it is read-only"},
+};
+
+}  // namespace gneiss::server
