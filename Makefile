@@ -9,6 +9,9 @@
 SHELL := /bin/bash
 JOBS ?= $(shell nproc)
 RUN_FLAGS ?=
+# The console's port, or any free one if that is in use.
+HTTP_FLAG = --http_address=127.0.0.1:$(shell python3 -c \
+  'import socket; socket.create_server(("127.0.0.1", 9644))' 2>/dev/null && echo 9644 || echo 0)
 CLUSTER_FLAGS ?=
 BENCH_FLAGS ?=
 SOAK_SECONDS ?= 3600
@@ -27,7 +30,7 @@ SOURCES = $(shell git ls-files '*.cc' '*.h')
   cluster build-raft deps-build deps-test deps-long
 
 run: build
-	exec build/bin/gneiss $(RUN_FLAGS)
+	exec build/bin/gneiss $(RUN_FLAGS) $(if $(findstring -http_address,$(RUN_FLAGS)),,$(HTTP_FLAG))
 
 cluster: build-raft
 	exec packaging/local_cluster.py build/bin/gneiss $(CLUSTER_FLAGS)
@@ -52,10 +55,11 @@ build-raft:
 	$(MAKE) build
 	$(BUILD) build -j $(JOBS) --target gneiss_raft go_notices
 
-# build/packages: a .deb and a tar.gz
+# build/packages: a .deb, a tar.gz, and the wheel and the jar for tests
 package: build-raft
 	@packaging/install_deps.sh package
 	cpack --config build/CPackConfig.cmake -B build/packages
+	packaging/testing/build_packages.py
 
 test: deps-test
 	$(CONFIGURE) -DGNEISS_TESTS=ON
@@ -111,11 +115,13 @@ docs: deps-test
 format:
 	clang-format-19 -i $(SOURCES)
 	cmake/check_python.py format
+	cmake/check_web.py --write
 
 lint: deps-long
 	$(CONFIGURE) -DGNEISS_TESTS=ON
 	$(BUILD) build -j $(JOBS) --target all long_test_programs
 	cmake/check_python.py lint types
+	cmake/check_web.py
 	cmake/check_cpp.py --jobs $(JOBS) lint tidy
 
 clean:

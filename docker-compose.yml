@@ -3,10 +3,12 @@
 #   inside the compose network   gneiss:9092       (listener PLAINTEXT)
 #   on this machine              localhost:19092   (listener HOST; the port that is told to clients
 #                                                   must be the one left of the colon below)
+#   the console                  http://localhost:19644/ (no login: publish it on loopback only)
 
 # Or three nodes, each a broker and a controller (docs/cluster.md): docker compose --profile cluster up
 #   inside the compose network   gneiss-1:9092, gneiss-2:9092, gneiss-3:9092
 #   on this machine              localhost:19093 to 19095, or GNEISS_PORT_1 to GNEISS_PORT_3
+#   the consoles                 localhost:19645 to 19647, or GNEISS_HTTP_PORT_1 to GNEISS_HTTP_PORT_3
 x-node: &node
   profiles: [cluster]
   image: ${GNEISS_IMAGE:-gneiss}
@@ -25,6 +27,7 @@ x-node-environment: &node-environment
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,HOST:PLAINTEXT
   KAFKA_DEFAULT_REPLICATION_FACTOR: 3
   KAFKA_MIN_INSYNC_REPLICAS: 2
+  KAFKA_CONSOLE_ACCESS: container
 
 services:
   gneiss:
@@ -36,8 +39,11 @@ services:
       - --listeners=PLAINTEXT://0.0.0.0:9092,HOST://0.0.0.0:19092
       - --set=listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT
       - --set=advertised.listeners=PLAINTEXT://gneiss:9092,HOST://localhost:19092
+      - --http_address=0.0.0.0:19644
+      - --set=console.access=container
     ports:
       - "127.0.0.1:19092:19092"
+      - "127.0.0.1:19644:19644"
     volumes:
       - gneiss-data:/var/lib/gneiss
     stop_grace_period: 30s
@@ -47,36 +53,42 @@ services:
     <<: *node
     build: .
     hostname: gneiss-1
+    command: [container, "--http_address=0.0.0.0:${GNEISS_HTTP_PORT_1:-19645}"]
     environment:
       <<: *node-environment
       KAFKA_NODE_ID: 1
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://gneiss-1:9092,HOST://localhost:${GNEISS_PORT_1:-19093}
     ports:
       - "127.0.0.1:${GNEISS_PORT_1:-19093}:19092"
+      - "127.0.0.1:${GNEISS_HTTP_PORT_1:-19645}:${GNEISS_HTTP_PORT_1:-19645}"
     volumes:
       - gneiss-data-1:/var/lib/gneiss
 
   gneiss-2:
     <<: *node
     hostname: gneiss-2
+    command: [container, "--http_address=0.0.0.0:${GNEISS_HTTP_PORT_2:-19646}"]
     environment:
       <<: *node-environment
       KAFKA_NODE_ID: 2
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://gneiss-2:9092,HOST://localhost:${GNEISS_PORT_2:-19094}
     ports:
       - "127.0.0.1:${GNEISS_PORT_2:-19094}:19092"
+      - "127.0.0.1:${GNEISS_HTTP_PORT_2:-19646}:${GNEISS_HTTP_PORT_2:-19646}"
     volumes:
       - gneiss-data-2:/var/lib/gneiss
 
   gneiss-3:
     <<: *node
     hostname: gneiss-3
+    command: [container, "--http_address=0.0.0.0:${GNEISS_HTTP_PORT_3:-19647}"]
     environment:
       <<: *node-environment
       KAFKA_NODE_ID: 3
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://gneiss-3:9092,HOST://localhost:${GNEISS_PORT_3:-19095}
     ports:
       - "127.0.0.1:${GNEISS_PORT_3:-19095}:19092"
+      - "127.0.0.1:${GNEISS_HTTP_PORT_3:-19647}:${GNEISS_HTTP_PORT_3:-19647}"
     volumes:
       - gneiss-data-3:/var/lib/gneiss
 

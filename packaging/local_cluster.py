@@ -66,6 +66,8 @@ class Node:
         self.name = config.stem
         self.log = config.with_suffix(".log")
         self.command = [program, f"--config={config}", f"--data_dir={config.with_suffix('')}"]
+        self.command.append(f"--http_address={HOST}:0")
+        self.console = ""
         self.address = ""  # of its first listener, once it is ready
         self._stdout, pipe = os.pipe()
         with self.log.open("ab") as log:
@@ -85,8 +87,9 @@ class Node:
     def read_output(self) -> bool:
         """Returns False once the node has exited."""
         output = os.read(self._stdout, select.PIPE_BUF)
-        if ready := re.search(rb"ready listeners=\w+://([^,\s]+)", output):
+        if ready := re.search(rb"ready listeners=\w+://([^,\s]+)\S* http=(\S+)", output):
             self.address = ready[1].decode()
+            self.console = f"http://{ready[2].decode()}/"
         return bool(output)
 
 
@@ -119,6 +122,7 @@ def supervise(program: str, nodes: list[Node]) -> None:
     servers = ",".join(node.address for node in nodes)
     wait_for_full_isr(program, servers)
     print(f"ready bootstrap.servers={servers}", flush=True)
+    print("console at", *(node.console for node in nodes), flush=True)
     running = list(nodes)
     while running:
         for node in next_exited(running):

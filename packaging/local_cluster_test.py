@@ -56,6 +56,7 @@ class LocalClusterTest(unittest.TestCase):
 
         self.start()
         self.assertEqual(self.expect(r"^ready bootstrap.servers=(\S+)"), servers)
+        self.expect(r"^console at (http://127.0.0.1:\d+/)")
         self.tool("console-producer", servers, stdin="two\n")
         os.kill(self.pids[0], signal.SIGKILL)
         self.assertEqual(self.expect(r"(\S+) has exited"), "node-1")
