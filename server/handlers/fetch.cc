@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "server/base/error_mapping.h"
+#include "server/base/isolation_level.h"
 #include "server/base/loops/storage_pool.h"
-#include "server/handlers/common/isolation_level.h"
 #include "server/handlers/fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/handlers/common/isolation_level.h"
+#include "server/base/isolation_level.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/net/dispatch/broker.h"
 #include "server/upstream/client/upstream_client.h"

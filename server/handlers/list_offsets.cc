@@ -12,9 +12,9 @@
 
 #include "protocol/base/clock.h"
 #include "server/base/error_mapping.h"
+#include "server/base/isolation_level.h"
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
-#include "server/handlers/common/isolation_level.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
