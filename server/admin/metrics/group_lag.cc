@@ -4,16 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "protocol/records/record_batch.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
-namespace {
 
-// When the batch that holds `offset`, or the next one there is, was begun.
-std::optional<TimestampMs> TimestampAt(const engine::PartitionLog& log, Offset offset,
-                                       const engine::LogOffsets& offsets) {
+std::optional<records::BatchHeader> ReadBatchHeader(const engine::PartitionLog& log, Offset offset,
+                                                    const engine::LogOffsets& offsets) {
   const engine::ReadLimits one_batch{.bytes_max = 1,
                                      .upper_bound = offsets.high_watermark,
                                      .at_least_one_batch = true,
@@ -22,14 +19,8 @@ std::optional<TimestampMs> TimestampAt(const engine::PartitionLog& log, Offset o
   if (!view || view->batches.empty()) return std::nullopt;
   const auto batch = records::RecordBatchView::Parse(view->batches.front().view());
   if (!batch) return std::nullopt;
-  const records::BatchHeader& header = batch->header();
-  const bool by_log = header.timestamp_type() == records::TimestampType::kLogAppendTime;
-  const TimestampMs timestamp = by_log ? header.max_timestamp : header.base_timestamp;
-  if (timestamp == kNoTimestamp) return std::nullopt;
-  return timestamp;
+  return batch->header();
 }
-
-}  // namespace
 
 std::optional<double> AgeReader::AgeAt(const engine::PartitionLog& log, Offset offset,
                                        const engine::LogOffsets& offsets) {
@@ -38,9 +29,9 @@ std::optional<double> AgeReader::AgeAt(const engine::PartitionLog& log, Offset o
     ++unread_;
     return std::nullopt;
   }
-  const std::optional<TimestampMs> timestamp = TimestampAt(log, offset, offsets);
-  if (!timestamp) return std::nullopt;
-  return static_cast<double>(std::max<TimestampMs>(0, now_ms_ - *timestamp)) / 1000;
+  const auto batch = ReadBatchHeader(log, offset, offsets);
+  if (!batch || batch->TimeOf(0) == kNoTimestamp) return std::nullopt;
+  return static_cast<double>(std::max<TimestampMs>(0, now_ms_ - batch->TimeOf(0))) / 1000;
 }
 
 GroupLag ReadGroupLag(const GroupCoordinator& coordinator, const PartitionTable& partitions,

@@ -11,12 +11,17 @@
 #include "engine/api/partition_log.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
+#include "protocol/records/record_batch.h"
 #include "server/coordinator/group/protocol/coordinator_metrics.h"
 
 namespace gneiss::server {
 
 class GroupCoordinator;
 class PartitionTable;
+
+// Of the batch that contains `offset`, or of the next one. Not for event loops.
+std::optional<records::BatchHeader> ReadBatchHeader(const engine::PartitionLog& log, Offset offset,
+                                                    const engine::LogOffsets& offsets);
 
 // Reads the age of records, in seconds, until a time limit.
 class AgeReader {

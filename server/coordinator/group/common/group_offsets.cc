@@ -292,7 +292,7 @@ std::vector<GroupPosition> GroupOffsets::Positions(const std::string& name,
   found->offsets.ForEach(
       [&](const std::string& topic, PartitionId partition, const CommittedOffset& offset) {
         if (positions.size() == positions_max) return;
-        positions.push_back({{topic, partition}, offset.offset});
+        positions.push_back({{topic, partition}, offset.offset, offset.commit_time});
       });
   return positions;
 }

@@ -42,6 +42,7 @@ struct CoordinatorMetrics {
 struct GroupPosition {
   TopicPartition tp;
   Offset committed;
+  TimestampMs commit_time = kNoTimestamp;
 };
 
 }  // namespace gneiss::server
