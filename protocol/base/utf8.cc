@@ -7,6 +7,8 @@
 #include <cstring>
 #include <iterator>
 
+#include "protocol/base/big_endian.h"
+
 namespace gneiss {
 namespace {
 
@@ -143,6 +145,22 @@ void AppendUtf8(char32_t code, std::string& out) {
     continuation(12);
     continuation(6);
     continuation(0);
+  }
+}
+
+void AppendUtf16AsUtf8(std::string_view bytes, std::endian order, std::string& out) {
+  const auto unit = [&](std::size_t at) -> char32_t {
+    if (at + 2 > bytes.size()) return U'\ufffd';
+    const auto big = LoadBigEndian<std::uint16_t>(bytes.data() + at);
+    return order == std::endian::big ? big : std::byteswap(big);
+  };
+  for (std::size_t at = 0; at < bytes.size(); at += 2) {
+    char32_t code = unit(at);
+    if ((code & 0xfc00) == 0xd800 && (unit(at + 2) & 0xfc00) == 0xdc00) {
+      at += 2;
+      code = 0x10000 + ((code & 0x3ff) << 10) + (unit(at) & 0x3ff);
+    }
+    AppendUtf8(code >= 0xd800 && code <= 0xdfff ? U'\ufffd' : code, out);
   }
 }
 

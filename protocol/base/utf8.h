@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -28,6 +29,9 @@ std::string_view Utf8Prefix(std::string_view text, std::size_t bytes_max);
 
 // REQUIRES: `code` is no surrogate and at most 0x10ffff.
 void AppendUtf8(char32_t code, std::string& out);
+
+// Unpaired surrogates and an odd last byte become U+FFFD.
+void AppendUtf16AsUtf8(std::string_view bytes, std::endian order, std::string& out);
 
 // `text` as a part of one line of a log or a terminal: line ends, escape codes and characters that
 // nobody sees are spelled out, as \n, \x1b and \u200b; so are bytes that are not UTF-8.
