@@ -10,7 +10,7 @@ if grep -qx 'VERSION_ID="12"' /etc/os-release; then
 fi
 build=(
   ca-certificates ccache clang-19 cmake git "libboost$boost-dev" "libboost-url$boost-dev"
-  libgflags-dev libgoogle-glog-dev
+  libgflags-dev libgoogle-glog-dev libyaml-dev
   libisal-dev liblz4-dev librdkafka-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev lld-19 make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
 )
@@ -18,13 +18,16 @@ build=(
 raft=(golang-go golang-etcd-server-dev)
 # CPack finds out by them which packages a .deb depends on.
 package=(dpkg-dev file)
+# For the wheel and the jar.
+package+=(patchelf maven "$jdk")
 # Real clients, sanitizers, linters; libbz2 and friends come with librocksdb-dev.
 test=(
   clang-format-19 clang-tidy-19 kcat libbenchmark-dev libclang-rt-19-dev libgmock-dev libgtest-dev
   llvm-19 maven "$jdk" procps python3-venv rocksdb-tools
 )
-# For KafkaJS. Node from elsewhere serves as well, and Debian's npm conflicts with some of those.
-long=()
+# For the console's browser tests.
+long=(chromium chromium-driver)
+# For KafkaJS and Biome. Node from elsewhere serves as well, and Debian's npm conflicts with some.
 command -v npm >/dev/null || long+=(nodejs npm)
 
 wanted=()

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/seed/format/document.h"
+
+#include <algorithm>
+#include <set>
+
+#include <re2/re2.h>
+
+#include "protocol/base/text.h"
+#include "server/seed/format/seed.h"
+
+namespace gneiss::seed {
+namespace {
+
+// JSON's short escapes, then what YAML forbids in a file or takes for a line end.
+constexpr std::pair<std::string_view, std::string_view> kEscapes[] = {
+    {"\"", "\\\""},        {"\\", "\\\\"},        {"\n", "\\n"},         {"\r", "\\r"},
+    {"\t", "\\t"},         {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}, {"\ufeff", "\\ufeff"},
+    {"\ufffe", "\\ufffe"}, {"\uffff", "\\uffff"}};
+
+// Returns the number of bytes taken from `text`.
+std::size_t AppendEscapedCharacter(std::string_view text, std::string& out) {
+  for (const auto& [character, escape] : kEscapes) {
+    if (text[0] != character[0] || !text.starts_with(character)) continue;
+    out += escape;
+    return character.size();
+  }
+  const bool is_c1 =
+      text.size() > 1 && text[0] == '\xc2' && static_cast<unsigned char>(text[1]) < 0xa0;
+  const unsigned code = static_cast<unsigned char>(text[is_c1 ? 1 : 0]);
+  if (is_c1 || code < 0x20 || code == 0x7f) {
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    out += {'\\', 'u', '0', '0', kDigits[code / 16], kDigits[code % 16]};
+  } else {
+    out += text[0];
+  }
+  return is_c1 ? 2 : 1;
+}
+
+std::string UnquotedToJson(const std::string& text) {
+  static const RE2& number = *new RE2(R"(-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)");
+  if (RE2::FullMatch(text, number)) return text;
+  const std::string lower = LowerCase(text);
+  return lower == "true" || lower == "false" ? lower : DoubleQuoted(text);
+}
+
+std::string MemberToJson(const Node& node) { return DoubleQuoted(node.name) + ":" + ToJson(node); }
+
+}  // namespace
+
+const Node* Node::Find(std::string_view child_name) const {
+  const auto found = std::ranges::find(children, child_name, &Node::name);
+  return found == children.end() ? nullptr : &*found;
+}
+
+Status DocumentBuilder::Open(Node::Kind kind, int line) {
+  if (depth() == kDocumentDepthMax) {
+    return Refuse(line, "nested more than " + std::to_string(kDocumentDepthMax) + " levels deep");
+  }
+  open_.push_back({.node = {.kind = kind, .line = line}});
+  return {};
+}
+
+Result<Node> DocumentBuilder::Close() {
+  Node node = std::move(open_.back().node);
+  open_.pop_back();
+  if (node.kind != Node::Kind::kMapping) return node;
+  std::set<std::string_view> names;
+  for (const Node& child : node.children) {
+    if (!names.insert(child.name).second)
+      return ErrorAt(file_, child.line, child.name, "given twice");
+  }
+  return node;
+}
+
+Status DocumentBuilder::Add(Node node) {
+  if (open_.empty()) {
+    node_count_ = 0;
+    return sink_(node);
+  }
+  auto& [parent, name] = open_.back();
+  if (parent.kind == Node::Kind::kMapping && !name) {
+    if (node.is_collection()) return Refuse(node.line, "the name of a field must be text");
+    name = std::move(node);
+    return {};
+  }
+  if (++node_count_ > kDocumentNodesMax) {
+    return Refuse(node.line, "more than " + std::to_string(kDocumentNodesMax) +
+                                 " values in one document; split it, or use JSON Lines");
+  }
+  if (name) {
+    node.name = std::move(name->text);
+    node.line = name->line;
+    name.reset();
+  }
+  parent.children.push_back(std::move(node));
+  return {};
+}
+
+std::unexpected<Error> DocumentBuilder::Refuse(int line, std::string_view problem) const {
+  std::string_view field;
+  for (const auto& [node, name] : open_) {
+    if (!node.children.empty() && node.children.back().line == line &&
+        !node.children.back().name.empty()) {
+      field = node.children.back().name;
+    }
+    if (name) field = name->text;
+  }
+  return ErrorAt(file_, line, field, problem);
+}
+
+std::string DoubleQuoted(std::string_view text) {
+  std::string out = "\"";
+  while (!text.empty()) text.remove_prefix(AppendEscapedCharacter(text, out));
+  return out + '"';
+}
+
+std::string ToJson(const Node& node) {
+  switch (node.kind) {
+    case Node::Kind::kUnquoted:
+      return UnquotedToJson(node.text);
+    case Node::Kind::kString:
+      return DoubleQuoted(node.text);
+    case Node::Kind::kList:
+      return "[" + Join(node.children, ",", ToJson) + "]";
+    case Node::Kind::kMapping:
+      return "{" + Join(node.children, ",", MemberToJson) + "}";
+    case Node::Kind::kNull:
+      break;
+  }
+  return "null";
+}
+
+}  // namespace gneiss::seed

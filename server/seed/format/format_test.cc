@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <sstream>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "server/seed/format/reader.h"
+#include "server/seed/format/timestamp.h"
+#include "server/seed/format/writer.h"
+
+namespace gneiss::seed {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+Seed Parse(const std::string& text) {
+  Seed seed;
+  const Status status = AddSeedFile("f", text, seed);
+  EXPECT_TRUE(status) << status.error().detail << "\n" << text;
+  return seed;
+}
+
+std::string ErrorOf(const std::string& text) {
+  Seed seed;
+  const Status status = AddSeedFile("f", text, seed);
+  return status ? "" : status.error().detail;
+}
+
+NullableBytes ValueOf(const std::string& text) { return Parse(text).records.at(0).value; }
+
+TEST(SeedFormatTest, ScalarsKeepTheirSpelling) {
+  for (const std::string text : {"007", "1.10", "no", "12:30", "2026-01-31", "1e3"}) {
+    EXPECT_EQ(ValueOf("topic: t\nvalue: " + text), text);
+  }
+  EXPECT_EQ(ValueOf("topic: t\nvalue: null"), std::nullopt);
+  EXPECT_EQ(ValueOf("topic: t\nvalue: 'null'"), "null");
+  EXPECT_EQ(ValueOf("topic: t\nvalue: ''"), "");
+}
+
+TEST(SeedFormatTest, CollectionsBecomeJsonInTheOrderWritten) {
+  EXPECT_EQ(ValueOf("topic: t\nvalue: {z: 1.10, a: [007, no, True, '1', ~]}"),
+            R"({"z":1.10,"a":["007","no",true,"1",null]})");
+  const std::string json = R"({"z":-1.10,"a":[123456789012345678901234567890,1e3,-7,0,-0,{}]})";
+  EXPECT_EQ(ValueOf(R"({"topic":"t","value":)" + json + "}"), json);
+  EXPECT_EQ(ValueOf(R"({"topic":"t","value":"\ud83d\ude00"})"), "\U0001f600");
+}
+
+TEST(SeedFormatTest, JsonMayBeIndentedOrHaveCommentLines) {
+  const Seed seed =
+      Parse("# one\n{\"topic\": \"a\"},\n\n// two\n[{\n\t\"topic\": \"b\",\n}]{\"topic\":\"c\"}");
+  ASSERT_EQ(seed.topics.size(), 3U);
+  EXPECT_EQ(seed.topics[1].source.line, 5);
+}
+
+TEST(SeedFormatTest, MergeKeysAddWhatIsMissing) {
+  const Seed seed = Parse("x-a: &a {name: a, partitions: 3}\ntopics: [{<<: *a, name: b}]");
+  EXPECT_EQ(seed.topics.at(0).name, "b");
+  EXPECT_EQ(seed.topics.at(0).partitions, 3);
+}
+
+TEST(SeedFormatTest, ReadsTheEncodingsAndLineEndsOfAnyEditor) {
+  const std::string ansi = "topic: t\r\nvalue: |\r\n  Zo\xeb\r\n  x";
+  std::string little = "\xff\xfe";
+  std::string big;
+  for (const char c : ansi) {
+    little += {c, '\0'};
+    big += {'\0', c};
+  }
+  for (const std::string& text :
+       {ansi, little, big, std::string("\ufefftopic: t\rvalue: |\r Zoë\r x\r")}) {
+    EXPECT_EQ(ValueOf(text), "Zoë\nx\n");
+    EXPECT_EQ(Parse(text).warnings.size(), text == ansi ? 1U : 0U);
+  }
+}
+
+TEST(SeedFormatTest, ErrorsNameFileLineAndField) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"topics:\n- name: a\n  partitons: 3",
+       "f:3: partitons: not a field of a topic; did you mean partitions?"},
+      {"topic: a\r\npartitions: 0", "f:2: partitions: expected a whole number from 1"},
+      {"topics: {a: b}", "f:1: topics: expected a list, found a mapping"},
+      {"topic: a\nvalue: 1\nvalue: 2", "f:3: value: given twice"},
+      {"topic: a\nkey: k", "f:1: value: missing"},
+      {"topic: a\nvalue: a: b", "f:2: value: invalid YAML"},
+      {"topic: a\nvalue: !important", "f:2: value: YAML tags"},
+      {"topic: a\nvalue_base64: '?'", "f:2: value_base64: expected Base64"},
+      {"topic: a\nvalue: 1\ntimestamp: 01/02/2026", "f:3: timestamp: expected a time"},
+      {"group: g\ntopic: a\noffset: -1", "f:3: offset: expected"},
+      {"{\"topic\":\"a\"}\n\n{\"topic\":\"a\",\"value\":x}", "f:3: value: invalid JSON"},
+      {"{\"topic\":\"a\"}\n{\"topic\":\"b\"", "f:2: topic: invalid JSON"},
+      {"{\"value\":1}", "f:1: topic: missing"}};
+  for (const auto& [text, error] : cases) EXPECT_THAT(ErrorOf(text), StartsWith(error));
+  EXPECT_THAT(ErrorOf("topics:\n\t- a"), HasSubstr("not tabs"));
+}
+
+TEST(SeedFormatTest, NestingAndAliasesAreBounded) {
+  EXPECT_THAT(ErrorOf(std::string(100'000, '[')), HasSubstr("levels deep"));
+  EXPECT_THAT(ErrorOf("a: " + std::string(100'000, '[')), HasSubstr("levels deep"));
+  std::string doubling = "- &a " + std::string(10'000, 'x') + "\n";
+  for (int i = 0; i < 40; ++i) doubling += "- &a [*a, *a]\n";
+  EXPECT_THAT(ErrorOf(doubling), HasSubstr("aliases expand"));
+  EXPECT_THAT(ErrorOf("&a [*a]"), HasSubstr("no anchor"));
+}
+
+TEST(SeedFormatTest, Timestamps) {
+  for (const char* text :
+       {"86400000", "1970-01-02", "1970-01-02 05:30 +0530", "1970-01-01T23:00:00.000999-01:00"}) {
+    EXPECT_EQ(ParseTimestamp(text), 86'400'000) << text;
+  }
+  for (const char* text : {"", "-2", "2026-02-30", "1969-12-31", "2026-01-01T24:00"}) {
+    EXPECT_EQ(ParseTimestamp(text), std::nullopt) << text;
+  }
+  EXPECT_EQ(TimestampText(86'400'050), "1970-01-02T00:00:00.050Z");
+}
+
+TEST(SeedFormatTest, WrittenRecordsReadBackByteForByte) {
+  for (const Format format : {Format::kYaml, Format::kJsonLines}) {
+    for (const std::string text : {"", "null", " a: #b ", "'\"\\", "{\"a\": 1}", "a\r\n\tb", "\x01",
+                                   "\x7f\xc2\x85\u2028\ufeff\uffff", "\U0001f600", "<<"}) {
+      const Record record{.topic = "t",
+                          .key = "\xff",
+                          .value = text,
+                          .headers = {{text, text}, {"", std::nullopt}}};
+      std::ostringstream out;
+      SeedWriter writer(out, format);
+      writer.Write(Topic{.name = "t"});
+      writer.Write(record);
+      const Record read = Parse(out.str()).records.at(0);
+      EXPECT_EQ(read.key, record.key);
+      EXPECT_EQ(read.value, record.value);
+      EXPECT_EQ(read.headers, record.headers);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace gneiss::seed
