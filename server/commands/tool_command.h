@@ -19,6 +19,7 @@ inline constexpr std::string_view kToolNames[] = {
     "consumer-perf-test",
     "dead-letters",
     "delete-records",
+    "export",
     "features",
     "get-offsets",
     "groups",

@@ -182,7 +182,8 @@ std::map<TopicPartition, Committed> CommittedOffsets(Cluster& cluster, const std
           Check(partition.error_code);
           if (partition.committed_offset < 0) continue;
           offsets[{topic.name, partition.partition_index}] = {partition.committed_offset,
-                                                              partition.committed_leader_epoch};
+                                                              partition.committed_leader_epoch,
+                                                              partition.metadata.value_or("")};
         }
       }
     };

@@ -52,6 +52,7 @@ GroupDescription DescribeGroup(Cluster& cluster, const std::string& id);
 struct Committed {
   std::int64_t offset = -1;
   std::int32_t leader_epoch = -1;
+  std::string metadata{};
 };
 std::map<TopicPartition, Committed> CommittedOffsets(Cluster& cluster, const std::string& group);
 

@@ -36,6 +36,7 @@ constexpr Tool kTools[] = {
     {"consumer-perf-test", RunConsumerPerfTest},
     {"dead-letters", RunDeadLetters},
     {"delete-records", RunDeleteRecords},
+    {"export", RunExport},
     {"features", RunFeatures},
     {"get-offsets", RunGetOffsets},
     {"groups", RunGroups},

@@ -86,31 +86,45 @@ std::size_t OwnedRecord::size_in_bytes() const {
   return bytes;
 }
 
-FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition,
-                            std::int64_t offset) {
+FetchedBatches FetchBatches(Cluster& cluster, const TopicPartition& partition, std::int64_t offset,
+                            FetchIsolation isolation) {
   protocol::FetchRequest request;
+  request.isolation_level = std::to_underlying(isolation);
   request.topics.emplace_back().topic = partition.topic;
   auto& wanted = request.topics.back().partitions.emplace_back();
   wanted.partition = partition.partition;
   wanted.fetch_offset = offset;
   wanted.partition_max_bytes = kRecordFetchBytes;
-  const auto attempt = [&] {
+  return cluster.Insist([&] {
     const auto response = cluster.Ask<protocol::FetchResponse>(
         request, LeaderOfPartition(cluster, partition), kLastDataVersionByName);
     Check(response.error_code);
     if (!response.responses.empty()) {
       const auto& data = response.responses[0].partitions.at(0);
       Check(data.error_code);
-      if (data.records && !data.records->empty()) return data.records->Contiguous();
-      if (offset >= data.high_watermark) return SharedBytes();
+      FetchedBatches fetched;
+      if (data.records && !data.records->empty()) fetched.batches = data.records->Contiguous();
+      if (data.aborted_transactions) {
+        for (const auto& aborted : *data.aborted_transactions)
+          fetched.aborted_transactions.emplace(aborted.first_offset, aborted.producer_id);
+      }
+      const std::int64_t end = isolation == FetchIsolation::kReadCommitted ? data.last_stable_offset
+                                                                           : data.high_watermark;
+      if (fetched.batches.size() > 0 || offset >= end) return fetched;
     }
     // Throttled. Insist retries this code.
     throw Failure::Of(ToWire(protocol::ErrorCode::kLeaderNotAvailable),
                       "The leader returned no records.");
-  };
+  });
+}
+
+FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition,
+                            std::int64_t offset) {
   FetchedRecords fetched{.first = offset, .end = offset};
   try {
-    const Status copied = CopyBatches(cluster.Insist(attempt), fetched);
+    const Status copied = CopyBatches(
+        FetchBatches(cluster, partition, offset, FetchIsolation::kReadUncommitted).batches,
+        fetched);
     if (!copied) throw KafkaError("CorruptRecordException", copied.error().detail);
   } catch (const Failure& failure) {
     if (failure.code() != protocol::ErrorCode::kOffsetOutOfRange &&

@@ -22,6 +22,15 @@ struct OwnedRecord {
   std::size_t size_in_bytes() const;  // without framing
 };
 
+enum class FetchIsolation : std::int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
+
+struct FetchedBatches {
+  SharedBytes batches{};  // empty at the end of what the isolation level can read
+  std::multimap<std::int64_t, std::int64_t> aborted_transactions{};  // first offset -> producer id
+};
+FetchedBatches FetchBatches(Cluster& cluster, const TopicPartition& partition, std::int64_t offset,
+                            FetchIsolation isolation);
+
 // All data records from `first` to below `end`, read uncommitted.
 struct FetchedRecords {
   std::int64_t first = 0;

@@ -19,6 +19,7 @@ int RunConsumerGroups(const Arguments& arguments);
 int RunConsumerPerfTest(const Arguments& arguments);
 int RunDeadLetters(const Arguments& arguments);
 int RunDeleteRecords(const Arguments& arguments);
+int RunExport(const Arguments& arguments);
 int RunFeatures(const Arguments& arguments);
 int RunGetOffsets(const Arguments& arguments);
 int RunGroups(const Arguments& arguments);

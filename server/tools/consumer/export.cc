@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+// gneiss export: writes topics, records and committed offsets of a cluster as a seed file.
+
+#include <algorithm>
+#include <iostream>
+#include <set>
+
+#include "protocol/base/utf8.h"
+#include "server/seed/format/writer.h"
+#include "server/tools/config_calls.h"
+#include "server/tools/consumer/completed_fetch.h"
+#include "server/tools/group_calls.h"
+#include "server/tools/record_calls.h"
+#include "server/tools/tools.h"
+
+namespace gneiss::tools {
+namespace {
+
+constexpr OptionSpec kExportOptions[] = {
+    {"bootstrap-server", Takes::kValue, "host:port,...", "The bootstrap brokers. Required."},
+    {"command-config", Takes::kValue, "file", "A properties file with settings of the client."},
+    {"format", Takes::kValue, "yaml|jsonl", "YAML (the default) or JSON Lines."},
+    {"group", Takes::kValue, "group", "Only the offsets of this group; may be repeated."},
+    {"no-timestamps", Takes::kNothing, "", "Omit timestamps, so records get the time of seeding."},
+    {"topic", Takes::kValue, "topic", "Only this topic; may be repeated."},
+};
+
+// The others refer to brokers, topics or storage that the seeded broker does not have.
+bool IsPortableConfig(const std::string& name) {
+  return !name.starts_with("gneiss.clone.") && !name.starts_with("gneiss.upstream") &&
+         !name.starts_with("remote.") && !name.ends_with(".throttled.replicas");
+}
+
+class SeedExport {
+ public:
+  SeedExport(const Options& options, seed::SeedWriter& writer)
+      : options_(options),
+        cluster_(options.Get("bootstrap-server"), ReadSettings(options.Find("command-config"))),
+        writer_(writer) {}
+
+  void Run() {
+    const std::vector<Topic> topics = ChosenTopics();
+    ReadCommittedOffsets();  // before the log end offsets, so that none lies beyond them
+    for (const Topic& topic : topics) WriteTopic(topic);
+    std::ranges::stable_sort(translated_, {}, &seed::CommittedOffset::group);
+    for (const seed::CommittedOffset& offset : translated_) writer_.Write(offset);
+  }
+
+ private:
+  using CommitsByOffset = std::multimap<std::int64_t, seed::CommittedOffset>;
+
+  std::set<std::string> Named(std::string_view option) const {
+    const std::vector<std::string> names = options_.All(option);
+    return {names.begin(), names.end()};
+  }
+
+  std::vector<Topic> ChosenTopics() {
+    std::set<std::string> missing = Named("topic");
+    std::vector<Topic> topics = ListTopics(cluster_);
+    std::erase_if(topics, [&](const Topic& topic) {
+      return topic.internal || (options_.Has("topic") && missing.erase(topic.name) == 0);
+    });
+    if (missing.empty()) return topics;
+    throw CommandFailed("Topic '" + *missing.begin() +
+                        "' does not exist, is internal, or may not be described.");
+  }
+
+  void ReadCommittedOffsets() {
+    std::set<std::string> groups = Named("group");
+    if (groups.empty()) {
+      for (const Group& group : ListGroups(cluster_)) {
+        if (group.protocol_type != "share" && !group.id.empty()) groups.insert(group.id);
+      }
+    }
+    for (const std::string& group : groups) {
+      const auto offsets = CommittedOffsets(cluster_, group);
+      if (offsets.empty() && options_.Has("group"))
+        throw CommandFailed("Group '" + group + "' has no committed offsets.");
+      for (const auto& [partition, committed] : offsets) {
+        commits_[partition].emplace(committed.offset,
+                                    seed::CommittedOffset{.group = group,
+                                                          .topic = partition.topic,
+                                                          .partition = partition.partition,
+                                                          .metadata = committed.metadata});
+      }
+    }
+  }
+
+  void WriteTopic(const Topic& topic) {
+    seed::Topic entry{.name = topic.name,
+                      .partitions = static_cast<std::int32_t>(topic.partitions.size())};
+    for (const ConfigEntry& config :
+         DescribeConfig(cluster_, ConfigKind::kTopic, topic.name, Synonyms::kWithout)) {
+      if (ConfigSource{config.config_source} == ConfigSource::kTopic && config.value &&
+          IsPortableConfig(config.name)) {
+        entry.configs.emplace_back(config.name, *config.value);
+      }
+    }
+    std::ranges::sort(entry.configs);
+    writer_.Write(entry);
+    std::vector<TopicPartition> partitions;
+    for (const Partition& one : topic.partitions) partitions.push_back({topic.name, one.index});
+    const auto starts = AllOf(ListOffsets(cluster_, partitions, kEarliest));
+    for (const auto& [partition, end] : AllOf(ListOffsets(cluster_, partitions, kLatest))) {
+      record_count_ = 0;
+      for (std::int64_t next = starts.at(partition); next < end;)
+        next = WriteFetch(partition, next, end);
+      TranslateCommits(partition, INT64_MAX);
+    }
+  }
+
+  // Returns the next offset.
+  std::int64_t WriteFetch(const TopicPartition& partition, std::int64_t from, std::int64_t end) {
+    FetchedBatches fetched =
+        FetchBatches(cluster_, partition, from, FetchIsolation::kReadCommitted);
+    if (fetched.batches.size() == 0) {
+      std::cerr << "Warning: " << partition.ToString() << " is exported up to offset " << from
+                << ", where an open transaction begins.\n";
+      return end;
+    }
+    consumer::FetchReader reader({.partition = {partition.topic, PartitionId(partition.partition)},
+                                  .start = {.offset = from},
+                                  .batches = std::move(fetched.batches),
+                                  .aborted_transactions = std::move(fetched.aborted_transactions)},
+                                 {});
+    for (auto read = reader.Read(); !read.empty(); read = reader.Read()) {
+      for (const consumer::ConsumerRecord& record : read) {
+        if (record.offset.value() < end) WriteRecord(partition, record);
+      }
+    }
+    if (!std::cout) throw CommandFailed("Cannot write the output.");
+    if (reader.position().offset > from) return reader.position().offset;
+    throw CommandFailed("The leader of " + partition.ToString() + " returned no complete batch.");
+  }
+
+  void WriteRecord(const TopicPartition& partition, const consumer::ConsumerRecord& record) {
+    TranslateCommits(partition, record.offset.value());
+    seed::Record entry{.topic = partition.topic, .partition = partition.partition};
+    if (!options_.Has("no-timestamps")) entry.timestamp = std::max(record.timestamp, kNoTimestamp);
+    entry.key = record.key;
+    entry.value = record.value;
+    for (const auto& header : record.headers)
+      entry.headers.emplace_back(ReplaceInvalidUtf8(header.key), header.value);
+    writer_.Write(entry);
+    ++record_count_;
+  }
+
+  // A seeded log has no gaps, so a committed offset becomes the number of records before it.
+  void TranslateCommits(const TopicPartition& partition, std::int64_t up_to) {
+    CommitsByOffset& commits = commits_[partition];
+    while (!commits.empty() && commits.begin()->first <= up_to) {
+      translated_.push_back(std::move(commits.extract(commits.begin()).mapped()));
+      translated_.back().offset = record_count_;
+    }
+  }
+
+  const Options& options_;
+  Cluster cluster_;
+  seed::SeedWriter& writer_;
+  std::map<TopicPartition, CommitsByOffset> commits_;
+  std::vector<seed::CommittedOffset> translated_;
+  std::int64_t record_count_ = 0;  // of the current partition
+};
+
+}  // namespace
+
+int RunExport(const Arguments& arguments) {
+  const Options options(kExportOptions, arguments, Options::OnMistake::kUsage);
+  options.AnswerHelpAndVersion("Prints topics, records and committed offsets as a seed file.");
+  options.Require({"bootstrap-server"});
+  const std::string format = options.Get("format", "yaml");
+  if (format != "yaml" && format != "jsonl") options.Refuse("--format must be yaml or jsonl.");
+  seed::SeedWriter writer(std::cout,
+                          format == "yaml" ? seed::Format::kYaml : seed::Format::kJsonLines);
+  try {
+    SeedExport(options, writer).Run();
+    if (!std::cout.flush()) throw CommandFailed("Cannot write the output.");
+  } catch (const Failure& failure) {
+    // Invalid in both formats, so that partial output cannot be taken for a seed.
+    std::cout << "] the export failed here" << std::endl;
+    GiveUp(failure.message());
+  }
+  if (writer.exceeds_limits()) {
+    std::cerr << "Warning: the output is too large for --seed; export fewer topics, or take a "
+                 "snapshot.\n";
+  }
+  return 0;
+}
+
+}  // namespace gneiss::tools
