@@ -18,13 +18,14 @@ Rows = dict[str, set[str]]
 # <library>: only folders that name it may include its headers.
 # fmt: off
 FOLDERS = {
-    "server/tools/consumer": "tools coordinator/group/assignor",
+    "server/tools/consumer": "tools coordinator/group/assignor seed/format",
     "server/tools/producer": "tools",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
         "net/http engine/format",
     "server": "commands controller_server broker net/dispatch config",
     "server/commands":
+        "seed "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
     "server/embed":
@@ -36,14 +37,19 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
+        "seed "
         "share "
         "coordinator/share "
-        "share/dead_letters "
+        "share/dead_letters admin/client "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
+    "server/seed":
+        "seed/format admin/client replica/partitions net/dispatch config metadata engine/base "
+        "engine/files engine/stores",
+    "server/seed/format": "<boost/json>",
     "server/broker/join":
         "coordinator/share coordinator/share/state "
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
@@ -69,7 +75,18 @@ FOLDERS = {
         "coordinator/group/protocol coordinator/transaction replica/partitions cluster/controller "
         "net/dispatch security config metadata base/loops <boost/asio>",
     "server/admin":
+        "admin/console/overview admin/console metadata "
         "admin/metrics coordinator/group coordinator/transaction net/http net <boost/json>",
+    "server/admin/console/overview":
+        "admin/console admin/metrics upstream upstream/client coordinator/group "
+        "coordinator/group/offsets coordinator/group/protocol replica/partitions net/counters "
+        "metadata <boost/json>",
+    "server/admin/console":
+        "admin/client replica/partitions net/http net/dispatch security/authorizer config metadata "
+        "<boost/asio> <boost/json>",
+    "server/admin/client":
+        "cluster/member net/client net/counters net/dispatch security/authorizer base/loops "
+        "<boost/asio>",
     "server/admin/telemetry": "admin/metrics config metadata",
     "server/admin/metrics":
         "share share/lag share/dead_letters "
@@ -169,6 +186,7 @@ FOLDERS = {
               "<rocksdb>",
     "engine/plugin": "repair state segment files rocks format <rocksdb>",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
+    "engine/key_index": "cleaner rocks format <rocksdb>",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database files rocks format <rocksdb>",
     "engine/snapshot": "store metadata segment files format <rocksdb>",

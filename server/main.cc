@@ -254,6 +254,10 @@ int Main(int argc, char** argv) {
          "a throw-away copy must not take a voter's place in the quorum: add --standalone "
          "to --from"});
   }
+  if (!line->seed.empty() && (parsed->config.quorum || parsed->config.controller)) {
+    return Refuse({Errc::kInvalidArgument,
+                   "--seed needs a standalone broker, and these settings are those of a cluster"});
+  }
   if (line->join && !parsed->config.quorum) {
     return Refuse({Errc::kInvalidArgument,
                    "--join needs process.roles=broker and controller.quorum.bootstrap.servers in "
@@ -285,7 +289,8 @@ int Main(int argc, char** argv) {
               .http_address = std::move(line->http_address),
               // A copy must not take the addresses of its original, which its data may name.
               .listeners_are_final = line->names_listeners || !line->from.empty(),
-              .join_mode = JoinModeOf(*line)},
+              .join_mode = JoinModeOf(*line),
+              .seed = {.path = line->seed, .is_on_copy = !line->from.empty()}},
              std::move(copy), *line);
 }
 

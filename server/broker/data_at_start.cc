@@ -44,12 +44,30 @@ std::string UtcText(TimestampMs timestamp) {
 
 Result<engine::FoundData> FindDataOf(BrokerConfig& config) {
   config.log_dirs = engine::WithSnapshotDataDirs(config.log_dirs);
+  GNEISS_RETURN_IF_ERROR(seed::SeedMarker::CheckAbsent(AllDataDirectories(config)));
   const auto owner =
       config.quorum ? engine::MetadataOwner::kControllers : engine::MetadataOwner::kThisBroker;
   GNEISS_ASSIGN_OR_RETURN(engine::FoundData found,
                           engine::FindData(config.log_dirs, config.metadata_log_dir, owner));
   config.metadata_log_dir = found.metadata_dir;
   return found;
+}
+
+std::vector<std::filesystem::path> AllDataDirectories(const BrokerConfig& config) {
+  std::vector<std::filesystem::path> directories = config.log_dirs;
+  if (config.metadata_log_dir) directories.insert(directories.begin(), *config.metadata_log_dir);
+  return directories;
+}
+
+Result<std::unique_ptr<seed::Seeder>> PrepareSeed(const seed::SeedOptions& options,
+                                                  const BrokerConfig& config,
+                                                  const engine::FoundData& found) {
+  if (options.path.empty()) return nullptr;
+  if (found.is_new || options.is_on_copy)
+    return seed::Seeder::Prepare(options, AllDataDirectories(config));
+  LOG(WARNING) << "seed: not applied, because the data directory is not new seed="
+               << options.path.string();
+  return nullptr;
 }
 
 Status CheckHasNoQuorumStore(const BrokerConfig& config) {

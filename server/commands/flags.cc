@@ -39,15 +39,18 @@ DEFINE_string(
     "host:port of a Kafka cluster to cache, mirror or forward to, as upstream.bootstrap.servers");
 DEFINE_int32(event_loops, 0, "network threads; 0: one for each core, up to 4");
 DEFINE_string(address, "", "host:port of the broker to ask; default: its first listener");
-DEFINE_string(
-    http_address, "",
-    "host:port for /metrics, /healthz, /readyz; empty: not served; port 0: the system picks");
+DEFINE_string(http_address, "",
+              "host:port for the console, /metrics, /healthz, /readyz; empty: not served; port 0: "
+              "the system picks");
 DEFINE_string(to, "", "the directory to create");
 DEFINE_string(
     from, "",
     "run on a throw-away copy of this snapshot or stopped broker's directory, made by hard "
     "links and removed at the end");
 DEFINE_string(scratch_dir, "", "with --from: where the copy is made; default: beside the original");
+DEFINE_string(seed, "",
+              "fill a new broker with the topics, records and offsets of this YAML or JSON Lines "
+              "file, or of a directory of them");
 DEFINE_string(cluster_id, "",
               "the cluster id of a new data directory; default: the controllers', or a random one");
 DEFINE_bool(join, false,
@@ -92,13 +95,13 @@ const std::vector<CommandInfo>& Commands() {
        kRun,
        "[run] [FILE.properties]  start a broker",
        {"data_dir", "listeners", "config", "set", "add_scram", "add_scram_file", "http_address",
-        "event_loops", "from", "scratch_dir", "cluster_id", "join", "standalone", "found",
+        "event_loops", "seed", "from", "scratch_dir", "cluster_id", "join", "standalone", "found",
         "found_from", "upstream", "as_kafka", "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
-       {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "found", "found_from",
-        "upstream"}},
+       {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "seed", "from",
+        "scratch_dir", "found", "found_from", "upstream"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker responds",
@@ -131,10 +134,12 @@ const CommandInfo* FindCommand(std::string_view name) {
 void PrintHelp(const CommandInfo& command) {
   std::cout << "gneiss: a broker for Kafka clients that keeps its data in RocksDB\n\n";
   for (const CommandInfo& one : Commands()) std::cout << "  gneiss " << one.usage << '\n';
-  std::cout << "  gneiss topics|configs|consumer-groups|...  Kafka's tools, see docs/tools.md\n"
-               "  gneiss help COMMAND             the flags of a command\n"
-               "  gneiss version\n\nFlags of "
-            << command.name << ":\n";
+  std::cout
+      << "  gneiss topics|configs|consumer-groups|...  Kafka's tools, see docs/tools.md\n"
+         "  gneiss export                   print a running broker's data as a file for --seed\n"
+         "  gneiss help COMMAND             the flags of a command\n"
+         "  gneiss version\n\nFlags of "
+      << command.name << ":\n";
   for (const char* const flag : command.flags) {
     const gflags::CommandLineFlagInfo info = gflags::GetCommandLineFlagInfoOrDie(flag);
     std::cout << "  --" << info.name << (info.type == "bool" ? "" : "=...") << "\n      "
@@ -266,6 +271,18 @@ void OverrideListeners(const ConfigMap& settings, CommandLine& line) {
   if (!line.names_listeners) return;
   line.properties["listeners"] = WasGiven("listeners") ? FLAGS_listeners : settings.at("listeners");
   KeepOnlyListeners(line.properties);
+}
+
+// A container also takes --from and --seed as GNEISS_FROM and GNEISS_SEED.
+Status AddInitialData(ConfigMap variables, CommandLine& line) {
+  if (line.command == CommandLine::Command::kContainer || FLAGS_as_kafka) {
+    if (!WasGiven("from")) FLAGS_from = variables["GNEISS_FROM"];
+    if (!WasGiven("seed")) FLAGS_seed = variables["GNEISS_SEED"];
+  } else if (line.command != CommandLine::Command::kRun && !FLAGS_seed.empty()) {
+    return Fail(Errc::kInvalidArgument, "--seed is only valid with run and container");
+  }
+  line.seed = FLAGS_seed;
+  return {};
 }
 
 // The flags of snapshot and of --from; what they do not go with is refused.
@@ -408,6 +425,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
     return Fail(Errc::kInvalidArgument, "--event_loops=" + std::to_string(FLAGS_event_loops) +
                                             ": must be 0 to " + std::to_string(kEventLoopsMax));
   }
+  GNEISS_RETURN_IF_ERROR(AddInitialData(variables, line));
   GNEISS_RETURN_IF_ERROR(AddPaths(line));
   GNEISS_RETURN_IF_ERROR(AddRepair(line));
   GNEISS_RETURN_IF_ERROR(AddPassage(line));

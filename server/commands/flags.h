@@ -38,6 +38,7 @@ struct CommandLine {
   bool dry_run = false;                // of repair
   std::string from;         // run on a throw-away copy of this; empty: on the data itself
   std::string scratch_dir;  // where the copy is made; empty: beside the original
+  std::string seed;         // a seed file or a directory of them; empty: none
   bool join = false;        // first take the data into the cluster
   bool standalone = false;  // or out of it
   bool found = false;       // first bootstrap a quorum from existing metadata

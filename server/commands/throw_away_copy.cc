@@ -11,6 +11,7 @@
 
 #include "engine/snapshot/directory_copy.h"
 #include "server/commands/stop_request.h"
+#include "server/seed/seed_marker.h"
 
 namespace gneiss::server {
 namespace {
@@ -30,6 +31,11 @@ Result<std::unique_ptr<ThrowAwayCopy>> ThrowAwayCopy::Make(const std::string& fr
   std::error_code error;
   const fs::path original = fs::canonical(from, error);
   if (error) return Fail(Errc::kNotFound, "--from=" + from + ": " + error.message());
+  if (fs::is_directory(original, error) && ::access(original.c_str(), R_OK | X_OK) != 0) {
+    return Fail(Errc::kStorage,
+                "--from=" + from + ": this user cannot read it; run chmod -R a+rX on the snapshot");
+  }
+  GNEISS_RETURN_IF_ERROR(seed::SeedMarker::CheckAbsent({original}));
   const fs::path scratch = ScratchFor(original, scratch_dir, error);
   if (error) return Fail(Errc::kNotFound, "no scratch directory for the copy: " + error.message());
   const StopRequest stop;

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/admin/client/internal_client.h"
+#include "server/net/dispatch/broker.h"
+#include "server/seed/format/seed.h"
+
+// The steps of applying a seed, in order. They send Kafka requests to the broker's own handlers, so
+// a seed is validated as a client's requests are. They block. Threads: not an event loop.
+namespace gneiss::seed {
+
+struct Target {
+  const server::Broker& broker;
+  server::InternalClient& client;
+};
+
+// Also creates the topics that only records name.
+Status CreateTopics(const Seed& seed, const Target& target);
+Status ProduceRecords(const Seed& seed, const Target& target);
+Status CommitOffsets(const Seed& seed, const Target& target);
+
+// Fails if the topic, or the partition that the entry names, does not exist.
+Result<std::int32_t> PartitionCount(const Target& target, const Source& entry,
+                                    const std::string& topic,
+                                    std::optional<std::int32_t> partition);
+
+// The response's message, or else the name of its error code.
+std::string ErrorText(std::int16_t code, const std::optional<std::string>& message = std::nullopt);
+
+}  // namespace gneiss::seed

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include "protocol/base/clock.h"
+#include "protocol/error_codes.h"
+#include "protocol/messages/produce.h"
+#include "protocol/records/batch_builder.h"
+#include "protocol/records/murmur2.h"
+#include "server/seed/apply.h"
+
+namespace gneiss::seed {
+namespace {
+
+constexpr std::int16_t kLastProduceVersionByName = 12;
+constexpr std::size_t kSeedBatchBytes = std::size_t{64} << 10;
+
+using RecordSpan = std::span<const Record* const>;
+using ProduceResult = protocol::ProduceResponse::PartitionProduceResponse;
+
+// Takes records from the front until it is full.
+records::BatchBuilder FillBatch(RecordSpan pending, records::Codec codec, TimestampMs now) {
+  records::BatchBuilder batch(records::BatchOptions{.codec = codec});
+  for (const Record* const record : pending) {
+    std::vector<records::HeaderView> headers;
+    for (const auto& [key, value] : record->headers) headers.push_back({key, value});
+    batch.Add(
+        records::NewRecord{record->timestamp.value_or(now), record->key, record->value, headers});
+    if (batch.size_in_bytes() >= kSeedBatchBytes) break;
+  }
+  return batch;
+}
+
+Result<ProduceResult> SendBatch(const TopicPartition& partition, records::BatchBuilder batch,
+                                const Target& target) {
+  GNEISS_ASSIGN_OR_RETURN(std::string bytes, batch.Build());
+  protocol::ProduceRequest request;
+  request.acks = 1;
+  request.timeout_ms = 30'000;
+  request.topic_data.emplace_back().name = partition.topic;
+  auto& data = request.topic_data.back().partition_data.emplace_back();
+  data.index = partition.partition.value();
+  data.records = wire::Records(SharedBytes::Own(std::move(bytes)));
+  GNEISS_ASSIGN_OR_RETURN(const auto response, target.client.Call<protocol::ProduceResponse>(
+                                                   request, kLastProduceVersionByName));
+  return response.responses.at(0).partition_responses.at(0);
+}
+
+bool IsTooLarge(const ProduceResult& result) {
+  return result.error_code == ToWire(protocol::ErrorCode::kMessageTooLarge) ||
+         result.error_code == ToWire(protocol::ErrorCode::kRecordListTooLarge);
+}
+
+Status RefuseRecord(const Record& record, const ProduceResult& result) {
+  if (IsTooLarge(result)) {
+    return record.source.Refuse(
+        "value", "the record exceeds max.message.bytes or segment.bytes of " + record.topic);
+  }
+  const std::string text =
+      ErrorText(result.error_code, result.record_errors.empty()
+                                       ? result.error_message
+                                       : result.record_errors[0].batch_index_error_message);
+  const protocol::ErrorCode code{result.error_code};
+  if (code == protocol::ErrorCode::kInvalidTimestamp)
+    return record.source.Refuse("timestamp", text);
+  return record.source.Refuse(
+      code == protocol::ErrorCode::kInvalidRecord && !record.key ? "key" : "value", text);
+}
+
+// A refused batch is halved until it fits, or until the record at fault is alone.
+Status ProduceToPartition(const TopicPartition& partition, RecordSpan pending, const Target& target,
+                          TimestampMs now) {
+  while (!pending.empty()) {
+    records::BatchBuilder batch = FillBatch(pending, records::Codec::kNone, now);
+    const RecordSpan sent = pending.first(static_cast<std::size_t>(batch.record_count()));
+    pending = pending.subspan(sent.size());
+    GNEISS_ASSIGN_OR_RETURN(ProduceResult result, SendBatch(partition, std::move(batch), target));
+    if (sent.size() == 1 && IsTooLarge(result)) {  // an exported record may only fit compressed
+      GNEISS_ASSIGN_OR_RETURN(
+          result, SendBatch(partition, FillBatch(sent, records::Codec::kGzip, now), target));
+    }
+    if (result.error_code == 0) continue;
+    const bool is_invalid = IsTooLarge(result) || !result.record_errors.empty();
+    if (sent.size() == 1 || !is_invalid) return RefuseRecord(*sent[0], result);
+    GNEISS_RETURN_IF_ERROR(ProduceToPartition(partition, sent.first(sent.size() / 2), target, now));
+    GNEISS_RETURN_IF_ERROR(
+        ProduceToPartition(partition, sent.subspan(sent.size() / 2), target, now));
+  }
+  return {};
+}
+
+}  // namespace
+
+Status ProduceRecords(const Seed& seed, const Target& target) {
+  std::map<TopicPartition, std::vector<const Record*>> by_partition;
+  for (const Record& record : seed.records) {
+    GNEISS_ASSIGN_OR_RETURN(const std::int32_t count,
+                            PartitionCount(target, record.source, record.topic, record.partition));
+    const auto hash = static_cast<std::int32_t>(record.key ? records::Murmur2(*record.key) : 0);
+    by_partition[{record.topic, PartitionId(record.partition.value_or(hash % count))}].push_back(
+        &record);
+  }
+  const TimestampMs now = target.broker.clock().WallMs();
+  for (const auto& [partition, pending] : by_partition) {
+    GNEISS_RETURN_IF_ERROR(ProduceToPartition(partition, pending, target, now));
+  }
+  return {};
+}
+
+}  // namespace gneiss::seed

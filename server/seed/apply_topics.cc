@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include <glog/logging.h>
+
+#include "protocol/base/clock.h"
+#include "protocol/error_codes.h"
+#include "protocol/messages/create_topics.h"
+#include "server/base/internal_topic_names.h"
+#include "server/base/text.h"
+#include "server/config/effective_config.h"
+#include "server/metadata/metadata_source.h"
+#include "server/seed/apply.h"
+
+namespace gneiss::seed {
+namespace {
+
+// Each request costs an fsync, and the controller limits its size.
+constexpr std::int64_t kMetadataRecordsPerRequest = 2000;
+
+Result<std::vector<Topic>> TopicsToCreate(const Seed& seed, const server::MetadataImage& image) {
+  std::vector<Topic> topics;
+  std::map<std::string_view, const Source*> seen;
+  for (const Topic& topic : seed.topics) {
+    if (const auto [first, is_new] = seen.emplace(topic.name, &topic.source); !is_new) {
+      return topic.source.Refuse(topic.name_field, topic.name + " is already defined at " +
+                                                       *first->second->file + ":" +
+                                                       std::to_string(first->second->line));
+    }
+    const bool is_only_named = !topic.partitions && topic.configs.empty();
+    if (!is_only_named || image.FindTopic(topic.name) == nullptr) topics.push_back(topic);
+  }
+  for (const Record& record : seed.records) {
+    if (seen.try_emplace(record.topic, &record.source).second &&
+        image.FindTopic(record.topic) == nullptr) {
+      topics.push_back({.source = record.source, .name = record.topic});
+    }
+  }
+  constexpr std::string_view kInternal[] = {server::kOffsetsTopic, server::kTransactionTopic,
+                                            server::kShareStateTopic};
+  for (const std::string_view name : kInternal) {
+    if (seen.contains(name)) return seen[name]->Refuse(name, "an internal topic cannot be seeded");
+  }
+  return topics;
+}
+
+// Timestamps in a file grow old, and the default retention would then delete their records.
+void KeepExpiredRecords(const Seed& seed, const server::Broker& broker,
+                        std::vector<Topic>& topics) {
+  const std::int64_t now = broker.clock().WallMs();
+  std::map<std::string_view, std::int64_t> ages;
+  for (const Record& record : seed.records) {
+    if (record.timestamp >= 0)
+      ages[record.topic] = std::max(ages[record.topic], now - *record.timestamp);
+  }
+  const std::int64_t default_ms =
+      server::ResolveTopicConfig(broker.config(), *broker.metadata().image(), {}).retention_ms;
+  for (Topic& topic : topics) {
+    server::ConfigMap configs(topic.configs.begin(), topic.configs.end());
+    if (configs["cleanup.policy"] == "compact") continue;
+    const std::string& own = configs["retention.ms"];
+    const std::int64_t retention_ms = server::ParseNumber<std::int64_t>(own).value_or(default_ms);
+    if (retention_ms < 0 || ages[topic.name] <= retention_ms) continue;
+    if (own.empty()) topic.configs.emplace_back("retention.ms", "-1");
+    LOG(WARNING) << "seed: records are older than retention.ms, "
+                 << (own.empty() ? "setting it to -1" : "and will be deleted")
+                 << " topic=" << topic.name;
+  }
+}
+
+std::string_view FieldAtFault(const Topic& topic, protocol::ErrorCode code,
+                              const std::string& text) {
+  using enum protocol::ErrorCode;
+  if (code == kInvalidPartitions || code == kPolicyViolation) return "partitions";
+  if (code != kInvalidConfig) return topic.name_field;
+  std::string_view longest;
+  for (const auto& [name, value] : topic.configs) {
+    if (name.size() > longest.size() && text.contains(name)) longest = name;
+  }
+  return longest.empty() ? "configs" : longest;
+}
+
+Status CreateInOneRequest(std::span<const Topic> topics, const Target& target) {
+  protocol::CreateTopicsRequest request;
+  for (const Topic& topic : topics) {
+    auto& wanted = request.topics.emplace_back();
+    wanted.name = topic.name;
+    wanted.num_partitions = topic.partitions.value_or(-1);
+    wanted.replication_factor = 1;
+    for (const auto& [name, value] : topic.configs) {
+      wanted.configs.emplace_back().name = name;
+      wanted.configs.back().value = value;
+    }
+  }
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          target.client.Call<protocol::CreateTopicsResponse>(request));
+  for (const auto& result : response.topics) {
+    if (result.error_code == 0) continue;
+    const std::string text = ErrorText(result.error_code, result.error_message);
+    const auto topic = std::ranges::find(topics, result.name, &Topic::name);
+    if (topic == topics.end()) return Fail(Errc::kInternal, text);
+    return topic->source.Refuse(FieldAtFault(*topic, protocol::ErrorCode{result.error_code}, text),
+                                text);
+  }
+  return {};
+}
+
+}  // namespace
+
+Status CreateTopics(const Seed& seed, const Target& target) {
+  GNEISS_ASSIGN_OR_RETURN(std::vector<Topic> topics,
+                          TopicsToCreate(seed, *target.broker.metadata().image()));
+  KeepExpiredRecords(seed, target.broker, topics);
+  for (std::span<const Topic> rest = topics; !rest.empty();) {
+    std::size_t count = 0;
+    std::int64_t size = 0;
+    for (const Topic& topic : rest) {
+      size += 1 + std::ssize(topic.configs) +
+              topic.partitions.value_or(target.broker.config().num_partitions);
+      if (count > 0 && size > kMetadataRecordsPerRequest) break;
+      ++count;
+    }
+    GNEISS_RETURN_IF_ERROR(CreateInOneRequest(rest.first(count), target));
+    rest = rest.subspan(count);
+  }
+  return {};
+}
+
+Result<std::int32_t> PartitionCount(const Target& target, const Source& entry,
+                                    const std::string& topic,
+                                    std::optional<std::int32_t> partition) {
+  const auto found = target.broker.metadata().image()->FindTopic(topic);
+  if (found == nullptr) return entry.Refuse("topic", "there is no topic " + topic);
+  const auto count = static_cast<std::int32_t>(found->partitions.size());
+  if (partition.value_or(0) < count) return count;
+  return entry.Refuse("partition", "the last partition of " + topic + " is " +
+                                       std::to_string(count - 1) + ", found " +
+                                       std::to_string(*partition));
+}
+
+std::string ErrorText(std::int16_t code, const std::optional<std::string>& message) {
+  return message && !message->empty() ? *message : std::string(ToString(protocol::ErrorCode{code}));
+}
+
+}  // namespace gneiss::seed
