@@ -2,9 +2,10 @@
 #include "server/admin/console.h"
 
 #include <algorithm>
+#include <functional>
+
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
-#include <functional>
 
 #include "server/admin/console/console_assets.h"
 #include "server/admin/console/record_routes.h"

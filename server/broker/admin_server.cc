@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <glog/logging.h>
+
 #include "server/admin/console.h"
 #include "server/base/address_text.h"
 

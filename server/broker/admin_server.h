@@ -5,8 +5,8 @@
 #include <functional>
 #include <memory>
 #include <string>
-
 #include <vector>
+
 #include "server/admin/metrics/security_metrics.h"
 #include "server/admin/pages.h"
 #include "server/broker/node_security.h"

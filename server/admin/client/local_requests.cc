@@ -2,10 +2,11 @@
 #include "server/admin/client/local_requests.h"
 
 #include <algorithm>
-#include <boost/asio/post.hpp>
 #include <optional>
 #include <string>
 #include <utility>
+
+#include <boost/asio/post.hpp>
 
 #include "server/base/loops/live_tasks.h"
 #include "server/net/dispatch/broker.h"

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <boost/asio/awaitable.hpp>
 #include <cstdint>
 #include <memory>
+
+#include <boost/asio/awaitable.hpp>
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/shared_bytes.h"

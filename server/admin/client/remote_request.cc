@@ -13,7 +13,7 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::chrono::seconds kRemoteRequestTimeout{10};
+constexpr std::chrono::seconds kRemoteRequestTimeout{5};
 
 // Both return the response with its header.
 

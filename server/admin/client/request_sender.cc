@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/admin/client/request_sender.h"
 
-#include <glog/logging.h>
 #include <algorithm>
 #include <thread>
 #include <utility>
+
+#include <glog/logging.h>
 
 #include "server/admin/client/local_requests.h"
 #include "server/admin/client/remote_request.h"
@@ -16,6 +17,8 @@ namespace {
 
 // A longer throttle time fails the call, so that one user cannot occupy the callers' threads.
 constexpr std::chrono::milliseconds kThrottleWaitMax{200};
+// Likewise, calls to a broker fail at once for this long after one has timed out.
+constexpr std::chrono::seconds kSilentBrokerBackoff{10};
 
 }  // namespace
 
@@ -31,20 +34,32 @@ Result<ResponseBody> RequestSender::Send(const ClientIdentity& client, BrokerId 
   const ServedApi* const api = FindApi(ServedApis(), request.api_key);
   CHECK(api != nullptr) << "API key " << request.api_key << " is not served";
   GNEISS_RETURN_IF_ERROR(AwaitThrottle(client));
-  if (to != self()) {
-    if (peers_ == nullptr)
-      return Fail(Errc::kNotFound, "unknown broker " + std::to_string(to.value()));
-    const Access access(broker_.config().authorizer, client.principal, client.host,
-                        broker_.metadata().image());
-    return SendToPeer(*peers_, to,
-                      {.client = client, .access = access, .api = *api, .request = request});
-  }
+  if (to != self()) return SendRemotely(client, to, *api, request);
   const std::int16_t version = std::min(api->served.max, request.version_max);
   wire::Writer out;
   GNEISS_RETURN_IF_ERROR(request.encode(out, version));
   GNEISS_ASSIGN_OR_RETURN(SharedBytes body,
                           local_->Serve(client, *api, version, SharedBytes::Own(out.TakeString())));
   return ResponseBody{.reader = wire::Reader(std::move(body)), .version = version};
+}
+
+Result<ResponseBody> RequestSender::SendRemotely(const ClientIdentity& client, BrokerId to, const ServedApi& api, const RequestToSend& request) {
+  const std::string name = "broker " + std::to_string(to.value());
+  if (peers_ == nullptr) return Fail(Errc::kNotFound, "unknown " + name);
+  {
+    const MutexLock lock(mutex_);
+    const auto retry = retry_at_.find(to);
+    if (retry != retry_at_.end() && Clock::System().Now() < retry->second) {
+      return Fail(Errc::kTimedOut, name + " does not respond");
+    }
+  }
+  const Access access(broker_.config().authorizer, client.principal, client.host, broker_.metadata().image());
+  Result<ResponseBody> body = SendToPeer(*peers_, to, {.client = client, .access = access, .api = api, .request = request});
+  if (!body && body.error().code == Errc::kTimedOut) {
+    const MutexLock lock(mutex_);
+    retry_at_[to] = Clock::System().Now() + kSilentBrokerBackoff;
+  }
+  return body;
 }
 
 void RequestSender::Throttle(const ClientIdentity& client, std::chrono::milliseconds time) {

@@ -22,6 +22,7 @@ class Broker;
 class LiveTasks;
 class LocalRequests;
 class PeerCalls;
+struct ServedApi;
 
 // Whom the handlers see as the client.
 struct ClientIdentity {
@@ -61,6 +62,7 @@ class RequestSender {
   void Stop();
 
  private:
+  Result<ResponseBody> SendRemotely(const ClientIdentity& client, BrokerId to, const ServedApi& api, const RequestToSend& request) EXCLUDES(mutex_);
   Status AwaitThrottle(const ClientIdentity& client) EXCLUDES(mutex_);
 
   Broker& broker_;
@@ -68,6 +70,7 @@ class RequestSender {
   const std::unique_ptr<LocalRequests> local_;
   Mutex mutex_;
   std::map<Principal, TimePoint> throttled_until_ GUARDED_BY(mutex_);
+  std::map<BrokerId, TimePoint> retry_at_ GUARDED_BY(mutex_);
 };
 
 }  // namespace gneiss::server

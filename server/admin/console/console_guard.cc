@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/admin/console/console_guard.h"
 
-#include <boost/asio/ip/address.hpp>
 #include <string_view>
 #include <utility>
+
+#include <boost/asio/ip/address.hpp>
 
 #include "server/base/address_text.h"
 #include "server/base/text.h"

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <gtest/gtest.h>
+#include "server/admin/console/console_guard.h"
+
 #include <string>
 #include <utility>
 
-#include "server/admin/console/console_guard.h"
+#include <gtest/gtest.h>
 
 namespace gneiss::server {
 namespace {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <boost/asio/awaitable.hpp>
 #include <span>
+
+#include <boost/asio/awaitable.hpp>
 
 #include "protocol/messages/envelope.h"
 #include "server/net/dispatch/api_table.h"

@@ -3,8 +3,8 @@
 
 #include <optional>
 #include <string>
-
 #include <functional>
+
 #include "server/metadata/acl.h"
 #include "server/net/http/http_message.h"
 

@@ -5,6 +5,8 @@
 #include <future>
 #include <new>
 #include <string>
+#include <atomic>
+#include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,10 +17,8 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/write.hpp>
-
 #include <poll.h>
-#include <atomic>
-#include <vector>
+
 #include "engine/testing/temp_dir.h"
 #include "server/base/limits.h"
 #include "server/net/http/control_client.h"
