@@ -15,6 +15,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/console_guard.cc)
 
 target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/json_api.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/key_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_json.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_produce.cc
@@ -26,3 +27,5 @@ target_sources(gneiss_server PRIVATE
 gneiss_test(console_records_test
   SOURCES record_scan_test.cc
   DEPS gneiss_server gneiss_engine_testing)
+
+add_subdirectory(overview)

@@ -94,7 +94,7 @@ Status CheckErrorCode(std::int16_t code, std::string_view detail) {
 
 Status CheckQueryNames(const HttpParameters& query, std::span<const std::string_view> names) {
   for (const auto& [name, value] : query) {
-    if (IsAmong(names, name)) continue;
+    if (std::ranges::find(names, name) != names.end()) continue;
     return Fail(Errc::kInvalidArgument, "unknown parameter " + Quotable(name) +
                                             "; the parameters are " + Join(names, ", "));
   }

@@ -1,0 +1,201 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The routes for topics, groups and the cluster."""
+
+import contextlib
+import struct
+from typing import Any
+
+from confluent_kafka import Producer
+
+from console_case import LOGIN, WRITABLE, ConsoleCase
+from harness.records import BEGAN_MS, batch
+from harness.share import errors
+from harness.wire import WireClient
+
+HOUR_MS = 3_600_000
+SETTINGS = WRITABLE | {
+    "group.initial.rebalance.delay.ms": 0,
+    "group.streams.initial.rebalance.delay.ms": 0,
+    "transaction.state.log.num.partitions": 1,
+    "share.coordinator.state.topic.num.partitions": 1,
+}
+
+
+class OverviewTest(ConsoleCase):
+    def call(self, api: str, version: int, **fields: Any) -> Any:
+        """Repeats the request until the coordinator or leader is ready."""
+        responses = []
+
+        def succeeds() -> bool:
+            with contextlib.closing(WireClient(self.bootstrap, "app")) as client:
+                responses.append(client.call(api, version, **fields))
+            return not errors(responses[-1])
+
+        self.wait_until(succeeds, api)
+        return responses[-1]
+
+    def fill(self) -> None:
+        """Five records that are two hours old, then five that are one hour old, on broker 1."""
+        self.tool("topics --create --topic orders --replica-assignment 1")
+        for hours in (2, 1):
+            records = {"Records": batch([b"v"] * 5, BEGAN_MS - hours * HOUR_MS)}
+            data = [{"Name": "orders", "PartitionData": [records]}]
+            self.call("Produce", 9, Acks=-1, TimeoutMs=30_000, TopicData=data)
+        self.call("FindCoordinator", 3, Key="g")
+
+    def commit(self, offset: int, group: str = "g") -> None:
+        topics = [{"Name": "orders", "Partitions": [{"CommittedOffset": offset}]}]
+        self.call("OffsetCommit", 9, GroupId=group, Topics=topics)
+
+    def join(self, member: str = "m", topic: str = "orders", group: str = "g") -> None:
+        self.call("ConsumerGroupHeartbeat", 1, GroupId=group, MemberId=member, RebalanceTimeoutMs=300_000, SubscribedTopicNames=[topic], TopicPartitions=[])
+
+    def problems(self, group: str = "g", stalled_after: int = 0) -> dict[str, str]:
+        described = self.api(f"/groups/{group}?stalled_after={stalled_after}")
+        return {one["reason"]: one["message"] for one in described["problems"]}
+
+    def test_topics(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.api("/topics", {"name": "Wide", "partitions": 600, "configs": {"retention.ms": 5000}})
+        listed = self.api("/topics?skip=1")
+        (orders,) = listed["topics"]
+        self.assertEqual((listed["total"], orders["records"], orders["size_bytes"]), (2, 10, 2 * len(batch([b"v"] * 5))))
+        self.assertEqual(self.api("/topics?q=wI")["total"], 1)
+        self.wait_until(lambda: self.api("/topics/Wide")["records"] == 0, "the logs")
+        wide = self.api("/topics/Wide?skip=598")
+        self.assertEqual([one["partition"] for one in wide["partitions"]], [598, 599])
+        self.assertIn({"name": "retention.ms", "value": "5000", "source": "topic"}, wide["configs"])
+        for path, body, status in (
+            ("/topics/none", None, 404),
+            ("/topics?limit=501", None, 400),
+            ("/topics", {"name": "orders"}, 409),
+            ("/topics", {"name": "a b"}, 400),
+            ("/topics", {"name": "a", "partition": 1}, 400),
+            ("/topics", {"name": "a", "configs": {"retention.ms": "long"}}, 400),
+        ):
+            self.assertEqual(self.request(path, body).status, status, (path, body))
+
+    def test_consumer_group(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.commit(6)
+        (group,) = self.api("/groups")["groups"]
+        self.assertEqual((group["lag"], group["lag_seconds"] // 3600), (4, 1))
+        self.assertEqual(list(self.problems()), ["no_members"])
+        self.join()
+        self.assertEqual(self.problems(stalled_after=1800), {})
+        self.assertIn("app on 127.0.0.1", self.problems()["not_committing"])
+        self.assertEqual(self.request("/groups/g/offsets", {"to": "latest"}).status, 409)
+        self.join("second")
+        self.assertIn("rebalancing", self.problems())
+        self.join(group="a/b", topic="misspelled")
+        self.assertEqual(list(self.problems("a%2Fb")), ["no_assignment"])
+
+    def test_classic_group(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        topics = struct.pack(">hih6s", 0, 1, 6, b"orders")
+        protocols = [{"Name": "range", "Metadata": topics + struct.pack(">i", -1)}]
+        member = self.call("JoinGroup", 3, GroupId="g", SessionTimeoutMs=300_000, RebalanceTimeoutMs=300_000, ProtocolType="consumer", Protocols=protocols)["MemberId"]
+        self.assertIn("leader's assignment", self.problems()["rebalancing"])
+        assigned = {"MemberId": member, "Assignment": topics + struct.pack(">5i", 3, 0, 7, -7, -1)}
+        self.call("SyncGroup", 3, GroupId="g", GenerationId=1, MemberId=member, Assignments=[assigned])
+        (described,) = self.api("/groups/g")["members"]
+        self.assertEqual(described["assignment"], [{"topic": "orders", "partitions": [0]}])
+        self.assertEqual(list(self.problems()), ["no_offset"])
+
+    def test_streams_group(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.commit(3, "orders")
+        for topic, reason in (("orders", "not_committing"), ("missing", "not_ready")):
+            topology = {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": [topic]}]}
+            self.call("StreamsGroupHeartbeat", 1, GroupId=topic, MemberId="m", RebalanceTimeoutMs=300_000, ProcessId="p", Topology=topology, ActiveTasks=[], StandbyTasks=[], WarmupTasks=[])
+            self.assertEqual(list(self.problems(topic)), [reason])
+        group = self.api("/groups/orders")
+        self.assertEqual((group["type"], group["members"][0]["lag"]), ("streams", 7))
+
+    def test_share_group(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        topics = [{"TopicName": "orders", "Partitions": [{"StartOffset": 1}]}]
+        self.call("AlterShareGroupOffsets", 0, GroupId="g", Topics=topics)
+        self.api("/groups/g/offsets", {"to": "offset", "offset": 4})
+        group = self.api("/groups/g")
+        self.assertEqual((group["type"], group["lag"], group["lag_seconds"] // 3600), ("share", 6, 2))
+        self.assertEqual(list(self.problems()), ["no_members"])
+        self.call("ShareGroupHeartbeat", 1, GroupId="g", MemberId="m", SubscribedTopicNames=["orders"])
+        self.assertEqual(list(self.problems()), ["not_committing"])
+
+    def test_an_open_transaction_blocks_but_a_marker_does_not(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.call("FindCoordinator", 3, Key="pay", KeyType=1)
+        producer = Producer({"bootstrap.servers": self.bootstrap, "transactional.id": "pay"})
+        producer.list_topics("orders")
+        producer.init_transactions()
+        producer.begin_transaction()
+        producer.produce("orders", b"v")
+        producer.commit_transaction()
+        self.commit(11)
+        self.join()
+        self.wait_until(lambda: self.api("/groups/g")["lag"] == 1, "the marker")
+        self.assertEqual(self.problems(), {})
+        producer.begin_transaction()
+        producer.produce("orders", b"v")
+        producer.flush()
+        self.assertIn("transaction of pay", self.problems()["open_transaction"])
+
+    def test_reset(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.commit(6)
+        for body, status, offset in (
+            ({"to": "earliest", "dry_run": True}, 200, 6),
+            ({"to": "earliest", "dry_run": "true"}, 400, 6),
+            ({"to": "earliest", "topic": "orders", "partitions": [0, 1]}, 400, 6),
+            ({"to": "offset"}, 400, 6),
+            ({"to": "offset", "offset": 99}, 200, 10),
+            ({"to": "timestamp", "timestamp": BEGAN_MS - HOUR_MS}, 200, 5),
+            ({"to": "timestamp", "timestamp": BEGAN_MS}, 200, 10),
+            ({"to": "earliest", "topic": "orders", "partitions": [0]}, 200, 0),
+            ({"to": "latest"}, 200, 10),
+        ):
+            self.assertEqual(self.request("/groups/g/offsets", body).status, status, body)
+            self.assertEqual(self.api("/groups/g")["partitions"][0]["committed_offset"], offset)
+
+    def test_describe_alone_reveals_no_age_size_or_config(self) -> None:
+        self.start({**SETTINGS, **LOGIN})
+        self.fill()
+        self.commit(6)
+        self.tool("acls --add --allow-principal User:eve --operation Describe --group g")
+        self.assertEqual(self.api("/groups/g", user="eve")["topics"], [])
+        self.tool("acls --add --allow-principal User:eve --operation Describe --topic orders")
+        group = self.api("/groups/g", user="eve")
+        self.assertEqual((group["lag"], group["lag_seconds"]), (4, None))
+        topic = self.api("/topics/orders", user="eve")
+        for field in ("size_bytes", "configs", "cleanup_policy", "bytes_in_per_second"):
+            self.assertIsNone(topic[field], field)
+        self.assertIsNone(self.api("/cluster", user="eve")["quorum"])
+        self.assertEqual(self.request("/groups/g/offsets", {"to": "latest"}, "eve").status, 403)
+
+    def test_cluster(self) -> None:
+        first, second = self.start_cluster(SETTINGS)
+        self.bootstrap = first.bootstrap
+        for name, replicas in (("__consumer_offsets", "1"), ("spread", "1:2"), ("lone", "2")):
+            self.tool(f"topics --create --topic {name} --replica-assignment {replicas}")
+        self.fill()
+        self.commit(6)
+        self.wait_until(lambda: self.api("/groups/g")["lag"] == 4, "broker 2's metadata")
+        self.api("/groups/g/offsets", {"to": "earliest"})
+        group = self.api("/groups/g")
+        self.assertEqual((group["lag"], group["lag_seconds"] // 3600), (10, 2))
+        self.assertEqual(self.api("/cluster")["quorum"]["leader"], 1)
+        second.stop()
+        self.broker = first
+        self.wait_until(lambda: self.api("/cluster")["brokers"][1]["fenced"], "the fencing")
+        unhealthy = self.api("/cluster")["unhealthy_partitions"]
+        self.assertEqual([(one["topic"], one["leader"]) for one in unhealthy], [("lone", None), ("spread", 1)])
+        self.assertIsNone(self.api("/topics/lone")["records"])
+        self.wait_until(lambda: any(one["bytes_in_per_second"] for one in self.api("/history")["samples"]), "the rate")

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/admin/console/overview/cluster_reader.h"
+#include "server/admin/console/overview/group_view.h"
+
+namespace gneiss::server::console {
+
+// The last version of OffsetFetch and OffsetCommit that has topic names.
+inline constexpr std::int16_t kOffsetsVersionWithNames = 9;
+
+struct GroupListing {
+  std::vector<GroupView> groups;  // by name; not described
+  std::vector<BrokerId> unreachable;
+};
+
+GroupListing ListClusterGroups(ClusterReader& reader);
+// Adds the members, their assignments and the committed offsets.
+Result<GroupView> DescribeListedGroup(ClusterReader& reader, GroupView group);
+Result<GroupView> DescribeNamedGroup(ClusterReader& reader, const std::string& name);
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "server/admin/console/overview/cluster_reader.h"
+#include "server/admin/console/overview/history.h"
+#include "server/admin/console/overview/stall_tracker.h"
+
+// One function per route; docs/console-api.md describes them.
+namespace gneiss::server::console {
+
+using JsonResult = Result<boost::json::object>;
+
+JsonResult GetTopics(ClusterReader& reader, const History& history);
+JsonResult GetTopic(ClusterReader& reader, const History& history);
+JsonResult PostTopic(ClusterReader& reader);
+JsonResult GetGroups(ClusterReader& reader, StallTracker& stalls);
+JsonResult GetGroup(ClusterReader& reader, StallTracker& stalls);
+JsonResult PostOffsets(ClusterReader& reader);
+JsonResult GetCluster(ClusterReader& reader);
+
+}  // namespace gneiss::server::console

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <unordered_map>
+
+#include "protocol/base/clock.h"
+#include "protocol/base/ids.h"
+#include "protocol/base/mutex.h"
+
+namespace gneiss::server::console {
+
+// StallTracker remembers since when a group's next record has been the same, because OffsetFetch
+// does not return commit times. It starts over when it is full. Threads: any.
+class StallTracker {
+ public:
+  // Seconds since the first of the consecutive calls with this offset.
+  double Observe(const std::string& group, const TopicPartition& tp, std::int64_t offset,
+                 TimePoint now) EXCLUDES(mutex_);
+
+ private:
+  static constexpr std::size_t kEntriesMax = 100'000;
+
+  struct Entry {
+    std::int64_t offset;
+    TimePoint since;
+  };
+
+  Mutex mutex_;
+  std::unordered_map<std::size_t, Entry> entries_ GUARDED_BY(mutex_);  // by a hash of the names
+};
+
+}  // namespace gneiss::server::console
