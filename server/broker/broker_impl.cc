@@ -570,8 +570,13 @@ Status BrokerImpl::Serve() {
 
 RequestSender& BrokerImpl::Sender() {
   if (sender_ == nullptr) {
+    HostPort address;
+    if (const ListenerSet::Listeners open = listeners(); !open.empty()) {
+      address = {.host = open.front()->config().host, .port = open.front()->port()};
+    }
     sender_ = std::make_unique<RequestSender>(
-        *this, tasks_, cluster_ != nullptr ? &cluster_->console_peers() : nullptr);
+        *this, tasks_, cluster_ != nullptr ? &cluster_->console_peers() : nullptr,
+        std::move(address));
   }
   return *sender_;
 }

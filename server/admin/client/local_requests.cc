@@ -17,8 +17,10 @@ namespace {
 
 constexpr std::chrono::seconds kLocalRequestTimeout{30};
 
-ConnectionInfo ConnectionOf(const ClientIdentity& client, const BrokerConfig& config) {
+ConnectionInfo ConnectionOf(const ClientIdentity& client, const BrokerConfig& config,
+                            const HostPort& address) {
   ConnectionInfo connection;
+  connection.advertised = {.host = address.host, .port = address.port};
   connection.listener = config.inter_broker_listener;  // every broker has it
   connection.principal = client.principal;
   connection.client_host = "/" + client.host;
@@ -34,7 +36,7 @@ class LocalRequests::Context final : public RequestContext {
           std::size_t bytes)
       : owner_(owner),
         client_(client),
-        connection_(ConnectionOf(client, owner.broker_.config())),
+        connection_(ConnectionOf(client, owner.broker_.config(), owner.address_)),
         key_(key),
         version_(version),
         bytes_(bytes) {}
@@ -91,7 +93,8 @@ class LocalRequests::Context final : public RequestContext {
   std::optional<Result<SharedBytes>> response_;
 };
 
-LocalRequests::LocalRequests(Broker& broker, LiveTasks& tasks) : broker_(broker), tasks_(tasks) {
+LocalRequests::LocalRequests(Broker& broker, LiveTasks& tasks, HostPort address)
+    : broker_(broker), tasks_(tasks), address_(std::move(address)) {
   loop_.Start();
 }
 

@@ -19,7 +19,7 @@ namespace gneiss::server {
 // Threads: any but an event loop.
 class LocalRequests {
  public:
-  LocalRequests(Broker& broker, LiveTasks& tasks);
+  LocalRequests(Broker& broker, LiveTasks& tasks, HostPort address);
 
   // From the body of a request to the body of its response. Blocks.
   Result<SharedBytes> Serve(const ClientIdentity& client, const ServedApi& api,
@@ -35,6 +35,7 @@ class LocalRequests {
 
   Broker& broker_;
   LiveTasks& tasks_;
+  const HostPort address_;
   LoopMetrics metrics_{ServedApis()};  // not exported: the request metrics are those of clients
   Mutex mutex_;
   CondVar changed_;

@@ -22,8 +22,10 @@ constexpr std::chrono::seconds kSilentBrokerBackoff{10};
 
 }  // namespace
 
-RequestSender::RequestSender(Broker& broker, LiveTasks& tasks, PeerCalls* peers)
-    : broker_(broker), peers_(peers), local_(std::make_unique<LocalRequests>(broker, tasks)) {}
+RequestSender::RequestSender(Broker& broker, LiveTasks& tasks, PeerCalls* peers, HostPort address)
+    : broker_(broker),
+      peers_(peers),
+      local_(std::make_unique<LocalRequests>(broker, tasks, std::move(address))) {}
 
 RequestSender::~RequestSender() = default;
 
@@ -43,7 +45,9 @@ Result<ResponseBody> RequestSender::Send(const ClientIdentity& client, BrokerId 
   return ResponseBody{.reader = wire::Reader(std::move(body)), .version = version};
 }
 
-Result<ResponseBody> RequestSender::SendRemotely(const ClientIdentity& client, BrokerId to, const ServedApi& api, const RequestToSend& request) {
+Result<ResponseBody> RequestSender::SendRemotely(const ClientIdentity& client, BrokerId to,
+                                                 const ServedApi& api,
+                                                 const RequestToSend& request) {
   const std::string name = "broker " + std::to_string(to.value());
   if (peers_ == nullptr) return Fail(Errc::kNotFound, "unknown " + name);
   {
@@ -53,8 +57,10 @@ Result<ResponseBody> RequestSender::SendRemotely(const ClientIdentity& client, B
       return Fail(Errc::kTimedOut, name + " does not respond");
     }
   }
-  const Access access(broker_.config().authorizer, client.principal, client.host, broker_.metadata().image());
-  Result<ResponseBody> body = SendToPeer(*peers_, to, {.client = client, .access = access, .api = api, .request = request});
+  const Access access(broker_.config().authorizer, client.principal, client.host,
+                      broker_.metadata().image());
+  Result<ResponseBody> body =
+      SendToPeer(*peers_, to, {.client = client, .access = access, .api = api, .request = request});
   if (!body && body.error().code == Errc::kTimedOut) {
     const MutexLock lock(mutex_);
     retry_at_[to] = Clock::System().Now() + kSilentBrokerBackoff;

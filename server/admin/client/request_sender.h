@@ -14,6 +14,7 @@
 #include "protocol/base/result.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
+#include "server/base/host_port.h"
 #include "server/base/principal.h"
 
 namespace gneiss::server {
@@ -48,8 +49,9 @@ struct ResponseBody {
 // of its own, so they delay no connection. Threads: any but an event loop.
 class RequestSender {
  public:
-  // All three outlive it. Without `peers` only this broker can be reached.
-  RequestSender(Broker& broker, LiveTasks& tasks, PeerCalls* peers = nullptr);
+  // The first three outlive it. Without `peers` only this broker can be reached. `address` is what
+  // a standalone broker reports as its own.
+  RequestSender(Broker& broker, LiveTasks& tasks, PeerCalls* peers, HostPort address);
   // REQUIRES: no call is in progress, and no handler still runs after a timeout or a Stop.
   ~RequestSender();
 
@@ -62,7 +64,8 @@ class RequestSender {
   void Stop();
 
  private:
-  Result<ResponseBody> SendRemotely(const ClientIdentity& client, BrokerId to, const ServedApi& api, const RequestToSend& request) EXCLUDES(mutex_);
+  Result<ResponseBody> SendRemotely(const ClientIdentity& client, BrokerId to, const ServedApi& api,
+                                    const RequestToSend& request) EXCLUDES(mutex_);
   Status AwaitThrottle(const ClientIdentity& client) EXCLUDES(mutex_);
 
   Broker& broker_;

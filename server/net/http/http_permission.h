@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
-#include <functional>
 
 #include "server/metadata/acl.h"
 #include "server/net/http/http_message.h"

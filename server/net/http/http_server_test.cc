@@ -2,14 +2,15 @@
 #include "server/net/http/http_server.h"
 
 #include <algorithm>
+#include <atomic>
 #include <future>
 #include <new>
 #include <string>
-#include <atomic>
 #include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -17,7 +18,6 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/write.hpp>
-#include <poll.h>
 
 #include "engine/testing/temp_dir.h"
 #include "server/base/limits.h"
