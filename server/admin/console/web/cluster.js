@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+// Brokers, the controller quorum, unhealthy partitions and the upstream link.
+
+import { get } from "./api.js";
+import { h } from "./dom.js";
+import { bytes, count, seconds, UNKNOWN, words } from "./format.js";
+import { badge, card, heading, link, live, stats, table, topicLink } from "./widgets.js";
+
+export const REPLICA_COLUMNS = [
+  ["Leader", ({ leader }) => leader ?? badge("Offline", "bad")],
+  ["Replicas", ({ replicas }) => replicas.join(", ")],
+  [
+    "In sync",
+    ({ isr, replicas }) =>
+      badge(isr.join(", ") || "None", isr.length < replicas.length ? "warning" : "good"),
+  ],
+];
+const UNHEALTHY_COLUMNS = [
+  [
+    "Partition",
+    ({ topic, partition }) => link(`${topic}-${partition}`, ["topics", topic, "partitions"]),
+    ".name",
+  ],
+  ...REPLICA_COLUMNS,
+];
+const BROKER_COLUMNS = [
+  ["ID", ({ id }) => h("b", id)],
+  ["Status", ({ fenced }) => (fenced ? badge("Fenced", "bad") : badge("Active", "good"))],
+  [
+    "Address",
+    ({ host, port }) =>
+      host ? h("code", host.includes(":") ? `[${host}]` : host, ":", port) : UNKNOWN,
+  ],
+  ["Rack", ({ rack }) => rack ?? UNKNOWN, ".secondary"],
+  ["Leaders", (broker) => count(broker.leaders), ".number"],
+  ["Replicas", (broker) => count(broker.replicas), ".number"],
+  ["Disk free", (broker) => bytes(broker.disk_free_bytes), ".number"],
+  ["Disk total", (broker) => bytes(broker.disk_total_bytes), ".number"],
+];
+const QUORUM_COLUMNS = [
+  ["Node", ({ id }) => h("b", id)],
+  ["Role", ({ role }) => badge(words(role), role === "leader" ? "good" : "neutral")],
+  ["Log end offset", (replica) => count(replica.log_end_offset), ".number"],
+  ["Lag", (replica) => count(replica.lag), ".number"],
+];
+const UPSTREAM_COLUMNS = [
+  [
+    "Topic",
+    ({ name, stopped }) =>
+      h(
+        "div.row",
+        topicLink(name),
+        stopped.map((reason) => badge(`Stopped: ${words(reason)}`, "bad")),
+      ),
+    ".name",
+  ],
+  ["Lag", (topic) => count(topic.lag), ".number"],
+  ["Time lag", (topic) => seconds(topic.lag_seconds), ".number"],
+  ["Dropped records", (topic) => count(topic.dropped_records), ".number"],
+];
+
+export function clusterStats(cluster) {
+  const active = cluster.brokers.filter(({ fenced }) => !fenced);
+  return stats({
+    "Active brokers": `${active.length} of ${cluster.brokers.length}`,
+    Topics: count(cluster.topic_count),
+    Partitions: count(cluster.partition_count),
+    "Under-replicated": count(cluster.under_replicated),
+    Offline: count(cluster.offline),
+  });
+}
+
+function quorumCard(quorum) {
+  return card(
+    "Controller quorum",
+    table(
+      QUORUM_COLUMNS,
+      quorum?.replicas ?? [],
+      "No controller responds, or you lack the Describe permission on the cluster.",
+    ),
+    quorum &&
+      h("footer", `Leader epoch ${quorum.epoch} · high watermark ${count(quorum.high_watermark)}`),
+  );
+}
+
+function upstreamCard({ connected, topics, cluster_id: id }) {
+  const state = connected ? badge("Connected", "good") : badge("Disconnected", "bad");
+  return card(
+    h("span.row", "Upstream link", state),
+    table(UPSTREAM_COLUMNS, topics, "This broker leads no linked partition."),
+    id && h("footer", "Upstream cluster ID ", h("code", id)),
+  );
+}
+
+function render(cluster) {
+  return [
+    clusterStats(cluster),
+    card(
+      "Brokers",
+      table(BROKER_COLUMNS, cluster.brokers, "No brokers."),
+      h("footer", "Cluster ID ", h("code", cluster.cluster_id)),
+    ),
+    quorumCard(cluster.quorum),
+    cluster.upstream && upstreamCard(cluster.upstream),
+    card(
+      "Offline and under-replicated partitions",
+      table(
+        UNHEALTHY_COLUMNS,
+        cluster.unhealthy_partitions,
+        "Every partition has a leader, and all replicas are in sync.",
+      ),
+    ),
+  ];
+}
+
+export function clusterPage(page) {
+  return [
+    heading("Cluster"),
+    live(page.signal, (signal) => get(["cluster"], {}, signal), render).element,
+  ];
+}

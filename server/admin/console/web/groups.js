@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of groups.
+
+import { get } from "./api.js";
+import { h } from "./dom.js";
+import { count, seconds, words } from "./format.js";
+import {
+  badge,
+  card,
+  heading,
+  link,
+  nameFilter,
+  notice,
+  paged,
+  table,
+  topicLink,
+} from "./widgets.js";
+
+const TOPICS_SHOWN = 2;
+
+export const problemBadge = (reason) => badge(words(reason), "warning");
+
+function statusCell({ problems, state }) {
+  if (problems.length === 0) return badge(state, state === "Stable" ? "good" : "neutral");
+  return h("div.row", [...new Set(problems.map(({ reason }) => reason))].map(problemBadge));
+}
+
+function topicsCell({ topics }) {
+  const hidden = topics.length - TOPICS_SHOWN;
+  return h(
+    "div.row",
+    topics.slice(0, TOPICS_SHOWN).map(topicLink),
+    hidden > 0 && h("span.muted", `+${count(hidden)}`),
+  );
+}
+
+export const GROUP_COLUMNS = [
+  ["Group", ({ name }) => link(name, ["groups", name]), ".name"],
+  ["Status", statusCell],
+  ["Type", ({ type }) => words(type), ".secondary"],
+  ["Topics", topicsCell, ".name.secondary"],
+  ["Members", (group) => count(group.member_count), ".number.secondary"],
+  ["Lag", (group) => count(group.lag), ".number"],
+  ["Time lag", (group) => seconds(group.lag_seconds), ".number.secondary"],
+];
+
+export const NO_GROUPS = "No groups yet. They appear here when a consumer joins one.";
+
+export function unreachableNotice({ unreachable_brokers: brokers }) {
+  return (
+    brokers.length > 0 &&
+    notice(
+      "warning",
+      "Some groups are missing",
+      `These brokers do not respond: ${brokers.join(", ")}.`,
+    )
+  );
+}
+
+export function groupsPage(page) {
+  const list = paged(
+    page,
+    (query, signal) => get(["groups"], query, signal),
+    (data, pager) => [
+      h("div.stack", unreachableNotice(data)),
+      card(
+        null,
+        table(
+          GROUP_COLUMNS,
+          data.groups,
+          page.query.q ? "No group matches the filter." : NO_GROUPS,
+        ),
+        pager(data.total),
+      ),
+    ],
+  );
+  return [heading("Groups"), h("div.row", nameFilter(page, list, "Filter groups")), list.element];
+}

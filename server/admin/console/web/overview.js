@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// The first page: what needs attention, and this broker's recent history.
+
+import { get, poll } from "./api.js";
+import { Chart } from "./chart.js";
+import { clusterStats } from "./cluster.js";
+import { h, replace } from "./dom.js";
+import { byteRate, bytes, milliseconds, plural, rate } from "./format.js";
+import { GROUP_COLUMNS, NO_GROUPS, unreachableNotice } from "./groups.js";
+import { card, heading, link, live, notice, table } from "./widgets.js";
+
+const GROUPS_CHECKED = 200;
+const GROUPS_SHOWN = 5;
+// Title, format, and the field of a sample for each series.
+const PLOTS = [
+  ["Throughput", byteRate, { In: "bytes_in_per_second", Out: "bytes_out_per_second" }],
+  ["Rates", rate, { "Records in": "records_in_per_second", Requests: "requests_per_second" }],
+  ["Produce latency", milliseconds, { p50: "produce_p50_ms", p99: "produce_p99_ms" }],
+  ["Disk", bytes, { Used: "disk_used_bytes", Free: "disk_free_bytes" }],
+];
+
+function clusterNotice({ offline, under_replicated: underReplicated, brokers, upstream }) {
+  const fenced = brokers.filter((broker) => broker.fenced).length;
+  const findings = [
+    offline > 0 && plural(offline, "offline partition"),
+    underReplicated > 0 && plural(underReplicated, "under-replicated partition"),
+    fenced > 0 && plural(fenced, "fenced broker"),
+    upstream?.connected === false && "The upstream link is disconnected",
+    upstream?.topics.some(({ stopped }) => stopped.length > 0) && "A linked topic has stopped",
+  ].filter(Boolean);
+  return (
+    findings.length > 0 &&
+    notice(
+      offline > 0 ? "bad" : "warning",
+      findings.join(" · "),
+      link("Show the cluster", ["cluster"]),
+    )
+  );
+}
+
+function groupsCard({ groups, total }) {
+  const stuck = (group) => group.problems.length > 0;
+  const ranked = groups.toSorted((a, b) => stuck(b) - stuck(a) || b.lag - a.lag);
+  const stuckCount = groups.filter(stuck).length;
+  return card(
+    stuckCount > 0 ? `${plural(stuckCount, "group")} to check` : "Groups with the most lag",
+    table(GROUP_COLUMNS, ranked.slice(0, GROUPS_SHOWN), NO_GROUPS),
+    total > GROUPS_SHOWN &&
+      h(
+        "footer",
+        total > groups.length && `Of the first ${groups.length} by name. `,
+        link(`Show all ${plural(total, "group")}`, ["groups"]),
+      ),
+  );
+}
+
+function plots(pageSignal) {
+  const charts = PLOTS.map(([title, format]) => new Chart(title, format));
+  const grid = h(
+    "div.columns",
+    charts.map(({ element }) => element),
+  );
+  const region = h("div.stack");
+  const show = ({ samples }) => {
+    const column = (key) => samples.map((sample) => sample[key]);
+    for (const [index, [, , fields]] of PLOTS.entries()) {
+      charts[index].update(
+        column("timestamp"),
+        Object.entries(fields).map(([name, key]) => ({ name, values: column(key) })),
+      );
+    }
+    if (!grid.isConnected)
+      replace(region, grid, h("small.muted", "The plots cover this broker, for up to 15 minutes."));
+  };
+  poll(
+    pageSignal,
+    (signal) => get(["history"], {}, signal),
+    show,
+    (error) => replace(region, notice("neutral", "No plots", error.message)),
+  );
+  return region;
+}
+
+export function overviewPage(page) {
+  const summary = live(
+    page.signal,
+    (signal) =>
+      Promise.all([
+        get(["cluster"], {}, signal),
+        get(["groups"], { limit: GROUPS_CHECKED }, signal),
+      ]),
+    ([cluster, groups]) => [
+      h("div.stack", clusterNotice(cluster), unreachableNotice(groups)),
+      clusterStats(cluster),
+      groupsCard(groups),
+    ],
+  );
+  return [heading("Overview"), summary.element, plots(page.signal)];
+}

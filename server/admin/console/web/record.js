@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+// One row of the record list, which expands to the whole record.
+
+import { toast } from "./dialog.js";
+import { h, replace } from "./dom.js";
+import { bytes, count, timestamp, UNKNOWN, words } from "./format.js";
+import { blockValue, inlineValue } from "./value.js";
+import { badge, button, errorNotice, facts, icon } from "./widgets.js";
+
+const TRANSACTION_TONES = { aborted: "bad", unstable: "warning" };
+const TRANSACTIONS = {
+  committed: "Committed",
+  aborted: "Aborted: read_committed consumers skip it",
+  unstable: "Unstable: this or an earlier transaction is open",
+};
+
+function preview({ control, transaction, value }) {
+  if (control) return badge(`${words(control)} marker`);
+  const tone = TRANSACTION_TONES[transaction];
+  return [tone && badge(words(transaction), tone), inlineValue(value)];
+}
+
+function copyButton(title, text) {
+  const copy = () =>
+    navigator.clipboard.writeText(text).then(
+      () => toast("Copied."),
+      (error) => toast(error.message),
+    );
+  // Browsers offer the clipboard only on HTTPS and loopback.
+  return (
+    navigator.clipboard && button("Copy", copy, { class: "plain", "aria-label": `Copy ${title}` })
+  );
+}
+
+function valueSection(title, value) {
+  const remarks =
+    value &&
+    h(
+      "div.row.muted",
+      value.truncated && badge("Truncated", "warning"),
+      bytes(value.size),
+      copyButton(title, value.data),
+    );
+  return h("section", h("div.row.spread", h("h3", title), remarks), blockValue(value));
+}
+
+function metadata(record) {
+  const { producer } = record;
+  return facts([
+    ["Timestamp", `${timestamp(record.timestamp)} local time`],
+    [record.timestamp_type, record.timestamp],
+    ["Producer", producer ? `ID ${producer.id}, epoch ${producer.epoch}` : "Not idempotent"],
+    ["Sequence", producer?.sequence ?? UNKNOWN],
+    [
+      "Transaction",
+      record.control ? preview(record) : (TRANSACTIONS[record.transaction] ?? "None"),
+    ],
+    ["Compression", record.compression],
+    ["Leader epoch", record.leader_epoch],
+  ]);
+}
+
+function headerSection({ headers, header_count: total }) {
+  const shown = headers.length < total ? `${count(headers.length)} of ` : "";
+  const entries = headers.map(({ key, value }) => [h("code", key), inlineValue(value, Infinity)]);
+  return h("section", h("h3", `Headers (${shown}${count(total)})`), facts(entries));
+}
+
+function details(record, action) {
+  return [
+    h("div.stack", valueSection("Key", record.key), valueSection("Value", record.value), action),
+    h("div.stack", metadata(record), headerSection(record)),
+  ];
+}
+
+function recordBody(record, loadWhole) {
+  const body = h("div.record-body");
+  const load = () =>
+    loadWhole(record).then(
+      (whole) => replace(body, details(whole)),
+      (error) => replace(body, details(record, errorNotice(error))),
+    );
+  const values = [record.key, record.value, ...record.headers.map(({ value }) => value)];
+  replace(
+    body,
+    details(record, values.some((value) => value?.truncated) && button("Load up to 1 MiB", load)),
+  );
+  return body;
+}
+
+function columns(selector, [marker, partition, offset, time, key, value]) {
+  return h(
+    `${selector}.record-columns`,
+    marker,
+    h("span", partition),
+    h("span", offset),
+    h("span.muted.secondary", time),
+    h("span", key),
+    h("span", value),
+  );
+}
+
+export const recordTitles = () =>
+  columns("div.muted", [h("span"), "Partition", "Offset", "Timestamp", "Key", "Value"]);
+
+// loadWhole(record) reads the record again with the largest limit on its fields.
+export function recordRow(record, loadWhole) {
+  const position = [record.partition, record.offset, timestamp(record.timestamp)].map((text) =>
+    h("code", text),
+  );
+  const key = !record.control && inlineValue(record.key);
+  const row = h(
+    "details.record",
+    columns("summary", [icon("expand"), ...position, key, preview(record)]),
+  );
+  row.addEventListener("toggle", () => row.append(recordBody(record, loadWhole)), { once: true });
+  return row;
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// Renders a key, a value or a header value: { format, data, size, truncated }, or null.
+
+import { h } from "./dom.js";
+
+const PREVIEW_CHARACTERS = 240;
+const HEX_ROW_BYTES = 16;
+// Larger documents are shown as written; highlighting takes an element for each token.
+const HIGHLIGHT_CHARACTERS_MAX = 200_000;
+const INDENT_MAX = 40;
+const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\],:]|[^\s{}[\],:]+/g;
+
+const hexBytes = (data) => data.match(/../g) ?? [];
+
+// Works on tokens, because JSON.parse() would round large numbers and drop duplicate names.
+function indentedJson(text) {
+  let depth = 0;
+  const newline = (change) => {
+    depth = Math.max(0, depth + change);
+    return `\n${"  ".repeat(Math.min(depth, INDENT_MAX))}`;
+  };
+  return (text.match(JSON_TOKEN) ?? []).map((token, index, tokens) => {
+    if (token === "{" || token === "[") return token + newline(1);
+    if (token === "}" || token === "]") return newline(-1) + token;
+    if (token === ",") return token + newline(0);
+    if (token === ":") return ": ";
+    if (tokens[index + 1] === ":") return h("span.json-name", token);
+    return h(token.startsWith('"') ? "span.json-string" : "span.json-literal", token);
+  });
+}
+
+function hexDump(data) {
+  const all = hexBytes(data);
+  const lines = [];
+  for (let start = 0; start < all.length; start += HEX_ROW_BYTES) {
+    const row = all.slice(start, start + HEX_ROW_BYTES);
+    const ascii = String.fromCharCode(...row.map((byte) => Number.parseInt(byte, 16))).replace(
+      /[^ -~]/g,
+      ".",
+    );
+    lines.push(
+      `${start.toString(16).padStart(6, "0")}  ${row.join(" ").padEnd(3 * HEX_ROW_BYTES)} ${ascii}`,
+    );
+  }
+  return lines.join("\n");
+}
+
+export function inlineValue(value, characters = PREVIEW_CHARACTERS) {
+  if (value === null || value.size === 0) return h("i.muted", value ? "empty" : "null");
+  const text = value.data.slice(0, characters);
+  const ellipsis = (value.truncated || text.length < value.data.length) && "…";
+  return value.format === "hex"
+    ? h("code.json-literal", hexBytes(text).join(" "), ellipsis)
+    : h("code", text, ellipsis);
+}
+
+export function blockValue(value) {
+  if (!value?.size) return h("pre", inlineValue(value));
+  if (value.format === "hex") return h("pre.hex", hexDump(value.data));
+  const highlight = value.format === "json" && value.data.length <= HIGHLIGHT_CHARACTERS_MAX;
+  return h("pre", highlight ? indentedJson(value.data) : value.data);
+}
