@@ -44,6 +44,11 @@ if(GNEISS_TESTS)
                 --build_dir=${PROJECT_BINARY_DIR} ${task})
       set_tests_properties(${task}_python PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
     endforeach()
+    add_test(NAME lint_web
+      COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_web.py
+              --build_dir=${PROJECT_BINARY_DIR})
+    set_tests_properties(lint_web PROPERTIES TIMEOUT 300)
+    gneiss_long_test(lint_web 5)
     add_test(NAME lint_cpp
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py lint)
     add_test(NAME lint_cpp_test
