@@ -50,7 +50,7 @@ TEST_F(StreamsShardTest, EmptyGroupsMigrateBothWaysAndKeepTheirOffsets) {
 }
 
 TEST_F(StreamsShardTest, FailedWriteIsRepeatedBeforeTheNextResponse) {
-  SetAppends(FakePartitionLog::Appends::kRefused);
+  SetAppends(testing::FakePartitionLog::Appends::kRefused);
   EXPECT_EQ(SendStreams(StreamsJoin("a", "p")), ErrorCode::kNotCoordinator);
   SetAppends(FakePartitionLog::Appends::kTaken);
   EXPECT_EQ(SendStreams(StreamsJoin("a", "p")), ErrorCode::kNone);
