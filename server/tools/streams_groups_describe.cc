@@ -97,7 +97,7 @@ void PrintStreamsOffsets(Cluster& cluster, const Options& options,
   const auto starts = AllOf(ListOffsets(cluster, partitions, kEarliest));
   std::vector<Row> rows;
   for (const auto& [partition, end] : AllOf(ListOffsets(cluster, partitions, kLatest))) {
-    const auto [offset, epoch] = committed[partition];
+    const auto& [offset, epoch, metadata] = committed[partition];
     rows.push_back({group.group_id, partition.topic, std::to_string(partition.partition),
                     NumberOrDash(offset), NumberOrDash(epoch), std::to_string(end),
                     std::to_string(end - (offset < 0 ? starts.at(partition) : offset))});
