@@ -62,9 +62,9 @@ void KeepExpiredRecords(const Seed& seed, const server::Broker& broker,
     if (configs["cleanup.policy"] == "compact") continue;
     const std::string& own = configs["retention.ms"];
     const std::int64_t retention_ms = server::ParseNumber<std::int64_t>(own).value_or(default_ms);
-    if (retention_ms < 0 || ages[topic.name] <= retention_ms) continue;
+    if (retention_ms < 0 || ages[topic.name] <= retention_ms / 2) continue;
     if (own.empty()) topic.configs.emplace_back("retention.ms", "-1");
-    LOG(WARNING) << "seed: records are older than retention.ms, "
+    LOG(WARNING) << "seed: records are near or past retention.ms, "
                  << (own.empty() ? "setting it to -1" : "and will be deleted")
                  << " topic=" << topic.name;
   }
