@@ -169,7 +169,7 @@ class PartitionScanner {
   // Fetch only reads forward, so this looks for a window below the position that one fetch covers.
   Status Backward() {
     const std::int64_t log_start = partition_.log_start_offset;
-    auto window = static_cast<std::int64_t>(options_.limit);
+    std::int64_t window = 1;  // always covered: progress even if a quota allows only one fetch
     while (!MustStop()) {
       const std::int64_t end = partition_.position;
       const std::int64_t from = std::max(log_start, end - window);
@@ -179,18 +179,25 @@ class PartitionScanner {
         window = std::min(reached - from, (end - from) / 2);
         continue;
       }
-      std::size_t bytes = 0;
+      std::int64_t bytes = 0;
       for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch) {
         if (batch->base_offset() >= end) continue;
-        bytes += batch->view.bytes().size();
+        bytes += std::ssize(batch->view.bytes());
         GNEISS_RETURN_IF_ERROR(
             Consume(*batch, std::max(batch->base_offset(), log_start), partition_.position));
         if (MustStop()) return {};
       }
       partition_.position = std::min(partition_.position, from);
-      if (bytes < kScanFetchBytes / 2) window = std::min(2 * window, kScanWindowMax);
+      window = NextWindow(end - partition_.position, bytes);
     }
     return {};
+  }
+
+  // Grows from a page to three quarters of a fetch, judging by the last window.
+  std::int64_t NextWindow(std::int64_t offsets, std::int64_t bytes) const {
+    const std::int64_t fitting = offsets * kScanFetchBytes * 3 / 4 / (bytes + 1);
+    const std::int64_t wanted = std::max(static_cast<std::int64_t>(options_.limit), 4 * offsets);
+    return std::clamp<std::int64_t>(std::min(fitting, wanted), 1, kScanWindowMax);
   }
 
   bool IsHidden(const ScanBatch& batch) const {
