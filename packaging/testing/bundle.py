@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The broker with its shared libraries and their licenses, as a directory that runs anywhere."""
+
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+PROGRAMS = ["gneiss", "gneiss-tools"]
+# The C and C++ runtime, which manylinux requires of a system.
+SYSTEM_LIBRARY = re.compile(r"lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+)\.so")
+# By a file of each: the Debian packages that are compiled into the programs.
+COMPILED_IN = ["/usr/include/boost/version.hpp"]
+# For each GLIBCXX_3.4.N, the oldest manylinux_2_M whose libstdc++ has it.
+MANYLINUX_OF_GLIBCXX = {30: 35, 31: 39, 32: 39, 33: 39}
+
+
+def output(*command: str | Path) -> str:
+    return subprocess.check_output(command, text=True)
+
+
+def libraries(programs: list[Path]) -> dict[str, Path]:
+    """What the loader finds for the programs, by soname, without the system's runtime."""
+    found = re.findall(r"(\S+) => (/.*) \(0x", output("ldd", *programs))
+    return {name: Path(path) for name, path in found if not SYSTEM_LIBRARY.match(name)}
+
+
+def oldest_glibc(bundle: Path) -> int:
+    """M of the oldest manylinux_2_M that runs the bundle."""
+    files = [*(bundle / "bin" / name for name in PROGRAMS), *(bundle / "lib").iterdir()]
+    versions = output("readelf", "--version-info", *files)
+    glibc = max(map(int, re.findall(r"GLIBC_2\.(\d+)", versions)))
+    glibcxx = max(map(int, re.findall(r"GLIBCXX_3\.4\.(\d+)", versions)))
+    return max(glibc, MANYLINUX_OF_GLIBCXX[glibcxx])
+
+
+def copy_licenses(library_files: list[Path], target: Path) -> None:
+    shutil.copyfile(ROOT / "LICENSE", target / "gneiss")
+    # A package may list under /lib what the loader finds under /usr/lib, and the reverse.
+    patterns = [f"*/{file.parent.name}/{file.name}" for file in library_files]
+    owners = output("dpkg-query", "--search", *patterns, *COMPILED_IN)
+    for package in re.findall(r"^([^\s:]+):", owners, re.MULTILINE):
+        notice = Path("/usr/share/doc", package, "copyright")
+        shutil.copyfile(notice, target / package)
+        for common in re.findall(r"/usr/share/common-licenses/[\w.-]*\w", notice.read_text()):
+            shutil.copy(common, target)
+
+
+def assemble(bin_dir: Path, bundle: Path) -> None:
+    """Fills the new directory `bundle` from the programs in `bin_dir`."""
+    for name in ("bin", "lib", "licenses"):
+        (bundle / name).mkdir(parents=True)
+    needed = libraries([bin_dir / name for name in PROGRAMS])
+    for name, path in needed.items():
+        shutil.copyfile(path, bundle / "lib" / name)
+    copy_licenses(list(needed.values()), bundle / "licenses")
+    shutil.copy(HERE / "test-broker", bundle / "bin")
+    programs = [bundle / "bin" / name for name in PROGRAMS]
+    for program in programs:
+        output("strip", "-o", program, bin_dir / program.name)
+        # Unlike RUNPATH, RPATH applies to indirect dependencies and precedes LD_LIBRARY_PATH.
+        output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", program)
+    for name, path in libraries(programs).items():
+        if not path.resolve().is_relative_to(bundle.resolve()):
+            raise SystemExit(f"{name} is loaded from {path}, outside the bundle")

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package gneiss.junit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A broker process on a free port, with throw-away data. It ends with the JVM at the latest. */
+public final class GneissBroker implements AutoCloseable {
+  private static final Pattern READY =
+      Pattern.compile("ready listeners=[^:]+://([^, ]+)\\S* http=(\\S+).*? data_dir=(.*)");
+
+  private final Process process;
+  private final Path directory;
+  private final Matcher ready;
+  private String finalLog;
+
+  private GneissBroker(Process process, Path directory, Duration timeout) {
+    this.process = process;
+    this.directory = directory;
+    this.ready = waitUntilReady(timeout);
+  }
+
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /** The host:port of the first listener. */
+  public String getBootstrapServers() {
+    return ready.group(1);
+  }
+
+  /** The console, its JSON API and the metrics. */
+  public String getHttpUrl() {
+    return "http://" + ready.group(2);
+  }
+
+  /** The broker's data, removed by {@link #close}. */
+  public Path getDataDir() {
+    return Path.of(ready.group(3));
+  }
+
+  /** What the broker has logged. Also available after {@link #close}. */
+  public synchronized String getLog() {
+    if (finalLog != null) {
+      return finalLog;
+    }
+    try {
+      return new String(Files.readAllBytes(directory.resolve("broker.log")), UTF_8);
+    } catch (IOException e) {
+      return "cannot read the broker's log: " + e;
+    }
+  }
+
+  /** Kills the broker and removes its data. Further calls do nothing. */
+  @Override
+  public synchronized void close() {
+    finalLog = getLog();
+    try {
+      process.getOutputStream().close();
+      process.waitFor();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the launcher cleans up by itself
+    }
+  }
+
+  private Matcher waitUntilReady(Duration timeout) {
+    var output = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
+    var firstLine = new FutureTask<>(output::readLine);
+    new Thread(firstLine, "gneiss-start").start();
+    try {
+      String line = firstLine.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      Matcher matcher = READY.matcher(line == null ? "" : line);
+      if (!matcher.matches()) {
+        throw abort("the broker did not start", null);
+      }
+      return matcher;
+    } catch (TimeoutException e) {
+      throw abort("the broker was not ready after " + timeout.toMillis() + " ms", e);
+    } catch (ExecutionException e) {
+      throw abort("cannot read the broker's output", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw abort("interrupted while the broker started", e);
+    }
+  }
+
+  private IllegalStateException abort(String reason, Exception cause) {
+    close();
+    return new IllegalStateException(reason + ":\n" + getLog(), cause);
+  }
+
+  /** The options of {@link EmbeddedGneiss}, for a broker that the caller starts and closes. */
+  public static final class Builder {
+    private final List<String> topics = new ArrayList<>();
+    private final List<String> settings = new ArrayList<>();
+    private Path seed;
+    private Path snapshot;
+    private int partitions = 1;
+    private Duration timeout = Duration.ofMinutes(1);
+
+    private Builder() {}
+
+    public Builder seed(Path seed) {
+      this.seed = seed;
+      return this;
+    }
+
+    public Builder snapshot(Path snapshot) {
+      this.snapshot = snapshot;
+      return this;
+    }
+
+    public Builder topics(String... names) {
+      for (String name : names) {
+        if (!name.matches("[\\w.-]+")) {
+          throw new IllegalArgumentException(
+              "topic \"" + name + "\": use ASCII letters, digits, '.', '_' and '-'");
+        }
+        topics.add(name);
+      }
+      return this;
+    }
+
+    public Builder partitions(int partitions) {
+      this.partitions = partitions;
+      return this;
+    }
+
+    /** Adds settings, each as {@code name=value}. */
+    public Builder brokerProperties(String... properties) {
+      settings.addAll(List.of(properties));
+      return this;
+    }
+
+    /** How long the start may take; one minute by default. */
+    public Builder timeout(Duration timeout) {
+      this.timeout = timeout;
+      return this;
+    }
+
+    /**
+     * Returns a broker that is ready.
+     *
+     * @throws IllegalStateException with the broker's log, if it does not start
+     */
+    public GneissBroker start() {
+      if (seed != null && !topics.isEmpty()) {
+        throw new IllegalArgumentException(
+            "topics cannot be combined with seed: list the topics in the seed");
+      }
+      try {
+        Path launcher = NativeBundle.launcher();
+        Path directory = Files.createTempDirectory("gneiss-test-");
+        // Through sh, so that a noexec mount is a failed start like any other, and is cleaned up.
+        var command = new ArrayList<>(List.of("/bin/sh", launcher.toString(), directory.toString()));
+        command.addAll(flags(directory));
+        return new GneissBroker(new ProcessBuilder(command).start(), directory, timeout);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private List<String> flags(Path directory) throws IOException {
+      var flags = new ArrayList<String>();
+      if (snapshot == null) {
+        flags.add("--data_dir=" + directory.resolve("data"));
+      } else {
+        flags.addAll(List.of("--from=" + snapshot, "--scratch_dir=" + directory));
+      }
+      if (seed != null) {
+        flags.add("--seed=" + seed);
+      } else if (!topics.isEmpty()) {
+        flags.add("--seed=" + writeSeed(directory));
+      }
+      flags.add("--set=num.partitions=" + partitions);
+      settings.forEach(setting -> flags.add("--set=" + setting));
+      return flags;
+    }
+
+    private Path writeSeed(Path directory) throws IOException {
+      var lines = new ArrayList<String>();
+      for (String topic : topics) {
+        lines.add("{\"topic\":\"" + topic + "\",\"partitions\":" + partitions + "}");
+      }
+      return Files.write(directory.resolve("topics.jsonl"), lines);
+    }
+  }
+}
