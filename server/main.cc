@@ -210,6 +210,16 @@ JoinMode JoinModeOf(const CommandLine& line) {
   return line.standalone ? JoinMode::kOutOfCluster : JoinMode::kNone;
 }
 
+Status CheckHealthOf(BrokerConfig config, const CommandLine& line) {
+  const auto copy =
+      line.from.empty() ? std::nullopt : ThrowAwayCopy::FindNewest(line.from, line.scratch_dir);
+  if (copy) {
+    config.log_dirs = {*copy};
+    config.metadata_log_dir.reset();
+  }
+  return CheckHealth(config, line.health_address);
+}
+
 int Main(int argc, char** argv) {
   FLAGS_logtostderr = true;
   Result<CommandLine> line = ParseCommandLine(argc, argv);
@@ -224,7 +234,7 @@ int Main(int argc, char** argv) {
       line->standalone ? ParseBrokerConfig(line->properties) : ParseNodeConfig(line->properties);
   if (!parsed) return Refuse(parsed.error());
   if (line->command == CommandLine::Command::kHealth) {
-    const Status healthy = CheckHealth(parsed->config, line->health_address);
+    const Status healthy = CheckHealthOf(parsed->config, *line);
     return healthy ? EXIT_SUCCESS : Refuse(healthy.error());
   }
   if (line->command == CommandLine::Command::kSnapshot) {

@@ -273,15 +273,18 @@ void OverrideListeners(const ConfigMap& settings, CommandLine& line) {
   KeepOnlyListeners(line.properties);
 }
 
-// A container also takes --from and --seed as GNEISS_FROM and GNEISS_SEED.
+// GNEISS_FROM and GNEISS_SEED stand in for the flags. Containers use `run` as well as `container`,
+// often with a fixed --data_dir, and their health check has to find the copy.
 Status AddInitialData(ConfigMap variables, CommandLine& line) {
-  if (line.command == CommandLine::Command::kContainer || FLAGS_as_kafka) {
-    if (!WasGiven("from")) FLAGS_from = variables["GNEISS_FROM"];
-    if (!WasGiven("seed")) FLAGS_seed = variables["GNEISS_SEED"];
-  } else if (line.command != CommandLine::Command::kRun && !FLAGS_seed.empty()) {
+  using enum CommandLine::Command;
+  const bool runs = line.command == kRun || line.command == kContainer;
+  if (!runs && !FLAGS_seed.empty()) {
     return Fail(Errc::kInvalidArgument, "--seed is only valid with run and container");
   }
+  line.from = FLAGS_from;
   line.seed = FLAGS_seed;
+  if ((runs || line.command == kHealth) && !WasGiven("from")) line.from = variables["GNEISS_FROM"];
+  if (runs && !WasGiven("seed")) line.seed = variables["GNEISS_SEED"];
   return {};
 }
 
@@ -301,11 +304,10 @@ Status AddPaths(CommandLine& line) {
                 "--from creates its own data directory, so it is only valid with run and without "
                 "--data_dir; --scratch_dir sets its location");
   }
-  if (FLAGS_from.empty() && !FLAGS_scratch_dir.empty()) {
+  if (line.from.empty() && !FLAGS_scratch_dir.empty()) {
     return Fail(Errc::kInvalidArgument, "--scratch_dir is only valid with --from");
   }
   line.snapshot_to = FLAGS_to;
-  line.from = FLAGS_from;
   line.scratch_dir = FLAGS_scratch_dir;
   return {};
 }
@@ -321,7 +323,7 @@ Status AddPassage(CommandLine& line) {
   if (line.join && line.standalone) {
     return Fail(Errc::kInvalidArgument, "--join and --standalone are mutually exclusive");
   }
-  if (line.join && !FLAGS_from.empty()) {
+  if (line.join && !line.from.empty()) {
     return Fail(Errc::kInvalidArgument, "--join cannot be combined with --from");
   }
   // The file may be the one of the cluster's member.

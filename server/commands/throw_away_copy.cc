@@ -18,6 +18,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr char kCopyPrefix[] = "gneiss-run-";
+
 fs::path ScratchFor(const fs::path& original, const std::string& wanted, std::error_code& error) {
   if (!wanted.empty()) return fs::absolute(wanted, error);
   const fs::path beside = original.parent_path();
@@ -39,7 +41,7 @@ Result<std::unique_ptr<ThrowAwayCopy>> ThrowAwayCopy::Make(const std::string& fr
   const fs::path scratch = ScratchFor(original, scratch_dir, error);
   if (error) return Fail(Errc::kNotFound, "no scratch directory for the copy: " + error.message());
   const StopRequest stop;
-  std::string root = scratch / "gneiss-run-XXXXXX";
+  std::string root = scratch / (std::string(kCopyPrefix) + "XXXXXX");
   if (::mkdtemp(root.data()) == nullptr) {
     return Fail(Errc::kStorage, "cannot make a directory in " + scratch.string() + ": " +
                                     std::generic_category().message(errno));
@@ -57,6 +59,22 @@ Result<std::unique_ptr<ThrowAwayCopy>> ThrowAwayCopy::Make(const std::string& fr
             << " linked_bytes=" << report.files.linked_bytes
             << " copied_bytes=" << report.files.copied_bytes;
   return copy;
+}
+
+std::optional<fs::path> ThrowAwayCopy::FindNewest(const std::string& from,
+                                                  const std::string& scratch_dir) {
+  std::error_code error;
+  const fs::path scratch = ScratchFor(fs::canonical(from, error), scratch_dir, error);
+  std::optional<fs::path> newest;
+  fs::file_time_type newest_time = fs::file_time_type::min();
+  for (fs::directory_iterator it(scratch, error), end; !error && it != end; it.increment(error)) {
+    if (!it->path().filename().string().starts_with(kCopyPrefix)) continue;
+    const fs::file_time_type time = it->last_write_time(error);
+    if (time <= newest_time) continue;
+    newest = it->path() / "data";
+    newest_time = time;
+  }
+  return newest;
 }
 
 ThrowAwayCopy::~ThrowAwayCopy() {

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "protocol/base/result.h"
@@ -21,6 +22,9 @@ class ThrowAwayCopy {
   // says so. Errors are sentences for an operator.
   static Result<std::unique_ptr<ThrowAwayCopy>> Make(const std::string& from,
                                                      const std::string& scratch_dir);
+  // The data directory of the newest copy where Make would put one: in a container, its broker's.
+  static std::optional<std::filesystem::path> FindNewest(const std::string& from,
+                                                         const std::string& scratch_dir);
   ~ThrowAwayCopy();
   ThrowAwayCopy(const ThrowAwayCopy&) = delete;
   ThrowAwayCopy& operator=(const ThrowAwayCopy&) = delete;

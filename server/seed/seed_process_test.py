@@ -112,7 +112,9 @@ class SeedTest(unittest.TestCase):
         failed = self.run_program("export", "--bootstrap-server", self.address, "--topic=absent")
         self.assertEqual(failed.returncode, 1)
         for before in (EXAMPLE_YAML, EXAMPLE_JSON):
-            self.assertIn("invalid", self.refusal(self.seed(before + failed.stdout), "--data_dir=b"))
+            self.assertIn(
+                "invalid", self.refusal(self.seed(before + failed.stdout), "--data_dir=b")
+            )
 
     def test_what_the_broker_refuses_is_located_and_leaves_no_data(self) -> None:
         records = "  records:\n  - {key: k, value: a}\n"
@@ -131,7 +133,9 @@ class SeedTest(unittest.TestCase):
         }.items():
             with self.subTest(text):
                 self.assertIn(f"gneiss: seed:{place}: ", self.refusal(self.seed(TOPIC + text)))
-                self.assertCountEqual([p.name for p in self.data.iterdir()], ["FORMAT", "DIRECTORY_ID"])
+                self.assertCountEqual(
+                    [p.name for p in self.data.iterdir()], ["FORMAT", "DIRECTORY_ID"]
+                )
 
     def test_an_interrupted_seed_is_discarded(self) -> None:
         self.start(self.seed(TOPIC + "  records: [old]"))
@@ -183,8 +187,13 @@ class SeedTest(unittest.TestCase):
         self.seed(TOPIC + "  records: [b]")
         self.start("container", GNEISS_FROM="snapshot", GNEISS_SEED="seed")
         self.assertEqual(self.exported("value"), ["a", "b"])
-        self.start("container", GNEISS_FROM="snapshot")
+        self.kill()
+        self.start("--data_dir=unused", GNEISS_FROM="snapshot")
         self.assertEqual(self.exported("value"), ["a"])
+        # Without a plaintext listener, the health check needs the copy's control socket.
+        secured = ("--listeners=SSL://127.0.0.1:0", "--set=inter.broker.listener.name=SSL")
+        health = self.run_program("health", "--from=snapshot", *secured)
+        self.assertEqual(health.returncode, 0, health.stderr)
 
 
 if __name__ == "__main__":

@@ -127,6 +127,7 @@ Result<Seed> ReadSeed(const fs::path& path) {
   for (const fs::path& file : files) {
     GNEISS_ASSIGN_OR_RETURN(const std::string bytes, ReadAtMost(file, bytes_left));
     bytes_left -= bytes.size();
+    if (bytes.empty()) seed.warnings.push_back(file.string() + ": the file is empty");
     GNEISS_RETURN_IF_ERROR(AddSeedFile(file.string(), bytes, seed));
   }
   return seed;
