@@ -59,21 +59,23 @@ class ConsoleCase(CompatCase):
         return self.broker
 
     def start_cluster(self, settings: Mapping[str, object]) -> list[BrokerProcess]:
-        """Brokers 1 and 2; the first is also the controller."""
+        """Brokers 1 and 2, with a separate controller."""
         controller, first, second = (f"127.0.0.1:{reserve_port('127.0.0.1')}" for _ in range(3))
         common = {
-            "controller.quorum.voters": f"1@{controller}",
+            "controller.quorum.voters": f"9@{controller}",
             "controller.listener.names": "CONTROLLER",
             "offsets.topic.replication.factor": 1,
             **settings,
         }
-        return [
+        nodes = [
             self.start({**common, "node.id": node, "process.roles": roles, "listeners": listeners})
             for node, roles, listeners in (
-                (1, "broker,controller", f"PLAINTEXT://{first},CONTROLLER://{controller}"),
+                (9, "controller", f"CONTROLLER://{controller}"),
+                (1, "broker", f"PLAINTEXT://{first}"),
                 (2, "broker", f"PLAINTEXT://{second}"),
             )
         ]
+        return nodes[1:]
 
     def request(
         self,

@@ -68,12 +68,12 @@ class AccessTest(ConsoleCase):
                 self.assert_all_refused(403, headers={name: value})
 
     def test_a_secured_broker_needs_the_setting(self) -> None:
-        authorizer = {"authorizer.class.name": LOGIN["authorizer.class.name"]}
+        authorizer = {name: LOGIN[name] for name in ("authorizer.class.name", "super.users")}
         sasl = {"listeners": "SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms": "SCRAM-SHA-256"}
         http_login = {name: value for name, value in LOGIN.items() if name != "console.access"}
         for settings in (authorizer, sasl, http_login, sasl | {"console.access": "container"}):
             with self.subTest(settings):
-                self.start(settings | WRITABLE)
+                self.start(settings | WRITABLE, "--add_scram=SCRAM-SHA-256=[name=a,password=b]")
                 self.assert_all_refused(403, "admin")
                 self.assertEqual(self.request("/metrics", user="admin").status, 200)
 
