@@ -14,7 +14,9 @@ RECORDS = "/topics/t/records"
 class RecordsTest(ConsoleCase):
     def start_with_topic(self, partitions: int = 1) -> None:
         self.start({**WRITABLE, "transaction.state.log.num.partitions": 1})
-        self.api("/topics", {"name": "t", "partitions": partitions, "configs": {"retention.ms": "-1"}})
+        self.api(
+            "/topics", {"name": "t", "partitions": partitions, "configs": {"retention.ms": "-1"}}
+        )
 
     def producer(self, settings: dict[str, str]) -> Producer:
         producer = Producer({"bootstrap.servers": self.bootstrap, "log_level": 0, **settings})
@@ -36,7 +38,13 @@ class RecordsTest(ConsoleCase):
         self.start_with_topic()
         producer = self.producer({"compression.type": "zstd"})
         for n in range(10):
-            producer.produce("t", f"Value {n}", bytes([255, n % 5]), timestamp=1000 + 10 * n, headers={"h": f"#{n}"})
+            producer.produce(
+                "t",
+                f"Value {n}",
+                bytes([255, n % 5]),
+                timestamp=1000 + 10 * n,
+                headers={"h": f"#{n}"},
+            )
         producer.flush(DEADLINE_SECONDS)
         for query, expected in {
             "limit=3": list(range(10)),
@@ -65,7 +73,13 @@ class RecordsTest(ConsoleCase):
         self.assertIsNone(records.pop()["value"])
         self.assertEqual(
             [(record["value"]["format"], record["value"]["data"]) for record in records],
-            [("json", number), ("text", "{not json"), ("text", "äö"), ("hex", "00ff"), ("text", "")],
+            [
+                ("json", number),
+                ("text", "{not json"),
+                ("text", "äö"),
+                ("hex", "00ff"),
+                ("text", ""),
+            ],
         )
         self.assertEqual(records[0]["headers"], [{"key": "h", "value": None}])
         self.assertEqual(self.read("format=hex")[2]["value"]["data"], "c3a4c3b6")
