@@ -6,6 +6,7 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
 
+#include <system_error>
 #include <utility>
 
 #include "engine/base/rocks_status.h"
@@ -92,6 +93,8 @@ Result<std::optional<Value>> DecodeIfFound(const rocksdb::Status& status, std::s
 }  // namespace
 
 Result<std::shared_ptr<KeyStore>> KeyStore::Open(const std::filesystem::path& directory) {
+  std::error_code ignored;  // RocksDB would create it too, but logs an error first
+  std::filesystem::create_directory(directory, ignored);
   auto store = std::make_shared<KeyStore>();
   rocksdb::DB* db = nullptr;
   GNEISS_RETURN_IF_ERROR(FromRocks(rocksdb::DB::Open(KeyStoreOptions(*store), directory, &db),
