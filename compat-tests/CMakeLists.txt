@@ -54,6 +54,7 @@ compat_suite(security 30 PART requests ARGUMENTS
 
 compat_suite(java 120 LONG PART older ARGUMENTS 2.8.2 3.9.1)
 compat_suite(console-tools 100 LONG PART kafka ENVIRONMENT COMPAT_TOOLS=kafka)
+compat_suite(console 60 LONG PART browser ARGUMENTS test_browser)
 compat_suite(community-tools 60 LONG)
 compat_suite(cleanup 60 LONG)
 compat_suite(groups 120 LONG)
