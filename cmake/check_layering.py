@@ -78,7 +78,7 @@ FOLDERS = {
         "admin/console/overview admin/console metadata "
         "admin/metrics coordinator/group coordinator/transaction net/http net <boost/json>",
     "server/admin/console/overview":
-        "admin/console admin/metrics upstream upstream/client coordinator/group "
+        "admin/console admin/client admin/metrics upstream upstream/client coordinator/group "
         "coordinator/group/offsets coordinator/group/protocol replica/partitions net/counters "
         "metadata <boost/json>",
     "server/admin/console":

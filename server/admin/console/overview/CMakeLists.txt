@@ -10,6 +10,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/listing.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_reset.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/overview.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/quorum_probe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/stall_tracker.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_resources.cc)
 

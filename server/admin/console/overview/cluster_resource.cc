@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <set>
 #include <tuple>
 #include <utility>
 
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_log_dirs.h"
-#include "protocol/messages/describe_quorum.h"
 #include "server/admin/console/overview/listing.h"
 #include "server/admin/console/overview/resources.h"
 #include "server/upstream/client/upstream_client.h"
@@ -73,17 +71,6 @@ std::optional<DiskSpace> FullestDisk(ClusterReader& reader, BrokerId broker) {
   return fullest;
 }
 
-// A standalone broker registers no address: it gives each client the one that it connected to.
-void SetConfiguredAddress(const BrokerConfig& config, boost::json::object& row) {
-  const auto& listeners =
-      config.advertised_listeners.empty() ? config.listeners : config.advertised_listeners;
-  row["host"] = nullptr;
-  row["port"] = nullptr;
-  if (listeners.empty() || listeners.front().port == 0) return;
-  row["host"] = listeners.front().host.empty() ? "0.0.0.0" : listeners.front().host;
-  row["port"] = listeners.front().port;
-}
-
 Result<boost::json::array> BrokersJson(ClusterReader& reader, const PartitionCounts& counts) {
   protocol::DescribeClusterRequest message;
   message.include_fenced_brokers = true;
@@ -102,40 +89,8 @@ Result<boost::json::array> BrokersJson(ClusterReader& reader, const PartitionCou
                     {"replicas", ValueAt(counts.replicas, id).value_or(0)},
                     {"disk_total_bytes", disk ? disk->total_bytes : boost::json::value()},
                     {"disk_free_bytes", disk ? disk->free_bytes : boost::json::value()}});
-    if (broker.host.empty()) {
-      SetConfiguredAddress(reader.request().broker.config(), rows.back().get_object());
-    }
   }
   return rows;
-}
-
-boost::json::value QuorumJson(const ConsoleRequest& request) {
-  protocol::DescribeQuorumRequest message;
-  auto& topic = message.topics.emplace_back();
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.emplace_back();
-  const auto response = request.kafka.Call<protocol::DescribeQuorumResponse>(message);
-  if (!response || response->topics.empty()) return nullptr;
-  const auto& partitions = response->topics.front().partitions;
-  if (partitions.empty() || partitions.front().error_code != 0) return nullptr;
-  const auto& quorum = partitions.front();
-  boost::json::array replicas;
-  const auto add = [&](const auto& replica, const char* role) {
-    const std::int64_t lag =
-        quorum.high_watermark - std::max<std::int64_t>(0, replica.log_end_offset);
-    replicas.push_back({{"id", replica.replica_id},
-                        {"role", role},
-                        {"log_end_offset", replica.log_end_offset},
-                        {"lag", std::max<std::int64_t>(0, lag)}});
-  };
-  for (const auto& voter : quorum.current_voters) {
-    add(voter, voter.replica_id == quorum.leader_id ? "leader" : "follower");
-  }
-  for (const auto& observer : quorum.observers) add(observer, "observer");
-  return {{"leader", quorum.leader_id},
-          {"epoch", quorum.leader_epoch},
-          {"high_watermark", quorum.high_watermark},
-          {"replicas", std::move(replicas)}};
 }
 
 boost::json::value UpstreamJson(const ConsoleRequest& request) {
@@ -167,7 +122,7 @@ boost::json::value UpstreamJson(const ConsoleRequest& request) {
 
 }  // namespace
 
-JsonResult GetCluster(ClusterReader& reader) {
+JsonResult GetCluster(ClusterReader& reader, QuorumProbe& quorum) {
   const ConsoleRequest& request = reader.request();
   const PartitionCounts counts = CountPartitions(*reader.image(), request.access);
   const bool may_describe = request.access.AllowsCluster(AclOperation::kDescribe);
@@ -180,7 +135,7 @@ JsonResult GetCluster(ClusterReader& reader) {
                              {"offline", counts.offline.size()},
                              {"brokers", std::move(brokers)},
                              {"unhealthy_partitions", UnhealthyJson(reader, counts)},
-                             {"quorum", may_describe ? QuorumJson(request) : nullptr},
+                             {"quorum", may_describe ? quorum.Describe(request.kafka) : nullptr},
                              {"upstream", may_describe ? UpstreamJson(request) : nullptr}};
 }
 

@@ -70,7 +70,7 @@ void Overview::AddRoutes(ConsoleRoutes& routes) {
   routes.Get("/groups/{group}",
              WithReader([this](auto& reader) { return GetGroup(reader, stalls_); }));
   routes.Post("/groups/{group}/offsets", ConsoleAction::kResetOffsets, WithReader(PostOffsets));
-  routes.Get("/cluster", WithReader(GetCluster));
+  routes.Get("/cluster", WithReader([this](auto& reader) { return GetCluster(reader, quorum_); }));
   routes.Get("/history", [this](const ConsoleRequest& request) {
     if (request.access.MayCluster(AclOperation::kDescribe)) return JsonResponse(history_.ToJson());
     return JsonResponse(KafkaFailure(protocol::ErrorCode::kClusterAuthorizationFailed,
@@ -93,6 +93,7 @@ void Overview::Stop() {
   }
   stop_requested_.NotifyOne();
   if (sampler_.joinable()) sampler_.join();
+  quorum_.Join();
 }
 
 bool Overview::WaitForNextSample() {

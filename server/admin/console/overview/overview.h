@@ -7,6 +7,7 @@
 #include "protocol/base/mutex.h"
 #include "server/admin/console/console_routes.h"
 #include "server/admin/console/overview/history.h"
+#include "server/admin/console/overview/quorum_probe.h"
 #include "server/admin/console/overview/stall_tracker.h"
 #include "server/net/counters/loop_metrics.h"
 
@@ -27,6 +28,7 @@ class Overview {
   bool WaitForNextSample() EXCLUDES(mutex_);
 
   History history_;
+  QuorumProbe quorum_;
   StallTracker stalls_;
   Mutex mutex_;
   CondVar stop_requested_;

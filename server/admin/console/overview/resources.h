@@ -5,6 +5,7 @@
 
 #include "server/admin/console/overview/cluster_reader.h"
 #include "server/admin/console/overview/history.h"
+#include "server/admin/console/overview/quorum_probe.h"
 #include "server/admin/console/overview/stall_tracker.h"
 
 // One function per route; docs/console-api.md describes them.
@@ -18,6 +19,6 @@ JsonResult PostTopic(ClusterReader& reader);
 JsonResult GetGroups(ClusterReader& reader, StallTracker& stalls);
 JsonResult GetGroup(ClusterReader& reader, StallTracker& stalls);
 JsonResult PostOffsets(ClusterReader& reader);
-JsonResult GetCluster(ClusterReader& reader);
+JsonResult GetCluster(ClusterReader& reader, QuorumProbe& quorum);
 
 }  // namespace gneiss::server::console
