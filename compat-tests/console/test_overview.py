@@ -48,7 +48,15 @@ class OverviewTest(ConsoleCase):
         self.call("OffsetCommit", 9, GroupId=group, Topics=topics)
 
     def join(self, member: str = "m", topic: str = "orders", group: str = "g") -> None:
-        self.call("ConsumerGroupHeartbeat", 1, GroupId=group, MemberId=member, RebalanceTimeoutMs=300_000, SubscribedTopicNames=[topic], TopicPartitions=[])
+        self.call(
+            "ConsumerGroupHeartbeat",
+            1,
+            GroupId=group,
+            MemberId=member,
+            RebalanceTimeoutMs=300_000,
+            SubscribedTopicNames=[topic],
+            TopicPartitions=[],
+        )
 
     def problems(self, group: str = "g", stalled_after: int = 0) -> dict[str, str]:
         described = self.api(f"/groups/{group}?stalled_after={stalled_after}")
@@ -60,7 +68,10 @@ class OverviewTest(ConsoleCase):
         self.api("/topics", {"name": "Wide", "partitions": 600, "configs": {"retention.ms": 5000}})
         listed = self.api("/topics?skip=1")
         (orders,) = listed["topics"]
-        self.assertEqual((listed["total"], orders["records"], orders["size_bytes"]), (2, 10, 2 * len(batch([b"v"] * 5))))
+        self.assertEqual(
+            (listed["total"], orders["records"], orders["size_bytes"]),
+            (2, 10, 2 * len(batch([b"v"] * 5))),
+        )
         self.assertEqual(self.api("/topics?q=wI")["total"], 1)
         self.wait_until(lambda: self.api("/topics/Wide")["records"] == 0, "the logs")
         wide = self.api("/topics/Wide?skip=598")
@@ -97,10 +108,20 @@ class OverviewTest(ConsoleCase):
         self.fill()
         topics = struct.pack(">hih6s", 0, 1, 6, b"orders")
         protocols = [{"Name": "range", "Metadata": topics + struct.pack(">i", -1)}]
-        member = self.call("JoinGroup", 3, GroupId="g", SessionTimeoutMs=300_000, RebalanceTimeoutMs=300_000, ProtocolType="consumer", Protocols=protocols)["MemberId"]
+        member = self.call(
+            "JoinGroup",
+            3,
+            GroupId="g",
+            SessionTimeoutMs=300_000,
+            RebalanceTimeoutMs=300_000,
+            ProtocolType="consumer",
+            Protocols=protocols,
+        )["MemberId"]
         self.assertIn("leader's assignment", self.problems()["rebalancing"])
         assigned = {"MemberId": member, "Assignment": topics + struct.pack(">5i", 3, 0, 7, -7, -1)}
-        self.call("SyncGroup", 3, GroupId="g", GenerationId=1, MemberId=member, Assignments=[assigned])
+        self.call(
+            "SyncGroup", 3, GroupId="g", GenerationId=1, MemberId=member, Assignments=[assigned]
+        )
         (described,) = self.api("/groups/g")["members"]
         self.assertEqual(described["assignment"], [{"topic": "orders", "partitions": [0]}])
         self.assertEqual(list(self.problems()), ["no_offset"])
@@ -111,7 +132,18 @@ class OverviewTest(ConsoleCase):
         self.commit(3, "orders")
         for topic, reason in (("orders", "not_committing"), ("missing", "not_ready")):
             topology = {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": [topic]}]}
-            self.call("StreamsGroupHeartbeat", 1, GroupId=topic, MemberId="m", RebalanceTimeoutMs=300_000, ProcessId="p", Topology=topology, ActiveTasks=[], StandbyTasks=[], WarmupTasks=[])
+            self.call(
+                "StreamsGroupHeartbeat",
+                1,
+                GroupId=topic,
+                MemberId="m",
+                RebalanceTimeoutMs=300_000,
+                ProcessId="p",
+                Topology=topology,
+                ActiveTasks=[],
+                StandbyTasks=[],
+                WarmupTasks=[],
+            )
             self.assertEqual(list(self.problems(topic)), [reason])
         group = self.api("/groups/orders")
         self.assertEqual((group["type"], group["members"][0]["lag"]), ("streams", 7))
@@ -123,29 +155,40 @@ class OverviewTest(ConsoleCase):
         self.call("AlterShareGroupOffsets", 0, GroupId="g", Topics=topics)
         self.api("/groups/g/offsets", {"to": "offset", "offset": 4})
         group = self.api("/groups/g")
-        self.assertEqual((group["type"], group["lag"], group["lag_seconds"] // 3600), ("share", 6, 2))
+        self.assertEqual(
+            (group["type"], group["lag"], group["lag_seconds"] // 3600), ("share", 6, 2)
+        )
         self.assertEqual(list(self.problems()), ["no_members"])
-        self.call("ShareGroupHeartbeat", 1, GroupId="g", MemberId="m", SubscribedTopicNames=["orders"])
+        self.call(
+            "ShareGroupHeartbeat", 1, GroupId="g", MemberId="m", SubscribedTopicNames=["orders"]
+        )
         self.assertEqual(list(self.problems()), ["not_committing"])
 
-    def test_an_open_transaction_blocks_but_a_marker_does_not(self) -> None:
-        self.start(SETTINGS)
-        self.fill()
+    def check_transactions(self) -> None:
+        """An open transaction blocks the group; an aborted one and its marker do not."""
         self.call("FindCoordinator", 3, Key="pay", KeyType=1)
         producer = Producer({"bootstrap.servers": self.bootstrap, "transactional.id": "pay"})
         producer.list_topics("orders")
         producer.init_transactions()
-        producer.begin_transaction()
-        producer.produce("orders", b"v")
-        producer.commit_transaction()
-        self.commit(11)
+
+        def begin() -> None:
+            producer.begin_transaction()
+            producer.produce("orders", b"v")
+            producer.flush()
+
+        begin()
+        producer.abort_transaction()
+        self.commit(10)
         self.join()
-        self.wait_until(lambda: self.api("/groups/g")["lag"] == 1, "the marker")
+        self.wait_until(lambda: self.api("/groups/g")["lag"] == 2, "the marker")
         self.assertEqual(self.problems(), {})
-        producer.begin_transaction()
-        producer.produce("orders", b"v")
-        producer.flush()
+        begin()
         self.assertIn("transaction of pay", self.problems()["open_transaction"])
+
+    def test_transactions(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.check_transactions()
 
     def test_reset(self) -> None:
         self.start(SETTINGS)
@@ -183,7 +226,12 @@ class OverviewTest(ConsoleCase):
     def test_cluster(self) -> None:
         first, second = self.start_cluster(SETTINGS)
         self.bootstrap = first.bootstrap
-        for name, replicas in (("__consumer_offsets", "1"), ("spread", "1:2"), ("lone", "2")):
+        for name, replicas in (
+            ("__consumer_offsets", "1"),
+            ("__transaction_state", "1"),
+            ("spread", "1:2"),
+            ("lone", "2"),
+        ):
             self.tool(f"topics --create --topic {name} --replica-assignment {replicas}")
         self.fill()
         self.commit(6)
@@ -191,11 +239,18 @@ class OverviewTest(ConsoleCase):
         self.api("/groups/g/offsets", {"to": "earliest"})
         group = self.api("/groups/g")
         self.assertEqual((group["lag"], group["lag_seconds"] // 3600), (10, 2))
-        self.assertEqual(self.api("/cluster")["quorum"]["leader"], 1)
+        quorum = self.wait_until(lambda: self.api("/cluster")["quorum"], "the quorum")
+        self.assertEqual(quorum["leader"], 9)
+        self.check_transactions()
         second.stop()
         self.broker = first
         self.wait_until(lambda: self.api("/cluster")["brokers"][1]["fenced"], "the fencing")
         unhealthy = self.api("/cluster")["unhealthy_partitions"]
-        self.assertEqual([(one["topic"], one["leader"]) for one in unhealthy], [("lone", None), ("spread", 1)])
+        self.assertEqual(
+            [(one["topic"], one["leader"]) for one in unhealthy], [("lone", None), ("spread", 1)]
+        )
         self.assertIsNone(self.api("/topics/lone")["records"])
-        self.wait_until(lambda: any(one["bytes_in_per_second"] for one in self.api("/history")["samples"]), "the rate")
+        self.wait_until(
+            lambda: any(one["bytes_in_per_second"] for one in self.api("/history")["samples"]),
+            "the rate",
+        )

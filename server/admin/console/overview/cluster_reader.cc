@@ -132,19 +132,22 @@ PartitionNumbers ClusterReader::Sizes(const PartitionSet& partitions) {
   return sizes;
 }
 
-std::optional<records::BatchHeader> ClusterReader::BatchAt(const TopicPartition& tp,
-                                                           std::int64_t offset) {
+std::optional<ProbedBatch> ClusterReader::BatchAt(const TopicPartition& tp, const LogBounds& log,
+                                                  std::int64_t offset) {
   if (!request_.access.AllowsTopic(AclOperation::kRead, tp.topic)) return std::nullopt;
   // A local read copies nothing, and does not count as the topic's traffic.
   const PartitionPtr local = request_.broker.partitions().Find(tp.topic, tp.partition);
-  if (local == nullptr) return FetchBatch(tp, offset);
-  return ReadBatchHeader(*local->log, Offset(offset), local->log->offsets());
+  if (local == nullptr) return FetchBatch(tp, log, offset);
+  const auto header = ReadBatchHeader(*local->log, Offset(offset), local->log->offsets());
+  if (!header) return std::nullopt;
+  return ProbedBatch{*header, engine::IsAbortedBatch(*local->log, *header)};
 }
 
-std::optional<records::BatchHeader> ClusterReader::FetchBatch(const TopicPartition& tp,
-                                                              std::int64_t offset) {
+std::optional<ProbedBatch> ClusterReader::FetchBatch(const TopicPartition& tp, const LogBounds& log,
+                                                     std::int64_t offset) {
   constexpr std::int16_t kVersionWithNames = 12;
   protocol::FetchRequest message;
+  message.isolation_level = offset < log.last_stable ? kReadCommitted : kReadUncommitted;
   auto& topic = message.topics.emplace_back();
   topic.topic = tp.topic;
   auto& partition = topic.partitions.emplace_back();
@@ -159,7 +162,14 @@ std::optional<records::BatchHeader> ClusterReader::FetchBatch(const TopicPartiti
   if (partitions.empty() || !partitions.front().records) return std::nullopt;
   const SharedBytes bytes = partitions.front().records->Contiguous();
   const auto batch = records::RecordBatchView::Parse(bytes.view());
-  return batch ? std::optional(batch->header()) : std::nullopt;
+  if (!batch) return std::nullopt;
+  const records::BatchHeader& header = batch->header();
+  const auto& aborted = partitions.front().aborted_transactions;
+  const auto contains_batch = [&header](const auto& transaction) {
+    return transaction.producer_id == header.producer_id.value() &&
+           transaction.first_offset <= header.base_offset.value();
+  };
+  return ProbedBatch{header, aborted && std::ranges::any_of(*aborted, contains_batch)};
 }
 
 PartitionSet PartitionsOf(const TopicImage& topic) {

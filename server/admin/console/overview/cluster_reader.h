@@ -17,6 +17,11 @@ namespace gneiss::server::console {
 using PartitionSet = std::set<TopicPartition>;
 using PartitionNumbers = std::map<TopicPartition, std::int64_t>;
 
+struct ProbedBatch {
+  records::BatchHeader header;
+  bool is_aborted = false;
+};
+
 // ClusterReader gathers figures from the brokers for one request, with the caller's permissions.
 // Its results omit the partitions for which a broker refused or did not respond.
 // Threads: the request's.
@@ -50,7 +55,8 @@ class ClusterReader {
   std::map<TopicPartition, LogBounds> Bounds(const PartitionSet& partitions);
   PartitionNumbers Sizes(const PartitionSet& partitions);
   // The batch that contains `offset`, or the next one.
-  std::optional<records::BatchHeader> BatchAt(const TopicPartition& tp, std::int64_t offset);
+  std::optional<ProbedBatch> BatchAt(const TopicPartition& tp, const LogBounds& log,
+                                     std::int64_t offset);
 
  private:
   struct LeaderRequest {
@@ -60,7 +66,8 @@ class ClusterReader {
 
   void NoteFailure(BrokerId broker, const Error& error);
   std::vector<LeaderRequest> SplitByLeader(const PartitionSet& partitions) const;
-  std::optional<records::BatchHeader> FetchBatch(const TopicPartition& tp, std::int64_t offset);
+  std::optional<ProbedBatch> FetchBatch(const TopicPartition& tp, const LogBounds& log,
+                                        std::int64_t offset);
 
   const ConsoleRequest& request_;
   const MetadataImagePtr image_;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kAgeReadsMax = 200;
 constexpr std::chrono::seconds kAgeReadTimeMax{2};
 // Per partition.
-constexpr int kMarkersSkippedMax = 8;
+constexpr int kBatchesSkippedMax = 100;
 
 using ProgressEntry = std::pair<const TopicPartition, PartitionProgress>;
 
@@ -37,18 +37,22 @@ void CompareWithLog(const LogBounds& log, PartitionProgress& progress) {
   }
 }
 
-// Skips transaction markers: a consumer that has read everything often commits before the last one.
-void ReadAge(ClusterReader& reader, const TopicPartition& tp, PartitionProgress& progress) {
-  for (int i = 0; i < kMarkersSkippedMax; ++i) {
-    const auto batch = reader.BatchAt(tp, *progress.next_record);
+// Skips transaction markers and aborted batches: a consumer that has read everything often commits
+// the offset before them.
+void ReadAge(ClusterReader& reader, const TopicPartition& tp, TimePoint deadline,
+             PartitionProgress& progress) {
+  Clock& clock = reader.request().broker.clock();
+  for (int i = 0; i < kBatchesSkippedMax && clock.Now() < deadline; ++i) {
+    const auto batch = reader.BatchAt(tp, *progress.log, *progress.next_record);
     if (!batch) return;
-    if (!batch->is_control()) {
+    const records::BatchHeader& header = batch->header;
+    if (!header.is_control() && !batch->is_aborted) {
       const TimestampMs first =
-          batch->has_delete_horizon() ? batch->max_timestamp : batch->TimeOf(0);
+          header.has_delete_horizon() ? header.max_timestamp : header.TimeOf(0);
       if (first >= 0) progress.lag_seconds = SecondsSince(reader, first);
       return;
     }
-    progress.next_record = batch->next_offset().value();
+    progress.next_record = header.next_offset().value();
     if (*progress.next_record >= progress.log->high_watermark) {
       progress.next_record.reset();
       progress.lag_seconds = 0;
@@ -107,12 +111,12 @@ void ReadAgesAndTransactions(ClusterReader& reader, std::span<GroupView> groups)
   for (ProgressEntry* const entry : WorstPartitions(groups)) {
     if (clock.Now() >= deadline) break;
     auto& [tp, progress] = *entry;
-    if (progress.committed) ReadAge(reader, tp, progress);
+    if (progress.committed) ReadAge(reader, tp, deadline, progress);
     if (!progress.IsAtOpenTransaction()) continue;
-    const auto first = reader.BatchAt(tp, progress.log->last_stable);
+    const auto first = reader.BatchAt(tp, *progress.log, progress.log->last_stable);
     if (!first) continue;
-    progress.transaction = BlockingTransaction{.producer_id = first->producer_id.value()};
-    open.emplace(first->producer_id.value(), &*progress.transaction);
+    progress.transaction = BlockingTransaction{.producer_id = first->header.producer_id.value()};
+    open.emplace(first->header.producer_id.value(), &*progress.transaction);
   }
   if (open.empty()) return;
   for (const BrokerId broker : reader.LiveBrokers()) DescribeBlocking(reader, broker, open);

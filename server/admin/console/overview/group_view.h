@@ -38,7 +38,7 @@ struct PartitionProgress {
   std::optional<LogBounds> log{};
   std::optional<std::int64_t> lag{};
   std::optional<double> lag_seconds{};
-  // The first unconsumed offset that is not known to be a transaction marker. None: caught up.
+  // The first unconsumed offset that is not known to be a marker or aborted. None: caught up.
   std::optional<std::int64_t> next_record{};
   double stalled_seconds = 0;  // how long records have waited at this offset, at least
   std::optional<BlockingTransaction> transaction{};
