@@ -29,7 +29,9 @@ class AccessTest(ConsoleCase):
             "topics --create --topic orders --replica-assignment 1 --config cleanup.policy=compact"
         )
         self.tool("console-producer --topic orders --reader-property parse.key=true", "k\tsecret\n")
-        self.tool("console-consumer --topic orders --group billing --from-beginning --max-messages 1")
+        self.tool(
+            "console-consumer --topic orders --group billing --from-beginning --max-messages 1"
+        )
 
     def assert_all_refused(
         self, status: int, user: str = "", headers: dict[str, str] | None = None
@@ -69,7 +71,10 @@ class AccessTest(ConsoleCase):
 
     def test_a_secured_broker_needs_the_setting(self) -> None:
         authorizer = {name: LOGIN[name] for name in ("authorizer.class.name", "super.users")}
-        sasl = {"listeners": "SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms": "SCRAM-SHA-256"}
+        sasl = {
+            "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+            "sasl.enabled.mechanisms": "SCRAM-SHA-256",
+        }
         http_login = {name: value for name, value in LOGIN.items() if name != "console.access"}
         for settings in (authorizer, sasl, http_login, sasl | {"console.access": "container"}):
             with self.subTest(settings):
