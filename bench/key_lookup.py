@@ -33,13 +33,20 @@ def measure(gneiss: str, keys: int, data: pathlib.Path) -> None:
     broker = Broker(command, data)
 
     def tool(line: str) -> list[str]:
-        return [gneiss, *line.split(), "--topic=bench", f"--bootstrap-server=127.0.0.1:{broker.port}"]
+        return [
+            gneiss,
+            *line.split(),
+            "--topic=bench",
+            f"--bootstrap-server=127.0.0.1:{broker.port}",
+        ]
 
     subprocess.check_output(tool("topics --create --partitions 4 --config cleanup.policy=compact"))
     for first in range(0, keys, 1_000_000):
         part = range(first, min(keys, first + 1_000_000))
         lines = b"".join(b"user-%d\t%0100d\n" % (key, key) for key in part)
-        subprocess.check_output(tool("console-producer --reader-property parse.key=true"), input=lines)
+        subprocess.check_output(
+            tool("console-producer --reader-property parse.key=true"), input=lines
+        )
     broker.settle()
     print(f"log: {size_mb(data / 'store-00'):.0f} MB")
     cpu, written, memory = broker.cpu_seconds(), broker.written_bytes(), broker.private_mb()

@@ -2,6 +2,7 @@
 """GET /topics/T/keys/K and the topic config gneiss.key.index."""
 
 from confluent_kafka import Producer
+
 from console_case import LOGIN, ConsoleCase
 from harness.case import DEADLINE_SECONDS
 
