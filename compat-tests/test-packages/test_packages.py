@@ -27,6 +27,7 @@ class PackagesTest(unittest.TestCase):
     @classmethod
     def call(cls, *command: str | Path) -> None:
         environment = {**os.environ, "PYTHONPATH": str(cls.root / "site"), "TMPDIR": str(cls.root)}
+        environment["GNEISS_SEED"] = environment["GNEISS_FROM"] = "must-be-ignored"
         subprocess.run(command, cwd=cls.root, env=environment, check=True)
 
     def tearDown(self) -> None:
