@@ -59,14 +59,18 @@ const UPSTREAM_COLUMNS = [
   ["Dropped records", (topic) => count(topic.dropped_records), ".number"],
 ];
 
+// Unlike the counts of topics and partitions, these include internal topics.
+const unhealthyCount = (value, tone) =>
+  h("div.row", count(value), value > 0 && badge("incl. internal", tone));
+
 export function clusterStats(cluster) {
   const active = cluster.brokers.filter(({ fenced }) => !fenced);
   return stats({
     "Active brokers": `${active.length} of ${cluster.brokers.length}`,
     Topics: count(cluster.topic_count),
     Partitions: count(cluster.partition_count),
-    "Under-replicated": count(cluster.under_replicated),
-    Offline: count(cluster.offline),
+    "Under-replicated": unhealthyCount(cluster.under_replicated, "warning"),
+    Offline: unhealthyCount(cluster.offline, "bad"),
   });
 }
 

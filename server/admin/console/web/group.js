@@ -45,7 +45,11 @@ function problemNotice({ reason, message, advice, partitions, partition_count: t
 function diagnosis({ problems, lag }) {
   if (problems.length > 0) return problems.map(problemNotice);
   if (lag === 0) return notice("good", "Caught up", "No records are waiting for this group.");
-  return notice("neutral", "No problem detected");
+  return notice(
+    "neutral",
+    "No problem detected",
+    "Keep this page open: a stalled member is reported after 15 s, or 60 s in a streams group.",
+  );
 }
 
 // Leads to the record that the group reads next.

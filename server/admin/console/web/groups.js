@@ -17,6 +17,9 @@ import {
 } from "./widgets.js";
 
 const TOPICS_SHOWN = 2;
+const MISSING_GROUP =
+  "Is a group missing? Then no consumer has joined it. " +
+  "Check that its topics exist and that it can reach the advertised listeners.";
 
 export const problemBadge = (reason) => badge(words(reason), "warning");
 
@@ -74,5 +77,10 @@ export function groupsPage(page) {
       ),
     ],
   );
-  return [heading("Groups"), h("div.row", nameFilter(page, list, "Filter groups")), list.element];
+  return [
+    heading("Groups"),
+    h("div.row", nameFilter(page, list, "Filter groups")),
+    list.element,
+    h("small.muted", MISSING_GROUP),
+  ];
 }
