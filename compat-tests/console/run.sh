@@ -10,6 +10,8 @@ python=$(python3 -c 'import sys; from harness import packages; print(packages.py
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
 if [ $# -eq 0 ]; then
-  for file in test_*.py; do set -- "$@" "${file%.py}"; done
+  for file in test_*.py; do
+    [ "$file" = test_browser.py ] || set -- "$@" "${file%.py}"
+  done
 fi
 exec "$python" -m harness.unit "$@"

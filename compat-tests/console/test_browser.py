@@ -1,0 +1,246 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The console's pages in headless Chromium, against a real broker and real clients."""
+
+from browser import ENTER, ESCAPE, LEFT, TAB
+from browser_case import BrowserCase
+from console_case import LOGIN
+from harness.case import DEADLINE_SECONDS
+
+OFFSETS = ".record summary > :nth-child(3)"
+MARKUP = "<img src=x onerror=alert(1)>/?#%ü"
+START_MS = 1_767_225_600_000  # 2026-01-01 09:00 in the browser's time zone
+# Scripts that replace the page's network.
+HANG = "void (window.online = fetch, window.fetch = () => new Promise(() => {}))"
+DISCONNECT = "void (window.online = fetch, window.fetch = () => Promise.reject(new TypeError()))"
+RECONNECT = "void (window.fetch = online)"
+
+
+class BrowserTest(BrowserCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.create("numbers")
+        for n in range(120):
+            self.producer.produce("numbers", f"v{n}.", f"k{n}", timestamp=START_MS + 1000 * n)
+        self.assertEqual(self.producer.flush(DEADLINE_SECONDS), 0)
+
+    def expect_offsets(self, offsets: range | list[int]) -> None:
+        self.page.expect_all(OFFSETS, [str(offset) for offset in offsets])
+
+    def test_records_are_paged_newest_first(self) -> None:
+        self.open("topics/numbers")
+        self.expect_offsets(range(119, 69, -1))
+        self.page.click("Load more")
+        self.expect_offsets(range(119, 19, -1))
+
+    def test_records_from_an_offset_or_a_local_time(self) -> None:
+        self.open("topics/numbers?position=timestamp&time=2026-01-01T09:01:58")
+        self.expect_offsets([118, 119])
+        self.page.expect(".record", "118 2026-01-01 09:01:58.000 k118")
+        self.open("topics/numbers?position=offset&offset=0")
+        self.page.fill("Offset", "117" + ENTER)
+        self.expect_offsets([117, 118, 119])
+
+    def test_filters_survive_a_reload(self) -> None:
+        self.open("topics/numbers")
+        self.page.fill("Contains", "V7" + ENTER)
+        self.expect_offsets([*range(79, 69, -1), 7])
+        self.page.fill("Key", "k7" + ENTER)
+        self.expect_offsets([7])
+        self.page.reload()
+        self.expect_offsets([7])
+
+    def test_a_search_is_cancelled_and_resumed(self) -> None:
+        self.open("topics/numbers")
+        self.page.expect("[role=status]", "^50 records")
+        self.page.evaluate(HANG)
+        self.page.fill("Key", "k3" + ENTER)
+        self.page.click("Cancel")
+        self.page.expect("[role=status]", "^0 records.*Cancelled")
+        self.page.evaluate(RECONNECT)
+        self.page.click("Load more")
+        self.expect_offsets([3])
+
+    def test_json_keeps_large_numbers_and_hex_shows_bytes(self) -> None:
+        self.create("formats")
+        self.produce("formats", '{"id":9007199254740993,"s":"a\\",{"}', key=b"\0\xffA")
+        self.open("topics/formats")
+        self.page.click("00 ff 41")
+        value = '{ "id": 9007199254740993, "s": "a\\",{" }'
+        self.page.expect_all("pre", ["000000 00 ff 41 ..A", value])
+        self.page.click("Hex")
+        self.page.expect("summary", "7b 22 69 64 22")
+
+    def test_a_truncated_value_is_loaded_whole(self) -> None:
+        self.create("large")
+        self.produce("large", "x " * 20_000 + "the end", key="long")
+        self.open("topics/large")
+        self.page.click("long")
+        self.page.click("Load up to 1 MiB")
+        self.page.expect("pre", "the end$")
+
+    def test_records_headers_and_names_stay_text(self) -> None:
+        self.create("markup")
+        self.produce("markup", MARKUP, key=MARKUP, headers={MARKUP: MARKUP})
+        self.commit(MARKUP, "markup", 0)
+        self.open("groups")
+        self.page.click(MARKUP)
+        self.page.expect_all("h1", [MARKUP])
+        self.page.click("markup-0")
+        self.expect_offsets([0])
+        self.page.click(MARKUP)
+        self.page.expect_all(".record-body :is(pre, code)", [MARKUP] * 4)
+        self.assertEqual(self.page.texts("main img"), [])
+
+    def test_following_continues_after_an_outage(self) -> None:
+        self.create("live")
+        self.produce("live", "before")
+        self.open("topics/live")
+        self.page.click("Follow")
+        self.page.expect("[role=status]", "Following")
+        self.page.evaluate(DISCONNECT)
+        self.page.expect("[role=alert]", "Connection lost.*out of date")
+        self.produce("live", "during")
+        self.page.evaluate(RECONNECT)
+        self.produce("live", "after")
+        self.expect_offsets([2, 1, 0])
+        self.page.expect_all("[role=alert]", [])
+
+    def test_an_open_transaction_is_named_as_the_cause(self) -> None:
+        self.create("payments")
+        self.commit("ledger", "payments", 0)
+        producer = self.open_transaction("checkout-7", "payments")
+        self.consumer("ledger").subscribe(["payments"])
+        self.open("groups/ledger?stalled_after=0")
+        self.page.expect(".notice", "^Open transaction.*checkout-7.*payments-0")
+        self.page.expect("tr", "^ledger-1 .* payments 0")
+        self.open("topics/payments")
+        self.page.expect(".record", "Unstable")
+        self.page.click("Follow")
+        self.page.expect("[role=status]", "Following")
+        producer.abort_transaction(DEADLINE_SECONDS)
+        self.page.expect(".record", "Abort marker")
+        self.page.reload()
+        self.page.expect(".record", "Aborted")
+
+    def test_an_abandoned_group_is_found_and_reset(self) -> None:
+        self.commit("abandoned", "numbers", 20)
+        self.open("")
+        self.page.expect("tr", "abandoned No members .* 100 ")
+        self.page.click("abandoned")
+        self.page.click("Reset offsets")
+        self.page.click("Latest")
+        self.page.click("Preview")
+        self.page.expect("dialog tr", "numbers 0 20 120")
+        self.page.click("Reset")
+        self.page.expect(".notice", "Caught up")
+
+    def test_create_a_topic_and_produce(self) -> None:
+        self.open("topics")
+        self.page.click("Create topic")
+        self.page.fill("Configs, one name=value per line", "retention.ms=86400001")
+        self.page.fill("Name", "numbers" + ENTER)
+        self.page.expect("dialog [role=alert]", "exists")
+        self.page.fill("Name", "created" + ENTER)
+        self.page.click("Produce record")
+        self.page.fill("Value", "hello")
+        self.page.click("Produce")
+        self.page.expect(".record", "null hello")
+        self.page.click("Configs")
+        self.page.expect("tr", "retention.ms 86400001 Topic")
+
+    def test_many_partitions_are_paged(self) -> None:
+        self.create("wide", 120)
+        self.produce("wide", "far out", partition=119)
+        self.open("topics/wide")
+        self.page.expect("[role=status]", "^0 records.*start of the log")
+        self.page.fill("Partitions", "3, 110-119" + ENTER)
+        self.page.expect(".record", "far out")
+        self.open("topics/wide/partitions?skip=50")
+        self.page.click("Next")
+        self.page.expect_all("td:first-child", [str(n) for n in range(100, 120)])
+
+    def test_keyboard_alone_reaches_a_record(self) -> None:
+        self.create("letters")
+        self.open("topics")
+        self.page.expect("td", "numbers")
+        self.page.press("/numb")
+        self.page.expect_all("td a", ["numbers"])
+        self.page.press(TAB + TAB + ENTER)
+        self.page.expect("[role=status]", "^50 records")
+        self.page.press(TAB + TAB + ENTER)
+        self.page.expect("dialog", "Produce to numbers")
+        self.page.press(ESCAPE)
+        self.page.expect_all(":focus", ["Produce record"])
+        self.page.press("/" + 6 * TAB + ENTER)
+        self.page.expect_all("pre", ["k119", "v119."])
+
+    def test_a_refresh_keeps_the_focus(self) -> None:
+        self.create("focus")
+        self.open("topics?q=focus")
+        self.page.expect("tr", "^focus 1 1 0 ")
+        self.page.press("/" + TAB + TAB)
+        self.produce("focus", "one")
+        self.page.expect("tr", "^focus 1 1 1 ")
+        self.assertEqual(self.page.texts(":focus"), ["focus"])
+
+    def test_plots_and_cluster(self) -> None:
+        self.open("")
+        self.page.expect(".chart", r"^Disk Used \d.*\d\d:\d\d")
+        self.page.evaluate("document.querySelector('.plot svg').focus()")
+        self.page.press(LEFT)
+        self.page.expect(".x-axis b", r"\d\d:\d\d")
+        self.page.click("Cluster")
+        self.page.expect("tr", f"Active {self.bootstrap}")
+
+    def test_a_dead_broker_and_its_partitions(self) -> None:
+        self.broker, second = self.start_cluster({})
+        self.tool("topics --create --topic copied --replica-assignment 1:2")
+        self.tool("topics --create --topic single --replica-assignment 2")
+        second.kill()
+        self.open("")
+        self.page.expect(".notice", "offline partition.*under-replicated.*1 fenced broker")
+        self.open("cluster")
+        for row in ("^2 Fenced", "^copied-0 1 1, 2 1$", "^single-0 Offline"):
+            self.page.expect("tr", row)
+
+    def test_the_upstream_link(self) -> None:
+        self.start({}, f"--upstream={self.bootstrap}")
+        self.open("cluster")
+        self.page.expect("h2", "Upstream link Connected")
+
+    def test_pages_fit_a_narrow_screen(self) -> None:
+        self.page.emulate(360)
+        for route in ("", "topics", "topics/numbers", "topics/numbers/partitions", "cluster"):
+            with self.subTest(route):
+                self.open(route)
+                self.page.expect(".card", ".")
+                self.assertEqual(self.page.evaluate("document.documentElement.scrollWidth"), 360)
+
+    def test_the_theme_follows_the_system_until_one_is_chosen(self) -> None:
+        background = "getComputedStyle(document.body).backgroundColor"
+        self.open("topics")
+        light = self.page.evaluate(background)
+        self.page.emulate(1280, scheme="dark")
+        self.assertNotEqual(self.page.evaluate(background), light)
+        self.page.click("Theme")
+        self.page.reload()
+        self.assertEqual(self.page.evaluate(background), light)
+
+    def test_unknown_addresses(self) -> None:
+        for route in ("topics/absent", "groups/absent", "constructor", "topics/%ff"):
+            with self.subTest(route):
+                self.open(route)
+                self.page.expect("[role=alert]", "Not found")
+
+    def test_login_to_a_read_only_console(self) -> None:
+        self.start(LOGIN)
+        self.open("topics")
+        self.page.fill("User", "eve")
+        self.page.fill("Password or token", "wrong" + ENTER)
+        self.page.expect("[role=alert]", "Login failed")
+        self.page.fill("Password or token", "eve-secret" + ENTER)
+        self.page.expect("main", "No topics yet")
+        self.page.expect(".sidebar", "Read-only eve")
+        self.assertEqual(self.page.texts("main button"), [])
+        self.page.click("Log out")
+        self.page.expect_all("button", ["Log in"])
