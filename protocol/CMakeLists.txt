@@ -2,6 +2,7 @@
 
 gneiss_library(gneiss_base
   SOURCES base/base64.cc base/clock.cc base/crc32c.cc base/fragment.cc base/lost_pages.cc
+          base/java_double.cc
           base/nearest_name.cc base/pages.cc base/process_memory.cc base/result.cc base/text.cc
           base/unmap.cc base/utf8.cc base/uuid.cc
   DEPS glog::glog ${GNEISS_ISAL} Threads::Threads)

@@ -3,9 +3,7 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
-#include <cmath>
 #include <ctime>
 #include <iostream>
 
@@ -26,23 +24,6 @@ std::string Padded(std::string_view text, std::size_t width) {
   std::string out = ForTerminal(text);
   if (out.size() < width) out.resize(width, ' ');
   return out;
-}
-
-std::string JavaDouble(double number) {
-  if (std::isnan(number)) return "NaN";
-  if (std::isinf(number)) return number > 0 ? "Infinity" : "-Infinity";
-  const double size = std::fabs(number);
-  const bool plain = number == 0 || (size >= 1e-3 && size < 1e7);
-  std::array<char, 400> buffer{};
-  const std::to_chars_result result =
-      std::to_chars(buffer.data(), buffer.data() + buffer.size(), number,
-                    plain ? std::chars_format::fixed : std::chars_format::scientific);
-  std::string text(buffer.data(), result.ptr);
-  if (plain) return text.find('.') == std::string::npos ? text + ".0" : text;
-  const std::size_t e = text.find('e');
-  std::string digits = text.substr(0, e);
-  if (digits.find('.') == std::string::npos) digits += ".0";
-  return digits + "E" + std::to_string(std::stoi(text.substr(e + 1)));
 }
 
 void Log(LogLevel level, std::string_view message, std::string_view logger) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/java_double.h"
 #include "protocol/base/text.h"
 
 namespace gneiss::tools {
@@ -22,9 +23,6 @@ std::string ForTerminal(std::string_view text);
 
 // printf's %-Ns, of ForTerminal(text).
 std::string Padded(std::string_view text, std::size_t width);
-
-// Double.toString(): "1000.0", "1.0E7".
-std::string JavaDouble(double number);
 
 // A line to stderr as Kafka's tools log: "[2026-01-31 10:00:00,123] WARN message (logger)".
 enum class LogLevel { kWarn, kError };
