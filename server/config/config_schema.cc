@@ -12,6 +12,7 @@
 #include "protocol/base/nearest_name.h"
 #include "server/base/text.h"
 #include "server/config/console_keys.h"
+#include "server/config/registry_keys.h"
 #include "server/config/share_keys.h"
 
 namespace gneiss::server {
@@ -255,6 +256,7 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (const auto of_upstream = FindUpstreamKey(name)) return *of_upstream;
   if (const ConfigKey* share = Find(GneissShareKeys(), name)) return *share;
   if (const ConfigKey* console = Find(kConsoleKeys, name)) return *console;
+  if (const ConfigKey* registry = Find(kRegistryKeys, name)) return *registry;
   // Rates that have no default and that Kafka describes only when they are set: bytes per second.
   constexpr std::string_view kReplicationRates[] = {
       "follower.replication.throttled.rate",
@@ -285,6 +287,7 @@ std::string_view NearestBrokerKey(std::string_view name) {
   for (const ConfigKey& key : UpstreamKeys()) names.push_back(key.name);
   for (const ConfigKey& key : GneissShareKeys()) names.push_back(key.name);
   for (const ConfigKey& key : kConsoleKeys) names.push_back(key.name);
+  for (const ConfigKey& key : kRegistryKeys) names.push_back(key.name);
   return NearestName(name, names);
 }
 

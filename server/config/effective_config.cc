@@ -234,6 +234,18 @@ class TopicValues {
   const ConfigMap& overrides_;
 };
 
+SchemaValidation ReadSchemaValidation(const ConfigMap& overrides, const std::string& prefix) {
+  const auto enabled = overrides.find(prefix + "schema.validation");
+  if (enabled == overrides.end() || !ConfigBoolean(enabled->second)) return {};
+  const auto strategy = overrides.find(prefix + "subject.name.strategy");
+  if (strategy == overrides.end() || !strategy->second.contains("RecordName"))
+    return {.enabled = true};
+  return {.enabled = true,
+          .strategy = strategy->second.contains("TopicRecordName")
+                          ? SubjectNameStrategy::kTopicRecordName
+                          : SubjectNameStrategy::kRecordName};
+}
+
 }  // namespace
 
 BrokerConfig ResolveBrokerConfig(const BrokerConfig& broker, const MetadataImage& image) {
@@ -307,6 +319,8 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.follower_throttled =
       ThrottledIn(values.Text("follower.replication.throttled.replicas"), broker.node_id);
   config.link = ReadTopicLink(overrides);
+  config.key_schema = ReadSchemaValidation(overrides, "confluent.key.");
+  config.value_schema = ReadSchemaValidation(overrides, "confluent.value.");
   config.producer_id_expiration_ms = values.BrokerLong("producer.id.expiration.ms");
   return config;
 }

@@ -81,8 +81,23 @@ constexpr ConfigKey kTopicKeys[] = {
      "unclean.leader.election.enable", "Out-of-sync replica may lead"},
 };
 
+constexpr std::string_view kTopicNameStrategy =
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+constexpr std::string_view kSubjectNameStrategies =
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy|"
+    "io.confluent.kafka.serializers.subject.RecordNameStrategy|"
+    "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy";
+
 // Ours, sorted by name. They are described only where they are set.
 constexpr ConfigKey kGneissTopicKeys[] = {
+    {"confluent.key.schema.validation", kBoolean, "false", "", kDynamic, "",
+     "Reject keys without a schema id of their subject"},
+    {"confluent.key.subject.name.strategy", kString, kTopicNameStrategy, kSubjectNameStrategies,
+     kDynamic, "", "How the subject of keys is named"},
+    {"confluent.value.schema.validation", kBoolean, "false", "", kDynamic, "",
+     "Reject values without a schema id of their subject"},
+    {"confluent.value.subject.name.strategy", kString, kTopicNameStrategy, kSubjectNameStrategies,
+     kDynamic, "", "How the subject of values is named"},
     {"gneiss.clone.at",
      kString,
      {},

@@ -33,6 +33,14 @@ struct ThrottledPartitions {
   }
 };
 
+enum class SubjectNameStrategy : std::uint8_t { kTopicName, kRecordName, kTopicRecordName };
+
+// Whether produced keys or values must carry the id of a schema, and of which subject.
+struct SchemaValidation {
+  bool enabled = false;
+  SubjectNameStrategy strategy = SubjectNameStrategy::kTopicName;
+};
+
 // TopicConfig holds a topic's effective settings, parsed: what the broker acts on. Defaults are
 // Kafka 4.4's. The text forms, synonyms and sources live in config/config_schema.h.
 struct TopicConfig {
@@ -62,6 +70,8 @@ struct TopicConfig {
   ThrottledPartitions leader_throttled;    // leader.replication.throttled.replicas
   ThrottledPartitions follower_throttled;  // follower.replication.throttled.replicas
   TopicLink link;                          // gneiss.upstream, gneiss.upstream.source
+  SchemaValidation key_schema;             // confluent.key.*
+  SchemaValidation value_schema;           // confluent.value.*
   std::int64_t producer_id_expiration_ms =
       86'400'000;  // the broker's; topics have none of their own
 };

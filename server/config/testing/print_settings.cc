@@ -6,6 +6,7 @@
 
 #include "server/config/config_schema.h"
 #include "server/config/console_keys.h"
+#include "server/config/registry_keys.h"
 #include "server/config/share_keys.h"
 
 namespace {
@@ -28,5 +29,6 @@ int main() {
   PrintKeys("Broker", gneiss::server::UpstreamKeys());
   PrintKeys("Broker", gneiss::server::GneissShareKeys());
   PrintKeys("Broker", gneiss::server::kConsoleKeys);
+  PrintKeys("Broker", gneiss::server::kRegistryKeys);
   PrintKeys("Group", gneiss::server::GroupKeys());
 }
