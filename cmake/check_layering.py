@@ -37,6 +37,7 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
+        "registry/service "
         "seed "
         "share "
         "coordinator/share "
@@ -60,6 +61,7 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
+        "registry/service "
         "share share/lag coordinator/share coordinator/share/state coordinator/group/streams "
         "net/counters "
         "upstream upstream/topics upstream/proxy upstream/client coordinator/group/offsets "
@@ -84,6 +86,9 @@ FOLDERS = {
     "server/admin/console":
         "admin/client replica/partitions net/http net/dispatch security/authorizer config metadata "
         "<boost/asio> <boost/json>",
+    "server/registry/service":
+        "registry/store coordinator/runtime replica/replication replica/partitions cluster/member "
+        "cluster/controller net/dispatch config metadata base/loops",
     "server/admin/client":
         "cluster/member net/client net/counters net/dispatch security/authorizer base/loops "
         "<boost/asio>",

@@ -47,6 +47,8 @@ compat_suite(share 15 PART short ARGUMENTS journal_test test_recovery test_exten
   test_metrics.StandaloneTest
   test_kills.KillsTest.test_librdkafka)
 compat_suite(console 60)
+compat_suite(registry 10 PART topic ARGUMENTS test_topic)
+compat_suite(registry 30 PART rest ARGUMENTS test_rest test_rest_access)
 compat_suite(released 60)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
@@ -55,6 +57,7 @@ compat_suite(security 30 PART requests ARGUMENTS
 compat_suite(java 120 LONG PART older ARGUMENTS 2.8.2 3.9.1)
 compat_suite(console-tools 100 LONG PART kafka ENVIRONMENT COMPAT_TOOLS=kafka)
 compat_suite(console 60 LONG PART browser ARGUMENTS test_browser)
+compat_suite(registry 30 LONG PART failover ARGUMENTS test_failover)
 compat_suite(community-tools 60 LONG)
 compat_suite(cleanup 60 LONG)
 compat_suite(groups 120 LONG)

@@ -104,6 +104,7 @@ enum class ApiKey : std::int16_t {
   kRaftExchange = 20001,       // between Gneiss controllers
   kReportLogEnds = 20002,      // from Gneiss brokers to Gneiss controllers
   kFindKey = 20003,            // between Gneiss brokers
+  kSyncSchemas = 20004,        // between Gneiss brokers
 };
 
 }  // namespace gneiss::protocol

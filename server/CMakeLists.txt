@@ -27,6 +27,7 @@ add_subdirectory(coordinator/transaction)
 add_subdirectory(share)
 add_subdirectory(upstream)
 add_subdirectory(net/http)
+add_subdirectory(registry)
 add_subdirectory(admin)
 add_subdirectory(seed)
 add_subdirectory(broker)
@@ -47,7 +48,7 @@ endif()
 gneiss_unity_by_folder(gneiss_server COLD
   admin/client/ admin/console/
   admin/telemetry/ broker/ broker/join/ cluster/member/ cluster/migration/ commands/
-  controller_server/ net/http/ seed/ upstream/ upstream/client/ upstream/topics/)
+  controller_server/ net/http/ registry/service/ seed/ upstream/ upstream/client/ upstream/topics/)
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc

@@ -35,6 +35,8 @@
 #include "server/config/replication_limits.h"
 #include "server/metadata/topic_link.h"
 #include "server/net/dispatch/api_table.h"
+#include "server/registry/service/schema_registry.h"
+#include "server/registry/service/schemas_leader.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/share/dead_letters/dead_letter_producer.h"
 #include "server/upstream/client/upstream_client.h"
@@ -69,6 +71,7 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
   // Before the first event loop, which could not tell what it lacks.
   GNEISS_RETURN_IF_ERROR(engine::CheckDescriptors(1, engine::DescriptorLimit()));
   GNEISS_ASSIGN_OR_RETURN(auto upstream_config, ReadUpstreamConfig(options.config.static_values));
+  GNEISS_ASSIGN_OR_RETURN(auto registry_config, ReadRegistryConfig(options.config.static_values));
   if (upstream_config && !options.seed.path.empty()) {
     return Fail(Errc::kInvalidArgument, "--seed cannot be combined with an upstream cluster");
   }
@@ -96,6 +99,7 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
   if (!bound && broker->listeners().empty()) return std::unexpected(bound.error());
   GNEISS_RETURN_IF_ERROR(opened);
   if (upstream_config) broker->OpenUpstream(std::move(*upstream_config));
+  broker->OpenRegistry(std::move(registry_config));
   broker->OpenMetrics();
   GNEISS_RETURN_IF_ERROR(broker->Serve());
   return broker;
@@ -405,6 +409,25 @@ void BrokerImpl::OpenUpstream(UpstreamConfig config) {
   upstream_ = std::make_unique<Upstream>(std::move(config), *this, *offsets_, peer_calls());
 }
 
+void BrokerImpl::OpenRegistry(RegistryConfig config) {
+  schemas_leader_ = std::make_unique<SchemasLeader>(config.topic, *partitions_, Clock::System());
+  if (!config.enabled) return;
+  registry_ = std::make_unique<SchemaRegistry>(
+      SchemasTopic::Parts{.config = std::move(config),
+                          .broker = *this,
+                          .peers = cluster_ != nullptr ? &cluster_->registry_peers() : nullptr});
+  registry_->Start();
+}
+
+// After the seed, which may bring the topic, as may an upstream cluster. In a cluster the topic's
+// leader may start later, so the broker does not wait.
+void BrokerImpl::LoadRegistry() {
+  if (upstream_ == nullptr) registry_->PrepareTopic();
+  if (cluster_ != nullptr) return;
+  const Status loaded = registry_->CatchUp();
+  LOG_IF(WARNING, !loaded) << "schema registry: not loaded yet: " << loaded.error().detail;
+}
+
 // What was changed at run time before is in force from the start.
 void BrokerImpl::FollowDynamicConfig() {
   auto apply = [this, listeners = config_.listeners](const MetadataImage& image) mutable {
@@ -548,6 +571,7 @@ Status BrokerImpl::Serve() {
     GNEISS_RETURN_IF_ERROR(seeder_->Apply(*this, Sender()));
     seeder_.reset();
   }
+  if (registry_ != nullptr) LoadRegistry();
   GNEISS_RETURN_IF_ERROR(listeners_.Listen());
   if (upstream_ != nullptr) upstream_->Start();
   listeners_.Start();
@@ -596,6 +620,7 @@ void BrokerImpl::CloseConnections() {
 }
 
 Status BrokerImpl::Stop() {
+  if (registry_ != nullptr) registry_->Stop();
   if (sender_ != nullptr) sender_->Stop();
   if (engine_ != nullptr) engine_->EndSnapshots();  // or the next line waits for one
   admin_.Stop();                                    // it asks the engine
@@ -620,6 +645,7 @@ Status BrokerImpl::Stop() {
     }
   }
   if (cluster_ != nullptr) cluster_->Stop();
+  if (registry_ != nullptr) registry_->Join();
   if (local_ != nullptr) local_->Stop();
   if (storage_ != nullptr) storage_->Join();
   handshakes_.Join();

@@ -39,6 +39,7 @@
 #include "server/net/listener_set.h"
 #include "server/net/work_loops.h"
 #include "server/quota/client_quotas.h"
+#include "server/registry/service/registry_config.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/key_indexer.h"
@@ -113,6 +114,8 @@ class BrokerImpl final : public Broker {
   }
   Upstream* upstream() const override { return upstream_.get(); }
   KeyIndexer* key_indexer() const override { return key_indexer_.get(); }
+  SchemaRegistry* schema_registry() const override { return registry_.get(); }
+  SchemasLeader* schemas_leader() const override { return schemas_leader_.get(); }
   Status CheckSecurity(const std::vector<ListenerConfig>& listeners,
                        const ConfigMap& own) const override;
 
@@ -135,6 +138,8 @@ class BrokerImpl final : public Broker {
   // What linked topics need even in a start without an upstream cluster.
   void PrepareLinkedTopics();
   void OpenUpstream(UpstreamConfig config);
+  void OpenRegistry(RegistryConfig config);
+  void LoadRegistry();
   void FollowDynamicConfig();
   void OpenMetrics();
   Status Serve();
@@ -192,6 +197,8 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<BrokerOffsets> offsets_;
   std::unique_ptr<CursorRetention> cursor_retention_;
   std::unique_ptr<Upstream> upstream_;  // null: none is configured
+  std::unique_ptr<SchemasLeader> schemas_leader_;
+  std::unique_ptr<SchemaRegistry> registry_;  // null: off
   std::unique_ptr<ClientTelemetry> telemetry_;
   std::unique_ptr<IdleTrim> idle_trim_;
   std::unique_ptr<BrokerMetrics> metrics_;

@@ -96,6 +96,10 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
           {.metadata = *member_,
            .listener = config_.inter_broker_listener,
            .options = OptionsFor(config_, "console", ways.to_brokers, member_->cluster_id())}),
+      registry_peers_({.metadata = *member_,
+                       .listener = config_.inter_broker_listener,
+                       .options = OptionsFor(config_, "schema-registry", ways.to_brokers,
+                                             member_->cluster_id())}),
       dead_letter_peers_(
           {.metadata = *member_,
            .listener = config_.inter_broker_listener,

@@ -56,6 +56,7 @@ class ClusterNode {
   TransactionCalls& transaction_calls() { return transaction_calls_; }
   PeerCalls& peers() { return peers_; }
   PeerCalls& console_peers() { return console_peers_; }
+  PeerCalls& registry_peers() { return registry_peers_; }
   PeerCalls& dead_letter_peers() { return dead_letter_peers_; }
   PeerCalls& share_state_peers() { return share_state_peers_; }
 
@@ -100,6 +101,7 @@ class ClusterNode {
   PeerCalls peers_;
   PeerCalls marker_peers_;       // of transaction_calls_
   PeerCalls console_peers_;      // separate, so that the console delays no transaction
+  PeerCalls registry_peers_;     // of the Schema Registry, which stops them
   PeerCalls dead_letter_peers_;  // separate, since a Produce may wait long for replicas
   PeerCalls share_state_peers_;  // busy with every acknowledgement
   TransactionCalls transaction_calls_;

@@ -49,6 +49,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_key.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/sync_schemas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/get_telemetry_subscriptions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/handler_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/heartbeat.cc
@@ -69,6 +70,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_for_leader_epoch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_answer.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce_schema_ids.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_transaction.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/push_telemetry.cc

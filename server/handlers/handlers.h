@@ -74,6 +74,7 @@
 #include "server/handlers/streams_group_heartbeat.h"
 #include "server/handlers/streams_group_topology_description_update.h"
 #include "server/handlers/sync_group.h"
+#include "server/handlers/sync_schemas.h"
 #include "server/handlers/txn_offset_commit.h"
 #include "server/handlers/unregister_broker.h"
 #include "server/handlers/unregister_controller.h"
@@ -168,7 +169,8 @@ using Handlers = HandlerList<
     StreamsGroupTopologyDescriptionUpdateHandler,
     UnregisterControllerHandler,
     FetchWriteBatchesHandler,
-    FindKeyHandler
+    FindKeyHandler,
+    SyncSchemasHandler
 >;
 // clang-format on
 

@@ -21,6 +21,8 @@ class KeyIndexer;
 class PartitionTable;
 class PeerCalls;
 class ProducerIdAllocator;
+class SchemaRegistry;
+class SchemasLeader;
 class ShareCoordinator;
 class SharePartitionManager;
 class SharePersister;
@@ -52,6 +54,8 @@ class Broker : public ApiServer {
   virtual PeerCalls* peer_calls() const { return nullptr; }  // null: standalone
   virtual Upstream* upstream() const { return nullptr; }     // null: none is configured
   virtual KeyIndexer* key_indexer() const { return nullptr; }
+  virtual SchemaRegistry* schema_registry() const { return nullptr; }  // null: off
+  virtual SchemasLeader* schemas_leader() const { return nullptr; }
 
   // Whether key stores and credentials can be read if the broker has these listeners, and `own` as
   // its dynamic settings. Blocks. An error is a sentence.

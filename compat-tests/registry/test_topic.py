@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The registry's store: crashes, log compaction, and moving in and out by the topic."""
+
+import json
+
+from confluent_kafka import Producer
+from registry_case import RegistryCase, avro_record
+
+from harness.case import DEADLINE_SECONDS
+
+ALTER = "configs --alter --topic _schemas --add-config"
+
+
+def schema_record(subject: str, schema_id: int) -> tuple[str, str]:
+    """As older versions of Confluent's registry write it."""
+    key = {"subject": subject, "version": 1, "magic": 0, "keytype": "SCHEMA"}
+    value = {"subject": subject, "version": 1, "id": schema_id, "schema": avro_record(subject)}
+    return json.dumps(key), json.dumps(value)
+
+
+class TopicTest(RegistryCase):
+    def producer(self, settings: dict[str, str] | None = None) -> Producer:
+        return Producer({"bootstrap.servers": self.bootstrap, "log_level": 0, **(settings or {})})
+
+    def copy_in(self, producer: Producer, *records: tuple[str, str | None]) -> None:
+        for key, value in records:
+            producer.produce("_schemas", value, key)
+        self.assertEqual(producer.flush(DEADLINE_SECONDS), 0)
+
+    def copy_out(self) -> list[tuple[str, str | None]]:
+        """REQUIRES: the topic has not been compacted."""
+        end = int(self.tool("get-offsets --topic _schemas").rpartition(":")[2])
+        text = self.tool(
+            "console-consumer --topic _schemas --partition 0 --offset earliest "
+            f"--max-messages {end} --formatter-property print.key=true"
+        )
+        pairs = (line.split("\t") for line in text.splitlines())
+        return [(key, None if value == "null" else value) for key, value in pairs]
+
+    def test_acknowledged_writes_survive_kill_9(self) -> None:
+        self.start_registry()
+        for number in range(1, 4):
+            self.assertEqual(self.register("s", avro_record(f"f{number}")), number)
+            before = self.call("GET /schemas")
+            self.broker.kill()
+            self.broker.start()
+            self.assertEqual(self.call("GET /schemas"), before)
+
+    def test_a_compacted_copy_keeps_ids_and_reuses_none(self) -> None:
+        self.start_registry()
+        for subject in "kept", "gone":
+            self.register(subject, avro_record(subject))
+        self.call("PUT /config/kept", {"compatibility": "FULL"})
+        self.call("DELETE /subjects/gone")
+        self.call("DELETE /subjects/gone?permanent=true")
+        compacted = [(key, value) for key, value in dict(self.copy_out()).items() if value]
+        self.assertIn('{"keytype":"SCHEMA","subject":"kept","version":1,"magic":1}', dict(compacted))
+
+        self.start_registry()
+        self.copy_in(self.producer(), *compacted)
+        self.assertEqual(self.call("GET /subjects?deleted=true"), ["kept"])
+        self.assertEqual(self.call("GET /schemas/ids/1")["schema"], avro_record("kept"))
+        self.assertEqual(self.call("GET /config/kept")["compatibilityLevel"], "FULL")
+        self.assertEqual(self.register("new", avro_record("new")), 3)
+
+    def test_junk_and_aborted_records_are_skipped(self) -> None:
+        self.start_registry({"transaction.state.log.num.partitions": 1})
+        producer = self.producer({"transactional.id": "copy", "compression.type": "zstd"})
+        producer.init_transactions(DEADLINE_SECONDS)
+        producer.begin_transaction()
+        self.copy_in(producer, schema_record("aborted", 90))
+        producer.abort_transaction(DEADLINE_SECONDS)
+        producer.begin_transaction()
+        self.copy_in(producer, ("no json", "x"), schema_record("committed", 7))
+        producer.commit_transaction(DEADLINE_SECONDS)
+        subjects = self.wait_until(lambda: self.call("GET /subjects"), "the commit marker")
+        self.assertEqual(subjects, ["committed"])
+        self.assertEqual(self.register("new", avro_record("new")), 8)
+
+    def test_a_topic_with_retention_is_read_only(self) -> None:
+        self.start_registry()
+        self.register("s", avro_record("a"))
+        self.tool(f"{ALTER} cleanup.policy=delete")
+        self.assertEqual(self.register("s", avro_record("a")), 1)
+        message = self.assert_error(50001, "POST /subjects/s/versions", {"schema": avro_record()})
+        self.assertIn("cleanup.policy=compact", message)
+        self.tool(f"{ALTER} cleanup.policy=compact")
+        self.assertEqual(self.register("s", avro_record()), 2)
+
+    def test_deleting_the_topic_empties_the_registry(self) -> None:
+        self.start_registry({"schema.registry.topic": "own"})
+        self.register("old", avro_record("a"))
+        self.tool("topics --delete --topic own")
+        self.assertEqual(self.call("GET /subjects"), [])
+        self.register("new", avro_record("b"))
+        self.assertEqual(self.tool("topics --list").split(), ["own"])
+
+    def test_settings(self) -> None:
+        self.start_registry({"schema.registry.compatibility.level": "FULL"})
+        self.assertEqual(self.call("GET /config")["compatibilityLevel"], "FULL")
+        for name, value in ("topic", "a/b"), ("compatibility.level", "SOME"):
+            with self.assertRaisesRegex(RuntimeError, f"schema.registry.{name}"):
+                self.start_registry({f"schema.registry.{name}": value})

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/handlers/sync_schemas.h"
+
+#include <utility>
+
+#include "server/base/loops/storage_pool.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/registry/service/schemas_leader.h"
+
+namespace gneiss::server {
+
+boost::asio::awaitable<SyncSchemasHandler::Response> SyncSchemasHandler::Handle(RequestContext& ctx,
+                                                                                Request request) {
+  if (!AccessOf(ctx).MayCluster(AclOperation::kClusterAction)) {
+    Response response;
+    response.error_code = ToWire(ErrorCode::kClusterAuthorizationFailed);
+    co_return response;
+  }
+  auto work = [leader = ctx.broker().schemas_leader(), &request] { return leader->Sync(request); };
+  co_return co_await ctx.broker().storage().Run(std::move(work));
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/registry/service/registry_config.h"
+
+#include "server/base/text.h"
+#include "server/cluster/controller/topic_name.h"
+#include "server/config/registry_keys.h"
+#include "server/metadata/metadata_image.h"
+
+namespace gneiss::server {
+
+Result<RegistryConfig> ReadRegistryConfig(const ConfigMap& settings) {
+  ConfigMap values;
+  for (const ConfigKey& key : kRegistryKeys) {
+    const std::string name(key.name);
+    values[name] = key.default_value.value_or("");
+    const auto given = settings.find(name);
+    if (given == settings.end()) continue;
+    GNEISS_RETURN_IF_ERROR(CheckConfigValue(key, given->second));
+    values[name] = Trim(given->second);
+  }
+  const std::string& topic = values[kRegistryTopicKey];
+  if (!CheckTopicName(topic) || IsInternalTopic(topic)) {
+    return Fail(Errc::kInvalidArgument,
+                std::string(kRegistryTopicKey) + "=" + topic +
+                    ": must be a valid topic name, and not that of an internal topic");
+  }
+  return RegistryConfig{.enabled = !values[kRegistryListenersKey].empty(),
+                        .topic = topic,
+                        .replication_factor = static_cast<std::int16_t>(
+                            ConfigInteger(values[kRegistryReplicationFactorKey])),
+                        .compatibility_level = values[kRegistryCompatibilityKey]};
+}
+
+}  // namespace gneiss::server

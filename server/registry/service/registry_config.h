@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "protocol/base/result.h"
+#include "server/metadata/topic_config.h"
+
+namespace gneiss::server {
+
+// The schema.registry.* settings.
+struct RegistryConfig {
+  bool enabled = false;
+  std::string topic;
+  std::int16_t replication_factor = 1;
+  std::string compatibility_level;
+};
+
+// An error is a sentence for an operator.
+Result<RegistryConfig> ReadRegistryConfig(const ConfigMap& settings);
+
+}  // namespace gneiss::server

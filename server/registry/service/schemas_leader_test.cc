@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/registry/service/schemas_leader.h"
+
+#include <gtest/gtest.h>
+
+#include "engine/testing/manual_clock.h"
+#include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
+#include "server/registry/service/schema_registry.h"
+#include "server/testing/in_process_broker.h"
+
+namespace gneiss::server {
+namespace {
+
+class SchemasLeaderTest : public ::testing::Test {
+ protected:
+  SchemasLeader::Request ReadAt(std::int64_t offset) {
+    SchemasLeader::Request request;
+    request.topic_id = node_.broker().metadata().image()->FindTopic("_schemas")->id;
+    request.offset = offset;
+    request.last_fetched_epoch = offset == 0 ? -1 : 0;
+    return request;
+  }
+
+  bool Append(std::int32_t broker_id, std::int64_t offset) {
+    SchemasLeader::Request request = ReadAt(offset);
+    request.broker_id = broker_id;
+    request.records.emplace_back().key = SharedBytes::Own(std::string("key"));
+    return leader_.Sync(request).appended;
+  }
+
+  testing::InProcessBroker node_{
+      {.properties = {{"schema.registry.listeners", "http://127.0.0.1:0"}}}};
+  engine::testing::ManualClock clock_;
+  SchemasLeader leader_{"_schemas", node_.broker().partitions(), clock_};
+};
+
+TEST_F(SchemasLeaderTest, AppendsOnlyAtTheLogEnd) {
+  EXPECT_TRUE(Append(1, 0));
+  EXPECT_FALSE(Append(1, 0));
+  EXPECT_FALSE(Append(1, 2));
+  EXPECT_TRUE(Append(1, 1));
+  const auto read = leader_.Sync(ReadAt(0));
+  EXPECT_EQ(read.batches.size(), 2U);
+  EXPECT_EQ(read.next_offset, 2);
+}
+
+TEST_F(SchemasLeaderTest, ARejectedWriterGoesNextUnlessItStopsRetrying) {
+  ASSERT_TRUE(Append(1, 0));
+  EXPECT_FALSE(Append(2, 0));
+  EXPECT_FALSE(Append(1, 1));
+  EXPECT_TRUE(Append(2, 1));
+  EXPECT_FALSE(Append(2, 2));
+  clock_.Advance(std::chrono::seconds(1));
+  EXPECT_TRUE(Append(2, 2));
+}
+
+TEST_F(SchemasLeaderTest, RejectsADivergedLogANewerEpochAndAnotherTopic) {
+  ASSERT_TRUE(Append(1, 0));
+  SchemasLeader::Request request = ReadAt(1);
+  request.last_fetched_epoch = 5;
+  EXPECT_EQ(leader_.Sync(request).error_code, ToWire(ErrorCode::kOffsetOutOfRange));
+  request = ReadAt(1);
+  request.leader_epoch = 1;
+  EXPECT_EQ(leader_.Sync(request).error_code, ToWire(ErrorCode::kNotLeaderOrFollower));
+  request = ReadAt(1);
+  request.topic_id = Uuid();
+  EXPECT_EQ(leader_.Sync(request).error_code, ToWire(ErrorCode::kNotLeaderOrFollower));
+}
+
+TEST_F(SchemasLeaderTest, AWriteThatLosesTheRaceIsDecidedAgain) {
+  SchemaRegistry& service = *node_.broker().schema_registry();
+  int runs = 0;
+  ASSERT_TRUE(service.Write([&](const registry::State&) {
+    if (++runs == 1) EXPECT_TRUE(Append(2, 0));
+    return SchemaRegistry::Records{registry::ContextRecord(".run" + std::to_string(runs))};
+  }));
+  const auto contexts = service.Read([](const registry::State& state) { return state.contexts(); });
+  EXPECT_EQ(contexts, decltype(contexts){".run2"});
+}
+
+}  // namespace
+}  // namespace gneiss::server
