@@ -18,7 +18,8 @@ Rows = dict[str, set[str]]
 # <library>: only folders that name it may include its headers.
 # fmt: off
 FOLDERS = {
-    "server/tools/consumer": "tools coordinator/group/assignor seed/format",
+    "server/tools/consumer":
+        "tools coordinator/group/assignor seed/format registry/serde registry/store",
     "server/tools/producer": "tools",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
@@ -48,6 +49,7 @@ FOLDERS = {
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
     "server/seed":
+        "registry/serde registry/service registry/store registry/schema "
         "seed/format admin/client replica/partitions net/dispatch config metadata engine/base "
         "engine/files engine/stores",
     "server/seed/format": "<boost/json>",
@@ -61,7 +63,7 @@ FOLDERS = {
     "server/cluster/migration":
         "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
     "server/handlers":
-        "registry/service "
+        "registry/serde registry/service registry/store "
         "share share/lag coordinator/share coordinator/share/state coordinator/group/streams "
         "net/counters "
         "upstream upstream/topics upstream/proxy upstream/client coordinator/group/offsets "
@@ -84,8 +86,10 @@ FOLDERS = {
         "coordinator/group/offsets coordinator/group/protocol replica/partitions net/counters "
         "metadata <boost/json>",
     "server/admin/console":
+        "registry/rest registry/serde registry/service registry/store "
         "admin/client replica/partitions net/http net/dispatch security/authorizer config metadata "
         "<boost/asio> <boost/json>",
+    "server/registry/serde": "registry/store",
     "server/registry/service":
         "registry/store coordinator/runtime replica/replication replica/partitions cluster/member "
         "cluster/controller net/dispatch config metadata base/loops",
@@ -173,6 +177,9 @@ FOLDERS = {
     "server/cluster/controller/replication": "cluster/controller config metadata",
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
     "server/net/client": "security config metadata <boost/json> <openssl>",
+    "server/registry/rest":
+        "registry/service registry/store registry/schema net/http security/authorizer config "
+        "metadata",
     "server/net/http":
         "net security security/authorizer config metadata base/loops <boost/asio> <boost/json> "
         "<boost/url> <openssl>",

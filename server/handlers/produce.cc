@@ -26,6 +26,7 @@
 #include "server/handlers/common/replica_wait.h"
 #include "server/handlers/produce_answer.h"
 #include "server/handlers/produce_batch.h"
+#include "server/handlers/produce_schema_ids.h"
 #include "server/handlers/produce_transaction.h"
 #include "server/handlers/produce_upstream.h"
 #include "server/metadata/metadata_source.h"
@@ -44,7 +45,7 @@
 //     records.
 //  2. What belongs to a transaction is entered there, with its coordinator if it is the first.
 //  3. Validate checks the batches: here if they are small, else on a storage thread, for the
-//     event loop serves other connections, too.
+//     event loop serves other connections, too. Then schema ids, if the topic asks for that.
 //  4. Append hands all batches to their logs in one go, so that they join one write.
 //  5. LetNextBegin lets the connection's next request begin: the order of these batches is fixed.
 //  6. The answer waits until all batches are written and, with acks=all, until the in-sync replicas
@@ -378,6 +379,7 @@ class PendingProduce final : public PendingResponse {
     acks_ = request.acks;
     batches_ = PlanBatches(ctx_, request, response_);
     if (std::ranges::any_of(batches_, IsPassedThrough)) return false;
+    if (std::ranges::any_of(batches_, NeedsSchemaIds)) return false;
     if (acks_ == kAllReplicas) DropUnsafe(batches_);
     if (!ValidateOnLoop(batches_, ctx_.version(), ctx_.broker().clock().WallMs())) return false;
     engine::CommitBurst burst;
@@ -440,6 +442,10 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
       return Validate(batches, version, now, Unpacking::kAny);
     };
     co_await ctx.broker().storage().Run(std::move(work));
+  }
+  if (std::ranges::any_of(batches, NeedsSchemaIds)) {
+    DropRefused(batches);
+    co_await ValidateSchemaIds(ctx, batches);
   }
 
   std::optional<PassedWrites> passed;
