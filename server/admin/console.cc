@@ -9,6 +9,7 @@
 
 #include "server/admin/console/console_assets.h"
 #include "server/admin/console/record_routes.h"
+#include "server/admin/console/schema_routes.h"
 #include "server/base/version.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/http/http_json.h"
@@ -36,6 +37,7 @@ HttpResponse SessionResponse(const ConsoleConfig& config, const ConsoleRequest& 
   session["version"] = kVersion;
   session["node_id"] = request.broker.config().node_id.value();
   session["cluster_id"] = request.broker.cluster_id();
+  session["schema_registry"] = request.broker.schema_registry() != nullptr;
   return {.body = boost::json::serialize(session) + "\n", .content_type = kJsonContentType};
 }
 
@@ -79,6 +81,7 @@ void Console::AddRoutes(RouteTable& table) {
   routes.Get("/session", std::bind_front(&SessionResponse, guard_.config()));
   overview_.AddRoutes(routes);
   console::AddRecordRoutes(routes);
+  console::AddSchemaRoutes(routes);
 }
 
 void Console::Start(RequestSender& sender, std::vector<const LoopMetrics*> loops) {

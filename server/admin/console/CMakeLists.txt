@@ -17,12 +17,15 @@ target_sources(gneiss_server PRIVATE
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/json_api.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/key_lookup.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/paging.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/record_decoder.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_json.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_produce.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_query.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_read.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_routes.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/record_scan.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/record_scan.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/schema_routes.cc)
 
 gneiss_test(console_records_test
   SOURCES record_scan_test.cc

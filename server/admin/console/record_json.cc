@@ -59,6 +59,18 @@ boost::json::value RenderField(std::optional<std::string_view> bytes,
   return as("hex", ToHex(prefix));
 }
 
+boost::json::value RenderKeyOrValue(std::optional<std::string_view> bytes,
+                                    const std::optional<DecodedField>& decoded,
+                                    const RenderOptions& options) {
+  if (!bytes || !decoded) return RenderField(bytes, options);
+  boost::json::value rendered = RenderField(decoded->json ? *decoded->json : *bytes, options);
+  boost::json::object& field = rendered.get_object();
+  field["size"] = bytes->size();
+  field["schema"] = decoded->schema;
+  if (!decoded->json) field["decode_error"] = ReplaceInvalidUtf8(decoded->json.error().detail);
+  return rendered;
+}
+
 boost::json::array RenderHeaders(const records::HeaderRange& headers, RenderOptions options) {
   boost::json::array rendered;
   std::size_t& room = options.field_bytes_max;
@@ -109,14 +121,14 @@ Result<RenderOptions> ParseRenderOptions(const HttpParameters& query, RenderOpti
 
 boost::json::object RenderRecord(std::int32_t partition, const records::BatchHeader& batch,
                                  const records::RecordView& record, TransactionOutcome outcome,
-                                 const RenderOptions& options) {
+                                 const RenderOptions& options, const DecodedRecord& decoded) {
   const bool is_create_time = batch.timestamp_type() == records::TimestampType::kCreateTime;
   boost::json::object rendered{{"partition", partition},
                                {"offset", record.offset.value()},
                                {"timestamp", record.timestamp},
                                {"timestamp_type", is_create_time ? "CreateTime" : "LogAppendTime"},
-                               {"key", RenderField(record.key, options)},
-                               {"value", RenderField(record.value, options)},
+                               {"key", RenderKeyOrValue(record.key, decoded.key, options)},
+                               {"value", RenderKeyOrValue(record.value, decoded.value, options)},
                                {"headers", RenderHeaders(record.headers, options)},
                                {"header_count", record.headers.size()},
                                {"compression", records::ToString(batch.codec())},
@@ -146,6 +158,9 @@ Result<std::optional<std::string>> EncodeField(const boost::json::value& field,
   }
   if (object["truncated"] == boost::json::value(true)) {
     return Fail(Errc::kInvalidArgument, name + " is truncated");
+  }
+  if (object.contains("schema") && !object.contains("decode_error")) {
+    return Fail(Errc::kInvalidArgument, name + " is decoded; read it with format=hex");
   }
   const std::string format(object["format"].get_string());
   std::optional<std::string> bytes = std::string(object["data"].get_string());

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -15,6 +16,17 @@
 
 // Records in the console's JSON: the only place that renders or encodes keys, values and headers.
 namespace gneiss::server::console {
+
+// A key or value that has the id of a known schema.
+struct DecodedField {
+  boost::json::object schema;
+  Result<std::string> json{};
+};
+struct DecodedRecord {
+  std::optional<DecodedField> key{};
+  std::optional<DecodedField> value{};
+};
+using RecordDecoder = std::function<DecodedRecord(const records::RecordView&)>;
 
 struct RenderOptions {
   enum class Format { kAuto, kText, kHex };
@@ -32,7 +44,7 @@ enum class TransactionOutcome { kCommitted, kAborted, kUnstable };
 // `outcome` is ignored unless the batch is transactional.
 boost::json::object RenderRecord(std::int32_t partition, const records::BatchHeader& batch,
                                  const records::RecordView& record, TransactionOutcome outcome,
-                                 const RenderOptions& options);
+                                 const RenderOptions& options, const DecodedRecord& decoded);
 
 // The bytes of a key, value or header value in a request; none for null. `name` is for errors.
 Result<std::optional<std::string>> EncodeField(const boost::json::value& field,

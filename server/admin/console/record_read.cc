@@ -9,6 +9,7 @@
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "server/admin/console/json_api.h"
+#include "server/admin/console/record_decoder.h"
 #include "server/admin/console/record_query.h"
 
 namespace gneiss::server::console {
@@ -187,6 +188,8 @@ class RecordPageReader {
 
 Result<boost::json::object> ReadRecordPage(const ConsoleRequest& request, const TopicImage& topic,
                                            RecordQuery query) {
+  if (query.options.render.format == RenderOptions::Format::kAuto)
+    query.options.decoder = MakeRecordDecoder(request, topic.name);
   return RecordPageReader(request, topic, std::move(query)).Read();
 }
 

@@ -84,6 +84,13 @@ bool FieldContains(std::optional<std::string_view> field, const std::string& tex
   return ::memmem(lower.data(), lower.size(), text.data(), text.size()) != nullptr;
 }
 
+// `record` as it is shown and searched. Borrows from `decoded`.
+records::RecordView WithDecodedFields(records::RecordView record, const DecodedRecord& decoded) {
+  if (decoded.key && decoded.key->json) record.key = *decoded.key->json;
+  if (decoded.value && decoded.value->json) record.value = *decoded.value->json;
+  return record;
+}
+
 bool RecordMatches(const records::RecordView& record, const ScanOptions& options) {
   if (options.key && record.key != std::string_view(*options.key)) return false;
   const std::string& text = options.contains;
@@ -227,6 +234,17 @@ class PartitionScanner {
     return {};
   }
 
+  DecodedRecord Decode(const ScanBatch& batch, const records::RecordView& record) const {
+    if (!options_.decoder || batch.view.header().is_control()) return {};
+    return options_.decoder(record);
+  }
+
+  bool Matches(const ScanBatch& batch, const records::RecordView& record) const {
+    if (RecordMatches(record, options_)) return true;
+    return options_.decoder &&
+           RecordMatches(WithDecodedFields(record, Decode(batch, record)), options_);
+  }
+
   Status AddMatches(const ScanBatch& batch, std::int64_t from, std::int64_t to) {
     GNEISS_ASSIGN_OR_RETURN(
         auto iterator,
@@ -239,16 +257,17 @@ class PartitionScanner {
       if (record->offset.value() < from) continue;
       work_ += RecordBytes(*record, kScanBatchBytesMax);
       ++state_.scanned;
-      if (RecordMatches(*record, options_)) found.push_back(*record);
+      if (Matches(batch, *record)) found.push_back(*record);
       if (found.size() > room) found.pop_front();
     }
     if (options_.is_backward) std::ranges::reverse(found);
     for (const records::RecordView& record : found) {
       if (page_.IsFull(options_)) break;
+      const DecodedRecord decoded = Decode(batch, record);
       page_.Add({&partition_, record.offset.value(), record.timestamp,
-                 RecordBytes(record, options_.render.field_bytes_max),
+                 RecordBytes(WithDecodedFields(record, decoded), options_.render.field_bytes_max),
                  RenderRecord(partition_.index, batch.view.header(), record, batch.outcome,
-                              options_.render)});
+                              options_.render, decoded)});
     }
     return {};
   }

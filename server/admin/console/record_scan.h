@@ -27,6 +27,7 @@ struct ScanOptions {
   std::optional<std::string> key{};
   std::string contains{};  // in lower case
   RenderOptions render{};
+  RecordDecoder decoder{};  // may be empty
 };
 
 struct ScanPartition {
