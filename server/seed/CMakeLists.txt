@@ -8,6 +8,7 @@ target_compile_options(gneiss_seed_format PRIVATE ${GNEISS_COLD_OPTIONS})
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_records.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/apply_schemas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_topics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/seed_marker.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/seeder.cc)

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "server/admin/client/internal_client.h"
@@ -20,7 +21,10 @@ struct Target {
 
 // Also creates the topics that only records name.
 Status CreateTopics(const Seed& seed, const Target& target);
-Status ProduceRecords(const Seed& seed, const Target& target);
+Status RegisterSchemas(const Seed& seed, const Target& target);
+// Replaces the keys and values that have a schema by what a serializer would write.
+Status SerializeRecords(Seed& seed, const Target& target);
+Status ProduceRecords(std::span<const Record> entries, const Target& target);
 Status CommitOffsets(const Seed& seed, const Target& target);
 
 // Fails if the topic, or the partition that the entry names, does not exist.

@@ -64,8 +64,8 @@ Status RefuseRecord(const Record& record, const ProduceResult& result) {
   const protocol::ErrorCode code{result.error_code};
   if (code == protocol::ErrorCode::kInvalidTimestamp)
     return record.source.Refuse("timestamp", text);
-  return record.source.Refuse(
-      code == protocol::ErrorCode::kInvalidRecord && !record.key ? "key" : "value", text);
+  const bool blames_key = code == protocol::ErrorCode::kInvalidRecord && text.contains(" key");
+  return record.source.Refuse(blames_key ? "key" : "value", text);
 }
 
 // A refused batch is halved until it fits, or until the record at fault is alone.
@@ -92,9 +92,9 @@ Status ProduceToPartition(const TopicPartition& partition, RecordSpan pending, c
 
 }  // namespace
 
-Status ProduceRecords(const Seed& seed, const Target& target) {
+Status ProduceRecords(std::span<const Record> entries, const Target& target) {
   std::map<TopicPartition, std::vector<const Record*>> by_partition;
-  for (const Record& record : seed.records) {
+  for (const Record& record : entries) {
     GNEISS_ASSIGN_OR_RETURN(const std::int32_t count,
                             PartitionCount(target, record.source, record.topic, record.partition));
     const auto hash = static_cast<std::int32_t>(record.key ? records::Murmur2(*record.key) : 0);

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/seed/seeder.h"
 
+#include <algorithm>
 #include <future>
 
 #include <glog/logging.h>
 
 #include "server/metadata/metadata_source.h"
+#include "server/registry/service/registry_config.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/seed/apply.h"
 #include "server/seed/format/reader.h"
@@ -32,6 +34,14 @@ Status SyncLogs(const server::Broker& broker) {
   return {};
 }
 
+// An export has the registry as its topic, whose records must come before those that need them.
+// Returns how many there are.
+std::size_t MoveSchemasTopicFirst(Seed& seed, const std::string& name) {
+  const auto others = std::ranges::stable_partition(
+      seed.records, [&](const Record& record) { return record.topic == name; });
+  return seed.records.size() - others.size();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Seeder>> Seeder::Prepare(const SeedOptions& options,
@@ -48,15 +58,23 @@ Result<std::unique_ptr<Seeder>> Seeder::Prepare(const SeedOptions& options,
 Status Seeder::Apply(const server::Broker& broker, server::RequestSender& sender) {
   server::InternalClient client(sender, {.client_id = "gneiss-seed", .is_broker = true});
   const Target target{broker, client};
+  GNEISS_ASSIGN_OR_RETURN(const auto config,
+                          server::ReadRegistryConfig(broker.config().static_values));
+  const std::size_t registry_records =
+      config.enabled ? MoveSchemasTopicFirst(seed_, config.topic) : 0;
+  const std::span<const Record> all = seed_.records;
   GNEISS_RETURN_IF_ERROR(CreateTopics(seed_, target));
-  GNEISS_RETURN_IF_ERROR(ProduceRecords(seed_, target));
+  GNEISS_RETURN_IF_ERROR(ProduceRecords(all.first(registry_records), target));
+  GNEISS_RETURN_IF_ERROR(RegisterSchemas(seed_, target));
+  GNEISS_RETURN_IF_ERROR(SerializeRecords(seed_, target));
+  GNEISS_RETURN_IF_ERROR(ProduceRecords(all.subspan(registry_records), target));
   GNEISS_RETURN_IF_ERROR(CommitOffsets(seed_, target));
   if (marker_ != nullptr) {
     GNEISS_RETURN_IF_ERROR(SyncLogs(broker));
     GNEISS_RETURN_IF_ERROR(marker_->Commit());
   }
   LOG(INFO) << "seed: applied topics=" << seed_.topics.size() << " records=" << seed_.records.size()
-            << " offsets=" << seed_.offsets.size();
+            << " offsets=" << seed_.offsets.size() << " schemas=" << seed_.schemas.size();
   return {};
 }
 

@@ -14,10 +14,17 @@ namespace gneiss::seed {
 namespace {
 
 using FieldNames = std::span<const std::string_view>;
-constexpr std::string_view kSectionFields[] = {"topics", "records", "offsets"};
-constexpr std::string_view kTopicFields[] = {"name", "topic", "partitions", "configs", "records"};
-constexpr std::string_view kRecordFields[] = {"topic",     "key",     "value",      "partition",
-                                              "timestamp", "headers", "key_base64", "value_base64"};
+constexpr std::string_view kSectionFields[] = {"topics", "records", "offsets", "schemas"};
+constexpr std::string_view kTopicFields[] = {"name",       "topic",       "partitions",
+                                             "configs",    "records",     "replication_factor",
+                                             "key_schema", "value_schema"};
+constexpr std::string_view kRecordFields[] = {
+    "topic",   "key",        "value",        "partition",  "timestamp",
+    "headers", "key_base64", "value_base64", "key_schema", "value_schema"};
+constexpr std::string_view kSchemaFields[] = {"subject", "schema",     "file",
+                                              "type",    "references", "compatibility"};
+constexpr std::string_view kReferenceFields[] = {"name", "subject", "version"};
+constexpr std::string_view kSchemaChoiceFields[] = {"subject", "version", "id", "message"};
 constexpr std::string_view kHeaderFields[] = {"key", "value", "value_base64"};
 constexpr std::string_view kOffsetFields[] = {"group", "topic", "partition", "offset", "metadata"};
 constexpr std::size_t kTopicNameBytesMax = 249;
@@ -40,9 +47,18 @@ const Node* FindNonNull(const Node& entry, std::string_view name) {
   return field != nullptr && field->kind != Node::Kind::kNull ? field : nullptr;
 }
 
-bool HasAnyField(const Node& entry, FieldNames names) {
-  return std::ranges::any_of(names,
-                             [&](std::string_view name) { return entry.Find(name) != nullptr; });
+// One that a topic cannot have.
+bool HasRecordField(const Node& entry) {
+  return std::ranges::any_of(kRecordFields, [&](std::string_view name) {
+    return entry.Find(name) != nullptr && !server::IsAmong(kTopicFields, name);
+  });
+}
+
+Serialization::Form FormOf(const Node* field) {
+  using enum Serialization::Form;
+  if (field == nullptr) return kBytes;
+  if (field->is_collection()) return kCollection;
+  return field->kind == Node::Kind::kString ? kString : kUnquoted;
 }
 
 class EntryReader {
@@ -59,7 +75,8 @@ class EntryReader {
     }
     if (node.Find("group") != nullptr) return AddOffset(node);
     if (node.Find("offset") != nullptr && node.Find("value") == nullptr) return AddOffset(node);
-    if (HasAnyField(node, FieldNames(kRecordFields).subspan(1))) return AddRecord(node, "");
+    if (HasRecordField(node)) return AddRecord(node, {});
+    if (node.Find("subject") != nullptr) return AddSchema(node);
     if (node.Find("topic") != nullptr || node.Find("name") != nullptr) return AddTopic(node);
     return AddSections(node);
   }
@@ -86,7 +103,8 @@ class EntryReader {
   }
 
   Result<Source> BeginEntry(const Node& entry) const {
-    if (seed_.topics.size() + seed_.records.size() + seed_.offsets.size() >= kSeedEntriesMax) {
+    if (seed_.topics.size() + seed_.schemas.size() + seed_.records.size() + seed_.offsets.size() >=
+        kSeedEntriesMax) {
       return Refuse(entry, "more than " + std::to_string(kSeedEntriesMax) +
                                " entries; use a snapshot for that much data");
     }
@@ -119,6 +137,12 @@ class EntryReader {
     if (field == nullptr) return ErrorAt(*file_, entry.line, name, "missing");
     if (field->text.empty()) return Expected(*field, "a name");
     return Text(*field, bytes_max);
+  }
+
+  Result<std::string> TextOrEmpty(const Node& entry, std::string_view name) const {
+    const Node* const field = FindNonNull(entry, name);
+    if (field == nullptr) return std::string();
+    return Text(*field);
   }
 
   Result<std::optional<std::int32_t>> Number(const Node& entry, std::string_view name,
@@ -181,7 +205,8 @@ class EntryReader {
       GNEISS_ASSIGN_OR_RETURN(const auto entries, Children(node, section.name));
       for (const Node& entry : entries) {
         if (section.name == "topics") GNEISS_RETURN_IF_ERROR(AddTopic(entry));
-        if (section.name == "records") GNEISS_RETURN_IF_ERROR(AddRecord(entry, ""));
+        if (section.name == "records") GNEISS_RETURN_IF_ERROR(AddRecord(entry, {}));
+        if (section.name == "schemas") GNEISS_RETURN_IF_ERROR(AddSchema(entry));
         if (section.name == "offsets") GNEISS_RETURN_IF_ERROR(AddOffset(entry));
       }
     }
@@ -192,6 +217,71 @@ class EntryReader {
   static Node WithOnlyField(const char* name, Node scalar) {
     scalar.name = name;
     return {.kind = Node::Kind::kMapping, .line = scalar.line, .children = {scalar}};
+  }
+
+  Result<std::string> SchemaTypeOf(const Node& entry, const std::string& file) const {
+    const Node* const field = FindNonNull(entry, "type");
+    if (field == nullptr) return std::string(file.ends_with(".proto") ? "PROTOBUF" : "AVRO");
+    for (const char* const type : {"AVRO", "PROTOBUF", "JSON"}) {
+      if (LowerCase(field->text) == LowerCase(type)) return std::string(type);
+    }
+    return Expected(*field, "AVRO, PROTOBUF or JSON");
+  }
+
+  Result<SchemaReference> ReferenceOf(const Node& entry) const {
+    GNEISS_RETURN_IF_ERROR(CheckFields(entry, "a reference", kReferenceFields));
+    SchemaReference reference;
+    GNEISS_ASSIGN_OR_RETURN(reference.name, Name(entry, "name", kWireStringBytesMax));
+    GNEISS_ASSIGN_OR_RETURN(reference.subject, Name(entry, "subject", kWireStringBytesMax));
+    GNEISS_ASSIGN_OR_RETURN(reference.version, Number(entry, "version", 1));
+    return reference;
+  }
+
+  Status AddSchema(const Node& entry) {
+    GNEISS_RETURN_IF_ERROR(CheckFields(entry, "a schema", kSchemaFields));
+    Schema schema;
+    GNEISS_ASSIGN_OR_RETURN(schema.source, BeginEntry(entry));
+    GNEISS_ASSIGN_OR_RETURN(schema.subject, Name(entry, "subject", kWireStringBytesMax));
+    GNEISS_ASSIGN_OR_RETURN(schema.file, TextOrEmpty(entry, "file"));
+    if (const Node* const text = entry.Find("schema"))
+      schema.text = EncodeValue(*text).value_or("");
+    if (schema.text.empty() == schema.file.empty())
+      return schema.source.Refuse("schema", "expected either schema or file");
+    GNEISS_ASSIGN_OR_RETURN(schema.type, SchemaTypeOf(entry, schema.file));
+    GNEISS_ASSIGN_OR_RETURN(schema.compatibility, TextOrEmpty(entry, "compatibility"));
+    GNEISS_ASSIGN_OR_RETURN(const auto references, Children(entry, "references"));
+    for (const Node& reference : references) {
+      GNEISS_ASSIGN_OR_RETURN(schema.references.emplace_back(), ReferenceOf(reference));
+    }
+    seed_.schemas.push_back(std::move(schema));
+    return {};
+  }
+
+  Result<SchemaChoice> SchemaChoiceOf(const Node& field) const {
+    if (field.is_scalar()) return SchemaChoiceOf(WithOnlyField("subject", field));
+    GNEISS_RETURN_IF_ERROR(CheckFields(field, "a record's schema", kSchemaChoiceFields));
+    SchemaChoice choice;
+    GNEISS_ASSIGN_OR_RETURN(choice.subject, TextOrEmpty(field, "subject"));
+    GNEISS_ASSIGN_OR_RETURN(choice.version, Number(field, "version", 1));
+    GNEISS_ASSIGN_OR_RETURN(choice.id, Number(field, "id", 0));
+    GNEISS_ASSIGN_OR_RETURN(choice.message, TextOrEmpty(field, "message"));
+    if (choice.id && choice.version) return Refuse(field, "id cannot be combined with version");
+    return choice;
+  }
+
+  // Keeps a schema of `record` that `entry` does not replace.
+  Status ReadSerializations(const Node& entry, Record& record) const {
+    for (const std::string& name : {std::string("key"), std::string("value")}) {
+      Serialization& how = name == "key" ? record.key_serialization : record.value_serialization;
+      how.form = FormOf(entry.Find(name));
+      const Node* const field = FindNonNull(entry, name + "_schema");
+      if (field == nullptr) continue;
+      if (entry.Find(name) == nullptr && entry.Find("records") == nullptr)
+        return Refuse(*field, "needs " + name + " or records beside it");
+      GNEISS_ASSIGN_OR_RETURN(SchemaChoice choice, SchemaChoiceOf(*field));
+      how.schema = std::make_shared<const SchemaChoice>(std::move(choice));
+    }
+    return {};
   }
 
   Status AddTopic(const Node& entry) {
@@ -205,6 +295,9 @@ class EntryReader {
     if (synonym == nullptr) topic.name_field = "name";
     GNEISS_ASSIGN_OR_RETURN(topic.name, Name(entry, topic.name_field));
     GNEISS_ASSIGN_OR_RETURN(topic.partitions, Number(entry, "partitions", 1));
+    const Node* const factor = FindNonNull(entry, "replication_factor");
+    if (factor != nullptr && factor->text != "1")
+      return Expected(*factor, "1, since a seed is for a single broker");
     GNEISS_ASSIGN_OR_RETURN(const auto configs, Children(entry, "configs", Node::Kind::kMapping));
     for (const Node& config : configs) {
       GNEISS_ASSIGN_OR_RETURN(std::string value, ConfigValue(config));
@@ -212,19 +305,21 @@ class EntryReader {
       topic.source.field_lines.emplace_back(config.name, config.line);
     }
     seed_.topics.push_back(topic);
+    Record defaults{.topic = topic.name};
+    GNEISS_RETURN_IF_ERROR(ReadSerializations(entry, defaults));
     GNEISS_ASSIGN_OR_RETURN(const auto records, Children(entry, "records"));
-    for (const Node& record : records) GNEISS_RETURN_IF_ERROR(AddRecord(record, topic.name));
+    for (const Node& record : records) GNEISS_RETURN_IF_ERROR(AddRecord(record, defaults));
     return {};
   }
 
-  // `topic` is the enclosing topic, or empty.
-  Status AddRecord(const Node& entry, const std::string& topic) {
-    if (entry.is_scalar()) return AddRecord(WithOnlyField("value", entry), topic);
-    GNEISS_RETURN_IF_ERROR(
-        CheckFields(entry, "a record", FieldNames(kRecordFields).subspan(topic.empty() ? 0 : 1)));
-    Record record{.topic = topic};
+  // `defaults` has what the enclosing topic gives, if there is one.
+  Status AddRecord(const Node& entry, const Record& defaults) {
+    if (entry.is_scalar()) return AddRecord(WithOnlyField("value", entry), defaults);
+    GNEISS_RETURN_IF_ERROR(CheckFields(
+        entry, "a record", FieldNames(kRecordFields).subspan(defaults.topic.empty() ? 0 : 1)));
+    Record record = defaults;
     GNEISS_ASSIGN_OR_RETURN(record.source, BeginEntry(entry));
-    if (topic.empty()) {
+    if (record.topic.empty()) {
       GNEISS_ASSIGN_OR_RETURN(record.topic, Name(entry, "topic"));
     }
     if (entry.Find("value") == nullptr && entry.Find("value_base64") == nullptr) {
@@ -233,6 +328,7 @@ class EntryReader {
     GNEISS_ASSIGN_OR_RETURN(record.partition, Number(entry, "partition", 0));
     GNEISS_ASSIGN_OR_RETURN(record.key, Bytes(entry, "key"));
     GNEISS_ASSIGN_OR_RETURN(record.value, Bytes(entry, "value"));
+    GNEISS_RETURN_IF_ERROR(ReadSerializations(entry, record));
     GNEISS_ASSIGN_OR_RETURN(record.headers, HeadersOf(entry));
     if (const Node* const time = FindNonNull(entry, "timestamp")) {
       record.timestamp = ParseTimestamp(time->text);
@@ -262,9 +358,7 @@ class EntryReader {
     GNEISS_ASSIGN_OR_RETURN(offset.topic, Name(entry, "topic"));
     GNEISS_ASSIGN_OR_RETURN(offset.partition, Number(entry, "partition", 0));
     GNEISS_ASSIGN_OR_RETURN(offset.offset, OffsetOf(entry));
-    if (const Node* const metadata = FindNonNull(entry, "metadata")) {
-      GNEISS_ASSIGN_OR_RETURN(offset.metadata, Text(*metadata));
-    }
+    GNEISS_ASSIGN_OR_RETURN(offset.metadata, TextOrEmpty(entry, "metadata"));
     seed_.offsets.push_back(std::move(offset));
     return {};
   }

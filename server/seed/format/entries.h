@@ -9,7 +9,7 @@
 
 namespace gneiss::seed {
 
-// Adds the topics, records and offsets of one document to `seed`.
+// Adds the topics, schemas, records and offsets of one document to `seed`.
 Status AddEntries(const Node& document, std::shared_ptr<const std::string> file, Seed& seed);
 
 }  // namespace gneiss::seed

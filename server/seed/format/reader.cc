@@ -96,7 +96,7 @@ Result<std::vector<fs::path>> SeedFilesOf(const fs::path& path, Seed& seed) {
     if (server::IsAmong(kYamlExtensions, extension) ||
         server::IsAmong(kJsonExtensions, extension)) {
       files.push_back(it->path());
-    } else {
+    } else if (extension != ".avsc" && extension != ".proto") {  // which schemas refer to
       seed.warnings.push_back(it->path().string() + ": not a seed file by its name, ignored");
     }
   }

@@ -40,6 +40,39 @@ struct Topic {
   std::vector<std::pair<std::string, std::string>> configs{};
 };
 
+struct SchemaReference {
+  std::string name{};
+  std::string subject{};
+  std::optional<std::int32_t> version{};  // none: the latest
+};
+
+// The next version of a subject.
+struct Schema {
+  Source source{};
+  std::string subject{};
+  std::string type{};
+  std::string text{};
+  std::string file{};  // in place of the text; relative to the seed file
+  std::vector<SchemaReference> references{};
+  std::string compatibility{};  // empty: unchanged
+};
+
+// key_schema or value_schema.
+struct SchemaChoice {
+  std::string subject{};                  // empty: the topic's
+  std::optional<std::int32_t> version{};  // none: the latest
+  std::optional<std::int32_t> id{};       // in place of the version
+  std::string message{};                  // of Protobuf; empty: the first
+};
+
+// What it takes to serialize a key or value with a schema.
+struct Serialization {
+  enum class Form : std::uint8_t { kBytes, kUnquoted, kString, kCollection };  // as written
+
+  Form form = Form::kBytes;
+  std::shared_ptr<const SchemaChoice> schema{};  // null: the topic's subject, if the seed has it
+};
+
 using NullableBytes = std::optional<std::string>;
 using Headers = std::vector<std::pair<std::string, NullableBytes>>;
 
@@ -51,6 +84,8 @@ struct Record {
   NullableBytes key{};
   NullableBytes value{};
   Headers headers{};
+  Serialization key_serialization{};
+  Serialization value_serialization{};
 };
 
 struct CommittedOffset {
@@ -67,6 +102,7 @@ struct CommittedOffset {
 
 struct Seed {
   std::vector<Topic> topics;
+  std::vector<Schema> schemas;
   std::vector<Record> records;
   std::vector<CommittedOffset> offsets;
   std::vector<std::string> warnings;

@@ -37,6 +37,15 @@ void PutBytes(Node& mapping, const std::string& name, const NullableBytes& bytes
   mapping.children.push_back({.name = name});
 }
 
+void PutSchemaChoice(Node& mapping, const char* name, const Serialization& serialization) {
+  if (serialization.schema == nullptr) return;
+  const SchemaChoice& choice = *serialization.schema;
+  Node node{.kind = Node::Kind::kMapping, .name = name};
+  PutNumber(node, "id", choice.id);
+  if (!choice.message.empty()) PutText(node, "message", choice.message);
+  if (choice.id) mapping.children.push_back(std::move(node));
+}
+
 // A mapping if that can express them, else a list.
 Node HeadersNode(const Headers& headers) {
   constexpr std::size_t kNameBytesMax = 128;  // YAML allows 1024 characters, escapes included
@@ -104,6 +113,8 @@ void SeedWriter::Write(const Record& record) {
   if (format_ == Format::kJsonLines) PutText(entry, "topic", record.topic);
   if (record.key) PutBytes(entry, "key", record.key);
   PutBytes(entry, "value", record.value);
+  PutSchemaChoice(entry, "key_schema", record.key_serialization);
+  PutSchemaChoice(entry, "value_schema", record.value_serialization);
   if (!record.headers.empty()) entry.children.push_back(HeadersNode(record.headers));
   PutNumber(entry, "partition", record.partition);
   if (record.timestamp) PutText(entry, "timestamp", TimestampText(*record.timestamp));

@@ -21,7 +21,7 @@ class SeedWriter {
   SeedWriter(std::ostream& out, Format format) : out_(out), format_(format) {}
 
   void Write(const Topic& topic);
-  void Write(const Record& record);
+  void Write(const Record& record);  // with its schemas if they are chosen by id
   void Write(const CommittedOffset& offset);
 
   // Whether a broker would refuse the output for its size.
