@@ -41,8 +41,8 @@ gneiss_library(gneiss_consumer_tools
     consumer/record_output.cc consumer/console_consumer.cc consumer/consumer_perf.cc
     consumer/legacy_message.cc consumer/list_deserializer.cc consumer/mirror_formatters.cc
     consumer/console_command.cc consumer/console_share_consumer.cc consumer/share_consumer.cc
-    consumer/export.cc
-  DEPS gneiss_kafka_tools gneiss_seed_format)
+    consumer/export.cc consumer/export_decoding.cc
+  DEPS gneiss_kafka_tools gneiss_registry_serde gneiss_seed_format)
 
 gneiss_library(gneiss_producer_tools
   SOURCES

@@ -9,6 +9,7 @@
 #include "server/seed/format/writer.h"
 #include "server/tools/config_calls.h"
 #include "server/tools/consumer/completed_fetch.h"
+#include "server/tools/consumer/export_decoding.h"
 #include "server/tools/group_calls.h"
 #include "server/tools/record_calls.h"
 #include "server/tools/tools.h"
@@ -22,6 +23,8 @@ constexpr OptionSpec kExportOptions[] = {
     {"format", Takes::kValue, "yaml|jsonl", "YAML (the default) or JSON Lines."},
     {"group", Takes::kValue, "group", "Only the offsets of this group; may be repeated."},
     {"no-timestamps", Takes::kNothing, "", "Omit timestamps, so records get the time of seeding."},
+    {"schemas", Takes::kNothing, "", "Include the Schema Registry, and decode records to JSON."},
+    {"schemas-topic", Takes::kValue, "topic", "The registry's topic, if it is not _schemas."},
     {"topic", Takes::kValue, "topic", "Only this topic; may be repeated."},
 };
 
@@ -36,7 +39,10 @@ class SeedExport {
   SeedExport(const Options& options, seed::SeedWriter& writer)
       : options_(options),
         cluster_(options.Get("bootstrap-server"), ReadSettings(options.Find("command-config"))),
-        writer_(writer) {}
+        writer_(writer) {
+    if (options.Has("schemas") || options.Has("schemas-topic"))
+      schemas_topic_ = options.Get("schemas-topic", "_schemas");
+  }
 
   void Run() {
     const std::vector<Topic> topics = ChosenTopics();
@@ -56,10 +62,13 @@ class SeedExport {
 
   std::vector<Topic> ChosenTopics() {
     std::set<std::string> missing = Named("topic");
+    if (schemas_topic_) missing.insert(*schemas_topic_);
     std::vector<Topic> topics = ListTopics(cluster_);
     std::erase_if(topics, [&](const Topic& topic) {
-      return topic.internal || (options_.Has("topic") && missing.erase(topic.name) == 0);
+      return topic.internal || (missing.erase(topic.name) == 0 && options_.Has("topic"));
     });
+    const auto schemas = std::ranges::find(topics, schemas_topic_.value_or(""), &Topic::name);
+    if (schemas != topics.end()) std::rotate(topics.begin(), schemas, schemas + 1);
     if (missing.empty()) return topics;
     throw CommandFailed("Topic '" + *missing.begin() +
                         "' does not exist, is internal, or may not be described.");
@@ -141,6 +150,11 @@ class SeedExport {
     entry.value = record.value;
     for (const auto& header : record.headers)
       entry.headers.emplace_back(ReplaceInvalidUtf8(header.key), header.value);
+    if (partition.topic == schemas_topic_) {
+      schemas_.Apply(entry.key.value_or(""), entry.value, record.timestamp);
+    } else if (schemas_topic_) {
+      DecodeForExport(schemas_, entry);
+    }
     writer_.Write(entry);
     ++record_count_;
   }
@@ -157,6 +171,8 @@ class SeedExport {
   const Options& options_;
   Cluster cluster_;
   seed::SeedWriter& writer_;
+  std::optional<std::string> schemas_topic_;  // exported first
+  registry::State schemas_;
   std::map<TopicPartition, CommitsByOffset> commits_;
   std::vector<seed::CommittedOffset> translated_;
   std::int64_t record_count_ = 0;  // of the current partition
