@@ -11,7 +11,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/http_security.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/local_socket.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/remote_keys.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/route_table.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/route_table.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/scram_passwords.cc)
 
 # The part that the tools need too.
 gneiss_library(gneiss_http_client

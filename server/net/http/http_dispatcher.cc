@@ -20,6 +20,9 @@ std::optional<HttpResponse> ResponseToFailedRead(HttpExchange::ReadResult result
   if (result == HttpExchange::ReadResult::kTooLarge) {
     return HttpResponse{.status = 413, .body = "request body too large\n"};
   }
+  if (result == HttpExchange::ReadResult::kOverloaded) {
+    return HttpResponse{.status = 503, .body = "too many concurrent request bodies\n"};
+  }
   return HttpResponse{.status = 400, .body = "malformed HTTP request\n"};
 }
 
@@ -46,6 +49,7 @@ asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer) {
     HttpExchange exchange(stream, buffer, slots_);
     MaybeResponse response = co_await Respond(exchange, peer);
     if (!response) break;
+    if (options_.rewrite_response) options_.rewrite_response(*response);
     if (!co_await Send(exchange, std::move(*response))) break;
     keeps_alive = co_await exchange.Finish();
   }
@@ -55,11 +59,12 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExcha
                                                                        const HttpPeer& peer) {
   const HttpExchange::ReadResult header = co_await exchange.ReadHeader();
   if (header != HttpExchange::ReadResult::kOk) co_return ResponseToFailedRead(header);
-  std::optional<HttpRequest> request = exchange.ToRequest(peer);
+  std::optional<HttpRequest> request = exchange.ToRequest(peer, options_.repeated_parameters);
   if (!request) {
     HttpResponse malformed{.status = 400, .body = "malformed path or query\n"};
     co_return co_await RejectHttpRequest(exchange, std::move(malformed));
   }
+  if (options_.rewrite_target) options_.rewrite_target(request->target);
   auto match = options_.routes.Find(*request);
   if (!match) {  // wrong credentials are logged and delayed on any path
     const MaybeResponse denial = co_await CheckAccess(*request, HttpPermission::Public());
@@ -83,7 +88,10 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::CheckAccess(
     request.caller = Authenticate(request.peer);
     return permission.DenialOf(request);
   };
-  if (request.peer.authorization.empty()) co_return co_await threads_.Run(check);
+  if (request.peer.authorization.empty()) {
+    if (options_.checks_permissions_on_loop) co_return check();
+    co_return co_await threads_.Run(check);
+  }
   if (!slots_.admits_credentials()) {
     co_return HttpResponse{.status = 503, .body = "too many concurrent authentications\n"};
   }

@@ -23,6 +23,7 @@ HttpExchange::ReadResult ToReadResult(const error_code& error) {
   using ReadResult = HttpExchange::ReadResult;
   if (!error) return ReadResult::kOk;
   if (error == http::error::body_limit) return ReadResult::kTooLarge;
+  if (error == http::error::bad_alloc) return ReadResult::kOverloaded;
   const error_code end = http::error::end_of_stream;
   const bool is_parse_error = error != end && error.category() == end.category();
   return is_parse_error ? ReadResult::kMalformed : ReadResult::kDisconnected;
@@ -57,9 +58,10 @@ asio::awaitable<HttpExchange::ReadResult> HttpExchange::ReadHeader() {
   co_return ToReadResult(co_await ReadMessageHeader(stream_, buffer_, parser_));
 }
 
-std::optional<HttpRequest> HttpExchange::ToRequest(HttpPeer peer) const {
+std::optional<HttpRequest> HttpExchange::ToRequest(HttpPeer peer,
+                                                   RepeatedParameters repeated) const {
   const auto& message = parser_.get();
-  std::optional<HttpTarget> target = ParseHttpTarget(std::string_view(message.target()));
+  std::optional<HttpTarget> target = ParseHttpTarget(std::string_view(message.target()), repeated);
   if (!target) return std::nullopt;
   HttpHeaders headers;
   for (const auto& field : message) {
@@ -86,7 +88,7 @@ asio::awaitable<HttpExchange::ReadResult> HttpExchange::ReadBody(std::size_t byt
   const std::size_t limit = bytes_max == 0 ? limits::kHttpBodyBytesMax : bytes_max;
   if (parser_.content_length().value_or(0) > limit) co_return ReadResult::kTooLarge;
   parser_.body_limit(limit);  // for a chunked body
-  parser_.get().body().is_kept = bytes_max != 0;
+  if (bytes_max != 0) parser_.get().body().budget = &slots_;
   if (expects_continue() && !co_await Write("HTTP/1.1 100 Continue\r\n\r\n")) {
     co_return ReadResult::kDisconnected;
   }

@@ -21,14 +21,17 @@ namespace gneiss::server {
 // from the body, so that the server can authorize in between. Threads: the server's loop.
 class HttpExchange {
  public:
-  enum class ReadResult { kOk, kDisconnected, kMalformed, kTooLarge };
+  enum class ReadResult { kOk, kDisconnected, kMalformed, kTooLarge, kOverloaded };
 
   // `buffer` has what was read beyond the previous request. All three outlive the exchange.
   HttpExchange(HttpStream& stream, boost::beast::flat_buffer& buffer, HttpSlots& slots);
+  ~HttpExchange() { slots_.ReleaseBodyBytes(parser_.get().body().reserved); }
+  HttpExchange(const HttpExchange&) = delete;
+  HttpExchange& operator=(const HttpExchange&) = delete;
 
   boost::asio::awaitable<ReadResult> ReadHeader();
   // `peer`: what the connection shows, to which the headers add. None: the target is malformed.
-  std::optional<HttpRequest> ToRequest(HttpPeer peer) const;
+  std::optional<HttpRequest> ToRequest(HttpPeer peer, RepeatedParameters repeated) const;
   bool expects_continue() const;
 
   // Sends "100 Continue" if the client expects it. `bytes_max`: as HttpRoute::body_bytes_max.
@@ -49,7 +52,8 @@ class HttpExchange {
   // A body type of Beast's that can discard, and that reserves nothing for an announced length.
   struct Body {
     struct Value {
-      bool is_kept = false;
+      HttpSlots* budget = nullptr;  // null: the body is discarded
+      std::size_t reserved = 0;
       std::string bytes;
     };
     struct Reader {
@@ -60,7 +64,13 @@ class HttpExchange {
       }
       std::size_t put(boost::asio::const_buffer part, HttpStream::error_code& error) {
         error = {};
-        if (value.is_kept) value.bytes.append(static_cast<const char*>(part.data()), part.size());
+        if (value.budget == nullptr) return part.size();
+        if (!value.budget->ReserveBodyBytes(part.size())) {
+          error = boost::beast::http::error::bad_alloc;
+          return 0;
+        }
+        value.reserved += part.size();
+        value.bytes.append(static_cast<const char*>(part.data()), part.size());
         return part.size();
       }
       void finish(HttpStream::error_code& error) { error = {}; }

@@ -15,7 +15,6 @@
 #include "server/security/authentication_log.h"
 #include "server/security/authorizer/access.h"
 #include "server/security/hashes.h"
-#include "server/security/scram.h"
 
 namespace gneiss::server {
 namespace {
@@ -41,16 +40,6 @@ bool IsPlainPassword(const SaslSettings& sasl, const std::string& user, std::str
   return !password.empty() && EqualsSecretly(secret, password);
 }
 
-// A user who does not exist takes as long.
-bool IsScramPassword(const MetadataImage& image, ScramMechanism mechanism, const std::string& user,
-                     std::string_view password) {
-  const std::optional<ScramCredential> known = image.FindScramCredential(user, mechanism);
-  const std::string salt = known ? known->salt : std::string("nobody");
-  const int iterations = known ? known->iterations : kScramIterationsMin;
-  const ScramCredential given = CredentialOf(mechanism, password, salt, iterations);
-  return known && EqualsSecretly(known->stored_key, given.stored_key);
-}
-
 Status CheckKeepsAuthentication(const ListenerSecurity& present, const ListenerSecurity& wanted) {
   if (wanted.demands_login() || !present.demands_login()) return {};
   return Fail(Errc::kInvalidArgument,
@@ -60,7 +49,7 @@ Status CheckKeepsAuthentication(const ListenerSecurity& present, const ListenerS
 // Whom the Authorization header proves; "" after a failure, which is logged.
 std::string AuthenticateHeader(const std::string& listener, const HttpPeer& peer,
                                const SaslSettings& sasl, const MetadataImage& image,
-                               TimestampMs now) {
+                               ScramPasswords& scram, TimestampMs now) {
   const auto fail = [&](const char* scheme, std::string_view user, std::string_view why) {
     LogFailedAuthentication({listener, peer.host, scheme, user}, why);
     return std::string();
@@ -76,13 +65,8 @@ std::string AuthenticateHeader(const std::string& listener, const HttpPeer& peer
   if (colon == 0 || colon == std::string::npos) return fail("Basic", "", "malformed credentials");
   std::string user = pair->substr(0, colon);
   const std::string_view password = std::string_view(*pair).substr(colon + 1);
-  bool is_right = IsPlainPassword(sasl, user, password);
-  for (const auto& [name, mechanism] :
-       {std::pair(SaslMechanism::kScramSha256, ScramMechanism::kSha256),
-        std::pair(SaslMechanism::kScramSha512, ScramMechanism::kSha512)}) {
-    if (is_right || !sasl.mechanisms.contains(name)) continue;
-    is_right = IsScramPassword(image, mechanism, user, password);
-  }
+  const bool is_right =
+      IsPlainPassword(sasl, user, password) || scram.Verify(sasl, image, user, password);
   return is_right ? user : fail("Basic", user, "invalid username or password");
 }
 
@@ -92,7 +76,10 @@ Result<std::unique_ptr<HttpSecurity>> HttpSecurity::Read(Parts parts) {
   std::unique_ptr<HttpSecurity> security(new HttpSecurity(std::move(parts)));
   ConfigMap settings = security->parts_.settings();
   Result<ListenerSecurity> read = security->ReadFrom(settings);
-  if (!read) return Fail(read.error().code, read.error().detail + " (for the HTTP port)");
+  if (!read) {
+    return Fail(read.error().code,
+                read.error().detail + " (for the " + security->listener_name() + " port)");
+  }
   const MutexLock lock(security->mutex_);
   security->settings_ = std::move(settings);
   security->security_ = std::move(*read);
@@ -113,7 +100,7 @@ Result<ListenerConfig> HttpSecurity::PortIn(const ConfigMap& settings) const {
     if (own != protocols.end()) port.protocol = own->second;
   }
   const ListenerSecurity present = Current();
-  const bool has_tls = present.tls != nullptr || UsesTls(port.protocol);
+  const bool has_tls = parts_.requires_tls || present.tls != nullptr || UsesTls(port.protocol);
   if (present.sasl != nullptr || UsesSasl(port.protocol)) {
     port.protocol = has_tls ? SecurityProtocol::kSaslSsl : SecurityProtocol::kSaslPlaintext;
   } else if (has_tls) {
@@ -191,7 +178,8 @@ HttpCaller HttpSecurity::Authenticate(const HttpPeer& peer) {
   // With SASL_SSL the password names the user, never the certificate.
   std::string user = security.sasl == nullptr ? peer.certificate_user : "";
   if (security.sasl != nullptr && !peer.authorization.empty()) {
-    user = AuthenticateHeader(listener_name(), peer, *security.sasl, *image, parts_.clock.WallMs());
+    user = AuthenticateHeader(listener_name(), peer, *security.sasl, *image, scram_,
+                              parts_.clock.WallMs());
     if (user.empty()) return {.authentication = HttpCaller::Authentication::kFailed};
   }
   if (user.empty()) return {};

@@ -13,6 +13,7 @@
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_config.h"
 #include "server/net/http/http_caller.h"
+#include "server/net/http/scram_passwords.h"
 #include "server/security/listener_security.h"
 
 namespace gneiss::server {
@@ -37,6 +38,7 @@ class HttpSecurity {
     // Whether one of the broker's listeners authenticates its clients.
     std::function<bool()> listeners_authenticate = [] { return false; };
     std::string listener_name = kHttpListener;  // each service has its own settings
+    bool requires_tls = false;                  // whatever its security protocol says
   };
   // An error is a sentence for an operator.
   static Result<std::unique_ptr<HttpSecurity>> Read(Parts parts);
@@ -68,6 +70,7 @@ class HttpSecurity {
   ListenerSecurity Current() const EXCLUDES(mutex_);
 
   const Parts parts_;
+  ScramPasswords scram_;
   mutable Mutex mutex_;
   ConfigMap settings_ GUARDED_BY(mutex_);  // that security_ was read from
   ListenerSecurity security_ GUARDED_BY(mutex_);

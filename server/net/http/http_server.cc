@@ -122,8 +122,8 @@ class HttpServer::Impl {
     };
     auto endpoints = EndpointsOf(loop_.context(), address.host, address.port);
     if (!endpoints) return refuse(endpoints.error());
-    auto bound =
-        ListenOn(loop_.context(), std::move(*endpoints), {.backlog = limits::kHttpConnectionsMax});
+    auto bound = ListenOn(loop_.context(), std::move(*endpoints),
+                          {.backlog = options_.capacity.connections_max});
     if (!bound) return refuse(bound.error());
     tcp_ = std::move(*bound);
     return {};
@@ -170,6 +170,8 @@ class HttpServer::Impl {
 
   static asio::awaitable<void> Welcome(Impl* self, beast::basic_stream<tcp> stream) {
     const HttpSlots::Slot slot = self->slots_.ForConnection();
+    error_code ignored;
+    stream.socket().set_option(tcp::no_delay(true), ignored);  // TLS writes a response in parts
     HttpSecurity* const security = self->options_.security;
     const std::shared_ptr<const TlsContext> tls = security == nullptr ? nullptr : security->tls();
     if (tls == nullptr) {
@@ -201,7 +203,7 @@ class HttpServer::Impl {
 
   const HttpServerOptions options_;
   LiveTasks tasks_;
-  HttpSlots slots_;  // outlives the loop, whose coroutines hold slots
+  HttpSlots slots_{options_.capacity};  // outlives the loop, whose coroutines hold slots
   EventLoop loop_{"http"};
   ListeningSockets tcp_;
   Local::acceptor unix_{loop_.context()};

@@ -5,12 +5,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "protocol/base/result.h"
 #include "server/base/limits.h"
+#include "server/net/http/http_limits.h"
 #include "server/net/http/route_table.h"
 
 namespace gneiss::server {
@@ -30,6 +32,14 @@ struct HttpServerOptions {
   HttpSecurity* security = nullptr;
   // How long who could not log in waits for his answer.
   std::chrono::milliseconds failed_login_delay{0};
+  HttpLimits capacity{};
+  RepeatedParameters repeated_parameters = RepeatedParameters::kRejected;
+  // Saves a thread switch for requests without credentials. REQUIRES: no permission blocks.
+  bool checks_permissions_on_loop = false;
+  // Both are optional and run on the loop: before a request is routed, and before any response is
+  // sent, the server's own errors included.
+  std::function<void(HttpTarget&)> rewrite_target{};
+  std::function<void(HttpResponse&)> rewrite_response{};
 };
 
 // HttpServer serves the routes of one service, over TCP, on a Unix socket in the data directory, or

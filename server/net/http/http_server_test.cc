@@ -42,7 +42,8 @@ class HttpServerTest : public ::testing::Test {
   void Start(const std::filesystem::path& directory) {
     auto server = HttpServer::Start({.address = HttpServerOptions::Address{"127.0.0.1", 0},
                                      .routes = Routes(),
-                                     .interactive_threads = 1});
+                                     .interactive_threads = 1,
+                                     .capacity = capacity_});
     ASSERT_TRUE(server) << server.error().detail;
     server_ = std::move(*server);
     server_->OpenControlSocket(directory);
@@ -124,6 +125,7 @@ class HttpServerTest : public ::testing::Test {
     return answer;
   }
 
+  HttpLimits capacity_;
   engine::testing::TempDir dir_;
   asio::io_context context_;
   std::atomic<bool> is_released_ = false;
@@ -131,6 +133,14 @@ class HttpServerTest : public ::testing::Test {
   std::function<std::function<HttpChunk()>()> make_stream_;
   std::unique_ptr<HttpServer> server_;
 };
+
+TEST_F(HttpServerTest, RequestBodiesHaveABudgetThatEachRequestReturns) {
+  capacity_.body_bytes_max = 4;
+  Start();
+  EXPECT_THAT(Exchange(PostHeader("/echo", 5) + "12345"), StartsWith("HTTP/1.1 503"));
+  EXPECT_THAT(Exchange(PostHeader("/echo", 4) + "1234"), EndsWith("1234"));
+  EXPECT_THAT(Exchange(PostHeader("/echo", 4) + "5678"), EndsWith("5678"));
+}
 
 TEST_F(HttpServerTest, InteractiveRequestsAreBoundedAndDelayNoOthers) {
   Start();

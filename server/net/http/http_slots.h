@@ -5,6 +5,7 @@
 #include <map>
 
 #include "server/base/limits.h"
+#include "server/net/http/http_limits.h"
 #include "server/net/http/http_stream.h"
 
 namespace gneiss::server {
@@ -41,21 +42,32 @@ class HttpSlots {
     const std::uint64_t number_;
   };
 
+  explicit HttpSlots(const HttpLimits& limits) : limits_(limits) {}
+
   // At the limit it evicts the connection that has waited longest. False: all are being served.
   bool AdmitConnection() {
-    if (connections_ - with_credentials_ - interactive_ < limits::kHttpConnectionsMax) return true;
+    if (connections_ - with_credentials_ - interactive_ < limits_.connections_max) return true;
     if (waiting_.empty()) return false;
     waiting_.extract(waiting_.begin()).mapped()->Cancel();
     return true;
   }
-  bool admits_credentials() const { return with_credentials_ < limits::kHttpAuthenticationsMax; }
-  bool admits_interactive() const { return interactive_ < limits::kHttpInteractiveRequestsMax; }
+  bool admits_credentials() const { return with_credentials_ < limits_.authentications_max; }
+  bool admits_interactive() const { return interactive_ < limits_.interactive_requests_max; }
 
   Slot ForConnection() { return Slot(connections_); }
   Slot ForCredentials() { return Slot(with_credentials_); }
   Slot ForInteractive() { return Slot(interactive_); }
 
+  bool ReserveBodyBytes(std::size_t size) {
+    if (size > limits_.body_bytes_max - body_bytes_) return false;
+    body_bytes_ += size;
+    return true;
+  }
+  void ReleaseBodyBytes(std::size_t size) { body_bytes_ -= size; }
+
  private:
+  const HttpLimits limits_;
+  std::size_t body_bytes_ = 0;
   int connections_ = 0;
   int with_credentials_ = 0;                      // of connections_
   int interactive_ = 0;                           // likewise

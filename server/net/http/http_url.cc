@@ -30,18 +30,19 @@ std::optional<std::string> PercentDecode(std::string_view text, urls::encoding_o
   return encoded->decode(options);
 }
 
-std::optional<HttpParameters> DecodeQuery(const urls::url_view& escaped) {
+std::optional<HttpTarget> DecodeQuery(const urls::url_view& escaped) {
   urls::encoding_opts form;
   form.space_as_plus = true;
-  HttpParameters query;
-  if (escaped.encoded_query().empty()) return query;
+  HttpTarget target;
+  if (escaped.encoded_query().empty()) return target;
   for (const auto parameter : escaped.encoded_params()) {
     if (parameter.key.empty() && !parameter.has_value) continue;
     const auto name = PercentDecode(parameter.key.decode(), form);
     const auto value = PercentDecode(parameter.value.decode(), form);
-    if (!name || !value || !query.emplace(*name, *value).second) return std::nullopt;
+    if (!name || !value) return std::nullopt;
+    if (!target.query.emplace(*name, *value).second) target.repeated.emplace(*name, *value);
   }
-  return query;
+  return target;
 }
 
 std::optional<urls::url> ParseUrlReference(std::string_view text) {
@@ -77,19 +78,19 @@ std::optional<HttpUrl> ToHttpUrl(const urls::url_view& escaped) {
 
 }  // namespace
 
-std::optional<HttpTarget> ParseHttpTarget(std::string_view text) {
+std::optional<HttpTarget> ParseHttpTarget(std::string_view text, RepeatedParameters repeated) {
   if (!text.starts_with('/')) return std::nullopt;
   const std::string escaped = urls::encode(text, kUnescapedInTarget);
   const auto url = urls::parse_origin_form(escaped);
   if (!url) return std::nullopt;
-  std::optional<HttpParameters> query = DecodeQuery(*url);
-  if (!query) return std::nullopt;
-  HttpTarget target{.query = std::move(*query)};
+  std::optional<HttpTarget> target = DecodeQuery(*url);
+  if (!target) return std::nullopt;
+  if (repeated == RepeatedParameters::kRejected && !target->repeated.empty()) return std::nullopt;
   const std::string path = url->path().substr(1);  // segments() would drop a leading "."
   for (const std::string_view segment : Split(path, '/')) {
     std::optional<std::string> decoded = PercentDecode(segment);
     if (!decoded) return std::nullopt;
-    target.segments.push_back(std::move(*decoded));
+    target->segments.push_back(std::move(*decoded));
   }
   return target;
 }

@@ -16,12 +16,16 @@ using HttpParameters = std::map<std::string, std::string>;
 
 // The target of a request, decoded.
 struct HttpTarget {
-  std::vector<std::string> segments{};  // "/a/b%2Fc" has "a" and "b/c"; "/" has ""
-  HttpParameters query{};               // "+" is a space here, but not in the path
+  std::vector<std::string> segments{};                 // "/a/b%2Fc" has "a" and "b/c"; "/" has ""
+  HttpParameters query{};                              // "+" is a space here, but not in the path
+  std::multimap<std::string, std::string> repeated{};  // further values of those, in order
 };
 
-// None: no leading slash, an invalid percent-escape, or a repeated query parameter.
-std::optional<HttpTarget> ParseHttpTarget(std::string_view text);
+enum class RepeatedParameters { kRejected, kAllowed };
+
+// None: no leading slash, an invalid percent-escape, or a rejected repeated query parameter.
+std::optional<HttpTarget> ParseHttpTarget(
+    std::string_view text, RepeatedParameters repeated = RepeatedParameters::kRejected);
 
 // Percent-encodes the value of a query parameter.
 std::string EncodeForQuery(std::string_view text);

@@ -35,6 +35,12 @@ TEST(HttpTargetTest, UnescapedCharactersAreAccepted) {
   EXPECT_EQ(QueryOf("/snapshot?to=" + path).at("to"), path);
 }
 
+TEST(HttpTargetTest, RepeatedParametersKeepTheirOrderWhereAllowed) {
+  const HttpTarget target = ParseHttpTarget("/?k=c&k=b&k=a", RepeatedParameters::kAllowed).value();
+  EXPECT_EQ(target.query.at("k"), "c");
+  EXPECT_THAT(target.repeated, ElementsAre(::testing::Pair("k", "b"), ::testing::Pair("k", "a")));
+}
+
 TEST(HttpTargetTest, MalformedTargetsAreRefused) {
   for (const char* const target :
        {"", "metrics", "*", "?a", "/%", "/%4", "/%zz", "/a?to=%g0", "/a?%=1", "/a?to=1&to=2"}) {
