@@ -38,7 +38,7 @@ FOLDERS = {
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
-        "registry/service "
+        "registry/rest registry/service "
         "seed "
         "share "
         "coordinator/share "

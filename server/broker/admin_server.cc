@@ -8,6 +8,9 @@
 
 #include "server/admin/console.h"
 #include "server/base/address_text.h"
+#include "server/net/dispatch/broker.h"
+#include "server/registry/rest/rest_server.h"
+#include "server/registry/service/registry_config.h"
 
 namespace gneiss::server {
 
@@ -21,23 +24,43 @@ Status AdminServer::Start(const PageSources& sources) {
   if (serves_tcp()) {
     GNEISS_ASSIGN_OR_RETURN(const HostPort asked, ParseHostAndPort(parts_.address));
     options.address = {.host = asked.host, .port = asked.port};
-    auto settings = [this] {
-      const MetadataImagePtr image = parts_.image();
-      return image != nullptr ? parts_.security.SettingsIn(*image)
-                              : parts_.security.SettingsOfFile();
-    };
-    HttpSecurity::Parts parts{.settings = settings,
-                              .authorizer = parts_.config.authorizer,
-                              .image = parts_.image,
-                              .clock = Clock::System(),
-                              .fetch_tokens = parts_.security.Fetcher(),
-                              .listeners_authenticate = [this] { return ListenersAuthenticate(); }};
-    GNEISS_ASSIGN_OR_RETURN(security_, HttpSecurity::Read(std::move(parts)));
+    GNEISS_ASSIGN_OR_RETURN(security_, HttpSecurity::Read(SecurityParts()));
     options.security = security_.get();
     options.failed_login_delay = parts_.config.failed_login_delay;
     GNEISS_RETURN_IF_ERROR(AddConsole(asked.host, options));
   }
   GNEISS_ASSIGN_OR_RETURN(http_, HttpServer::Start(std::move(options)));
+  return {};
+}
+
+HttpSecurity::Parts AdminServer::SecurityParts() const {
+  auto settings = [this] {
+    const MetadataImagePtr image = parts_.image();
+    return image != nullptr ? parts_.security.SettingsIn(*image) : parts_.security.SettingsOfFile();
+  };
+  return {.settings = settings,
+          .authorizer = parts_.config.authorizer,
+          .image = parts_.image,
+          .clock = Clock::System(),
+          .fetch_tokens = parts_.security.Fetcher(),
+          .listeners_authenticate = [this] { return ListenersAuthenticate(); }};
+}
+
+Status AdminServer::StartRegistry(SchemaRegistry& schemas) {
+  GNEISS_ASSIGN_OR_RETURN(const auto config, ReadRegistryConfig(parts_.config.static_values));
+  for (const auto& [address, uses_tls] : config.listeners) {
+    auto rest = RestServer::Start({.registry = schemas,
+                                   .address = {.host = address.host, .port = address.port},
+                                   .uses_tls = uses_tls,
+                                   .security = SecurityParts(),
+                                   .failed_login_delay = parts_.config.failed_login_delay,
+                                   .cluster_id = [this] { return parts_.broker->cluster_id(); }});
+    if (!rest) return Fail(rest.error().code, "schema.registry.listeners: " + rest.error().detail);
+    LOG(INFO) << "schema registry at " << (uses_tls ? "https://" : "http://")
+              << HostAndPort(address.host, (*rest)->port());
+    const MutexLock lock(mutex_);
+    registry_servers_.push_back(std::move(*rest));
+  }
   return {};
 }
 
@@ -75,6 +98,12 @@ void AdminServer::StartConsole(RequestSender& sender, std::vector<const LoopMetr
 void AdminServer::Stop() {
   http_.reset();
   if (console_ != nullptr) console_->Stop();
+  for (const auto& rest : RegistryServers()) rest->Stop();
+}
+
+std::vector<std::shared_ptr<RestServer>> AdminServer::RegistryServers() const {
+  const MutexLock lock(mutex_);
+  return registry_servers_;
 }
 
 void AdminServer::OpenControlSocket() {
@@ -89,6 +118,8 @@ std::string AdminServer::address() const {
 }
 
 Status AdminServer::CheckSecurity(const ConfigMap& settings) const {
+  for (const auto& rest : RegistryServers())
+    GNEISS_RETURN_IF_ERROR(rest->security().Check(settings));
   return security_ == nullptr ? Status() : security_->Check(settings);
 }
 
@@ -102,6 +133,10 @@ TlsByListener AdminServer::Tls() const {
   for (const auto& listener : parts_.listeners.open())
     tls[listener->config().name] = SecurityOf(*listener).tls;
   if (security_ != nullptr) tls.try_emplace(kHttpListener, security_->tls());
+  for (const auto& rest : RegistryServers()) {
+    if (auto context = rest->security().tls())
+      tls.try_emplace(kRegistryListener, std::move(context));
+  }
   return tls;
 }
 

@@ -20,9 +20,12 @@ class Broker;
 class Console;
 class LoopMetrics;
 class RequestSender;
+class RestServer;
+class SchemaRegistry;
 
-// AdminServer serves a node's pages for operators, at --http_address and on the control socket.
-// Threads: Start, StartConsole, OpenControlSocket and Stop the owner's; the rest any.
+// AdminServer serves a node's pages for operators, at --http_address and on the control socket,
+// and the Schema Registry's REST API.
+// Threads: the Start functions, OpenControlSocket and Stop the owner's; the rest any.
 class AdminServer {
  public:
   // All of it outlives the server.
@@ -42,6 +45,7 @@ class AdminServer {
   void OpenControlSocket();
   // REQUIRES: has_console(); the broker is serving.
   void StartConsole(RequestSender& sender, std::vector<const LoopMetrics*> loops);
+  Status StartRegistry(SchemaRegistry& schemas);
   void Stop();
 
   bool has_console() const;  // that somebody may use
@@ -51,6 +55,8 @@ class AdminServer {
   TlsByListener Tls() const;  // of the node's listeners and of HTTP
 
  private:
+  std::vector<std::shared_ptr<RestServer>> RegistryServers() const EXCLUDES(mutex_);
+  HttpSecurity::Parts SecurityParts() const;
   ListenerSecurity SecurityOf(Listener& listener) const;
   bool ListenersAuthenticate() const;
   Status AddConsole(const std::string& host, HttpServerOptions& options);
@@ -60,6 +66,8 @@ class AdminServer {
   std::unique_ptr<Console> console_;  // null: off
   std::unique_ptr<HttpServer> http_;
   bool has_control_socket_ = false;
+  mutable Mutex mutex_;
+  std::vector<std::shared_ptr<RestServer>> registry_servers_ GUARDED_BY(mutex_);
 };
 
 }  // namespace gneiss::server

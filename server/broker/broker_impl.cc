@@ -571,7 +571,10 @@ Status BrokerImpl::Serve() {
     GNEISS_RETURN_IF_ERROR(seeder_->Apply(*this, Sender()));
     seeder_.reset();
   }
-  if (registry_ != nullptr) LoadRegistry();
+  if (registry_ != nullptr) {
+    LoadRegistry();
+    GNEISS_RETURN_IF_ERROR(admin_.StartRegistry(*registry_));
+  }
   GNEISS_RETURN_IF_ERROR(listeners_.Listen());
   if (upstream_ != nullptr) upstream_->Start();
   listeners_.Start();

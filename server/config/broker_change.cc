@@ -198,7 +198,7 @@ bool IsOfExistingListener(std::string_view name, const ConfigMap& current,
   const auto is_of = [&](std::string_view listener) {
     return name.starts_with(ListenerSettings(current, listener).OwnName(""));
   };
-  return is_of("HTTP") ||
+  return is_of("HTTP") || is_of("REGISTRY") ||
          std::ranges::any_of(ListenersWith(broker, current).value_or(broker.listeners), is_of,
                              &ListenerConfig::name);
 }

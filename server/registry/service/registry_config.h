@@ -3,11 +3,18 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "protocol/base/result.h"
+#include "server/base/host_port.h"
 #include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
+
+struct RegistryListener {
+  HostPort address;
+  bool uses_tls = false;
+};
 
 // The schema.registry.* settings.
 struct RegistryConfig {
@@ -15,6 +22,7 @@ struct RegistryConfig {
   std::string topic;
   std::int16_t replication_factor = 1;
   std::string compatibility_level;
+  std::vector<RegistryListener> listeners{};
 };
 
 // An error is a sentence for an operator.

@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+# The REST API of the Schema Registry; compat-tests/registry tests it.
+target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/browser_guard.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/call.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/config_routes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/http_conventions.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/rest_server.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/route_runner.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/schema_routes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/server_routes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/subject_routes.cc)

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/registry/rest/rest_server.h"
+
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "server/config/listener_config.h"
+#include "server/registry/rest/browser_guard.h"
+#include "server/registry/rest/http_conventions.h"
+#include "server/registry/rest/route_runner.h"
+#include "server/registry/schema/limits.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr int kRegistryConnectionsMax = 1024;
+// Look-ups by id have threads of their own, so that they do not wait for writes.
+constexpr std::size_t kRegistryLookUpThreads = 4;
+constexpr std::size_t kRegistryOtherThreads = 8;
+
+constexpr char kRegistryLoginHint[] =
+    "This broker has authentication or ACLs, so the Schema Registry needs an entry in "
+    "listener.security.protocol.map: REGISTRY:SASL_SSL or REGISTRY:SASL_PLAINTEXT for logins, or "
+    "REGISTRY:PLAINTEXT to serve everybody as User:ANONYMOUS";
+
+bool HasRegistryProtocol(const ConfigMap& settings) {
+  const auto map = settings.find("listener.security.protocol.map");
+  return map != settings.end() &&
+         ParseProtocolMap(map->second).value_or(ProtocolMap()).contains(kRegistryListener);
+}
+
+}  // namespace
+
+RestServer::RestServer(Parts parts)
+    : parts_(std::move(parts)),
+      has_own_protocol_(HasRegistryProtocol(parts_.security.settings())) {}
+
+Result<std::unique_ptr<RestServer>> RestServer::Start(Parts parts) {
+  parts.security.listener_name = kRegistryListener;
+  parts.security.requires_tls = parts.uses_tls;
+  std::unique_ptr<RestServer> rest(new RestServer(std::move(parts)));
+  GNEISS_RETURN_IF_ERROR(rest->Listen());
+  return rest;
+}
+
+Status RestServer::Listen() {
+  GNEISS_ASSIGN_OR_RETURN(security_, HttpSecurity::Read(parts_.security));
+  if (!parts_.uses_tls && security_->tls() != nullptr) {
+    return Fail(Errc::kInvalidArgument,
+                "the URL has http://, but listener.security.protocol.map gives REGISTRY a protocol "
+                "with TLS: use https://");
+  }
+  LOG_IF(WARNING, !security_->demands_login() && !AdmitsAnonymous()) << kRegistryLoginHint;
+  HttpServerOptions options{.address = parts_.address,
+                            .routes = Routes(),
+                            .handler_threads = kRegistryLookUpThreads,
+                            .interactive_threads = kRegistryOtherThreads,
+                            .security = security_.get(),
+                            .failed_login_delay = parts_.failed_login_delay,
+                            .capacity = {.connections_max = kRegistryConnectionsMax,
+                                         .authentications_max = kRegistryConnectionsMax,
+                                         .interactive_requests_max = kRegistryConnectionsMax},
+                            .repeated_parameters = RepeatedParameters::kAllowed,
+                            .checks_permissions_on_loop = true,
+                            .rewrite_target = registry::RewriteTarget,
+                            .rewrite_response = registry::RewriteResponse};
+  GNEISS_ASSIGN_OR_RETURN(http_, HttpServer::Start(std::move(options)));
+  return {};
+}
+
+RouteTable RestServer::Routes() const {
+  const HttpPermission permission =
+      HttpPermission::CheckedBy([this](const HttpRequest& request) { return DenialOf(request); });
+  RouteTable table;
+  for (const auto& routes : {registry::SchemaRoutes(), registry::SubjectRoutes(),
+                             registry::ConfigRoutes(), registry::ServerRoutes(parts_.cluster_id)}) {
+    for (const registry::RestRoute& route : routes) {
+      const std::string method = route.method;
+      table.Add(
+          {.method = method,
+           .path = route.path,
+           .permission = permission,
+           .handler = [this, route](const HttpRequest& request) { return Serve(route, request); },
+           .body_bytes_max = method == "POST" || method == "PUT" ? registry::kSchemaBytesMax : 0,
+           .is_interactive = route.use != registry::StoreUse::kReadKnown});
+    }
+  }
+  return table;
+}
+
+bool RestServer::AdmitsAnonymous() const {
+  const HttpSecurity::Parts& broker = parts_.security;
+  return has_own_protocol_ || (!broker.authorizer.enabled && !broker.listeners_authenticate());
+}
+
+std::optional<HttpResponse> RestServer::DenialOf(const HttpRequest& request) const {
+  if (const auto why = registry::WhyRefusedAsWebPage(request, parts_.address.host))
+    return registry::ErrorResponse(403, *why);
+  using enum HttpCaller::Authentication;
+  if (request.caller.authentication == kSucceeded || request.caller.authentication == kNotRequired)
+    return std::nullopt;
+  HttpResponse response = registry::ErrorResponse(401, "Unauthorized");
+  response.headers["WWW-Authenticate"] = kBasicChallenge;
+  return response;
+}
+
+HttpResponse RestServer::Serve(const registry::RestRoute& route, const HttpRequest& request) const {
+  const MetadataImagePtr image = parts_.security.image();
+  if (image == nullptr) return registry::ErrorResponse(503, "The broker is starting");
+  Principal principal;
+  if (request.caller.authentication == HttpCaller::Authentication::kSucceeded) {
+    principal.name = request.caller.user;
+  } else if (!AdmitsAnonymous()) {
+    return registry::ErrorResponse(403, kRegistryLoginHint);
+  }
+  const Access access(parts_.security.authorizer, principal, request.peer.host, image);
+  return registry::RunRoute(parts_.registry, route, request, access);
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/net/http/http_security.h"
+#include "server/net/http/http_server.h"
+
+namespace gneiss::registry {
+struct RestRoute;
+}
+
+namespace gneiss::server {
+
+class SchemaRegistry;
+
+// The registry's name in listener.security.protocol.map and in listener.name.* settings.
+inline constexpr char kRegistryListener[] = "REGISTRY";
+
+// RestServer serves Confluent's REST API on one entry of schema.registry.listeners.
+// Threads: the owner's; security() any.
+class RestServer {
+ public:
+  struct Parts {
+    SchemaRegistry& registry;  // outlives the server
+    HttpServerOptions::Address address;
+    bool uses_tls = false;
+    HttpSecurity::Parts security;  // as for the HTTP port; Start sets what differs
+    std::chrono::milliseconds failed_login_delay{0};
+    std::function<std::string()> cluster_id;
+  };
+
+  // Serves when it returns. An error is a sentence for an operator.
+  static Result<std::unique_ptr<RestServer>> Start(Parts parts);
+
+  void Stop() { http_.reset(); }  // waits for running handlers
+
+  std::uint16_t port() const { return http_->port(); }  // until Stop
+  HttpSecurity& security() const { return *security_; }
+
+ private:
+  explicit RestServer(Parts parts);
+
+  Status Listen();
+  RouteTable Routes() const;
+  bool AdmitsAnonymous() const;                                            // may block
+  std::optional<HttpResponse> DenialOf(const HttpRequest& request) const;  // does not
+  HttpResponse Serve(const registry::RestRoute& route, const HttpRequest& request) const;
+
+  const Parts parts_;
+  const bool has_own_protocol_;  // in listener.security.protocol.map
+  std::unique_ptr<HttpSecurity> security_;
+  std::unique_ptr<HttpServer> http_;
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/registry/rest/route_runner.h"
+
+#include <utility>
+
+#include "server/registry/rest/http_conventions.h"
+#include "server/registry/service/schema_registry.h"
+#include "server/registry/store/subject.h"
+
+namespace gneiss::registry {
+namespace {
+
+using Attempt = std::function<Outcome<Reply>(const State&)>;
+
+// Sets the call's subject.
+Outcome<void> ResolveAndAuthorize(AclOperation operation, Call& call) {
+  const server::HttpParameters& path = call.request.path_parameters;
+  if (const auto subject = path.find("subject"); subject != path.end()) {
+    call.subject = ResolveAlias(call.state, subject->second);
+    if (auto may = call.Authorize(operation, call.subject); !may) return may;
+    return call.Authorize(AclOperation::kDescribe, call.subject);  // errors quote its schemas
+  }
+  if (const auto scope = path.find("scope"); scope != path.end()) {
+    call.subject = NormalizeSubject(scope->second);
+    if (!SplitSubject(call.subject).name.empty()) return call.Authorize(operation, call.subject);
+  }
+  if (operation == AclOperation::kDescribe) return {};
+  return call.AuthorizeOnCluster(operation);
+}
+
+std::unexpected<RegistryError> StoreFailure(const Error& error) {
+  RegistryErrc code = RegistryErrc::kStoreFailed;
+  if (error.code == Errc::kTimedOut) code = RegistryErrc::kTimedOut;
+  if (error.code == Errc::kNotLeader) code = RegistryErrc::kNoLeader;
+  if (error.code == Errc::kMessageTooLarge) code = RegistryErrc::kSchemaTooLarge;
+  return Reject(code, error.detail);
+}
+
+// While the topic is unavailable, clients still get what this node has. That something is missing
+// cannot be known then.
+Outcome<Reply> ReadDespite(const Error& error, server::SchemaRegistry& store,
+                           const Attempt& attempt) {
+  if (!store.is_loaded()) return StoreFailure(error);
+  Outcome<Reply> reply = store.Read(attempt);
+  const bool is_final =
+      reply ? reply->records.empty() : reply.error().code == RegistryErrc::kDenied;
+  if (is_final) return reply;
+  return StoreFailure(error);
+}
+
+Outcome<Reply> RunWrite(server::SchemaRegistry& store, const RestRoute& route,
+                        const Attempt& attempt) {
+  Outcome<Reply> reply;
+  const Status written = store.Write([&](const State& state) {
+    reply = attempt(state);
+    return reply ? std::move(reply->records) : std::vector<StoreRecord>();
+  });
+  if (written) return reply;
+  // Serializers register their schema at each start, and mostly it is there.
+  if (route.operation == AclOperation::kWrite) return ReadDespite(written.error(), store, attempt);
+  return StoreFailure(written.error());
+}
+
+Outcome<Reply> RunOnStore(server::SchemaRegistry& store, const RestRoute& route,
+                          const Attempt& attempt) {
+  if (route.use == StoreUse::kWrite) return RunWrite(store, route, attempt);
+  if (route.use == StoreUse::kReadKnown && store.is_loaded()) {
+    if (Outcome<Reply> reply = store.Read(attempt)) return reply;
+  }
+  if (const Status current = store.CatchUp(); !current)
+    return ReadDespite(current.error(), store, attempt);
+  return store.Read(attempt);
+}
+
+}  // namespace
+
+server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& route,
+                              const server::HttpRequest& request, const server::Access& access) {
+  const auto type = ResponseMediaType(HeaderOf(request, "accept"));
+  if (!type) return ErrorResponse(406, "HTTP 406 Not Acceptable");
+  if (!request.body.empty() && !IsRequestMediaType(HeaderOf(request, "content-type")))
+    return ErrorResponse(415, "HTTP 415 Unsupported Media Type");
+  const Outcome<Arguments> arguments = ParseArguments(request);
+  const Attempt attempt = [&](const State& state) -> Outcome<Reply> {
+    Call call{.request = request, .arguments = *arguments, .access = access, .state = state};
+    if (auto may = ResolveAndAuthorize(route.operation, call); !may)
+      return std::unexpected(may.error());
+    return route.handler(call);
+  };
+  Outcome<Reply> reply =
+      arguments ? RunOnStore(store, route, attempt) : std::unexpected(arguments.error());
+  server::HttpResponse response =
+      reply ? server::HttpResponse{.status = reply->status, .body = std::move(reply->body)}
+            : ErrorResponse(static_cast<int>(reply.error().code), reply.error().message);
+  response.content_type = *type;
+  return response;
+}
+
+}  // namespace gneiss::registry
