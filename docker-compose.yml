@@ -4,11 +4,13 @@
 #   on this machine              localhost:19092   (listener HOST; the port that is told to clients
 #                                                   must be the one left of the colon below)
 #   the console                  http://localhost:19644/ (no login: publish it on loopback only)
+#   the Schema Registry          http://gneiss:8081, http://localhost:8081 or GNEISS_REGISTRY_PORT
 
 # Or three nodes, each a broker and a controller (docs/cluster.md): docker compose --profile cluster up
 #   inside the compose network   gneiss-1:9092, gneiss-2:9092, gneiss-3:9092
 #   on this machine              localhost:19093 to 19095, or GNEISS_PORT_1 to GNEISS_PORT_3
 #   the consoles                 localhost:19645 to 19647, or GNEISS_HTTP_PORT_1 to GNEISS_HTTP_PORT_3
+#   the Schema Registry          port 8081 of each node; localhost:18081 to 18083, or GNEISS_REGISTRY_PORT_1 to _3
 x-node: &node
   profiles: [cluster]
   image: ${GNEISS_IMAGE:-gneiss}
@@ -28,6 +30,7 @@ x-node-environment: &node-environment
   KAFKA_DEFAULT_REPLICATION_FACTOR: 3
   KAFKA_MIN_INSYNC_REPLICAS: 2
   KAFKA_CONSOLE_ACCESS: container
+  KAFKA_SCHEMA_REGISTRY_LISTENERS: http://0.0.0.0:8081
 
 services:
   gneiss:
@@ -41,9 +44,11 @@ services:
       - --set=advertised.listeners=PLAINTEXT://gneiss:9092,HOST://localhost:19092
       - --http_address=0.0.0.0:19644
       - --set=console.access=container
+      - --set=schema.registry.listeners=http://0.0.0.0:8081
     ports:
       - "127.0.0.1:19092:19092"
       - "127.0.0.1:19644:19644"
+      - "127.0.0.1:${GNEISS_REGISTRY_PORT:-8081}:8081"
     volumes:
       - gneiss-data:/var/lib/gneiss
     stop_grace_period: 30s
@@ -61,6 +66,7 @@ services:
     ports:
       - "127.0.0.1:${GNEISS_PORT_1:-19093}:19092"
       - "127.0.0.1:${GNEISS_HTTP_PORT_1:-19645}:${GNEISS_HTTP_PORT_1:-19645}"
+      - "127.0.0.1:${GNEISS_REGISTRY_PORT_1:-18081}:8081"
     volumes:
       - gneiss-data-1:/var/lib/gneiss
 
@@ -75,6 +81,7 @@ services:
     ports:
       - "127.0.0.1:${GNEISS_PORT_2:-19094}:19092"
       - "127.0.0.1:${GNEISS_HTTP_PORT_2:-19646}:${GNEISS_HTTP_PORT_2:-19646}"
+      - "127.0.0.1:${GNEISS_REGISTRY_PORT_2:-18082}:8081"
     volumes:
       - gneiss-data-2:/var/lib/gneiss
 
@@ -89,6 +96,7 @@ services:
     ports:
       - "127.0.0.1:${GNEISS_PORT_3:-19095}:19092"
       - "127.0.0.1:${GNEISS_HTTP_PORT_3:-19647}:${GNEISS_HTTP_PORT_3:-19647}"
+      - "127.0.0.1:${GNEISS_REGISTRY_PORT_3:-18083}:8081"
     volumes:
       - gneiss-data-3:/var/lib/gneiss
 

@@ -30,6 +30,7 @@ class ComposeClusterTest(ComposeCase):
         ports = {f"GNEISS_PORT_{node}": str(free_port()) for node in (1, 2, 3)}
         self.environment.update(ports, GNEISS_IMAGE=image.name())
         self.environment.update({f"GNEISS_HTTP_PORT_{n}": str(free_port()) for n in (1, 2, 3)})
+        self.environment.update({f"GNEISS_REGISTRY_PORT_{n}": str(free_port()) for n in (1, 2, 3)})
         servers = ",".join(f"localhost:{port}" for port in ports.values())
         self.addCleanup(self.compose, *options, "down", "--volumes", "--timeout", "1")
         self.up(*options)

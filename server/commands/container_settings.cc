@@ -231,6 +231,7 @@ bool SayHowToListen(const ConfigMap& variables, const fs::path& root) {
          EditedSettings(root).value_or(ConfigMap()).contains("listeners") ||
          std::ranges::any_of(variables, [](const auto& variable) {
            return variable.first.starts_with(kVariablePrefix) &&
+                  !variable.first.ends_with("SCHEMA_REGISTRY_LISTENERS") &&
                   (variable.first.ends_with("LISTENERS") ||
                    variable.first.ends_with("PROCESS_ROLES"));
          });
