@@ -52,7 +52,7 @@ TEST_F(StreamsShardTest, EmptyGroupsMigrateBothWaysAndKeepTheirOffsets) {
 TEST_F(StreamsShardTest, FailedWriteIsRepeatedBeforeTheNextResponse) {
   SetAppends(testing::FakePartitionLog::Appends::kRefused);
   EXPECT_EQ(SendStreams(StreamsJoin("a", "p")), ErrorCode::kNotCoordinator);
-  SetAppends(FakePartitionLog::Appends::kTaken);
+  SetAppends(testing::FakePartitionLog::Appends::kTaken);
   EXPECT_EQ(SendStreams(StreamsJoin("a", "p")), ErrorCode::kNone);
   Reload();
   EXPECT_EQ(SendStreams(StreamsBeat("a", 1)), ErrorCode::kNone);
