@@ -104,7 +104,7 @@ void AnnounceAsKafka(const BrokerConfig& config) {
 
 // "ready ..." on stdout is for programs, and the only line there; the log is for people.
 template <class Role>
-void Announce(const Role& role) {
+void Announce(const Role& role, const std::string& registry_urls = "") {
   std::string uris;
   for (const auto& listener : role.listeners()) {
     uris += (uris.empty() ? "" : ",") + listener->Uri();
@@ -116,8 +116,8 @@ void Announce(const Role& role) {
   LOG(INFO) << "started version=" << kVersion << " cluster_id=" << role.cluster_id()
             << " node_id=" << role.config().node_id << " listeners=" << uris;
   const std::string http = role.http_address().empty() ? "" : " http=" + role.http_address();
-  std::cout << "ready listeners=" << uris << http << " data_dir=" << PrintableText(data_dirs)
-            << std::endl;
+  std::cout << "ready listeners=" << uris << http << (registry_urls.empty() ? "" : " registry=")
+            << registry_urls << " data_dir=" << PrintableText(data_dirs) << std::endl;
 }
 
 void Announce(const RunningRoles& roles) {
@@ -127,7 +127,7 @@ void Announce(const RunningRoles& roles) {
                  "Docker can do), set advertised.listeners";
   }
   LOG(INFO) << DataLine(roles.broker->found_data(), *roles.broker);
-  Announce(*roles.broker);
+  Announce(*roles.broker, roles.broker->registry_urls());
 }
 
 Result<RunningRoles> StartRoles(BrokerOptions options) {

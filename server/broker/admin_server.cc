@@ -56,8 +56,10 @@ Status AdminServer::StartRegistry(SchemaRegistry& schemas) {
                                    .failed_login_delay = parts_.config.failed_login_delay,
                                    .cluster_id = [this] { return parts_.broker->cluster_id(); }});
     if (!rest) return Fail(rest.error().code, "schema.registry.listeners: " + rest.error().detail);
-    LOG(INFO) << "schema registry at " << (uses_tls ? "https://" : "http://")
-              << HostAndPort(address.host, (*rest)->port());
+    const std::string url =
+        (uses_tls ? "https://" : "http://") + HostAndPort(address.host, (*rest)->port());
+    LOG(INFO) << "schema registry at " << url;
+    registry_urls_ += (registry_urls_.empty() ? "" : ",") + url;
     const MutexLock lock(mutex_);
     registry_servers_.push_back(std::move(*rest));
   }

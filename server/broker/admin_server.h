@@ -46,6 +46,8 @@ class AdminServer {
   // REQUIRES: has_console(); the broker is serving.
   void StartConsole(RequestSender& sender, std::vector<const LoopMetrics*> loops);
   Status StartRegistry(SchemaRegistry& schemas);
+  // Comma-separated, with the bound ports; empty if it is off. Not during StartRegistry.
+  const std::string& registry_urls() const { return registry_urls_; }
   void Stop();
 
   bool has_console() const;  // that somebody may use
@@ -68,6 +70,7 @@ class AdminServer {
   bool has_control_socket_ = false;
   mutable Mutex mutex_;
   std::vector<std::shared_ptr<RestServer>> registry_servers_ GUARDED_BY(mutex_);
+  std::string registry_urls_;
 };
 
 }  // namespace gneiss::server

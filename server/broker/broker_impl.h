@@ -85,6 +85,7 @@ class BrokerImpl final : public Broker {
 
   ListenerSet::Listeners listeners() const { return listeners_.open(); }
   std::string http_address() const { return admin_.address(); }
+  const std::string& registry_urls() const { return admin_.registry_urls(); }
   const engine::FoundData& found_data() const { return found_data_; }  // before the start
 
   const BrokerConfig& config() const override { return config_; }
