@@ -93,6 +93,7 @@ FOLDERS = {
     "server/registry/service":
         "registry/store coordinator/runtime replica/replication replica/partitions cluster/member "
         "cluster/controller net/dispatch config metadata base/loops",
+    "server/registry/store": "registry/formats registry/schema <openssl>",
     "server/admin/client":
         "cluster/member net/client net/counters net/dispatch security/authorizer base/loops "
         "<boost/asio>",
@@ -190,7 +191,11 @@ FOLDERS = {
     "server/security": "config metadata <boost/json> <openssl>",
     "server/security/authorizer": "config metadata <boost/asio>",
     "server/config": "metadata",
+    "server/registry/formats":
+        "registry/avro registry/json_schema registry/protobuf registry/schema",
+    "server/registry/json_schema": "registry/schema",
     "server/metadata": "",
+    "server/registry/schema": "<boost/json>",
     "server/base/loops": "<boost/asio>",
     "server/base": "<boost/asio>",
 

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/registry/store/entry.h"
+#include "server/registry/store/schema_cache.h"
+#include "server/registry/store/settings.h"
+
+namespace gneiss::registry {
+
+struct BySubjectAndVersion {
+  bool operator()(const EntryPtr& a, const EntryPtr& b) const {
+    return a->subject != b->subject ? a->subject < b->subject : a->version < b->version;
+  }
+};
+
+// What the records of the schemas topic add up to, with indexes. It parses no schema and does no
+// I/O. queries.h and decisions.h have the rules of the API. Everything here includes soft-deleted
+// versions, and what is not there is empty.
+// Threads: const members on any number at once; Apply needs exclusive access.
+class State {
+ public:
+  template <class T>
+  using ByName = std::map<std::string, T, std::less<>>;
+  using Versions = std::map<std::int32_t, EntryPtr>;
+  using Entries = std::set<EntryPtr, BySubjectAndVersion>;
+
+  explicit State(CompatibilityLevel default_level = CompatibilityLevel::kBackward)
+      : default_level_(default_level) {}
+
+  // False if the record was skipped: it is malformed, or gives a taken id to another schema.
+  bool Apply(std::string_view key, std::optional<std::string_view> value,
+             std::int64_t timestamp_ms);
+
+  const ByName<Versions>& subjects() const { return subjects_; }
+  const Versions& VersionsOf(std::string_view subject) const;
+  const Entries& WithId(std::string_view context, std::int32_t id) const;
+  const Entries& WithGuid(const Uuid& guid) const;  // in all contexts
+  const Entries& ReferrersOf(const Entry& entry) const;
+  std::int32_t MaxId(std::string_view context) const;
+  std::size_t version_count() const { return version_count_; }
+
+  const std::set<std::string, std::less<>>& contexts() const { return contexts_; }  // without "."
+  const ByName<Json>& configs() const { return configs_; }                          // by scope
+  const ByName<Mode>& modes() const { return modes_; }
+  CompatibilityLevel default_level() const { return default_level_; }
+
+  // The other spellings of `key` under which the topic has a value, written by another registry.
+  std::set<std::string> OtherSpellings(std::string_view key) const;
+
+  SchemaCache& cache() const { return *cache_; }
+
+ private:
+  struct Ids {
+    std::map<std::int32_t, Entries> entries;
+    std::int32_t max = 0;
+  };
+  struct ParsedRecord;
+
+  bool ApplySchema(const ParsedRecord& record);
+  bool ApplyDeleteSubject(const ParsedRecord& record);
+  bool ApplyClearSubject(const ParsedRecord& record);
+  bool ApplyConfig(const ParsedRecord& record);
+  bool ApplyMode(const ParsedRecord& record);
+  bool ApplyContext(const ParsedRecord& record);
+  bool ApplyMaxId(const ParsedRecord& record);
+
+  void Insert(const EntryPtr& entry);
+  void Erase(std::string_view subject, std::int32_t version);
+  void RaiseMaxId(std::string_view context, std::int32_t id);
+  void TrackSpelling(const ParsedRecord& record, const std::string& our_key);
+
+  CompatibilityLevel default_level_;
+  ByName<Versions> subjects_;
+  ByName<Ids> ids_;  // by context
+  std::map<Uuid, Entries> by_guid_;
+  std::map<std::pair<std::string, std::int32_t>, Entries> referrers_;
+  std::size_t version_count_ = 0;
+  std::set<std::string, std::less<>> contexts_;
+  ByName<Json> configs_;
+  ByName<Mode> modes_;
+  ByName<std::set<std::string>> spellings_;
+  std::unique_ptr<SchemaCache> cache_ = std::make_unique<SchemaCache>();
+};
+
+}  // namespace gneiss::registry
