@@ -68,7 +68,7 @@ TEST_F(StoreTest, TheLevelSelectsDirectionsAndVersions) {
   Delete("a", 1);
   EXPECT_EQ(accepted("FULL_TRANSITIVE"), "nynn");
   EXPECT_EQ(Add("a", "{}", "'schemaType':'JSON'"), 40901);
-  Configure("", "'compatibilityGroup':'major'");
+  Configure("a", "'compatibilityGroup':'major'");
   EXPECT_EQ(Add("a", "'null'", "'metadata':{'properties':{'major':2}}"), 3);
   EXPECT_EQ(Add("a", "'double'"), 40901);
 }

@@ -87,7 +87,7 @@ bool IsEquivalent(const State& state, const ParsedContent& parsed, const EntryPt
 
 ParseOptions OptionsForLookUp(const SchemaRequest& request, const Json& config, Mode mode) {
   const bool normalize = request.normalize || MemberOf(config, "normalize").is_true();
-  return {.normalize = normalize && mode != Mode::kImport, .validate = mode != Mode::kImport};
+  return {.normalize = normalize, .validate = mode != Mode::kImport};
 }
 
 ParseOptions OptionsForNewVersion(const SchemaRequest& request, const Json& config, Mode mode) {

@@ -180,9 +180,7 @@ Outcome<Mode> GetMode(const State& state, std::string_view scope) {
 }
 
 Json EffectiveConfig(const State& state, std::string_view scope) {
-  Json config = WithDefaultLevel(state, NearestSetting(state.configs(), scope, Json::Object()));
-  if (!state.configs().contains(scope)) return config;
-  return InheritConfig(config, OwnSetting(state.configs(), "", Json()));
+  return WithDefaultLevel(state, NearestSetting(state.configs(), scope, Json::Object()));
 }
 
 Mode EffectiveMode(const State& state, std::string_view scope) {

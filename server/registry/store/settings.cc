@@ -52,20 +52,19 @@ Outcome<Json> ReadPolicySetting(const Json& value) {
 struct Setting {
   std::string_view key;
   Outcome<Json> (*read)(const Json&);
-  bool inherited = false;  // from the global config, also by a subject that has a config
   std::string_view request_key = key;
 };
 
 constexpr Setting kSettings[] = {
     {.key = "alias", .read = ReadTextSetting},
     {.key = "aliasForDeks", .read = ReadTextSetting},
-    {.key = "normalize", .read = ReadBoolSetting, .inherited = true},
-    {.key = "validateFields", .read = ReadBoolSetting, .inherited = true},
-    {.key = "validateNewSchemas", .read = ReadBoolSetting, .inherited = true},
-    {.key = "validateRules", .read = ReadBoolSetting, .inherited = true},
+    {.key = "normalize", .read = ReadBoolSetting},
+    {.key = "validateFields", .read = ReadBoolSetting},
+    {.key = "validateNewSchemas", .read = ReadBoolSetting},
+    {.key = "validateRules", .read = ReadBoolSetting},
     {.key = "compatibilityLevel", .read = ReadLevelSetting, .request_key = "compatibility"},
-    {.key = "compatibilityPolicy", .read = ReadPolicySetting, .inherited = true},
-    {.key = "compatibilityGroup", .read = ReadTextSetting, .inherited = true},
+    {.key = "compatibilityPolicy", .read = ReadPolicySetting},
+    {.key = "compatibilityGroup", .read = ReadTextSetting},
     {.key = "defaultMetadata", .read = ReadMetadata},
     {.key = "overrideMetadata", .read = ReadMetadata},
     {.key = "defaultRuleSet", .read = ReadRuleSet},
@@ -127,15 +126,6 @@ Json ReadStoredConfig(const Json& value) {
     if (member != nullptr) SetUnlessEmpty(config, setting, setting.read(*member).value_or(Json()));
   }
   return config;
-}
-
-Json InheritConfig(const Json& config, const Json& global) {
-  Json merged = Json::Object();
-  for (const Setting& setting : kSettings) {
-    const bool inherits = setting.inherited && config.Find(setting.key) == nullptr;
-    SetUnlessEmpty(merged, setting, MemberOf(inherits ? global : config, setting.key));
-  }
-  return merged;
 }
 
 }  // namespace gneiss::registry

@@ -36,7 +36,5 @@ Outcome<Json> ReadConfigUpdate(const Json& request);
 Json UpdatedConfig(const Json& config, const Json& update);
 // The known and valid members of a CONFIG record.
 Json ReadStoredConfig(const Json& value);
-// `config` with the members that a subject inherits one by one from `global`.
-Json InheritConfig(const Json& config, const Json& global);
 
 }  // namespace gneiss::registry
