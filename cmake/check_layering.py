@@ -194,6 +194,7 @@ FOLDERS = {
     "server/registry/formats":
         "registry/avro registry/json_schema registry/protobuf registry/schema",
     "server/registry/json_schema": "registry/schema",
+    "server/registry/protobuf": "registry/schema <google/protobuf>",
     "server/metadata": "",
     "server/registry/schema": "<boost/json>",
     "server/base/loops": "<boost/asio>",

@@ -10,7 +10,7 @@ if grep -qx 'VERSION_ID="12"' /etc/os-release; then
 fi
 build=(
   ca-certificates ccache clang-19 cmake git "libboost$boost-dev" "libboost-url$boost-dev"
-  libgflags-dev libgoogle-glog-dev libyaml-dev
+  libgflags-dev libgoogle-glog-dev libprotobuf-dev libprotoc-dev libyaml-dev
   libisal-dev liblz4-dev librdkafka-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev lld-19 make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
 )

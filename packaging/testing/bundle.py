@@ -12,7 +12,7 @@ PROGRAMS = ["gneiss", "gneiss-tools"]
 # The C and C++ runtime, which manylinux requires of a system.
 SYSTEM_LIBRARY = re.compile(r"lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+)\.so")
 # By a file of each: the Debian packages that are compiled into the programs.
-COMPILED_IN = ["/usr/include/boost/version.hpp"]
+COMPILED_IN = ["/usr/include/boost/version.hpp", "/usr/include/google/protobuf/message.h"]
 # For each GLIBCXX_3.4.N, the oldest manylinux_2_M whose libstdc++ has it.
 MANYLINUX_OF_GLIBCXX = {30: 35, 31: 39, 32: 39, 33: 39}
 
