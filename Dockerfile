@@ -55,7 +55,6 @@ RUN chmod -R a+rX /etc/kafka /etc/confluent /opt /work /usr/local/bin \
 COPY --from=build /src/build/bin/ /usr/local/bin/
 COPY --from=build /src/build/lib/gneiss/libgneiss_raft.so /usr/local/lib/gneiss/
 COPY --from=build /src/build/THIRD_PARTY_NOTICES /usr/local/share/gneiss/
-COPY --from=build /usr/share/doc/libprotobuf-dev/copyright /usr/local/share/gneiss/LICENSE.protobuf
 COPY LICENSE /usr/local/share/gneiss/
 RUN ! ldd /usr/local/bin/gneiss* /usr/local/lib/gneiss/* | grep 'not found' \
  && ln -s /opt/kafka /opt/bitnami/kafka \

@@ -27,9 +27,6 @@ install(FILES packaging/completion.bash
 install(FILES packaging/gneiss.service packaging/server.properties LICENSE
   packaging/monitoring/grafana-dashboard.json packaging/monitoring/prometheus-alerts.yml
   DESTINATION ${CMAKE_INSTALL_DATADIR}/gneiss COMPONENT programs)
-# libprotobuf is linked into the programs.
-install(FILES /usr/share/doc/libprotobuf-dev/copyright
-  DESTINATION ${CMAKE_INSTALL_DATADIR}/gneiss RENAME LICENSE.protobuf COMPONENT programs OPTIONAL)
 # Where a system looks for them, whatever the prefix: in the .deb alone.
 install(FILES packaging/gneiss.service
   DESTINATION /lib/systemd/system COMPONENT system EXCLUDE_FROM_ALL)

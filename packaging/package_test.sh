@@ -62,7 +62,7 @@ trap 'rm -rf "$made"' EXIT
 "$(dirname "$0")/local_cluster_test.py" "$made/tar/bin/gneiss"
 cmp "$made"/{tar,deb/usr}/lib/gneiss/libgneiss_raft.so
 for notices in "$made"/{tar,deb/usr}/share/gneiss/THIRD_PARTY_NOTICES; do
-  for part in 'golang-[0-9.]*-src' 'golang-etcd-server-dev' 'gogo-protobuf'; do
+  for part in 'golang-[0-9.]*-src' 'golang-etcd-server-dev' 'gogo-protobuf' 'libprotobuf-dev'; do
     grep -q "^==== .*$part" "$notices" || { echo "$notices lacks $part"; exit 1; }
   done
 done
