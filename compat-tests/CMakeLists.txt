@@ -2,6 +2,7 @@
 # Real clients in pinned versions against the broker of this build, or against BOOTSTRAP.
 
 add_subdirectory(assignors)
+add_subdirectory(avro)
 add_subdirectory(cleanup)
 add_subdirectory(cluster)
 add_subdirectory(golden)
@@ -47,6 +48,8 @@ compat_suite(share 15 PART short ARGUMENTS journal_test test_recovery test_exten
   test_metrics.StandaloneTest
   test_kills.KillsTest.test_librdkafka)
 compat_suite(console 60)
+compat_suite(registry 10 PART python ARGUMENTS test_clients.PythonTest)
+compat_suite(registry 10 PART records ARGUMENTS test_records)
 compat_suite(registry 10 PART topic ARGUMENTS test_topic)
 compat_suite(registry 30 PART rest ARGUMENTS test_rest test_rest_access)
 compat_suite(released 60)
@@ -57,6 +60,7 @@ compat_suite(security 30 PART requests ARGUMENTS
 compat_suite(java 120 LONG PART older ARGUMENTS 2.8.2 3.9.1)
 compat_suite(console-tools 100 LONG PART kafka ENVIRONMENT COMPAT_TOOLS=kafka)
 compat_suite(console 60 LONG PART browser ARGUMENTS test_browser)
+compat_suite(registry 60 LONG PART languages ARGUMENTS test_clients.OtherLanguagesTest)
 compat_suite(registry 30 LONG PART failover ARGUMENTS test_failover)
 compat_suite(community-tools 60 LONG)
 compat_suite(cleanup 60 LONG)
