@@ -90,6 +90,9 @@ FOLDERS = {
         "admin/client replica/partitions net/http net/dispatch security/authorizer config metadata "
         "<boost/asio> <boost/json>",
     "server/registry/serde": "registry/store",
+    "server/registry/rest":
+        "registry/service registry/store registry/schema net/http security/authorizer config "
+        "metadata",
     "server/registry/service":
         "registry/store coordinator/runtime replica/replication replica/partitions cluster/member "
         "cluster/controller net/dispatch config metadata base/loops",
@@ -178,9 +181,6 @@ FOLDERS = {
     "server/cluster/controller/replication": "cluster/controller config metadata",
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
     "server/net/client": "security config metadata <boost/json> <openssl>",
-    "server/registry/rest":
-        "registry/service registry/store registry/schema net/http security/authorizer config "
-        "metadata",
     "server/net/http":
         "net security security/authorizer config metadata base/loops <boost/asio> <boost/json> "
         "<boost/url> <openssl>",
@@ -193,6 +193,7 @@ FOLDERS = {
     "server/config": "metadata",
     "server/registry/formats":
         "registry/avro registry/json_schema registry/protobuf registry/schema",
+    "server/registry/avro": "registry/schema",
     "server/registry/json_schema": "registry/schema",
     "server/registry/protobuf": "registry/schema <google/protobuf>",
     "server/metadata": "",

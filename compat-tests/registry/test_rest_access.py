@@ -33,7 +33,7 @@ USERS = {
 
 class RestAccessTest(RegistryCase):
     def start_with_subjects(self, *operations: str) -> None:
-        """Eve has `operations` on the topic orders. Id 1 is only in other subjects, 2 in hers too."""
+        """Eve has `operations` on the topic orders. Her subject has id 2, but not id 1."""
         self.start_registry({**USERS, **ACLS})
         for subject, schema in (
             ("hr", OTHER),

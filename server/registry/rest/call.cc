@@ -17,7 +17,7 @@ Outcome<std::int32_t> ParseVersionInPath(std::string_view text) {
   const std::int32_t version = server::ParseJavaNumber<std::int32_t>(Trim(text)).value_or(0);
   if (version > 0 || version == kLatestVersion) return version;
   return Reject(RegistryErrc::kInvalidVersion,
-                "'" + server::Quotable(text) +
+                "The specified version '" + server::Quotable(text) +
                     "' is not a valid version id: use 1 to 2147483647, or \"latest\"");
 }
 

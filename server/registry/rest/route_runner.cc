@@ -61,10 +61,16 @@ Outcome<Reply> RunWrite(server::SchemaRegistry& store, const RestRoute& route,
   return StoreFailure(written.error());
 }
 
+// Each context has its own ids, so a node that is behind could find the id in the wrong one.
+bool SearchesContexts(const server::SchemaRegistry& store, const server::HttpRequest& request) {
+  return request.target.query.contains("subject") &&
+         store.Read([](const State& state) { return !state.contexts().empty(); });
+}
+
 Outcome<Reply> RunOnStore(server::SchemaRegistry& store, const RestRoute& route,
-                          const Attempt& attempt) {
+                          const server::HttpRequest& request, const Attempt& attempt) {
   if (route.use == StoreUse::kWrite) return RunWrite(store, route, attempt);
-  if (route.use == StoreUse::kReadKnown && store.is_loaded()) {
+  if (route.use == StoreUse::kReadKnown && store.is_loaded() && !SearchesContexts(store, request)) {
     if (Outcome<Reply> reply = store.Read(attempt)) return reply;
   }
   if (const Status current = store.CatchUp(); !current)
@@ -88,7 +94,7 @@ server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& ro
     return route.handler(call);
   };
   Outcome<Reply> reply =
-      arguments ? RunOnStore(store, route, attempt) : std::unexpected(arguments.error());
+      arguments ? RunOnStore(store, route, request, attempt) : std::unexpected(arguments.error());
   server::HttpResponse response =
       reply ? server::HttpResponse{.status = reply->status, .body = std::move(reply->body)}
             : ErrorResponse(static_cast<int>(reply.error().code), reply.error().message);
