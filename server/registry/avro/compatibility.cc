@@ -120,9 +120,9 @@ class Checker {
 
   // Each pair is compared once. While that is under way, it counts as compatible.
   void CheckNamed(const Type& reader, const Type& writer, const Location& at, Findings& found) {
-    const auto [pair, is_new] = first_finding_.try_emplace({&reader, &writer});
+    const auto [pair, is_new] = compared_.try_emplace({&reader, &writer});
     if (!is_new) {
-      if (pair->second) Report(*pair->second, found);
+      for (const Incompatibility& finding : pair->second) Report(finding, found);
       return;
     }
     budget_.Spend(8);  // for the entry's memory
@@ -140,8 +140,7 @@ class Checker {
       const Field& field = reader.fields[i];
       CheckField(field, writer, {&at, "fields/" + std::to_string(i), &field}, found);
     }
-    if (found.size() > before) pair->second = found[before];
-    if (pair->second) budget_.Spend(pair->second->description.size() / 8);
+    for (std::size_t i = before; i < found.size(); ++i) Report(found[i], pair->second);
   }
 
   void CheckSymbols(const Type& reader, const Type& writer, const Location& at, Findings& found) {
@@ -187,7 +186,7 @@ class Checker {
   std::string in_reader_;
   std::string in_writer_;
   WorkBudget budget_;
-  std::map<std::pair<const Type*, const Type*>, std::optional<Incompatibility>> first_finding_;
+  std::map<std::pair<const Type*, const Type*>, Findings> compared_;
 };
 
 }  // namespace

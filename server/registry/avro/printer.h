@@ -8,6 +8,8 @@
 
 namespace gneiss::registry::avro {
 
+// Normalizing never changes a schema's meaning. Confluent's does in two cases: it drops a default
+// that belongs to a later branch of a union, and a nested type loses `"namespace":""`.
 enum class Form {
   kCanonical,   // Java's Schema.toString(); the references' top-level types stay names
   kResolved,    // the same with the references written out
