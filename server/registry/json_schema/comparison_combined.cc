@@ -58,16 +58,15 @@ std::string_view CombinerName(Kind kind) {
 
 // With one member, a combined schema is both.
 bool IsChoice(const Node& node) {
-  return node.combined() && (node.kind != Kind::kAllOf || node.members.size() == 1);
+  return node.combined() && (node.kind != Kind::kAllOf || node.single);
 }
 bool IsConjunction(const Node& node) {
-  return node.combined() && (node.kind == Kind::kAllOf || node.members.size() == 1);
+  return node.combined() && (node.kind == Kind::kAllOf || node.single);
 }
 
 bool CombinersAgree(const Node& reader, const Node& writer) {
   return reader.kind == writer.kind || reader.kind == Kind::kAnyOf ||
-         (writer.members.size() == 1 && IsChoice(reader)) ||
-         (reader.members.size() == 1 && IsConjunction(writer));
+         (writer.single && IsChoice(reader)) || (reader.single && IsConjunction(writer));
 }
 
 }  // namespace

@@ -80,6 +80,7 @@ TEST(JsonSchemaTest, RefusesInvalidSchemasUnlessStored) {
 }
 
 TEST(JsonSchemaTest, ComparesScalars) {
+  ExpectNarrows(Modern("'properties':{}"), "{'properties':{}}", "TYPE_CHANGED");
   ExpectNarrows("{}", "{'type':'null'}", "TYPE_CHANGED");
   ExpectNarrows("{'type':'null'}", "false", "TYPE_CHANGED");
   ExpectNarrows("{'type':'number'}", "{'type':'integer'}", "TYPE_NARROWED");

@@ -95,7 +95,7 @@ class Loader {
     node.has_default = default_value && !(modern() && default_value->is_null());
     const Json* connect_type = schema.Find("connect.type");
     node.connect_bytes = connect_type && connect_type->text() == "bytes";
-    LoadNamed(Get(schema, "$defs"), node);
+    for (const char* keyword : {"$defs", "definitions"}) LoadNamed(Get(schema, keyword), node);
     return loaded = &node;
   }
 
@@ -116,6 +116,11 @@ class Loader {
     return nodes;
   }
 
+  bool IsVacuous(std::string_view keyword, const Json& value) const {
+    return modern() && (keyword == "properties" || keyword == "patternProperties") &&
+           value.members().empty();
+  }
+
   std::set<Kind> CheckKeywords(const Json& schema) {
     std::set<Kind> kinds;
     for (const auto& [name, value] : schema.members()) {
@@ -123,7 +128,7 @@ class Loader {
       if (!keyword) continue;
       if (!keyword->shape.accepts(value)) {
         Refuse("'" + name + "'", keyword->shape.description, value);
-      } else if (keyword->kind != Kind::kEmpty) {
+      } else if (keyword->kind != Kind::kEmpty && !IsVacuous(name, value)) {
         kinds.insert(keyword->kind);
       }
     }
@@ -143,6 +148,7 @@ class Loader {
     };
     if (const Json* type = Get(schema, "type")) {
       parts.push_back(type->is_array() ? &NewNode(Kind::kAnyOf, schema) : load_type(*type));
+      parts[0]->single = type->items().size() == 1;
       TextSet seen;
       for (const Json& name : type->items()) {
         if (seen.insert(name.text()).second) parts[0]->members.push_back(load_type(name));
@@ -204,11 +210,11 @@ class Loader {
   void LoadBounds(const Json& schema, Node& node) const {
     for (const Bound& bound : kBounds) {
       if (bound.kind != node.kind) continue;
-      if (bound.keyword.ends_with("Contains")) {
-        if (!modern() || !Get(schema, "contains")) continue;
+      if (modern() && bound.keyword.ends_with("Contains")) {
+        if (!Get(schema, "contains")) continue;
         if (!bound.upper) node.bounds[&bound] = 1;
       }
-      const Json* value = Get(schema, bound.keyword);
+      const Json* value = schema.Find(bound.keyword);
       if (value && value->is_number()) node.bounds[&bound] = *value->AsDouble();
     }
   }
@@ -257,6 +263,7 @@ class Loader {
         LoadAdditional(items, node);
       } else {
         node.inner = Load(*items);
+        node.closed = false;
       }
     }
     node.unevaluated = LoadKeyword(schema, "unevaluatedItems");
@@ -274,6 +281,7 @@ class Loader {
       const bool split = modern() && member->implicit;
       for (const Node* part : split ? std::span(member->members) : std::span(&member, 1)) {
         if (budget_.exceeded()) return;
+        node.single = seen.empty();
         if (seen.insert(Identity(*part)).second) node.members.push_back(part);
       }
     }
@@ -282,6 +290,7 @@ class Loader {
   // The text of the keywords that made the node.
   std::string Identity(const Node& node) {
     const Json& schema = *sources_[&node];
+    if (schema.is_bool()) return WriteJson(schema);
     const bool whole = loaded_[&schema] == &node;
     TextSet texts = {std::to_string(std::to_underlying(node.kind)), node.integer ? "integer" : ""};
     for (const auto& [name, value] : schema.members()) {

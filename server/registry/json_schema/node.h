@@ -75,6 +75,7 @@ struct Node {
   bool unique_items = false;
   bool closed = false;    // additional properties or items are forbidden
   bool implicit = false;  // an allOf that the text does not spell out
+  bool single = false;    // a combined schema that is written with one member
   std::size_t steps = 0;  // the cost of comparing it, without its subschemas
 
   std::map<const Bound*, double> bounds;

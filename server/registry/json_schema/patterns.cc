@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t kPatternBytesMax = 1000;
 constexpr int kPatternMemoryBytesMax = 256 << 10;
 constexpr std::size_t kCompileSteps = 10'000;
+constexpr std::size_t kCompileStepsPerByte = 200;  // three bytes can name a Unicode class
 
 }  // namespace
 
@@ -46,7 +47,7 @@ std::optional<bool> PatternCache::Search(const std::string& pattern, const std::
     re2::RE2::Options options(re2::RE2::Quiet);
     options.set_max_mem(kPatternMemoryBytesMax);
     regex = std::make_shared<const re2::RE2>(pattern, options);
-    budget.Spend(kCompileSteps);
+    budget.Spend(kCompileSteps + kCompileStepsPerByte * pattern.size());
   }
   if (!regex->ok()) return std::nullopt;
   const auto instructions = static_cast<std::size_t>(regex->ProgramSize());
