@@ -409,8 +409,22 @@ void BrokerImpl::OpenUpstream(UpstreamConfig config) {
   upstream_ = std::make_unique<Upstream>(std::move(config), *this, *offsets_, peer_calls());
 }
 
+// Without a controller, only the fetches of the whole ISR show that none of it has been elected.
+bool BrokerImpl::MayBeDeposed(const ReplicaSet& replicas) const {
+  if (pause_detector_.IsRecent(PauseDetector::Now())) return true;
+  if (cluster_->member().is_heard()) return false;
+  const auto topic = metadata_->image()->FindTopic(replicas.topic_id());
+  if (topic == nullptr) return true;
+  const auto index = static_cast<std::size_t>(replicas.tp().partition.value());
+  return std::ranges::any_of(topic->partitions[index].isr, [&](BrokerId id) {
+    return id != config_.node_id && !replicas.Fetches(id, clock().Now());
+  });
+}
+
 void BrokerImpl::OpenRegistry(RegistryConfig config) {
-  schemas_leader_ = std::make_unique<SchemasLeader>(config.topic, *partitions_, Clock::System());
+  schemas_leader_ =
+      std::make_unique<SchemasLeader>(config.topic, *partitions_, Clock::System(),
+                                      std::bind_front(&BrokerImpl::MayBeDeposed, this));
   if (!config.enabled) return;
   registry_ = std::make_unique<SchemaRegistry>(
       SchemasTopic::Parts{.config = std::move(config),

@@ -139,6 +139,7 @@ class BrokerImpl final : public Broker {
   // What linked topics need even in a start without an upstream cluster.
   void PrepareLinkedTopics();
   void OpenUpstream(UpstreamConfig config);
+  bool MayBeDeposed(const ReplicaSet& replicas) const;
   void OpenRegistry(RegistryConfig config);
   void LoadRegistry();
   void FollowDynamicConfig();

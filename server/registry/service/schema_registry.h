@@ -14,6 +14,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "server/registry/service/fair_shared_mutex.h"
 #include "server/registry/service/schemas_topic.h"
 #include "server/registry/store/state.h"
 
@@ -25,7 +26,7 @@ namespace gneiss::server {
 //
 // Errors: kNotLeader, kTimedOut (a write may still take effect), kMessageTooLarge, kShuttingDown,
 // kInvalidArgument (the topic is misconfigured), kStorage. Their details are fit for clients.
-// Threads: Start, Stop and Join the owner's; TryRead, CatchUpAsync and is_loaded any; the rest any
+// Threads: Start, Stop and Join the owner's; CatchUpAsync and is_loaded any; the rest any
 // but an event loop.
 class SchemaRegistry {
  public:
@@ -52,13 +53,6 @@ class SchemaRegistry {
   auto Read(Reader&& read) const {
     const std::shared_lock lock(state_mutex_);
     return std::forward<Reader>(read)(state_);
-  }
-  // False, without calling `read`, while records are being applied.
-  template <class Reader>
-  bool TryRead(Reader&& read) const {
-    const std::shared_lock lock(state_mutex_, std::try_to_lock);
-    if (lock) std::forward<Reader>(read)(state_);
-    return lock.owns_lock();
   }
 
   // Applies all that was committed before the call.
@@ -99,7 +93,7 @@ class SchemaRegistry {
 
   // Lock order: as declared.
   Mutex write_mutex_;
-  mutable std::shared_mutex state_mutex_;  // of the next two, which only thread_ changes
+  mutable FairSharedMutex state_mutex_;  // of the next two, which only thread_ changes
   State state_;
   SchemasPosition position_;
   Mutex mutex_;

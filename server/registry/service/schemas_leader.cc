@@ -71,6 +71,7 @@ PartitionPtr SchemasLeader::LedPartition(const Uuid& topic_id) const {
       partition->log->offsets().high_watermark < partition->replicas->epoch_start()) {
     return nullptr;
   }
+  if (partition->replicas != nullptr && may_be_deposed_(*partition->replicas)) return nullptr;
   return partition;
 }
 

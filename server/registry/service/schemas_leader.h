@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,14 +23,20 @@ class SchemasLeader {
  public:
   using Request = protocol::SyncSchemasRequest;
   using Response = protocol::SyncSchemasResponse;
+  // Whether another broker may have been elected without this one knowing.
+  using MayBeDeposed = std::function<bool(const ReplicaSet&)>;
 
   // `partitions` and `clock` outlive it.
-  SchemasLeader(std::string topic, const PartitionTable& partitions, Clock& clock)
-      : topic_(std::move(topic)), partitions_(partitions), clock_(clock) {}
+  SchemasLeader(std::string topic, const PartitionTable& partitions, Clock& clock,
+                MayBeDeposed may_be_deposed)
+      : topic_(std::move(topic)),
+        partitions_(partitions),
+        clock_(clock),
+        may_be_deposed_(std::move(may_be_deposed)) {}
 
   // Waits for the disk, never for other brokers.
   Response Sync(const Request& request) EXCLUDES(mutex_);
-  // Null unless this broker leads it, and its high watermark covers all that earlier leaders have
+  // Null unless this broker leads it, and its high watermark covers all that other leaders have
   // acknowledged.
   PartitionPtr LedPartition(const Uuid& topic_id) const;
 
@@ -45,6 +52,7 @@ class SchemasLeader {
   const std::string topic_;
   const PartitionTable& partitions_;
   Clock& clock_;
+  const MayBeDeposed may_be_deposed_;
   Mutex mutex_;
   bool is_appending_ GUARDED_BY(mutex_) = false;
   // Rejected writers get their turns in order; otherwise this broker's own would always be first.

@@ -32,7 +32,8 @@ class SchemasLeaderTest : public ::testing::Test {
   testing::InProcessBroker node_{
       {.properties = {{"schema.registry.listeners", "http://127.0.0.1:0"}}}};
   engine::testing::ManualClock clock_;
-  SchemasLeader leader_{"_schemas", node_.broker().partitions(), clock_};
+  SchemasLeader leader_{"_schemas", node_.broker().partitions(), clock_,
+                        [](const ReplicaSet&) { return false; }};
 };
 
 TEST_F(SchemasLeaderTest, AppendsOnlyAtTheLogEnd) {
@@ -51,7 +52,7 @@ TEST_F(SchemasLeaderTest, ARejectedWriterGoesNextUnlessItStopsRetrying) {
   EXPECT_FALSE(Append(1, 1));
   EXPECT_TRUE(Append(2, 1));
   EXPECT_FALSE(Append(2, 2));
-  clock_.Advance(std::chrono::seconds(1));
+  clock_.Advance(1000);
   EXPECT_TRUE(Append(2, 2));
 }
 
