@@ -136,7 +136,8 @@ Result<protocol::SyncSchemasResponse> SchemasTopic::Sync(
   request.last_fetched_epoch = position.last_fetched_epoch.value();
   for (const registry::StoreRecord& record : records) {
     request.records.emplace_back().key = SharedBytes::Own(std::string(record.key));
-    if (record.value) request.records.back().value = SharedBytes::Own(std::string(*record.value));
+    request.records.back().value =
+        record.value ? std::optional(SharedBytes::Own(std::string(*record.value))) : std::nullopt;
   }
   Result<SchemasLeader::Response> response =
       parts_.peers == nullptr || partition.leader == self
