@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The console's pages in headless Chromium, against a real broker and real clients."""
 
+import pathlib
+
 from browser import ENTER, ESCAPE, LEFT, TAB
 from browser_case import BrowserCase
 from console_case import LOGIN
@@ -39,6 +41,22 @@ class BrowserTest(BrowserCase):
         self.open("topics/numbers?position=offset&offset=0")
         self.page.fill("Offset", "117" + ENTER)
         self.expect_offsets([117, 118, 119])
+
+    def test_schemas_with_differences_and_decoded_records(self) -> None:
+        seed = pathlib.Path(__file__).with_name("schemas.yaml")
+        self.start({"schema.registry.listeners": "http://127.0.0.1:0"}, f"--seed={seed}")
+        self.open("topics/payments")
+        self.page.expect(".record", '"cents":250')
+        self.page.evaluate("document.querySelector('.record').open = true")
+        self.page.click("payments-value, version 1")
+        self.page.click("shop/money.proto, version 1")
+        self.page.expect(".schema", "message Money")
+        self.page.click("Schemas")
+        self.page.click("orders-value")
+        self.page.expect_all("ins, del", ['"doc": "<b>unique</b>"'])
+        self.open("schemas/orders-value/1")
+        self.page.click("Compare with 1")
+        self.page.expect_all("del", ['"type": "int"'])
 
     def test_filters_survive_a_reload(self) -> None:
         self.open("topics/numbers")

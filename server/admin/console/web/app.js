@@ -12,6 +12,7 @@ import { groupPage } from "./group.js";
 import { groupsPage } from "./groups.js";
 import { loginForm } from "./login.js";
 import { overviewPage } from "./overview.js";
+import { schemasPage, subjectPage } from "./schemas.js";
 import { restoreTheme, toggleTheme } from "./theme.js";
 import { topicPage } from "./topic.js";
 import { topicsPage } from "./topics.js";
@@ -21,6 +22,7 @@ const SECTIONS = new Map([
   ["overview", { index: overviewPage }],
   ["topics", { index: topicsPage, item: topicPage }],
   ["groups", { index: groupsPage, item: groupPage }],
+  ["schemas", { index: schemasPage, item: subjectPage }],
   ["cluster", { index: clusterPage }],
 ]);
 
@@ -63,9 +65,10 @@ function showPage() {
 }
 
 function sidebar() {
-  const links = [...SECTIONS.keys()].map((name) =>
-    h("a", { href: `#/${name}` }, icon(name), words(name)),
+  const names = [...SECTIONS.keys()].filter(
+    (name) => name !== "schemas" || session.schema_registry,
   );
+  const links = names.map((name) => h("a", { href: `#/${name}` }, icon(name), words(name)));
   const footer = h(
     "footer",
     session.allow.length === 0 && badge("Read-only"),

@@ -4,6 +4,7 @@
 import { toast } from "./dialog.js";
 import { h, replace } from "./dom.js";
 import { bytes, count, timestamp, UNKNOWN, words } from "./format.js";
+import { versionLink } from "./schemas.js";
 import { blockValue, inlineValue } from "./value.js";
 import { badge, button, errorNotice, facts, icon } from "./widgets.js";
 
@@ -38,10 +39,16 @@ function valueSection(title, value) {
     h(
       "div.row.muted",
       value.truncated && badge("Truncated", "warning"),
+      value.schema && versionLink(value.schema),
       bytes(value.size),
       copyButton(title, value.data),
     );
-  return h("section", h("div.row.spread", h("h3", title), remarks), blockValue(value));
+  return h(
+    "section",
+    h("div.row.spread", h("h3", title), remarks),
+    blockValue(value),
+    value?.decode_error && h("p.muted", `Cannot be decoded: ${value.decode_error}`),
+  );
 }
 
 function metadata(record) {

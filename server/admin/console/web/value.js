@@ -13,7 +13,7 @@ const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\],:]|[^\s{}[\],:]+/g;
 const hexBytes = (data) => data.match(/../g) ?? [];
 
 // Works on tokens, because JSON.parse() would round large numbers and drop duplicate names.
-function indentedJson(text) {
+export function indentedJson(text) {
   let depth = 0;
   const newline = (change) => {
     depth = Math.max(0, depth + change);

@@ -12,6 +12,7 @@ const ICONS = {
   overview: "M3 12h4l3-7 4 14 3-7h4",
   topics: "M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5",
   groups: "M9 3h6v6H9zM3 15h6v6H3zM15 15h6v6h-6zM12 9v3M6 15v-3h12v3",
+  schemas: "M9 4H6v6l-3 2 3 2v6h3M15 4h3v6l3 2-3 2v6h-3",
   cluster: "M3 4h18v6H3zM3 14h18v6H3zM7 7h0M7 17h0",
   theme: `${CIRCLE}M12 3v18M12 10l5-5M12 16l8-8`,
   expand: "M10 7l5 5-5 5",
