@@ -14,7 +14,7 @@ import unittest
 from typing import Any
 
 MANUAL = (pathlib.Path(__file__).parents[2] / "docs/seeds.md").read_text()
-EXAMPLE_YAML, EXAMPLE_JSON = re.findall(r"```\w+\n(.*?)```", MANUAL, re.DOTALL)
+EXAMPLE_YAML, EXAMPLE_JSON = re.findall(r"```\w+\n(.*?)```", MANUAL, re.DOTALL)[:2]
 ANY_PORT = "--listeners=PLAINTEXT://127.0.0.1:0"
 TOPIC = "topics:\n- name: t\n"
 SECONDS = 120
