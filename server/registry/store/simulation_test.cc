@@ -51,8 +51,10 @@ class StoreSimulation : private TestStore {
   }
 
   void AddSchema(const std::string& subject) {
-    SchemaRequest request = Request("{'type':'int','n':" + Number(6) + "}");
-    if (Below(4) == 0) request.content.references = {{"r", "s" + Number(3), 1}};
+    // A request without references would match a version with the same text that has some.
+    const std::string variant = Number(5);
+    SchemaRequest request = Request("{'type':'int','n':" + variant + "}");
+    if (variant == "1") request.content.references = {{"r", "s" + Number(3), 1}};
     if (EffectiveMode(state, subject) == Mode::kImport) {
       request.id = state.MaxId(SplitSubject(subject).context) + 2;
       request.version = static_cast<int>(Below(5));
