@@ -49,7 +49,7 @@ compat_suite(share 15 PART short ARGUMENTS journal_test test_recovery test_exten
   test_kills.KillsTest.test_librdkafka)
 compat_suite(console 60)
 compat_suite(registry 10 PART python ARGUMENTS test_clients.PythonTest)
-compat_suite(registry 10 PART records ARGUMENTS test_records)
+compat_suite(registry 10 PART ids ARGUMENTS test_schema_ids)
 compat_suite(registry 10 PART topic ARGUMENTS test_topic)
 compat_suite(registry 30 PART rest ARGUMENTS test_rest test_rest_access)
 compat_suite(released 60)
