@@ -84,6 +84,19 @@ class ExtensionTest {
   }
 
   @Nested
+  @EmbeddedGneiss(schemaRegistry = true)
+  class WithSchemaRegistry {
+    @Test
+    void publishesItsUrl(GneissBroker broker) throws Exception {
+      String url = broker.getSchemaRegistryUrl();
+      assertEquals(url, System.getProperty("spring.kafka.properties.schema.registry.url"));
+      var request = HttpRequest.newBuilder(URI.create(url + "/subjects")).build();
+      var listed = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+      assertEquals("[]", listed.body());
+    }
+  }
+
+  @Nested
   class WithoutAnnotation {
     @Test
     void hasTheOptionsOfTheEnclosingClass(GneissBroker broker) throws Exception {

@@ -84,6 +84,19 @@ def test_the_console_is_served(gneiss: Broker) -> None:
         assert b'"orders"' in response.read()
 
 
+@pytest.mark.gneiss(schema_registry=True)
+def test_the_registry_is_served(gneiss: Broker) -> None:
+    request = urllib.request.Request(
+        f"{gneiss.schema_registry_url}/subjects/orders-value/versions",
+        b'{"schemaType": "PROTOBUF", "schema": "message Order {}"}',
+        {"Content-Type": "application/json"},
+    )
+    without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with without_proxy.open(request, timeout=SECONDS) as response:
+        assert b'"id":1' in response.read()
+    test_only_the_runtime_comes_from_the_system(gneiss)
+
+
 def test_only_the_runtime_comes_from_the_system(gneiss: Broker) -> None:
     maps = (process_of(gneiss.data_dir) / "maps").read_text().splitlines()
     outside = [line for line in maps if ".so" in line and "/pytest_gneiss/" not in line]

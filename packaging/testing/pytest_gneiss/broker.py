@@ -13,6 +13,7 @@ from pathlib import Path
 
 BIN = Path(__file__).resolve().parent / "native" / "bin"
 READY = re.compile(r"ready listeners=[^:]+://([^, ]+)\S* http=(\S+).*? data_dir=(.*)")
+REGISTRY = re.compile(r" registry=([^, ]+)")
 
 
 class StartError(RuntimeError):
@@ -27,6 +28,7 @@ class Broker:
         snapshot: a snapshot, of which the broker gets a copy.
         topics: empty topics to create, instead of a seed.
         partitions: the partition count of `topics` and of automatically created topics.
+        schema_registry: whether to serve the Schema Registry, at `schema_registry_url`.
         settings: broker settings by Kafka's names.
         timeout: how many seconds the start may take.
 
@@ -43,6 +45,7 @@ class Broker:
         snapshot: str | os.PathLike[str] | None = None,
         topics: Iterable[str] = (),
         partitions: int = 1,
+        schema_registry: bool = False,
         settings: Mapping[str, object] | None = None,
         timeout: float = 60,
     ) -> None:
@@ -50,6 +53,8 @@ class Broker:
         if names and seed is not None:
             raise ValueError("topics cannot be combined with seed: list the topics in the seed")
         flags = [f"--set=num.partitions={partitions}"]
+        if schema_registry:
+            flags.append("--set=schema.registry.listeners=http://127.0.0.1:0")
         flags += [f"--set={name}={value}" for name, value in (settings or {}).items()]
         self._final_log: str | None = None
         self._directory = Path(tempfile.mkdtemp(prefix="gneiss-test-"))
@@ -66,6 +71,14 @@ class Broker:
         self.bootstrap_servers: str = ready[1]
         self.http_url = f"http://{ready[2]}"
         self.data_dir = Path(ready[3])
+        self._registry = REGISTRY.search(ready[0])
+
+    @property
+    def schema_registry_url(self) -> str:
+        """What serializers take as `schema.registry.url`."""
+        if self._registry is None:
+            raise AttributeError("the Schema Registry is off: pass schema_registry=True")
+        return self._registry[1]
 
     def get_bootstrap_server(self) -> str:
         """`bootstrap_servers`, by the name that Testcontainers uses."""

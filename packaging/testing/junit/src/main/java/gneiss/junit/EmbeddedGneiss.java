@@ -31,6 +31,9 @@ public @interface EmbeddedGneiss {
   /** The partition count of {@link #topics} and of automatically created topics. */
   int partitions() default 1;
 
+  /** Serves the Schema Registry, and sets {@code spring.kafka.properties.schema.registry.url}. */
+  boolean schemaRegistry() default false;
+
   /** Broker settings by Kafka's names, each as {@code name=value}. */
   String[] brokerProperties() default {};
 

@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
 public final class GneissBroker implements AutoCloseable {
   private static final Pattern READY =
       Pattern.compile("ready listeners=[^:]+://([^, ]+)\\S* http=(\\S+).*? data_dir=(.*)");
+  private static final Pattern REGISTRY = Pattern.compile(" registry=([^, ]+)");
 
   private final Process process;
   private final Path directory;
@@ -47,6 +48,15 @@ public final class GneissBroker implements AutoCloseable {
   /** The console, its JSON API and the metrics. */
   public String getHttpUrl() {
     return "http://" + ready.group(2);
+  }
+
+  /** What serializers take as {@code schema.registry.url}. */
+  public String getSchemaRegistryUrl() {
+    Matcher registry = REGISTRY.matcher(ready.group());
+    if (!registry.find()) {
+      throw new IllegalStateException("the Schema Registry is off: use the option schemaRegistry");
+    }
+    return registry.group(1);
   }
 
   /** The broker's data, removed by {@link #close}. */
@@ -140,6 +150,12 @@ public final class GneissBroker implements AutoCloseable {
 
     public Builder partitions(int partitions) {
       this.partitions = partitions;
+      return this;
+    }
+
+    /** Serves the Schema Registry on a free port. */
+    public Builder schemaRegistry() {
+      settings.add(0, "schema.registry.listeners=http://127.0.0.1:0");
       return this;
     }
 

@@ -32,7 +32,13 @@ final class PublishedBroker {
     for (String property : options.brokerProperties()) {
       builder.brokerProperties(resolve.apply(property));
     }
+    if (options.schemaRegistry()) {
+      builder.schemaRegistry();
+    }
     broker = builder.start();
+    if (options.schemaRegistry()) {
+      properties.put("spring.kafka.properties.schema.registry.url", broker.getSchemaRegistryUrl());
+    }
     properties.put("spring.embedded.kafka.brokers", broker.getBootstrapServers());
     if (!options.bootstrapServersProperty().isEmpty()) {
       properties.put(options.bootstrapServersProperty(), broker.getBootstrapServers());
@@ -60,7 +66,7 @@ final class PublishedBroker {
   private static void publish(String name) {
     for (int i = RUNNING.size() - 1; i >= 0; i--) {
       if (RUNNING.get(i).properties.containsKey(name)) {
-        System.setProperty(name, RUNNING.get(i).broker.getBootstrapServers());
+        System.setProperty(name, RUNNING.get(i).properties.get(name).toString());
         return;
       }
     }
