@@ -34,7 +34,8 @@ std::string NormalizedNumber(const std::string& text) {
   double number = 0;
   const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   // Written out, a larger number would be an integer that the parser refuses.
-  if (parsed.ec != std::errc() || *parsed.ptr != '\0' || number >= 0x1p63) return text;
+  if (parsed.ec != std::errc() || digits.contains('x') || digits.contains('X') || number >= 0x1p63)
+    return text;
   std::array<char, 32> buffer{};
   std::string result(
       buffer.data(),
@@ -77,7 +78,7 @@ Option MergeAssignments(Options parts) {
       merged = std::move(parts[i]);
     }
   }
-  JoinRepeatedKeys(merged.value);
+  if (merged.value.kind == kMessage) JoinRepeatedKeys(merged.value);
   return merged;
 }
 
@@ -117,6 +118,9 @@ std::string QuotedString(std::string_view text) {
 std::string OptionText(const Option& option) {
   std::string name = option.custom ? "(" + option.name + ")" : option.name;
   for (const std::string& part : option.path) name += "." + part;
+  if (option.value.kind == OptionValue::Kind::kList && option.value.items.size() == 1) {
+    return name + " = [" + ValueText(option.value.items[0]) + "]";
+  }
   return name + " = " + ValueText(option.value);
 }
 

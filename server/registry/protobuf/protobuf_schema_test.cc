@@ -128,6 +128,12 @@ TEST(ProtobufSchemaTest, AcceptsWhatOnlyProtocRefuses) {
             "");
 }
 
+TEST(ProtobufSchemaTest, AnOptionMayBeAList) {
+  EXPECT_EQ(Parsed("option (a).b = ['\t']; /**/\toption (c) = [1f, X];")->CanonicalText(),
+            "\noption (a).b = [\"\\t\"];\noption (c) = [\n  1f,\n  X\n];\n");
+  EXPECT_THAT(Refusal(Times(50'000, "=[")), HasSubstr("nested"));
+}
+
 TEST(ProtobufSchemaTest, SaysWhyItRefuses) {
   EXPECT_THAT(Refusal("message A {\n int32 a = 1; }"), HasSubstr("line 2, column 2"));
   EXPECT_THAT(Refusal("edition = '2023';"), HasSubstr("line 1"));

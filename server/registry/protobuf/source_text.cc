@@ -32,6 +32,34 @@ class ParserCost {
   std::size_t ranges_depth_ = 0;
 };
 
+// The text that the parser gets: each token at its line and column. Confluent's grammar has
+// `option = [a, b]` and protoc's has not, so such brackets become braces, which the parser skips.
+class ParserInput {
+ public:
+  // Returns the token as the parser will see it.
+  std::string_view Add(const pb::io::Tokenizer::Token& token,
+                       const pb::io::Tokenizer::Token& previous) {
+    std::string_view seen = token.text;
+    if (seen == "[") {
+      closers_.emplace_back(previous.text == "=" ? "}" : "]");
+      if (previous.text == "=") seen = "{";
+    } else if (seen == "]" && !closers_.empty()) {
+      seen = closers_.back();
+      closers_.pop_back();
+    }
+    const int column = token.line == previous.line ? previous.end_column : 0;
+    text_.append(static_cast<std::size_t>(token.line - previous.line), '\n');
+    text_.append(static_cast<std::size_t>(token.column - column), ' ').append(seen);
+    return seen;
+  }
+
+  std::string Finish() && { return std::move(text_); }
+
+ private:
+  std::string text_;
+  std::vector<std::string_view> closers_;
+};
+
 }  // namespace
 
 void SourceText::FirstError::AddError(int line, int column, const std::string& message) {
@@ -45,20 +73,23 @@ Status SourceText::status() const {
   return {};
 }
 
-void SourceText::Tokenize(std::string_view text, WorkBudget& budget) {
+std::string SourceText::Tokenize(std::string_view text, WorkBudget& budget) {
   pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
   Tokenizer tokenizer(&input, &error_);
+  tokenizer.set_allow_f_after_float(true);
   ParserCost cost;
+  ParserInput parser_input;
   std::size_t depth = 0;
   std::size_t name_bytes = 0;
   while (!error_.text && tokenizer.Next()) {
     next_ = tokens_.size();
     const Tokenizer::Token& token = tokens_.emplace_back(tokenizer.current());
     const std::string& previous = tokenizer.previous().text;
-    if (token.text == "{" && ++depth > kNestingMax) {
+    const std::string_view seen = parser_input.Add(token, tokenizer.previous());
+    if (seen == "{" && ++depth > kNestingMax) {
       Refuse("blocks are nested more than " + std::to_string(kNestingMax) + " deep");
     }
-    if (token.text == "}" && depth > 0) --depth;
+    if (seen == "}" && depth > 0) --depth;
     if (token.text != "." && previous != ".") name_bytes = 0;
     if (token.type != Tokenizer::TYPE_STRING) name_bytes += token.text.size();
     if (name_bytes > 2 * kNameBytesMax) Refuse("the name is too long");
@@ -67,14 +98,16 @@ void SourceText::Tokenize(std::string_view text, WorkBudget& budget) {
     }
   }
   tokens_.push_back(tokenizer.current());
+  return std::move(parser_input).Finish();
 }
 
 Status SourceText::Parse(std::string_view text, WorkBudget& budget) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-  Tokenize(text, budget);
+  const std::string checked = Tokenize(text, budget);
   GNEISS_RETURN_IF_ERROR(status());
-  pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
+  pb::io::ArrayInputStream input(checked.data(), static_cast<int>(checked.size()));
   Tokenizer tokenizer(&input, &error_);
+  tokenizer.set_allow_f_after_float(true);
   pb::compiler::Parser parser;
   parser.RecordErrorsTo(&error_);
   parser.RecordSourceLocationsTo(&locations_);

@@ -41,7 +41,8 @@ class SourceText {
     std::optional<std::string> text;
   };
 
-  void Tokenize(std::string_view text, WorkBudget& budget);
+  // Returns the text for the parser.
+  std::string Tokenize(std::string_view text, WorkBudget& budget);
   void Seek(const pb::Message& element, Part part);
   const Tokenizer::Token& Peek() const { return tokens_[next_]; }
   const std::string& Take();
