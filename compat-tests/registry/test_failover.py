@@ -12,11 +12,10 @@ import tempfile
 import threading
 from typing import Any
 
-from registry_case import MEDIA_TYPE, avro_record
-
 from cluster import Cluster
 from harness.broker_process import reserve_port
 from harness.case import DEADLINE_SECONDS, CompatCase
+from registry_case import MEDIA_TYPE, avro_record
 
 PER_STEP = 10  # registrations of each broker
 
@@ -31,18 +30,21 @@ class FailoverTest(CompatCase):
         self.cluster = self.enterContext(cluster)
         self.acknowledged: dict[int, list[tuple[int, str]]] = {node: [] for node in self.ports}
 
-    def attempt(self, node: int, path: str, body: object = None) -> Any:  # noqa: ANN401
+    def attempt(self, node: int, path: str, body: object = None) -> Any:
         """None if the broker or its registry is unavailable."""
         connection = http.client.HTTPConnection("127.0.0.1", self.ports[node], DEADLINE_SECONDS)
         method, data = ("POST", json.dumps(body)) if body else ("GET", None)
-        with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
+        with (
+            contextlib.closing(connection),
+            contextlib.suppress(OSError, http.client.HTTPException),
+        ):
             connection.request(method, path, data, {"Content-Type": MEDIA_TYPE})
             response = connection.getresponse()
             if response.status < http.HTTPStatus.INTERNAL_SERVER_ERROR:
                 return json.load(response)
         return None
 
-    def call(self, node: int, path: str, body: object = None) -> Any:  # noqa: ANN401
+    def call(self, node: int, path: str, body: object = None) -> Any:
         return self.cluster.wait_for(functools.partial(self.attempt, node, path, body), path)
 
     def keep_registering(self, node: int, stop: threading.Event) -> None:
@@ -68,6 +70,22 @@ class FailoverTest(CompatCase):
                 found = self.call(node, f"/schemas/ids/{answer['id']}")
                 self.assertEqual(found.get("schema"), schema, found)
         self.assertEqual(len(self.cluster.partitions("_schemas")[0]["ReplicaNodes"]), 3)
+
+    def test_an_isolated_leader_serves_known_ids_and_commits_nothing(self) -> None:
+        self.call(1, "/subjects/s/versions", {"schema": avro_record("known")})
+        self.cluster.wait_until_complete()
+        old = self.cluster.leader("_schemas")
+        known = self.call(old, "/schemas/ids/1")
+        others = [node.id for node in self.cluster.everyone() if node.id != old]
+        self.cluster.network.cut([link for one in others for link in ((old, one), (one, old))])
+        self.assertIsNone(self.attempt(old, "/subjects/s/versions", {"schema": avro_record("x")}))
+        new = self.call(old % 3 + 1, "/subjects/s/versions", {"schema": avro_record("new")})
+        path = f"/schemas/ids/{new['id']}"
+        self.cluster.wait_for(lambda: self.attempt(old, path) is None, "a retriable error")
+        self.assertEqual(self.call(old, "/schemas/ids/1"), known)
+        self.cluster.mend()
+        self.cluster.wait_until_complete()
+        self.assertEqual(self.call(old, path).get("schema"), avro_record("new"))
 
     def test_no_id_is_lost_or_given_twice(self) -> None:
         stop = threading.Event()

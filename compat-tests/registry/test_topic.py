@@ -4,9 +4,9 @@
 import json
 
 from confluent_kafka import Producer
-from registry_case import RegistryCase, avro_record
 
 from harness.case import DEADLINE_SECONDS
+from registry_case import RegistryCase, avro_record
 
 ALTER = "configs --alter --topic _schemas --add-config"
 
@@ -54,7 +54,9 @@ class TopicTest(RegistryCase):
         self.call("DELETE /subjects/gone")
         self.call("DELETE /subjects/gone?permanent=true")
         compacted = [(key, value) for key, value in dict(self.copy_out()).items() if value]
-        self.assertIn('{"keytype":"SCHEMA","subject":"kept","version":1,"magic":1}', dict(compacted))
+        self.assertIn(
+            '{"keytype":"SCHEMA","subject":"kept","version":1,"magic":1}', dict(compacted)
+        )
 
         self.start_registry()
         self.copy_in(self.producer(), *compacted)
