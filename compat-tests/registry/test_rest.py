@@ -45,6 +45,7 @@ class RestTest(RegistryCase):
 
     def test_errors_have_confluents_codes(self) -> None:
         self.register("s", V1)
+        too_large = json.dumps({"type": "int", "note": "a" * 1_100_000})
         for code, line, body in (
             (400, REGISTER, b"{"),
             (400, REGISTER, b"[" * 100_000),
@@ -75,7 +76,7 @@ class RestTest(RegistryCase):
             (42204, "PUT /mode", {"mode": "SOME"}),
             (42205, "PUT /mode", {"mode": "IMPORT"}),
             (42208, "POST /subjects/__GLOBAL/versions", {"schema": V1}),
-            (42209, REGISTER, {"schema": avro_record("a" * 1_100_000)}),
+            (42209, "POST /subjects/t/versions", {"schema": too_large}),
             (42209, REGISTER, b" " * 5_000_000),
         ):
             with self.subTest(line, code=code):

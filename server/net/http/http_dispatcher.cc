@@ -79,6 +79,9 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExcha
   const HttpExchange::ReadResult body = co_await exchange.ReadBody(route.body_bytes_max);
   if (body != HttpExchange::ReadResult::kOk) co_return ResponseToFailedRead(body);
   request->body = exchange.TakeBody();
+  if (route.try_on_loop) {
+    if (MaybeResponse response = route.try_on_loop(*request)) co_return response;
+  }
   co_return co_await RunHandler(route, *request);
 }
 

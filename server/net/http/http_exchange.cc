@@ -97,19 +97,22 @@ asio::awaitable<HttpExchange::ReadResult> HttpExchange::ReadBody(std::size_t byt
 }
 
 std::string HttpExchange::HeaderOf(const HttpResponse& response, std::size_t body_size) const {
-  http::response<http::empty_body> message(static_cast<http::status>(response.status),
-                                           parser_.get().version());
-  message.set(http::field::content_type, response.content_type);
-  for (const auto& [name, value] : response.headers) message.set(name, value);
-  message.keep_alive(keeps_alive_);
-  if (response.next_chunk) {
-    message.chunked(IsHttp11());
-  } else {
-    message.content_length(body_size);
+  std::string text = IsHttp11() ? "HTTP/1.1 " : "HTTP/1.0 ";
+  text.append(std::to_string(response.status)).append(" ");
+  text.append(std::string_view(http::obsolete_reason(static_cast<http::status>(response.status))));
+  const auto add = [&text](std::string_view name, std::string_view value) {
+    text.append("\r\n").append(name).append(": ").append(value);
+  };
+  add("Content-Type", response.content_type);
+  for (const auto& [name, value] : response.headers) add(name, value);
+  if (keeps_alive_ != IsHttp11()) add("Connection", keeps_alive_ ? "keep-alive" : "close");
+  if (!response.next_chunk) {
+    add("Content-Length", std::to_string(body_size));
+  } else if (IsHttp11()) {
+    add("Transfer-Encoding", "chunked");
   }
-  std::ostringstream text;
-  text << message.base();
-  return std::move(text).str();
+  text.append("\r\n\r\n");
+  return text;
 }
 
 asio::awaitable<bool> HttpExchange::WriteResponse(const HttpResponse& response) {

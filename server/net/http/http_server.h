@@ -34,7 +34,7 @@ struct HttpServerOptions {
   std::chrono::milliseconds failed_login_delay{0};
   HttpLimits capacity{};
   RepeatedParameters repeated_parameters = RepeatedParameters::kRejected;
-  // Saves a thread switch for requests without credentials. REQUIRES: no permission blocks.
+  // Saves a thread switch for requests without credentials. For cheap permissions only.
   bool checks_permissions_on_loop = false;
   // Both are optional and run on the loop: before a request is routed, and before any response is
   // sent, the server's own errors included.

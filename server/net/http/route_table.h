@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <expected>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,9 @@ struct HttpRoute {
   bool runs_on_loop = false;
   // The handler runs on separate threads with a bounded queue, and delays no other kind of route.
   bool is_interactive = false;
+  // Optional, for cheap and frequent requests: runs on the event loop once the request is
+  // permitted, which saves two thread switches. If it returns none, the handler runs.
+  std::function<std::optional<HttpResponse>(const HttpRequest&)> try_on_loop{};
 };
 
 // RouteTable is the HTTP API of one service. Where several routes match a request, the one that was

@@ -106,7 +106,9 @@ Outcome<Json> Call::Show(const Outcome<EntryPtr>& entry) const {
 }
 
 Json EntryJson(const Entry& entry) {
+  constexpr std::size_t kUsualMembers = 8;
   Json json = Json::Object();
+  json.members().reserve(kUsualMembers);
   json.Set("subject", Json::String(entry.subject))
       .Set("version", Json::Integer(entry.version))
       .Set("id", Json::Integer(entry.id))

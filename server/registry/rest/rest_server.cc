@@ -83,7 +83,9 @@ RouteTable RestServer::Routes() const {
            .permission = permission,
            .handler = [this, route](const HttpRequest& request) { return Serve(route, request); },
            .body_bytes_max = method == "POST" || method == "PUT" ? registry::kSchemaBytesMax : 0,
-           .is_interactive = route.use != registry::StoreUse::kReadKnown});
+           .is_interactive = route.use != registry::StoreUse::kReadKnown,
+           .try_on_loop =
+               [this, route](const HttpRequest& request) { return TryOnLoop(route, request); }});
     }
   }
   return table;
@@ -98,6 +100,8 @@ std::optional<HttpResponse> RestServer::DenialOf(const HttpRequest& request) con
   if (const auto why = registry::WhyRefusedAsWebPage(request, parts_.address.host))
     return registry::ErrorResponse(403, *why);
   using enum HttpCaller::Authentication;
+  if (request.caller.authentication == kNotRequired && !AdmitsAnonymous())
+    return registry::ErrorResponse(403, kRegistryLoginHint);
   if (request.caller.authentication == kSucceeded || request.caller.authentication == kNotRequired)
     return std::nullopt;
   HttpResponse response = registry::ErrorResponse(401, "Unauthorized");
@@ -105,17 +109,21 @@ std::optional<HttpResponse> RestServer::DenialOf(const HttpRequest& request) con
   return response;
 }
 
-HttpResponse RestServer::Serve(const registry::RestRoute& route, const HttpRequest& request) const {
-  const MetadataImagePtr image = parts_.security.image();
-  if (image == nullptr) return registry::ErrorResponse(503, "The broker is starting");
+Access RestServer::AccessOf(const HttpRequest& request) const {
   Principal principal;
-  if (request.caller.authentication == HttpCaller::Authentication::kSucceeded) {
+  if (request.caller.authentication == HttpCaller::Authentication::kSucceeded)
     principal.name = request.caller.user;
-  } else if (!AdmitsAnonymous()) {
-    return registry::ErrorResponse(403, kRegistryLoginHint);
-  }
-  const Access access(parts_.security.authorizer, principal, request.peer.host, image);
-  return registry::RunRoute(parts_.registry, route, request, access);
+  return {parts_.security.authorizer, principal, request.peer.host, parts_.security.image()};
+}
+
+std::optional<HttpResponse> RestServer::TryOnLoop(const registry::RestRoute& route,
+                                                  const HttpRequest& request) const {
+  if (route.use != registry::StoreUse::kReadKnown) return std::nullopt;
+  return registry::TryKnownRoute(parts_.registry, route, request, AccessOf(request));
+}
+
+HttpResponse RestServer::Serve(const registry::RestRoute& route, const HttpRequest& request) const {
+  return registry::RunRoute(parts_.registry, route, request, AccessOf(request));
 }
 
 }  // namespace gneiss::server

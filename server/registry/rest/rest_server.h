@@ -17,6 +17,7 @@ struct RestRoute;
 
 namespace gneiss::server {
 
+class Access;
 class SchemaRegistry;
 
 // The registry's name in listener.security.protocol.map and in listener.name.* settings.
@@ -36,6 +37,7 @@ class RestServer {
   };
 
   // Serves when it returns. An error is a sentence for an operator.
+  // REQUIRES: the metadata is loaded.
   static Result<std::unique_ptr<RestServer>> Start(Parts parts);
 
   void Stop() { http_.reset(); }  // waits for running handlers
@@ -48,8 +50,11 @@ class RestServer {
 
   Status Listen();
   RouteTable Routes() const;
-  bool AdmitsAnonymous() const;                                            // may block
-  std::optional<HttpResponse> DenialOf(const HttpRequest& request) const;  // does not
+  bool AdmitsAnonymous() const;
+  std::optional<HttpResponse> DenialOf(const HttpRequest& request) const;
+  Access AccessOf(const HttpRequest& request) const;
+  std::optional<HttpResponse> TryOnLoop(const registry::RestRoute& route,
+                                        const HttpRequest& request) const;
   HttpResponse Serve(const registry::RestRoute& route, const HttpRequest& request) const;
 
   const Parts parts_;

@@ -62,15 +62,30 @@ Outcome<Reply> RunWrite(server::SchemaRegistry& store, const RestRoute& route,
 }
 
 // Each context has its own ids, so a node that is behind could find the id in the wrong one.
-bool SearchesContexts(const server::SchemaRegistry& store, const server::HttpRequest& request) {
-  return request.target.query.contains("subject") &&
-         store.Read([](const State& state) { return !state.contexts().empty(); });
+bool MayReadWithoutCatchUp(const server::SchemaRegistry& store,
+                           const server::HttpRequest& request) {
+  if (!store.is_loaded()) return false;
+  return !request.target.query.contains("subject") ||
+         store.Read([](const State& state) { return state.contexts().empty(); });
+}
+
+bool AsksForFormat(const server::HttpRequest& request) {
+  const auto format = request.target.query.find("format");
+  return format != request.target.query.end() && !format->second.empty();
+}
+
+Outcome<Reply> RunCall(const RestRoute& route, Call call) {
+  if (auto may = ResolveAndAuthorize(route.operation, call); !may)
+    return std::unexpected(may.error());
+  return route.handler(call);
 }
 
 Outcome<Reply> RunOnStore(server::SchemaRegistry& store, const RestRoute& route,
                           const server::HttpRequest& request, const Attempt& attempt) {
   if (route.use == StoreUse::kWrite) return RunWrite(store, route, attempt);
-  if (route.use == StoreUse::kReadKnown && store.is_loaded() && !SearchesContexts(store, request)) {
+  // TryKnownRoute has tried those without a format.
+  if (route.use == StoreUse::kReadKnown && AsksForFormat(request) &&
+      MayReadWithoutCatchUp(store, request)) {
     if (Outcome<Reply> reply = store.Read(attempt)) return reply;
   }
   if (const Status current = store.CatchUp(); !current)
@@ -88,10 +103,8 @@ server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& ro
     return ErrorResponse(415, "HTTP 415 Unsupported Media Type");
   const Outcome<Arguments> arguments = ParseArguments(request);
   const Attempt attempt = [&](const State& state) -> Outcome<Reply> {
-    Call call{.request = request, .arguments = *arguments, .access = access, .state = state};
-    if (auto may = ResolveAndAuthorize(route.operation, call); !may)
-      return std::unexpected(may.error());
-    return route.handler(call);
+    return RunCall(route,
+                   {.request = request, .arguments = *arguments, .access = access, .state = state});
   };
   Outcome<Reply> reply =
       arguments ? RunOnStore(store, route, request, attempt) : std::unexpected(arguments.error());
@@ -100,6 +113,22 @@ server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& ro
             : ErrorResponse(static_cast<int>(reply.error().code), reply.error().message);
   response.content_type = *type;
   return response;
+}
+
+std::optional<server::HttpResponse> TryKnownRoute(const server::SchemaRegistry& store,
+                                                  const RestRoute& route,
+                                                  const server::HttpRequest& request,
+                                                  const server::Access& access) {
+  const auto type = ResponseMediaType(HeaderOf(request, "accept"));
+  if (!type || AsksForFormat(request) || !MayReadWithoutCatchUp(store, request))
+    return std::nullopt;
+  const Arguments none;
+  Outcome<Reply> reply = store.Read([&](const State& state) {
+    return RunCall(route,
+                   {.request = request, .arguments = none, .access = access, .state = state});
+  });
+  if (!reply) return std::nullopt;
+  return server::HttpResponse{.body = std::move(reply->body), .content_type = std::string(*type)};
 }
 
 }  // namespace gneiss::registry

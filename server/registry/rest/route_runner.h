@@ -14,4 +14,11 @@ namespace gneiss::registry {
 server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& route,
                               const server::HttpRequest& request, const server::Access& access);
 
+// The response of a kReadKnown route, if it succeeds without I/O and without parsing a schema. It
+// waits only for the lock of the state, as all requests do.
+std::optional<server::HttpResponse> TryKnownRoute(const server::SchemaRegistry& store,
+                                                  const RestRoute& route,
+                                                  const server::HttpRequest& request,
+                                                  const server::Access& access);
+
 }  // namespace gneiss::registry
