@@ -50,6 +50,7 @@ const Message* FindMessage(const Message& scope, std::string_view name,
 class ProtobufSchema final : public Schema {
  public:
   Status Load(const SchemaSource& source) {
+    if (FromBase64(source.text)) serialized_ = source.text;
     WorkBudget budget;
     for (const auto& [name, text] : source.references) {
       if (const Status status = AddFile(name, text, budget); !status) {
@@ -66,6 +67,11 @@ class ProtobufSchema final : public Schema {
   std::string FormattedText(std::string_view format) const override {
     if (format == "serialized") return Base64(SerializeDescriptor(files_));
     return format == "ignore_extensions" ? PrintWithoutExtensions(files_.last()) : CanonicalText();
+  }
+
+  // What format=serialized returned finds its schema, although it has the type names in full.
+  bool IsEquivalentTo(const Schema& other) const override {
+    return !serialized_.empty() && serialized_ == other.FormattedText("serialized");
   }
 
   std::string RecordName(std::string_view payload) const override {
@@ -118,6 +124,7 @@ class ProtobufSchema final : public Schema {
   }
 
   FileSet files_{&BuiltInFiles()};
+  std::string serialized_;  // the source, if it was Base64
 };
 
 }  // namespace

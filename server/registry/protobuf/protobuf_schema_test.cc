@@ -111,6 +111,8 @@ TEST(ProtobufSchemaTest, ADescriptorAndItsTextNormalizeAlike) {
                            "5 to 7;\n  reserved 9;\n  reserved \"old\""}) {
     EXPECT_THAT(compiled->NormalizedText(), HasSubstr(part));
   }
+  EXPECT_TRUE(compiled->IsEquivalentTo(*Parsed(kShop)));
+  EXPECT_FALSE(compiled->IsEquivalentTo(*Parsed("package shop;")));
   EXPECT_TRUE(compiled->CheckReads(*Parsed(kShop), {}).empty());
   EXPECT_TRUE(Parsed(kShop)->CheckReads(*compiled, {}).empty());
 }
