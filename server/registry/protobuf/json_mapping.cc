@@ -8,8 +8,8 @@
 namespace gneiss::registry::protobuf {
 
 const Message& PreferBuiltIn(const Message& type) {
-  if (!type.full_name.starts_with("google.protobuf.")) return type;
-  const FileSet::Symbol* symbol = BuiltInFiles().FindType(type.full_name);
+  const bool well_known = type.full_name.starts_with("google.protobuf.");
+  const FileSet::Symbol* symbol = well_known ? BuiltInFiles().FindType(type.full_name) : nullptr;
   return symbol != nullptr && symbol->message != nullptr ? *symbol->message : type;
 }
 
