@@ -3,11 +3,12 @@
 
 from typing import Any
 
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from browser import Browser, chromium
 from console_case import WRITABLE, ConsoleCase
 from harness.case import DEADLINE_SECONDS
+from harness.retries import OF_COMMITS
 
 
 class BrowserCase(ConsoleCase):
@@ -59,4 +60,15 @@ class BrowserCase(ConsoleCase):
         return consumer
 
     def commit(self, group: str, topic: str, offset: int) -> None:
-        self.consumer(group).commit(offsets=[TopicPartition(topic, 0, offset)], asynchronous=False)
+        consumer = self.consumer(group)
+
+        def commits() -> bool:
+            try:
+                consumer.commit(offsets=[TopicPartition(topic, 0, offset)], asynchronous=False)
+            except KafkaException as error:
+                if error.args[0].code() not in OF_COMMITS:
+                    raise
+                return False
+            return True
+
+        self.wait_until(commits, "the group's coordinator")

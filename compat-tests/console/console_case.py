@@ -11,6 +11,7 @@ import pathlib
 import shlex
 import subprocess
 import tempfile
+import time
 from collections.abc import Mapping
 from typing import Any
 
@@ -100,11 +101,38 @@ class ConsoleCase(CompatCase):
             response = connection.getresponse()
             return Response(response.status, response.headers, response.read().decode())
 
+    def get(self, path: str, user: str = "") -> Response:
+        """Retries after a 503, which a slow broker gives when a request's time limit passes."""
+        deadline = time.monotonic() + DEADLINE_SECONDS
+        while True:
+            response = self.request(path, user=user)
+            if response.status != 503 or time.monotonic() > deadline:
+                return response
+            time.sleep(0.05)
+
     def api(self, path: str, body: object = None, user: str = "") -> dict[str, Any]:
         """The JSON of a request that has to succeed."""
-        response = self.request(path, body, user)
+        response = self.get(path, user) if body is None else self.request(path, body, user)
         self.assertIn(response.status, (200, 201), response.text)
         return dict(json.loads(response.text))
+
+    def records(self, topic: str, query: str, user: str = "") -> list[dict[str, Any]]:
+        """Of all pages: a scan may stop early."""
+        path = f"/topics/{topic}/records?{query}"
+        page = self.api(path, user=user)
+        records = list(page["records"])
+        while not page["done"]:
+            page = self.api(f"{path}&cursor={page['cursor']}", user=user)
+            records += page["records"]
+        return records
+
+    def wait_for_topic(self, topic: str) -> None:
+        """Until the broker has its metadata and its leaders respond."""
+
+        def is_served() -> bool:
+            return json.loads(self.request(f"/topics/{topic}").text).get("records") is not None
+
+        self.wait_until(is_served, f"topic {topic}")
 
     def tool(self, line: str, stdin: str = "") -> str:
         """Runs a `gneiss` tool against the broker."""

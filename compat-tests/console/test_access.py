@@ -42,9 +42,9 @@ class AccessTest(ConsoleCase):
     def test_on_loopback_it_is_on_and_read_only(self) -> None:
         self.start()
         self.fill()
-        self.assertIn(f"http://127.0.0.1:{self.broker.http_port}/", self.broker.log_tail())
+        self.assertIn(f"http://127.0.0.1:{self.broker.http_port}/", self.broker.log_tail(1 << 20))
         for path in ("/", "/assets/app.js", *READS):
-            response = self.request(path)
+            response = self.get(path)
             self.assertEqual(response.status, 200, path)
             self.assertIn("default-src 'none'", response.headers["Content-Security-Policy"])
         for path, body in WRITES.items():
@@ -110,7 +110,7 @@ class AccessTest(ConsoleCase):
         for broker in brokers:
             self.broker = broker
             self.wait_until(lambda: self.api("/topics", user="eve")["total"], "the ACL")
-            self.assertEqual(self.api("/groups", user="admin")["total"], 1)
+            self.wait_until(lambda: self.api("/groups", user="admin")["total"] == 1, "the group")
             self.assertEqual(self.api("/groups", user="eve")["total"], 0)
             for path in (RECORDS, KEY, "/groups/billing", "/history"):
                 self.api(path, user="admin")

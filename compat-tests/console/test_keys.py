@@ -25,7 +25,7 @@ class KeysTest(ConsoleCase):
         self.put(*[(b"filler", "x" * 500_000)] * 40)
 
     def status(self, key: str, user: str = "") -> int:
-        return self.request(f"/topics/users/keys/{key}", user=user).status
+        return self.get(f"/topics/users/keys/{key}", user).status
 
     def value(self, key: str, user: str = "") -> str:
         return str(self.api(f"/topics/users/keys/{key}", user=user)["value"]["data"])
@@ -74,5 +74,4 @@ class KeysTest(ConsoleCase):
         self.wait_for(200, "a", "eve")
         self.put((b"a", "2"))
         leader.kill()
-        self.wait_until(lambda: self.status("a", "eve") != 503, "a new leader")
         self.assertEqual(self.value("a", "eve"), "2")

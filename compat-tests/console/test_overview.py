@@ -16,6 +16,12 @@ HOUR_MS = 3_600_000
 SETTINGS = WRITABLE | {
     "group.initial.rebalance.delay.ms": 0,
     "group.streams.initial.rebalance.delay.ms": 0,
+    # Members send only one heartbeat.
+    **{
+        f"group.{kind}.{name}.timeout.ms": 600_000
+        for kind in ("consumer", "share", "streams")
+        for name in ("session", "max.session")
+    },
     "transaction.state.log.num.partitions": 1,
     "share.coordinator.state.topic.num.partitions": 1,
 }
@@ -66,6 +72,7 @@ class OverviewTest(ConsoleCase):
         self.start(SETTINGS)
         self.fill()
         self.api("/topics", {"name": "Wide", "partitions": 600, "configs": {"retention.ms": 5000}})
+        self.wait_for_topic("Wide")
         listed = self.api("/topics?skip=1")
         (orders,) = listed["topics"]
         self.assertEqual(
@@ -73,8 +80,8 @@ class OverviewTest(ConsoleCase):
             (2, 10, 2 * len(batch([b"v"] * 5))),
         )
         self.assertEqual(self.api("/topics?q=wI")["total"], 1)
-        self.wait_until(lambda: self.api("/topics/Wide")["records"] == 0, "the logs")
         wide = self.api("/topics/Wide?skip=598")
+        self.assertEqual(wide["records"], 0)
         self.assertEqual([one["partition"] for one in wide["partitions"]], [598, 599])
         self.assertIn({"name": "retention.ms", "value": "5000", "source": "topic"}, wide["configs"])
         for path, body, status in (
@@ -181,9 +188,13 @@ class OverviewTest(ConsoleCase):
         self.commit(10)
         self.join()
         self.wait_until(lambda: self.api("/groups/g")["lag"] == 2, "the marker")
-        self.assertEqual(self.problems(), {})
+        # A slow broker runs out of time to read the batches behind both diagnoses.
+        self.wait_until(lambda: not self.problems(), "no problems")
         begin()
-        self.assertIn("transaction of pay", self.problems()["open_transaction"])
+        self.wait_until(
+            lambda: "transaction of pay" in self.problems().get("open_transaction", ""),
+            "the open transaction",
+        )
 
     def test_transactions(self) -> None:
         self.start(SETTINGS)
@@ -235,7 +246,8 @@ class OverviewTest(ConsoleCase):
             self.tool(f"topics --create --topic {name} --replica-assignment {replicas}")
         self.fill()
         self.commit(6)
-        self.wait_until(lambda: self.api("/groups/g")["lag"] == 4, "broker 2's metadata")
+        self.wait_for_topic("orders")
+        self.wait_until(lambda: self.api("/groups/g")["lag"] == 4, "the lag on broker 2")
         self.api("/groups/g/offsets", {"to": "earliest"})
         group = self.api("/groups/g")
         self.assertEqual((group["lag"], group["lag_seconds"] // 3600), (10, 2))

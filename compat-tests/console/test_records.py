@@ -24,12 +24,7 @@ class RecordsTest(ConsoleCase):
         return producer
 
     def read(self, query: str = "format=auto", user: str = "") -> list[dict[str, Any]]:
-        page = self.api(f"{RECORDS}?{query}", user=user)
-        records = list(page["records"])
-        while not page["done"]:
-            page = self.api(f"{RECORDS}?{query}&cursor={page['cursor']}", user=user)
-            records += page["records"]
-        return records
+        return self.records("t", query, user)
 
     def offsets(self, query: str) -> list[int]:
         return [record["offset"] for record in self.read(query)]

@@ -42,8 +42,7 @@ class RecordsCase(RegistryCase):
         return "" if response.status == 200 else response.text
 
     def read(self, topic: str, query: str = "", part: str = "value", user: str = "") -> list[Any]:
-        page = self.api(f"/topics/{topic}/records?offset=0{query}", user=user)
-        return [record[part] for record in page["records"]]
+        return [record[part] for record in self.records(topic, f"offset=0{query}", user)]
 
     def stored(self, topic: str, part: str = "value") -> list[bytes | None]:
         return [one and bytes.fromhex(one["data"]) for one in self.read(topic, "&format=hex", part)]
@@ -120,6 +119,11 @@ class ValidationTest(RecordsCase):
         )
         self.url = re.findall(r"schema registry at (\S+)", first.log_tail(1 << 20))[0]
         self.tool(f"topics --create --topic t --replica-assignment 2 --config {VALIDATE}=true")
+        self.wait_for_topic("t")
+        self.wait_until(
+            lambda: self.send("POST /subjects/other/versions", {"schema": '"int"'}).status == 200,
+            "a leader of the schemas topic",
+        )
         producer = Producer({"bootstrap.servers": self.bootstrap, "log_level": 0})
         sent = []
         for field in "abcde":

@@ -23,6 +23,7 @@ beyond_kafka = unittest.skipIf("run_kafka.py" in os.environ["COMPAT_BROKER"], "K
 
 class StandaloneCase(CompatCase):
     flags: tuple[str, ...] = ()  # of the broker
+    settings = SETTINGS
 
     def run(self, result: unittest.TestResult | None = None) -> unittest.TestResult | None:
         result = result or self.defaultTestResult()
@@ -38,7 +39,7 @@ class StandaloneCase(CompatCase):
 
     def setUp(self) -> None:
         command = [*shlex.split(os.environ["COMPAT_BROKER"]), *self.flags]
-        command += [f"--set={key}={value}" for key, value in SETTINGS.items()]
+        command += [f"--set={key}={value}" for key, value in self.settings.items()]
         self.broker = BrokerProcess(command, self.folder / "data", self.folder / "broker.log")
         self.broker.start()
         self.addCleanup(lambda: self.assertEqual(self.broker.stop(), 0, self.broker.log_tail()))
@@ -56,6 +57,14 @@ class StandaloneCase(CompatCase):
 
 class RawMemberCase(StandaloneCase):
     """One group on a topic of one partition."""
+
+    # Members neither keep sending heartbeats nor renew their locks.
+    settings = SETTINGS | {
+        "group.share.max.session.timeout.ms": 600_000,
+        "group.share.session.timeout.ms": 600_000,
+        "group.share.max.record.lock.duration.ms": 600_000,
+        "group.share.record.lock.duration.ms": 600_000,
+    }
 
     def setUp(self) -> None:
         super().setUp()
