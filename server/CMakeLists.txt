@@ -48,7 +48,7 @@ endif()
 gneiss_unity_by_folder(gneiss_server COLD
   admin/client/ admin/console/
   admin/telemetry/ broker/ broker/join/ cluster/member/ cluster/migration/ commands/
-  controller_server/ net/http/ registry/rest/ registry/service/
+  controller_server/ registry/service/
   seed/ upstream/ upstream/client/ upstream/topics/)
 
 gneiss_test(deleted_topics_test

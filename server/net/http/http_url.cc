@@ -80,6 +80,10 @@ std::optional<HttpUrl> ToHttpUrl(const urls::url_view& escaped) {
 
 std::optional<HttpTarget> ParseHttpTarget(std::string_view text, RepeatedParameters repeated) {
   if (!text.starts_with('/')) return std::nullopt;
+  if (!text.contains('?') && !text.contains('%')) {  // the common case: nothing to decode
+    const std::vector<std::string_view> segments = Split(text.substr(1), '/');
+    return HttpTarget{.segments = std::vector<std::string>(segments.begin(), segments.end())};
+  }
   const std::string escaped = urls::encode(text, kUnescapedInTarget);
   const auto url = urls::parse_origin_form(escaped);
   if (!url) return std::nullopt;
