@@ -37,7 +37,9 @@ class JsonBuilder {
   bool on_key_part(Text part, std::size_t, Code&) { return Collect(part); }
   bool on_string_part(Text part, std::size_t, Code&) { return Collect(part); }
   bool on_number_part(Text part, Code&) { return Collect(part); }
+  // NOLINTNEXTLINE(readability-identifier-naming): named by Boost.JSON
   bool on_int64(std::int64_t, Text last, Code& code) { return PushNumber(last, code); }
+  // NOLINTNEXTLINE(readability-identifier-naming): named by Boost.JSON
   bool on_uint64(std::uint64_t, Text last, Code& code) { return PushNumber(last, code); }
   bool on_double(double, Text last, Code& code) { return PushNumber(last, code); }
   bool on_bool(bool value, Code& code) { return Push(Json::Bool(value), code); }
@@ -129,7 +131,6 @@ Result<Json> ParseJson(std::string_view text, JsonSyntax syntax) {
   boost::json::parse_options options;
   options.max_depth = kJsonDepthMax;
   options.allow_comments = syntax.comments;
-  options.allow_trailing_commas = syntax.trailing_commas;
   boost::json::basic_parser<JsonBuilder> parser(options);
   boost::json::error_code code;
   const std::size_t parsed = parser.write_some(false, text.data(), text.size(), code);
