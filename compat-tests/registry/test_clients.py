@@ -67,6 +67,8 @@ class PythonTest(RegistryCase):
 class OtherLanguagesTest(RegistryCase):
     def assert_exchanges_with_python(self, *command: str, **environment: str) -> None:
         url = self.start_registry()
+        # Go's parser rejects the explicit map entries in the canonical text of Python's descriptor.
+        self.call("PUT /config/protobuf-value", {"normalize": True})
         job = {
             "url": url,
             "descriptors": DESCRIPTORS.SerializeToString(),
@@ -88,8 +90,8 @@ class OtherLanguagesTest(RegistryCase):
         self.assertEqual(self.call("GET /subjects/shop%2Fcustomer.proto/versions"), [1])
 
     def test_go(self) -> None:
-        if shutil.which("go") is None:
-            self.skipTest("needs go")
+        if not (shutil.which("go") and shutil.which("gcc")):
+            self.skipTest("needs go, and gcc for cgo")
         try:
             program = packages.go_program(WORK_DIR, CLIENTS / "go")
         except packages.TooOldError as error:
