@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -83,7 +84,7 @@ class State {
   CompatibilityLevel default_level_;
   ByName<Versions> subjects_;
   ByName<Ids> ids_;  // by context
-  std::map<Uuid, Entries> by_guid_;
+  std::unordered_map<Uuid, Entries> by_guid_;
   std::map<std::pair<std::string, std::int32_t>, Entries> referrers_;
   std::size_t version_count_ = 0;
   std::set<std::string, std::less<>> contexts_;
