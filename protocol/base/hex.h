@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/base/uuid.h"
+
 namespace gneiss {
 
 // Two lower-case digits per byte.
@@ -18,6 +20,13 @@ inline std::string ToHex(std::string_view bytes) {
     text += kAlphabet[static_cast<std::uint8_t>(byte) / 16U];
     text += kAlphabet[static_cast<std::uint8_t>(byte) % 16U];
   }
+  return text;
+}
+
+// As java.util.UUID writes it: 8-4-4-4-12 digits.
+inline std::string JavaUuidText(const Uuid& id) {
+  std::string text = ToHex({reinterpret_cast<const char*>(id.bytes.data()), id.bytes.size()});
+  for (const unsigned at : {8U, 13U, 18U, 23U}) text.insert(at, 1, '-');
   return text;
 }
 

@@ -79,7 +79,6 @@ struct JsonMember {
 
 struct JsonSyntax {
   bool comments = false;
-  bool trailing_commas = false;
   bool trailing_text = false;  // what follows the value is ignored
 };
 

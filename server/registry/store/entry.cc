@@ -5,6 +5,7 @@
 
 #include <openssl/md5.h>
 
+#include "protocol/base/hex.h"
 #include "server/base/text.h"
 #include "server/registry/store/members.h"
 #include "server/registry/store/metadata.h"
@@ -103,16 +104,7 @@ Uuid GuidOf(const SchemaContent& content) {
   return guid;
 }
 
-std::string GuidText(const Uuid& guid) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (std::size_t i = 0; i < guid.bytes.size(); ++i) {
-    if (HasDashBefore(i)) text += '-';
-    text += kDigits[guid.bytes[i] / 16U];
-    text += kDigits[guid.bytes[i] % 16U];
-  }
-  return text;
-}
+std::string GuidText(const Uuid& guid) { return JavaUuidText(guid); }
 
 std::optional<Uuid> ParseGuid(std::string_view text) {
   Uuid guid;

@@ -6,6 +6,7 @@
 
 #include <re2/re2.h>
 
+#include "protocol/base/hex.h"
 #include "protocol/base/text.h"
 #include "server/seed/format/seed.h"
 
@@ -29,8 +30,7 @@ std::size_t AppendEscapedCharacter(std::string_view text, std::string& out) {
       text.size() > 1 && text[0] == '\xc2' && static_cast<unsigned char>(text[1]) < 0xa0;
   const unsigned code = static_cast<unsigned char>(text[is_c1 ? 1 : 0]);
   if (is_c1 || code < 0x20 || code == 0x7f) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    out += {'\\', 'u', '0', '0', kDigits[code / 16], kDigits[code % 16]};
+    out += "\\u00" + ToHex(text.substr(is_c1 ? 1 : 0, 1));
   } else {
     out += text[0];
   }

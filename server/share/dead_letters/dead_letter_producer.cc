@@ -11,6 +11,7 @@
 #include "server/base/text.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/member/peer_calls.h"
+#include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/metadata/validation_rules.h"
 #include "server/replica/partitions/partition_table.h"
@@ -26,8 +27,6 @@ constexpr char kDlqPrefixConfig[] = "errors.deadletterqueue.topic.name.prefix";
 constexpr char kDlqAutoCreateConfig[] = "errors.deadletterqueue.auto.create.topics.enable";
 // A retry after a timeout writes duplicates, so this outlasts the fencing of a dead follower.
 constexpr std::int32_t kDlqProduceTimeoutMs = 20'000;
-
-bool IsDlqFlagSet(std::string_view value) { return EqualsIgnoringCase(Trim(value), "true"); }
 
 std::unexpected<Error> DlqTopicError(std::string_view topic, std::string_view problem) {
   return Fail(Errc::kInvalidArgument, "topic " + Quotable(topic) + ": " + std::string(problem));
@@ -106,7 +105,7 @@ class DeadLetterAttempt {
   }
 
   Status CreateTopic() {
-    if (!IsDlqFlagSet(BrokerSettingInForce(parts_.config, *image_, kDlqAutoCreateConfig)))
+    if (!ConfigBoolean(BrokerSettingInForce(parts_.config, *image_, kDlqAutoCreateConfig)))
       return DlqTopicError(name_, "does not exist");
     Supervise(parts_.tasks, parts_.loop, "dead-letter topic",
               CreateDlqTopic(&parts_.controller, name_, std::move(done_)));
@@ -116,7 +115,7 @@ class DeadLetterAttempt {
   Result<DeadLetterBatch> BuildBatch() const {
     const ConfigMap& overrides = image_->Configs(ConfigResourceType::kTopic, name_);
     const auto enabled = overrides.find(kDlqEnableConfig);
-    if (enabled == overrides.end() || !IsDlqFlagSet(enabled->second))
+    if (enabled == overrides.end() || !ConfigBoolean(enabled->second))
       return DlqTopicError(name_, std::string("needs ") + kDlqEnableConfig + "=true");
     const TopicConfig config = ResolveTopicConfig(parts_.config, *image_, overrides);
     if (config.link.IsCopy()) return DlqTopicError(name_, "is a cache or mirror");
@@ -126,7 +125,7 @@ class DeadLetterAttempt {
       return Fail(Errc::kNotLeader, "this broker does not lead the source partition");
     const std::int32_t bytes_max = std::min(config.max_message_bytes, config.segment_bytes);
     return BuildDeadLetterBatch(*source->log, ranges_,
-                                {.copy_record = IsDlqFlagSet(GroupSetting(kDlqCopyConfig)),
+                                {.copy_record = ConfigBoolean(GroupSetting(kDlqCopyConfig)),
                                  .batch_bytes_max = static_cast<std::size_t>(bytes_max),
                                  .now = Clock::System().WallMs()});
   }

@@ -4,24 +4,12 @@
 
 #include <utility>
 
+#include "protocol/base/hex.h"
 #include "protocol/base/utf8.h"
 #include "server/coordinator/group/classic/classic_group.h"
 
 namespace gneiss::server {
 namespace {
-
-// A uuid the way Java writes it, 8-4-4-4-12 hexadecimal digits.
-std::string JavaUuidText(const Uuid& id) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  text.reserve(36);
-  for (std::size_t i = 0; i < id.bytes.size(); ++i) {
-    if (i == 4 || i == 6 || i == 8 || i == 10) text.push_back('-');
-    text.push_back(kDigits[id.bytes[i] >> 4]);
-    text.push_back(kDigits[id.bytes[i] & 0xf]);
-  }
-  return text;
-}
 
 // Cut to what the key of a record can hold.
 std::string NewMemberId(const JoinRequest& request) {
