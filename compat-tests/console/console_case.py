@@ -41,6 +41,26 @@ class Response:
     text: str
 
 
+def exchange(
+    connection: http.client.HTTPConnection,
+    method: str,
+    path: str,
+    body: object,
+    user: str,
+    headers: Mapping[str, str],
+) -> Response:
+    """Sends one request and closes the connection. A body other than bytes is sent as JSON."""
+    sent = dict(headers)
+    if user:
+        pair = base64.b64encode(f"{user}:{user}-secret".encode()).decode()
+        sent["Authorization"] = f"Basic {pair}"
+    data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+    with contextlib.closing(connection):
+        connection.request(method, path, data, sent)
+        response = connection.getresponse()
+        return Response(response.status, response.headers, response.read().decode())
+
+
 class ConsoleCase(CompatCase):
     broker: BrokerProcess  # the one that was started last; requests go to it
 
@@ -86,20 +106,11 @@ class ConsoleCase(CompatCase):
         headers: Mapping[str, str] | None = None,
     ) -> Response:
         """A GET, or with `body` a POST of it as JSON."""
-        sent = dict(headers or {})
-        if user:
-            pair = base64.b64encode(f"{user}:{user}-secret".encode()).decode()
-            sent["Authorization"] = f"Basic {pair}"
         connection = http.client.HTTPConnection(
             "127.0.0.1", self.broker.http_port, timeout=DEADLINE_SECONDS
         )
-        with contextlib.closing(connection):
-            if body is None:
-                connection.request("GET", path, headers=sent)
-            else:
-                connection.request("POST", path, json.dumps(body), sent)
-            response = connection.getresponse()
-            return Response(response.status, response.headers, response.read().decode())
+        method = "GET" if body is None else "POST"
+        return exchange(connection, method, path, body, user, headers or {})
 
     def get(self, path: str, user: str = "") -> Response:
         """Retries after a 503, which a slow broker gives when a request's time limit passes."""

@@ -1,15 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The base of the registry's tests: brokers of their own, and requests to the REST API."""
 
-import base64
-import contextlib
 import http.client
 import json
 import urllib.parse
 from collections.abc import Mapping
 from typing import Any
 
-from console_case import ConsoleCase, Response
+from console_case import ConsoleCase, Response, exchange
 from harness.broker_process import reserve_port
 from harness.case import DEADLINE_SECONDS
 
@@ -43,15 +41,8 @@ class RegistryCase(ConsoleCase):
     ) -> Response:
         """`line` is like "GET /subjects". A body other than bytes is sent as JSON."""
         sent = {"Content-Type": MEDIA_TYPE, **(headers or {})}
-        if user:
-            pair = base64.b64encode(f"{user}:{user}-secret".encode()).decode()
-            sent["Authorization"] = f"Basic {pair}"
         method, path = line.split(" ")
-        data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-        with contextlib.closing(self.connect()) as connection:
-            connection.request(method, path, data, sent)
-            response = connection.getresponse()
-            return Response(response.status, response.headers, response.read().decode())
+        return exchange(self.connect(), method, path, body, user, sent)
 
     def call(self, line: str, body: object = None, user: str = "") -> Any:
         """The JSON of a request that has to succeed."""
