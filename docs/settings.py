@@ -18,7 +18,8 @@ TYPES = ["", "boolean", "string", "int", "short", "long", "double", "list", "cla
 # A setting has an effect if the broker's code names it. These files only declare or check names.
 NOT_A_USE = re.compile(
     r"_test\.cc|(testing|fuzz|tools|commands|embed)/"
-    r"|config/((?!share_)\w+_keys|\w+_change|broker_rules|config_schema|served_check|setting_hints)"
+    r"|config/((?!share_|console_|registry_)\w+_keys"
+    r"|\w+_change|broker_rules|config_schema|served_check|setting_hints)"
 )
 ONLY_CHECKED = re.compile(r"log\.roll\.jitter|early\.start")
 
@@ -39,6 +40,8 @@ def names_with_effect(settings: list[Setting]) -> set[str]:
     for path in SERVER.rglob("*"):
         if path.suffix in {".cc", ".h"} and not NOT_A_USE.search(str(path.relative_to(SERVER))):
             names.update(re.findall(r'"\.?([a-z0-9.]+)"', path.read_text()))
+    # The code composes these names from "key" or "value".
+    names |= {setting.name for setting in settings if setting.name.startswith("confluent.")}
     names |= {setting.broker_name for setting in settings if setting.name in names}
     return {name for name in names if not ONLY_CHECKED.match(name)}
 
