@@ -3,7 +3,7 @@
 // Random operations on a compacted partition against an oracle that knows every record: whatever
 // was cleaned, interrupted and reopened, of each key the newest committed record is there, where
 // and as it was written, and read_committed readers see nothing that was aborted.
-// GNEISS_CLEANER_STEPS sets the length, GNEISS_SEED the seed.
+// GNEISS_CLEANER_STEPS sets the length, GNEISS_CLEANER_SEED the seed.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -211,7 +211,7 @@ class CleanerRandomTest : public testing::CleanerFixture {
     EXPECT_TRUE(log_->AbortedTransactions(Offset(0), log_->offsets().log_end).empty());
   }
 
-  const unsigned long seed_ = FromEnvironment("GNEISS_SEED", std::random_device()());
+  const unsigned long seed_ = FromEnvironment("GNEISS_CLEANER_SEED", std::random_device()());
   std::mt19937 random_{static_cast<std::mt19937::result_type>(seed_)};
   std::map<Offset, Written> committed_;
   std::map<std::uint32_t, std::map<Offset, Written>> pending_;
@@ -221,7 +221,7 @@ class CleanerRandomTest : public testing::CleanerFixture {
 };
 
 TEST_F(CleanerRandomTest, TheNewestCommittedRecordOfEachKeyIsThereAlways) {
-  SCOPED_TRACE("GNEISS_SEED=" + std::to_string(seed_));
+  SCOPED_TRACE("GNEISS_CLEANER_SEED=" + std::to_string(seed_));
   const unsigned long steps = FromEnvironment("GNEISS_CLEANER_STEPS", 400);
   Write();  // makes the family
   for (unsigned long i = 0; i < steps; ++i) {

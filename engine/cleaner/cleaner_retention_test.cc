@@ -3,7 +3,7 @@
 // cleanup.policy=compact,delete: the cleaner and the housekeeper work on the same files on threads
 // of their own, while records are written and deleted. At any time each key whose newest record is
 // at or above the log start has it, where and as it was written.
-// GNEISS_CLEANER_STEPS sets the length, GNEISS_SEED the seed.
+// GNEISS_CLEANER_STEPS sets the length, GNEISS_CLEANER_SEED the seed.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -132,14 +132,14 @@ class CleanerRetentionTest : public testing::CleanerFixture {
     housekeeper.join();
   }
 
-  const unsigned long seed_ = FromEnvironment("GNEISS_SEED", std::random_device()());
+  const unsigned long seed_ = FromEnvironment("GNEISS_CLEANER_SEED", std::random_device()());
   std::mt19937 random_{static_cast<std::mt19937::result_type>(seed_)};
   std::map<Offset, testing::KeyValue> written_;
   int next_value_ = 0;
 };
 
 TEST_F(CleanerRetentionTest, TheNewestRecordOfEachKeyIsThereUnlessItsTimeIsOver) {
-  SCOPED_TRACE("GNEISS_SEED=" + std::to_string(seed_));
+  SCOPED_TRACE("GNEISS_CLEANER_SEED=" + std::to_string(seed_));
   const unsigned long steps = FromEnvironment("GNEISS_CLEANER_STEPS", 1200);
   Write();  // makes the family
   for (int round = 0; round < kRounds && !HasFatalFailure(); ++round) {
