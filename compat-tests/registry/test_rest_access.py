@@ -90,6 +90,17 @@ class RestAccessTest(RegistryCase):
         ):
             self.assert_error(40301, line, body, "eve")
 
+    def test_a_reference_does_not_reveal_another_subject(self) -> None:
+        self.start_with_subjects("Write")
+        direct = [{"name": "Order", "subject": "hr", "version": 1}]
+        body = {"schema": '["Order"]', "references": direct}
+        self.call("POST /subjects/orders/versions", body, "admin")
+        path = "GET /subjects/orders/versions/1"
+        self.assertEqual(self.call(path, user="eve")["schema"], '["Order"]')
+        self.assert_error(40301, f"{path}?format=resolved", user="eve")
+        body["references"] = [{"name": "Union", "subject": "orders", "version": 1}]
+        self.assert_error(40301, "POST /subjects/orders-value/versions", body, "eve")
+
     def test_a_changed_password_takes_effect_at_once(self) -> None:
         self.start_registry(USERS)
         self.assertIn("Basic", self.send("GET /subjects").headers["WWW-Authenticate"])

@@ -2,6 +2,7 @@
 #include "server/registry/rest/call.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "server/base/text.h"
@@ -88,6 +89,28 @@ Outcome<void> Call::AuthorizeOnCluster(AclOperation operation) const {
   return Denied(operation, "the cluster");
 }
 
+Outcome<void> Call::AuthorizeReferences(std::string_view parent,
+                                        const SchemaContent& content) const {
+  if (access.has_all()) return {};
+  std::vector<std::pair<std::string_view, const SchemaContent*>> pending{{parent, &content}};
+  std::set<EntryPtr> seen;
+  while (!pending.empty()) {
+    const auto [referrer, schema] = pending.back();
+    pending.pop_back();
+    for (const Reference& reference : schema->references) {
+      const std::string name = QualifySubject(reference.subject, referrer);
+      if (auto may = Authorize(AclOperation::kDescribe, name); !may) return may;
+      // "Latest" is resolved with or without soft-deleted versions, depending on the route.
+      for (const Deleted which : {Deleted::kExclude, Deleted::kInclude}) {
+        const EntryPtr entry = FindVersion(state, name, reference.version, which);
+        if (entry != nullptr && seen.insert(entry).second)
+          pending.emplace_back(entry->subject, &entry->content);
+      }
+    }
+  }
+  return {};
+}
+
 bool Call::MaySee(std::string_view name) const {
   return access.AllowsTopic(AclOperation::kDescribe, AclTopicOf(name));
 }
@@ -98,6 +121,8 @@ Outcome<Json> Call::Show(const Outcome<EntryPtr>& entry) const {
     return std::unexpected(may.error());
   Json json = EntryJson(**entry);
   if (const std::string_view format = Trim(Parameter("format")); !format.empty()) {
+    if (auto may = AuthorizeReferences((*entry)->subject, (*entry)->content); !may)
+      return std::unexpected(may.error());
     const Outcome<SchemaPtr> schema = ParseEntry(state, *entry);
     if (!schema) return std::unexpected(schema.error());
     json.Set("schema", Json::String((*schema)->FormattedText(format)));

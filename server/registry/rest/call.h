@@ -45,9 +45,11 @@ struct Call {
   Deleted deleted() const { return Flag("deleted") ? Deleted::kInclude : Deleted::kExclude; }
   Deleted deleted_in_list() const { return Flag("deletedOnly") ? Deleted::kOnly : deleted(); }
 
-  // A denial by these two is logged and counted.
+  // A denial by these three is logged and counted.
   Outcome<void> Authorize(AclOperation operation, std::string_view name) const;
   Outcome<void> AuthorizeOnCluster(AclOperation operation) const;
+  // DESCRIBE on all that a schema of `parent` refers to, directly or not.
+  Outcome<void> AuthorizeReferences(std::string_view parent, const SchemaContent& content) const;
   bool MaySee(std::string_view name) const;  // to filter a list
 
   // The part of `items` that offset and limit select, as a JSON array.

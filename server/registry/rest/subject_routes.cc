@@ -15,11 +15,8 @@ Outcome<SchemaRequest> SchemaRequestOf(const Call& call) {
   Outcome<SchemaRequest> request = ReadSchemaRequest(call.arguments.body);
   if (!request) return request;
   request->normalize = call.Flag("normalize");
-  for (const Reference& reference : request->content.references) {
-    const std::string subject = QualifySubject(reference.subject, call.subject);
-    if (auto may = call.Authorize(AclOperation::kDescribe, subject); !may)
-      return std::unexpected(may.error());
-  }
+  if (auto may = call.AuthorizeReferences(call.subject, request->content); !may)
+    return std::unexpected(may.error());
   return request;
 }
 
