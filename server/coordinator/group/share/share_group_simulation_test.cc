@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "server/coordinator/group/testing/share_shard_harness.h"
+#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -103,7 +104,8 @@ TEST_P(ShareGroupSimulationTest, EveryPartitionEndsUpAssignedAndNoStateIsDiscard
   EXPECT_EQ(Described(), before);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, ShareGroupSimulationTest, ::testing::Range(0U, 40U));
+INSTANTIATE_TEST_SUITE_P(Seeds, ShareGroupSimulationTest,
+                         ::testing::ValuesIn(testing::SimulationSeeds("GNEISS_SHARE_GROUP", 40)));
 
 }  // namespace
 

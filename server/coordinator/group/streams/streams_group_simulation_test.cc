@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/coordinator/group/testing/streams_group_harness.h"
+#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -112,7 +113,8 @@ TEST_P(StreamsSimulationTest, TasksAreExclusiveAndTheGroupConverges) {
   ExpectCompleteAndBalanced();
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, StreamsSimulationTest, ::testing::Range(0U, 60U));
+INSTANTIATE_TEST_SUITE_P(Seeds, StreamsSimulationTest,
+                         ::testing::ValuesIn(testing::SimulationSeeds("GNEISS_STREAMS_GROUP", 60)));
 
 }  // namespace
 
