@@ -101,24 +101,25 @@ function(gneiss_fuzzer name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 endfunction()
 
-# gneiss_unity_by_folder(NAME COLD folder ...): each unity file has sources of one folder, up to two
+# gneiss_unity_by_folder(NAME COLD prefix ...): each unity file has sources of one folder, up to two
 # levels below the target's. With batches in the order of sources, one new file would recompile all
-# that follow it.
+# that follow it. COLD lists regular expressions for the start of a source's path.
 function(gneiss_unity_by_folder name)
   cmake_parse_arguments(ARG "" "" "COLD" ${ARGN})
-  set(batch_size 16)
+  set(batch_size 32)
+  list(JOIN ARG_COLD "|" cold_paths)
   get_target_property(sources ${name} SOURCES)
   foreach(source ${sources})
     cmake_path(ABSOLUTE_PATH source)
     cmake_path(RELATIVE_PATH source OUTPUT_VARIABLE relative)
     string(REGEX MATCH "^[^/]+/([^/]+/)?" folder ${relative})
     set(cold OFF)
-    if("${folder}" IN_LIST ARG_COLD)
+    if(ARG_COLD AND relative MATCHES "^(${cold_paths})")
       set(cold ON)
     endif()
     string(MAKE_C_IDENTIFIER "${folder}" folder)
-    list(LENGTH sources_of_${folder} earlier)
-    list(APPEND sources_of_${folder} ${source})
+    list(LENGTH sources_of_${folder}${cold} earlier)
+    list(APPEND sources_of_${folder}${cold} ${source})
     math(EXPR batch "${earlier} / ${batch_size}")
     gneiss_unity_group(${name} ${folder}${batch} ${cold} ${source})
   endforeach()

@@ -46,10 +46,12 @@ if(GNEISS_TESTS)
   add_subdirectory(testing)
 endif()
 gneiss_unity_by_folder(gneiss_server COLD
-  admin/client/ admin/console/
-  admin/telemetry/ broker/ broker/join/ cluster/member/ cluster/migration/ commands/
-  controller_server/ registry/service/
-  seed/ upstream/ upstream/client/ upstream/topics/)
+  admin/client/ admin/console/ admin/telemetry/ broker/ cluster/member/ cluster/migration/
+  commands/ controller_server/ registry/service/ seed/
+  "upstream/[^/]+$" upstream/client/ upstream/offsets/ upstream/topics/
+  "handlers/(alter|create|delete|describe|elect|incremental|sasl|streams|unregister|update)_"
+  "handlers/list_(config|groups|partition|transactions)"
+  "handlers/.*(_describe|_token|_voter|envelope|find_key|sync_schemas|telemetry)")
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc

@@ -43,6 +43,8 @@ gneiss_library(gneiss_consumer_tools
     consumer/console_command.cc consumer/console_share_consumer.cc consumer/share_consumer.cc
     consumer/export.cc consumer/export_decoding.cc
   DEPS gneiss_kafka_tools gneiss_registry_serde gneiss_seed_format)
+# Each unity file instantiates the same templates again.
+set_target_properties(gneiss_kafka_tools gneiss_consumer_tools PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
 
 gneiss_library(gneiss_producer_tools
   SOURCES

@@ -25,6 +25,7 @@ gneiss_library(gneiss_streams_groups
     streams/streams_group_records.cc streams/streams_group_target.cc streams/streams_group_views.cc
     streams/streams_members.cc streams/streams_topology.cc
   DEPS gneiss_groups gneiss_common)
+target_compile_options(gneiss_streams_groups PRIVATE ${GNEISS_COLD_OPTIONS})
 target_link_libraries(gneiss_server PUBLIC gneiss_streams_groups)
 
 gneiss_library(gneiss_share_groups
@@ -32,6 +33,7 @@ gneiss_library(gneiss_share_groups
     share/share_assignor.cc share/share_group.cc share/share_group_records.cc
     share/share_state_partitions.cc
   DEPS gneiss_groups)
+target_compile_options(gneiss_share_groups PRIVATE ${GNEISS_COLD_OPTIONS})
 target_link_libraries(gneiss_server PUBLIC gneiss_share_groups)
 
 # The shells: storage, timers, metadata.
