@@ -8,17 +8,13 @@ from typing import Any
 from confluent_kafka import KafkaError
 
 from cluster import SETTLE_SECONDS, Cluster
+from harness.retries import COORDINATOR_ERRORS
 from harness.share import errors
 from harness.wire import WireClient
 
 GROUP_CONFIG = 32
 NO_TASKS: dict[str, Any] = {"ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": []}
-RETRIABLE = {
-    KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
-    KafkaError.COORDINATOR_NOT_AVAILABLE,
-    KafkaError.NOT_COORDINATOR,
-    KafkaError.REQUEST_TIMED_OUT,
-}
+RETRIABLE = COORDINATOR_ERRORS | {KafkaError.REQUEST_TIMED_OUT}
 
 
 class StreamsGroup:

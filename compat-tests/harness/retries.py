@@ -6,18 +6,20 @@ import pathlib
 
 from confluent_kafka import KafkaError
 
+COORDINATOR_ERRORS = {
+    KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
+    KafkaError.COORDINATOR_NOT_AVAILABLE,
+    KafkaError.NOT_COORDINATOR,
+}
 # The broker is down, the coordinator moves, or the group rebalances.
-OF_COMMITS = {
+OF_COMMITS = COORDINATOR_ERRORS | {
     KafkaError._ASSIGNMENT_LOST,
     KafkaError._DESTROY_BROKER,
     KafkaError._TIMED_OUT,
     KafkaError._TIMED_OUT_QUEUE,
     KafkaError._TRANSPORT,
     KafkaError._WAIT_COORD,
-    KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
-    KafkaError.COORDINATOR_NOT_AVAILABLE,
     KafkaError.ILLEGAL_GENERATION,
-    KafkaError.NOT_COORDINATOR,
     KafkaError.REBALANCE_IN_PROGRESS,
     KafkaError.STALE_MEMBER_EPOCH,
     KafkaError.UNKNOWN_MEMBER_ID,

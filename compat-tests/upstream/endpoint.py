@@ -4,7 +4,7 @@
 import contextlib
 import functools
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
 from confluent_kafka import (
@@ -20,11 +20,13 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 import replicas
 from harness.case import DEADLINE_SECONDS
+from harness.retries import COORDINATOR_ERRORS
 from harness.wire import WireClient
 from harness.writers import RECONNECT
 
 TOPIC = 2  # a type of resource
 LATEST, EARLIEST = -1, -2
+RETRY_BACKOFF_SECONDS = 0.02
 
 
 class Record(NamedTuple):
@@ -78,13 +80,12 @@ class Endpoint:
 
     def commit(self, group: str, topic: str, offset: int) -> None:
         wanted = ConsumerGroupTopicPartitions(group, [TopicPartition(topic, 0, offset)])
-        done = self.admin.alter_consumer_group_offsets([wanted])[group].result(DEADLINE_SECONDS)
-        assert done.topic_partitions[0].error is None, done.topic_partitions
+        done = _call_coordinator(self.admin.alter_consumer_group_offsets, wanted)
+        assert done.error is None, done
 
     def committed(self, group: str, topic: str, partition: int = 0) -> int:
         asked = ConsumerGroupTopicPartitions(group, [TopicPartition(topic, partition)])
-        done = self.admin.list_consumer_group_offsets([asked])[group].result(DEADLINE_SECONDS)
-        return done.topic_partitions[0].offset
+        return _call_coordinator(self.admin.list_consumer_group_offsets, asked).offset
 
     def offset(self, topic: str, partition: int = 0, which: int = LATEST) -> int:
         """Of this broker's own log, also for a copy; -1 if it has none."""
@@ -142,6 +143,23 @@ class Endpoint:
                     found[batch.first] = data[at + replicas.BEFORE_LENGTH + 4 : end]
                     at = end
         return found
+
+
+def _call_coordinator(call: Callable[..., Any], request: ConsumerGroupTopicPartitions) -> Any:
+    """Retries while the coordinator loads or moves. Java's Admin does, librdkafka's does not."""
+    deadline = time.monotonic() + DEADLINE_SECONDS
+    while True:
+        try:
+            (result,) = call([request])[request.group_id].result(DEADLINE_SECONDS).topic_partitions
+        except KafkaException as failure:
+            error = failure.args[0]
+        else:
+            error = result.error
+            if error is None or error.code() not in COORDINATOR_ERRORS:
+                return result
+        if error.code() not in COORDINATOR_ERRORS or time.monotonic() > deadline:
+            raise KafkaException(error)
+        time.sleep(RETRY_BACKOFF_SECONDS)
 
 
 def send(producer: Producer, topic: str, values: Iterable[bytes | None], **fields: Any) -> None:
