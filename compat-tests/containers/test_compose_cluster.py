@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compose files with three nodes: the project's own, and those written for Kafka's images."""
 
+import json
 import pathlib
 import re
+import urllib.request
+from typing import Any
 
 import confluent_kafka.admin
 import docker
@@ -46,11 +49,22 @@ class ComposeClusterTest(ComposeCase):
         lagging = f"kafka-topics {inside} --describe --under-replicated-partitions"
         self.wait_until(lambda: not self.run_inside(lagging), "full ISRs")
         self.assertIn("orders\n", self.run_inside(f"kafka-topics {inside} --list"))
+        if file == OWN_FILE:
+            self.assertEqual(self.http("GNEISS_HTTP_PORT_1", "/topics/orders")["name"], "orders")
+            self.http("GNEISS_REGISTRY_PORT_1", "/subjects/s/versions", {"schema": '"int"'})
+            self.assertEqual(self.http("GNEISS_REGISTRY_PORT_2", "/subjects"), ["s"])
         quorum = self.run_inside(f"kafka-metadata-quorum {inside} describe --replication")
         roles = sorted(re.findall(r"^(\d)\s.*\s(Leader|Follower)\s*$", quorum, re.MULTILINE))
         self.assertEqual(len(roles), 3, quorum)
         self.nodes()[[role for _, role in roles].index("Leader")].kill()
         self.exchange(servers, **settings)
+
+    def http(self, port_variable: str, path: str, body: object = None) -> Any:
+        url = f"http://localhost:{self.environment[port_variable]}{path}"
+        data = json.dumps(body).encode() if body else None
+        request = urllib.request.Request(url, data, {"Content-Type": "application/json"})
+        with urllib.request.urlopen(request, timeout=30) as response:
+            return json.load(response)
 
     def run_inside(self, command: str) -> str:
         code, output = self.nodes()[0].exec_run(command)

@@ -2,6 +2,7 @@
 """The image by itself: what `docker run` gives."""
 
 import pathlib
+import subprocess
 import tempfile
 
 import docker
@@ -59,6 +60,21 @@ class ImageTest(ExchangeCase):
         container.stop(timeout=STOP_SECONDS)
         container.reload()
         self.assertEqual(container.attrs["State"]["ExitCode"], 0)
+
+    def test_it_starts_from_a_mounted_seed_or_snapshot(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        folder.chmod(0o755)
+        (folder / "seed.yaml").write_text("topics: [{name: orders, records: [{value: seeded}]}]")
+        mount = [f"{folder}:/fixtures:ro"]
+        seeded = self.start(volumes=mount, environment={"GNEISS_SEED": "/fixtures/seed.yaml"})
+        snapshot = "/tmp/first"
+        self.run_in(seeded, "gneiss", "snapshot", "--data_dir=/var/lib/gneiss", f"--to={snapshot}")
+        chunks, _ = seeded.get_archive(snapshot)
+        subprocess.run(["tar", "-xC", folder], input=b"".join(chunks), check=True)
+        subprocess.run(["chmod", "-R", "a+rX", folder], check=True)
+        copy = self.start(volumes=mount, environment={"GNEISS_FROM": "/fixtures/first"})
+        exported = self.run_in(copy, "gneiss", "export", "--bootstrap-server", "localhost:9092")
+        self.assertIn("seeded", exported)
 
     def test_clients_of_this_machine_reach_it_without_settings(self) -> None:
         """By a port of another number, and by the container's own address."""
