@@ -86,3 +86,6 @@ compat_suite(security 450 LONG)
 compat_suite(test-packages 60 LONG)
 compat_suite(containers 400 LONG)
 compat_suite(differential 900 LONG)
+
+# Chromium cancels its requests (ERR_NETWORK_CHANGED) when a container adds a network interface.
+set_tests_properties(compat_containers compat_console_browser PROPERTIES RESOURCE_LOCK interfaces)
