@@ -19,17 +19,28 @@ SOAK_SECONDS ?= 3600
 # targets agree on this, or `make test` would compile the broker again after `make run`.
 WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debian 12 x86_64" ] \
   && echo ON || echo OFF)
-CONFIGURE = cmake --preset release -DGNEISS_WERROR=$(WERROR)
+# The lock waits for the tools that `make run` may still be building.
+CONFIGURE = flock -o Makefile cmake --preset release -DGNEISS_WERROR=$(WERROR)
 # Huge pages for the compiler, and no run of the preprocessor for ccache: a seventh of a first build.
 BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1 cmake --build
 # Tests wait about half of their time, so two run on each processor.
 RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $$((2 * $(JOBS)))
+BROKER_TARGETS = gneiss gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin
+TOOL_TARGETS = gneiss-tools gneiss_embed
+# On a slow machine the broker waits for the tools only until then; they finish beside it.
+START_BY := $(shell date -d '+570 seconds' +%s)
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
   cluster build-raft deps-build deps-test deps-long
 
-run: build
+run: deps-build
+	$(CONFIGURE) -DGNEISS_TESTS=OFF
+	$(BUILD) build -j $(JOBS) --target $(BROKER_TARGETS)
+	@flock -o Makefile env $(BUILD) build -j $(JOBS) --target $(TOOL_TARGETS) & \
+	  left=$$(($(START_BY) - $$(date +%s))); \
+	  if timeout --foreground $$((left > 1 ? left : 1)) tail -s 0.05 --pid=$$! -f /dev/null; \
+	  then wait $$!; else echo "starting the broker; the tools are still being built"; fi
 	exec build/bin/gneiss $(RUN_FLAGS) $(if $(findstring -http_address,$(RUN_FLAGS)),,$(HTTP_FLAG))
 
 cluster: build-raft
@@ -46,8 +57,7 @@ deps-long:
 
 build: deps-build
 	$(CONFIGURE) -DGNEISS_TESTS=OFF
-	$(BUILD) build -j $(JOBS) --target gneiss gneiss-tools gneiss-ldb gneiss-sst-dump \
-	  gneiss_rocksdb_plugin gneiss_embed
+	$(BUILD) build -j $(JOBS) --target $(BROKER_TARGETS) $(TOOL_TARGETS)
 
 # Adds the Raft library, which only controllers load and which alone needs Go.
 build-raft:
