@@ -26,7 +26,7 @@ FOLDERS = {
         "net/http engine/format",
     "server": "commands controller_server broker net/dispatch config",
     "server/commands":
-        "seed "
+        "seed set_aside "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
     "server/embed":
@@ -39,7 +39,7 @@ FOLDERS = {
         "config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
         "registry/rest registry/service "
-        "seed "
+        "seed set_aside "
         "share "
         "coordinator/share "
         "share/dead_letters admin/client "
@@ -48,6 +48,7 @@ FOLDERS = {
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
+    "server/set_aside": "seed/format admin/client admin/metrics net/http metadata",
     "server/seed":
         "registry/serde registry/service registry/store registry/schema "
         "seed/format admin/client replica/partitions net/dispatch config metadata engine/base "
@@ -61,7 +62,8 @@ FOLDERS = {
         "cluster/raft cluster/member cluster/controller/replication cluster/controller net/client "
         "config metadata base/loops <boost/asio>",
     "server/cluster/migration":
-        "cluster/raft cluster/member cluster/controller net/client config metadata engine/stores",
+        "cluster/raft cluster/member cluster/controller net/client config metadata engine/files "
+        "engine/stores",
     "server/handlers":
         "registry/serde registry/service registry/store "
         "share share/lag coordinator/share coordinator/share/state coordinator/group/streams "
@@ -202,7 +204,7 @@ FOLDERS = {
     "server/base": "<boost/asio>",
 
     "engine": "move snapshot clone cleaner housekeeping log stores store metadata files format "
-              "<rocksdb>",
+              "set_aside <rocksdb>",
     "engine/plugin": "repair state segment files rocks format <rocksdb>",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
     "engine/key_index": "cleaner rocks format <rocksdb>",
@@ -214,7 +216,8 @@ FOLDERS = {
     "engine/quorum": "stores database files rocks format <rocksdb>",
     "engine/rebind": "stores store state metadata format <rocksdb>",
     "engine/stores": "repair store metadata segment files rocks format",
-    "engine/store": "state database segment files rocks format <rocksdb>",
+    "engine/store": "set_aside state database segment files rocks format <rocksdb>",
+    "engine/set_aside": "repair segment files <rocksdb>",
     "engine/repair": "state database segment files rocks format <rocksdb>",
     "engine/state": "database format",
     "engine/metadata": "database rocks format",

@@ -51,7 +51,8 @@ gneiss_library(gneiss_engine
     store/store_counters.cc store/store_families.cc store/store_shutdown.cc
     store/store_stats.cc
     stores/data_directory.cc stores/descriptors.cc stores/found_data.cc stores/store_set.cc
-    stores/membership.cc stores/small_files.cc stores/write_ahead_logs.cc
+    stores/membership.cc files/small_files.cc stores/write_ahead_logs.cc
+    set_aside/entry_directory.cc set_aside/entry_reader.cc store/store_set_aside.cc
     repair/wal_cuts.cc
     quorum/rocks_quorum_store.cc
     key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
@@ -114,7 +115,7 @@ gneiss_test(engine_full_disk_test
 gneiss_test(engine_cut_test
   SOURCES
     deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
-    stores/lost_directory_test.cc
+    set_aside/set_aside_test.cc stores/lost_directory_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)

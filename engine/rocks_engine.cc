@@ -17,6 +17,7 @@
 #include "engine/clone/partition_cloner.h"
 #include "engine/files/passing_errors.h"
 #include "engine/format/format.h"
+#include "engine/set_aside/entry_directory.h"
 #include "engine/snapshot/engine_snapshot.h"
 #include "engine/stores/descriptors.h"
 #include "protocol/base/process_memory.h"
@@ -211,6 +212,7 @@ Result<std::vector<LogDirectory>> RocksEngine::ClaimDirectories() {
     auto claim = DataDirectory::Claim(path);
     if (claim) {
       directory.claim = std::move(*claim);
+      RemovePartialEntries(path);
       continue;
     }
     failure = claim.error();
@@ -337,6 +339,10 @@ Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
   if (!place) return std::unexpected(place.error());
   const format::PartitionRef ref{partition.topic_id, partition.tp.partition};
   if (place->is_new && partition.can_refetch && place->store->FindFamily(ref) != nullptr) {
+    if (const auto kept = place->store->SetAside(ref, Offset(0), SetAsideReason::kOutdated);
+        !kept) {
+      return Fail(Errc::kStorage, "an earlier replica cannot be set aside: " + kept.error().detail);
+    }
     if (stores_->BeginErasure(ref) != nullptr) place->store->Erase(ref);
     return Fail(Errc::kWouldBlock,
                 "a replica from before its directory was missing is being erased");
@@ -463,6 +469,31 @@ std::vector<Engine::StoredPartition> RocksEngine::Unclaimed() const {
     if (!logs_.contains(ref)) unclaimed.push_back({ref.topic_id, ref.partition});
   }
   return unclaimed;
+}
+
+Result<std::vector<SetAsideEntry>> RocksEngine::DescribeUnclaimed() const {
+  std::vector<SetAsideEntry> entries;
+  for (const auto& [ref, store] : stores_->Partitions()) {
+    if (store == nullptr || FindLog(ref) != nullptr) continue;
+    if (std::ranges::count(store->clones().List(), ref) > 0) continue;
+    GNEISS_ASSIGN_OR_RETURN(auto entry, store->DescribeStray(ref));
+    if (entry) entries.push_back(std::move(*entry));
+  }
+  return entries;
+}
+
+Result<std::optional<SetAsideEntry>> RocksEngine::SetAside(const StoredPartition& partition,
+                                                           SetAsideReason reason) {
+  const format::PartitionRef ref{partition.topic_id, partition.partition};
+  const MutexLock places(mover_->places_mutex());
+  const std::vector<StoreSet::PartitionInStore> stored = stores_->Partitions();
+  const auto placed = std::ranges::find(stored, ref, &StoreSet::PartitionInStore::partition);
+  if (placed == stored.end() || placed->store == nullptr) return std::nullopt;
+  Store::WithoutSegments ingested;
+  if (const auto family = placed->store->FindFamily(ref); family && FindLog(ref)) {
+    GNEISS_ASSIGN_OR_RETURN(ingested, placed->store->TakeSegmentsOver(family));
+  }
+  return placed->store->SetAside(ref, Offset(0), reason);
 }
 
 void RocksEngine::DropUnclaimed(const std::function<bool(const StoredPartition&)>& is_gone) {

@@ -45,6 +45,9 @@ class RocksEngine final : public Engine, public PartitionPlaces {
       EXCLUDES(mutex_);
   void DropPartition(const TopicPartition& tp, const Uuid& topic_id) override EXCLUDES(mutex_);
   std::vector<StoredPartition> Unclaimed() const override EXCLUDES(mutex_);
+  Result<std::vector<SetAsideEntry>> DescribeUnclaimed() const override EXCLUDES(mutex_);
+  Result<std::optional<SetAsideEntry>> SetAside(const StoredPartition& partition,
+                                                SetAsideReason reason) override EXCLUDES(mutex_);
   void DropUnclaimed(const std::function<bool(const StoredPartition&)>& is_gone) override
       EXCLUDES(mutex_);
   bool MayHold(const Uuid& topic_id) const override;

@@ -19,6 +19,7 @@
 #include "engine/api/partition_log.h"
 #include "engine/api/partition_places.h"
 #include "engine/api/segment_options.h"
+#include "engine/api/set_aside.h"
 #include "engine/api/snapshot_report.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
@@ -112,6 +113,15 @@ class Engine {
     PartitionId partition;
   };
   virtual std::vector<StoredPartition> Unclaimed() const = 0;
+
+  // Those of them that have a column family in a store that is online. Blocks.
+  virtual Result<std::vector<SetAsideEntry>> DescribeUnclaimed() const = 0;
+
+  // Sets all records of a partition aside, open or not. This has to succeed before a partition is
+  // dropped for any other reason than a deleted topic or a reassignment. None: it has no records in
+  // a store that is online. Blocks.
+  virtual Result<std::optional<SetAsideEntry>> SetAside(const StoredPartition& partition,
+                                                        SetAsideReason reason) = 0;
 
   // Drops a partition whose removal is on record in the metadata log. Its log refuses work at once
   // (kNotFound), wakes its watchers, and its space is given back in the background.

@@ -58,6 +58,10 @@ struct LogConfig {
   // The leader copies the log from another cluster (AppendMirrored). Records that were lost at its
   // end are fetched again, so their offsets are not skipped.
   bool is_mirrored = false;
+  // All leaders after this epoch were elected cleanly. Records of earlier epochs may have been
+  // committed although the leader lacks them, so a truncation sets them aside, as it does those
+  // below the high watermark.
+  LeaderEpoch clean_since = kNoLeaderEpoch;
   bool operator==(const LogConfig&) const = default;
 };
 

@@ -12,6 +12,7 @@
 #include "engine/testing/damage.h"
 #include "engine/testing/faulty_disk_fixture.h"
 #include "engine/testing/replicated_log.h"
+#include "engine/testing/set_aside.h"
 
 namespace gneiss::engine {
 namespace {
@@ -79,6 +80,8 @@ class DamagedCopyTest : public testing::FaultyDiskFixture {
     EXPECT_LT(End(), Offset(kRecords));
     FollowTo(kRecords);
     EXPECT_EQ(ReadAll(), all_);
+    EXPECT_EQ(std::ranges::count(testing::SetAsideValues(dir_.path()), all_.back()), 1)
+        << "the records after the gap are set aside";
     Close();
     StartAsFollower();
     EXPECT_EQ(End(), Offset(kRecords));
@@ -138,6 +141,28 @@ TEST_F(DamagedCopyTest, ARepairHasFoundTheOldestFileMissing) {
   std::filesystem::remove(testing::FilesWith(dir_ / "store-00", ".sst").front());
   ASSERT_TRUE(RepairStore({.store = dir_ / "store-00"}));
   ExpectToGetAllBack();
+}
+
+TEST_F(DamagedCopyTest, ALostStartDoesNotMoveTheLogStartOffset) {
+  StartAsFollower();
+  FollowTo(kRecords);
+  const format::BatchKey first = format::EncodeBatchKey(Offset(0));
+  ASSERT_TRUE(
+      store().db().Delete(rocksdb::WriteOptions(), family(), {first.data(), first.size()}).ok());
+  ASSERT_TRUE(store().db().FlushWAL(true).ok());
+  Abandon();
+  ExpectToGetAllBack();
+}
+
+TEST_F(DamagedCopyTest, RecordsThatAreLostAtTheEndAreCounted) {
+  StartAsFollower();
+  FollowTo(kRecords);
+  const format::BatchKey last = format::EncodeBatchKey(Offset(kRecords - 1));
+  ASSERT_TRUE(
+      store().db().Delete(rocksdb::WriteOptions(), family(), {last.data(), last.size()}).ok());
+  Close();
+  StartAsFollower();
+  EXPECT_EQ(engine_->Stats(0).records_lost, 1U);
 }
 
 TEST_F(DamagedCopyTest, IfItComesToLeadItKeepsAllThatItHas) {

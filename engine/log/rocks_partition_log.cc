@@ -16,6 +16,7 @@
 #include "engine/log/earlier_epochs.h"
 #include "engine/log/time_lookup.h"
 #include "engine/log/truncation.h"
+#include "engine/state/holes.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_iterator.h"
 
@@ -75,7 +76,11 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
       }
     }
     GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at));
-    log->records_lost_at_open_ = log->state_.next_offset() - log->state_.found_end();
+    if (log->state_.lacks_start()) {
+      GNEISS_RETURN_IF_ERROR(NoteHole(store.state(), log->ref_, log->state_.log_start()));
+      GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at));
+    }
+    log->records_lost_at_open_ = config.is_mirrored ? 0 : log->state_.lost_at_end();
     log->FillGap();
     store.Register(log);  // here, or the end of a full disk could be missed
   }

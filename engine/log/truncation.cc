@@ -203,6 +203,27 @@ Result<FamilyClaim> Truncation::ClaimFiles() {
 
 // ---- The cut ----
 
+// Only a tail that is known to be uncommitted is not set aside. The high watermark alone cannot
+// tell: it lags on a follower, and after a crash it is some seconds old.
+Status Truncation::SetAsideFrom(Offset begin) {
+  SetAsideReason reason = SetAsideReason::kTruncated;
+  {
+    const MutexLock lock(log_->mutex_);
+    GNEISS_RETURN_IF_ERROR(CheckFollows());
+    if (begin >= log_->log_end_) return {};  // the leader's retention or a client has deleted all
+    if (begins_anew_) {
+      begin = log_->state_.log_start();
+    } else if (log_->state_.hole()) {
+      reason = SetAsideReason::kAfterGap;
+    } else if (begin >= log_->high_watermark_ &&
+               log_->state_.epochs().At(begin) >= log_->config_.clean_since) {
+      return {};
+    }
+  }
+  GNEISS_RETURN_IF_ERROR(store_->SetAside(log_->ref(), begin, reason));
+  return {};
+}
+
 Status Truncation::CutOff() {
   {
     const MutexLock lock(log_->mutex_);
@@ -210,6 +231,7 @@ Status Truncation::CutOff() {
   }
   GNEISS_ASSIGN_OR_RETURN(const End end, ReadEnd());
   GNEISS_ASSIGN_OR_RETURN(const auto producers, ProducersAt(end));
+  GNEISS_RETURN_IF_ERROR(SetAsideFrom(end.begin));
   Commit commit;
   commit.removed = end.batches;
   if (end.is_range) {
@@ -327,6 +349,7 @@ Result<Truncation::KnownProducers> Truncation::ProducersBefore(Offset end) const
 
 // All goes, whatever its offset.
 Status Truncation::BeginAnew() {
+  GNEISS_RETURN_IF_ERROR(SetAsideFrom(aim_.offset));
   constexpr Offset kAll{0};
   Commit commit;
   commit.cut = Commit::Cut{.family = family_, .from = format::EncodeBatchKey(kAll)};

@@ -66,6 +66,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
   Status RunHeld();
   Result<FamilyClaim> ClaimFiles();
 
+  Status SetAsideFrom(Offset begin);
   Status CutOff();
   Result<End> ReadEnd() const;
   End RangeFrom(Offset begin) const;

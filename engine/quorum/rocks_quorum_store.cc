@@ -14,9 +14,9 @@
 #include "engine/database/database.h"
 #include "engine/files/failed_sync.h"
 #include "engine/files/passing_errors.h"
+#include "engine/files/small_files.h"
 #include "engine/format/quorum_format.h"
 #include "engine/rocks/rocks_options.h"
-#include "engine/stores/small_files.h"
 
 namespace gneiss::engine {
 namespace {

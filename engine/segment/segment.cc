@@ -350,14 +350,15 @@ bool Segment::IsDamaged(const FileMapping& file, const Contents& contents, const
 }
 
 Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirectory> directory,
-                                                  const SegmentFile& file, BehindLoss behind_loss) {
+                                                  const SegmentFile& file, BehindLoss behind_loss,
+                                                  const BeforeDrop& before_drop) {
   std::error_code error;
   // The power took its new name, but not RocksDB's: it is a whole SST, and not to be written to.
   if (!file.sealed && std::filesystem::hard_link_count(directory->PathOf(file), error) > 1) {
     SegmentFile whole = file;
     whole.sealed = true;
     GNEISS_RETURN_IF_ERROR(directory->Rename(file, whole));
-    return Recover(std::move(directory), whole, behind_loss);
+    return Recover(std::move(directory), whole, behind_loss, before_drop);
   }
   const std::filesystem::path path = directory->PathOf(file);
   GNEISS_ASSIGN_OR_RETURN(const auto mapping, FileMapping::OpenWhole(path));
@@ -365,9 +366,14 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
   LOG_IF(ERROR, !loaded) << "a part of a segment cannot be read path=" << path.string();
   GNEISS_ASSIGN_OR_RETURN(Contents contents, ReadBack(*mapping, file));
   const bool is_damaged = IsDamaged(*mapping, contents, file) || mapping->lost();
+  if (is_damaged && behind_loss == BehindLoss::kDrop && before_drop) {
+    const auto& entries = contents.entries;
+    GNEISS_RETURN_IF_ERROR(
+        before_drop(file, entries.empty() ? file.begin : entries.back().last_offset + 1));
+  }
   if (is_damaged || (file.sealed && !IsReadableTable(path))) {
     GNEISS_ASSIGN_OR_RETURN(const SegmentFile anew, RewriteSegment(*directory, file, behind_loss));
-    return Recover(std::move(directory), anew, behind_loss);
+    return Recover(std::move(directory), anew, behind_loss, before_drop);
   }
   if (contents.entries.empty()) return nullptr;
   std::shared_ptr<Segment> segment(new Segment(directory, file));

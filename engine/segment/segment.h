@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include <functional>
 #include "engine/files/file_mapping.h"
 #include "engine/format/format.h"
 #include "engine/rocks/batch_properties.h"
@@ -27,6 +28,8 @@ namespace gneiss::engine {
 
 // What a start does with the batches that follow lost ones.
 enum class BehindLoss : std::uint8_t { kKeep, kDrop };
+// Called before the batches of a file from `begin` on are dropped. After an error they stay.
+using BeforeDrop = std::function<Status(const SegmentFile& file, Offset begin)>;
 
 // Segment holds a run of batches of one partition in a file that is an SST from its first byte on:
 // each batch is written once, and stays where it is when RocksDB takes the file over.
@@ -56,7 +59,8 @@ class Segment {
   // when nothing is left. A damaged one is written anew first (RewriteSegment).
   static Result<std::shared_ptr<Segment>> Recover(std::shared_ptr<SegmentDirectory> directory,
                                                   const SegmentFile& file,
-                                                  BehindLoss behind_loss = BehindLoss::kKeep);
+                                                  BehindLoss behind_loss = BehindLoss::kKeep,
+                                                  const BeforeDrop& before_drop = nullptr);
 
   // ---- Writing ----
 

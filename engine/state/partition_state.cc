@@ -239,7 +239,7 @@ void PartitionState::AddEpochFacts(StateFacts& facts) {
   }
 }
 
-Status PartitionState::StartAtFirstBatch(const Family& family) {
+Status PartitionState::StartAtFirstBatch(const Family& family, Replication replication) {
   const auto segments = family.segments().segments();  // before the iterator: see SegmentList
   const std::unique_ptr<rocksdb::Iterator> it(
       family.db().NewIterator(rocksdb::ReadOptions(), family.handle()));
@@ -260,7 +260,8 @@ Status PartitionState::StartAtFirstBatch(const Family& family) {
   if (first <= std::max(log_start(), first_dirty())) return {};
   LOG(ERROR) << "records are missing at the start family=" << family.name()
              << " log_start=" << log_start() << " first_batch=" << first;
-  AdvanceLogStart({.offset = first, .reason = LogStartReason::kMissing});
+  lacks_start_ = replication == Replication::kReplicated;
+  if (!lacks_start_) AdvanceLogStart({.offset = first, .reason = LogStartReason::kMissing});
   return {};
 }
 
@@ -278,7 +279,7 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
     const bool as_left = loaded.checkpoint_ && loaded.checkpoint_->log_end == end;
     const bool comes_back = loaded.hole_ && replication == Replication::kReplicated;
     if (gaps == Gaps::kLost && !as_left && !comes_back) {
-      GNEISS_RETURN_IF_ERROR(loaded.StartAtFirstBatch(*family));
+      GNEISS_RETURN_IF_ERROR(loaded.StartAtFirstBatch(*family, replication));
     }
   }
   loaded.next_offset_ = std::max(end, loaded.log_start());
@@ -290,6 +291,7 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
                << " topic_id=" << ref.topic_id << " partition=" << ref.partition
                << " first_lost=" << loaded.next_offset_ << " ended_at=" << ended_at
                << " records_min=" << ended_at - loaded.next_offset_;
+    loaded.lost_at_end_ = ended_at - loaded.next_offset_;
     loaded.next_offset_ = ended_at;
   }
   return loaded;

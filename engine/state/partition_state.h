@@ -92,6 +92,11 @@ class PartitionState {
 
   // Where the first hole begins (holes.h), if there is one. A cut up to there ends it.
   std::optional<Offset> hole() const;
+  // Whether Load found the oldest records of a replica missing. Its log start offset stays: as a
+  // leader it would have the other replicas delete theirs.
+  bool lacks_start() const { return lacks_start_; }
+  // How many records Load found missing at the end.
+  std::int64_t lost_at_end() const { return lost_at_end_; }
   StateFacts ForgetHole();
 
   // What was written before the partition's topic was made, if anything was.
@@ -129,7 +134,7 @@ class PartitionState {
  private:
   Status LoadFacts(const Family& state, const SegmentList::Facts& told);
   void AppendOfProducer(const records::BatchHeader& header, TimestampMs now, StateFacts& facts);
-  Status StartAtFirstBatch(const Family& family);
+  Status StartAtFirstBatch(const Family& family, Replication replication);
   void EndTransaction(const records::BatchHeader& header, const records::TransactionMarker& marker,
                       TimestampMs now, StateFacts& facts);
   void AddEpochFacts(StateFacts& facts);
@@ -145,6 +150,8 @@ class PartitionState {
   std::optional<format::Checkpoint> checkpoint_;  // as loaded
   std::optional<format::Cut> cut_;
   std::optional<Offset> hole_;
+  bool lacks_start_ = false;
+  std::int64_t lost_at_end_ = 0;
   std::optional<format::EarlierEpochs> earlier_epochs_;
   std::optional<Offset> settled_;  // the high watermark, if producers are to be remembered
   std::vector<Offset> remembered_;

@@ -64,7 +64,8 @@ Result<std::shared_ptr<Segment>> FillGap(const std::shared_ptr<SegmentDirectory>
 // goes on where it was.
 Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirectory>& directory,
                                              const Family& family, Offset begin, Offset log_start,
-                                             BehindLoss behind_loss) {
+                                             BehindLoss behind_loss,
+                                             const BeforeDrop& before_drop) {
   GNEISS_ASSIGN_OR_RETURN(const Offset taken_end, EndInRocks(family));
   Offset next = std::max(begin, taken_end);
   SegmentList::Segments segments;
@@ -83,11 +84,13 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
       continue;
     }
     if (behind_loss == BehindLoss::kDrop && file.begin > std::max(next, log_start)) {
+      GNEISS_RETURN_IF_ERROR(before_drop(file, file.begin));
       Drop(*directory, file, family, "records before it are lost; the leader has them all");
       dropped = true;
       continue;
     }
-    GNEISS_ASSIGN_OR_RETURN(auto segment, Segment::Recover(directory, file, behind_loss));
+    GNEISS_ASSIGN_OR_RETURN(auto segment,
+                            Segment::Recover(directory, file, behind_loss, before_drop));
     if (segment == nullptr) {
       directory->Remove(file);
       continue;
@@ -110,11 +113,14 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
 Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
                              const Family& state, const format::PartitionRef& ref,
                              const std::shared_ptr<Family>& family, TimestampMs now,
-                             Replication replication) {
+                             Replication replication, const BeforeDrop& before_drop) {
   GNEISS_ASSIGN_OR_RETURN(const auto segmented, ReadSegmented(*directory, state, ref, *family));
   if (!segmented) {
     const std::vector<SegmentFile> left = directory->Left(family->id());
     for (const SegmentFile& file : left) {
+      // It may also be the second name of a file that RocksDB has ingested.
+      GNEISS_RETURN_IF_ERROR(
+          before_drop(file, std::max(file.begin, EndInRocks(*family).value_or(file.begin))));
       Drop(*directory, file, *family, "its write-ahead log entry was lost in a power cut");
     }
     if (!left.empty()) GNEISS_RETURN_IF_ERROR(directory->SyncNames());
@@ -124,9 +130,9 @@ Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
                           ReadFact(state, format::LogStartKey(ref), format::DecodeLogStart));
   GNEISS_ASSIGN_OR_RETURN(
       SegmentList::Segments segments,
-      FindWhatIsLeft(directory, *family, segmented->begin,
-                     log_start ? log_start->offset : Offset(0),
-                     replication == Replication::kNone ? BehindLoss::kKeep : BehindLoss::kDrop));
+      FindWhatIsLeft(
+          directory, *family, segmented->begin, log_start ? log_start->offset : Offset(0),
+          replication == Replication::kNone ? BehindLoss::kKeep : BehindLoss::kDrop, before_drop));
   SegmentList& list = family->segments();
   list.Restore(segments, {}, nullptr);
   // Each segment keeps its own, as if it had been written here: they go into the state family when

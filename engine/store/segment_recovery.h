@@ -5,6 +5,7 @@
 
 #include "engine/database/database.h"
 #include "engine/format/format.h"
+#include "engine/segment/segment.h"
 #include "engine/segment/segment_directory.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
@@ -22,6 +23,6 @@ namespace gneiss::engine {
 Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
                              const Family& state, const format::PartitionRef& ref,
                              const std::shared_ptr<Family>& family, TimestampMs now,
-                             Replication replication);
+                             Replication replication, const BeforeDrop& before_drop);
 
 }  // namespace gneiss::engine

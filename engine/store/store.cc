@@ -142,8 +142,11 @@ Status Store::OpenSegments() {
 Status Store::RecoverSegments(const format::PartitionRef& ref,
                               const std::shared_ptr<Family>& family, Replication replication) {
   if (segments_ == nullptr) return {};
-  const Result<bool> segmented = engine::RecoverSegments(segments_, *state_, ref, family,
-                                                         options_.clock->WallMs(), replication);
+  const auto set_aside = [&](const SegmentFile& file, Offset begin) {
+    return SetSegmentAside(ref, *family, file, begin);
+  };
+  const Result<bool> segmented = engine::RecoverSegments(
+      segments_, *state_, ref, family, options_.clock->WallMs(), replication, set_aside);
   if (!segmented) {
     MutexLock lock(mutex_);
     lacks_mends_ = true;

@@ -12,6 +12,7 @@
 
 #include "engine/api/engine_stats.h"
 #include "engine/api/partition_log.h"
+#include "engine/api/set_aside.h"
 #include "engine/base/work_thread.h"
 #include "engine/database/database.h"
 #include "engine/format/format.h"
@@ -139,6 +140,13 @@ class Store {
   // For what partitions have to do now and then that blocks.
   WorkThread& work_thread() { return work_thread_; }
 
+  // Sets the partition's records from `begin` on aside. None: it has none there. Blocks.
+  // REQUIRES: the partition is not open, or the caller holds TakeSegmentsOver.
+  Result<std::optional<SetAsideEntry>> SetAside(const format::PartitionRef& ref, Offset begin,
+                                                SetAsideReason reason);
+  // Of a partition that is not open. None: it has no column family.
+  Result<std::optional<SetAsideEntry>> DescribeStray(const format::PartitionRef& ref) const;
+
   // Erases a partition: its family, when it has one, and all its facts, in the background.
   // REQUIRES: nothing more is enqueued for it.
   void Erase(const format::PartitionRef& ref) EXCLUDES(mutex_);
@@ -175,6 +183,9 @@ class Store {
   void FlushWhenIdle() EXCLUDES(mutex_);
   Status Flush(const rocksdb::FlushOptions& options,
                std::span<const std::shared_ptr<Family>> families);
+  Status FlushForSetAside(const format::PartitionRef& ref, const std::shared_ptr<Family>& family);
+  Status SetSegmentAside(const format::PartitionRef& ref, const Family& family,
+                         const SegmentFile& file, Offset begin) const;
   Status OpenSegments();
   Status WaitForGroup();
   Status FlushForRestart(TimePoint deadline);

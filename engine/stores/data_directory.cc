@@ -14,9 +14,9 @@
 #include <utility>
 
 #include "engine/files/current_file.h"
+#include "engine/files/small_files.h"
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
-#include "engine/stores/small_files.h"
 #include "protocol/base/private_directory.h"
 
 namespace gneiss::engine {

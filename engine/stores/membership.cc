@@ -6,8 +6,8 @@
 #include <system_error>
 
 #include "engine/base/sync_directory.h"
+#include "engine/files/small_files.h"
 #include "engine/format/format.h"
-#include "engine/stores/small_files.h"
 
 namespace gneiss::engine {
 

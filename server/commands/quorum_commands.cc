@@ -6,7 +6,7 @@
 
 #include <sys/stat.h>
 
-#include "engine/stores/small_files.h"
+#include "engine/files/small_files.h"
 #include "server/broker/cluster_node.h"
 #include "server/broker/data_at_start.h"
 #include "server/cluster/migration/initial_snapshot.h"

@@ -12,10 +12,10 @@
 
 #include "engine/api/key_index.h"
 #include "engine/base/sync_directory.h"
+#include "engine/files/small_files.h"
 #include "engine/files/store_directories.h"
 #include "engine/stores/data_directory.h"
 #include "engine/stores/found_data.h"
-#include "engine/stores/small_files.h"
 #include "server/base/read_file.h"
 
 namespace gneiss::seed {

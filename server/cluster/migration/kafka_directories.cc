@@ -10,7 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "engine/stores/small_files.h"
+#include "engine/files/small_files.h"
 #include "server/base/read_file.h"
 #include "server/base/text.h"
 #include "server/cluster/controller/features.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "engine/stores/small_files.h"
+#include "engine/files/small_files.h"
 
 #include <fcntl.h>
 #include <unistd.h>
