@@ -108,8 +108,8 @@ TopicPage DescribeRange(const TopicImage& topic, const KnownBrokers& brokers, st
       if (!brokers.IsLive(replica)) described.offline_replicas.push_back(replica.value());
     }
     // Without the feature eligible.leader.replicas.version both are always empty.
-    described.eligible_leader_replicas.emplace();
-    described.last_known_elr.emplace();
+    described.eligible_leader_replicas = Ids(partition.eligible_leader_replicas);
+    described.last_known_elr = Ids(partition.last_known_elr);
   }
   return page;
 }

@@ -144,6 +144,7 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionRecord& record) {
   partition.isr = ToBrokerIds(record.isr);
   partition.leader = BrokerId(record.leader);
   partition.leader_epoch = LeaderEpoch(record.leader_epoch);
+  partition.history.clean_since = partition.leader_epoch;
   partition.partition_epoch = record.partition_epoch;
   partition.directories = record.directories;
   partition.adding_replicas = ToBrokerIds(record.adding_replicas);
@@ -185,8 +186,11 @@ void ApplyPartitionChange(const protocol::PartitionChangeRecord& record,
     partition.is_recovering = record.leader_recovery_state == kRecovering;
   }
   if (record.leader != kLeaderUnchanged) {
-    partition.leader = BrokerId(record.leader);
     ++partition.leader_epoch;
+    if (partition.is_recovering || partition.leader < BrokerId(0)) {
+      partition.history.clean_since = partition.leader_epoch;
+    }
+    partition.leader = BrokerId(record.leader);
   }
   ++partition.partition_epoch;
 }

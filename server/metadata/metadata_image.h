@@ -27,6 +27,15 @@ namespace gneiss::server {
 std::vector<BrokerId> ToBrokerIds(const std::vector<std::int32_t>& ids);
 std::vector<std::int32_t> ToWireIds(const std::vector<BrokerId>& brokers);
 
+// What a node has seen of a partition's elections. It depends on the snapshot from which the node
+// replayed the log, so it does not take part in comparisons.
+struct ElectionHistory {
+  // Each leader after this epoch took over from a leader, and was in the ISR or the ELR.
+  LeaderEpoch clean_since{0};
+
+  bool operator==(const ElectionHistory&) const { return true; }
+};
+
 struct PartitionImage {
   std::vector<BrokerId> replicas;
   std::vector<BrokerId> isr;
@@ -41,6 +50,7 @@ struct PartitionImage {
   std::vector<BrokerId> eligible_leader_replicas;
   std::vector<BrokerId> last_known_elr;
   bool is_recovering = false;  // its leader was elected uncleanly and has not said that it is done
+  ElectionHistory history{};
 
   bool HasReplica(BrokerId broker) const;
   bool IsInSync(BrokerId broker) const;

@@ -40,6 +40,10 @@ std::optional<BrokerId> AwaitedInVain(const MetadataImage& image, const Partitio
   return awaited.front();
 }
 
+bool HasUnknownIsr(const PartitionImage& partition) {
+  return partition.last_known_elr.size() == 1 && partition.last_known_elr.front() == kUnknownIsr;
+}
+
 bool IsElectable(const MetadataImage& image, const PartitionImage& partition, BrokerId replica) {
   return IsUnfenced(image, replica) && !IsLost(partition, replica) &&
          !HasReplacedDirectory(image, partition, replica);

@@ -24,6 +24,11 @@ std::optional<BrokerId> AwaitedInVain(const MetadataImage& image, const Partitio
 // Whether an unclean election could choose this replica. It chooses the first such.
 bool IsElectable(const MetadataImage& image, const PartitionImage& partition, BrokerId replica);
 
+// The last known ELR of metadata that an operator has recovered with --found. Neither the ISR nor
+// the directories are known then, so any replica that is not blank may be elected.
+inline constexpr BrokerId kUnknownIsr{-1};
+bool HasUnknownIsr(const PartitionImage& partition);
+
 struct ReplicaLogEnd {
   BrokerId replica;
   Offset end;

@@ -18,6 +18,8 @@ inline constexpr const char* kPlacementsLostProperty = "placements.lost";
 // Likewise: what is on the disks and not this node's by the cluster's metadata
 // (server/cluster/member/stray_partitions.h).
 inline constexpr const char* kStrayTopicsProperty = "stray.topics";
+// Likewise: the replicas that were created blank (server/cluster/member/replica_catch_up.h).
+inline constexpr const char* kBlankReplicasProperty = "blank.replicas";
 // Likewise: where the last registered incarnation ran (server/cluster/member/last_run.h).
 inline constexpr const char* kLastRunProperty = "last.run";
 // Likewise: the log directories of other brokers (server/cluster/member/peer_directories.h).

@@ -18,6 +18,7 @@
 #include "server/config/broker_config_parser.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_records.h"
+#include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
 namespace {
@@ -102,7 +103,7 @@ Result<RaftSnapshot> RecoverySnapshot(const SourceLog& source) {
       partition->partition_epoch += kEpochGap;
       partition->isr.clear();
       partition->eligible_leader_replicas.reset();
-      partition->last_known_elr.reset();
+      partition->last_known_elr = {kUnknownIsr.value()};
     }
     return true;
   });

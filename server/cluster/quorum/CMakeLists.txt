@@ -5,6 +5,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_core.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_registrar.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_term.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/log_end_reports.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_writer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_controller.cc)
 

@@ -37,6 +37,9 @@ class BrokerSessions {
   // The process of this broker had been silent for so long when the sessions began.
   void Backdate(BrokerId broker, TickTime silence);
 
+  bool HasSession(const MetadataImage& image, BrokerId broker) const {
+    return Find(image, broker) != nullptr;
+  }
   HeartbeatFacts FactsFor(const MetadataImage& image, BrokerId broker) const;
   // An accepted heartbeat, which leads to `state` by the records up to `last_offset`.
   void OnHeartbeat(const ReceivedHeartbeat& heartbeat, BrokerState state, Offset last_offset);

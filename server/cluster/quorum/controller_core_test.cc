@@ -232,12 +232,25 @@ TEST_F(ControllerCoreTest, ALogThatRetentionHasEmptiedCountsByItsEndOffset) {
 
 TEST_F(ControllerCoreTest, FewerLogsThanMinInsyncReplicasMayBeMissing) {
   RestartAllBrokers();
-  ASSERT_EQ(partition().last_known_elr, std::vector{BrokerId(3)});
+  ASSERT_EQ(partition().last_known_elr, ToBrokerIds({2, 3}));
   Report(1, 4);
   Report(2, -1);
   Report(3, -1);
   EXPECT_EQ(partition().leader, BrokerId(-1));
   Report(2, 9);
+  EXPECT_EQ(partition().leader, BrokerId(2));
+}
+
+TEST_F(ControllerCoreTest, AReplicaFromOutsideTheLastIsrIsAwaitedWhileItsBrokerRuns) {
+  RestartAllBrokers();
+  Report(2, 9);
+  Report(3, 8);
+  Pass(6s);
+  Report(3, 8);
+  EXPECT_EQ(partition().leader, BrokerId(-1));
+  KillBroker(1);
+  Pass(1s, {1});
+  Report(3, 8);
   EXPECT_EQ(partition().leader, BrokerId(2));
 }
 

@@ -17,21 +17,6 @@
 #include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
-namespace {
-
-constexpr TickTime kFirstOfflineWarning{3000};
-constexpr TickTime kOfflineWarningInterval{30'000};
-
-// Null unless the partition exists and has no leader.
-const PartitionImage* FindLeaderless(const MetadataImage& image,
-                                     const ReportedLogEnds::key_type& key) {
-  const auto topic = image.FindTopic(key.first);
-  const auto index = static_cast<std::size_t>(key.second.value());
-  if (topic == nullptr || index >= topic->partitions.size()) return nullptr;
-  return topic->partitions[index].leader < BrokerId(0) ? &topic->partitions[index] : nullptr;
-}
-
-}  // namespace
 
 ControllerTerm::ControllerTerm(const Parts& parts, const MetadataImagePtr& committed,
                                BrokerId previous_leader, TickTime now)
@@ -135,24 +120,13 @@ Plan<protocol::BrokerHeartbeatResponse> ControllerTerm::PlanHeartbeat(
 Plan<protocol::ReportLogEndsResponse> ControllerTerm::PlanLogEndReport(
     const protocol::ReportLogEndsRequest& request) {
   Plan<protocol::ReportLogEndsResponse> plan;
-  const BrokerId replica(request.broker_id);
   if (FindBrokerInEpoch(image(), request.broker_id, request.broker_epoch) == nullptr) {
     plan.response.error_code = ToWire(ErrorCode::kStaleBrokerEpoch);
     return plan;
   }
-  for (const auto& reported : request.partitions) {
-    const std::pair key(reported.topic_id, PartitionId(reported.partition_index));
-    const PartitionImage* const partition = FindLeaderless(image(), key);
-    if (partition == nullptr || !partition->HasReplica(replica)) continue;
-    std::vector<ReportedLogEnd>& ends = log_ends_[key];
-    std::erase_if(ends, [replica](const ReportedLogEnd& end) { return end.replica == replica; });
-    ends.push_back({.replica = replica,
-                    .broker_epoch = request.broker_epoch,
-                    .current_leader_epoch = LeaderEpoch(reported.current_leader_epoch),
-                    .last_epoch = LeaderEpoch(reported.last_epoch),
-                    .end = Offset(reported.log_end_offset)});
-  }
-  plan.records = PlanUncleanRecovery(image(), ContextOf(), log_ends_);
+  log_ends_.Add(image(), request);
+  plan.records = PlanUncleanRecovery(image(), ContextOf(), log_ends_.all(),
+                                     log_ends_.Absent(image(), sessions_));
   return plan;
 }
 
@@ -162,30 +136,7 @@ void ControllerTerm::Tick(TickTime now) {
   if (!Activate()) return;
   EndSessions(now);
   RunPeriodicTasks(now);
-  std::erase_if(log_ends_, [this](const auto& entry) {
-    return FindLeaderless(image(), entry.first) == nullptr;
-  });
-  WarnOfOfflinePartitions(now);
-}
-
-void ControllerTerm::WarnOfOfflinePartitions(TickTime now) {
-  if (log_ends_.empty()) next_offline_warning_ = now + kFirstOfflineWarning;
-  if (now < next_offline_warning_) return;
-  next_offline_warning_ = now + kOfflineWarningInterval;
-  const auto& [key, ends] = *log_ends_.begin();
-  std::string awaited;
-  for (const BrokerId id : FindLeaderless(image(), key)->replicas) {
-    if (IsUnfenced(image(), id) && std::ranges::count(ends, id, &ReportedLogEnd::replica) > 0)
-      continue;
-    awaited += " broker=" + std::to_string(id.value());
-  }
-  LOG(WARNING)
-      << "partition is offline: a replica that may have the longest log does not respond partition="
-      << image().FindTopic(key.first)->name << "-" << key.second << awaited
-      << " offline=" << log_ends_.size()
-      << ". Start that broker, with all its disks. To elect the longest log of the running "
-         "replicas, run kafka-leader-election --election-type unclean; records that it lacks are "
-         "lost";
+  log_ends_.Tick(image(), now);
 }
 
 void ControllerTerm::EndSessions(TickTime now) {
@@ -212,7 +163,7 @@ void ControllerTerm::RunPeriodicTasks(TickTime now) {
     preferred_elections_at_ = now;
   }
   if (now - unclean_elections_at_ >= controller.unclean_leader_election_interval &&
-      AppendElections(PlanUncleanElections(image(), ContextOf(), log_ends_))) {
+      AppendElections(PlanUncleanElections(image(), ContextOf(), log_ends_.all()))) {
     unclean_elections_at_ = now;
   }
   if (now - token_expiry_at_ >= config().delegation_tokens.expiry_check_interval &&

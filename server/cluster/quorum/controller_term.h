@@ -13,6 +13,7 @@
 #include "server/cluster/controller/replication/election_plans.h"
 #include "server/cluster/quorum/broker_sessions.h"
 #include "server/cluster/quorum/controller_stats.h"
+#include "server/cluster/quorum/log_end_reports.h"
 #include "server/cluster/quorum/metadata_writer.h"
 
 namespace gneiss::server {
@@ -46,7 +47,7 @@ class ControllerTerm {
   const MetadataImage& image() const { return writer_.image(); }
   const BrokerConfig& config() const { return parts_.config; }
   const Clock& clock() const { return parts_.clock; }
-  const ReportedLogEnds& log_ends() const { return log_ends_; }
+  const ReportedLogEnds& log_ends() const { return log_ends_.all(); }
   PlanContext ContextOf(const ControllerRequest& who = {});
 
   Plan<protocol::BrokerRegistrationResponse> PlanRegistration(
@@ -58,7 +59,6 @@ class ControllerTerm {
  private:
   Status Activate();
   void DetectPause();
-  void WarnOfOfflinePartitions(TickTime now);
   void EndSessions(TickTime now);
   void RunPeriodicTasks(TickTime now);
   // Returns whether there are no further elections of this kind to be made.
@@ -68,12 +68,11 @@ class ControllerTerm {
   const Parts parts_;
   MetadataWriter writer_;
   BrokerSessions sessions_;
-  ReportedLogEnds log_ends_;
+  LogEndReports log_ends_;
   std::mt19937_64 random_;
   bool is_activated_ = false;
   bool was_paused_ = false;
   TimePoint last_ran_at_;
-  TickTime next_offline_warning_{0};
   TickTime preferred_elections_at_;  // when each periodic task last ran
   TickTime unclean_elections_at_;
   TickTime token_expiry_at_;

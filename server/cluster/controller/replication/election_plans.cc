@@ -40,7 +40,8 @@ std::vector<OfflinePartition> PartitionsNeedingLogEnds(const MetadataImage& imag
 
 std::vector<MetadataRecord> PlanUncleanRecovery(const MetadataImage& image,
                                                 const PlanContext& context,
-                                                const ReportedLogEnds& log_ends) {
+                                                const ReportedLogEnds& log_ends,
+                                                std::span<const BrokerId> absent) {
   std::vector<MetadataRecord> records;
   PartitionPlanner planner(image, context.config, records);
   for (const auto& [key, reports] : log_ends) {
@@ -50,6 +51,7 @@ std::vector<MetadataRecord> PlanUncleanRecovery(const MetadataImage& image,
     if (partition == nullptr || !IsLeaderless(*partition)) continue;
     PartitionChange change = planner.Begin(*topic, id);
     change.log_ends = reports;
+    change.absent = absent;
     planner.Add(std::move(change));
   }
   return records;

@@ -35,11 +35,12 @@ struct OfflinePartition {
 // The partitions without a leader whose log ends an election would use. Scans all partitions.
 std::vector<OfflinePartition> PartitionsNeedingLogEnds(const MetadataImage& image);
 
-// Elects the longest log of each partition in unclean recovery for which all replicas have
-// reported. Looks at the partitions in `log_ends` only.
+// Elects the longest log of each partition in `log_ends` whose replicas have reported, if one of
+// them had all committed records. Of the `absent` brokers it waits only for the last known ELR.
 std::vector<MetadataRecord> PlanUncleanRecovery(const MetadataImage& image,
                                                 const PlanContext& context,
-                                                const ReportedLogEnds& log_ends);
+                                                const ReportedLogEnds& log_ends,
+                                                std::span<const BrokerId> absent = {});
 
 // An unclean election takes the longest log if all replicas that may lead have reported theirs.
 Plan<protocol::ElectLeadersResponse> PlanElectLeaders(const MetadataImage& image,

@@ -28,8 +28,7 @@ class LeaderElection {
 
   // Without unclean elections: only if no replica is known to be complete any more.
   std::optional<BrokerId> Recovery() const {
-    const auto supports = [this](BrokerId id) { return SupportsUncleanRecovery(image_, id); };
-    if (!std::ranges::all_of(target_.replicas, supports)) return LastKnownLeader();
+    if (!UsesUncleanRecovery(image_, target_)) return LastKnownLeader();
     if (target_.replicas.size() == 1 && LastKnownLeader()) return LastKnownLeader();
 
     const auto may_return = [this](BrokerId id) {
@@ -39,16 +38,12 @@ class LeaderElection {
     std::vector<ReplicaLogEnd> logs;
     for (const BrokerId id : target_.replicas) {
       if (IsLost(current_, id)) continue;
-      const std::optional<ReplicaLogEnd> log = LogEndOf(id);
-      if (!log) return std::nullopt;
-      if (log->end != kNoOffset) logs.push_back(*log);
+      const ReportedLogEnd* const report = ReportOf(id);
+      if (report == nullptr && IsAwaited(id)) return std::nullopt;
+      if (report != nullptr && report->state == ReplicaLogState::kStored)
+        logs.push_back(LogEndIn(*report));
     }
-    // A log that cannot be read now may come back. Go on only if one of the others had all
-    // committed records: that of the last leader, or one of any min.insync.replicas.
-    const std::size_t unreadable = target_.replicas.size() - logs.size();
-    const BrokerId last_leader = LastKnownLeader().value_or(kNoBrokerId);
-    const bool has_last_leader = std::ranges::count(logs, last_leader, &ReplicaLogEnd::replica) > 0;
-    if (logs.empty() || (unreadable >= change_.min_isr && !has_last_leader)) return std::nullopt;
+    if (!CoverCommittedRecords(logs)) return std::nullopt;
     const BrokerId longest = LongestLog(image_, current_, logs);
     return IsActive(longest) ? std::optional(longest) : std::nullopt;
   }
@@ -57,19 +52,25 @@ class LeaderElection {
   std::optional<BrokerId> Unclean() const {
     std::vector<ReplicaLogEnd> logs;
     for (const BrokerId id : target_.replicas) {
-      const std::optional<ReplicaLogEnd> log = LogEndOf(id);
-      if (log && log->end != kNoOffset && IsActive(id)) logs.push_back(*log);
+      const ReportedLogEnd* const report = ReportOf(id);
+      if (report == nullptr || report->state == ReplicaLogState::kMissing) continue;
+      if (IsActive(id)) logs.push_back(LogEndIn(*report));
     }
     // A replica that could report and has not probably cannot open its log. It is still a better
     // guess than a replaced disk.
     const bool has_intact_log =
         std::ranges::any_of(logs, [this](const auto& log) { return MayLead(log.replica); });
     const auto is_unknown = [&](BrokerId id) {
-      return MayLead(id) && !LogEndOf(id) &&
+      return MayLead(id) && ReportOf(id) == nullptr &&
              (!has_intact_log || !SupportsUncleanRecovery(image_, id));
     };
     if (!logs.empty() && !FirstReplica(is_unknown)) return LongestLog(image_, current_, logs);
     if (const auto last = LastKnownLeader()) return last;
+    const auto was_complete = [this](BrokerId id) {
+      return UsesUncleanRecovery(image_, target_) && HasBroker(target_.last_known_elr, id) &&
+             MayLead(id);
+    };
+    if (const auto last = FirstReplica(was_complete)) return last;
     return FirstReplica([this](BrokerId id) { return MayLead(id); });
   }
 
@@ -77,6 +78,27 @@ class LeaderElection {
   // The replicas that have all committed records.
   const std::vector<BrokerId>& Complete() const {
     return target_.isr.empty() ? target_.eligible_leader_replicas : target_.isr;
+  }
+
+  // One from outside the last known ELR has no more committed records, unless a power cut has taken
+  // them from the others. So it is compared if it is there.
+  bool IsAwaited(BrokerId id) const {
+    const std::vector<BrokerId>& last = target_.last_known_elr;
+    return last.empty() || HasUnknownIsr(target_) || HasBroker(last, id) ||
+           std::ranges::count(change_.absent, id) == 0;
+  }
+
+  // Whether one of these logs had all committed records. The other replicas' disks may only be
+  // unmounted. A log in another directory than the recorded one is a snapshot or an earlier disk.
+  bool CoverCommittedRecords(std::vector<ReplicaLogEnd> logs) const {
+    if (HasUnknownIsr(target_)) return !logs.empty();
+    std::erase_if(logs, [this](const ReplicaLogEnd& log) {
+      return HasReplacedDirectory(image_, current_, log.replica);
+    });
+    const std::vector<BrokerId>& last = target_.last_known_elr;
+    if (last.empty())
+      return !logs.empty() && target_.replicas.size() - logs.size() < change_.min_isr;
+    return std::ranges::any_of(logs, [&](const auto& log) { return HasBroker(last, log.replica); });
   }
 
   bool IsActive(BrokerId id) const {
@@ -96,22 +118,27 @@ class LeaderElection {
 
   std::optional<BrokerId> LastKnownLeader() const {
     const std::vector<BrokerId>& last = target_.last_known_elr;
-    if (!change_.elr_enabled || !Complete().empty() || last.size() != 1) return std::nullopt;
-    return MayLead(last.front()) ? std::optional(last.front()) : std::nullopt;
+    if (!change_.elr_enabled || !Complete().empty() || last.empty()) return std::nullopt;
+    return MayLead(last.back()) ? std::optional(last.back()) : std::nullopt;
   }
 
-  std::optional<ReplicaLogEnd> LogEndOf(BrokerId id) const {
+  const ReportedLogEnd* ReportOf(BrokerId id) const {
     const BrokerImage* const broker = image_.FindBroker(id);
-    if (broker == nullptr || IsLost(current_, id)) return std::nullopt;
+    if (broker == nullptr || IsLost(current_, id)) return nullptr;
     for (const ReportedLogEnd& report : change_.log_ends) {
       if (report.replica == id && report.broker_epoch == broker->epoch &&
           report.current_leader_epoch == current_.leader_epoch) {
-        ReplicaLogEnd log{.replica = id, .end = report.end, .last_epoch = report.last_epoch};
-        if (report.last_epoch < LeaderEpoch(0)) log.last_epoch.reset();  // emptied by retention
-        return log;
+        return &report;
       }
     }
-    return std::nullopt;
+    return nullptr;
+  }
+
+  static ReplicaLogEnd LogEndIn(const ReportedLogEnd& report) {
+    ReplicaLogEnd log{
+        .replica = report.replica, .end = report.end, .last_epoch = report.last_epoch};
+    if (report.last_epoch < LeaderEpoch(0)) log.last_epoch.reset();  // emptied by retention
+    return log;
   }
 
   const PartitionChange& change_;
@@ -134,6 +161,13 @@ ElectedLeader ElectLeader(const PartitionChange& change) {
 bool SupportsUncleanRecovery(const MetadataImage& image, BrokerId broker) {
   const BrokerImage* const registered = image.FindBroker(broker);
   return registered == nullptr || SupportedRange(*registered, kUncleanRecoveryFeature).max > 0;
+}
+
+bool UsesUncleanRecovery(const MetadataImage& image, const PartitionImage& partition) {
+  const auto supports = [&image](BrokerId id) { return SupportsUncleanRecovery(image, id); };
+  const auto is_registered = [&image](BrokerId id) { return image.FindBroker(id) != nullptr; };
+  return std::ranges::all_of(partition.replicas, supports) &&
+         std::ranges::any_of(partition.replicas, is_registered);
 }
 
 }  // namespace gneiss::server

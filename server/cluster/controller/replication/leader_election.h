@@ -17,4 +17,9 @@ ElectedLeader ElectLeader(const PartitionChange& change);
 // may be restarting, and may have the longest log.
 bool SupportsUncleanRecovery(const MetadataImage& image, BrokerId broker);
 
+// Whether the longest log is elected for the partition. Its last known ELR is then that of KIP-966,
+// the replicas that have left the ISR or the ELR by an unclean shutdown. Otherwise it is the last
+// leader, as in Kafka.
+bool UsesUncleanRecovery(const MetadataImage& image, const PartitionImage& partition);
+
 }  // namespace gneiss::server

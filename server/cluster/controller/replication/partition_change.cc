@@ -6,6 +6,7 @@
 #include "server/cluster/controller/replication/leader_election.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_version.h"
+#include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
 namespace {
@@ -42,6 +43,28 @@ void DeriveElr(PartitionChange& change) {
     return change.target.IsInSync(id) || id == change.unclean_shutdown;
   });
   if (elr != change.current.eligible_leader_replicas) std::ranges::sort(elr);
+}
+
+// Before the election. A replica that restarts uncleanly while the high watermark stands still had
+// all committed records, and still has them unless its disk has lost some.
+void ExtendLastKnownElr(PartitionChange& change) {
+  const BrokerId id = change.unclean_shutdown;
+  const bool was_complete =
+      change.current.IsInSync(id) || HasBroker(change.current.eligible_leader_replicas, id);
+  std::vector<BrokerId>& last = change.target.last_known_elr;
+  if (was_complete && !HasBroker(last, id)) last.push_back(id);
+}
+
+// After the election. An unclean one decides anew which records count as committed.
+void TrimLastKnownElr(PartitionChange& change) {
+  PartitionImage& target = change.target;
+  if (target.leader == kNoBrokerId && HasUnknownIsr(target)) return;
+  const bool is_unclean = change.election == ElectionKind::kUnclean && target.is_recovering &&
+                          target.leader != kNoBrokerId;
+  std::erase_if(target.last_known_elr, [&](BrokerId id) {
+    return is_unclean || target.isr.size() >= change.min_isr || target.IsInSync(id) ||
+           !target.HasReplica(id);
+  });
 }
 
 void ApplyElection(PartitionChange& change) {
@@ -124,6 +147,8 @@ std::vector<BrokerId> BrokersExcept(std::vector<BrokerId> brokers,
 std::optional<protocol::PartitionChangeRecord> BuildPartitionChange(PartitionChange change) {
   CompleteReassignment(change.target);
   if (change.elr_enabled) DeriveElr(change);
+  const bool uses_recovery = UsesUncleanRecovery(change.image, change.target);
+  if (uses_recovery && change.elr_enabled) ExtendLastKnownElr(change);
   ApplyElection(change);
   if (!change.elr_enabled) {
     change.target.eligible_leader_replicas.clear();
@@ -131,7 +156,11 @@ std::optional<protocol::PartitionChangeRecord> BuildPartitionChange(PartitionCha
     if (change.target.isr.empty()) change.target.isr = change.current.isr;
   }
   const bool bumps_epoch = BumpsLeaderEpoch(change);
-  if (bumps_epoch && change.elr_enabled) UpdateLastKnownLeader(change);
+  if (uses_recovery) {
+    TrimLastKnownElr(change);
+  } else if (change.elr_enabled && (bumps_epoch || change.target.leader != kNoBrokerId)) {
+    UpdateLastKnownLeader(change);
+  }
 
   protocol::PartitionChangeRecord record = ChangedFields(change);
   if (bumps_epoch) record.leader = change.target.leader.value();

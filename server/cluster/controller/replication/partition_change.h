@@ -24,6 +24,13 @@ inline bool HasBroker(const std::vector<BrokerId>& brokers, BrokerId id) {
 std::vector<BrokerId> BrokersExcept(std::vector<BrokerId> brokers,
                                     const std::vector<BrokerId>& others);
 
+// What a replica is worth in an election from outside the ISR and the ELR.
+enum class ReplicaLogState : std::uint8_t {
+  kStored,   // the log as the broker has stored it
+  kBlank,    // created empty where the metadata say that one existed, and not in the ISR since
+  kMissing,  // its log directory is gone
+};
+
 // What a broker has reported about its replica while the partition had no leader.
 struct ReportedLogEnd {
   BrokerId replica{-1};
@@ -31,6 +38,7 @@ struct ReportedLogEnd {
   LeaderEpoch current_leader_epoch{-1};  // of the partition; a report for another is ignored
   LeaderEpoch last_epoch{-1};            // of the last batch; -1 for an empty log
   Offset end{0};
+  ReplicaLogState state = ReplicaLogState::kStored;
 };
 
 enum class ElectionKind : std::uint8_t {
@@ -60,6 +68,7 @@ struct PartitionChange {
   BrokerId unclean_shutdown = kNoBrokerId;  // may have lost records, so it is not eligible
   std::optional<ReplicaDirectory> assigned{};
   std::span<const ReportedLogEnd> log_ends{};
+  std::span<const BrokerId> absent{};  // brokers that are neither running nor starting
 
   void RemoveFromIsr(BrokerId broker) {
     leaving = broker;

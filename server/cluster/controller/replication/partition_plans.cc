@@ -64,6 +64,18 @@ ErrorCode CheckProposedIsr(const PartitionChange& change, const ProposedState& p
   return are_eligible ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
 }
 
+// A replica that joins the ISR on a new disk counts from now on, and its earlier disk no longer
+// does.
+void RecordNewDirectory(PartitionChange& change) {
+  for (const BrokerId id : BrokersExcept(change.target.isr, change.current.isr)) {
+    const std::vector<Uuid>& directories = change.image.brokers().at(id).log_dirs;
+    if (directories.size() == 1 && SupportsUncleanRecovery(change.image, id) &&
+        HasReplacedDirectory(change.image, change.current, id)) {
+      change.assigned = {.replica = id, .directory = directories.front()};
+    }
+  }
+}
+
 ErrorCode AlterIsr(PartitionPlanner& planner, const TopicImage& topic, BrokerId sender,
                    std::int16_t version, const ProposedState& proposal, AlteredState& result) {
   const PartitionId id(proposal.partition_index);
@@ -74,6 +86,7 @@ ErrorCode AlterIsr(PartitionPlanner& planner, const TopicImage& topic, BrokerId 
   ErrorCode error = CheckProposalEpochs(change.current, sender, proposal);
   if (error == ErrorCode::kNone) error = CheckProposedIsr(change, proposal);
   if (error != ErrorCode::kNone) return error;
+  RecordNewDirectory(change);
   planner.Add(std::move(change));
 
   const PartitionImage& after = *planner.Find(topic, id);
@@ -112,6 +125,10 @@ ErrorCode AssignDirectory(PartitionPlanner& planner, const TopicImage* topic, Pa
   change.assigned = {.replica = broker.id, .directory = directory};
   if (is_offline) change.leaving = broker.id;
   ForgetReplacedLeader(change, broker.id);
+  // While there is a leader, a lost replica may have been created anew.
+  if (IsLost(change.current, broker.id) && !IsLeaderless(change.current)) {
+    std::erase(change.target.last_known_elr, broker.id);
+  }
   planner.Add(std::move(change));
   return ErrorCode::kNone;
 }
@@ -135,11 +152,19 @@ void StartReassignment(PartitionChange& change, const std::vector<BrokerId>& rep
 
 std::optional<Refusal> CancelReassignment(PartitionChange& change) {
   PartitionImage& target = change.target;
+  const auto was_complete = [&target](BrokerId id) {
+    return target.IsInSync(id) || HasBroker(target.eligible_leader_replicas, id) ||
+           HasBroker(target.last_known_elr, id);
+  };
+  // An offline partition loses nothing with replicas that have never been in its ISR.
+  const bool is_harmless = UsesUncleanRecovery(change.image, target) &&
+                           std::ranges::any_of(target.replicas, was_complete) &&
+                           std::ranges::none_of(target.adding_replicas, was_complete);
   target.replicas = BrokersExcept(target.replicas, target.adding_replicas);
   target.isr = BrokersExcept(target.isr, target.adding_replicas);
   target.adding_replicas.clear();
   target.removing_replicas.clear();
-  if (!target.isr.empty()) return std::nullopt;
+  if (!target.isr.empty() || is_harmless) return std::nullopt;
   if (target.replicas.empty() || change.election != ElectionKind::kUnclean) {
     return Refusal{ErrorCode::kInvalidReplicaAssignment,
                    "None of the original replicas is in sync, so cancelling the reassignment needs "

@@ -20,6 +20,7 @@
 #include "server/cluster/controller/update_features_plan.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_fold.h"
+#include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
 namespace {
@@ -110,11 +111,25 @@ class ReplicationPlansTest : public ::testing::Test {
     for (const int id : ids) Replay(PlanFenceBroker(image(), context_, BrokerId(id)));
   }
 
-  void Report(int id, int last_epoch, int end) {
+  void Report(int id, int last_epoch, int end, ReplicaLogState state = ReplicaLogState::kStored) {
     auto& reports = log_ends_[{topic_id(), PartitionId(0)}];
     reports.push_back({BrokerId(id), broker(id).epoch, partition().leader_epoch,
-                       LeaderEpoch(last_epoch), Offset(end)});
-    Replay(PlanUncleanRecovery(image(), context_, log_ends_));
+                       LeaderEpoch(last_epoch), Offset(end), state});
+    Replay(PlanUncleanRecovery(image(), context_, log_ends_, absent_));
+  }
+
+  void StartOn(int id, const Uuid& directory) {
+    auto plan = Registration(id, Restart::kUnclean);
+    std::get<protocol::RegisterBrokerRecord>(plan.records.back()).log_dirs = {directory};
+    Commit(plan);
+    Unfence(id);
+  }
+
+  void ElectUnclean() {
+    protocol::ElectLeadersRequest request;
+    request.election_type = kUncleanElectionType;
+    request.topic_partitions = std::nullopt;
+    Commit(PlanElectLeaders(image(), context_, log_ends_, request));
   }
 
   ErrorCode AlterIsr(const Ids& isr) {
@@ -153,6 +168,7 @@ class ReplicationPlansTest : public ::testing::Test {
   PlanContext context_{.config = config_, .directory_id = {}, .voters = {BrokerId(100)}};
   MetadataFold fold_;
   ReportedLogEnds log_ends_;
+  std::vector<BrokerId> absent_;
   int java_broker_ = -1;
 };
 
@@ -185,9 +201,11 @@ TEST_F(ReplicationPlansTest, UncleanRecoveryWaitsForAllAndElectsTheLongestLog) {
   EXPECT_EQ(State(), "leader=2 isr=2 elr= recovering");
 }
 
-TEST_F(ReplicationPlansTest, TheLongestLogMayBeInAReplacedDirectory) {
+TEST_F(ReplicationPlansTest, OnlyAnOperatorElectsAmongReplacedDirectories) {
   for (const int id : {1, 2, 3}) Start(id, Restart::kEmptyDisk);
   for (const int id : {1, 2, 3}) Report(id, 0, id);
+  EXPECT_EQ(State(), "leader=-1 isr= elr=");
+  ElectUnclean();
   EXPECT_EQ(State(), "leader=3 isr=3 elr= recovering");
   EXPECT_EQ(DirectoryOf(partition(), BrokerId(3)), broker(3).log_dirs.front());
 }
@@ -211,15 +229,76 @@ TEST_F(ReplicationPlansTest, ALostFollowerIsNotWaitedFor) {
 }
 
 TEST_F(ReplicationPlansTest, RecoveryNeedsALogThatHadAllCommittedRecords) {
-  for (const int id : {1, 2}) Start(id, Restart::kUnclean);
-  Start(3, Restart::kEmptyDisk);
-  Assign(1, kLostDirectory);
-  Report(2, 0, 10);
-  Report(3, -1, -1);
+  const Uuid volume = broker(3).log_dirs.front();
+  Start(1, Restart::kUnclean);  // 2 and 3 may commit more
+  for (const int id : {2, 3}) Start(id, Restart::kEmptyDisk);
+  Report(1, 0, 10);
+  Report(2, -1, -1, ReplicaLogState::kMissing);
+  Report(3, -1, 0, ReplicaLogState::kBlank);
   EXPECT_EQ(State(), "leader=-1 isr= elr=");
-  Start(3, Restart::kUnclean);
-  Report(3, -1, 0);
+  StartOn(3, volume);
+  Report(3, 0, 20);
+  EXPECT_EQ(State(), "leader=3 isr=3 elr= recovering");
+}
+
+TEST_F(ReplicationPlansTest, ABlankReplicaIsNoLogEvenInTheRecordedDirectory) {
+  for (const int id : {1, 2, 3}) Start(id, Restart::kUnclean);
+  for (const int id : {1, 2, 3}) Report(id, 0, id % 3, ReplicaLogState::kBlank);
+  EXPECT_EQ(State(), "leader=-1 isr= elr=");
+  ElectUnclean();
   EXPECT_EQ(State(), "leader=2 isr=2 elr= recovering");
+  EXPECT_TRUE(partition().last_known_elr.empty());
+}
+
+TEST_F(ReplicationPlansTest, ANewDiskCountsFromWhenItJoinsTheIsr) {
+  Start(3, Restart::kEmptyDisk);
+  EXPECT_EQ(AlterIsr({1, 2, 3}), ErrorCode::kNone);
+  EXPECT_EQ(DirectoryOf(partition(), BrokerId(3)), broker(3).log_dirs.front());
+}
+
+TEST_F(ReplicationPlansTest, OnlyTheLastKnownElrIsAwaitedAmongAbsentBrokers) {
+  Fence({3});
+  for (const int id : {1, 2}) Start(id, Restart::kUnclean);
+  absent_ = ToBrokerIds({1, 3});
+  Report(2, 0, 5);
+  EXPECT_EQ(State(), "leader=-1 isr= elr=");
+  Report(1, 0, 6);
+  EXPECT_EQ(State(), "leader=1 isr=1 elr= recovering");
+  EXPECT_EQ(ToWireIds(partition().last_known_elr), Ids{2});
+  EXPECT_EQ(AlterIsr({1, 2}), ErrorCode::kNone);
+  EXPECT_TRUE(partition().last_known_elr.empty());
+}
+
+TEST_F(ReplicationPlansTest, AnOfflinePartitionCanCancelAReplicaThatNeverJoined) {
+  Reassign({Ids{1, 2, 4}});
+  Fence({1, 2, 3, 4});
+  Reassign({std::nullopt});
+  EXPECT_EQ(ToWireIds(partition().replicas), (Ids{1, 2, 3}));
+  EXPECT_EQ(State(), "leader=-1 isr= elr=23");
+}
+
+TEST_F(ReplicationPlansTest, RecoveredMetadataWaitForAllAndAcceptASnapshot) {
+  for (const int id : {1, 2, 3}) Start(id, Restart::kEmptyDisk);
+  protocol::PartitionChangeRecord recovered;
+  recovered.topic_id = topic_id();
+  recovered.partition_id = 0;
+  recovered.last_known_elr = Ids{kUnknownIsr.value()};
+  Replay({recovered});
+  absent_ = ToBrokerIds({3});
+  Report(1, -1, 0, ReplicaLogState::kBlank);
+  Report(2, 0, 5);
+  EXPECT_EQ(State(), "leader=-1 isr= elr=");
+  Report(3, -1, 0, ReplicaLogState::kBlank);
+  EXPECT_EQ(State(), "leader=2 isr=2 elr= recovering");
+}
+
+TEST_F(ReplicationPlansTest, TheImageRemembersTheLastElectionThatMayHaveLostRecords) {
+  Fence({1});
+  EXPECT_EQ(partition().history.clean_since, LeaderEpoch(0));
+  Fence({2, 3});
+  Unfence(1);
+  ElectUnclean();
+  EXPECT_EQ(partition().history.clean_since, partition().leader_epoch);
 }
 
 TEST_F(ReplicationPlansTest, AnUncleanElectionTakesTheLongestLogPresent) {
@@ -238,6 +317,7 @@ TEST_F(ReplicationPlansTest, AnUncleanElectionTakesTheLongestLogPresent) {
 
 TEST_F(ReplicationPlansTest, AJavaLastKnownLeaderIsElectedUnlessItsDiskWasReplaced) {
   java_broker_ = 3;
+  Bootstrap(kMetadataVersion);
   for (const int id : {1, 2, 3}) Start(id, Restart::kUnclean);
   EXPECT_EQ(State(), "leader=3 isr=3 elr= recovering");
   Commit(Registration(3, Restart::kEmptyDisk));
