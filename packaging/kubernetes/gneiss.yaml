@@ -45,7 +45,7 @@ spec:
   replicas: 3
   # The first start needs all voters, and every later one a majority.
   podManagementPolicy: Parallel
-  # Time for a restarted broker to rejoin the ISRs before a rolling update stops the next one.
+  # Time for clients to return to a restarted broker before a rolling update stops the next one.
   minReadySeconds: 30
   selector:
     matchLabels:
@@ -119,7 +119,7 @@ spec:
             httpGet: {path: /healthz, port: http}
             timeoutSeconds: 5
             failureThreshold: 6
-          # Fails until the broker is unfenced and the controller is a voter.
+          # Fails until the broker is in its ISRs and the controller is a voter.
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 5

@@ -117,14 +117,42 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
            .distrusts_leader = std::bind_front(&ClusterMember::DistrustsLeader, member_.get()),
            .to_controllers = OptionsFor(config_, "in-sync-replicas", ways.to_controllers),
            .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers, member_->cluster_id())}),
+      catch_up_(parts.log, config_.node_id),
       recovery_(
           {.config = config_,
            .metadata = *member_,
            .quorum = member_->quorum(),
+           .catch_up = catch_up_,
            .to_controllers = OptionsFor(config_, "recovery", ways.to_controllers),
            .to_brokers = OptionsFor(config_, "recovery", ways.to_brokers, member_->cluster_id())}),
-      log_ends_(member_->quorum(), OptionsFor(config_, "log-ends", ways.to_controllers),
-                config_.node_id, [this] { return member_->broker_epoch(); }) {}
+      log_ends_(
+          member_->quorum(), OptionsFor(config_, "log-ends", ways.to_controllers), config_.node_id,
+          [this] { return member_->broker_epoch(); }, catch_up_) {}
+
+Status ClusterNode::FindBlankReplicas(const engine::Engine& engine, const MetadataImage& previous) {
+  member_->Subscribe(
+      [this](const MetadataImage&, const MetadataImage& after) { catch_up_.Follow(after); });
+  return catch_up_.Begin(*member_->image(), previous, [&engine](const auto& replica) {
+    return engine.StoreOf(replica.topic_id, replica.partition).has_value();
+  });
+}
+
+Readiness ClusterNode::AwaitReplicas(Readiness readiness, const engine::Engine& engine,
+                                     const PartitionTable& partitions) {
+  const MetadataImagePtr image = member_->image();
+  ReplicaCatchUp::Pending pending = catch_up_.pending();
+  // Those of a failed store cannot catch up before a restart, and the broker serves the others.
+  std::erase_if(pending, [&](const auto& entry) {
+    const auto& [topic_id, id] = entry.first;
+    const auto topic = image->FindTopic(topic_id);
+    const auto store = engine.StoreOf(topic_id, id);
+    return topic == nullptr || partitions.IsOffline(topic->name, id) ||
+           (store && store->health == engine::StoreHealth::kFailed);
+  });
+  return AwaitCatchUp(std::move(readiness), *image, config_.node_id, pending,
+                      Clock::System().Now() - started_at_,
+                      std::bind_front(&LedPartitions::Fetches, &replication_.led()));
+}
 
 void ClusterNode::DropLeft(engine::Engine& engine) {
   const std::set<Uuid> left_behind = TopicsLeftBehind(engine.metadata_log());
@@ -138,7 +166,17 @@ void ClusterNode::DropLeft(engine::Engine& engine) {
                                 .now = Clock::System().WallMs()},
                                engine.Unclaimed());
   lacks_most_ = strays.are_most();
-  engine.DropUnclaimed([&](const auto& partition) { return strays.IsGone(partition); });
+  std::set<std::pair<Uuid, PartitionId>> kept;
+  for (const auto& partition : engine.Unclaimed()) {
+    if (!strays.IsStray(partition) || !strays.IsGone(partition)) continue;
+    const auto entry = engine.SetAside(partition, engine::SetAsideReason::kStray);
+    if (entry) continue;
+    kept.emplace(partition.topic_id, partition.partition);
+    LOG(WARNING) << "a stray partition stays in its store error=" << entry.error().detail;
+  }
+  engine.DropUnclaimed([&](const auto& partition) {
+    return strays.IsGone(partition) && !kept.contains({partition.topic_id, partition.partition});
+  });
 }
 
 void ClusterNode::Watch(engine::Engine& engine, PartitionTable& partitions) {
@@ -175,6 +213,7 @@ std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
 }
 
 void ClusterNode::Start() {
+  started_at_ = Clock::System().Now();
   controller_.Start();  // the last to follow the metadata: its answers say that all others know
   recovery_.Start();
   member_->Start();

@@ -13,11 +13,13 @@
 #include "engine/api/metadata_log.h"
 #include "protocol/base/result.h"
 #include "server/base/loops/pause_detector.h"
+#include "server/broker/cluster_readiness.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/cluster/member/directory_reports.h"
 #include "server/cluster/member/forwarding_controller.h"
 #include "server/cluster/member/log_end_reporter.h"
 #include "server/cluster/member/peer_calls.h"
+#include "server/cluster/member/replica_catch_up.h"
 #include "server/cluster/member/store_watch.h"
 #include "server/cluster/member/unclean_recovery.h"
 #include "server/config/broker_config.h"
@@ -59,6 +61,12 @@ class ClusterNode {
   PeerCalls& registry_peers() { return registry_peers_; }
   PeerCalls& dead_letter_peers() { return dead_letter_peers_; }
   PeerCalls& share_state_peers() { return share_state_peers_; }
+
+  // Before partitions are opened. `previous`: the metadata that the last run has stored.
+  Status FindBlankReplicas(const engine::Engine& engine, const MetadataImage& previous);
+  // Makes it not ready until its replicas have caught up after the start. Any thread.
+  Readiness AwaitReplicas(Readiness readiness, const engine::Engine& engine,
+                          const PartitionTable& partitions);
 
   // Once the partitions that this broker has are open: what else is on its disks goes, if the
   // metadata say so.
@@ -106,8 +114,10 @@ class ClusterNode {
   PeerCalls share_state_peers_;  // busy with every acknowledgement
   TransactionCalls transaction_calls_;
   Replication replication_;
+  ReplicaCatchUp catch_up_;
   UncleanRecovery recovery_;
   LogEndReporter log_ends_;
+  TimePoint started_at_;  // set by Start
   bool stopped_ = false;
   bool lacks_most_ = false;  // set before Start
 };

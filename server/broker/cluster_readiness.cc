@@ -8,18 +8,31 @@
 #include <string_view>
 #include <utility>
 
+#include <algorithm>
 #include "server/metadata/lost_replicas.h"
+#include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr std::string_view kReady = "ready\n";
 constexpr std::size_t kNamedMax = 5;
+constexpr std::string_view kDoesNotFetch = "does not fetch, see its log and its /readyz";
+constexpr std::chrono::minutes kUnreachableMax{2};
 
-// The partitions led here in which one other broker is out of sync, for one reason.
+// Some partitions, of which the first are named.
 struct Missing {
   std::size_t partitions = 0;
-  std::string names;  // of the first
+  std::string names;
+
+  void Add(const std::string& topic, PartitionId id) {
+    if (++partitions > kNamedMax) return;
+    names += (names.empty() ? "" : ", ") + topic + "-" + std::to_string(id.value());
+  }
+  std::string Line(const std::string& which = "") const {
+    return std::to_string(partitions) + (partitions == 1 ? " partition" : " partitions") + which +
+           ": " + names + (partitions > kNamedMax ? ", ...\n" : "\n");
+  }
 };
 using BrokerAndReason = std::pair<BrokerId, std::string_view>;
 
@@ -29,7 +42,7 @@ std::string_view Why(const MetadataImage& image, const PartitionImage& partition
   if (broker == image.brokers().end()) return "is not registered";
   if (broker->second.fenced) return "is fenced: it is down, or cannot reach the controllers";
   if (IsLost(partition, id)) return "has a store that is not writable";
-  return fetches ? "is catching up" : "does not fetch, see its log and its /readyz";
+  return fetches ? "is catching up" : kDoesNotFetch;
 }
 
 std::map<BrokerAndReason, Missing> OutOfSync(const MetadataImage& image, BrokerId self,
@@ -43,13 +56,16 @@ std::map<BrokerAndReason, Missing> OutOfSync(const MetadataImage& image, BrokerI
       for (const BrokerId replica : partition.replicas) {
         if (partition.IsInSync(replica)) continue;
         const auto why = Why(image, partition, replica, fetches(replica, topic->id, id));
-        Missing& of_broker = missing[{replica, why}];
-        if (++of_broker.partitions > kNamedMax) continue;
-        of_broker.names += (of_broker.names.empty() ? "" : ", ") + name + "-" + std::to_string(i);
+        missing[{replica, why}].Add(name, id);
       }
     }
   }
   return missing;
+}
+
+void MakeNotReady(Readiness& readiness) {
+  if (readiness.ready) readiness.text.replace(0, kReady.size(), "not ready\n");
+  readiness.ready = false;
 }
 
 }  // namespace
@@ -57,8 +73,7 @@ std::map<BrokerAndReason, Missing> OutOfSync(const MetadataImage& image, BrokerI
 Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId self,
                       const Standing& standing, const Fetches& fetches) {
   if (!standing.is_serving) {
-    if (readiness.ready) readiness.text.replace(0, kReady.size(), "not ready\n");
-    readiness.ready = false;
+    MakeNotReady(readiness);
     readiness.text += "the broker is fenced: see the log\n";
   }
   if (!standing.is_heard) {
@@ -78,11 +93,41 @@ Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId 
   }
   for (const auto& [whose, missing] : OutOfSync(image, self, fetches)) {
     const auto& [id, why] = whose;
-    const bool is_one = missing.partitions == 1;
     readiness.text += "broker " + std::to_string(id.value()) + " " + std::string(why) +
-                      ": not in the ISR of " + std::to_string(missing.partitions) +
-                      (is_one ? " partition" : " partitions") + " led here: " + missing.names +
-                      (missing.partitions > kNamedMax ? ", ...\n" : "\n");
+                      ": not in the ISR of " + missing.Line(" led here");
+  }
+  return readiness;
+}
+
+Readiness AwaitCatchUp(Readiness readiness, const MetadataImage& image, BrokerId self,
+                       const ReplicaCatchUp::Pending& pending, std::chrono::nanoseconds uptime,
+                       const Fetches& fetches) {
+  // Where only ready brokers can be reached, two leaders would wait for each other after a cold
+  // start.
+  const bool is_unreachable =
+      !pending.empty() && uptime > kUnreachableMax &&
+      std::ranges::any_of(OutOfSync(image, self, fetches),
+                          [](const auto& entry) { return entry.first.second == kDoesNotFetch; });
+  const auto runs = [&image](BrokerId id) { return IsUnfenced(image, id); };
+  Missing behind, offline;
+  for (const auto& [replica, state] : pending) {
+    const PartitionImage* const partition = ReplicaCatchUp::Find(image, replica);
+    if (partition == nullptr || std::ranges::count(partition->adding_replicas, self) > 0) continue;
+    const std::string topic = image.FindTopic(replica.topic_id)->name;
+    const bool is_blank = state == ReplicaCatchUp::State::kBlank;
+    if (partition->leader >= BrokerId(0)) {
+      behind.Add(topic, replica.partition);
+      if (is_blank || !is_unreachable) MakeNotReady(readiness);
+    } else if (is_blank) {
+      offline.Add(topic, replica.partition);
+      if (partition->replicas.size() > 1 && std::ranges::all_of(partition->replicas, runs))
+        MakeNotReady(readiness);
+    }
+  }
+  if (behind.partitions > 0) readiness.text += "this broker is catching up on " + behind.Line();
+  if (offline.partitions > 0) {
+    readiness.text += "is the volume mounted? This broker lacks its records of " +
+                      offline.Line(" without a leader");
   }
   return readiness;
 }

@@ -3,9 +3,11 @@
 
 #include <functional>
 
+#include <chrono>
 #include "protocol/base/ids.h"
 #include "protocol/base/uuid.h"
 #include "server/admin/readiness.h"
+#include "server/cluster/member/replica_catch_up.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
@@ -24,5 +26,12 @@ using Fetches = std::function<bool(BrokerId replica, const Uuid& topic_id, Parti
 // says which replicas of the partitions that it leads are out of sync, and why. Threads: any.
 Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId self,
                       const Standing& standing, const Fetches& fetches);
+
+// A broker that has started is not ready until it has its records: whoever waits for it goes on to
+// stop the next one. It never waits for what may itself wait for this broker to be ready.
+// Threads: any.
+Readiness AwaitCatchUp(Readiness readiness, const MetadataImage& image, BrokerId self,
+                       const ReplicaCatchUp::Pending& pending, std::chrono::nanoseconds uptime,
+                       const Fetches& fetches);
 
 }  // namespace gneiss::server

@@ -117,5 +117,43 @@ TEST_F(ClusterReadinessTest, ControllersThatKnowNothingOfTheDataAreNamed) {
       "ready\nmost partitions on disk are not in the cluster metadata: they are kept, offline\n");
 }
 
+class CatchUpReadinessTest : public ClusterReadinessTest {
+ protected:
+  using enum ReplicaCatchUp::State;
+
+  CatchUpReadinessTest() { AddTopic("a", 2, {1}); }
+  // Of a-0. Nobody fetches a-1, which this broker leads.
+  Readiness Await(std::int32_t leader, ReplicaCatchUp::State state, int minutes = 0) {
+    change_.topic_id = metadata_.image()->FindTopic("a")->id;
+    change_.partition_id = 0;
+    change_.leader = leader;
+    metadata_.Apply({change_});
+    return AwaitCatchUp({.ready = true, .text = "ready\n"}, *metadata_.image(), kSelf,
+                        {{{change_.topic_id, PartitionId(0)}, state}},
+                        std::chrono::minutes(minutes),
+                        [](BrokerId, const Uuid&, PartitionId) { return false; });
+  }
+
+  protocol::PartitionChangeRecord change_;
+};
+
+TEST_F(CatchUpReadinessTest, ItWaitsForItsReplicasButNotForAReassignment) {
+  EXPECT_EQ(Await(2, kBehind).text, "not ready\nthis broker is catching up on 1 partition: a-0\n");
+  change_.adding_replicas = std::vector{1};
+  EXPECT_TRUE(Await(2, kBehind).ready);
+}
+
+TEST_F(CatchUpReadinessTest, ABlankReplicaWithoutALeaderDoesNotWaitForBrokersToStart) {
+  EXPECT_TRUE(Await(-1, kBlank).ready);
+  metadata_.AddBroker(3, 3);
+  EXPECT_FALSE(Await(-1, kBlank).ready);
+  EXPECT_TRUE(Await(-1, kBehind).ready);
+}
+
+TEST_F(CatchUpReadinessTest, ALeaderThatIsNotReachedGivesUpWaitingUnlessItIsBlank) {
+  EXPECT_TRUE(Await(2, kBehind, 3).ready);
+  EXPECT_FALSE(Await(2, kBlank, 3).ready);
+}
+
 }  // namespace
 }  // namespace gneiss::server

@@ -17,6 +17,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_directories.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_follower.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/registration_request.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/replica_catch_up.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/state_change_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/store_watch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/stray_partitions.cc
@@ -29,5 +30,5 @@ gneiss_test(cluster_test
   DEPS gneiss_server_testing)
 
 gneiss_test(cluster_calls_test
-  SOURCES forwarding_controller_test.cc peer_calls_test.cc
+  SOURCES forwarding_controller_test.cc peer_calls_test.cc replica_catch_up_test.cc
   DEPS gneiss_server_testing)

@@ -13,6 +13,7 @@
 #include "server/cluster/member/node_identity.h"
 #include "server/cluster/member/registration_request.h"
 #include "server/cluster/member/state_change_log.h"
+#include "server/cluster/member/unclean_recovery.h"
 #include "server/config/effective_config.h"
 #include "server/config/log_dirs.h"
 #include "server/metadata/broker_address.h"
@@ -251,6 +252,7 @@ bool ClusterMember::DistrustsLeader(const TopicPartition& tp) const {
   const auto index = static_cast<std::size_t>(tp.partition.value());
   if (topic == nullptr || index >= topic->partitions.size()) return false;
   const PartitionImage& partition = topic->partitions[index];
+  if (ControllersElectLongestLog(*present, partition)) return false;  // or an operator has decided
   const auto is_new = [&](BrokerId id) {
     return peer_directories_.IsInNewDirectory(partition, id);
   };

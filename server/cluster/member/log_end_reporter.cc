@@ -35,8 +35,12 @@ protocol::ReportLogEndsRequest::PartitionLogEnd DescribeLogEnd(const engine::Par
 }
 
 LogEndReporter::LogEndReporter(ActiveController& quorum, PeerOptions options, BrokerId self,
-                               std::function<std::int64_t()> broker_epoch)
-    : self_(self), broker_epoch_(std::move(broker_epoch)), channel_(quorum, std::move(options)) {}
+                               std::function<std::int64_t()> broker_epoch,
+                               const ReplicaCatchUp& catch_up)
+    : self_(self),
+      broker_epoch_(std::move(broker_epoch)),
+      catch_up_(catch_up),
+      channel_(quorum, std::move(options)) {}
 
 void LogEndReporter::Start(MetadataSource& metadata, FindLog find_log) {
   metadata.Subscribe([this, &metadata](const MetadataImage& before, const MetadataImage&) {
@@ -92,7 +96,10 @@ bool LogEndReporter::Report(const MetadataImage& image, const FindLog& find_log)
     is_awaited = true;
     const auto index = static_cast<std::size_t>(offline.partition.value());
     if (const auto log = find_log(offline.topic, offline.partition)) {
-      request.partitions.push_back(DescribeLogEnd(*log, offline.leader_epoch));
+      auto& report = request.partitions.emplace_back(DescribeLogEnd(*log, offline.leader_epoch));
+      if (catch_up_.IsBlank({offline.topic_id, offline.partition})) {
+        report.blank_log_end_offset = std::exchange(report.log_end_offset, kNoOffset.value());
+      }
     } else if (HasReplacedDirectory(image, image.FindTopic(offline.topic_id)->partitions[index],
                                     self_)) {
       request.partitions.push_back({.topic_id = offline.topic_id,

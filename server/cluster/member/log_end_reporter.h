@@ -10,6 +10,7 @@
 #include "engine/api/partition_log.h"
 #include "protocol/base/mutex.h"
 #include "protocol/messages/gneiss/report_log_ends.h"
+#include "server/cluster/member/replica_catch_up.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/client/controller_channel.h"
 
@@ -28,9 +29,9 @@ class LogEndReporter {
   using FindLog = std::function<std::shared_ptr<engine::PartitionLog>(const std::string& topic,
                                                                       PartitionId id)>;
 
-  // `quorum` outlives it.
+  // `quorum` and `catch_up` outlive it.
   LogEndReporter(ActiveController& quorum, PeerOptions options, BrokerId self,
-                 std::function<std::int64_t()> broker_epoch);
+                 std::function<std::int64_t()> broker_epoch, const ReplicaCatchUp& catch_up);
   ~LogEndReporter() { Stop(); }
 
   // REQUIRES: the owner of the logs has subscribed to `metadata` already.
@@ -45,6 +46,7 @@ class LogEndReporter {
 
   const BrokerId self_;
   const std::function<std::int64_t()> broker_epoch_;
+  const ReplicaCatchUp& catch_up_;
   ControllerChannel channel_;
   Mutex mutex_;
   CondVar changed_;

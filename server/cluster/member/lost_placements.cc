@@ -18,6 +18,8 @@ Status RestorePlacements(engine::Engine& engine, const MetadataImage& image, Bro
   // Nobody knows which replicas a store has that is offline.
   if (std::ranges::count(engine.StoreHealths(), engine::StoreHealth::kOffline) > 0)
     directories = {};
+  // The only directory has kept its id and nothing else.
+  if (directories.size() == 1 && engine.Unclaimed().empty()) directories = {};
   std::vector<engine::PartitionPlaces::Partition> lost;
   for (const auto& [name, topic] : image.topics()) {
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {

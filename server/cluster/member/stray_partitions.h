@@ -21,7 +21,8 @@ namespace gneiss::server {
 //
 // What the metadata merely lack, or have on other brokers alone, is stray: controllers that were
 // set up anew lack it, too, and those that were brought back from a backup do not know that it came
-// here. It stays for a day, and as long as most partitions on the disks are stray.
+// here. It stays for a day, and as long as most partitions on the disks are stray. Then it is set
+// aside.
 //
 // ON DISK: the property "stray.topics" of the metadata log, "TOPIC_ID:MILLISECONDS,..." with the
 // time at which a topic was first missed; "TOPIC_ID/PARTITION:MILLISECONDS" where the metadata have
@@ -40,12 +41,12 @@ class StrayPartitions {
   // `unclaimed`: what is on the disks and not among the partitions that this broker has.
   StrayPartitions(Parts parts, std::span<const engine::Engine::StoredPartition> unclaimed);
 
+  bool IsStray(const engine::Engine::StoredPartition& partition) const;
   bool IsGone(const engine::Engine::StoredPartition& partition) const;
   // Then it is likely that the metadata are wrong.
   bool are_most() const { return are_most_; }
 
  private:
-  bool IsStray(const engine::Engine::StoredPartition& partition) const;
   // What is missed when this one is stray, as the property has it.
   std::string MissedWith(const engine::Engine::StoredPartition& partition) const;
   std::size_t CountReplicas() const;  // that this broker has

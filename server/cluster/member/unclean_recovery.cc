@@ -27,7 +27,8 @@ constexpr std::size_t kElectionsPerRequestMax = 1000;
 
 constexpr const char* kManualRecovery =
     "To elect the first running replica that has its disk, run kafka-leader-election "
-    "--election-type unclean; records that it lacks are lost";
+    "--election-type unclean; if there is none, set the topic's "
+    "unclean.leader.election.enable=true. Records that the new leader lacks are no longer served";
 
 template <class Response>
 Status FirstErrorOf(const Result<Response>& response) {
@@ -43,16 +44,6 @@ Status FirstErrorOf(const Result<Response>& response) {
   return status;
 }
 
-// Gneiss controllers do it themselves, from what LogEndReporter tells them.
-bool ControllersElectLongestLog(const MetadataImage& image, const PartitionImage& partition) {
-  const auto elects = [](const auto& entry) {
-    return SupportedRange(entry.second, kUncleanRecoveryFeature).max > 0;
-  };
-  const auto reports = [&image](BrokerId id) { return SupportsUncleanRecovery(image, id); };
-  return !image.controllers().empty() && std::ranges::all_of(image.controllers(), elects) &&
-         std::ranges::all_of(partition.replicas, reports);
-}
-
 bool IsFirstElectable(const MetadataImage& image, const PartitionImage& partition,
                       BrokerId replica) {
   const auto first = std::ranges::find_if(
@@ -61,6 +52,15 @@ bool IsFirstElectable(const MetadataImage& image, const PartitionImage& partitio
 }
 
 }  // namespace
+
+bool ControllersElectLongestLog(const MetadataImage& image, const PartitionImage& partition) {
+  const auto elects = [](const auto& entry) {
+    return SupportedRange(entry.second, kUncleanRecoveryFeature).max > 0;
+  };
+  const auto reports = [&image](BrokerId id) { return SupportsUncleanRecovery(image, id); };
+  return !image.controllers().empty() && std::ranges::all_of(image.controllers(), elects) &&
+         std::ranges::all_of(partition.replicas, reports);
+}
 
 UncleanRecovery::UncleanRecovery(Parts parts)
     : parts_(std::move(parts)),
@@ -87,7 +87,7 @@ void UncleanRecovery::Stop() {
 
 bool UncleanRecovery::WithholdsDirectory(const TopicImage& topic, PartitionId id) const {
   const PartitionImage& partition = topic.partitions[static_cast<std::size_t>(id.value())];
-  if (partition.replicas.size() == 1) return false;
+  if (partition.replicas.size() == 1 && !parts_.catch_up.IsBlank({topic.id, id})) return false;
   if (partition.leader >= BrokerId(0) && partition.IsInSync(self_)) return false;
   if (!HasReplacedDirectory(*parts_.metadata.image(), partition, self_)) return false;
   const MutexLock lock(mutex_);
@@ -110,9 +110,7 @@ void UncleanRecovery::Run() {
 bool UncleanRecovery::HasReplacedReplicas(const MetadataImage& image) const {
   for (const auto& [name, topic] : image.topics()) {
     for (const PartitionImage& partition : topic->partitions) {
-      if (partition.replicas.size() > 1 && HasReplacedDirectory(image, partition, self_)) {
-        return true;
-      }
+      if (HasReplacedDirectory(image, partition, self_)) return true;
     }
   }
   return false;
@@ -125,6 +123,9 @@ UncleanRecovery::Offlines UncleanRecovery::FindOffline(const MetadataImage& imag
       const PartitionImage& state = topic->partitions[i];
       if (state.leader >= BrokerId(0) || !HasReplacedDirectory(image, state, self_)) continue;
       if (ControllersElectLongestLog(image, state)) continue;
+      if (state.replicas.size() == 1 &&
+          !WithholdsDirectory(*topic, PartitionId(static_cast<std::int32_t>(i))))
+        continue;
       const bool allows_unclean = AllowsUncleanElection(parts_.config, image, name);
       if (!allows_unclean && !AwaitedInVain(image, state)) continue;
       const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, name);
@@ -168,6 +169,15 @@ void UncleanRecovery::Recover(const MetadataImage& image) {
       return std::ranges::find(state.replicas, log.replica);
     });
     offline.longest = LongestLog(image, state, offline.logs);
+    const auto is_replaced = [&](BrokerId id) { return HasReplacedDirectory(image, state, id); };
+    if (std::ranges::count_if(state.replicas, is_replaced) > offline.dispensable) {
+      LOG_EVERY_T(WARNING, 30) << "partition is offline: the replicas that had all committed "
+                                  "records lack their disks partition="
+                               << offline.tp << " longest_log=" << offline.longest
+                               << " offline=" << offlines.size()
+                               << ". Start these brokers with all their disks. " << kManualRecovery;
+      continue;
+    }
     if (offline.longest == self_) {
       const MutexLock lock(mutex_);
       LeaderEpoch& found_in = longest_here_[{offline.topic_id, offline.tp.partition}];
@@ -217,9 +227,8 @@ Status UncleanRecovery::AddLogEnds(const MetadataImage& image, BrokerId broker,
       if (found.empty()) continue;
       Offline& offline = *found.mapped();
       // With several log directories, a lost replica has no log until it can be fetched again.
-      // Its disk may only be unmounted.
       if (partition.error_code == ToWire(protocol::ErrorCode::kNotLeaderOrFollower) &&
-          HasReplacedDirectory(image, *offline.state, broker) && offline.dispensable-- > 0) {
+          HasReplacedDirectory(image, *offline.state, broker)) {
         offline.logs.push_back({broker, Offset(0), std::nullopt});
       }
       if (partition.error_code != 0 || partition.offset < 0) continue;

@@ -10,12 +10,16 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
+#include "server/cluster/member/replica_catch_up.h"
 #include "server/config/broker_config.h"
 #include "server/metadata/metadata_source.h"
 #include "server/metadata/recovery_plan.h"
 #include "server/net/client/controller_channel.h"
 
 namespace gneiss::server {
+
+// Gneiss controllers do it themselves, from what LogEndReporter tells them.
+bool ControllersElectLongestLog(const MetadataImage& image, const PartitionImage& partition);
 
 // UncleanRecovery keeps a replica whose log directory was replaced, by an empty disk or a snapshot,
 // from leading while another replica has more records
@@ -32,6 +36,7 @@ class UncleanRecovery {
     const BrokerConfig& config;
     MetadataSource& metadata;
     ActiveController& quorum;
+    const ReplicaCatchUp& catch_up;
     PeerOptions to_controllers{};
     PeerOptions to_brokers{};
   };
@@ -52,7 +57,8 @@ class UncleanRecovery {
     Uuid topic_id;
     const PartitionImage* state = nullptr;
     bool allows_unclean = false;
-    // So many replicas may be without a log, and another one still has all committed records.
+    // So many replicas may have lost their directory, and another one still has all committed
+    // records.
     std::int32_t dispensable = 0;
     std::vector<ReplicaLogEnd> logs{};
     BrokerId longest{-1};

@@ -10,10 +10,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include "engine/api/engine.h"
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/comes_true.h"
+#include "engine/testing/set_aside.h"
 #include "engine/testing/temp_dir.h"
 #include "server/config/broker_config.h"
 #include "server/replica/partitions/partition_table.h"
@@ -267,6 +269,65 @@ TEST_F(PartitionRolesTest, OutdatedCompactedReplicaIsDiscardedOnceThereIsALeader
     return FindReplica(0) != nullptr;
   }));
   EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
+}
+
+// The disk has a replica of orders-0, with one record of epoch 5, before the metadata name it.
+class EarlierReplicaTest : public PartitionRolesTest {
+ protected:
+  EarlierReplicaTest() {
+    const auto log =
+        engine_->OpenPartition({"orders", PartitionId(0)}, topic_id_, engine::testing::kForEver)
+            .value();
+    EXPECT_TRUE(log->BecomeLeader(LeaderEpoch(5)));
+    EXPECT_TRUE(
+        engine::testing::AppendAndWait(*log, engine::testing::BatchOf({"old"}, {.keyed = true})));
+  }
+  void Assign(const std::vector<std::int32_t>& replicas) {
+    protocol::PartitionChangeRecord change = ChangeOf(0);
+    change.replicas = replicas;
+    metadata_.Apply({change});
+  }
+  engine::testing::Values SetAside() const { return engine::testing::SetAsideValues(dir_.path()); }
+};
+
+TEST_F(EarlierReplicaTest, ItDoesNotLeadInAnEarlierEpoch) {
+  MakeTopic({1});
+  EXPECT_EQ(Find(0), nullptr);
+}
+
+TEST_F(EarlierReplicaTest, ItIsSetAsideIfItIsRemovedFromAnOfflinePartition) {
+  MakeTopic({-1});
+  Assign({2, 3});
+  EXPECT_THAT(SetAside(), ElementsAre("old"));
+}
+
+TEST_F(EarlierReplicaTest, ACompletedReassignmentDeletesIt) {
+  MakeTopic({2});
+  Assign({2, 3});
+  EXPECT_THAT(SetAside(), IsEmpty());
+}
+
+TEST_F(EarlierReplicaTest, ACompactedOneDoesNotFetchBeforeItIsSetAside) {
+  std::ofstream(dir_ / "set-aside") << "in the way";
+  protocol::TopicRecord topic;
+  topic.name = "orders";
+  protocol::PartitionRecord partition;
+  partition.topic_id = topic.topic_id = topic_id_;
+  partition.partition_id = 0;
+  partition.replicas = {1, 2};
+  partition.adding_replicas = {1};
+  partition.isr = {2};
+  partition.leader = 2;
+  partition.leader_epoch = 6;
+  metadata_.Apply(
+      {topic, partition, protocol::ConfigRecord{2, "orders", "cleanup.policy", "compact"}});
+  EXPECT_THAT(roles_.Take(), ElementsAre("forget orders-0"));
+
+  std::filesystem::remove(dir_ / "set-aside");
+  ASSERT_TRUE(engine::testing::ComesTrue([&] { return table_->OpenDeferred() > 0; }));
+  EXPECT_THAT(SetAside(), ElementsAre("old"));
+  EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
+  EXPECT_EQ(roles_.Take().back(), "follow orders-0 by 2");
 }
 
 }  // namespace

@@ -60,6 +60,7 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
       topic.cleanup_compact && partition.isr.size() < partition.replicas.size();
   config.uses_keep_from = topic.link.IsForward();
   config.is_mirrored = topic.link.IsCopy();
+  config.clean_since = partition.history.clean_since;
   return config;
 }
 
@@ -173,6 +174,7 @@ class OwnPartitions {
   // opened in one call: a topic may have thousands.
   void Refresh(const MetadataImage& image, const std::map<std::string, Touched>& topics) {
     std::vector<Draft> drafts;
+    std::set<TopicPartition> deferred;
     std::vector<engine::Engine::PartitionToOpen> missing;
     for (const auto& [name, touched] : topics) {
       std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
@@ -181,12 +183,11 @@ class OwnPartitions {
           ResolveTopicConfig(config_, image, image.Configs(ConfigResourceType::kTopic, name)));
       Draft& draft =
           drafts.emplace_back(std::move(topic), touched, std::move(config), Snapshot(name));
-      if (draft.config->cleanup_compact) DiscardOutdated(image, draft);
+      if (draft.config->cleanup_compact) DiscardOutdated(image, draft, deferred);
       AddMissing(draft, missing);
     }
     const std::vector<engine::Engine::OpenedPartition> opened = engine_.OpenPartitions(missing);
     Report(missing, opened);
-    std::set<TopicPartition> deferred;
     for (std::size_t i = 0; i < opened.size(); ++i) {
       if (IsDeferred(opened[i])) deferred.insert(missing[i].tp);
     }
@@ -208,7 +209,7 @@ class OwnPartitions {
         }
       }
       Replace(draft, std::move(fresh));
-      for (const std::size_t i : gone) Drop(*draft.topic, i);
+      for (const std::size_t i : gone) DropUnassigned(*draft.topic, i);
     }
     const MutexLock lock(mutex_);
     if (!std::ranges::includes(deferred, deferred_)) ++deferrals_ended_;
@@ -276,12 +277,19 @@ class OwnPartitions {
   }
 
   // Of a compacted topic. Until another broker leads, an outdated replica may be the last one.
-  void DiscardOutdated(const MetadataImage& image, Draft& draft) {
+  // One that cannot be set aside does not fetch, and is tried again.
+  void DiscardOutdated(const MetadataImage& image, Draft& draft,
+                       std::set<TopicPartition>& deferred) {
     const TopicImage& topic = *draft.topic;
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
       if (IsOutdated(image, draft, i)) outdated_.emplace(topic.id, i);
       if (topic.partitions[i].leader < BrokerId(0) || outdated_.erase({topic.id, i}) == 0) continue;
       if (!CanRefetch(topic.partitions[i])) continue;
+      if (!SetAside(topic, i, engine::SetAsideReason::kOutdated)) {
+        outdated_.emplace(topic.id, i);
+        deferred.insert({topic.name, PartitionId(static_cast<std::int32_t>(i))});
+        continue;
+      }
       Drop(topic, i);
       if (i < draft.old.size()) draft.old[i] = nullptr;
     }
@@ -319,9 +327,8 @@ class OwnPartitions {
       if (!opened) return nullptr;
       partition->log = *opened;
     }
-    const Status begun = partition->leads
-                             ? partition->log->BecomeLeader(image.leader_epoch, CopiesOf(image))
-                             : partition->log->BecomeFollower(image.leader_epoch);
+    const Status begun = partition->leads ? Lead(*partition->log, image)
+                                          : partition->log->BecomeFollower(image.leader_epoch);
     if (!begun) {
       LOG(ERROR) << "partition is not served partition=" << partition->tp
                  << " error=" << begun.error().detail;
@@ -330,7 +337,9 @@ class OwnPartitions {
     }
     if (roles_ != nullptr && partition->leads) {
       partition->replicas = roles_->BecomeLeader(*partition, image);
-    } else if (roles_ != nullptr && HasFailedStore(*partition)) {
+    } else if (roles_ != nullptr &&
+               (HasFailedStore(*partition) || (draft.config->cleanup_compact &&
+                                               outdated_.contains({partition->topic_id, index})))) {
       // It would fetch in vain, or be taken for in sync while nobody writes.
       roles_->Forget(partition->tp, partition->topic_id);
     } else if (roles_ != nullptr) {
@@ -338,6 +347,16 @@ class OwnPartitions {
     }
     AbortCopiedTransactions(*partition, draft.Led(index) ? draft.old[index].get() : nullptr);
     return partition;
+  }
+
+  // Followers refuse batches of a later epoch than their leader's.
+  static Status Lead(engine::PartitionLog& log, const PartitionImage& image) {
+    const Offset end = log.offsets().log_end;
+    if (image.replicas.size() > 1 && end > Offset(0) && log.EpochAt(end - 1) > image.leader_epoch) {
+      return Fail(Errc::kInvalidArgument,
+                  "its log has a later leader epoch than the metadata, which may be from a backup");
+    }
+    return log.BecomeLeader(image.leader_epoch, CopiesOf(image));
   }
 
   bool HasFailedStore(const Partition& partition) const {
@@ -354,6 +373,26 @@ class OwnPartitions {
     LOG(ERROR) << "partitions are not served count=" << std::ranges::count_if(opened, failed)
                << " first=" << asked[static_cast<std::size_t>(first - opened.begin())].tp
                << " error=" << first->error().detail;
+  }
+
+  bool SetAside(const TopicImage& topic, std::size_t index, engine::SetAsideReason reason) {
+    const PartitionId id(static_cast<std::int32_t>(index));
+    const auto entry = engine_.SetAside({topic.id, id}, reason);
+    if (!entry) {
+      LOG_EVERY_T(ERROR, 10) << "a replica is kept offline, since it cannot be set aside partition="
+                             << topic.name << "-" << id << " error=" << entry.error().detail;
+    }
+    return entry.has_value();
+  }
+
+  // Without a leader, nobody is known to have its records.
+  void DropUnassigned(const TopicImage& topic, std::size_t index) {
+    if (topic.partitions[index].leader >= BrokerId(0) ||
+        SetAside(topic, index, engine::SetAsideReason::kUnassigned)) {
+      Drop(topic, index);
+    } else if (roles_ != nullptr) {
+      roles_->Forget({topic.name, PartitionId(static_cast<std::int32_t>(index))}, topic.id);
+    }
   }
 
   void Drop(const TopicImage& topic) {

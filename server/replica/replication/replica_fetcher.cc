@@ -413,13 +413,14 @@ bool ReplicaFetcher::RefusesTruncation(const Slot& slot, const LogWork& work) co
       !options_.distrusts_leader(slot.partition->tp)) {
     return false;
   }
-  LOG_EVERY_T(ERROR, 10) << "refusing to truncate committed records: a replica with a new log "
-                            "directory may have been elected partition="
-                         << slot.partition->tp << " leader=" << options_.leader << " to=" << work.to
-                         << " log_end=" << own.log_end
-                         << ". To keep them, stop the brokers in the ISR and run "
-                            "kafka-leader-election --election-type unclean. To discard them, set "
-                            "the topic's unclean.leader.election.enable=true";
+  LOG_EVERY_T(ERROR, 10)
+      << "refusing to truncate committed records: a replica with a new log "
+         "directory may have been elected partition="
+      << slot.partition->tp << " leader=" << options_.leader << " to=" << work.to
+      << " log_end=" << own.log_end
+      << ". To keep them, stop the brokers in the ISR and run "
+         "kafka-leader-election --election-type unclean. To set them aside instead, set "
+         "the topic's unclean.leader.election.enable=true";
   return true;
 }
 
