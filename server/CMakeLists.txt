@@ -30,6 +30,7 @@ add_subdirectory(net/http)
 add_subdirectory(registry)
 add_subdirectory(admin)
 add_subdirectory(seed)
+add_subdirectory(set_aside)
 add_subdirectory(broker)
 add_subdirectory(commands)
 add_subdirectory(tools)
@@ -47,7 +48,7 @@ if(GNEISS_TESTS)
 endif()
 gneiss_unity_by_folder(gneiss_server COLD
   admin/client/ admin/console/ admin/telemetry/ broker/ cluster/member/ cluster/migration/
-  commands/ controller_server/ registry/service/ seed/
+  commands/ controller_server/ registry/service/ seed/ set_aside/
   "upstream/[^/]+$" upstream/client/ upstream/offsets/ upstream/topics/
   "handlers/(alter|create|delete|describe|elect|incremental|sasl|streams|unregister|update)_"
   "handlers/list_(config|groups|partition|transactions)"

@@ -248,6 +248,12 @@ int Main(int argc, char** argv) {
     const Status flushed = FlushBroker(parsed->config);
     return flushed ? EXIT_SUCCESS : Refuse(flushed.error());
   }
+  if (line->command == CommandLine::Command::kSetAside) {
+    const Result<std::string> text = RunSetAside(parsed->config, line->set_aside);
+    if (!text) return Refuse(text.error());
+    std::cout << *text;
+    return EXIT_SUCCESS;
+  }
   if (line->command == CommandLine::Command::kRepair) {
     const SlowWork slow(DoingWith("all files are being read", parsed->config.log_dirs));
     const Status repaired =

@@ -63,6 +63,12 @@ groups:
         annotations:
           summary: 'Store {{ $labels.store }} on {{ $labels.instance }} is offline or read-only'
           runbook: docs/troubleshooting.md#producing-or-fetching-fails
+      - alert: GneissRecordsSetAside
+        expr: gneiss_set_aside_entries > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has set records aside; restore or purge them'
+          runbook: docs/set-aside.md#list-restore-and-purge
       - alert: GneissRecordsLost
         expr: gneiss_records_lost_total > 0
         labels: {severity: critical}

@@ -56,6 +56,13 @@ HttpResponse FlushPage(const PageSources& sources, const HttpRequest&) {
   return {.status = HttpStatusOf(flushed.error().code), .body = flushed.error().detail + "\n"};
 }
 
+HttpResponse SetAsidePage(const PageSources& sources, const HttpRequest& request) {
+  if (!sources.set_aside) return JsonErrorResponse(400, "A controller stores no records.");
+  Result<std::string> text = sources.set_aside(request.target.query);
+  if (!text) return JsonErrorResponse(HttpStatusOf(text.error().code), text.error().detail);
+  return {.body = std::move(*text)};
+}
+
 }  // namespace
 
 RouteTable AdminRoutes(const PageSources& sources) {
@@ -81,6 +88,10 @@ RouteTable AdminRoutes(const PageSources& sources) {
               .path = "/flush",
               .permission = HttpPermission::ControlSocketOnly(),
               .handler = std::bind_front(&FlushPage, sources)});
+  routes.Add({.method = "POST",
+              .path = "/set-aside",
+              .permission = HttpPermission::ControlSocketOnly(),
+              .handler = std::bind_front(&SetAsidePage, sources)});
   return routes;
 }
 

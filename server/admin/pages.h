@@ -18,6 +18,7 @@ struct PageSources {
   std::function<Readiness()> readiness;
   std::function<Result<engine::SnapshotReport>(const std::filesystem::path& to)> snapshot;
   std::function<Status()> flush = nullptr;  // for POST /flush, which only the control socket has
+  std::function<Result<std::string>(const HttpParameters&)> set_aside = nullptr;  // likewise
 };
 
 // The routes of --http_address and of the control socket: metrics, health, snapshot and flush.

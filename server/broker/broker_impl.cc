@@ -201,6 +201,11 @@ Status BrokerImpl::OpenData() {
     deleted_names_.Follow(before, after);
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
+  set_aside_ = std::make_unique<SetAsideService>(
+      SetAsideService::Parts{.engine = *engine_,
+                             .metadata = *metadata_,
+                             .self = config_.node_id,
+                             .sender = std::bind_front(&BrokerImpl::Sender, this)});
   key_indexer_ =
       std::make_unique<KeyIndexer>(config_.metadata_log_dir.value_or(config_.log_dirs.front()),
                                    *engine_, *metadata_, *partitions_);
@@ -253,7 +258,7 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
                                                        .clean_epoch = clean_epoch}));
   metadata_ = &cluster_->member();
   controller_ = &cluster_->controller();
-  return {};
+  return cluster_->FindBlankReplicas(*engine_, *kept);
 }
 
 // Without a time limit: if this node gave up, the others would lack its vote when they come.
@@ -490,6 +495,10 @@ PageSources BrokerImpl::Sources() {
           .flush = [this]() -> Status {
             if (!data_is_open_) return Fail(Errc::kShuttingDown, "The broker is starting.");
             return engine_->FlushSegments();
+          },
+          .set_aside = [this](const HttpParameters& parameters) -> Result<std::string> {
+            if (!listeners_are_open_) return Fail(Errc::kShuttingDown, "The broker is starting.");
+            return set_aside_->Serve(parameters);
           }};
 }
 
@@ -498,6 +507,7 @@ std::string BrokerImpl::MetricsText() const {
   AddProcessMetrics(families);
   if (data_is_open_) {
     metrics_->AddTo(families);
+    set_aside_->AddMetricsTo(families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
     ControllerContact contact;
     if (cluster_ != nullptr) {
@@ -527,6 +537,7 @@ Readiness BrokerImpl::CheckReadiness() const {
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
   Readiness readiness = ReadinessOf(*engine_, *groups_, *transactions_, connection_counts_);
   if (cluster_ == nullptr) return readiness;
+  readiness = cluster_->AwaitReplicas(std::move(readiness), *engine_, *partitions_);
   const ClusterMember& member = cluster_->member();
   return AmongOthers(std::move(readiness), *metadata_->image(), config_.node_id,
                      {.is_serving = member.is_serving(),
@@ -610,6 +621,7 @@ Status BrokerImpl::Serve() {
 }
 
 RequestSender& BrokerImpl::Sender() {
+  const MutexLock lock(sender_mutex_);
   if (sender_ == nullptr) {
     HostPort address;
     if (const ListenerSet::Listeners open = listeners(); !open.empty()) {
@@ -618,8 +630,15 @@ RequestSender& BrokerImpl::Sender() {
     sender_ = std::make_unique<RequestSender>(
         *this, tasks_, cluster_ != nullptr ? &cluster_->console_peers() : nullptr,
         std::move(address));
+    if (is_sender_stopped_) sender_->Stop();
   }
   return *sender_;
+}
+
+void BrokerImpl::StopSender() {
+  const MutexLock lock(sender_mutex_);
+  is_sender_stopped_ = true;
+  if (sender_ != nullptr) sender_->Stop();
 }
 
 void BrokerImpl::StartConsole() {
@@ -638,7 +657,7 @@ void BrokerImpl::CloseConnections() {
 
 Status BrokerImpl::Stop() {
   if (registry_ != nullptr) registry_->Stop();
-  if (sender_ != nullptr) sender_->Stop();
+  StopSender();
   if (engine_ != nullptr) engine_->EndSnapshots();  // or the next line waits for one
   admin_.Stop();                                    // it asks the engine
   Status stopped;

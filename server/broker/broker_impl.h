@@ -46,6 +46,7 @@
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/partitions/transaction_markers.h"
 #include "server/seed/seeder.h"
+#include "server/set_aside/set_aside_service.h"
 #include "server/share/dead_letters/dead_letter_queue.h"
 #include "server/share/share_partition_manager.h"
 #include "server/upstream/offsets/broker_offsets.h"
@@ -145,7 +146,8 @@ class BrokerImpl final : public Broker {
   void FollowDynamicConfig();
   void OpenMetrics();
   Status Serve();
-  RequestSender& Sender();  // created on first use
+  RequestSender& Sender() EXCLUDES(sender_mutex_);  // created on first use
+  void StopSender() EXCLUDES(sender_mutex_);
   void StartConsole();
   // What HTTP asks for, on its threads, from before the data is open until Stop.
   PageSources Sources();
@@ -176,8 +178,11 @@ class BrokerImpl final : public Broker {
   // The loops' contexts outlive everything that may still post to them.
   std::vector<std::unique_ptr<LoopWithConnections>> loops_;
   WorkLoops work_loops_;
-  std::unique_ptr<RequestSender> sender_;  // has a loop too
-  StoragePool handshakes_{1};              // of TLS: thousands at once only delay each other
+  std::unique_ptr<SetAsideService> set_aside_;
+  Mutex sender_mutex_;
+  bool is_sender_stopped_ GUARDED_BY(sender_mutex_) = false;
+  std::unique_ptr<RequestSender> sender_ GUARDED_BY(sender_mutex_);  // has a loop too
+  StoragePool handshakes_{1};  // of TLS: thousands at once only delay each other
   std::unique_ptr<StoragePool> storage_;
   std::unique_ptr<engine::Engine> engine_;
   std::unique_ptr<LocalController> local_;  // one of these two

@@ -12,6 +12,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_commands.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/node_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/repair_command.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/set_aside_command.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/slow_work.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_command.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/stop_request.cc

@@ -68,6 +68,9 @@ DEFINE_string(found_from, "",
 DEFINE_bool(as_kafka, false, "print Kafka's startup log lines, for programs that wait for them");
 DEFINE_string(store, "", "the store to check, e.g. store-00; default: all of them");
 DEFINE_bool(dry_run, false, "only report what is damaged and what would be lost");
+DEFINE_string(topic, "", "of restore: the topic to create for the records");
+DEFINE_bool(append, false, "of restore: append to a topic that exists");
+DEFINE_bool(all, false, "of purge: all entries, stray partitions included");
 DEFINE_bool(print_api_table, false, "print the served APIs and versions as a table, and exit");
 // Repeatable, which gflags cannot do: SortArguments reads it. Defined here for the help.
 DEFINE_string(set, "", "a setting by Kafka's name, name=value; may be given many times");
@@ -118,6 +121,10 @@ const std::vector<CommandInfo>& Commands() {
        kRepair,
        "repair                   salvage damaged stores of a stopped broker",
        {"dry_run", "store", "data_dir", "config", "set"}},
+      {"set-aside",
+       kSetAside,
+       "set-aside list|restore|purge [ID|TOPIC...]  records that a broker has set aside",
+       {"topic", "append", "all", "data_dir", "config", "set"}},
       {"export-metadata",
        kExportMetadata,
        "export-metadata --to=DIR write a stopped controller's metadata as a Kafka snapshot file",
@@ -196,7 +203,8 @@ std::unexpected<Error> UnknownCommand(const std::string& word, std::string_view 
   return Fail(Errc::kInvalidArgument,
               "unknown command " + quoted + "; " +
                   (nearest.empty() ? "" : "did you mean " + std::string(nearest) + "? ") +
-                  "There are run, container, health, snapshot, flush, repair and export-metadata, "
+                  "There are run, container, health, snapshot, flush, repair, set-aside and "
+                  "export-metadata, "
                   "see gneiss --help");
 }
 
@@ -225,11 +233,19 @@ Status ReadWords(Arguments& arguments, CommandLine& line) {
     std::erase_if(words,
                   [](const std::string& word) { return word.contains('=') && Export(word); });
   }
+  if (line.command == CommandLine::Command::kSetAside) {
+    line.set_aside = {std::exchange(words, {}), FLAGS_topic, FLAGS_append, FLAGS_all};
+  }
   if (!words.empty() && IsPropertiesFile(words.front()) && FLAGS_config.empty()) {
     FLAGS_config = words.front();
     words.erase(words.begin());
   }
   if (!words.empty()) return UnknownCommand(words.front(), command->name);
+  if (line.command != CommandLine::Command::kSetAside &&
+      (FLAGS_append || FLAGS_all || !FLAGS_topic.empty())) {
+    return Fail(Errc::kInvalidArgument,
+                "--topic, --append and --all are only valid with set-aside");
+  }
   return arguments.unknown_flag ? std::unexpected(*arguments.unknown_flag) : Status();
 }
 

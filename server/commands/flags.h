@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "protocol/base/result.h"
+#include "server/commands/set_aside_command.h"
 #include "server/metadata/scram_credential.h"
 #include "server/metadata/topic_config.h"
 
@@ -20,6 +21,7 @@ struct CommandLine {
     kSnapshot,
     kFlush,
     kRepair,
+    kSetAside,
     kExportMetadata,
     kPrintApiTable
   };
@@ -44,6 +46,7 @@ struct CommandLine {
   bool found = false;       // first bootstrap a quorum from existing metadata
   std::vector<std::filesystem::path> found_from;  // directories of Kafka's controllers
   bool as_kafka = false;                          // say that it has started in Kafka's words
+  SetAsideArguments set_aside;
 };
 
 // Parses `gneiss [run|health|snapshot|repair] [server.properties] FLAGS`, in any order. An error is

@@ -38,8 +38,9 @@ Result<SharedBytes> ExchangeAsBroker(PeerConnection& connection, wire::Writer re
 
 Result<ResponseBody> ExchangeWithPeer(PeerConnection& connection, const RemoteRequest& remote) {
   const auto& [client, access, api, request] = remote;
-  const bool has_envelope = connection.VersionOf<protocol::EnvelopeRequest>().has_value();
-  if (!has_envelope && !access.has_all()) {
+  const bool has_envelope =
+      !client.is_broker && connection.VersionOf<protocol::EnvelopeRequest>().has_value();
+  if (!has_envelope && !client.is_broker && !access.has_all()) {
     return Fail(
         Errc::kUnsupportedVersion,
         "that broker cannot authorize forwarded requests; only super users can reach it from here");

@@ -30,7 +30,8 @@ struct ClientIdentity {
   std::string client_id;
   Principal principal{};
   std::string host = "127.0.0.1";  // an IP address, for ACLs
-  // The broker's own work: on this broker it passes every ACL check and is not throttled.
+  // The broker's own work: on this broker it passes every ACL check and is not throttled. Other
+  // nodes see the broker's principal.
   bool is_broker = false;
 };
 

@@ -11,6 +11,7 @@ namespace gneiss::server {
 
 // What the controller is told of the client whose request it gets. `quota`: see MutationQuotaOf.
 inline ControllerRequest FromClient(const RequestContext& ctx, MutationQuota* quota = nullptr) {
+  if (ctx.origin() == RequestOrigin::kBroker) return {.version = ctx.version(), .quota = quota};
   std::string host = ctx.connection().client_host;
   if (host.starts_with('/')) host.erase(0, 1);  // groups record addresses as Java prints them
   return {.version = ctx.version(),

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/set_aside/restore.h"
+#include <algorithm>
+#include <limits>
+#include <thread>
+#include "protocol/base/text.h"
+#include "protocol/error_codes.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/init_producer_id.h"
+#include "protocol/messages/produce.h"
+#include "server/base/text.h"
+#include "server/metadata/recovery_plan.h"
+#include "server/set_aside/restored_batches.h"
+
+namespace gneiss::server {
+namespace {
+
+using protocol::ErrorCode;
+
+constexpr std::chrono::seconds kRestoreRetryMax{60};
+constexpr std::chrono::milliseconds kRestoreRetryPause{100};
+constexpr std::int32_t kRestoreProduceTimeoutMs = 4000;
+constexpr std::int64_t kRestoredReplicasMax = 3;
+
+// kWouldBlock if another attempt may succeed.
+Status RestoreStatus(std::int16_t wire_code,
+                     const std::optional<std::string>& message = std::nullopt) {
+  const ErrorCode code = protocol::ErrorCodeFromWire(wire_code);
+  if (code == ErrorCode::kNone) return {};
+  constexpr ErrorCode kRetriable[] = {ErrorCode::kNotLeaderOrFollower,
+                                      ErrorCode::kUnknownTopicOrPartition,
+                                      ErrorCode::kUnknownTopicId,
+                                      ErrorCode::kRequestTimedOut,
+                                      ErrorCode::kNotEnoughReplicas,
+                                      ErrorCode::kNotEnoughReplicasAfterAppend,
+                                      ErrorCode::kCoordinatorLoadInProgress,
+                                      ErrorCode::kKafkaStorageError};
+  return Fail(std::ranges::count(kRetriable, code) > 0 ? Errc::kWouldBlock : Errc::kInvalidArgument,
+              std::string(ToString(code)) + (message ? ": " + *message : ""));
+}
+
+Status RetryRestoreStep(const std::function<Status()>& attempt) {
+  const TimePoint deadline = Clock::System().Now() + kRestoreRetryMax;
+  while (true) {
+    Status status = attempt();
+    if (status || status.error().code == Errc::kInvalidArgument ||
+        status.error().code == Errc::kShuttingDown || Clock::System().Now() >= deadline) {
+      return status;
+    }
+    std::this_thread::sleep_for(kRestoreRetryPause);
+  }
+}
+
+// It accepts and keeps whatever the original did, regardless of the broker's defaults.
+protocol::CreateTopicsRequest RestoredTopic(const MetadataImage& image, const std::string& name,
+                                            std::int32_t partitions) {
+  const std::int64_t brokers = std::ranges::count_if(
+      image.brokers(), [&](const auto& one) { return IsUnfenced(image, one.first); });
+  const std::string unlimited = std::to_string(std::numeric_limits<std::int64_t>::max());
+  protocol::CreateTopicsRequest request;
+  auto& topic = request.topics.emplace_back();
+  topic.name = name;
+  topic.num_partitions = partitions;
+  topic.replication_factor =
+      static_cast<std::int16_t>(std::clamp<std::int64_t>(brokers, 1, kRestoredReplicasMax));
+  topic.configs = {{"cleanup.policy", "delete"},
+                   {"retention.ms", "-1"},
+                   {"retention.bytes", "-1"},
+                   {"max.message.bytes", "104857600"},
+                   {"message.timestamp.type", "CreateTime"},
+                   {"message.timestamp.before.max.ms", unlimited},
+                   {"message.timestamp.after.max.ms", unlimited}};
+  return request;
+}
+
+Status PrepareRestoreTarget(const SetAsideEntries& entries, const RestoreTarget& target,
+                            const InternalClient& client, const MetadataImage& image) {
+  std::int32_t partitions = 1;
+  for (const engine::SetAsideEntry& entry : entries) {
+    if (entry.tp.topic.empty() ||
+        entry.tp.partition.value() == std::numeric_limits<std::int32_t>::max()) {
+      return Fail(Errc::kInvalidArgument,
+                  "The file ENTRY in " + entry.path.string() + " is damaged.");
+    }
+    if (entry.tp.topic != entries.front().tp.topic) {
+      return Fail(Errc::kInvalidArgument,
+                  "The entries are of several topics; restore one at a time.");
+    }
+    partitions = std::max(partitions, entry.tp.partition.value() + 1);
+  }
+  const auto refuse = [&target](const std::string& why) {
+    return Fail(Errc::kInvalidArgument, "The topic " + Quotable(target.topic) + " " + why);
+  };
+  if (IsInternalTopic(target.topic)) return refuse("is internal; restore to another one.");
+  if (const auto topic = image.FindTopic(target.topic)) {
+    if (!target.append) return refuse("exists; name another one, or add --append.");
+    if (std::ssize(topic->partitions) >= partitions) return {};
+    return refuse("needs at least " + std::to_string(partitions) + " partitions.");
+  }
+  if (target.append) return refuse("does not exist; without --append it is created.");
+  // So that other brokers' entries of the same topic can be appended.
+  if (const auto original = image.FindTopic(entries.front().topic_id)) {
+    partitions = std::max(partitions, static_cast<std::int32_t>(original->partitions.size()));
+  }
+  GNEISS_ASSIGN_OR_RETURN(const auto response, client.Call<protocol::CreateTopicsResponse>(
+                                                   RestoredTopic(image, target.topic, partitions)));
+  for (const auto& topic : response.topics) {
+    const Status created = RestoreStatus(topic.error_code, topic.error_message);
+    if (!created) return refuse("cannot be created: " + created.error().detail);
+  }
+  return {};
+}
+
+// An idempotent producer to one partition, with one request in flight.
+class RestoreProducer {
+ public:
+  RestoreProducer(const InternalClient& client, const MetadataSource& metadata, TopicPartition tp)
+      : client_(client), metadata_(metadata), tp_(std::move(tp)) {}
+
+  Result<RestoredCounts> Restore(const engine::SetAsideEntry& entry) {
+    GNEISS_RETURN_IF_ERROR(RetryRestoreStep([this] { return InitProducerId(); }));
+    return RestoreBatches(entry, {.options = [this] { return next_; },
+                                  .write = std::bind_front(&RestoreProducer::Write, this)});
+  }
+  std::int64_t written() const { return written_; }
+
+ private:
+  Status InitProducerId() {
+    protocol::InitProducerIdRequest request;
+    request.transactional_id.reset();
+    GNEISS_ASSIGN_OR_RETURN(const auto response,
+                            client_.Call<protocol::InitProducerIdResponse>(request));
+    next_.producer_id = ProducerId(response.producer_id);
+    next_.producer_epoch = response.producer_epoch;
+    return RestoreStatus(response.error_code);
+  }
+
+  Status Write(std::string batch, std::int32_t records) {
+    const SharedBytes bytes = SharedBytes::Own(std::move(batch));
+    GNEISS_RETURN_IF_ERROR(RetryRestoreStep([&] { return Produce(bytes); }));
+    written_ += records;
+    next_.base_sequence =
+        static_cast<std::int32_t>(written_ & std::numeric_limits<std::int32_t>::max());
+    return {};
+  }
+
+  Status Produce(const SharedBytes& batch) const {
+    const auto known = metadata_.image()->FindTopic(tp_.topic);
+    const auto index = static_cast<std::size_t>(tp_.partition.value());
+    if (known == nullptr || index >= known->partitions.size() ||
+        known->partitions[index].leader < BrokerId(0)) {
+      return Fail(Errc::kWouldBlock, "the partition has no leader");
+    }
+    protocol::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = kRestoreProduceTimeoutMs;
+    auto& topic = request.topic_data.emplace_back();
+    topic.name = tp_.topic;
+    topic.topic_id = known->id;
+    auto& data = topic.partition_data.emplace_back();
+    data.index = tp_.partition.value();
+    data.records = wire::Records(batch);
+    GNEISS_ASSIGN_OR_RETURN(const auto response, client_.CallBroker<protocol::ProduceResponse>(
+                                                     known->partitions[index].leader, request));
+    if (response.responses.empty() || response.responses[0].partition_responses.empty()) {
+      return Fail(Errc::kInternal, "the partition is missing from the Produce response");
+    }
+    const auto& result = response.responses[0].partition_responses[0];
+    return RestoreStatus(result.error_code, result.error_message);
+  }
+
+  const InternalClient& client_;
+  const MetadataSource& metadata_;
+  const TopicPartition tp_;
+  records::BatchOptions next_{.base_sequence = 0};
+  std::int64_t written_ = 0;
+};
+
+}  // namespace
+
+Result<std::string> RestoreEntries(const SetAsideEntries& entries, const RestoreTarget& target,
+                                   const InternalClient& client, const MetadataSource& metadata) {
+  if (entries.empty()) return Fail(Errc::kNotFound, "There are no records to restore.");
+  GNEISS_RETURN_IF_ERROR(PrepareRestoreTarget(entries, target, client, *metadata.image()));
+  std::string text;
+  for (const engine::SetAsideEntry& entry : entries) {
+    const TopicPartition tp{target.topic, entry.tp.partition};
+    GNEISS_ASSIGN_OR_RETURN(const auto damaged, engine::FindDamagedFiles(entry));
+    RestoreProducer producer(client, metadata, tp);
+    const Result<RestoredCounts> counts = producer.Restore(entry);
+    text += "restored " + std::to_string(producer.written()) + " records of " + entry.id + " to " +
+            tp.ToString();
+    if (!counts) return Fail(counts.error().code, text + ", then failed: " + counts.error().detail);
+    if (counts->undecided > 0)
+      text += "; " + std::to_string(counts->undecided) + " are of transactions that had not ended";
+    if (counts->aborted > 0)
+      text += "; left out " + std::to_string(counts->aborted) + " aborted ones";
+    if (!damaged.empty()) text += "; skipped damaged blocks in " + Join(damaged, ", ");
+    text += "\n";
+  }
+  return text;
+}
+
+}  // namespace gneiss::server
