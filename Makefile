@@ -25,6 +25,8 @@ CONFIGURE = flock -o Makefile cmake --preset release -DGNEISS_WERROR=$(WERROR)
 BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1 cmake --build
 # Tests wait about half of their time, so two run on each processor.
 RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $$((2 * $(JOBS)))
+RUN_CLUSTER = COMPAT_WORK_DIR=$(CURDIR)/build/compat COMPAT_BROKER=$(CURDIR)/build/bin/gneiss \
+  compat-tests/cluster/run.sh
 BROKER_TARGETS = gneiss gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin
 TOOL_TARGETS = gneiss-tools gneiss_embed
 # On a slow machine the broker waits for the tools only until then; they finish beside it.
@@ -95,9 +97,9 @@ soak: deps-test
 	$(BUILD) build -j $(JOBS)
 	GNEISS_FRESH_SEEDS=10 GTEST_FILTER='*SimulationTest.*' \
 	  ctest --test-dir build -j $(JOBS) --verbose --no-tests=error -L simulation
-	COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_SECONDS=$(SOAK_SECONDS) COMPAT_WORK_DIR=$(CURDIR)/build/compat \
-	  COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
-	  COMPAT_BROKER=$(CURDIR)/build/bin/gneiss compat-tests/cluster/run.sh test_trouble
+	COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
+	  COMPAT_SECONDS=$(SOAK_SECONDS) $(RUN_CLUSTER) test_trouble
+	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 4)) $(RUN_CLUSTER) test_volumes.RandomVolumesTest
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test

@@ -54,6 +54,8 @@ class _Relay:
     is_node_up: bool = True
     redirect: tuple[Address, bool] | None = None  # and whether clients are redirected too
     server: asyncio.Server | None = None
+    is_silent: bool = False
+    accepted: set[asyncio.Transport] = dataclasses.field(default_factory=set)
 
 
 class Network:
@@ -104,6 +106,15 @@ class Network:
             relay.redirect = None
             self._run(self._update(relay))
 
+    @contextlib.contextmanager
+    def silence(self, listener: Address) -> Iterator[None]:
+        """Meanwhile no request reaches the listener. Its node's own connections work."""
+        self._run(self._set_silent(self._relays[listener], True))
+        try:
+            yield
+        finally:
+            self._run(self._set_silent(self._relays[listener], False))
+
     def close(self) -> None:
         self._run(self._cancel())
         self._loop.call_soon_threadsafe(self._loop.stop)
@@ -119,6 +130,11 @@ class Network:
                 self._open[link].set()
             else:
                 self._open[link].clear()
+
+    async def _set_silent(self, relay: _Relay, is_silent: bool) -> None:
+        relay.is_silent = is_silent
+        for transport in relay.accepted:
+            (transport.pause_reading if is_silent else transport.resume_reading)()
 
     async def _drop(self, peer: int) -> None:
         tasks = [task for task, opener in self._openers.items() if opener == peer]
@@ -155,11 +171,16 @@ class Network:
         task = asyncio.current_task()
         assert task is not None
         self._tasks.add(task)
+        assert isinstance(writer.transport, asyncio.Transport)
+        relay.accepted.add(writer.transport)
+        if relay.is_silent:
+            writer.transport.pause_reading()
         try:
             with contextlib.suppress(OSError, EOFError, asyncio.CancelledError):
                 await self._relay(relay, reader, writer)
         finally:
             self._tasks.discard(task)
+            relay.accepted.discard(writer.transport)
             self._openers.pop(task, None)
             writer.close()
 

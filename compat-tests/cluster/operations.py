@@ -17,8 +17,10 @@ from confluent_kafka import Producer
 
 import nodes
 from cluster import SETTLE_SECONDS, START_SECONDS, Cluster, links
+from control import why_not_ready
 from harness.stored import read_partitions
 from nodes import Node
+from volumes import Volumes
 from workload import INTERNAL, differences
 
 OTHER_CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMg"
@@ -41,6 +43,8 @@ class Operations:
         return [
             self.replace_disk,
             self.mount_old_disk_again,
+            self.boot_unmounted,
+            self.replace_disks_in_turn,
             self.kill_all_and_replace_disk,
             self.kill_all_and_return_in_any_order,
             self.cancel_reassignment,
@@ -48,6 +52,7 @@ class Operations:
             self.recreate_topic_while_down,
             self.start_backup_beside_original,
             self.swap_broker_addresses,
+            self.swap_controller_addresses,
             self.give_address_to_other_cluster,
         ]
 
@@ -70,6 +75,38 @@ class Operations:
         old.rename(data)
         broker.start()
         return self._end(f"broker {broker.id} got an empty disk, and then its old one")
+
+    def boot_unmounted(self) -> str:
+        self._begin()
+        # Either the others keep all records, or nothing can be acknowledged meanwhile. Combined
+        # nodes that are all empty would be a new cluster. test_volumes has the remaining cases.
+        most = 2 if self._cluster.is_combined else 3
+        count = self._random.choice([1, most]) if len(self._cluster.brokers) == 3 else 1
+        count = count if count <= len(self._ours) else 1
+        volumes = {node: Volumes(node) for node in self._random.sample(self._ours, count)}
+        self._random.choice([nodes.kill_together, nodes.stop_together])(self._ours)
+        for one in volumes.values():
+            one.mount(None)
+        self._cluster.mend()
+        time.sleep(self._random.uniform(1, 4))  # part of the fault
+        if count == 1:
+            self._await_ready(*volumes)
+        nodes.kill_together(volumes)
+        for node, one in volumes.items():
+            one.mount(one.unmounted[0])
+            node.start()
+            for mount_point in one.unmounted:
+                shutil.rmtree(mount_point)
+        return self._end(f"brokers {[node.id for node in volumes]} booted without their volumes")
+
+    def replace_disks_in_turn(self) -> str:
+        self._begin()
+        for broker in self._random.sample(self._ours, len(self._ours)):
+            broker.stop()
+            self._cluster.replace_disk(broker)
+            broker.start()
+            self._await_ready(broker)
+        return self._end("all disks were replaced, each when /readyz said so")
 
     def kill_all_and_replace_disk(self) -> str:
         broker = self._begin()
@@ -138,6 +175,20 @@ class Operations:
         self._restart_advertising({one: one, other: other})
         return f"brokers {one.id} and {other.id} swapped their addresses, and back"
 
+    def swap_controller_addresses(self) -> str:
+        """As when all pods restart while DNS is stale. Connections outlive the mistake."""
+        self._begin()
+        if self._cluster.has_java_controllers:
+            return "Kafka's controllers kept their addresses"
+        one, other = self._random.sample(list(self._cluster.controllers.values()), 2)
+        first, second = one.place.controller.listener, other.place.controller.listener
+        self._kill_all()
+        redirect = self._cluster.network.redirect
+        with redirect(first, second, for_clients=True), redirect(second, first, for_clients=True):
+            self._cluster.mend()
+            time.sleep(self._random.uniform(1, 3))  # part of the fault
+        return self._end(f"controllers {one.id} and {other.id} had each other's address")
+
     def give_address_to_other_cluster(self) -> str:
         self._begin()
         cluster, topic = self._cluster, f"both-{uuid.uuid4().hex[:8]}"
@@ -174,6 +225,11 @@ class Operations:
     def _end(self, what: str) -> str:
         self._cluster.wait_until_complete(START_SECONDS)
         return what
+
+    def _await_ready(self, node: Node) -> None:
+        self._cluster.wait_for(
+            lambda: not why_not_ready(node), lambda: why_not_ready(node), START_SECONDS
+        )
 
     def _kill_all(self) -> list[Node]:
         """Returns the nodes in a random order."""

@@ -15,6 +15,7 @@ from copier import retried  # of exactly-once/
 from harness import committed
 from harness.stored import read_partitions
 from nodes import Node
+from operations import delete_with_retries
 from test_coordinators import TRANSACTION, coordinator_of
 from test_elections import UNCLEAN
 from test_trouble import TroubleCase
@@ -52,6 +53,8 @@ class OperationsCase(ClusterCase):
         topic = self.unique("placed")
         settings = {name.replace("_", "."): value for name, value in configs.items()}
         create_topic(self.bootstrap, topic, 1, len(replicas), settings)
+        if len(replicas) < 3:  # it would stay offline when a later test replaces a disk
+            self.addCleanup(delete_with_retries, self.cluster, topic)
         self.cluster.move_leader(topic, [one.id for one in replicas])
         return topic
 
@@ -87,18 +90,17 @@ class OurBrokersTest(OperationsCase):
 
     def test_the_longest_log_is_awaited_and_elected_though_a_shorter_one_comes_first(self) -> None:
         empty, short, complete = self.cluster.brokers.values()
-        topic = self.topic_on([empty, short, complete], min_insync_replicas="1")
+        topic = self.topic_on([empty, short, complete])
         self.write_to(topic, *VALUES[:500])
         short.stop()
         self.write_to(topic, *VALUES[500:])
-        complete.stop()
+        complete.kill()
+        self.await_isr(topic, empty)
         empty.stop()
         self.cluster.replace_disk(empty)
         for broker in (short, empty):
             self.cluster.start_and_wait(broker)
         self.assertEqual(self.cluster.partitions(topic, empty.id)[0]["LeaderId"], -1)
-        if self.cluster.has_java_controllers:
-            self.await_log(empty, "its last leader has lost its log directory")
         self.assertRegex(page(short, "/metrics"), r"\ngneiss_offline_partitions [1-9]")
         empty.stop()  # it must not forget
         for broker in (empty, complete):
@@ -107,6 +109,21 @@ class OurBrokersTest(OperationsCase):
         self.assertEqual(
             self.cluster.partitions(topic)[0]["ReplicaNodes"], list(self.cluster.brokers)
         )
+
+    def test_an_operator_decides_if_the_only_complete_replica_is_blank(self) -> None:
+        empty, behind, _ = self.cluster.brokers.values()
+        topic = self.topic_on([empty, behind], min_insync_replicas="1")
+        self.write_to(topic, *VALUES)
+        behind.stop()
+        empty.stop()
+        self.cluster.replace_disk(empty)
+        for broker in (behind, empty):
+            self.cluster.start_and_wait(broker)
+        (controller,) = self.cluster.controllers.values()
+        self.await_log(empty if controller.is_java else controller, "records lack their disks")
+        self.assertEqual(self.cluster.partitions(topic)[0]["LeaderId"], -1)
+        self.cluster.ask("ElectLeaders", 2, ElectionType=UNCLEAN, TopicPartitions=None)
+        self.assert_has(topic, VALUES)
 
     def test_a_retention_with_a_unit_that_is_set_at_the_controller_is_ignored(self) -> None:
         broker = self.cluster.brokers[1]
@@ -193,9 +210,9 @@ class BesideJavaTest(OperationsCase):
 
     def test_a_java_replica_is_elected_for_our_empty_leader(self) -> None:
         empty = self.cluster.brokers[2]
-        topic = self.topic_on([empty, self.java], min_insync_replicas="1")
+        topic = self.topic_on([empty, self.java], min_insync_replicas="2")
         self.write_to(topic, *VALUES)
-        self.java.sleep()
+        self.java.kill()
         self.await_isr(topic, empty)
         empty.stop()
         self.cluster.replace_disk(empty)

@@ -10,6 +10,7 @@ from cluster import START_SECONDS, Cluster, links
 from disks import Disk, State
 from nodes import kill_together, stop_together
 from operations import Operations
+from procedures import Procedures
 
 # Around the session of a broker, which is 3 s: some are missed, others are not.
 LENGTHS = (0.2, 6.0)
@@ -43,6 +44,8 @@ class Trouble:
         }
         if cluster.is_combined:
             self._kinds |= {self.stop_all_brokers: 1, self.kill_majority: 1, self.fill_all_disks: 1}
+        if not cluster.has_java_controllers:
+            self._kinds[self.silence_controller] = 1
         if disks:
             self._kinds |= {
                 self.cut_power: 3,
@@ -53,6 +56,8 @@ class Trouble:
         # They copy and replace a broker's only log directory; test_disks leaves a second one.
         if disks and not any(cluster.folder.glob("node-*/data-2")):
             self._kinds |= dict.fromkeys(self.operations.kinds(), 1)
+            if cluster.is_combined and sorted(cluster.brokers) == [1, 2, 3]:
+                self._kinds |= dict.fromkeys(Procedures(cluster).kinds(), 1)
 
     def keep_to(self, names: Collection[str]) -> None:
         """From now on only these kinds, by the names of their methods."""
@@ -125,6 +130,16 @@ class Trouble:
         active = self._cluster.active_controller()
         cut = links(active, self._cluster.controllers)
         return self._cut(cut, f"the active controller {active} was cut off from the other voters")
+
+    def silence_controller(self) -> str:
+        self._cluster.wait_until_complete()
+        active = self._cluster.controllers[self._cluster.active_controller()]
+        with self._cluster.network.silence(active.place.controller.listener):
+            self._cluster.wait_for(
+                lambda: self._cluster.active_controller() != active.id, "another controller"
+            )
+            self._wait()
+        return f"no request reached the active controller {active.id}"
 
     def cut_between_voters(self) -> str:
         active = self._cluster.active_controller()
