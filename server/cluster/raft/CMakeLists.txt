@@ -5,6 +5,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/bootstrap.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/committed_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fast_election.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/leader_reachability.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/membership.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_feed.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offline_store.cc

@@ -54,6 +54,20 @@ TEST_F(RaftBootstrapTest, BootstrapServersStandForTheInitialVoters) {
   EXPECT_THAT(Voters(), ElementsAre(1, 2, 3, 4));
 }
 
+TEST_F(RaftBootstrapTest, BootstrapServersBecomeVotersOfASeededQuorum) {
+  for (const int node : {1, 2, 3}) {
+    RaftOptions& options = cluster_.options(node);
+    for (const auto& [id, address] : std::exchange(options.voters, {})) {
+      options.bootstrap_servers.push_back(address);
+    }
+  }
+  const RaftSnapshot snapshot = SnapshotBuilder(Offset(4), LeaderEpoch(1), 0).Finish();
+  ASSERT_TRUE(SeedQuorumStore(cluster_.store(1),
+                              {.node_id = BrokerId(1), .cluster_id = "c", .snapshot = snapshot}));
+  StartAll();
+  EXPECT_THAT(Voters(), ElementsAre(1, 2, 3));
+}
+
 TEST_F(RaftBootstrapTest, AWipedSoleInitialVoterRejoinsTheGrownQuorum) {
   for (const int node : {1, 2, 3}) {
     RaftOptions& options = cluster_.options(node);

@@ -36,6 +36,11 @@ std::size_t CountRaftVoters(const RaftMembership& membership) {
   return static_cast<std::size_t>(std::ranges::count_if(membership.members, &RaftMember::is_voter));
 }
 
+bool IsListedVoter(const RaftOptions& options, std::int32_t node_id, const HostPort& address) {
+  if (!options.voters.empty()) return options.voters.contains(BrokerId(node_id));
+  return !options.joins_as_observer && std::ranges::count(options.bootstrap_servers, address) > 0;
+}
+
 RaftMembership WithMember(RaftMembership membership, const RaftMember& member) {
   membership = WithoutMember(std::move(membership), RaftIdOf(member));
   membership.members.insert(

@@ -31,12 +31,15 @@ const RaftMember* FindRaftMember(const RaftMembership& membership, RaftId id);
 const RaftMember* FindRaftVoter(const RaftMembership& membership, std::int32_t node_id);
 std::size_t CountRaftVoters(const RaftMembership& membership);
 
+// Whether the settings name the node as a voter.
+bool IsListedVoter(const RaftOptions& options, std::int32_t node_id, const HostPort& address);
+
 // By the log, or else by `options` or the node's own wish, unless it was removed.
 template <class Node>
 bool ShouldVote(const RaftMembership& membership, const RaftOptions& options, const Node& node) {
   if (std::ranges::count(membership.voter_nodes, node.node_id) > 0) return true;
   if (std::ranges::count(membership.removed_nodes, node.node_id) > 0) return false;
-  return node.auto_join || options.voters.contains(BrokerId(node.node_id));
+  return node.auto_join || IsListedVoter(options, node.node_id, RaftAddressOf(node));
 }
 
 // Adds the member, or replaces the one with its Raft id.

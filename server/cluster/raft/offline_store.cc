@@ -24,6 +24,7 @@ engine::QuorumState SeededState(const QuorumSeed& seed) {
                        .term = static_cast<std::uint64_t>(epoch.value()),
                        .membership = WithMember({}, self),
                        .epoch_ends = seed.epoch_ends};
+  for (const BrokerId id : seed.former_voters) applied.membership.voter_nodes.push_back(id.value());
   std::erase_if(applied.epoch_ends, [&](const auto& end) { return end.epoch >= snapshot.epoch; });
   applied.epoch_ends.push_back({snapshot.epoch, snapshot.end_offset});
   return InitialQuorumState(identity, applied, snapshot.data);

@@ -23,6 +23,7 @@ struct QuorumSeed {
   // Ascending, as far as known; the snapshot's own epoch and end offset are implied. A broker that
   // has read beyond the end of an epoch is told that it diverges.
   std::vector<RaftEpochEnd> epoch_ends{};
+  std::vector<BrokerId> former_voters{};  // other nodes, which vote again once they have caught up
 };
 
 // Replaces the contents of `store`, in one atomic write, with a new quorum whose only voter is this

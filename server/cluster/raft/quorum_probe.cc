@@ -10,8 +10,9 @@ namespace gneiss::server {
 
 Result<QuorumProbe> ProbeQuorum(const HostPort& address, const PeerOptions& options) {
   GNEISS_ASSIGN_OR_RETURN(const auto connection, PeerConnection::Open(address, options));
-  GNEISS_ASSIGN_OR_RETURN(const auto response, connection->Call<protocol::RaftExchangeResponse>(
-                                                   protocol::RaftExchangeRequest()));
+  const protocol::RaftExchangeRequest request{.packets = {}, .wants_checkpoint = true};
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          connection->Call<protocol::RaftExchangeResponse>(request));
   if (response.error_code != 0) {
     return Fail(Errc::kInvalidArgument,
                 std::string(ToString(protocol::ErrorCodeFromWire(response.error_code))));
@@ -20,7 +21,8 @@ Result<QuorumProbe> ProbeQuorum(const HostPort& address, const PeerOptions& opti
   return QuorumProbe{.node_id = BrokerId(packet.sender.node_id),
                      .has_quorum = packet.sender.is_attached,
                      .cluster_id = packet.sender.cluster_id,
-                     .leader = BrokerId(packet.sender.leader_id)};
+                     .leader = BrokerId(packet.sender.leader_id),
+                     .checkpoint = {Offset(response.checkpoint_offset), response.checkpoint}};
 }
 
 }  // namespace gneiss::server

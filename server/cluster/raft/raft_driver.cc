@@ -184,6 +184,9 @@ void RaftDriver::Tick() {
   if (is_stopped()) return;
   ++ticks_;
   peers_.Tick();
+  for (const HostPort& address : peers_.TakeSuspectLinks(identity_.quorum_id))
+    transport_.Reconnect(address);
+  reachability_.Tick(replica(), peers_);
   greeted_by_.clear();
   if (IsJoinStalled(*this)) {
     CloseReplica();
@@ -219,7 +222,8 @@ void RaftDriver::Advance() {
 
 std::optional<RaftId> RaftDriver::FindSuccessor() const {
   if (replica_ == nullptr || !replica_->node().is_leader()) return std::nullopt;
-  if (!is_shutting_down_ && replica_->is_voter()) return std::nullopt;
+  if (const auto better = reachability_.successor()) return better;
+  if (!is_shutting_down_ && replica_->is_voter() && !replica_->has_resigned()) return std::nullopt;
   const RaftNode& node = replica_->node();
   std::optional<RaftId> best;
   for (const RaftMember& member : replica_->membership().members) {

@@ -12,6 +12,7 @@
 #include "protocol/messages/gneiss/raft_exchange.h"
 #include "server/cluster/raft/bootstrap.h"
 #include "server/cluster/raft/fast_election.h"
+#include "server/cluster/raft/leader_reachability.h"
 #include "server/cluster/raft/packet_exchange.h"
 #include "server/cluster/raft/raft_peers.h"
 #include "server/cluster/raft/raft_replica.h"
@@ -70,6 +71,7 @@ class RaftDriver {
   enum class State : std::uint8_t { kOffline, kOnline, kStopped };
   struct OpenRequest {
     RaftId from;
+    std::string link_problem;
     RaftResponder<protocol::RaftExchangeResponse> respond;
   };
 
@@ -88,6 +90,7 @@ class RaftDriver {
   void SendHello(const HostPort& address);
   void SendHellos();
   void UpdateLinks();
+  std::vector<std::int32_t> UnreachableVoters() const;
 
   const RaftOptions options_;
   const Uuid incarnation_id_ = Uuid::Random();
@@ -110,6 +113,7 @@ class RaftDriver {
 
   RaftPeers peers_;
   FastElection election_;
+  LeaderReachability reachability_;
   std::unique_ptr<RaftReplica> replica_;
   std::unique_ptr<PacketExchange> exchange_;
   std::vector<OpenRequest> open_requests_;

@@ -8,28 +8,32 @@
 namespace gneiss::server {
 namespace {
 
+constexpr std::size_t kRaftTextBytesMax = 1024;
+constexpr std::int64_t kVoterProbeTicks = 4;
+
 std::optional<RaftPacket> DecodeRaftPacket(const SharedBytes& bytes) {
-  constexpr std::size_t kNameBytesMax = 1024;
   Result<RaftPacket> packet = DecodeRaftData<RaftPacket>(bytes);
   if (!packet) return std::nullopt;
   const RaftSender& sender = packet->sender;
   const bool lacks_quorum = sender.quorum_id.IsZero() || sender.cluster_id.empty();
   if (sender.node_id < 0 || (sender.is_attached && lacks_quorum) ||
-      std::max({sender.host.size(), sender.leader_host.size(), sender.cluster_id.size()}) >
-          kNameBytesMax) {
+      std::max({sender.host.size(), sender.leader_host.size(), sender.cluster_id.size(),
+                sender.listener_name.size(), sender.link_problem.size()}) > kRaftTextBytesMax ||
+      sender.unreachable_voters.size() > kRaftMembersMax) {
     return std::nullopt;
   }
   return std::move(*packet);
 }
 
 protocol::RaftExchangeResponse ExchangeError(protocol::ErrorCode code) {
-  return {.error_code = ToWire(code), .packet = {}};
+  return {.error_code = ToWire(code), .packet = {}, .checkpoint = {}};
 }
 
 // A copy of a voter's disk has the voter's Raft id, but must not vote or acknowledge beside it.
 bool RespondsAtItsAddress(const RaftSender& sender, const RaftPeers& peers) {
   const RaftLinkState* const link = peers.LinkTo(RaftIdOf(sender));
-  return link != nullptr && link->incarnation_id == sender.incarnation_id;
+  return link != nullptr && link->last_responder &&
+         link->last_responder->incarnation_id == sender.incarnation_id;
 }
 
 }  // namespace
@@ -53,12 +57,21 @@ RaftSender RaftDriver::self() const {
           .auto_join = options_.auto_join,
           .leader_id = leader_id.value(),
           .leader_host = leader_at.host,
-          .leader_port = leader_at.port};
+          .leader_port = leader_at.port,
+          .listener_name = options_.listener_name,
+          .unreachable_voters = UnreachableVoters(),
+          .link_problem = {}};
+}
+
+std::vector<std::int32_t> RaftDriver::UnreachableVoters() const {
+  if (replica_ == nullptr || !replica_->is_voter()) return {};
+  return peers_.UnreachableVoters(kVoterProbeTicks + ElectionTicks(options_));
 }
 
 void RaftDriver::OnRequest(const protocol::RaftExchangeRequest& request,
                            RaftResponder<protocol::RaftExchangeResponse> respond) {
   RaftId from = 0;
+  std::string link_problem;
   for (const SharedBytes& bytes : request.packets) {
     const std::optional<RaftPacket> packet = DecodeRaftPacket(bytes);
     if (!packet) return respond(ExchangeError(protocol::ErrorCode::kInvalidRequest));
@@ -70,6 +83,8 @@ void RaftDriver::OnRequest(const protocol::RaftExchangeRequest& request,
                                 greeted_by_.size() < kRaftMembersMax &&
                                 greeted_by_.insert(packet->sender.node_id).second;
     const RaftLinkState* const link = peers_.LinkTo(RaftIdOf(packet->sender));
+    if (link != nullptr && link->has_failed)
+      link_problem = link->problem.substr(0, kRaftTextBytesMax);
     if (is_first_hello && (link == nullptr || !link->is_connected)) transport_.RetryNow();
     // The response shows whether the sender is the process at its address.
     if (from == 0 && link != nullptr && (is_first_hello || packet->recipient != 0)) {
@@ -77,7 +92,7 @@ void RaftDriver::OnRequest(const protocol::RaftExchangeRequest& request,
     }
     Receive(*packet);
   }
-  open_requests_.push_back({from, std::move(respond)});
+  open_requests_.push_back({from, std::move(link_problem), std::move(respond)});
 }
 
 void RaftDriver::OnResponse(const HostPort& address, const SharedBytes& bytes) {
@@ -125,6 +140,7 @@ void RaftDriver::SendHello(const HostPort& address) {
 }
 
 // A node without a leader looks for one. A leader checks that it can reach those who want to join.
+// A follower checks that it can reach the voters: Raft alone uses only the leader's connections.
 void RaftDriver::SendHellos() {
   const RaftLeader known = leader();
   if (known.id < BrokerId(0)) {
@@ -134,6 +150,11 @@ void RaftDriver::SendHellos() {
       if (peers_.IsRecent(peer) && FindRaftMember(replica_->membership(), id) == nullptr) {
         SendHello(peers_.AddressOf(id));
       }
+    }
+  } else if (replica_->is_voter() && ticks_ % kVoterProbeTicks == 0) {
+    for (const RaftMember& member : replica_->membership().members) {
+      if (member.is_voter && member.node_id != identity_.node_id)
+        SendHello(peers_.AddressOf(RaftIdOf(member)));
     }
   }
 }
@@ -157,12 +178,15 @@ void RaftDriver::SendPackets() {
   UpdateLinks();
   std::map<RaftId, RaftPacket> packets;
   if (exchange_ != nullptr) packets = exchange_->TakePackets();
-  const auto seal = [this](RaftPacket& packet) {
+  const auto seal = [this](RaftPacket& packet, const std::string& link_problem = "") {
     packet.sender = self();
+    packet.sender.link_problem = link_problem;
     return EncodeRaftData(packet);
   };
   for (OpenRequest& request : std::exchange(open_requests_, {})) {
-    request.respond({.error_code = 0, .packet = seal(packets[request.from])});
+    request.respond({.error_code = 0,
+                     .packet = seal(packets[request.from], request.link_problem),
+                     .checkpoint = {}});
     packets.erase(request.from);
   }
   for (auto& [to, packet] : packets) transport_.Send(peers_.AddressOf(to), seal(packet));

@@ -55,6 +55,13 @@ class RaftLinks::Link {
     changed_.NotifyOne();
   }
 
+  void Reconnect() EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    if (connection_ == nullptr) return;
+    reconnects_ = true;
+    ::eventfd_write(queue_event_, 1);
+  }
+
   void Stop() EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
     is_stopping_ = true;
@@ -98,7 +105,7 @@ class RaftLinks::Link {
     SetConnection(&connection, event);
     Report(RaftLinkEvent::kConnected, "");
     Status status;
-    while (status && !is_stopping_) status = Exchange(connection, event);
+    while (status && !is_stopping_ && !reconnects_) status = Exchange(connection, event);
     SetConnection(nullptr, -1);
     ::close(event);
     if (status) return;
@@ -110,6 +117,7 @@ class RaftLinks::Link {
     const MutexLock lock(mutex_);
     connection_ = connection;
     queue_event_ = event;
+    reconnects_ = false;
     queue_.clear();
     queued_bytes_ = 0;
   }
@@ -147,6 +155,7 @@ class RaftLinks::Link {
   std::chrono::milliseconds backoff_ = kRaftBackoffMin;
   std::atomic<bool> is_stopping_ = false;
   std::atomic<bool> has_ended_ = false;
+  std::atomic<bool> reconnects_ = false;
   Mutex mutex_;
   CondVar changed_;
   bool skips_backoff_ GUARDED_BY(mutex_) = false;
@@ -183,6 +192,11 @@ void RaftLinks::Send(const HostPort& address, SharedBytes packet) {
 
 void RaftLinks::RetryNow() {
   for (const auto& link : links_) link->RetryNow();
+}
+
+void RaftLinks::Reconnect(const HostPort& address) {
+  const auto link = std::ranges::find(links_, address, &Link::address);
+  if (link != links_.end()) (*link)->Reconnect();
 }
 
 void RaftLinks::Stop() {

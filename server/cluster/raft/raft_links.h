@@ -28,6 +28,7 @@ class RaftLinks final : public RaftTransport {
   void SetPeers(const std::vector<HostPort>& addresses) override;
   void Send(const HostPort& address, SharedBytes packet) override;
   void RetryNow() override;
+  void Reconnect(const HostPort& address) override;
   // Joins all threads. One that is resolving a name or connecting finishes that first.
   void Stop();
 

@@ -8,6 +8,9 @@ namespace gneiss::server {
 namespace {
 
 constexpr std::int64_t kRaftRecentTicks = 10;
+// An alias of a node stays suspect for good, so it is resolved less often after a while.
+constexpr std::int64_t kEagerReconnectTicks = 10;
+constexpr std::int64_t kSlowReconnectTicks = 100;
 
 }  // namespace
 
@@ -26,6 +29,7 @@ void RaftPeers::Tick() {
 void RaftPeers::NoteLinkEvent(const HostPort& address, RaftLinkEvent event, std::string detail) {
   RaftLinkState* const link = FindMutableLink(address);
   if (link == nullptr) return;
+  if (link->is_connected && event == RaftLinkEvent::kConnected) return;  // after Reconnect
   link->is_connected = event == RaftLinkEvent::kConnected;
   link->has_failed = !link->is_connected;
   link->is_refusing = event == RaftLinkEvent::kRefused;
@@ -40,11 +44,12 @@ void RaftPeers::NoteResponse(const HostPort& address, const RaftSender& sender) 
   if (link == nullptr) return;
   link->responder = sender;
   link->responded_at = now_;
-  link->incarnation_id = sender.incarnation_id;
+  link->last_responder = sender;
   // A single bootstrap address may be a name for all controllers.
   const std::vector<HostPort>& servers = options_.bootstrap_servers;
   if (BrokerId(sender.node_id) == options_.node_id && servers.size() > 1 &&
-      std::ranges::count(servers, address) > 0) {
+      std::ranges::count(servers, address) > 0 &&
+      std::ranges::count(servers, options_.address) == 0) {
     own_bootstrap_address_ = address;
   }
 }
@@ -79,7 +84,7 @@ std::vector<HostPort> RaftPeers::WantedAddresses() const {
     if (!IsRecent(peer)) continue;
     const RaftSender& sender = peer.sender;
     add(sender.node_id, AddressOf(id));
-    if (!options_.voters.contains(BrokerId(sender.leader_id))) {
+    if (!options_.voters.contains(BrokerId(sender.leader_id)) && !UsesOtherListener(sender)) {
       add(sender.leader_id, {sender.leader_host, sender.leader_port});
     }
   }
@@ -93,17 +98,65 @@ std::optional<std::vector<HostPort>> RaftPeers::UpdateLinks(const RaftMembership
   std::vector<RaftLinkState> links;
   for (const HostPort& address : addresses) {
     const RaftLinkState* const known = FindLink(address);
-    links.push_back(known != nullptr ? *known : RaftLinkState{.address = address});
+    links.push_back(known != nullptr ? *known
+                                     : RaftLinkState{.address = address, .responded_at = now_});
   }
   links_ = std::move(links);
   return addresses;
+}
+
+bool RaftPeers::IsSuspect(const RaftLinkState& link, const Uuid& quorum_id) const {
+  if (!link.is_connected || !link.last_responder) return false;
+  const RaftSender& found = *link.last_responder;
+  if (!found.is_attached || found.quorum_id != quorum_id) return true;
+  const BrokerId id(found.node_id);
+  if (options_.voters.contains(id)) return options_.voters.at(id) != link.address;
+  return link.address != (id == options_.node_id ? options_.address : RaftAddressOf(found));
+}
+
+std::vector<HostPort> RaftPeers::TakeSuspectLinks(const Uuid& quorum_id) {
+  std::vector<HostPort> due;
+  for (RaftLinkState& link : links_) {
+    link.suspect_ticks = IsSuspect(link, quorum_id) ? link.suspect_ticks + 1 : 0;
+    const std::int64_t interval =
+        link.suspect_ticks < kSlowReconnectTicks ? kEagerReconnectTicks : kSlowReconnectTicks;
+    if (link.suspect_ticks > 0 && link.suspect_ticks % interval == 0) due.push_back(link.address);
+  }
+  return due;
+}
+
+std::vector<std::int32_t> RaftPeers::UnreachableVoters(std::int64_t ticks) const {
+  std::vector<std::int32_t> ids;
+  for (const RaftMember& member : membership_.members) {
+    if (!member.is_voter || BrokerId(member.node_id) == options_.node_id) continue;
+    const RaftLinkState* const link = LinkTo(RaftIdOf(member));
+    if (link == nullptr || now_ - link->responded_at > ticks ||
+        (link->responder && RaftIdOf(*link->responder) != RaftIdOf(member))) {
+      ids.push_back(member.node_id);
+    }
+  }
+  return ids;
+}
+
+bool RaftPeers::UsesOtherListener(const RaftSender& sender) const {
+  return !sender.listener_name.empty() && sender.listener_name != options_.listener_name;
+}
+
+// While the nodes change listeners, the advertised address has another security protocol.
+HostPort RaftPeers::AddressOfSender(const RaftSender& sender) const {
+  if (!UsesOtherListener(sender)) return RaftAddressOf(sender);
+  for (const RaftLinkState& link : links_) {
+    if (link.last_responder && RaftIdOf(*link.last_responder) == RaftIdOf(sender))
+      return link.address;
+  }
+  return RaftAddressOf(sender);
 }
 
 HostPort RaftPeers::AddressOf(RaftId id) const {
   const BrokerId node_id(NodeIdOf(id));
   if (node_id == options_.node_id) return own_address();
   if (options_.voters.contains(node_id)) return options_.voters.at(node_id);
-  if (const RaftPeer* const peer = Find(id)) return RaftAddressOf(peer->sender);
+  if (const RaftPeer* const peer = Find(id)) return AddressOfSender(peer->sender);
   const RaftMember* const member = FindRaftMember(membership_, id);
   return member == nullptr ? HostPort() : RaftAddressOf(*member);
 }

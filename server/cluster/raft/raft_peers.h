@@ -25,9 +25,10 @@ struct RaftLinkState {
   bool has_failed = false;                  // the latest connection, or attempt
   std::optional<std::int64_t> closed_at{};  // the tick; until the peer shows that it is alive
   std::string problem = "not connected yet";
-  std::optional<RaftSender> responder{};  // of the latest response, while that is recent
-  std::int64_t responded_at = 0;
-  Uuid incarnation_id{};  // of the latest response, however old
+  std::optional<RaftSender> responder{};       // of the latest response, while that is recent
+  std::int64_t responded_at = 0;               // at first, when the link was added
+  std::optional<RaftSender> last_responder{};  // however old
+  std::int64_t suspect_ticks = 0;              // for how long it may have led to the wrong node
 };
 
 // A controller of this quorum that was heard from, in a request or a response.
@@ -50,6 +51,12 @@ class RaftPeers {
   // Returns the addresses to stay connected to, if they have changed.
   std::optional<std::vector<HostPort>> UpdateLinks(const RaftMembership& membership);
 
+  // The connections that are due to be replaced, because a stale name may have led them to another
+  // node or quorum. Call it once a tick.
+  std::vector<HostPort> TakeSuspectLinks(const Uuid& quorum_id);
+  // The other voters that have not responded at their addresses for so long.
+  std::vector<std::int32_t> UnreachableVoters(std::int64_t ticks) const;
+
   // From the settings, else as the node has advertised it, else from the log. Port 0: unknown.
   HostPort AddressOf(RaftId id) const;
   HostPort own_address() const;
@@ -68,6 +75,9 @@ class RaftPeers {
  private:
   RaftLinkState* FindMutableLink(const HostPort& address);
   std::vector<HostPort> WantedAddresses() const;
+  bool IsSuspect(const RaftLinkState& link, const Uuid& quorum_id) const;
+  bool UsesOtherListener(const RaftSender& sender) const;
+  HostPort AddressOfSender(const RaftSender& sender) const;
 
   const RaftOptions& options_;
   std::int64_t now_ = 0;

@@ -44,6 +44,7 @@ class RaftReplica {
   void ChangeMembership(const RaftMembership& next);  // REQUIRES: can_change_membership()
   // Accepts no more appends in this term.
   void TransferLeadership(RaftId to);
+  bool has_resigned() const { return node_.term() == resigned_term_; }
 
   RaftNode& node() { return node_; }
   const RaftNode& node() const { return node_; }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/utf8.h"
 #include "server/cluster/controller/quorum_view.h"
 #include "server/metadata/metadata_records.h"
 
@@ -57,6 +58,16 @@ std::string ProblemOfVoter(const RaftDriver& driver, const RaftMember& voter) {
   return found.directory_id == voter.directory_id ? "" : "it has lost its metadata log";
 }
 
+std::string WhyLeaderCannotConnect(const RaftDriver& driver) {
+  for (const RaftLinkState& link : driver.peers().links()) {
+    const std::optional<RaftSender>& peer = link.responder;
+    if (!peer || peer->node_id != peer->leader_id || peer->link_problem.empty()) continue;
+    return "node " + std::to_string(peer->node_id) +
+           " reports: " + PrintableText(peer->link_problem);
+  }
+  return "no other process may have this node.id";
+}
+
 std::string ExplainMissingLeader(const RaftDriver& driver) {
   const RaftReplica& replica = *driver.replica();
   const bool others_have_leader =
@@ -67,8 +78,8 @@ std::string ExplainMissingLeader(const RaftDriver& driver) {
   if (replica.membership().members.empty() || others_have_leader) {
     const HostPort own = driver.peers().own_address();
     return "waiting for the active controller to reach this node at " +
-           HostAndPort(own.host, own.port) +
-           " and send the metadata log; no other process may have this node.id";
+           HostAndPort(own.host, own.port) + " and send the metadata log; " +
+           WhyLeaderCannotConnect(driver);
   }
   std::string missing;
   for (const RaftMember& member : replica.membership().members) {
@@ -85,16 +96,33 @@ std::string ExplainMissingLeader(const RaftDriver& driver) {
          " of " + std::to_string(voters) + " voters";
 }
 
-// Empty if it is ready.
-std::string ExplainUnready(const RaftDriver& driver) {
+// Some of the leader's messages still arrive, in its responses.
+bool IsCutOffFromLeader(const RaftDriver& driver) {
+  const RaftPeer* const leader = driver.peers().Find(driver.replica()->node().leader());
+  return driver.replica()->is_voter() && leader != nullptr &&
+         std::ranges::count(leader->sender.unreachable_voters, driver.identity().node_id) > 0;
+}
+
+// Empty if it has caught up.
+std::string ExplainMissingLog(const RaftDriver& driver) {
   const RaftReplica& replica = *driver.replica();
   const RaftLeader leader = driver.leader();
-  if (leader.id < BrokerId(0)) return ExplainMissingLeader(driver);
+  if (leader.id < BrokerId(0) || IsCutOffFromLeader(driver)) return ExplainMissingLeader(driver);
   if (replica.log().applied().end().epoch != leader.epoch) {
     return "waiting for the metadata log from the active controller";
   }
-  if (replica.is_voter() || !ShouldVote(replica.membership(), driver.options(), driver.self())) {
-    return "";
+  return "";
+}
+
+// Empty if it votes, or is meant to be an observer.
+std::string ExplainMissingVote(const RaftDriver& driver) {
+  const RaftReplica& replica = *driver.replica();
+  if (replica.is_voter()) return "";
+  const RaftSender self = driver.self();
+  if (!ShouldVote(replica.membership(), driver.options(), self)) {
+    if (!IsListedVoter(driver.options(), self.node_id, RaftAddressOf(self))) return "";
+    return "this node was removed from the quorum, but its settings list it as a voter: run "
+           "kafka-metadata-quorum add-controller, or set process.roles=broker";
   }
   return "waiting for the active controller to make this node a voter; a new node id needs "
          "kafka-metadata-quorum add-controller";
@@ -139,7 +167,9 @@ RaftStatus ReportRaftStatus(const RaftDriver& driver) {
   status.snapshot_end_offset = replica->log().snapshot().end_offset;
   status.snapshot_bytes = replica->log().snapshot().data.size();
   status.nodes = ReportRaftNodes(driver);
-  status.waiting_for = ExplainUnready(driver);
+  status.waiting_for = ExplainMissingLog(driver);
+  status.is_caught_up = status.waiting_for.empty();
+  if (status.is_caught_up) status.waiting_for = ExplainMissingVote(driver);
   status.is_ready = status.waiting_for.empty();
   return status;
 }

@@ -93,7 +93,7 @@ RaftStatus RaftService::status() const {
   RaftStatus latest = status_;
   if (phase_ == Phase::kRunning && Clock::System().Now() > status_time_ + kRaftStatusLifetime) {
     latest.leader = {.epoch = latest.leader.epoch};
-    latest.is_ready = false;
+    latest.is_ready = latest.is_caught_up = false;
     latest.waiting_for = "the controller is blocked, probably by a write to quorum/";
   }
   return latest;

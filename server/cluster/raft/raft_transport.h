@@ -28,6 +28,8 @@ class RaftTransport {
   virtual void Send(const HostPort& address, SharedBytes packet) = 0;
   // A peer has started: links that are down should retry without their backoff.
   virtual void RetryNow() = 0;
+  // Replaces an established connection, resolving the name again. Its close is not reported.
+  virtual void Reconnect(const HostPort& address) = 0;
 };
 
 }  // namespace gneiss::server

@@ -37,10 +37,11 @@ struct RaftOptions {
   // RemoveRaftVoter has removed it. Other controllers follow as observers.
   std::map<BrokerId, HostPort> voters{};
   // controller.quorum.bootstrap.servers. If `voters` is empty, the nodes at these addresses are the
-  // initial voter set.
+  // initial voter set, and count as listed there unless `joins_as_observer`.
   std::vector<HostPort> bootstrap_servers{};
-  bool auto_join = false;    // controller.quorum.auto.join.enable
-  std::string cluster_id{};  // the expected one; empty: any
+  bool joins_as_observer = false;  // gneiss.initial.controllers=none
+  bool auto_join = false;          // controller.quorum.auto.join.enable
+  std::string cluster_id{};        // the expected one; empty: any
   // False if this node has data of a cluster: with an empty store it only joins an existing quorum.
   bool may_bootstrap = true;
   std::chrono::milliseconds election_timeout{1000};  // randomized, up to twice as much
@@ -110,8 +111,8 @@ struct RaftStatus {
   std::size_t snapshot_bytes = 0;
   std::uint64_t leader_changes = 0;
   std::vector<RaftNodeStatus> nodes{};  // the members, this node included, one for each id
-  // A leader is known, a batch of its epoch is applied, and this node votes if it should.
-  bool is_ready = false;
+  bool is_caught_up = false;            // a leader is known, and a batch of its epoch is applied
+  bool is_ready = false;      // also, this node votes if the log or its settings say that it should
   std::string waiting_for{};  // unless ready: one sentence for an operator
 };
 

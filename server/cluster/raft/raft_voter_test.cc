@@ -90,6 +90,47 @@ TEST_F(RaftVoterTest, AClosedConnectionIsEnoughUnlessItComesBack) {
   EXPECT_TRUE(AwaitReady(400ms));
 }
 
+TEST_F(RaftVoterTest, ReplacesConnectionsThatAStaleNameLedToAnotherNodeOrCluster) {
+  constexpr int kForeign = 9;
+  cluster_.options(kForeign).node_id = BrokerId(2);
+  cluster_.options(kForeign).voters = {{BrokerId(2), RaftTestCluster::AddressOf(kForeign)}};
+  for (const std::map<int, int>& names : {std::map<int, int>{{2, 3}, {3, 2}}, {{2, kForeign}}}) {
+    for (const int node : {1, 2, 3}) cluster_.Kill(node);
+    Restart(kForeign);
+    cluster_.network().stale_names = names;
+    ASSERT_TRUE(cluster_.StartAll());
+    EXPECT_FALSE(AwaitReady(3s));
+    cluster_.network().stale_names.clear();
+    EXPECT_TRUE(AwaitReady());
+  }
+}
+
+TEST_F(RaftVoterTest, ALeaderThatNoVoterCanConnectToHandsOverOnce) {
+  const int old = leader();
+  for (const int node : {1, 2, 3}) cluster_.network().firewalled.insert({node, old});
+  cluster_.Run(3s);
+  EXPECT_NE(leader(), old);
+  const RaftLeader elected = StatusOf(leader()).leader;
+  cluster_.Run(20s);
+  EXPECT_EQ(StatusOf(leader()).leader, elected);
+  EXPECT_FALSE(StatusOf(old).is_ready);
+}
+
+TEST_F(RaftVoterTest, LeadershipMovesToTheVoterThatAllReach) {
+  const int third = follower() % 3 + 1;
+  cluster_.network().firewalled = {{follower(), leader()}};
+  cluster_.Run(3s);
+  EXPECT_EQ(leader(), third);
+  EXPECT_TRUE(AwaitReady());
+}
+
+TEST_F(RaftVoterTest, AVoterThatReachesNobodyIsNotMadeTheLeader) {
+  const RaftLeader elected = StatusOf(leader()).leader;
+  for (const int node : {1, 2, 3}) cluster_.network().firewalled.insert({follower(), node});
+  cluster_.Run(20s);
+  EXPECT_EQ(StatusOf(leader()).leader, elected);
+}
+
 TEST_F(RaftVoterTest, TransfersLeadershipAtShutdown) {
   const int old = leader();
   cluster_.voter(old).BeginShutdown();
@@ -186,8 +227,11 @@ TEST_F(RaftVoterTest, AddsAndRemovesVoters) {
   cluster_.Kill(removed);
   cluster_.Run(301s);
   EXPECT_EQ(StatusOf(leader()).nodes.size(), 3U);
-  StartAll();
+  ASSERT_TRUE(cluster_.Start(removed));
+  EXPECT_FALSE(AwaitReady());
+  EXPECT_THAT(StatusOf(removed).waiting_for, ::testing::HasSubstr("was removed from the quorum"));
   EXPECT_EQ(AddVoter(removed), ErrorCode::kNone);
+  EXPECT_TRUE(AwaitReady());
 }
 
 std::vector<std::set<int>> VoterSetsIn(const SharedBytes& batches) {
@@ -247,8 +291,9 @@ TEST_F(RaftVoterTest, RefusesARemovalThatLeavesNoRunningMajority) {
   cluster_.Run(100ms);
   EXPECT_EQ(RemoveVoter(leader()), ErrorCode::kInvalidRequest);
   EXPECT_EQ(RemoveVoter(dead), ErrorCode::kNone);
-  EXPECT_EQ(RemoveVoter(leader()), ErrorCode::kNone);
-  ASSERT_TRUE(AwaitReady());
+  const int removed = leader();
+  EXPECT_EQ(RemoveVoter(removed), ErrorCode::kNone);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.leader().value_or(removed) != removed; }));
   EXPECT_EQ(RemoveVoter(leader()), ErrorCode::kInvalidRequest);
 }
 

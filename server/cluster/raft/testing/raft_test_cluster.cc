@@ -22,6 +22,8 @@ struct RaftTestCluster::Node final : RaftTransport {
     if (links.contains(address.port)) cluster.SendRequest(id, address.port, packet);
   }
   void RetryNow() override {}
+  void Reconnect(const HostPort& address) override { links[address.port] = 0; }
+  int TargetOf(int name) const { return misdirected.contains(name) ? misdirected.at(name) : name; }
 
   bool is_awake() const { return voter != nullptr && !is_paused; }
 
@@ -31,7 +33,8 @@ struct RaftTestCluster::Node final : RaftTransport {
   MemoryQuorumStore store;
   std::unique_ptr<RaftVoter> voter;
   std::shared_ptr<RaftListener> listener;
-  std::map<int, int> links;  // to the incarnation that it is connected to; 0: none
+  std::map<int, int> links;        // to the incarnation that it is connected to; 0: none
+  std::map<int, int> misdirected;  // the stale names, as each link has resolved its own
   std::vector<Delivery> held;
   int incarnation = 0;
   std::uint64_t steps = 0;
@@ -126,10 +129,12 @@ bool RaftTestCluster::Chance(double probability) {
   return probability > 0 && std::bernoulli_distribution(probability)(random_);
 }
 
-void RaftTestCluster::SendRequest(int from, int to, const SharedBytes& packet) {
+void RaftTestCluster::SendRequest(int from, int name, const SharedBytes& packet) {
+  const int to = NodeOf(from).TargetOf(name);
+  if (network_.firewalled.contains({from, to})) return;
   const auto receive_response = [=, this,
                                  incarnation = NodeOf(from).incarnation](const SharedBytes& bytes) {
-    if (NodeOf(from).incarnation == incarnation) voter(from).OnResponse(AddressOf(to), bytes);
+    if (NodeOf(from).incarnation == incarnation) voter(from).OnResponse(AddressOf(name), bytes);
   };
   const auto respond = [=, this](const protocol::RaftExchangeResponse& response) {
     if (response.error_code == 0) Transmit(to, from, response.packet, receive_response);
@@ -155,15 +160,19 @@ void RaftTestCluster::Transmit(int from, int to, const SharedBytes& packet,
 }
 
 void RaftTestCluster::ReportLinks(Node& node) {
-  for (auto& [to, connected] : node.links) {
+  for (auto& [name, connected] : node.links) {
+    if (connected == 0)
+      node.misdirected[name] =
+          network_.stale_names.contains(name) ? network_.stale_names.at(name) : name;
+    const int to = node.TargetOf(name);
     if (network_.cut.contains({node.id, to}) || network_.cut.contains({to, node.id})) continue;
     const int incarnation = is_running(to) ? NodeOf(to).incarnation : 0;
     if (incarnation != 0 && connected == incarnation) continue;
     if (std::exchange(connected, incarnation) != 0) {
-      node.voter->OnLinkEvent(AddressOf(to), RaftLinkEvent::kClosed, "closed");
+      node.voter->OnLinkEvent(AddressOf(name), RaftLinkEvent::kClosed, "closed");
     }
     const auto event = incarnation == 0 ? RaftLinkEvent::kRefused : RaftLinkEvent::kConnected;
-    node.voter->OnLinkEvent(AddressOf(to), event, "Connection refused");
+    node.voter->OnLinkEvent(AddressOf(name), event, "Connection refused");
   }
 }
 

@@ -33,7 +33,9 @@ class RaftTestCluster {
     double duplication = 0;
     double delay = 0;
     std::chrono::milliseconds delay_max{1500};
-    std::set<std::pair<int, int>> cut{};                            // from, to
+    std::set<std::pair<int, int>> cut{};         // from, to
+    std::set<std::pair<int, int>> firewalled{};  // likewise, but responses pass
+    std::map<int, int> stale_names{};  // new connections to the first node reach the second
     std::function<void(int from, int to, SharedBytes&)> rewrite{};  // sees each packet on arrival
   };
 
@@ -78,7 +80,7 @@ class RaftTestCluster {
   Node& NodeOf(int node);
   void Step();
   void ReportLinks(Node& node);
-  void SendRequest(int from, int to, const SharedBytes& packet);
+  void SendRequest(int from, int name, const SharedBytes& packet);
   void Transmit(int from, int to, const SharedBytes& packet,
                 const std::function<void(const SharedBytes&)>& receive);
   bool Chance(double probability);
