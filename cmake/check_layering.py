@@ -36,7 +36,7 @@ FOLDERS = {
     "server/controller_server":
         "broker handlers handlers/common admin/metrics cluster/quorum cluster/raft "
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
-        "config metadata base/loops engine/stores <boost/asio>",
+        "cluster/migration security config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
         "registry/rest registry/service "
         "seed set_aside "

@@ -10,6 +10,7 @@
 #include <iostream>
 #include <memory>
 #include <new>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -40,7 +41,10 @@
 #include "server/commands/throw_away_copy.h"
 #include "server/commands/tool_command.h"
 #include "server/config/broker_config_parser.h"
+#include "server/config/log_dirs.h"
+#include "server/config/process_roles.h"
 #include "server/controller_server/controller_server.h"
+#include "server/controller_server/join_listener.h"
 #include "server/net/dispatch/api_table_text.h"
 
 namespace gneiss::server {
@@ -73,11 +77,13 @@ void RaiseFileLimit() {
 struct RunningRoles {
   std::unique_ptr<ControllerServer> controller;
   std::unique_ptr<BrokerImpl> broker;
+  std::unique_ptr<JoinListener> join_listener;  // in place of the controller of a sole voter
 
   const BrokerConfig& config() const {
     return broker != nullptr ? broker->config() : controller->config();
   }
-  Status Stop() const {
+  Status Stop() {
+    join_listener.reset();
     const Status of_broker = broker != nullptr ? broker->Stop() : Status();
     const Status of_controller = controller != nullptr ? controller->Stop() : Status();
     return of_broker ? of_controller : of_broker;
@@ -157,7 +163,7 @@ SlowWork::Text DoingWith(std::string what, std::vector<std::filesystem::path> di
 }
 
 // A signal ends a start that takes long. What is on disk is as after a kill: nothing is lost.
-Result<RunningRoles> Start(BrokerOptions options, const CommandLine& line) {
+Result<RunningRoles> Start(BrokerOptions options, const CommandLine& line, bool starts_sole_voter) {
   const bool is_copy = !line.from.empty();
   std::function<void(int)> on_signal;
   if (!is_copy) {  // else it waits: who removed the copy now would race with who makes files in it
@@ -174,33 +180,83 @@ Result<RunningRoles> Start(BrokerOptions options, const CommandLine& line) {
                                 : "starting: the data is being opened";
   const SlowWork slow(DoingWith(doing, options.config.log_dirs), std::move(on_signal));
   if (line.found) GNEISS_RETURN_IF_ERROR(BootstrapFromMetadata(options.config, line.found_from));
+  if (starts_sole_voter) {
+    GNEISS_RETURN_IF_ERROR(BootstrapFromStandalone(options.config));
+  }
   return StartRoles(std::move(options));
+}
+
+constexpr int kJoinSignal = SIGUSR1;  // sent to the main thread only
+
+// The broker is of use without it.
+void ListenForJoins(const BrokerConfig& sole_voter, RunningRoles& roles, sigset_t& signals) {
+  ::sigaddset(&signals, kJoinSignal);
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  auto started = JoinListener::Start(sole_voter, *roles.broker, [thread = ::pthread_self()] {
+    ::pthread_kill(thread, kJoinSignal);
+  });
+  LOG_IF(WARNING, !started) << "no other node can join this broker: " << started.error().detail;
+  if (started) roles.join_listener = std::move(*started);
+}
+
+// Returns a stop signal, or kJoinSignal if the node should start its quorum.
+int AwaitSignal(const sigset_t& signals, JoinListener* joins) {
+  while (true) {
+    int signal = 0;
+    ::sigwait(&signals, &signal);
+    if (signal != kJoinSignal) return signal;
+    if (joins == nullptr || !joins->TakeJoinRequest()) continue;
+    const Status possible = joins->CheckCanStartQuorum();
+    if (possible) return signal;
+    LOG_EVERY_T(ERROR, 10) << "another node wants to join, but this broker stays standalone: "
+                           << possible.error().detail;
+  }
+}
+
+void StopOrExit(RunningRoles& roles, std::unique_ptr<ThrowAwayCopy>& copy) {
+  const Status stopped = [&] {
+    const SlowWork slow([] { return std::string("stopping: flushing data to disk"); });
+    return roles.Stop();
+  }();
+  if (stopped) return;
+  LOG(ERROR) << stopped.error().detail;
+  copy.reset();
+  google::FlushLogFiles(google::GLOG_INFO);
+  std::_Exit(EXIT_FAILURE);  // parts of the broker may still be in use
 }
 
 // REQUIRES: the signals that stop the process are blocked.
 int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const CommandLine& line) {
-  const sigset_t signals = StopSignals();
   RaiseFileLimit();
-  const Result<RunningRoles> roles = Start(std::move(options), line);
+  const std::optional<BrokerConfig> sole_voter =
+      copy == nullptr ? SoleVoterConfig(line.properties, options.config) : std::nullopt;
+  const bool has_quorum = sole_voter && HasQuorumDirectory(options.config);
+  if (has_quorum) options.config = *sole_voter;
+  Result<RunningRoles> roles = Start(options, line, has_quorum);
   if (!roles) return Refuse(roles.error());
+  sigset_t signals = StopSignals();
+  if (sole_voter && roles->controller == nullptr) ListenForJoins(*sole_voter, *roles, signals);
   Announce(*roles);
   if (line.as_kafka) AnnounceAsKafka(roles->config());
 
-  int signal = 0;
-  ::sigwait(&signals, &signal);
+  int signal = AwaitSignal(signals, roles->join_listener.get());
+  signals = StopSignals();
+  if (signal == kJoinSignal) {
+    LOG(WARNING)
+        << "another node wants to join: restarting with a controller quorum. Existing topics, "
+           "including internal ones, keep one replica until they are reassigned topics="
+        << roles->broker->metadata().image()->topics().size();
+    StopOrExit(*roles, copy);
+    roles->broker.reset();
+    options.config = *sole_voter;
+    roles = Start(options, line, /*starts_sole_voter=*/true);
+    if (!roles) return Refuse(roles.error());
+    signal = AwaitSignal(signals, nullptr);
+  }
   is_stopping = true;
   LOG(INFO) << "stopping signal=" << signal;
   ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // a second one ends the process at once
-  const Status stopped = [&] {
-    const SlowWork slow([] { return std::string("stopping: flushing data to disk"); });
-    return roles->Stop();
-  }();
-  if (!stopped) {
-    LOG(ERROR) << stopped.error().detail;
-    copy.reset();
-    google::FlushLogFiles(google::GLOG_INFO);
-    std::_Exit(EXIT_FAILURE);  // parts of the broker may still be in use
-  }
+  StopOrExit(*roles, copy);
   LOG(INFO) << "stopped";
   return has_controller_failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
@@ -230,6 +286,8 @@ int Main(int argc, char** argv) {
   }
   google::InitGoogleLogging(argv[0]);
   LogMessagesOnOneLine();
+  if (line->found && IsStandaloneVoter(Properties(line->properties)))
+    line->properties[kQuorumEnableKey] = "true";
   Result<ParsedBrokerConfig> parsed =
       line->standalone ? ParseBrokerConfig(line->properties) : ParseNodeConfig(line->properties);
   if (!parsed) return Refuse(parsed.error());

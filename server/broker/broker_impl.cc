@@ -27,12 +27,14 @@
 #include "server/cluster/controller/log_replay.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/lost_placements.h"
+#include "server/cluster/member/metadata_warnings.h"
 #include "server/cluster/member/node_identity.h"
 #include "server/config/broker_config_parser.h"
 #include "server/config/effective_config.h"
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
+#include "server/metadata/metadata_recovery.h"
 #include "server/metadata/topic_link.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/registry/service/schema_registry.h"
@@ -197,8 +199,10 @@ Status BrokerImpl::OpenData() {
     GNEISS_RETURN_IF_ERROR(seed::SeedMarker::CheckAbsent(AllDataDirectories(config_)));
   GNEISS_RETURN_IF_ERROR(config_.quorum ? JoinOthers(clean_epoch) : OpenOwnMetadata());
   FollowDynamicConfig();
+  WarnOfClusterConfigs(config_, MetadataImage(), *metadata_->image());
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     deleted_names_.Follow(before, after);
+    WarnOfClusterConfigs(config_, before, after);
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
   set_aside_ = std::make_unique<SetAsideService>(
@@ -258,6 +262,10 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
                                                        .clean_epoch = clean_epoch}));
   metadata_ = &cluster_->member();
   controller_ = &cluster_->controller();
+  const Offset kept_offset = CheckpointOffset(engine_->metadata_log(), *kept);
+  for (const std::string& change : ChangesLostInRecovery(*kept, kept_offset, *metadata_->image())) {
+    LOG(ERROR) << "the recovered metadata is older than this broker's, in which " << change;
+  }
   return cluster_->FindBlankReplicas(*engine_, *kept);
 }
 
@@ -536,12 +544,13 @@ Readiness BrokerImpl::CheckReadiness() const {
   if (!listeners_are_open_)
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
   Readiness readiness = ReadinessOf(*engine_, *groups_, *transactions_, connection_counts_);
+  if (IsInRecovery(*metadata_->image())) readiness.text += std::string(kRecoveryNotice) + "\n";
   if (cluster_ == nullptr) return readiness;
   readiness = cluster_->AwaitReplicas(std::move(readiness), *engine_, *partitions_);
   const ClusterMember& member = cluster_->member();
   return AmongOthers(std::move(readiness), *metadata_->image(), config_.node_id,
                      {.is_serving = member.is_serving(),
-                      .is_heard = member.is_heard(),
+                      .is_heard = member.reaches_controller(),
                       .lacks_most = cluster_->lacks_most()},
                      std::bind_front(&LedPartitions::Fetches, &cluster_->replication().led()));
 }

@@ -27,6 +27,7 @@
 #include "server/commands/tool_command.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
+#include "server/config/process_roles.h"
 #include "server/config/properties_file.h"
 #include "server/security/scram_user.h"
 
@@ -347,6 +348,8 @@ Status AddPassage(CommandLine& line) {
     line.properties["process.roles"] = "broker,controller";
     line.properties.erase("controller.quorum.voters");
     line.properties.erase(kInitialControllersKey);
+    line.properties.erase(kQuorumEnableKey);
+    line.properties.erase("default.replication.factor");
     line.properties.erase("controller.quorum.bootstrap.servers");
   }
   return {};

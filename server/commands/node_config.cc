@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include <glog/logging.h>
 #include "server/base/text.h"
 #include "server/config/bootstrap_file.h"
 #include "server/config/process_roles.h"
@@ -39,6 +40,22 @@ Result<ParsedBrokerConfig> ParseNodeConfig(ConfigMap properties) {
     parsed.config.first_cluster_id = formatted[kBootstrapStandaloneClusterId];
   }
   return parsed;
+}
+
+std::optional<BrokerConfig> SoleVoterConfig(ConfigMap properties, const BrokerConfig& standalone) {
+  if (standalone.quorum || !IsStandaloneVoter(Properties(standalone.static_values)))
+    return std::nullopt;
+  properties[kQuorumEnableKey] = "true";
+  properties.try_emplace("node.id", std::to_string(standalone.node_id.value()));
+  Result<ParsedBrokerConfig> parsed = ParseBrokerConfig(properties);
+  if (!parsed) {
+    LOG(WARNING) << "no other node can join this broker: " << parsed.error().detail;
+    return std::nullopt;
+  }
+  // Without the given cluster id: that of the data stays, as for the standalone broker.
+  parsed->config.first_scram_users = standalone.first_scram_users;
+  parsed->config.host_gateway = standalone.host_gateway;
+  return std::move(parsed->config);
 }
 
 }  // namespace gneiss::server

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/commands/quorum_commands.h"
 
+#include <algorithm>
 #include <system_error>
 #include <utility>
 
 #include <sys/stat.h>
 
+#include "engine/api/membership.h"
 #include "engine/files/small_files.h"
 #include "server/broker/cluster_node.h"
 #include "server/broker/data_at_start.h"
@@ -28,6 +30,15 @@ Status BootstrapFromMetadata(BrokerConfig config,
                      .data = data,
                      .kafka_directories = std::move(kafka_directories),
                      .survey = [&] { return SurveyControllers(config, peers); }});
+}
+
+Status BootstrapFromStandalone(BrokerConfig config) {
+  if (std::ranges::any_of(config.log_dirs, engine::HasOwner)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData data, FindDataOf(config));
+  return SeedQuorum({.config = config,
+                     .data = data,
+                     .survey = [] { return ControllerSurvey(); },
+                     .is_standalone_only = true});
 }
 
 Status ExportMetadata(BrokerConfig config, const std::filesystem::path& to, std::ostream& out) {

@@ -20,4 +20,7 @@ Status BootstrapFromMetadata(BrokerConfig config,
 // a snapshot file that Apache Kafka's controllers start on.
 Status ExportMetadata(BrokerConfig config, const std::filesystem::path& to, std::ostream& out);
 
+// The same for a sole voter, if its data is still that of a standalone broker.
+Status BootstrapFromStandalone(BrokerConfig config);
+
 }  // namespace gneiss::server

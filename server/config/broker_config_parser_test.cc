@@ -50,7 +50,7 @@ TEST(BrokerConfigParserTest, AStockCombinedNodesFileWorks) {
   EXPECT_EQ(parsed.config.advertised_listeners[0].host, "localhost");
   EXPECT_THAT(parsed.config.log_dirs, ElementsAre("/tmp/a", "/tmp/b"));
   EXPECT_EQ(parsed.config.group_initial_rebalance_delay.count(), 0);
-  EXPECT_THAT(parsed.warnings, ElementsAre(HasSubstr("CONTROLLER")));
+  EXPECT_THAT(parsed.warnings, IsEmpty());
 }
 
 TEST(BrokerConfigParserTest, ABrokerThatMayBeMeantForAClusterWarnsThatItRunsAlone) {

@@ -41,7 +41,7 @@ Result<std::vector<ListenerConfig>> BrokerListeners(const Properties& properties
   std::vector<ListenerConfig> listeners;
   for (ListenerConfig& listener : all) {
     if (std::ranges::find(controllers, listener.name) != controllers.end()) {
-      if (IsQuorumController(properties)) continue;
+      if (IsQuorumController(properties) || IsStandaloneVoter(properties)) continue;
       warnings.push_back(std::string(key) + ": " + listener.name +
                          " is a controller's listener and is ignored: this broker is standalone");
       continue;

@@ -12,8 +12,10 @@
 #include "protocol/base/nearest_name.h"
 #include "server/base/text.h"
 #include "server/config/console_keys.h"
+#include "server/config/process_roles.h"
 #include "server/config/registry_keys.h"
 #include "server/config/share_keys.h"
+#include "server/metadata/metadata_recovery.h"
 
 namespace gneiss::server {
 namespace {
@@ -272,6 +274,9 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (name == kInitialControllersKey || name == kBootstrapFeaturesKey) {
     return {.name = name, .dynamic = false};
   }
+  if (name == kRecoveryKey) return {.name = name, .type = ConfigType::kLong, .allowed = "0.."};
+  if (name == kQuorumEnableKey)
+    return {.name = name, .type = ConfigType::kBoolean, .dynamic = false};
   if (name == kJaasFileKey) return {.name = name, .dynamic = false};  // a path is no secret
   ConfigKey key{.name = name, .type = ConfigType::kUnknown, .dynamic = false};
   if (const ConfigKey* base = FindBrokerKey(ListenerKeyBase(name))) {

@@ -22,7 +22,8 @@ bool HasControllerRole(const Properties& properties) {
 
 bool IsQuorumController(const Properties& properties) {
   if (!HasControllerRole(properties)) return false;
-  if (!HasBrokerRole(properties)) return true;
+  if (!HasBrokerRole(properties) || ConfigBoolean(properties.Text(kQuorumEnableKey, "false")))
+    return true;
   const auto count = [&properties](const char* key) {
     return Distinct(SplitList(properties.Text(key, ""))).size();
   };
@@ -31,6 +32,13 @@ bool IsQuorumController(const Properties& properties) {
   if (const std::size_t voters = count("controller.quorum.voters"); voters > 0) return voters > 1;
   return count(kInitialControllersKey) > 1 ||
          (servers > 0 && properties.Find(kInitialControllersKey) == kNoInitialControllers);
+}
+
+bool IsStandaloneVoter(const Properties& properties) {
+  const auto has = [&properties](const char* key) { return !properties.Text(key, "").empty(); };
+  return HasControllerRole(properties) && !IsQuorumController(properties) &&
+         !has(kQuorumEnableKey) && has("controller.listener.names") &&
+         (has("controller.quorum.voters") || has("controller.quorum.bootstrap.servers"));
 }
 
 }  // namespace gneiss::server

@@ -6,7 +6,10 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_server.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/discovery_handlers.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/envelope_handler.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/envelope_handler.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/join_apis.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/join_listener.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/startup_logins.cc)
 
 if(GNEISS_TESTS AND TARGET gneiss_raft)
   gneiss_test(controller_server_test

@@ -39,7 +39,14 @@ boost::asio::awaitable<protocol::FetchSnapshotResponse> ServeClusterAction(
 
 boost::asio::awaitable<protocol::RaftExchangeResponse> ServeClusterAction(
     RequestContext& ctx, protocol::RaftExchangeRequest request) {
-  return AskRaft<protocol::RaftExchangeResponse>(ctx, std::move(request));
+  const bool wants_checkpoint = request.wants_checkpoint;
+  auto response = co_await AskRaft<protocol::RaftExchangeResponse>(ctx, std::move(request));
+  if (wants_checkpoint) {
+    const EncodedCheckpoint& checkpoint = ControllerServerOf(ctx).broker_checkpoint();
+    response.checkpoint = checkpoint.data;
+    response.checkpoint_offset = checkpoint.offset.value();
+  }
+  co_return response;
 }
 
 boost::asio::awaitable<protocol::BrokerHeartbeatResponse> ServeClusterAction(

@@ -90,7 +90,17 @@ static_assert(ControllerHandlers::KeysRise());
 // controller, whereas an authorization error would be final.
 asio::awaitable<Status> ServeIfAuthorizable(RequestContext& ctx, wire::Reader in,
                                             wire::Writer& out) {
-  if (!ControllerServerOf(ctx).HasLoadedMetadata() && !AccessOf(ctx).has_all()) {
+  ControllerServer& server = ControllerServerOf(ctx);
+  const bool is_loaded = server.HasLoadedMetadata();
+  const bool is_raft = ctx.api_key() == ApiKey::kRaftExchange;
+  if ((is_loaded || !is_raft) && UsesSasl(ctx.connection().protocol) &&
+      server.startup_logins().IsUnconfirmed(*server.metadata().image(),
+                                            ctx.connection().principal.name)) {
+    co_return Fail(Errc::kInvalidArgument, Quotable(ctx.principal().ToString()) +
+                                               " is in --add_scram, but not in the metadata log");
+  }
+  if (!is_loaded && !AccessOf(ctx).has_all()) {
+    if (is_raft) server.startup_logins().NoteDeniedVoter(ctx.principal().ToString());
     co_return Fail(Errc::kInvalidArgument,
                    Quotable(ctx.principal().ToString()) +
                        " is not in super.users, and this controller has not loaded the ACLs yet");

@@ -8,6 +8,7 @@
 #include "engine/api/membership.h"
 #include "server/broker/data_at_start.h"
 #include "server/cluster/controller/node_properties.h"
+#include "server/cluster/migration/broker_log.h"
 
 namespace gneiss::server {
 namespace {
@@ -36,7 +37,8 @@ Status CheckDataOwner(const engine::Membership& owner, const BrokerConfig& confi
   if (owner.node_id.empty()) {
     return refuse(
         "a standalone broker: add --found to grow it into a new cluster, add --join to migrate its "
-        "data into a running one");
+        "data into a running one, list only this node in controller.quorum.voters to keep it "
+        "standalone");
   }
   const std::string node_id = std::to_string(config.node_id.value());
   if (owner.node_id != node_id) {
@@ -65,6 +67,17 @@ Result<ControllerDirectory> OpenControllerDirectory(BrokerConfig& config,
   config.first_cluster_id = owner.cluster_id;
   directory.has_cluster_data = true;
   return directory;
+}
+
+Result<EncodedCheckpoint> ReadBrokerCheckpoint(BrokerConfig config) {
+  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, FindDataOf(config));
+  std::unique_ptr<engine::DataDirectory> claim;
+  if (config.has_broker_role) {
+    GNEISS_ASSIGN_OR_RETURN(claim, engine::DataDirectory::Claim(found.metadata_dir));
+  }
+  GNEISS_ASSIGN_OR_RETURN(const auto log, engine::OpenFoundMetadata(found));
+  if (log == nullptr) return EncodedCheckpoint();
+  return EncodeCheckpoint(*log);
 }
 
 }  // namespace gneiss::server

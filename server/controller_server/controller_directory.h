@@ -5,6 +5,7 @@
 
 #include "engine/stores/data_directory.h"
 #include "protocol/base/result.h"
+#include "server/cluster/raft/quorum_probe.h"
 #include "server/config/broker_config.h"
 
 namespace gneiss::server {
@@ -22,5 +23,8 @@ struct ControllerDirectory {
 // Errors are sentences for an operator.
 Result<ControllerDirectory> OpenControllerDirectory(BrokerConfig& config,
                                                     StandaloneData standalone);
+
+// REQUIRES: the controller's directory is open, and the node's broker has not started.
+Result<EncodedCheckpoint> ReadBrokerCheckpoint(BrokerConfig config);
 
 }  // namespace gneiss::server

@@ -19,6 +19,7 @@
 #include "server/config/properties.h"
 #include "server/controller_server/controller_apis.h"
 #include "server/controller_server/controller_metrics.h"
+#include "server/metadata/metadata_recovery.h"
 #include "server/net/client/peer_security.h"
 
 namespace gneiss::server {
@@ -54,6 +55,7 @@ RaftOptions RaftOptionsOf(const BrokerConfig& config, const ControllerDirectory&
   options.listener_name = own.name;
   options.voters = controller.voters;
   options.bootstrap_servers = config.quorum->servers;
+  options.joins_as_observer = controller.initial_voters == InitialVoters::kNone;
   options.auto_join = controller.auto_join;
   options.cluster_id = config.first_cluster_id;
   options.may_bootstrap =
@@ -97,6 +99,7 @@ Result<std::unique_ptr<ControllerServer>> ControllerServer::Start(ControllerServ
                           OpenControllerDirectory(self->config_, options.standalone_data));
   GNEISS_RETURN_IF_ERROR(self->OpenQuorum(std::move(options.on_failure)));
   GNEISS_RETURN_IF_ERROR(self->CheckVotersCanAuthenticate());
+  self->LoadBrokerCheckpoint();
   GNEISS_RETURN_IF_ERROR(self->Serve());
   return self;
 }
@@ -141,12 +144,10 @@ ScramAccounts ControllerServer::Accounts() {
   ScramAccounts accounts = security_.Accounts();
   accounts.users = [this](const std::string& name,
                           ScramMechanism mechanism) -> std::optional<ScramCredential> {
+    const bool is_loaded = HasLoadedMetadata();
     const MetadataImagePtr image = controller_->image();
-    if (HasBootstrapRecords(*image)) return image->FindScramCredential(name, mechanism);
-    for (const ScramUser& user : config_.first_scram_users) {
-      if (user.name == name && user.mechanism == mechanism) return user.credential;
-    }
-    return std::nullopt;
+    return is_loaded ? image->FindScramCredential(name, mechanism)
+                     : startup_logins_.Find(*image, name, mechanism);
   };
   return accounts;
 }
@@ -199,6 +200,14 @@ Status ControllerServer::CheckVotersCanAuthenticate() const {
               "--add_scram='SCRAM-SHA-256=[name=NAME,password=PASSWORD]'");
 }
 
+void ControllerServer::LoadBrokerCheckpoint() {
+  if (!directory_.has_cluster_data || raft_->status().high_watermark > Offset(0)) return;
+  const Result<EncodedCheckpoint> read = ReadBrokerCheckpoint(config_);
+  LOG_IF(ERROR, !read) << "a recovery cannot use this node's metadata checkpoint error="
+                       << read.error().detail;
+  broker_checkpoint_ = read.value_or(EncodedCheckpoint());
+}
+
 Status ControllerServer::Serve() {
   if (!config_.has_broker_role) {
     GNEISS_RETURN_IF_ERROR(admin_.Start(Sources()));
@@ -220,7 +229,7 @@ std::string ControllerServer::cluster_id() const {
 
 bool ControllerServer::HasLoadedMetadata() const {
   if (!HasBootstrapRecords(*controller_->image())) return false;
-  if (!has_loaded_metadata_ && (controller_->is_active() || raft_->status().is_ready)) {
+  if (!has_loaded_metadata_ && (controller_->is_active() || raft_->status().is_caught_up)) {
     has_loaded_metadata_ = true;
   }
   return has_loaded_metadata_;
@@ -233,9 +242,13 @@ bool ControllerServer::LacksQuorum() const {
 
 Readiness ControllerServer::CheckReadiness() const {
   const RaftStatus status = raft_->status();
-  if (!status.is_ready) return {.ready = false, .text = "not ready\n" + status.waiting_for + "\n"};
+  if (!status.is_ready) {
+    const std::string denial = HasLoadedMetadata() ? "" : startup_logins_.ExplainDenial();
+    return {.ready = false, .text = "not ready\n" + status.waiting_for + "\n" + denial};
+  }
   if (!HasLoadedMetadata()) return {.ready = false, .text = "not ready\nloading the metadata\n"};
-  return {.ready = true, .text = "ready\n"};
+  if (!IsInRecovery(*controller_->image())) return {.ready = true, .text = "ready\n"};
+  return {.ready = true, .text = "ready\n" + std::string(kRecoveryNotice) + "\n"};
 }
 
 void ControllerServer::AddMetricsTo(MetricFamilies& out, TlsByListener& tls) const {

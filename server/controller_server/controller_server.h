@@ -13,6 +13,7 @@
 #include "server/cluster/quorum/quorum_controller.h"
 #include "server/cluster/raft/raft_service.h"
 #include "server/controller_server/controller_directory.h"
+#include "server/controller_server/startup_logins.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/net/listener_set.h"
 #include "server/net/work_loops.h"
@@ -47,6 +48,9 @@ class ControllerServer final : public ApiServer, public ColocatedController {
   std::string cluster_id() const;  // empty: not known yet
   // Whether it has caught up with a leader since it started. Until then its ACLs may be incomplete.
   bool HasLoadedMetadata() const;
+  StartupLogins& startup_logins() { return startup_logins_; }
+  // For a recovery by another node. None unless this one has started without a metadata log.
+  const EncodedCheckpoint& broker_checkpoint() const { return broker_checkpoint_; }
 
   const BrokerConfig& config() const override { return config_; }
   Clock& clock() const override { return Clock::System(); }
@@ -66,6 +70,7 @@ class ControllerServer final : public ApiServer, public ColocatedController {
   Status Bind();
   Status OpenQuorum(RaftService::FailureHandler on_failure);
   Status CheckVotersCanAuthenticate() const;
+  void LoadBrokerCheckpoint();
   Status Serve();
   PageSources Sources();
   std::string MetricsText() const;
@@ -74,6 +79,8 @@ class ControllerServer final : public ApiServer, public ColocatedController {
   // In order of construction: what is above outlives what is below.
   BrokerConfig config_;  // constant once Start has completed it
   ControllerDirectory directory_;
+  EncodedCheckpoint broker_checkpoint_;  // constant once it listens
+  StartupLogins startup_logins_{config_};
   ComplaintLog complaints_{Clock::System()};
   NodeSecurity security_;
   LiveTasks tasks_;

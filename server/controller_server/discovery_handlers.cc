@@ -32,10 +32,14 @@ std::map<BrokerId, HostPort> ControllerAddresses(const RequestContext& ctx,
                                                  const RaftStatus& status) {
   const std::string& listener = ctx.connection().listener;
   std::map<BrokerId, HostPort> addresses;
-  if (listener == ctx.server().config().quorum->listener_name) {
-    for (const RaftNodeStatus& node : status.nodes) addresses[node.id] = node.address;
-  }
   const MetadataImagePtr image = ctx.server().metadata().image();
+  if (listener == ctx.server().config().quorum->listener_name) {
+    for (const RaftNodeStatus& node : status.nodes) {
+      // A removed voter stays a learner for minutes, but its id is free once it is unregistered.
+      if (node.is_voter || image->controllers().contains(node.id))
+        addresses[node.id] = node.address;
+    }
+  }
   for (const auto& [id, registration] : image->controllers()) {
     for (const auto& endpoint : registration.end_points) {
       if (endpoint.name == listener)
@@ -49,17 +53,23 @@ std::map<BrokerId, HostPort> ControllerAddresses(const RequestContext& ctx,
 
 asio::awaitable<ApiVersionsHandler::Response> ControllerApiVersionsHandler::Handle(
     RequestContext& ctx, Request request) {
+  co_return Describe(ctx, request, ControllerServerOf(ctx).cluster_id(), ControllerApis());
+}
+
+ApiVersionsHandler::Response ControllerApiVersionsHandler::Describe(
+    RequestContext& ctx, const Request& request, std::string_view cluster_id,
+    std::span<const ServedApi> apis) {
   Response response;
-  response.error_code = ToWire(AcceptClient(ctx, request, ControllerServerOf(ctx).cluster_id()));
-  if (response.error_code != 0) co_return response;
+  response.error_code = ToWire(AcceptClient(ctx, request, cluster_id));
+  if (response.error_code != 0) return response;
   if (ctx.version() >= 3)
     AddControllerFeatures(*ctx.server().metadata().image(), ctx.version(), response);
-  for (const ServedApi& api : ControllerApis()) {
+  for (const ServedApi& api : apis) {
     if (!IsOffered(api, ctx.connection(), ctx.server())) continue;
     response.api_keys.push_back(
         {static_cast<std::int16_t>(api.key), api.advertised.min, api.advertised.max});
   }
-  co_return response;
+  return response;
 }
 
 asio::awaitable<DescribeClusterHandler::Response> DescribeControllersHandler::Handle(

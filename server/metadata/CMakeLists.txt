@@ -5,6 +5,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_fold.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_image.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_records.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_recovery.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/recovery_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/striped_placement.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_link.cc)

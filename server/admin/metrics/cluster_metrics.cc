@@ -2,6 +2,7 @@
 #include "server/admin/metrics/cluster_metrics.h"
 
 #include <cstdint>
+#include "server/metadata/metadata_recovery.h"
 
 namespace gneiss::server {
 
@@ -18,6 +19,9 @@ void AddClusterMetrics(const MetadataImage& image, BrokerId self, const Controll
   out.Gauge("gneiss_leader_partitions", "Partitions that this broker leads.").Add({}, led);
   out.Gauge("gneiss_offline_partitions", "Partitions of the cluster without a leader.")
       .Add({}, offline);
+  out.Gauge("gneiss_metadata_recovery",
+            "1: retention is suspended until an operator ends a recovery.")
+      .Add({}, IsInRecovery(image) ? 1.0 : 0.0);
   out.Gauge("gneiss_fenced_brokers", "Registered brokers of the cluster that are fenced.")
       .Add({}, fenced);
   out.Gauge("gneiss_broker_fenced", "1: this broker is fenced.")

@@ -225,11 +225,12 @@ Status LeaveCluster(const LeaveOptions& options) {
   for (const auto& log_dir : options.config.log_dirs) {
     GNEISS_RETURN_IF_ERROR(engine::RemoveMembership(log_dir));
   }
-  return engine::Rebind({.data_dirs = options.engine.data_dirs,
-                         .metadata_dir = options.engine.metadata_dir,
-                         .topics = {},
-                         .producers_from = ProducerId(0),
-                         .properties = {{kNodeIdProperty, std::nullopt}}});
+  return engine::Rebind(
+      {.data_dirs = options.engine.data_dirs,
+       .metadata_dir = options.engine.metadata_dir,
+       .topics = {},
+       .producers_from = ProducerId(0),
+       .properties = {{kNodeIdProperty, std::nullopt}, {kCheckpointOffsetProperty, std::nullopt}}});
 }
 
 }  // namespace gneiss::server

@@ -22,6 +22,8 @@ inline constexpr const char* kStrayTopicsProperty = "stray.topics";
 inline constexpr const char* kBlankReplicasProperty = "blank.replicas";
 // Likewise: where the last registered incarnation ran (server/cluster/member/last_run.h).
 inline constexpr const char* kLastRunProperty = "last.run";
+// Likewise: the last offset of the cluster's metadata log that the checkpoint covers.
+inline constexpr const char* kCheckpointOffsetProperty = "checkpoint.offset";
 // Likewise: the log directories of other brokers (server/cluster/member/peer_directories.h).
 inline constexpr const char* kPeerDirectoriesProperty = "peer.directories";
 

@@ -12,6 +12,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/log_end_reporter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/lost_placements.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_batches.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata_warnings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/node_identity.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_calls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_directories.cc

@@ -205,12 +205,10 @@ void BrokerLifecycle::NoteRefusal(ErrorCode code) {
     if (registered && *registered == ErrorCode::kNone) next_heartbeat_ = Clock::System().Now();
     return;
   }
+  if (code == ErrorCode::kStaleBrokerEpoch) ExplainStaleEpoch();
   const MutexLock lock(mutex_);
+  is_refused_ = true;
   if (code == ErrorCode::kStaleBrokerEpoch) {
-    if (is_heard_) {
-      LOG(ERROR) << "cluster: another broker has registered as node " << registration_.broker_id
-                 << "; this one is superseded: stop it, or give it another node.id";
-    }
     SetFenced(true);
   } else if (is_heard_) {
     LOG(WARNING) << "cluster: the controllers refuse heartbeats answer=" << ToString(code);
@@ -218,8 +216,20 @@ void BrokerLifecycle::NoteRefusal(ErrorCode code) {
   is_heard_ = false;
 }
 
+void BrokerLifecycle::ExplainStaleEpoch() {
+  const std::optional<std::int64_t> registered = report_().registered_epoch;
+  if (registered == epoch()) return;  // the metadata will show the cause
+  const std::string node = "node " + std::to_string(registration_.broker_id);
+  const std::string cause =
+      registered ? "another broker has registered as " + node +
+                       "; this one is superseded: stop it, or give it another node.id"
+                 : node + " was unregistered while it was running: restart it to register again";
+  if (std::exchange(stale_epoch_cause_, cause) != cause) LOG(ERROR) << "cluster: " << cause;
+}
+
 void BrokerLifecycle::NoteSilence(const Error& error) {
   const MutexLock lock(mutex_);
+  is_refused_ = false;
   if (is_heard_ && !stopping_) {
     LOG(WARNING) << "cluster: no controller is reachable; still serving clients error="
                  << error.detail;
@@ -307,6 +317,11 @@ std::int64_t BrokerLifecycle::epoch() const {
 bool BrokerLifecycle::is_heard() const {
   const MutexLock lock(mutex_);
   return is_heard_;
+}
+
+bool BrokerLifecycle::reaches_controller() const {
+  const MutexLock lock(mutex_);
+  return is_heard_ || is_refused_;
 }
 
 bool BrokerLifecycle::is_serving() const {

@@ -36,6 +36,7 @@ class BrokerLifecycle {
     Offset metadata;  // up to where the metadata log is applied
     std::vector<Uuid> cordoned_log_dirs;
     std::vector<Uuid> failed_log_dirs{};  // leadership of what lies there is to move away
+    std::optional<std::int64_t> registered_epoch = -1;  // by the metadata; none: unregistered
   };
 
   // `quorum` and what `report` uses outlive it.
@@ -67,7 +68,8 @@ class BrokerLifecycle {
 
   std::int64_t epoch() const EXCLUDES(mutex_);  // of the registration; -1: there is none yet
   bool is_serving() const EXCLUDES(mutex_);
-  bool is_heard() const EXCLUDES(mutex_);  // a controller takes its heartbeats
+  bool is_heard() const EXCLUDES(mutex_);            // a controller takes its heartbeats
+  bool reaches_controller() const EXCLUDES(mutex_);  // or at least refuses them
 
  private:
   enum class Wanted : std::uint8_t { kFenced, kServing, kGone };
@@ -81,6 +83,7 @@ class BrokerLifecycle {
   protocol::BrokerHeartbeatRequest MakeHeartbeat() EXCLUDES(mutex_);
   void Note(const protocol::BrokerHeartbeatResponse& response) EXCLUDES(mutex_);
   void NoteRefusal(protocol::ErrorCode code) EXCLUDES(mutex_);
+  void ExplainStaleEpoch() EXCLUDES(mutex_);
   void NoteSilence(const Error& error) EXCLUDES(mutex_);
   void SetFenced(bool fenced) REQUIRES(mutex_);
   bool Pause(std::chrono::milliseconds time) EXCLUDES(mutex_);  // false: Stop was called
@@ -97,9 +100,11 @@ class BrokerLifecycle {
   Wanted wanted_ GUARDED_BY(mutex_) = Wanted::kFenced;
   bool fenced_ GUARDED_BY(mutex_) = true;
   bool may_go_ GUARDED_BY(mutex_) = false;
-  bool is_heard_ GUARDED_BY(mutex_) = true;  // by a controller, as far as we know
+  bool is_heard_ GUARDED_BY(mutex_) = true;     // by a controller, as far as we know
+  bool is_refused_ GUARDED_BY(mutex_) = false;  // the latest heartbeat that failed
   bool stopping_ GUARDED_BY(mutex_) = false;
   TimePoint next_heartbeat_ GUARDED_BY(mutex_);
+  std::string stale_epoch_cause_;  // as last logged by `thread_`
   std::thread thread_;
 };
 

@@ -137,9 +137,9 @@ Status ClusterMember::FindQuorum() {
   }
   const BrokerId self = parts_.config.node_id;
   if (!parts_.config.controller && quorum_.IsController(self)) {
-    return Fail(Errc::kInvalidArgument,
-                "node.id=" + std::to_string(self.value()) +
-                    " is in use by a controller: give this broker a unique id");
+    return Fail(Errc::kInvalidArgument, "node.id=" + std::to_string(self.value()) +
+                                            " is in use by a controller: give this broker a unique "
+                                            "id, or remove and unregister that controller");
   }
   cluster_id_ = quorum_.cluster_id();
   return {};
@@ -233,6 +233,8 @@ BrokerLifecycle::Report ClusterMember::ReportForHeartbeat() const {
     directories = directories_;
     report.metadata = applied_;
   }
+  const BrokerImage* const self = present->FindBroker(parts_.config.node_id);
+  report.registered_epoch = self == nullptr ? std::nullopt : std::optional(self->epoch);
   report.cordoned_log_dirs = IdsOf(CordonedDirs(parts_.config, *present));
   if (directories != nullptr) report.failed_log_dirs = IdsOf(directories->fail());
   return report;

@@ -92,6 +92,7 @@ class ClusterMember final : public MetadataSource {
   // Whether the controllers let clients and leadership come.
   bool is_serving() const { return lifecycle_->is_serving(); }
   bool is_heard() const { return lifecycle_->is_heard(); }  // by a controller
+  bool reaches_controller() const { return lifecycle_->reaches_controller(); }
   bool WaitUntilServing(std::chrono::milliseconds time_max) {
     return lifecycle_->WaitUntilServing(time_max);
   }

@@ -18,10 +18,10 @@ class MetadataCheckpoint {
   explicit MetadataCheckpoint(engine::MetadataLog& log) : log_(log) {}
 
   // `image` is the present one. It is written down at once, and then when it has changed and the
-  // last time is a minute ago; not while the data are on their way into the cluster, which needs
-  // the log as it is. Blocks.
+  // last time is a second ago for each 100 partitions, at most a minute; not while the data are on
+  // their way into the cluster, which needs the log as it is. Blocks.
   void Note(const MetadataImagePtr& image, TimePoint now);
-  // Likewise, without waiting for the minute.
+  // Likewise, without waiting.
   void Finish(const MetadataImagePtr& image);
 
  private:
@@ -35,5 +35,9 @@ class MetadataCheckpoint {
 
 // Puts these metadata in the place of all that the log has.
 Status ReplaceLog(engine::MetadataLog& log, const MetadataImage& image);
+
+// The last offset of the cluster's metadata log that `checkpoint`, as replayed from `log`, is known
+// to cover.
+Offset CheckpointOffset(engine::MetadataLog& log, const MetadataImage& checkpoint);
 
 }  // namespace gneiss::server

@@ -29,8 +29,16 @@ class MetadataCheckpointTest : public ::testing::Test {
   const TimePoint begin_ = Clock::System().Now();
 };
 
-TEST_F(MetadataCheckpointTest, ChangesAreWrittenOnceAMinuteAndAtTheEnd) {
-  metadata_.AddTopic("first", {1});
+TEST_F(MetadataCheckpointTest, ASmallImageIsWrittenEverySecondWithItsOffset) {
+  for (const int second : {0, 1}) {
+    metadata_.AddTopic("topic-" + std::to_string(second), {1});
+    kept_.Note(metadata_.image(), begin_ + seconds(second));
+    EXPECT_EQ(CheckpointOffset(log_, *ReplayLog(log_)->image), metadata_.image()->offset());
+  }
+}
+
+TEST_F(MetadataCheckpointTest, ALargeImageIsWrittenOnceAMinuteAndAtTheEnd) {
+  metadata_.AddTopic("first", std::vector<std::int32_t>(7000, 1));
   kept_.Note(metadata_.image(), begin_);
   EXPECT_TRUE(HasTopic("first"));
   metadata_.AddTopic("second", {1});

@@ -12,6 +12,7 @@
 
 #include "server/base/text.h"
 #include "server/cluster/controller/node_properties.h"
+#include "server/metadata/metadata_recovery.h"
 
 namespace gneiss::server {
 namespace {
@@ -59,7 +60,7 @@ StrayPartitions::StrayPartitions(Parts parts, std::span<const Stored> unclaimed)
   are_most_ = strays > here;
   std::set<std::string> for_long = MissedForLong(missed);
   if (!are_most_) {
-    given_up_ = std::move(for_long);
+    if (!IsInRecovery(*parts_.image)) given_up_ = std::move(for_long);
     return;
   }
   LOG(ERROR) << "cluster: most partitions on disk are not assigned to this broker, so they are "

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/metadata/metadata_recovery.h"
 #include "server/testing/fake_metadata.h"
 #include "server/testing/memory_metadata_log.h"
 
@@ -79,6 +80,18 @@ TEST_F(StrayPartitionsTest, NothingGoesWhileMostOfItIsOnOtherBrokersAlone) {
   StartAt(0, topic);
   EXPECT_EQ(StartAt(100 * kHourMs, topic), Gone{});
   EXPECT_TRUE(are_most_);
+}
+
+TEST_F(StrayPartitionsTest, NothingGoesDuringARecovery) {
+  const Uuid topic = MakeTopic("orders", {1, 2, 1});
+  Store(topic, 3);
+  protocol::ConfigRecord recovery;
+  recovery.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
+  recovery.name = kRecoveryKey;
+  recovery.value = "1";
+  metadata_.Apply({recovery});
+  StartAt(0, topic);
+  EXPECT_EQ(StartAt(100 * kHourMs, topic), Gone{});
 }
 
 TEST_F(StrayPartitionsTest, WhatWasDeletedIsGoneAtOnce) {

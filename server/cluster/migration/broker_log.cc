@@ -3,18 +3,33 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <limits>
 
 #include "server/base/text.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/leader_epoch.h"
 #include "server/cluster/controller/log_replay.h"
 #include "server/cluster/controller/node_properties.h"
+#include "server/cluster/member/metadata_batches.h"
+#include "server/cluster/member/metadata_checkpoint.h"
+#include "server/cluster/migration/initial_snapshot.h"
 #include "server/metadata/metadata_fold.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr std::int64_t kProducerIdsPerSecond = 100'000;
+
+Status AdvanceByClock(SourceLog& source) {
+  protocol::ProducerIdsRecord ids;
+  ids.next_producer_id =
+      source.image->next_producer_id() + source.clock_epoch.value() * kProducerIdsPerSecond;
+  MetadataFold fold(*source.image);
+  GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, ids));
+  fold.RaiseLeaderEpochs(source.clock_epoch);
+  source.image = fold.Publish();
+  return {};
+}
 
 }  // namespace
 
@@ -42,14 +57,35 @@ Result<SourceLog> ReadBrokerLog(engine::MetadataLog& log, TimestampMs now) {
   if (!member) return source;
 
   source.node_id = BrokerId(ParseNumber<std::int32_t>(*member).value_or(-1));
-  source.last_epoch = seconds;
+  source.last_epoch = source.clock_epoch = seconds;
   for (const auto& [id, controller] : image.controllers()) source.voters.insert(id);
-  protocol::ProducerIdsRecord ids;
-  ids.next_producer_id = image.next_producer_id() + seconds.value() * kProducerIdsPerSecond;
-  MetadataFold fold(image);
-  GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, ids));
-  source.image = fold.Publish();
+  source.end_offset = CheckpointOffset(log, image) + 1;
+  GNEISS_RETURN_IF_ERROR(AdvanceByClock(source));
   return source;
+}
+
+Result<EncodedCheckpoint> EncodeCheckpoint(engine::MetadataLog& log) {
+  GNEISS_ASSIGN_OR_RETURN(const JoinState joining, ReadJoinState(log));
+  if (joining.step != JoinState::Step::kNone || !log.GetProperty(kNodeIdProperty))
+    return EncodedCheckpoint();
+  GNEISS_ASSIGN_OR_RETURN(const auto replayed, ReplayLog(log));
+  if (replayed.image->brokers().empty()) return EncodedCheckpoint();
+  GNEISS_ASSIGN_OR_RETURN(const RaftSnapshot snapshot,
+                          MigrationSnapshot({.image = replayed.image}));
+  return EncodedCheckpoint{CheckpointOffset(log, *replayed.image), snapshot.data};
+}
+
+Status AdoptCheckpoint(const EncodedCheckpoint& checkpoint, SourceLog& source) {
+  constexpr Offset kOffsetMax(std::numeric_limits<std::int64_t>::max() / 2);
+  MetadataFold fold;
+  GNEISS_ASSIGN_OR_RETURN(const ReadBatches read,
+                          ApplyBatches(checkpoint.data.view(), kOffsetMax, fold, nullptr));
+  if (read.bytes != checkpoint.data.size() || checkpoint.offset > kOffsetMax) {
+    return Fail(Errc::kCorrupt, "the checkpoint is truncated, or its offset is out of range");
+  }
+  source.image = fold.Publish();
+  source.end_offset = checkpoint.offset + 1;
+  return source.clock_epoch > LeaderEpoch(0) ? AdvanceByClock(source) : Status();
 }
 
 }  // namespace gneiss::server

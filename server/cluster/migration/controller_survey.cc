@@ -35,6 +35,7 @@ ControllerSurvey SurveyControllers(const BrokerConfig& config, PeerOptions optio
       survey.with_log.push_back(name);
     } else if (probe) {
       survey.empty.insert(probe->node_id);
+      survey.checkpoints.push_back(*probe);
     } else if (probe.error().code == Errc::kUnsupportedVersion) {
       survey.foreign.push_back(name);
     } else if (address != OwnVoterAddress(config)) {

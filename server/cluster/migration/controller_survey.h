@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "protocol/base/ids.h"
+#include "server/cluster/raft/quorum_probe.h"
 #include "server/config/broker_config.h"
 #include "server/net/client/peer_connection.h"
 
@@ -17,6 +18,7 @@ struct ControllerSurvey {
   std::vector<std::string> with_log{};     // addresses of Gneiss controllers that have one
   std::vector<std::string> foreign{};      // addresses of other servers, such as Kafka's
   std::vector<std::string> unreachable{};  // each with the reason
+  std::vector<QuorumProbe> checkpoints{};  // the responses of `empty`
 };
 
 // The address under which the other voters find this controller.

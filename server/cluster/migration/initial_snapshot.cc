@@ -18,6 +18,7 @@
 #include "server/config/broker_config_parser.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_records.h"
+#include "server/metadata/metadata_recovery.h"
 #include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
@@ -92,6 +93,11 @@ Result<RaftSnapshot> RecoverySnapshot(const SourceLog& source) {
   protocol::ProducerIdsRecord ids;
   ids.next_producer_id = source.image->next_producer_id() + kProducerIdGap;
   GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, ids));
+  protocol::ConfigRecord recovery;
+  recovery.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
+  recovery.name = kRecoveryKey;
+  recovery.value = std::to_string(source.end_offset.value());
+  GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, recovery));
   SourceLog advanced = source;
   advanced.image = fold.Publish();
   advanced.end_offset = source.end_offset + kOffsetGap;

@@ -18,6 +18,7 @@ Result<RaftSnapshot> StandaloneSnapshot(const SourceLog& source);
 
 // For metadata that may lack committed changes. No ISR is trusted, so the replica with the longest
 // log is elected, and epochs and producer ids skip those that the lost quorum may have assigned.
+// It sets gneiss.recovery.
 Result<RaftSnapshot> RecoverySnapshot(const SourceLog& source);
 
 }  // namespace gneiss::server

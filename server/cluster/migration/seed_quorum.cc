@@ -51,6 +51,20 @@ std::optional<std::string> WhyQuorumMayExist(const ControllerSurvey& survey) {
          Join(survey.unreachable, ", ");
 }
 
+Status AdoptNewestCheckpoint(const ControllerSurvey& survey, SourceLog& source) {
+  for (const QuorumProbe& node : survey.checkpoints) {
+    if (node.cluster_id != source.cluster_id || node.checkpoint.offset < source.end_offset)
+      continue;
+    if (const Status adopted = AdoptCheckpoint(node.checkpoint, source); !adopted) {
+      return CannotSeed("node " + std::to_string(node.node_id.value()) +
+                        " has newer metadata, which cannot be read: " + adopted.error().detail);
+    }
+    LOG(INFO) << "--found: using a newer metadata checkpoint node=" << node.node_id
+              << " end_offset=" << source.end_offset;
+  }
+  return {};
+}
+
 class QuorumSeeder {
  public:
   explicit QuorumSeeder(const SeedOptions& options) : options_(options), config_(options.config) {}
@@ -64,12 +78,14 @@ class QuorumSeeder {
   Status FinishKafkaMigration(const SourceLog& own) const;
   Status FromSurvivor(const SourceLog& own) const;
   Status FromBackup() const;
-  Status Recover(const SourceLog& source, const ControllerSurvey& survey) const;
+  Result<QuorumProbe> ReadOwnCheckpoint() const;
+  Status Recover(SourceLog source, const ControllerSurvey& survey) const;
 
   ControllerSurvey AwaitControllers() const;
   Status CheckNodeId(const SourceLog& source) const;
   Status CheckClusterId(const SourceLog& source) const;
-  Status Seed(const SourceLog& source, const RaftSnapshot& snapshot) const;
+  Status Seed(const SourceLog& source, const RaftSnapshot& snapshot,
+              const std::vector<BrokerId>& former_voters = {}) const;
 
   const SeedOptions& options_;
   const BrokerConfig& config_;
@@ -80,6 +96,7 @@ Status QuorumSeeder::Run() {
                           engine::DataDirectory::Claim(options_.data.metadata_dir));
   GNEISS_ASSIGN_OR_RETURN(const bool is_standalone, HasStandaloneData());
   if (is_standalone) return FromStandalone();
+  if (options_.is_standalone_only) return {};
   Result<std::optional<SourceLog>> read = ReadVoterLog(options_.data.metadata_dir);
   if (!read && read.error().code != Errc::kCorrupt) return std::unexpected(read.error());
   LOG_IF(WARNING, !read) << "--found: cannot use the quorum store error=" << read.error().detail;
@@ -163,10 +180,31 @@ Status QuorumSeeder::FinishKafkaMigration(const SourceLog& own) const {
   return StartUnchanged("the metadata has been migrated already");
 }
 
+Result<QuorumProbe> QuorumSeeder::ReadOwnCheckpoint() const {
+  QuorumProbe own{.node_id = config_.node_id};
+  GNEISS_ASSIGN_OR_RETURN(const auto log, engine::OpenFoundMetadata(options_.data));
+  if (log == nullptr) return own;
+  own.cluster_id = log->GetProperty(kClusterIdProperty).value_or("");
+  GNEISS_ASSIGN_OR_RETURN(own.checkpoint, EncodeCheckpoint(*log));
+  return own;
+}
+
 Status QuorumSeeder::FromSurvivor(const SourceLog& own) const {
   GNEISS_RETURN_IF_ERROR(CheckNodeId(own));
-  if (own.voters == std::set{config_.node_id}) return StartUnchanged("this node is the only voter");
-  const ControllerSurvey survey = AwaitControllers();
+  const Result<QuorumProbe> read = ReadOwnCheckpoint();
+  LOG_IF(WARNING, !read) << "--found: cannot use the metadata checkpoint error="
+                         << read.error().detail;
+  const QuorumProbe broker = read.value_or(QuorumProbe());
+  const bool is_sole_voter = own.voters == std::set{config_.node_id};
+  if ((!broker.cluster_id.empty() && broker.cluster_id != own.cluster_id) ||
+      (is_sole_voter && broker.checkpoint.offset >= own.end_offset)) {
+    return CannotSeed(
+        "quorum/ belongs to another cluster than metadata/, or is older, as if a backup was "
+        "restored over a node that had already started: restore it into an empty directory");
+  }
+  if (is_sole_voter) return StartUnchanged("this node is the only voter");
+  ControllerSurvey survey = AwaitControllers();
+  survey.checkpoints.push_back(broker);
   if (const auto why = WhyQuorumMayExist(survey)) return StartUnchanged(*why);
   return Recover(own, survey);
 }
@@ -189,7 +227,7 @@ Status QuorumSeeder::FromBackup() const {
   return Recover(source, survey);
 }
 
-Status QuorumSeeder::Recover(const SourceLog& source, const ControllerSurvey& survey) const {
+Status QuorumSeeder::Recover(SourceLog source, const ControllerSurvey& survey) const {
   // The settings need not list all voters.
   std::set<BrokerId> remaining = source.voters;
   std::erase_if(remaining, [&](BrokerId id) { return survey.empty.contains(id); });
@@ -199,10 +237,15 @@ Status QuorumSeeder::Recover(const SourceLog& source, const ControllerSurvey& su
         " may still form a majority; list all voters in controller.quorum.voters");
   }
   GNEISS_RETURN_IF_ERROR(CheckClusterId(source));
+  GNEISS_RETURN_IF_ERROR(AdoptNewestCheckpoint(survey, source));
   GNEISS_ASSIGN_OR_RETURN(const RaftSnapshot snapshot, RecoverySnapshot(source));
-  LOG(WARNING) << "recovering from a lost majority: metadata changes that this node lacks are "
+  LOG(WARNING) << "recovering from a lost majority: metadata changes that no controller has are "
                   "lost, and each partition is offline until all of its replicas are running";
-  return Seed(source, snapshot);
+  std::vector<BrokerId> former_voters;
+  for (const BrokerId id : source.voters) {
+    if (id != config_.node_id && survey.empty.contains(id)) former_voters.push_back(id);
+  }
+  return Seed(source, snapshot, former_voters);
 }
 
 // This node does not listen meanwhile, so two nodes cannot both see all others without a log.
@@ -230,14 +273,16 @@ Status QuorumSeeder::CheckClusterId(const SourceLog& source) const {
                     ": correct or remove it on all nodes");
 }
 
-Status QuorumSeeder::Seed(const SourceLog& source, const RaftSnapshot& snapshot) const {
+Status QuorumSeeder::Seed(const SourceLog& source, const RaftSnapshot& snapshot,
+                          const std::vector<BrokerId>& former_voters) const {
   const auto store = engine::MakeQuorumStore(options_.data.metadata_dir / engine::kQuorumDirectory);
   GNEISS_RETURN_IF_ERROR(SeedQuorumStore(*store, {.node_id = config_.node_id,
                                                   .address = OwnVoterAddress(config_),
                                                   .cluster_id = source.cluster_id,
                                                   .snapshot = snapshot,
                                                   .epoch = snapshot.epoch,
-                                                  .epoch_ends = source.epoch_ends}));
+                                                  .epoch_ends = source.epoch_ends,
+                                                  .former_voters = former_voters}));
   LOG(INFO) << "bootstrapped a quorum from existing metadata cluster_id=" << source.cluster_id
             << " epoch=" << snapshot.epoch << " end_offset=" << snapshot.end_offset
             << " topics=" << source.image->topics().size();

@@ -15,9 +15,11 @@
 #include "protocol/records/batch_builder.h"
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/member/metadata_checkpoint.h"
+#include "server/cluster/member/metadata_warnings.h"
 #include "server/cluster/migration/initial_snapshot.h"
 #include "server/cluster/migration/kafka_directories.h"
 #include "server/cluster/migration/kafka_log.h"
+#include "server/metadata/metadata_recovery.h"
 #include "server/testing/fake_metadata.h"
 
 namespace gneiss::server {
@@ -126,6 +128,46 @@ TEST_F(SeedQuorumTest, RecoveryTrustsNoIsrEpochOrProducerId) {
   EXPECT_GE(Orders().leader_epoch, LeaderEpoch(1000));
   EXPECT_GE(Seeded()->image->next_producer_id(), 1'000'000'000);
   EXPECT_TRUE(Seeded()->image->brokers().at(BrokerId(1)).fenced);
+}
+
+TEST_F(SeedQuorumTest, RecoveryTakesTheNewestCheckpointOfItsCluster) {
+  StoreBackupOfVoter();
+  ControllerSurvey survey = AllEmpty();
+  const auto offer = [&](const std::string& topic, const std::string& cluster, int offset) {
+    metadata_.AddTopic(topic, {1});
+    const SharedBytes data = MigrationSnapshot({.image = metadata_.image()}).value().data;
+    survey.checkpoints.push_back(
+        {.node_id = BrokerId(2), .cluster_id = cluster, .checkpoint = {Offset(offset), data}});
+  };
+  offer("newest", "c", 200);
+  offer("older", "c", 100);
+  offer("foreign", "other", 300);
+  ControllerSurvey damaged = survey;
+  damaged.checkpoints[0].checkpoint.data = SharedBytes::Own("damaged");
+  EXPECT_THAT(Seed(damaged), HasSubstr("node 2 has newer metadata"));
+  ASSERT_EQ(Seed(survey), "");
+  const MetadataImagePtr image = Seeded()->image;
+  EXPECT_EQ(RecoveredEndOffset(*image), Offset(201));
+  EXPECT_THAT(ChangesLostInRecovery(*metadata_.image(), Offset(201), *image),
+              ::testing::ElementsAre(HasSubstr("topic foreign had"), HasSubstr("topic older had")));
+  EXPECT_TRUE(ChangesLostInRecovery(*metadata_.image(), Offset(200), *image).empty());
+}
+
+TEST_F(SeedQuorumTest, RecoverySuspendsCleanupExceptForInternalTopics) {
+  StoreBackupOfVoter();
+  ASSERT_EQ(Seed(), "");
+  const MetadataImagePtr image = Seeded()->image;
+  const TopicConfig orders = SuspendCleanupInRecovery(*image, "orders", {});
+  EXPECT_EQ(orders.retention_ms, -1);
+  EXPECT_GT(orders.min_compaction_lag_ms, Clock::System().WallMs());
+  EXPECT_EQ(SuspendCleanupInRecovery(*image, "__consumer_offsets", {}).min_compaction_lag_ms, 0);
+}
+
+TEST_F(SeedQuorumTest, ABackupBesideTheLogOfAnotherClusterIsRefused) {
+  StoreBackupOfVoter();
+  ASSERT_EQ(Seed(), "");
+  StoreBroker({{kClusterIdProperty, "other"}});
+  EXPECT_THAT(Seed(), HasSubstr("restore it into an empty directory"));
 }
 
 class KafkaImportTest : public SeedQuorumTest {

@@ -24,6 +24,7 @@ struct SourceLog {
   Offset end_offset{0};
   std::vector<RaftEpochEnd> epoch_ends{};
   std::set<BrokerId> voters{};
+  LeaderEpoch clock_epoch{0};  // by which a checkpoint was advanced; see ReadBrokerLog
 };
 
 // Reads the quorum store in `metadata_dir`. Nothing if there is none, or it has no log.

@@ -18,6 +18,7 @@
 #include "server/config/effective_config.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_image.h"
+#include "server/metadata/metadata_recovery.h"
 #include "server/metadata/metadata_source.h"
 #include "server/replica/partitions/copied_transactions.h"
 #include "server/replica/partitions/replica_roles.h"
@@ -179,8 +180,9 @@ class OwnPartitions {
     for (const auto& [name, touched] : topics) {
       std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
       if (topic == nullptr) continue;  // deleted together with its configs
-      auto config = std::make_shared<const TopicConfig>(
-          ResolveTopicConfig(config_, image, image.Configs(ConfigResourceType::kTopic, name)));
+      auto config = std::make_shared<const TopicConfig>(SuspendCleanupInRecovery(
+          image, name,
+          ResolveTopicConfig(config_, image, image.Configs(ConfigResourceType::kTopic, name))));
       Draft& draft =
           drafts.emplace_back(std::move(topic), touched, std::move(config), Snapshot(name));
       if (draft.config->cleanup_compact) DiscardOutdated(image, draft, deferred);
