@@ -26,7 +26,7 @@ FOLDERS = {
         "net/http engine/format",
     "server": "commands controller_server broker net/dispatch config",
     "server/commands":
-        "seed "
+        "seed cluster/controller "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
     "server/embed":
@@ -42,7 +42,7 @@ FOLDERS = {
         "seed "
         "share "
         "coordinator/share "
-        "share/dead_letters admin/client "
+        "share/dead_letters admin/client replica/disks "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
@@ -102,7 +102,7 @@ FOLDERS = {
         "<boost/asio>",
     "server/admin/telemetry": "admin/metrics config metadata",
     "server/admin/metrics":
-        "share share/lag share/dead_letters "
+        "share share/lag share/dead_letters replica/disks "
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
         "coordinator/group/protocol upstream/client <boost/asio>",
@@ -168,6 +168,8 @@ FOLDERS = {
         "cluster/member cluster/controller config metadata base/loops <boost/asio>",
     "server/coordinator/transaction/state": "coordinator/runtime",
     "server/coordinator/runtime": "replica/partitions metadata base/loops <boost/asio>",
+    "server/replica/disks":
+        "replica/replication replica/partitions cluster/member config metadata engine/base",
     "server/replica/fetch":
         "replica/replication replica/partitions net/counters net/dispatch metadata base/loops "
         "<boost/asio>",
@@ -202,9 +204,10 @@ FOLDERS = {
     "server/base": "<boost/asio>",
 
     "engine": "move snapshot clone cleaner housekeeping log stores store metadata files format "
-              "<rocksdb>",
+              "refetch <rocksdb>",
     "engine/plugin": "repair state segment files rocks format <rocksdb>",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
+    "engine/refetch": "housekeeping log database files format <rocksdb>",
     "engine/key_index": "cleaner rocks format <rocksdb>",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database files rocks format <rocksdb>",

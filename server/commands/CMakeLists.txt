@@ -15,6 +15,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/slow_work.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_command.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/stop_request.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/stored_node_id.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/throw_away_copy.cc)
 
 gneiss_test(commands_test

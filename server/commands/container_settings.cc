@@ -113,14 +113,9 @@ Status AddVariables(const ConfigMap& variables, ConfigMap& settings) {
   return {};
 }
 
-// Release 0.2.0 took log.dirs from these files and the variables only. Where that leads to data, no
-// other file moves the broker to an empty directory.
+// Where the settings of 0.2.0 lead to data, no other file moves the broker to an empty directory.
 Status KeepExistingData(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
-  ConfigMap earlier;
-  for (const char* const directory : {"bitnami/kafka/config", "mnt/shared/config"}) {
-    earlier = ReadPropertiesFile(root / directory / "server.properties").value_or(earlier);
-  }
-  GNEISS_RETURN_IF_ERROR(AddVariables(variables, earlier));
+  GNEISS_ASSIGN_OR_RETURN(const ConfigMap earlier, EarlierContainerSettings(variables, root));
   const std::string by_default = DataDirectory(root).string();
   const auto dirs_of = [&by_default](const ConfigMap& values) {
     const Properties properties(values);
@@ -167,6 +162,15 @@ void AddControllerDefaults(const ConfigMap& variables, ConfigMap& settings) {
 }
 
 }  // namespace
+
+Result<ConfigMap> EarlierContainerSettings(const ConfigMap& variables, const fs::path& root) {
+  ConfigMap earlier;
+  for (const char* const directory : {"bitnami/kafka/config", "mnt/shared/config"}) {
+    earlier = ReadPropertiesFile(root / directory / "server.properties").value_or(earlier);
+  }
+  GNEISS_RETURN_IF_ERROR(AddVariables(variables, earlier));
+  return earlier;
+}
 
 Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& root) {
   ConfigMap settings;

@@ -24,6 +24,7 @@
 #include "server/commands/container_settings.h"
 #include "server/commands/container_setup.h"
 #include "server/commands/image_variables.h"
+#include "server/commands/stored_node_id.h"
 #include "server/commands/tool_command.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
@@ -378,6 +379,7 @@ Status AddImageSettings(const ConfigMap& environment, CommandLine& line) {
   GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check ? ContainerSettings(variables)
                                                            : SetUpContainer(variables, std::cerr));
   if (is_health_check) return {};
+  KeepStoredNodeId(environment, line.properties, std::cerr);
   line.first_cluster_id = ContainerClusterId(variables);
   if (line.first_cluster_id.empty()) line.first_cluster_id = FormattedClusterId(line.properties);
   GNEISS_ASSIGN_OR_RETURN(std::vector<ScramUser> users, ContainerUsers(variables, line.properties));
