@@ -53,6 +53,7 @@ gneiss_library(gneiss_engine
     stores/data_directory.cc stores/descriptors.cc stores/found_data.cc stores/store_set.cc
     stores/membership.cc stores/small_files.cc stores/write_ahead_logs.cc
     repair/wal_cuts.cc
+    files/write_timer.cc refetch/batch_source.cc refetch/file_refetch.cc segment/segment_restore.cc
     quorum/rocks_quorum_store.cc
     key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
@@ -200,6 +201,7 @@ gneiss_test(engine_damage_test
     database/left_files_test.cc database/unreadable_pages_test.cc housekeeping/damaged_files_test.cc
     segment/damaged_segments_test.cc
   DEPS gneiss_engine_testing)
+gneiss_test(engine_refetch_test SOURCES refetch/file_refetch_test.cc DEPS gneiss_engine_testing)
 gneiss_test(engine_repair_test SOURCES repair/repair_test.cc DEPS gneiss_engine_testing)
 gneiss_test(engine_power_cut_test
   SOURCES epochs_after_power_cut_test.cc power_cut_test.cc

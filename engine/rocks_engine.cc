@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "engine/api/disk_health.h"
 #include "engine/base/fault_point.h"
 #include "engine/base/parallel.h"
 #include "engine/base/rocks_status.h"
@@ -17,6 +18,7 @@
 #include "engine/clone/partition_cloner.h"
 #include "engine/files/passing_errors.h"
 #include "engine/format/format.h"
+#include "engine/refetch/file_refetch.h"
 #include "engine/snapshot/engine_snapshot.h"
 #include "engine/stores/descriptors.h"
 #include "protocol/base/process_memory.h"
@@ -116,6 +118,8 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
     if (directory.claim != nullptr) stores += directory.claim->stores().size();
   }
   GNEISS_RETURN_IF_ERROR(CheckDescriptors(stores, DescriptorLimit()));
+  engine->write_timer_ = std::make_shared<WriteTimer>(file_system, engine->options_.data_dirs);
+  if (engine->options_.is_in_cluster) file_system = engine->write_timer_;
   file_system = std::make_shared<PassingErrors>(std::move(file_system));
   engine->stores_ =
       std::make_unique<StoreSet>(engine->options_, std::move(directories), file_system);
@@ -351,6 +355,7 @@ Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
                                                         .clock = options_.clock,
                                                         .attention = housekeeper_->attention()},
                                                        partition.config));
+  if (options_.is_in_cluster) FileRefetch::FindInterrupted(log);
   return log;
 }
 
@@ -581,6 +586,10 @@ std::vector<LogDirUsage> RocksEngine::LogDirs() const {
     usages.push_back(std::move(usage));
   }
   return usages;
+}
+
+std::vector<std::chrono::nanoseconds> WriteStalls(const Engine& engine) {
+  return dynamic_cast<const RocksEngine&>(engine).write_timer().Stalls();
 }
 
 std::vector<bool> RocksEngine::FailedLogDirs() const {

@@ -15,6 +15,7 @@
 #include "engine/api/engine.h"
 #include "engine/api/partition_places.h"
 #include "engine/cleaner/cleaner_pool.h"
+#include "engine/files/write_timer.h"
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/metadata/log_end_writer.h"
@@ -80,6 +81,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   const CleanerPool* cleaner() const { return cleaner_.get(); }  // null: there is none
   Housekeeper& housekeeper() { return *housekeeper_; }
 
+  const WriteTimer& write_timer() const { return *write_timer_; }
   LogEndWriter& log_ends() { return *log_ends_; }
 
  private:
@@ -100,6 +102,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
                           std::shared_ptr<RocksPartitionLog>& log) const;
 
   const EngineOptions options_;
+  std::shared_ptr<WriteTimer> write_timer_;
   std::unique_ptr<DataDirectory> metadata_directory_;  // null: it is one of the data directories
   std::unique_ptr<RocksMetadataLog> metadata_log_;
   std::unique_ptr<PlacementTable> placements_;

@@ -179,6 +179,8 @@ void CleanerPool::Unclaim(const RocksPartitionLog& log) {
 void CleanerPool::ReportFailure(const RocksPartitionLog& log, const Error& error) {
   // Stopped, or the partition was deleted: no failure.
   if (error.code == Errc::kShuttingDown || error.code == Errc::kNotFound) return;
+  if (error.code == Errc::kCorrupt)
+    log.read_failures().Report(log.topic_partition(), kNoOffset, error);
   MutexLock lock(mutex_);
   Entry& entry = entries_[&log];
   entry.retry_at = clock_.Now() + options_.backoff;

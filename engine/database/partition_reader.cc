@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "engine/base/rocks_status.h"
@@ -100,9 +101,11 @@ std::int64_t BytesBetween(const std::shared_ptr<const Family>& family, Offset fr
   }
   rocksdb::TablePropertiesCollection tables;
   if (!family->db().GetPropertiesOfAllTables(family->handle(), &tables).ok()) return bytes;
+  std::set<Offset> ends;  // a damaged file and its replacement count once
   for (const auto& [name, table] : tables) {
     const auto batches = ReadBatchProperties(*table);
     if (!batches || batches->max_offset < from || batches->min_offset >= memory_start) continue;
+    if (!ends.insert(batches->max_offset).second) continue;
     const bool whole = batches->min_offset >= from && batches->max_offset < memory_start;
     // Not whole: the log start lies in it, or it was merged with what was just in memory.
     bytes += whole ? batches->bytes

@@ -47,8 +47,8 @@ std::vector<std::string> FindDamaged(const Family& family, std::span<const LogFi
     const std::filesystem::path path = std::filesystem::path(family.db().GetName()) / file.name;
     const rocksdb::Status status = CheckFile(path, check);
     if (status.ok() || !IsInUse(family, file.name)) continue;
-    LOG(ERROR) << "a file is damaged, and stays as it is family=" << family.name()
-               << " path=" << path.string() << " error=" << status.ToString();
+    LOG(ERROR) << "a file is damaged family=" << family.name() << " path=" << path.string()
+               << " error=" << status.ToString();
     damaged.push_back(file.name);
   }
   return damaged;

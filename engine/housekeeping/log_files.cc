@@ -43,7 +43,11 @@ Result<LogFile> FromListing(const rocksdb::SstFileMetaData& listed, int level) {
 }
 
 void TakeProperties(const rocksdb::TableProperties& table, LogFile& file) {
-  file.written_first = static_cast<TimestampMs>(table.creation_time) * kMsPerSecond;
+  // SstFileWriter records no times. The listing has that of the ingestion.
+  const auto or_listed = [listed = file.written_first](std::uint64_t seconds) {
+    return seconds != 0 ? static_cast<TimestampMs>(seconds) * kMsPerSecond : listed;
+  };
+  file.written_first = or_listed(table.creation_time);
   const std::optional<BatchProperties> batches = ReadBatchProperties(table);
   if (!batches) {
     const bool is_cut_alone = HoldsNoBatches(table) || file.max_offset == kBehindAll;
@@ -55,9 +59,8 @@ void TakeProperties(const rocksdb::TableProperties& table, LogFile& file) {
   file.batch_bytes = batches->bytes;
   // Kafka takes the time of a segment's last write then. A merge follows the flush of its newest
   // part, so the time of the rewrite is nearly that.
-  file.newest = batches->max_timestamp >= 0
-                    ? batches->max_timestamp
-                    : static_cast<TimestampMs>(table.file_creation_time) * kMsPerSecond;
+  file.newest =
+      batches->max_timestamp >= 0 ? batches->max_timestamp : or_listed(table.file_creation_time);
 }
 
 // Nobody can tell how old its records are. So that it expires some time, and what lies behind it,

@@ -100,8 +100,10 @@ TEST_F(DamagedCopyTest, APowerCutTakesTheEndOfASegmentThatIsNotTheLast) {
 }
 
 TEST_F(DamagedCopyTest, ABlockOfASegmentIsDamaged) {
-  testing::FlipByteAt(DieWithSegments().at(1), 20'000);
+  const auto segments = DieWithSegments();
+  testing::FlipByteAt(segments.at(1), 20'000);
   ExpectToGetAllBack();
+  EXPECT_EQ(testing::FilesWith(dir_ / "store-00" / "damaged", ".open").size(), segments.size() - 1);
 }
 
 TEST_F(DamagedCopyTest, TheSameAfterAFailedFsync) {

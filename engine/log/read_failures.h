@@ -18,11 +18,20 @@ class ReadFailures {
   // and block. Passes over what says nothing about the disk.
   void Report(const TopicPartition& tp, Offset offset, const Error& error) EXCLUDES(mutex_);
 
- private:
-  bool IsNew(const std::string& detail) EXCLUDES(mutex_);
+  // Where reads have failed.
+  std::vector<Offset> offsets() const EXCLUDES(mutex_);
+  void Forget(Offset offset) EXCLUDES(mutex_);
 
-  Mutex mutex_;
-  std::vector<std::string> known_ GUARDED_BY(mutex_);  // oldest first
+ private:
+  struct Failure {
+    Offset offset;
+    std::string detail;
+  };
+
+  bool IsNew(Offset offset, const std::string& detail) EXCLUDES(mutex_);
+
+  mutable Mutex mutex_;
+  std::vector<Failure> known_ GUARDED_BY(mutex_);  // oldest first
 };
 
 }  // namespace gneiss::engine

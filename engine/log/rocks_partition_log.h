@@ -98,6 +98,7 @@ class RocksPartitionLog final : public PartitionLog,
   // ---- For the housekeeper and the cleaner. ----
 
   const format::PartitionRef& ref() const { return ref_; }
+  ReadFailures& read_failures() const { return read_failures_; }
   std::weak_ptr<Store> store() const EXCLUDES(mutex_);
 
   struct View {
@@ -168,6 +169,7 @@ class RocksPartitionLog final : public PartitionLog,
   bool WriteCheckpoint(std::move_only_function<void(const Status&)> done) EXCLUDES(mutex_);
 
  private:
+  friend class FileRefetch;
   friend class JointWrite;
   friend class LogMove;
   friend class Truncation;

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -22,6 +23,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/shared_bytes.h"
 
 namespace gneiss::engine {
 
@@ -127,6 +129,12 @@ class Segment {
   // From the block that holds `offset`, with about `bytes` of batches from there. Nothing if the
   // file cannot be mapped, or has ever lost pages. REQUIRES: offset < end().
   std::optional<Blocks> BlocksFrom(Offset offset, std::size_t bytes) const EXCLUDES(mutex_);
+
+  // Overwrites the damaged block that holds `offset` with what it had. `fetch` returns the batch at
+  // a base offset. kInvalidArgument if one differs in size or end, as after log compaction.
+  // REQUIRES: offset < end(). Threads: any.
+  Status RestoreBlock(Offset offset, const std::function<Result<SharedBytes>(Offset)>& fetch) const
+      EXCLUDES(mutex_);
 
   // ---- Facts ----
 

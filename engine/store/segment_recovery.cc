@@ -83,6 +83,7 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
       continue;
     }
     if (behind_loss == BehindLoss::kDrop && file.begin > std::max(next, log_start)) {
+      directory->KeepDamaged(file);  // the other replicas may have lost them, too
       Drop(*directory, file, family, "records before it are lost; the leader has them all");
       dropped = true;
       continue;

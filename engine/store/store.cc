@@ -71,6 +71,7 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
   std::error_code ignored;  // then the next clone tells
   std::filesystem::remove_all(options.path / kCloneDirectory, ignored);
   std::filesystem::remove_all(options.path / kCloneTemporary, ignored);
+  std::filesystem::remove(options.path / kRefetchFile, ignored);
   std::shared_ptr<Store> store(new Store(std::move(options)));
   const StoreOptions& opened = store->options_;
   rocksdb::DBOptions db_options = StoreDbOptions(opened.budget);

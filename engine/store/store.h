@@ -29,6 +29,9 @@
 
 namespace gneiss::engine {
 
+// Within a store's directory: the replacement of a damaged SST, until RocksDB has ingested it.
+inline constexpr char kRefetchFile[] = "refetch.tmp";
+
 struct StoreOptions {
   std::filesystem::path path;
   StoreBudget budget;

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <vector>
+#include "engine/api/engine.h"
+#include "engine/api/partition_log.h"
+
+namespace gneiss::engine {
+
+// What a broker of a cluster needs to know and do about a bad disk. REQUIRES: engines and logs come
+// from Engine::Open. Threads: any.
+
+// For each data directory, how long its oldest unfinished write or fsync has taken so far. Zero
+// without EngineOptions::is_in_cluster. No I/O.
+std::vector<std::chrono::nanoseconds> WriteStalls(const Engine& engine);
+
+// Whether a read has met damage that is not repaired yet. No I/O.
+bool IsDamaged(const PartitionLog& log);
+
+// What another replica has returned. The CRCs and the order of the batches are verified.
+struct ReplicaBatches {
+  std::vector<SharedBytes> batches{};
+  Offset high_watermark{0};
+  std::vector<AbortedTransaction> aborted{};  // with read_committed
+};
+// Fetches from the batch that holds `from`.
+using ReplicaReader = std::function<Result<ReplicaBatches>(Offset from, bool read_committed)>;
+
+// Fetches the unreadable batches of a leader or follower from `replicas`, which are all others, and
+// puts them in place. The log is served meanwhile, and keeps every intact batch, also in a crash.
+// After an error it is still damaged. Blocks. One call at a time for each engine.
+Status RefetchDamaged(const std::shared_ptr<PartitionLog>& log,
+                      const std::vector<ReplicaReader>& replicas);
+
+}  // namespace gneiss::engine
