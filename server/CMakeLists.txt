@@ -42,12 +42,13 @@ add_subdirectory(replica/replication)
 add_subdirectory(cluster/quorum)
 add_subdirectory(cluster/migration)
 add_subdirectory(controller_server)
+add_subdirectory(replica/disks)
 if(GNEISS_TESTS)
   add_subdirectory(testing)
 endif()
 gneiss_unity_by_folder(gneiss_server COLD
   admin/client/ admin/console/ admin/telemetry/ broker/ cluster/member/ cluster/migration/
-  commands/ controller_server/ registry/service/ seed/
+  commands/ controller_server/ registry/service/ replica/disks/ seed/
   "upstream/[^/]+$" upstream/client/ upstream/offsets/ upstream/topics/
   "handlers/(alter|create|delete|describe|elect|incremental|sasl|streams|unregister|update)_"
   "handlers/list_(config|groups|partition|transactions)"

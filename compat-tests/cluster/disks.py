@@ -14,6 +14,7 @@ SYNCED = "user.synced"  # the attribute in which faulty_disk.cc notes a file's s
 class State(enum.Enum):
     SOUND = b"."
     SLOW = b"s"
+    HUNG = b"h"
     FULL = b"f"
     FULL_UNTIL_FREED = b"u"  # what the program deletes or truncates can be written again
     BROKEN = b"b"

@@ -23,6 +23,7 @@ namespace {
 enum class DiskState : char {
   kSound = '.',
   kSlow = 's',
+  kHung = 'h',
   kFull = 'f',
   kFullUntilFreed = 'u',
   kBroken = 'b'
@@ -79,7 +80,9 @@ int Refusal(int fd, off_t bytes) {
   if (state == DiskState::kFull) return ENOSPC;
   if (state == DiskState::kFullUntilFreed) return TakeSpace(bytes) ? 0 : ENOSPC;
   if (state == DiskState::kBroken) return EIO;
-  ::usleep(kSlowMicroseconds);
+  do {
+    ::usleep(kSlowMicroseconds);
+  } while (CurrentState() == DiskState::kHung);
   return 0;
 }
 

@@ -63,6 +63,25 @@ groups:
         annotations:
           summary: 'Store {{ $labels.store }} on {{ $labels.instance }} is offline or read-only'
           runbook: docs/troubleshooting.md#producing-or-fetching-fails
+      - alert: GneissDiskHung
+        expr: gneiss_hung_log_dirs > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has a disk that does not respond'
+          runbook: docs/troubleshooting.md#producing-or-fetching-fails
+      - alert: GneissReplicaDamaged
+        expr: gneiss_damaged_replicas > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot repair {{ $value }} damaged replicas'
+          runbook: docs/troubleshooting.md#damaged-replicas
+      - alert: GneissReplicaRepaired
+        expr: gneiss_replica_repairs_total > 0 unless gneiss_replica_repairs_total == gneiss_replica_repairs_total offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has repaired damaged records; check its disks'
+          runbook: docs/troubleshooting.md#damaged-replicas
       - alert: GneissRecordsLost
         expr: gneiss_records_lost_total > 0
         labels: {severity: critical}

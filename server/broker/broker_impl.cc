@@ -499,6 +499,7 @@ std::string BrokerImpl::MetricsText() const {
   if (data_is_open_) {
     metrics_->AddTo(families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
+    AddDiskMetrics(cluster_ != nullptr ? cluster_->disks().stats() : DiskStats(), families);
     ControllerContact contact;
     if (cluster_ != nullptr) {
       contact = {.is_fenced = !cluster_->member().is_serving(),
@@ -525,6 +526,9 @@ Readiness BrokerImpl::CheckReadiness() const {
   }
   if (!listeners_are_open_)
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
+  // Before anything that asks the stores.
+  if (cluster_ != nullptr && cluster_->disks().stats().hung_log_dirs == config_.log_dirs.size())
+    return {.ready = false, .text = "not ready\na write or fsync hangs in each log directory\n"};
   Readiness readiness = ReadinessOf(*engine_, *groups_, *transactions_, connection_counts_);
   if (cluster_ == nullptr) return readiness;
   const ClusterMember& member = cluster_->member();

@@ -79,6 +79,8 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
                          const Ways& ways)
     : config_(parts.config),
       member_(std::move(member)),
+      disks_(config_, *member_,
+             OptionsFor(config_, "refetch", ways.to_brokers, member_->cluster_id())),
       controller_({.quorum = member_->quorum(),
                    .options = OptionsFor(config_, "forwarding", ways.to_controllers),
                    .metadata = *member_,
@@ -142,6 +144,7 @@ void ClusterNode::DropLeft(engine::Engine& engine) {
 }
 
 void ClusterNode::Watch(engine::Engine& engine, PartitionTable& partitions) {
+  disks_.Start(engine, partitions);
   member_->Watch({.replica_of =
                       [this, &engine, &partitions](const TopicImage& topic, PartitionId id) {
                         return ReplicaOf(engine, partitions, topic, id);
@@ -149,7 +152,7 @@ void ClusterNode::Watch(engine::Engine& engine, PartitionTable& partitions) {
                   .changes =
                       [this, &engine, &partitions] {
                         stores_.Look(engine.StoreHealths(), Clock::System().Now());
-                        return stores_.changes() + recovery_.changes() +
+                        return stores_.changes() + disks_.changes() + recovery_.changes() +
                                engine.places().move_stats().finished + partitions.OpenDeferred();
                       },
                   .fail = [&engine] { return engine.FailedLogDirs(); }});
@@ -169,9 +172,13 @@ std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
     return DirectoryReports::LocalReplica{.fitness = StoreFitness::kFailed};
   }
   const auto store = engine.StoreOf(topic.id, id);
+  const auto log_dir = static_cast<std::size_t>(replica->log->log_dir_index());
+  const StoreFitness fitness = store ? stores_.FitnessOf(store->number) : StoreFitness::kFit;
   return DirectoryReports::LocalReplica{
-      .log_dir = static_cast<std::size_t>(replica->log->log_dir_index()),
-      .fitness = store ? stores_.FitnessOf(store->number) : StoreFitness::kFit};
+      .log_dir = log_dir,
+      .fitness = fitness == StoreFitness::kFit ? disks_.FitnessOf(log_dir) : fitness,
+      .is_damaged = disks_.ShouldHandOver(*replica),
+      .min_insync_replicas = static_cast<std::size_t>(replica->config->min_insync_replicas)};
 }
 
 void ClusterNode::Start() {
@@ -189,6 +196,7 @@ void ClusterNode::Stop() {
   recovery_.Stop();
   log_ends_.Stop();
   replication_.Stop();
+  disks_.Stop();
   peers_.Stop();
   marker_peers_.Stop();
   dead_letter_peers_.Stop();

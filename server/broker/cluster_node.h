@@ -22,6 +22,7 @@
 #include "server/cluster/member/unclean_recovery.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/transaction/transaction_calls.h"
+#include "server/replica/disks/disk_monitor.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/replication/replication.h"
 
@@ -54,6 +55,7 @@ class ClusterNode {
   ForwardingController& controller() { return controller_; }
   Replication& replication() { return replication_; }
   TransactionCalls& transaction_calls() { return transaction_calls_; }
+  const DiskMonitor& disks() const { return disks_; }
   PeerCalls& peers() { return peers_; }
   PeerCalls& console_peers() { return console_peers_; }
   PeerCalls& registry_peers() { return registry_peers_; }
@@ -97,6 +99,7 @@ class ClusterNode {
   const BrokerConfig& config_;
   StoreWatch stores_;  // of who compares directories
   const std::unique_ptr<ClusterMember> member_;
+  DiskMonitor disks_;
   ForwardingController controller_;
   PeerCalls peers_;
   PeerCalls marker_peers_;       // of transaction_calls_

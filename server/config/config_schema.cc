@@ -12,6 +12,7 @@
 #include "protocol/base/nearest_name.h"
 #include "server/base/text.h"
 #include "server/config/console_keys.h"
+#include "server/config/disk_keys.h"
 #include "server/config/registry_keys.h"
 #include "server/config/share_keys.h"
 
@@ -265,6 +266,10 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   };
   if (std::ranges::find(kReplicationRates, name) != std::end(kReplicationRates)) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "0.."};
+  }
+  if (name == kScanRateKey || name == kScanIntervalKey || name == kStallTimeoutKey) {
+    const char* const allowed = name == kStallTimeoutKey ? "1000.." : "0..";
+    return {.name = name, .type = ConfigType::kLong, .allowed = allowed, .dynamic = false};
   }
   if (name == kMemoryMaxBytes) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "67108864..", .dynamic = false};

@@ -10,6 +10,7 @@
 #include "server/config/authorizer_config.h"
 #include "server/config/config_schema.h"
 #include "server/config/console_keys.h"
+#include "server/config/disk_keys.h"
 #include "server/config/share_keys.h"
 
 namespace gneiss::server {
@@ -22,7 +23,8 @@ constexpr std::string_view kUnlistedKeys[] = {
     kInitialControllersKey, kBootstrapFeaturesKey,
     kShareBackoffKey,       kShareBackoffMaxKey,
     kShareSparseWindowKey,  kConsoleAccessKey,
-    kConsoleAllowKey};
+    kConsoleAllowKey,       kStallTimeoutKey,
+    kScanRateKey,           kScanIntervalKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/admin/metrics/cluster_metrics.h"
+#include "server/replica/disks/disk_monitor.h"
 
 #include <cstdint>
 
@@ -25,6 +26,20 @@ void AddClusterMetrics(const MetadataImage& image, BrokerId self, const Controll
   out.Gauge("gneiss_controller_connected",
             "1: the active controller accepts this broker's heartbeats.")
       .Add({}, contact.is_connected ? 1.0 : 0.0);
+}
+
+void AddDiskMetrics(const DiskStats& stats, MetricFamilies& out) {
+  out.Gauge("gneiss_hung_log_dirs", "Log directories in which a write or fsync hangs.")
+      .Add({}, stats.hung_log_dirs);
+  out.Gauge("gneiss_damaged_replicas",
+            "Replicas with unreadable records that are not repaired yet.")
+      .Add({}, stats.damaged_replicas);
+  out.Counter("gneiss_replica_repairs_total", "Times that a damaged replica was repaired.")
+      .Add({}, stats.repairs);
+  out.Counter("gneiss_log_scan_bytes_total", "Bytes that the checksum scan has verified.")
+      .Add({}, stats.scanned_bytes);
+  out.Counter("gneiss_log_scans_total", "Completed checksum scans of all replicas.")
+      .Add({}, stats.scans);
 }
 
 }  // namespace gneiss::server

@@ -17,4 +17,7 @@ struct ControllerContact {
 void AddClusterMetrics(const MetadataImage& image, BrokerId self, const ControllerContact& contact,
                        MetricFamilies& out);
 
+struct DiskStats;
+void AddDiskMetrics(const DiskStats& stats, MetricFamilies& out);
+
 }  // namespace gneiss::server

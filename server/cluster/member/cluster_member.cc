@@ -293,11 +293,27 @@ void ClusterMember::Run() {
     if (!polled) {
       NoteTrouble(polled.error());
     } else if (follower_.is_caught_up()) {  // while the log is read anew, what was known holds
+      SetPublishing(Clock::System().Now());
       Publish(*polled);
+      SetPublishing(std::nullopt);
       if (parts_.pause_detector != nullptr) parts_.pause_detector->HeardNews(asked);
       NoteNews();
     }
   }
+}
+
+void ClusterMember::SetPublishing(std::optional<TimePoint> since) {
+  const MutexLock lock(stop_mutex_);
+  publishing_since_ = since;
+  if (std::exchange(is_blocked_, false)) lifecycle_->Serve();
+}
+
+void ClusterMember::FenceIfBlocked(std::chrono::nanoseconds time_max) {
+  const MutexLock lock(stop_mutex_);
+  if (!publishing_since_ || Clock::System().Now() - *publishing_since_ < time_max) return;
+  if (std::exchange(is_blocked_, true)) return;
+  lifecycle_->Fence();
+  LOG(ERROR) << "metadata: a hung disk blocks a change, so this broker stops serving";
 }
 
 void ClusterMember::KeepImages() {

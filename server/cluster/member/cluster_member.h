@@ -95,6 +95,10 @@ class ClusterMember final : public MetadataSource {
   bool WaitUntilServing(std::chrono::milliseconds time_max) {
     return lifecycle_->WaitUntilServing(time_max);
   }
+  // Asks to be fenced if one change of the metadata has been in progress for so long, until it is
+  // applied. A broker that is blocked there by its disk cannot hand over single partitions.
+  void FenceIfBlocked(std::chrono::nanoseconds time_max) EXCLUDES(stop_mutex_);
+
   // A controlled shutdown: leadership moves away, which is applied as any change. Blocks until the
   // controllers are content, or for `time_max`.
   void Leave(std::chrono::milliseconds time_max) { lifecycle_->Leave(time_max); }
@@ -121,6 +125,7 @@ class ClusterMember final : public MetadataSource {
   // Where partitions lie of which the metadata have changed, or that have moved.
   void ReportPlaces(const MetadataImage& before, const MetadataImage& after);
   std::vector<Uuid> IdsOf(const std::vector<bool>& marked) const;  // of log directories
+  void SetPublishing(std::optional<TimePoint> since) EXCLUDES(stop_mutex_);
   void NoteNews();
   void NoteTrouble(const Error& error) EXCLUDES(stop_mutex_);
 
@@ -149,6 +154,8 @@ class ClusterMember final : public MetadataSource {
   Mutex stop_mutex_;
   CondVar stop_;
   bool stopping_ GUARDED_BY(stop_mutex_) = false;
+  std::optional<TimePoint> publishing_since_ GUARDED_BY(stop_mutex_);
+  bool is_blocked_ GUARDED_BY(stop_mutex_) = false;
   std::thread thread_;
   std::thread keeper_;
 };

@@ -21,8 +21,31 @@ constexpr std::chrono::milliseconds kReportCallMax{10'000};
 constexpr std::chrono::seconds kRetryPause{1};
 // In one request; Kafka's brokers send as many.
 constexpr std::size_t kReplicasMax = 2250;
-// Between two times that a partition leaves the same full disk: if all are full it would wander.
+// Between two handovers after which the replica rejoins the ISR: all replicas may be as bad.
 constexpr std::chrono::minutes kHandOverPause{10};
+
+// Between the replicas of a partition, so that each sees whether another has left the ISR.
+constexpr std::chrono::seconds kLeaveStagger{1};
+// Added where leaving is unlikely to help.
+constexpr std::chrono::seconds kLeaveReluctance{20};
+
+bool HasMinIsrWithout(const PartitionImage& partition, BrokerId self,
+                      const DirectoryReports::LocalReplica& local) {
+  const auto others =
+      std::ranges::count_if(partition.isr, [self](BrokerId id) { return id != self; });
+  return partition.leader >= BrokerId(0) &&
+         std::cmp_greater_equal(others, local.min_insync_replicas);
+}
+
+// Followers go first: if all disks are slow, the leader stays.
+std::chrono::seconds LeaveDelay(const PartitionImage& partition, BrokerId self) {
+  const auto goes_earlier = [&](BrokerId id) {
+    return id != partition.leader && (id < self || self == partition.leader);
+  };
+  const auto delay = kLeaveStagger * (1 + std::ranges::count_if(partition.isr, goes_earlier));
+  // Java leaders, and those of 0.3.0, take an idle replica back although its directory is lost.
+  return IsLost(partition, self) ? delay + kLeaveReluctance : delay;
+}
 
 bool CanBeLedWithout(const PartitionImage& partition, BrokerId self) {
   return std::ranges::any_of(partition.isr,
@@ -83,9 +106,10 @@ void DirectoryReports::Judge(const TopicImage& topic, PartitionId id, const Loca
     if (CanBeLedWithout(partition, self_)) return hand_over();
     if (local.log_dir) found.kept.Add(topic, id);
   }
-  if (local.fitness == StoreFitness::kFull && partition.leader == self_) {
-    // When others lead it they hear where it lies, after all: it goes on following them.
-    if (LeavesFullDisk(replica, partition, now)) hand_over();
+  if (LeavesIsr(replica, partition, local, now)) return hand_over();
+  if (local.fitness != StoreFitness::kFit && IsLost(partition, self_) &&
+      HasMinIsrWithout(partition, self_, local)) {
+    found.right.push_back(replica);  // it goes on fetching, and stays out of the ISR
     return;
   }
   if (!local.log_dir || *local.log_dir >= directories_.size()) {
@@ -106,12 +130,26 @@ void DirectoryReports::Judge(const TopicImage& topic, PartitionId id, const Loca
   }
 }
 
-bool DirectoryReports::LeavesFullDisk(const Replica& replica, const PartitionImage& partition,
-                                      TimePoint now) {
-  if (!CanBeLedWithout(partition, self_)) return false;
-  std::erase_if(left_full_disk_,
-                [&](const auto& entry) { return now - entry.second >= kHandOverPause; });
-  return left_full_disk_.emplace(replica, now).second;
+// A replica that cannot write leaves if that lets acks=all go on. Otherwise, and for damage, only a
+// leader leaves, and rejoins as a follower.
+bool DirectoryReports::LeavesIsr(const Replica& replica, const PartitionImage& partition,
+                                 const LocalReplica& local, TimePoint now) {
+  const bool is_hung = local.fitness == StoreFitness::kHung;
+  const bool cannot_write = is_hung || local.fitness == StoreFitness::kFull;
+  const bool stays_out =
+      cannot_write && partition.IsInSync(self_) && HasMinIsrWithout(partition, self_, local);
+  const bool hands_over = (cannot_write || local.is_damaged) && partition.leader == self_;
+  if ((!stays_out && !hands_over) || !CanBeLedWithout(partition, self_)) {
+    leaving_since_.erase(replica);
+    return false;
+  }
+  const auto waited = now - leaving_since_.try_emplace(replica, now).first->second;
+  if (waited < LeaveDelay(partition, self_)) return false;
+  if (stays_out) return true;
+  if (is_hung && waited < kLeaveReluctance) return false;
+  TimePoint& last = handed_over_at_.try_emplace(replica, now).first->second;
+  if (now - last >= kHandOverPause) last = now;
+  return now - last < waited;  // the same handover, until the metadata show it
 }
 
 void DirectoryReports::Some::Add(const TopicImage& topic, PartitionId partition) {
@@ -120,8 +158,9 @@ void DirectoryReports::Some::Add(const TopicImage& topic, PartitionId partition)
 
 void DirectoryReports::Log(const Found& found, bool is_of_all) {
   if (found.handed_over.count > 0) {
-    LOG(WARNING) << "partitions fail over to other brokers: their store is not writable partitions="
-                 << found.handed_over.count << " first=" << found.handed_over.first;
+    LOG_EVERY_T(WARNING, 5) << "partitions fail over to other brokers: their store is not writable "
+                               "or is damaged partitions="
+                            << found.handed_over.count << " first=" << found.handed_over.first;
   }
   if (!is_of_all || std::exchange(kept_, found.kept.count) == found.kept.count) return;
   LOG_IF(WARNING, found.kept.count > 0)

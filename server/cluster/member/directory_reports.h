@@ -38,6 +38,8 @@ class DirectoryReports {
   struct LocalReplica {
     std::optional<std::size_t> log_dir{};  // its place in log.dirs; none: it cannot be read either
     StoreFitness fitness = StoreFitness::kFit;
+    bool is_damaged = false;  // some of its records cannot be read
+    std::size_t min_insync_replicas = 1;
   };
   // None: it is not there. Called on the thread that calls Compare.
   using ReplicaOf =
@@ -75,7 +77,8 @@ class DirectoryReports {
 
   void Judge(const TopicImage& topic, PartitionId id, const LocalReplica& local, TimePoint now,
              Found& found);
-  bool LeavesFullDisk(const Replica& replica, const PartitionImage& partition, TimePoint now);
+  bool LeavesIsr(const Replica& replica, const PartitionImage& partition, const LocalReplica& local,
+                 TimePoint now);
   void Log(const Found& found, bool is_of_all);
   void Run();
   protocol::AssignReplicasToDirsRequest MakeRequest(const Places& places) const;
@@ -85,8 +88,9 @@ class DirectoryReports {
   const std::vector<Uuid> directories_;
   const std::function<std::int64_t()> epoch_;
   // Of who compares.
-  std::map<Replica, TimePoint> left_full_disk_;  // when
-  std::size_t kept_ = 0;                         // as the log says
+  std::map<Replica, TimePoint> leaving_since_;
+  std::map<Replica, TimePoint> handed_over_at_;
+  std::size_t kept_ = 0;  // as the log says
 
   ControllerChannel channel_;
   Mutex mutex_;

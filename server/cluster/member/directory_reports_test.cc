@@ -74,10 +74,10 @@ class DirectoryReportsTest : public ::testing::Test {
       protocol::PartitionRecord partition;
       partition.topic_id = topic_id_;
       partition.partition_id = static_cast<std::int32_t>(i);
-      partition.replicas = {2, 1};
+      partition.replicas = {2, 1, 3};
       partition.isr = recorded[i].isr;
       partition.leader = recorded[i].has_leader ? recorded[i].isr.front() : -1;
-      partition.directories = {Uuid::Random(), recorded[i].directory};
+      partition.directories = {Uuid::Random(), recorded[i].directory, Uuid::Random()};
       EXPECT_TRUE(fold.Apply(Offset(0), partition));
     }
     return fold.Publish();
@@ -95,6 +95,20 @@ class DirectoryReportsTest : public ::testing::Test {
           .log_dir = id == PartitionId(2) ? std::size_t{0} : std::size_t{1}, .fitness = fitness});
     };
     reports_.Compare(MetadataImage(), *Image(recorded), replica_of, now_);
+  }
+
+  static constexpr int kNothing = -1;
+  // What is reported of one partition after so many seconds more. A second one is always reported.
+  int ReportAfter(int seconds, const Recorded& recorded, DirectoryReports::LocalReplica local) {
+    now_ += std::chrono::seconds(seconds);
+    local.log_dir = 1;
+    local.min_insync_replicas = 2;
+    const auto replica_of = [&local](const TopicImage&, PartitionId id) {
+      return std::optional(id == PartitionId(0) ? local : DirectoryReports::LocalReplica{0});
+    };
+    reports_.Compare(MetadataImage(), *Image({recorded, {Uuid()}}), replica_of, now_);
+    const auto told = WaitFor(1);
+    return told.size() == 1 ? kNothing : told.rbegin()->first;
   }
 
   FakeQuorum quorum_;
@@ -147,18 +161,40 @@ TEST_F(DirectoryReportsTest, WhatNobodyLeadsIsToldUntilItHasALeader) {
   EXPECT_THAT(WaitFor(1), ElementsAre(std::pair(+kSecond, 1)));
 }
 
-TEST_F(DirectoryReportsTest, AFullDiskIsLeftByLeadersAloneAndNotAgainAndAgain) {
-  Compare({{ids_[1], {1, 2}}, {ids_[1], {2, 1}}}, StoreFitness::kFull);
-  EXPECT_THAT(WaitFor(1), ElementsAre(std::pair(+kLost, 0)));
-  // It follows from then on.
-  Compare({{kLostDirectory, {2}}}, StoreFitness::kFull);
-  EXPECT_THAT(WaitFor(1), ElementsAre(std::pair(+kSecond, 0)));
-  now_ += std::chrono::minutes(9);
-  Compare({{ids_[1], {1, 2}}, {ids_[0], {2, 1}}}, StoreFitness::kFull);
-  EXPECT_THAT(WaitFor(1), ElementsAre(std::pair(+kSecond, 1)));
-  now_ += std::chrono::minutes(1);
-  Compare({{ids_[1], {1, 2}}}, StoreFitness::kFull);
-  EXPECT_THAT(WaitFor(1), ElementsAre(std::pair(+kLost, 0)));
+TEST_F(DirectoryReportsTest, AFollowerThatCannotWriteStaysOutOfTheIsrUnlessItIsNeeded) {
+  for (const StoreFitness fitness : {StoreFitness::kFull, StoreFitness::kHung}) {
+    EXPECT_EQ(ReportAfter(0, {ids_[1], {2, 1, 3}}, {.fitness = fitness}), kNothing);
+    EXPECT_EQ(ReportAfter(1, {ids_[1], {2, 1, 3}}, {.fitness = fitness}), kLost);
+    EXPECT_EQ(ReportAfter(60, {kLostDirectory, {2, 3}}, {.fitness = fitness}), kNothing);
+    EXPECT_EQ(ReportAfter(0, {kLostDirectory, {2}}, {.fitness = fitness}), kSecond);
+    EXPECT_EQ(ReportAfter(0, {ids_[1], {2, 1}}, {.fitness = fitness}), kNothing);
+    EXPECT_EQ(ReportAfter(60, {ids_[1], {2, 1}}, {.fitness = fitness}), kNothing);
+  }
+  EXPECT_EQ(ReportAfter(0, {kLostDirectory, {2, 3}}, {.fitness = StoreFitness::kRecovering}),
+            kNothing);
+  EXPECT_EQ(ReportAfter(0, {kLostDirectory, {2, 3}}, {}), kSecond);
+}
+
+TEST_F(DirectoryReportsTest, AHungLeaderWaitsLongerIfAFollowerHasLeftFirst) {
+  const DirectoryReports::LocalReplica hung{.fitness = StoreFitness::kHung};
+  EXPECT_EQ(ReportAfter(0, {ids_[1], {1, 2, 3}}, hung), kNothing);
+  EXPECT_EQ(ReportAfter(2, {ids_[1], {1, 2, 3}}, hung), kNothing);
+  EXPECT_EQ(ReportAfter(17, {ids_[1], {1, 3}}, hung), kNothing);
+  EXPECT_EQ(ReportAfter(1, {ids_[1], {1, 3}}, hung), kLost);
+}
+
+TEST_F(DirectoryReportsTest, ALeaderThatRejoinsHandsOverOnceInTenMinutesAndNeverAlone) {
+  using Local = DirectoryReports::LocalReplica;
+  for (const Local& local : {Local{.fitness = StoreFitness::kFull}, Local{.is_damaged = true}}) {
+    EXPECT_EQ(ReportAfter(0, {ids_[1], {1}}, local), kNothing);
+    EXPECT_EQ(ReportAfter(600, {ids_[1], {1}}, local), kNothing);
+    EXPECT_EQ(ReportAfter(0, {ids_[1], {1, 2}}, local), kNothing);
+    EXPECT_EQ(ReportAfter(2, {ids_[1], {1, 2}}, local), kLost);
+    EXPECT_EQ(ReportAfter(0, {kLostDirectory, {2}}, local), kSecond);
+    EXPECT_EQ(ReportAfter(1, {ids_[1], {1, 2}}, local), kNothing);
+    EXPECT_EQ(ReportAfter(598, {ids_[1], {1, 2}}, local), kNothing);
+    EXPECT_EQ(ReportAfter(1, {ids_[1], {1, 2}}, local), kLost);
+  }
 }
 
 }  // namespace

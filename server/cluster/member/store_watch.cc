@@ -9,10 +9,20 @@ namespace {
 using engine::StoreHealth;
 
 // Retention or somebody's clearing up may make room sooner.
-constexpr std::chrono::seconds kFullMin{10};
-constexpr std::chrono::minutes kFullReminder{1};
+constexpr std::chrono::seconds kFullMin{5};
+constexpr std::chrono::milliseconds kFullReminder{400};
 
 }  // namespace
+
+void StallWatch::Update(std::chrono::nanoseconds stall, std::chrono::nanoseconds timeout,
+                        TimePoint now) {
+  if (stall >= timeout / 2) slow_at_ = now;
+  if (stall >= timeout) {
+    fitness_ = StoreFitness::kHung;
+  } else if (fitness_ != StoreFitness::kFit) {
+    fitness_ = now - slow_at_ < timeout ? StoreFitness::kRecovering : StoreFitness::kFit;
+  }
+}
 
 void StoreWatch::Look(std::span<const StoreHealth> healths, TimePoint now) {
   stores_.resize(healths.size());

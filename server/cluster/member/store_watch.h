@@ -14,8 +14,22 @@ namespace gneiss::server {
 // What a store is good for, as far as other brokers are concerned.
 enum class StoreFitness : std::uint8_t {
   kFit,
-  kFull,    // takes no records for the time being: somebody else should lead what lies there
-  kFailed,  // takes nothing before a restart
+  kFull,        // takes no records for the time being: somebody else should lead what lies there
+  kHung,        // a write or fsync has not returned within the timeout
+  kRecovering,  // it has returned, but the disk has not been responsive for long
+  kFailed,      // takes nothing before a restart
+};
+
+// StallWatch judges one log directory by its slowest write. Pure. Threads: one at a time.
+class StallWatch {
+ public:
+  // `stall`: as engine::WriteStalls.
+  void Update(std::chrono::nanoseconds stall, std::chrono::nanoseconds timeout, TimePoint now);
+  StoreFitness fitness() const { return fitness_; }
+
+ private:
+  StoreFitness fitness_ = StoreFitness::kFit;
+  TimePoint slow_at_{};
 };
 
 // StoreWatch judges the stores of this broker by how they were for some time: a disk that is full

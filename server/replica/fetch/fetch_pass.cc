@@ -231,7 +231,10 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   if (!view) {
     if (view.error().code == Errc::kWouldBlock) return Outcome::kWouldBlock;
     answer = FetchedPartition();
-    Refuse(ToKafka(view.error().code), answer);
+    // Another replica will repair it or lead, and consumers do not retry after CORRUPT_MESSAGE.
+    const bool is_replicated = item.partition->replicas != nullptr || !item.partition->leads;
+    const Errc code = view.error().code;
+    Refuse(ToKafka(code == Errc::kCorrupt && is_replicated ? Errc::kStorage : code), answer);
     return Outcome::kRead;
   }
   if (view->batches.empty() && read.bytes_max < wanted) return Outcome::kWouldBlock;

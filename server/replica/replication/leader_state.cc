@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/replication/leader_state.h"
+#include "server/metadata/lost_replicas.h"
 
 #include <algorithm>
 #include <functional>
@@ -55,6 +56,10 @@ void LeaderState::Assign(const PartitionImage& image, TimePoint now) {
     replica.id = id;
     if (image.IsInSync(id)) replica.caught_up_at = now;  // so the last leader has said
   }
+  for (Replica& replica : others_) {
+    replica.is_lost = IsLost(image, replica.id);
+    if (replica.is_lost) replica.may_join = replica.awaited = false;
+  }
 }
 
 const LeaderState::Replica* LeaderState::Find(BrokerId id) const {
@@ -91,7 +96,8 @@ ErrorCode LeaderState::OnFetch(const Fetcher& who, const Position& at, Offset lo
   replica->log_start = at.log_start;
   replica->asked_at = now;
   replica->leader_end = log_end;
-  replica->may_join = who.may_join && !Includes(isr_, who.id) && now >= propose_after_;
+  replica->may_join =
+      who.may_join && !replica->is_lost && !Includes(isr_, who.id) && now >= propose_after_;
   replica->awaited = replica->may_join && now - replica->caught_up_at <= kJoinPatience;
   return ErrorCode::kNone;
 }

@@ -125,6 +125,7 @@ class LeaderState {
     TimePoint asked_at;
     Offset leader_end;  // our log end when it last asked
     TimePoint caught_up_at;
+    bool is_lost = false;  // its broker has reported that it cannot write
     bool may_join = false;
     // Not in sync yet, but on our heels: the watermark waits for it. It would run away from it
     // otherwise, as long as somebody writes.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/replication/leader_state.h"
+#include "server/metadata/lost_replicas.h"
 
 #include <algorithm>
 #include <chrono>
@@ -81,6 +82,17 @@ class LeaderStateTest : public ::testing::Test {
   bool may_join_ = true;
   std::optional<LeaderState> state_;
 };
+
+TEST_F(LeaderStateTest, AReplicaInALostDirectoryDoesNotJoin) {
+  PartitionImage image = Image({kSelf, kB});
+  image.directories = {Uuid(), Uuid(), kLostDirectory};
+  Lead(image);
+  Fetch(kC, 10);
+  EXPECT_EQ(state_->proposal(), nullptr);
+  state_->Changed(Image({kSelf, kB}, 2), 1, now_);
+  Fetch(kC, 10);
+  EXPECT_EQ(Members(state_->proposal()), (Brokers{kSelf, kB, kC}));
+}
 
 TEST_F(LeaderStateTest, RecordsAreSafeUpToTheSlowestReplicaInSync) {
   Lead(Image({kSelf, kB, kC}));

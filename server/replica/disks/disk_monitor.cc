@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/replica/disks/disk_monitor.h"
+#include <glog/logging.h>
+#include <algorithm>
+#include <random>
+#include "engine/api/disk_health.h"
+#include "server/config/disk_keys.h"
+#include "server/config/properties.h"
+#include "server/replica/disks/replica_reader.h"
+
+namespace gneiss::server {
+namespace {
+
+constexpr std::chrono::milliseconds kStallCheckInterval{500};
+constexpr std::chrono::seconds kRepairInterval{1}, kRepairBackoffMax{15}, kRefetchTimeout{5};
+// A repair that fails may have copied most of a file: it gets a tenth of the time at most.
+constexpr int kRepairIdleFactor = 10;
+constexpr std::size_t kScanReadBytes = std::size_t{1} << 20;
+constexpr std::size_t kScanReadCostMin = std::size_t{16} << 10;
+
+PeerOptions WithRefetchTimeout(PeerOptions options) {
+  options.timeout = kRefetchTimeout;
+  return options;
+}
+
+}  // namespace
+
+DiskMonitor::DiskMonitor(const BrokerConfig& config, ClusterMember& member, PeerOptions to_brokers)
+    : config_(config),
+      member_(member),
+      peers_({.metadata = member,
+              .listener = config.inter_broker_listener,
+              .options = WithRefetchTimeout(std::move(to_brokers))}),
+      log_dirs_(config.log_dirs.size()) {
+  const Properties properties(config.static_values);
+  properties.Read(kStallTimeoutKey, stall_timeout_);
+  properties.Read(kScanIntervalKey, scan_interval_);
+  properties.Read(kScanRateKey, scan_bytes_per_second_);
+}
+
+void DiskMonitor::Start(const engine::Engine& engine, const PartitionTable& partitions) {
+  stall_thread_.Add([this, &engine] {
+    while (stall_thread_.Pause(kStallCheckInterval)) CheckStalls(engine);
+  });
+  repair_thread_.Add([this, &partitions] {
+    while (repair_thread_.Pause(kRepairInterval)) RepairAll(partitions);
+  });
+  if (scan_bytes_per_second_ == 0) return;
+  scan_thread_.Add([this, &partitions] {
+    do {
+      ScanAll(partitions);
+    } while (
+        scan_thread_.Pause(std::max<std::chrono::nanoseconds>(scan_interval_, kRepairInterval)));
+  });
+}
+
+void DiskMonitor::Stop() {
+  peers_.Stop();
+  stall_thread_.Stop();
+  scan_thread_.Stop();
+  repair_thread_.Stop();
+}
+
+StoreFitness DiskMonitor::FitnessOf(std::size_t log_dir) const {
+  const MutexLock lock(mutex_);
+  return log_dirs_[log_dir].fitness();
+}
+
+bool DiskMonitor::ShouldHandOver(const Partition& partition) const {
+  if (engine::IsDamaged(*partition.log)) return true;
+  const MutexLock lock(mutex_);
+  const auto found = damaged_coordinators_.find(partition.tp);
+  return found != damaged_coordinators_.end() && found->second == partition.leader_epoch;
+}
+
+DiskStats DiskMonitor::stats() const {
+  const MutexLock lock(mutex_);
+  return stats_;
+}
+
+std::vector<PartitionPtr> DiskMonitor::Replicas(const PartitionTable& partitions) const {
+  std::vector<PartitionPtr> replicas;
+  const MetadataImagePtr image = member_.image();
+  for (const auto& [name, topic] : image->topics()) {
+    for (std::int32_t i = 0; i < std::ssize(topic->partitions); ++i) {
+      if (PartitionPtr replica = partitions.FindReplica(name, PartitionId(i)))
+        replicas.push_back(std::move(replica));
+    }
+  }
+  return replicas;
+}
+
+void DiskMonitor::CheckStalls(const engine::Engine& engine) {
+  const std::vector<std::chrono::nanoseconds> stalls = engine::WriteStalls(engine);
+  bool has_trouble = stats().damaged_replicas > 0;
+  std::uint64_t hung = 0;
+  for (std::size_t i = 0; i < stalls.size(); ++i) {
+    const StoreFitness before = FitnessOf(i);
+    {
+      const MutexLock lock(mutex_);
+      log_dirs_[i].Update(stalls[i], stall_timeout_, Clock::System().Now());
+    }
+    const StoreFitness after = FitnessOf(i);
+    has_trouble = has_trouble || after != StoreFitness::kFit;
+    hung += after == StoreFitness::kHung ? 1 : 0;
+    if (after == before) continue;
+    const std::string path = config_.log_dirs[i];
+    LOG_IF(ERROR, after == StoreFitness::kHung) << "a write or fsync hangs dir=" << path;
+    LOG_IF(INFO, after == StoreFitness::kFit) << "writes no longer hang dir=" << path;
+  }
+  if (std::exchange(had_trouble_, has_trouble) || has_trouble) ++changes_;
+  if (hung > 0) member_.FenceIfBlocked(stall_timeout_);
+  const MutexLock lock(mutex_);
+  stats_.hung_log_dirs = hung;
+}
+
+void DiskMonitor::ScanAll(const PartitionTable& partitions) {
+  std::vector<PartitionPtr> replicas = Replicas(partitions);
+  // The position is not stored, so frequent restarts must not always leave out the same ones.
+  std::ranges::shuffle(replicas, std::mt19937(std::random_device()()));
+  for (const PartitionPtr& replica : replicas) {
+    if (!Scan(*replica->log)) return;
+  }
+  const MutexLock lock(mutex_);
+  ++stats_.scans;
+}
+
+// A read verifies checksums, and the log remembers where one has failed. False: the broker stops.
+bool DiskMonitor::Scan(const engine::PartitionLog& log) {
+  const Offset end = log.offsets().log_end;
+  std::int64_t step = 1;  // over damage, whose extent is not known
+  for (Offset next = log.offsets().log_start; next < end;
+       next = std::max(next, log.offsets().log_start)) {
+    std::size_t bytes = 0;
+    if (const auto view = log.Read(next, {.bytes_max = kScanReadBytes, .upper_bound = end})) {
+      if (view->batches.empty()) break;
+      const auto last = records::BatchHeader::Parse(view->batches.back().view());
+      next = last ? std::max(last->next_offset(), next + 1) : end;
+      bytes = view->bytes;
+      step = 1;
+      const MutexLock lock(mutex_);
+      stats_.scanned_bytes += bytes;
+    } else {
+      next = next + step;
+      step += std::min(step, end - next - step);
+    }
+    const auto cost = static_cast<std::int64_t>(std::max(bytes, kScanReadCostMin));
+    if (!scan_thread_.Pause(std::chrono::nanoseconds(std::chrono::seconds(cost)) /
+                            scan_bytes_per_second_))
+      return false;
+  }
+  return true;
+}
+
+void DiskMonitor::RepairAll(const PartitionTable& partitions) {
+  std::vector<PartitionPtr> damaged = Replicas(partitions);
+  std::erase_if(damaged, [](const PartitionPtr& one) { return !engine::IsDamaged(*one->log); });
+  {
+    const MutexLock lock(mutex_);
+    stats_.damaged_replicas = damaged.size();
+    for (const PartitionPtr& one : damaged) {
+      if (IsInternalTopic(one->tp.topic) && one->replicas != nullptr)
+        damaged_coordinators_[one->tp] = one->leader_epoch;
+    }
+    std::erase_if(damaged_coordinators_, [&partitions](const auto& entry) {
+      const PartitionPtr led = partitions.Find(entry.first.topic, entry.first.partition);
+      return led == nullptr || led->leader_epoch != entry.second;
+    });
+    if (!damaged_coordinators_.empty()) ++changes_;
+  }
+  std::map<TopicPartition, Retry> earlier = std::exchange(retries_, {});
+  for (const PartitionPtr& partition : damaged) {
+    Retry& retry = retries_[partition->tp] = earlier[partition->tp];
+    if (Clock::System().Now() >= retry.at && repair_thread_.Pause({})) Repair(partition, retry);
+  }
+}
+
+void DiskMonitor::Repair(const PartitionPtr& partition, Retry& retry) {
+  const auto topic = member_.image()->FindTopic(partition->topic_id);
+  if (topic == nullptr) return;
+  const PartitionImage& state =
+      topic->partitions[static_cast<std::size_t>(partition->tp.partition.value())];
+  std::vector<BrokerId> others = state.replicas;
+  std::erase(others, config_.node_id);
+  std::ranges::partition(others, [&state](BrokerId id) { return state.IsInSync(id); });
+  std::vector<engine::ReplicaReader> readers;
+  for (const BrokerId id : others)
+    readers.emplace_back(std::bind_front(ReadReplica, std::ref(peers_), id, partition));
+
+  const TimePoint began = Clock::System().Now();
+  if (const Status repaired = engine::RefetchDamaged(partition->log, readers); !repaired) {
+    LOG_EVERY_T(ERROR, 10) << "a damaged replica is not repaired yet partition=" << partition->tp
+                           << " error=\"" << repaired.error().detail << '"';
+    const TimePoint now = Clock::System().Now();
+    retry.at =
+        now + std::min(retry.backoff, std::max<std::chrono::nanoseconds>(
+                                          kRepairBackoffMax, kRepairIdleFactor * (now - began)));
+    retry.backoff = 2 * (retry.at - now) + kRepairInterval;
+    return;
+  }
+  LOG(WARNING) << "a damaged replica was repaired partition=" << partition->tp;
+  const MutexLock lock(mutex_);
+  ++stats_.repairs;
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <map>
+#include "engine/api/engine.h"
+#include "engine/base/work_thread.h"
+#include "server/cluster/member/cluster_member.h"
+#include "server/cluster/member/peer_calls.h"
+#include "server/cluster/member/store_watch.h"
+#include "server/replica/partitions/partition_table.h"
+
+namespace gneiss::server {
+
+struct DiskStats {
+  std::uint64_t hung_log_dirs = 0;
+  std::uint64_t damaged_replicas = 0;
+  std::uint64_t repairs = 0;
+  std::uint64_t scanned_bytes = 0;
+  std::uint64_t scans = 0;
+};
+
+// DiskMonitor looks after the disks of a broker in a cluster. It notices hung writes, reads all
+// replicas in the background so that their checksums are verified, and fetches what is damaged from
+// other replicas. Each has a thread, since the last two may block on the disk.
+// Threads: any, except Start and Stop.
+class DiskMonitor {
+ public:
+  // `config` and `member` outlive it.
+  DiskMonitor(const BrokerConfig& config, ClusterMember& member, PeerOptions to_brokers);
+  ~DiskMonitor() { Stop(); }
+
+  // Both are used until Stop.
+  void Start(const engine::Engine& engine, const PartitionTable& partitions);
+  void Stop();
+
+  // kFit, kHung or kRecovering.
+  StoreFitness FitnessOf(std::size_t log_dir) const EXCLUDES(mutex_);
+  // Whether another replica should lead because of damage. For an internal topic that lasts beyond
+  // the repair: a coordinator that has failed to load tries again only in a new leader epoch.
+  bool ShouldHandOver(const Partition& partition) const EXCLUDES(mutex_);
+  // Rises steadily while anything is hung or damaged, and once more afterwards.
+  std::uint64_t changes() const { return changes_; }
+  DiskStats stats() const EXCLUDES(mutex_);
+
+ private:
+  struct Retry {
+    TimePoint at{};
+    std::chrono::nanoseconds backoff{0};
+  };
+
+  std::vector<PartitionPtr> Replicas(const PartitionTable& partitions) const;
+  void CheckStalls(const engine::Engine& engine) EXCLUDES(mutex_);
+  void ScanAll(const PartitionTable& partitions) EXCLUDES(mutex_);
+  bool Scan(const engine::PartitionLog& log) EXCLUDES(mutex_);
+  void RepairAll(const PartitionTable& partitions) EXCLUDES(mutex_);
+  void Repair(const PartitionPtr& partition, Retry& retry) EXCLUDES(mutex_);
+
+  const BrokerConfig& config_;
+  ClusterMember& member_;
+  PeerCalls peers_;
+  std::chrono::milliseconds stall_timeout_ = std::chrono::seconds(10);
+  std::chrono::milliseconds scan_interval_ = std::chrono::minutes(10);
+  std::int64_t scan_bytes_per_second_ = 4 << 20;
+
+  std::map<TopicPartition, Retry> retries_;  // of the repair thread
+  bool had_trouble_ = false;                 // of the stall thread
+  std::atomic<std::uint64_t> changes_ = 0;
+  mutable Mutex mutex_;
+  std::vector<StallWatch> log_dirs_ GUARDED_BY(mutex_);
+  std::map<TopicPartition, LeaderEpoch> damaged_coordinators_ GUARDED_BY(mutex_);
+  DiskStats stats_ GUARDED_BY(mutex_);
+
+  engine::WorkThread stall_thread_, scan_thread_, repair_thread_;
+};
+
+}  // namespace gneiss::server
