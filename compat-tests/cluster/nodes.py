@@ -168,6 +168,10 @@ class Node:
     def wake(self) -> None:
         self.send_signal(signal.SIGCONT)
 
+    def set_program(self, kind: str) -> None:
+        """Another build of ours, one of PROGRAMS; from the next start on."""
+        self._command[len(WITH_PARENT)] = shlex.split(os.environ[PROGRAMS[kind]])[0]
+
     def set_flag(self, name: str, value: object) -> None:
         """One that it has got already; from the next start on."""
         given = f"--{name}="

@@ -16,9 +16,9 @@ import tempfile
 from confluent_kafka import Producer
 
 from cluster import Cluster
+from features import FeaturesCase, http_json
 from harness import share
-from harness.broker_process import BrokerProcess
-from harness.case import CompatCase
+from harness.broker_process import BrokerProcess, reserve_port
 from harness.wire import WireClient
 from store import stored_cluster
 from what_is_read import AUTHORIZER, AUTHORIZER_FLAGS, SECONDS, what_is_read
@@ -26,18 +26,24 @@ from workload import differences  # of cluster/
 
 HERE = pathlib.Path(__file__).resolve().parent
 UPGRADED = ("metadata.version", "share.version", "streams.version")
+BEFORE_NEW_GROUP_TYPES = ("e11fb9c", "a8c40fd")
+WITH_REGISTRY = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,REGISTRY:PLAINTEXT"
 UNSUPPORTED_VERSION, GROUP_ID_NOT_FOUND = 35, 69
 
 
-class ReleasedTest(CompatCase):
+class ReleasedTest(FeaturesCase):
     maxDiff = 4000
 
-    def unpack(self, archive, name):
-        """Returns the folder, and what a client read from the data `name`."""
+    def extract(self, archive: pathlib.Path) -> pathlib.Path:
         scratch = tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"])
         folder = pathlib.Path(self.enterContext(scratch))
         with tarfile.open(archive) as stored:
             stored.extractall(folder)
+        return folder
+
+    def unpack(self, archive, name):
+        """Returns the folder, and what a client read from the data `name`."""
+        folder = self.extract(archive)
         return folder, json.loads((folder / f"{name}.json").read_text(encoding="utf-8"))
 
     def check(self, archive, name):
@@ -50,7 +56,7 @@ class ReleasedTest(CompatCase):
                 broker.start()
                 self.assertEqual(what_is_read(broker.bootstrap, secured), expected, when)
                 if when == "at the second start":
-                    self.upgrade(broker.bootstrap)
+                    self.upgrade(broker.bootstrap, archive.name.startswith(BEFORE_NEW_GROUP_TYPES))
                 elif when == "after the upgrade":
                     self.assertEqual(*self.feature_levels(broker.bootstrap))
                     self.assertEqual(self.append(broker.bootstrap), expected["plain-0"]["end"])
@@ -92,11 +98,35 @@ class ReleasedTest(CompatCase):
             self.assertEqual(self.append(cluster.bootstrap), expected["plain-0"]["end"])
             self.assertEqual(differences(cluster, ["busy", "ledger", "plain"]), [])
 
-    def upgrade(self, bootstrap):
+    def check_quorum(self, archive: pathlib.Path, name: str) -> None:
+        folder, expected = self.unpack(archive, name)
+        schemas = expected.pop("schemas")
+        cluster = Cluster(
+            folder, ["gneiss"] * 3, settings=AUTHORIZER, cluster_id=None, controller_kind="combined"
+        )
+        self.addCleanup(cluster.end)
+        ports = {node: reserve_port("127.0.0.1") for node in cluster.everyone()}
+        for node, port in ports.items():
+            (folder / name / f"node-{node.id}").rename(node.place.folder / "data")
+            node.set_flag("set=listener.security.protocol.map", WITH_REGISTRY)
+            node.start(f"--set=schema.registry.listeners=http://127.0.0.1:{port}")
+        cluster.wait_until_complete()
+        self.assertEqual(what_is_read(cluster.bootstrap), expected)
+        for port in ports.values():
+            found = self.wait_until(functools.partial(http_json, port, "/schemas"), "the schemas")
+            fields = ("subject", "version", "id", "schema")
+            self.assertEqual(sorted([one[field] for field in fields] for one in found), schemas)
+        self.assertEqual(self.append(cluster.bootstrap), expected["plain-0"]["end"])
+        self.assertEqual(differences(cluster, ["busy", "ledger", "plain"]), [])
+
+    def check_stored_features(self, archive: pathlib.Path, name: str) -> None:
+        self.check_features(self.extract(archive), name)
+
+    def upgrade(self, bootstrap: str, is_old: bool) -> None:
         """A start alone leaves the features as they were."""
         present, newest = self.feature_levels(bootstrap)
         self.assertLessEqual(present["metadata.version"], newest["metadata.version"])
-        self.check_new_group_types(bootstrap, UNSUPPORTED_VERSION)
+        self.check_new_group_types(bootstrap, UNSUPPORTED_VERSION if is_old else GROUP_ID_NOT_FOUND)
         tools = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "bin", "gneiss-tools")
         command = [str(tools), "features", "--bootstrap-server", bootstrap, "upgrade"]
         command += [f"--feature={name}={level}" for name, level in newest.items()]
@@ -160,10 +190,13 @@ def add_tests():
             test = functools.partialmethod(ReleasedTest.check_cluster, archive)
             setattr(ReleasedTest, f"test_{commit}", test)
             continue
-        test = functools.partialmethod(ReleasedTest.check_grown, archive)
-        setattr(ReleasedTest, f"test_{commit}_grown", test)
+        kind = commit.partition("_")[2]
+        if not kind:
+            test = functools.partialmethod(ReleasedTest.check_grown, archive)
+            setattr(ReleasedTest, f"test_{commit}_grown", test)
+        check = {"": "check", "quorum": "check_quorum", "features": "check_stored_features"}[kind]
         for name in ("clean", "killed"):
-            test = functools.partialmethod(ReleasedTest.check, archive, name)
+            test = functools.partialmethod(getattr(ReleasedTest, check), archive, name)
             setattr(ReleasedTest, f"test_{commit}_{name}", test)
 
 

@@ -10,6 +10,7 @@ python=$(python3 -c 'import sys; from harness import packages; print(packages.py
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
 if [ "${1:-}" = store ]; then
+  case $2 in *-features.tar.xz) exec "$python" features.py "$2" ;; esac
   exec "$python" store.py "$2"
 fi
 exec "$python" -m harness.unit "${@:-released_test}"

@@ -58,7 +58,7 @@ def what_is_read(bootstrap, with_security=True):
         }
     )
     for name, topic in cluster.topics.items():
-        if name.startswith("__"):
+        if name.startswith("__") or name == "_schemas":
             continue
         config = found["config " + name] = topic_config(admin, name)
         for partition in topic.partitions:
