@@ -106,7 +106,7 @@ bench: deps-test
 	@bench/warm.py $(BENCH_FLAGS)
 	@bench/compare.py $(BENCH_FLAGS)
 
-# Sanitizer runs: unit, engine, protocol and in-process broker tests (not the real clients).
+# Sanitizer runs: all C++ tests, and the suites that compat-tests/CMakeLists.txt marks SANITIZED.
 asan tsan: deps-test
 	cmake --preset $@ -DGNEISS_TESTS=ON
 	$(BUILD) build-$@ -j $(JOBS) --target all long_test_programs

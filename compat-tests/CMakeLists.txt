@@ -10,12 +10,14 @@ add_subdirectory(groups)
 add_subdirectory(librdkafka)
 add_subdirectory(settings)
 
-# compat_suite(NAME SECONDS [LONG] [PART name] [ARGUMENTS word...] [ENVIRONMENT name=value...]):
+# compat_suite(NAME SECONDS [LONG] [SANITIZED] [PART name] [ARGUMENTS word...]
+#              [ENVIRONMENT name=value...]):
 # the folder NAME, or a part of it, as one ctest entry. SECONDS is about how long it takes beside
 # others: the longest ones start first. Its time limit leaves room for a slow machine, and for
-# fetching the pinned clients. LONG ones are those of `make test-long`.
+# fetching the pinned clients. LONG ones are those of `make test-long`. SANITIZED ones are also
+# part of `make asan` and `make tsan`.
 function(compat_suite name seconds)
-  cmake_parse_arguments(ARG "LONG" "PART" "ARGUMENTS;ENVIRONMENT" ${ARGN})
+  cmake_parse_arguments(ARG "LONG;SANITIZED" "PART" "ARGUMENTS;ENVIRONMENT" ${ARGN})
   string(JOIN "_" entry compat ${name} ${ARG_PART})
   string(REPLACE "-" "_" entry ${entry})
   add_test(NAME ${entry}
@@ -28,31 +30,35 @@ function(compat_suite name seconds)
   if(ARG_LONG)
     gneiss_long_test(${entry} ${seconds})
   endif()
+  if(GNEISS_SANITIZE AND ARG_SANITIZED)
+    set_tests_properties(${entry} PROPERTIES LABELS sanitized)  # in place of compat
+    gneiss_sanitized_test(${entry})
+  endif()
 endfunction()
 
 # Each feature once, end to end.
-compat_suite(librdkafka 60)
+compat_suite(librdkafka 60 SANITIZED)
 compat_suite(kcat 30)
 compat_suite(python 90)
 compat_suite(java 60 PART newest ARGUMENTS 4.4.0)
 compat_suite(console-tools 40 PART native ENVIRONMENT COMPAT_TOOLS=native)
-compat_suite(cleanup 30 PART topics ARGUMENTS test_compaction test_retention)
-compat_suite(exactly-once 30 PART librdkafka ARGUMENTS librdkafka)
+compat_suite(cleanup 30 SANITIZED PART topics ARGUMENTS test_compaction test_retention)
+compat_suite(exactly-once 30 SANITIZED PART librdkafka ARGUMENTS librdkafka)
 compat_suite(crash 20 PART short ENVIRONMENT COMPAT_KILLS=8)
-compat_suite(cluster 40 PART fast_failover ARGUMENTS test_fast_failover)
-compat_suite(cluster 20 PART quorum_short ARGUMENTS test_quorum.BootstrapTest test_quorum.FencingTest)
-compat_suite(upstream 15 PART short ENVIRONMENT COMPAT_TOOLS=native ARGUMENTS test_manual test_cache
+compat_suite(cluster 40 SANITIZED PART fast_failover ARGUMENTS test_fast_failover)
+compat_suite(cluster 20 SANITIZED PART quorum_short ARGUMENTS test_quorum.BootstrapTest test_quorum.FencingTest)
+compat_suite(upstream 15 SANITIZED PART short ENVIRONMENT COMPAT_TOOLS=native ARGUMENTS test_manual test_cache
   test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
   test_mirror.PromotionTest.test_under_load)
-compat_suite(share 15 PART short ARGUMENTS journal_test test_recovery test_extensions
+compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions
   test_metrics.StandaloneTest
   test_kills.KillsTest.test_librdkafka)
-compat_suite(console 60)
-compat_suite(registry 10 PART python ARGUMENTS test_clients.PythonTest)
-compat_suite(registry 10 PART ids ARGUMENTS test_schema_ids)
-compat_suite(registry 10 PART topic ARGUMENTS test_topic)
-compat_suite(registry 30 PART rest ARGUMENTS test_rest test_rest_access)
-compat_suite(released 60)
+compat_suite(console 60 SANITIZED)
+compat_suite(registry 10 SANITIZED PART python ARGUMENTS test_clients.PythonTest)
+compat_suite(registry 10 SANITIZED PART ids ARGUMENTS test_schema_ids)
+compat_suite(registry 10 SANITIZED PART topic ARGUMENTS test_topic)
+compat_suite(registry 30 SANITIZED PART rest ARGUMENTS test_rest test_rest_access)
+compat_suite(released 90)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
   test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files)
@@ -79,6 +85,7 @@ compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java
 compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_failover test_linked_topics
   ENVIRONMENT COMPAT_CONTROLLERS=java)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
+compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
 compat_suite(controller 60 LONG)
 compat_suite(upstream 180 LONG ENVIRONMENT COMPAT_UPSTREAM=kafka)
 compat_suite(migrate 330 LONG)

@@ -124,7 +124,7 @@ def main():
     flags = parse_flags()
     work_dir = pathlib.Path(flags.build_dir).resolve() / "compat"
     work_dir.mkdir(parents=True, exist_ok=True)
-    results = {suite: run_suite(suite, flags, work_dir) for suite in flags.suites}
+    results = {suite: run_checked(suite, flags, work_dir) for suite in flags.suites}
     for suite, code in results.items():
         print(f"{suite}: {describe(code)}")
     if list(results.values()) == [SKIPPED]:
@@ -154,11 +154,25 @@ def parse_flags():
     return flags
 
 
-def run_suite(suite, flags, work_dir):
+def run_checked(suite: str, flags: argparse.Namespace, work_dir: pathlib.Path) -> int:
+    """A sanitizer's report fails the suite, even that of a process whose end no test notices."""
+    with tempfile.TemporaryDirectory(prefix="reports-", dir=work_dir) as folder:
+        options = {
+            name: f"{os.environ.get(name, '')}:log_path='{folder}/report'"
+            for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
+        }
+        code = int(run_suite(suite, flags, work_dir, options))
+        for report in sorted(pathlib.Path(folder).iterdir()):
+            print(f"{suite}: sanitizer {report.name}:\n{report.read_text(errors='replace')}")
+            code = 1
+    return code
+
+
+def run_suite(suite, flags, work_dir, variables):
     """Returns the exit code of the suite, or 1 if the broker did not start or stop in order."""
     started = time.monotonic()
     environment = dict(
-        os.environ,
+        os.environ | variables,
         COMPAT_WORK_DIR=str(work_dir),
         PYTHONPATH=str(ROOT),
         COMPAT_BUILD_DIR=str(pathlib.Path(flags.build_dir).resolve()),
