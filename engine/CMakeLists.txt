@@ -54,6 +54,7 @@ gneiss_library(gneiss_engine
     stores/membership.cc files/small_files.cc stores/write_ahead_logs.cc
     set_aside/entry_directory.cc set_aside/entry_reader.cc store/store_set_aside.cc
     repair/wal_cuts.cc
+    files/write_timer.cc refetch/batch_source.cc refetch/file_refetch.cc segment/segment_restore.cc
     quorum/rocks_quorum_store.cc
     key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
@@ -201,6 +202,7 @@ gneiss_test(engine_damage_test
     database/left_files_test.cc database/unreadable_pages_test.cc housekeeping/damaged_files_test.cc
     segment/damaged_segments_test.cc
   DEPS gneiss_engine_testing)
+gneiss_test(engine_refetch_test SOURCES refetch/file_refetch_test.cc DEPS gneiss_engine_testing)
 gneiss_test(engine_repair_test SOURCES repair/repair_test.cc DEPS gneiss_engine_testing)
 gneiss_test(engine_power_cut_test
   SOURCES epochs_after_power_cut_test.cc power_cut_test.cc
