@@ -19,6 +19,9 @@ inline constexpr std::string_view kRecoveryNotice =
     "stray partitions are suspended. Check topics and configs, then run kafka-configs "
     "--entity-type brokers --entity-default --alter --delete-config gneiss.recovery";
 
+// A recovery raises all epochs by this much, above any that the lost metadata may have had.
+inline constexpr std::int32_t kEpochGap = 1000;
+
 // Nothing unless a recovery is in progress.
 std::optional<Offset> RecoveredEndOffset(const MetadataImage& image);
 inline bool IsInRecovery(const MetadataImage& image) {

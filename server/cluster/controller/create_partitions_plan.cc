@@ -10,7 +10,10 @@
 #include <string_view>
 #include <utility>
 
+#include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replica_placement.h"
+#include "server/metadata/metadata_recovery.h"
+#include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
 namespace {
@@ -61,6 +64,23 @@ Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
   return replicas;
 }
 
+// Recovered metadata may have forgotten the partition, while brokers still have its log. So its
+// leader epoch skips the same gaps as the topic's others, and during the recovery it has no leader
+// until the logs have been compared.
+void AllowForEarlierLog(const MetadataImage& image, const TopicImage& topic,
+                        protocol::PartitionRecord& record) {
+  const auto reports_log_ends = [&image](std::int32_t id) {
+    const BrokerImage* const broker = image.FindBroker(BrokerId(id));
+    return broker != nullptr && SupportedRange(*broker, kUncleanRecoveryFeature).max > 0;
+  };
+  if (!std::ranges::any_of(record.replicas, reports_log_ends)) return;
+  record.leader_epoch = topic.partitions.front().leader_epoch.value() / kEpochGap * kEpochGap;
+  if (!IsInRecovery(image) || !std::ranges::all_of(record.replicas, reports_log_ends)) return;
+  if (record.leader_epoch == 0) return;  // the topic was created after the recovery
+  record.leader = -1;
+  record.isr.clear();
+}
+
 // Appends the records of one topic's new partitions.
 Checked<void> Grow(const MetadataImage& image, const PlanContext& context, const Grown& request,
                    std::vector<MetadataRecord>& records) {
@@ -79,7 +99,9 @@ Checked<void> Grow(const MetadataImage& image, const PlanContext& context, const
   }
   for (std::size_t i = 0; i < replicas->size(); ++i) {
     const auto partition = static_cast<std::int32_t>(topic->partitions.size() + i);
-    records.emplace_back(NewPartition(image, context, topic->id, partition, (*replicas)[i]));
+    auto record = NewPartition(image, context, topic->id, partition, (*replicas)[i]);
+    AllowForEarlierLog(image, *topic, record);
+    records.emplace_back(std::move(record));
   }
   return {};
 }

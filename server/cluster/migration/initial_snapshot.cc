@@ -19,12 +19,12 @@
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_records.h"
 #include "server/metadata/metadata_recovery.h"
+#include "server/metadata/metadata_version.h"
 #include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
 namespace {
 
-constexpr std::int32_t kEpochGap = 1000;
 constexpr std::int64_t kProducerIdGap = 1'000'000'000;
 constexpr std::int64_t kOffsetGap = 1'000'000'000;  // broker epochs are offsets
 
@@ -101,7 +101,7 @@ Result<RaftSnapshot> RecoverySnapshot(const SourceLog& source) {
   SourceLog advanced = source;
   advanced.image = fold.Publish();
   advanced.end_offset = source.end_offset + kOffsetGap;
-  return BuildInitialSnapshot(advanced, [](MetadataRecord& record) {
+  return BuildInitialSnapshot(advanced, [&](MetadataRecord& record) {
     FenceRegistration(record);
     if (auto* const partition = std::get_if<protocol::PartitionRecord>(&record)) {
       partition->leader = -1;
@@ -109,7 +109,9 @@ Result<RaftSnapshot> RecoverySnapshot(const SourceLog& source) {
       partition->partition_epoch += kEpochGap;
       partition->isr.clear();
       partition->eligible_leader_replicas.reset();
-      partition->last_known_elr = {kUnknownIsr.value()};
+      if (source.image->metadata_version() >= kElrRecordsSince) {
+        partition->last_known_elr = {kUnknownIsr.value()};
+      }
     }
     return true;
   });

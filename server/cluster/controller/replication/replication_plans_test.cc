@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "server/cluster/controller/alter_configs_plan.h"
+#include "server/cluster/controller/create_partitions_plan.h"
 #include "server/cluster/controller/create_topics_plan.h"
 #include "server/cluster/controller/elections.h"
 #include "server/cluster/controller/features.h"
@@ -20,6 +21,7 @@
 #include "server/cluster/controller/update_features_plan.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_fold.h"
+#include "server/metadata/metadata_recovery.h"
 #include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
@@ -290,6 +292,22 @@ TEST_F(ReplicationPlansTest, RecoveredMetadataWaitForAllAndAcceptASnapshot) {
   EXPECT_EQ(State(), "leader=-1 isr= elr=");
   Report(3, -1, 0, ReplicaLogState::kBlank);
   EXPECT_EQ(State(), "leader=2 isr=2 elr= recovering");
+}
+
+TEST_F(ReplicationPlansTest, APartitionThatIsAddedDuringARecoveryMayHaveALogAlready) {
+  protocol::PartitionRecord recovered;
+  recovered.topic_id = topic_id();
+  recovered.partition_id = 0;
+  recovered.replicas = {1, 2, 3};
+  recovered.leader_epoch = kEpochGap + 7;
+  Replay({recovered, protocol::ConfigRecord{4, "", kRecoveryKey, "1"}});
+  protocol::CreatePartitionsRequest request;
+  request.timeout_ms = 1000;
+  request.topics = {{"t", 2, std::nullopt}};
+  Commit(PlanCreatePartitions(image(), context_, request));
+  const PartitionImage& added = image().FindTopic("t")->partitions.at(1);
+  EXPECT_EQ(added.leader_epoch, LeaderEpoch(kEpochGap));
+  EXPECT_EQ(added.leader, kNoBrokerId);
 }
 
 TEST_F(ReplicationPlansTest, TheImageRemembersTheLastElectionThatMayHaveLostRecords) {
