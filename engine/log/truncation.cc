@@ -189,7 +189,7 @@ Status Truncation::RunHeld() {
     const MutexLock lock(log_->mutex_);
     begins_anew_ = aim_.kind == Kind::kRestart || aim_.offset < log_->state_.log_start();
   }
-  return begins_anew_ ? BeginAnew() : CutOff();
+  return begins_anew_ ? BeginAnew(aim_.offset) : CutOff();
 }
 
 Result<FamilyClaim> Truncation::ClaimFiles() {
@@ -229,7 +229,9 @@ Status Truncation::CutOff() {
     const MutexLock lock(log_->mutex_);
     if (aim_.offset >= log_->log_end_) return {};
   }
-  GNEISS_ASSIGN_OR_RETURN(const End end, ReadEnd());
+  const Result<End> read = ReadEnd();
+  if (!read) return ResetDamaged(read.error());
+  const End& end = *read;
   GNEISS_ASSIGN_OR_RETURN(const auto producers, ProducersAt(end));
   GNEISS_RETURN_IF_ERROR(SetAsideFrom(end.begin));
   Commit commit;
@@ -348,8 +350,8 @@ Result<Truncation::KnownProducers> Truncation::ProducersBefore(Offset end) const
 }
 
 // All goes, whatever its offset.
-Status Truncation::BeginAnew() {
-  GNEISS_RETURN_IF_ERROR(SetAsideFrom(aim_.offset));
+Status Truncation::BeginAnew(Offset start) {
+  GNEISS_RETURN_IF_ERROR(SetAsideFrom(start));
   constexpr Offset kAll{0};
   Commit commit;
   commit.cut = Commit::Cut{.family = family_, .from = format::EncodeBatchKey(kAll)};
@@ -360,7 +362,7 @@ Status Truncation::BeginAnew() {
     PartitionState::ProducersThen none;
     for (const auto& [id, entry] : log_->state_.producers().entries()) none[id] = std::nullopt;
     commit.facts = log_->state_.CutAt(kAll, none);
-    const format::LogStart log_start{.offset = aim_.offset,
+    const format::LogStart log_start{.offset = start,
                                      .reason = LogStartReason::kDeleteRecords,
                                      .moved_at = log_->options_.clock->WallMs()};
     commit.facts.push_back({format::LogStartKey(log_->ref()), format::EncodeLogStart(log_start)});
@@ -371,10 +373,26 @@ Status Truncation::BeginAnew() {
   GNEISS_RETURN_IF_ERROR(WriteCut(std::move(commit), cut));
   GNEISS_FAULT_POINT("cut.restarted");
   DropFilesFrom(kAll);
-  GNEISS_RETURN_IF_ERROR(TakeUpState(aim_.offset));
+  GNEISS_RETURN_IF_ERROR(TakeUpState(start));
   GNEISS_RETURN_IF_ERROR(CutFiles());
-  family_->rules()->BeginAnew(aim_.offset);
+  family_->rules()->BeginAnew(start);
   return {};
+}
+
+// A diverged tail cannot be repaired, since no other replica has it. After an unclean election this
+// replica is out of the ISR, so it may set its whole log aside instead.
+Status Truncation::ResetDamaged(const Error& error) {
+  Offset start;
+  {
+    const MutexLock lock(log_->mutex_);
+    if (error.code != Errc::kCorrupt ||
+        log_->state_.epochs().latest() >= log_->config_.clean_since) {
+      return std::unexpected(error);
+    }
+    start = log_->state_.log_start();
+  }
+  begins_anew_ = true;
+  return BeginAnew(start);
 }
 
 // Fails only when it is certain that it is not there, or when the store has failed for good.

@@ -72,7 +72,8 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
   End RangeFrom(Offset begin) const;
   Result<PartitionState::ProducersThen> ProducersAt(const End& end) const;
   Result<KnownProducers> ProducersBefore(Offset end) const;
-  Status BeginAnew();
+  Status BeginAnew(Offset start);
+  Status ResetDamaged(const Error& error);
 
   Status WriteCut(Commit commit, const format::Cut& cut);
   Status Write(Commit commit);

@@ -207,6 +207,7 @@ Status PartitionMover::Begin(Move& move) {
   if (!table_.HasCopy(copy) && &target != move.log->store().lock().get() &&
       target.FindFamily(copy.partition) != nullptr) {
     // An earlier replica, which was fetched again while this directory was missing.
+    GNEISS_RETURN_IF_ERROR(target.SetAside(copy.partition, Offset(0), SetAsideReason::kOutdated));
     GNEISS_RETURN_IF_ERROR(table_.AddCopy(copy));
     target.Erase(copy.partition);
   }

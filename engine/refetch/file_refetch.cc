@@ -257,8 +257,7 @@ Status FileRefetch::IngestAndDrop(const Table& damaged) {
   const Status busy = Fail(Errc::kWouldBlock, "a compaction is using " + damaged.name);
   if (!CanBeDropped(damaged)) return std::unexpected(busy.error());
   GNEISS_RETURN_IF_ERROR(InvalidateReaders(damaged.first_key));
-  if (has_gaps_ && !is_compacted_)
-    KeepDamaged(store_->path(), store_->path() / damaged.name, family_->file_system());
+  if (has_gaps_) KeepDamaged(store_->path(), store_->path() / damaged.name, family_->file_system());
   rocksdb::IngestExternalFileOptions options;
   options.move_files = true;
   options.write_global_seqno = false;

@@ -124,5 +124,19 @@ TEST_P(SetAsideTest, DamageIsSkippedAndReported) {
   EXPECT_FALSE(ListSetAside(dir_ / "unmounted"));
 }
 
+TEST_P(SetAsideTest, ADivergedTailThatIsDamagedIsSetAsideWithTheWholeLog) {
+  Lead(Values(20, std::string(100'000, 'x')));
+  const SetAsideEntry linked = SetAllAside();
+  Close();
+  testing::FlipByteAt(testing::FilesWith(linked.path, ".sst").back(), 1'000'000);
+  ASSERT_TRUE(PurgeSetAside(linked));
+  config_.clean_since = LeaderEpoch(3);
+  Open();
+  ASSERT_TRUE(TruncateTo(3));
+  EXPECT_GE(Kept().size(), 22U);
+  Lead({"new"});
+  EXPECT_EQ(ReadAll(), Values{"new"});
+}
+
 }  // namespace
 }  // namespace gneiss::engine

@@ -12,6 +12,7 @@
 #include "engine/stores/found_data.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/comes_true.h"
+#include "engine/testing/set_aside.h"
 #include "engine/testing/temp_dir.h"
 
 namespace gneiss::engine {
@@ -122,6 +123,7 @@ TEST_F(LostDirectoryTest, MoveReplacesTheOldReplicaInADirectoryThatHasReturned) 
   options_.data_dirs.push_back(dir_ / "b");
   Restart();
   EXPECT_EQ(EndOf(1), 2);
+  EXPECT_EQ(testing::SetAsideValues(dir_ / "b"), testing::Values{"a"});
   const PartitionPlaces::PartitionToMove move{{"orders", PartitionId(1)}, topic_id_, 1};
   ASSERT_TRUE(engine_->MovePartitions({&move, 1}).front());
   ASSERT_TRUE(testing::ComesTrue([&] { return engine_->move_stats().finished == 1; }));

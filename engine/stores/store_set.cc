@@ -286,6 +286,12 @@ bool StoreSet::AdoptFamily(const format::PartitionRef& ref, StoreSlot& slot) {
   if (placed != placed_.end() && placed->second == &slot) return false;
   if (moves_->HasCopy({.partition = ref, .place = slot.id})) return false;
   if (placed != placed_.end() && placed->second->directory != kNoDirectory) {
+    // It was fetched again while this directory was missing. As a copy it is erased.
+    if (options_.is_in_cluster && placed->second->store != nullptr &&
+        slot.store->SetAside(ref, Offset(0), SetAsideReason::kOutdated) &&
+        moves_->AddCopy({.partition = ref, .place = slot.id})) {
+      return false;
+    }
     LOG(ERROR) << "column family is not used: its partition is placed elsewhere store="
                << slot.path.string() << " topic_id=" << ref.topic_id
                << " partition=" << ref.partition << " placed_in=" << placed->second->path.string();
