@@ -97,9 +97,9 @@ soak: deps-test
 	$(BUILD) build -j $(JOBS)
 	GNEISS_FRESH_SEEDS=10 GTEST_FILTER='*SimulationTest.*' \
 	  ctest --test-dir build -j $(JOBS) --verbose --no-tests=error -L simulation
-	COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
-	  COMPAT_SECONDS=$(SOAK_SECONDS) $(RUN_CLUSTER) test_trouble
-	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 4)) $(RUN_CLUSTER) test_volumes.RandomVolumesTest
+	export COMPAT_SECONDS=$(SOAK_SECONDS); $(RUN_CLUSTER) test_volumes.RandomVolumesTest & \
+	  COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
+	  $(RUN_CLUSTER) test_trouble; failed=$$?; wait $$! && exit $$failed
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test

@@ -135,7 +135,10 @@ Status ClusterNode::FindBlankReplicas(const engine::Engine& engine, const Metada
   member_->Subscribe(
       [this](const MetadataImage&, const MetadataImage& after) { catch_up_.Follow(after); });
   return catch_up_.Begin(*member_->image(), previous, [&engine](const auto& replica) {
-    return engine.StoreOf(replica.topic_id, replica.partition).has_value();
+    using enum ReplicaCatchUp::Stored;
+    const auto store = engine.StoreOf(replica.topic_id, replica.partition);
+    if (!store) return kNothing;
+    return store->health == engine::StoreHealth::kOffline ? kOffline : kOnline;
   });
 }
 
@@ -145,6 +148,7 @@ Readiness ClusterNode::AwaitReplicas(Readiness readiness, const engine::Engine& 
   ReplicaCatchUp::Pending pending = catch_up_.pending();
   // Those of a failed store cannot catch up before a restart, and the broker serves the others.
   std::erase_if(pending, [&](const auto& entry) {
+    if (entry.second == ReplicaCatchUp::State::kMissing) return false;
     const auto& [topic_id, id] = entry.first;
     const auto topic = image->FindTopic(topic_id);
     const auto store = engine.StoreOf(topic_id, id);

@@ -118,9 +118,10 @@ Readiness AwaitCatchUp(Readiness readiness, const MetadataImage& image, BrokerId
     if (partition->leader >= BrokerId(0)) {
       behind.Add(topic, replica.partition);
       if (is_blank || !is_unreachable) MakeNotReady(readiness);
-    } else if (is_blank) {
+    } else if (state != ReplicaCatchUp::State::kBehind) {
       offline.Add(topic, replica.partition);
-      if (partition->replicas.size() > 1 && std::ranges::all_of(partition->replicas, runs))
+      if (is_blank && partition->replicas.size() > 1 &&
+          std::ranges::all_of(partition->replicas, runs))
         MakeNotReady(readiness);
     }
   }

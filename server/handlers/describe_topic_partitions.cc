@@ -16,6 +16,7 @@
 #include "server/handlers/common/loop_share.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/recovery_plan.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/known_brokers.h"
@@ -110,6 +111,7 @@ TopicPage DescribeRange(const TopicImage& topic, const KnownBrokers& brokers, st
     // Without the feature eligible.leader.replicas.version both are always empty.
     described.eligible_leader_replicas = Ids(partition.eligible_leader_replicas);
     described.last_known_elr = Ids(partition.last_known_elr);
+    std::erase(*described.last_known_elr, kUnknownIsr.value());
   }
   return page;
 }

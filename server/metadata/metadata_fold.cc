@@ -172,6 +172,12 @@ Status MetadataFold::Fold(Offset, const protocol::PartitionChangeRecord& record)
 
 void ApplyPartitionChange(const protocol::PartitionChangeRecord& record,
                           PartitionImage& partition) {
+  // The record that completes a reassignment adds the new leader to the ISR as well.
+  const BrokerId leader(record.leader);
+  const bool is_clean = partition.leader >= BrokerId(0) &&
+                        (leader < BrokerId(0) || partition.IsInSync(leader) ||
+                         std::ranges::count(partition.eligible_leader_replicas, leader) > 0 ||
+                         std::ranges::count(partition.adding_replicas, leader) > 0);
   if (record.isr) partition.isr = ToBrokerIds(*record.isr);
   if (record.replicas) partition.replicas = ToBrokerIds(*record.replicas);
   if (record.directories) partition.directories = *record.directories;
@@ -187,10 +193,10 @@ void ApplyPartitionChange(const protocol::PartitionChangeRecord& record,
   }
   if (record.leader != kLeaderUnchanged) {
     ++partition.leader_epoch;
-    if (partition.is_recovering || partition.leader < BrokerId(0)) {
+    if (partition.is_recovering || !is_clean) {
       partition.history.clean_since = partition.leader_epoch;
     }
-    partition.leader = BrokerId(record.leader);
+    partition.leader = leader;
   }
   ++partition.partition_epoch;
 }

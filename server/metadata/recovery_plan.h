@@ -26,7 +26,7 @@ bool IsElectable(const MetadataImage& image, const PartitionImage& partition, Br
 
 // The last known ELR of metadata that an operator has recovered with --found. Neither the ISR nor
 // the directories are known then, so any replica that is not blank may be elected.
-inline constexpr BrokerId kUnknownIsr{-1};
+inline constexpr BrokerId kUnknownIsr{-2};  // ON DISK
 bool HasUnknownIsr(const PartitionImage& partition);
 
 struct ReplicaLogEnd {

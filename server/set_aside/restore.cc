@@ -82,9 +82,10 @@ Status PrepareRestoreTarget(const SetAsideEntries& entries, const RestoreTarget&
       return Fail(Errc::kInvalidArgument,
                   "The file ENTRY in " + entry.path.string() + " is damaged.");
     }
-    if (entry.tp.topic != entries.front().tp.topic) {
+    if (entry.topic_id != entries.front().topic_id) {
       return Fail(Errc::kInvalidArgument,
-                  "The entries are of several topics; restore one at a time.");
+                  "The entries are of several topics, or of a deleted one and its namesake; name "
+                  "them by id.");
     }
     partitions = std::max(partitions, entry.tp.partition.value() + 1);
   }
@@ -117,10 +118,11 @@ class RestoreProducer {
   RestoreProducer(const InternalClient& client, const MetadataSource& metadata, TopicPartition tp)
       : client_(client), metadata_(metadata), tp_(std::move(tp)) {}
 
-  Result<RestoredCounts> Restore(const engine::SetAsideEntry& entry) {
+  Result<RestoredCounts> Restore(const engine::SetAsideEntry& entry, const SetAsideEntries& all) {
     GNEISS_RETURN_IF_ERROR(RetryRestoreStep([this] { return InitProducerId(); }));
-    return RestoreBatches(entry, {.options = [this] { return next_; },
-                                  .write = std::bind_front(&RestoreProducer::Write, this)});
+    return RestoreBatches(entry, all,
+                          {.options = [this] { return next_; },
+                           .write = std::bind_front(&RestoreProducer::Write, this)});
   }
   std::int64_t written() const { return written_; }
 
@@ -187,7 +189,7 @@ Result<std::string> RestoreEntries(const SetAsideEntries& entries, const Restore
     const TopicPartition tp{target.topic, entry.tp.partition};
     GNEISS_ASSIGN_OR_RETURN(const auto damaged, engine::FindDamagedFiles(entry));
     RestoreProducer producer(client, metadata, tp);
-    const Result<RestoredCounts> counts = producer.Restore(entry);
+    const Result<RestoredCounts> counts = producer.Restore(entry, entries);
     text += "restored " + std::to_string(producer.written()) + " records of " + entry.id + " to " +
             tp.ToString();
     if (!counts) return Fail(counts.error().code, text + ", then failed: " + counts.error().detail);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/set_aside/restored_batches.h"
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <vector>
@@ -31,6 +32,10 @@ class EntryTransactions {
     const auto next = aborted_.lower_bound({batch.producer_id, batch.base_offset});
     return next != aborted_.end() && next->first.first == batch.producer_id &&
            next->second <= batch.base_offset;
+  }
+
+  bool HasOpenBefore(Offset end) const {
+    return std::ranges::any_of(open_, [end](const auto& open) { return open.second < end; });
   }
 
   bool IsUndecided(const records::BatchHeader& batch) const {
@@ -88,10 +93,19 @@ class Rebatcher {
 
 }  // namespace
 
-Result<RestoredCounts> RestoreBatches(const engine::SetAsideEntry& entry, const RestoreSink& sink) {
+Result<RestoredCounts> RestoreBatches(const engine::SetAsideEntry& entry,
+                                      std::span<const engine::SetAsideEntry> later,
+                                      const RestoreSink& sink) {
   EntryTransactions transactions;
-  GNEISS_RETURN_IF_ERROR(
-      engine::ReadSetAside(entry, [&](const auto& batch) { return transactions.Add(batch); }));
+  const auto scan = [&](const auto& batch) { return transactions.Add(batch); };
+  GNEISS_RETURN_IF_ERROR(engine::ReadSetAside(entry, scan));
+  Offset end = entry.end;
+  for (const engine::SetAsideEntry& next : later) {
+    if (next.tp != entry.tp || next.begin != end || !transactions.HasOpenBefore(entry.end))
+      continue;
+    GNEISS_RETURN_IF_ERROR(engine::ReadSetAside(next, scan));
+    end = next.end;
+  }
 
   RestoredCounts counts;
   Rebatcher out(sink);

@@ -22,7 +22,10 @@ struct RestoreSink {
 };
 
 // Turns an entry's records into batches for Produce, with their keys, values, headers and
-// timestamps. Leaves out markers and aborted transactions. Reads the entry twice. Threads: any.
-Result<RestoredCounts> RestoreBatches(const engine::SetAsideEntry& entry, const RestoreSink& sink);
+// timestamps. Leaves out markers and aborted transactions. Markers are also sought in the `later`
+// entries that continue it. Threads: any.
+Result<RestoredCounts> RestoreBatches(const engine::SetAsideEntry& entry,
+                                      std::span<const engine::SetAsideEntry> later,
+                                      const RestoreSink& sink);
 
 }  // namespace gneiss::server

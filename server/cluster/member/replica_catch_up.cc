@@ -15,7 +15,7 @@ const PartitionImage* ReplicaCatchUp::Find(const MetadataImage& image, const Rep
 }
 
 Status ReplicaCatchUp::Begin(const MetadataImage& image, const MetadataImage& previous,
-                             const std::function<bool(const Replica&)>& is_stored) {
+                             const std::function<Stored(const Replica&)>& stored) {
   const Result<std::string> text = log_.GetProperty(kBlankReplicasProperty);
   if (!text && text.error().code != Errc::kNotFound) return std::unexpected(text.error());
   stored_ = text.value_or("");
@@ -30,11 +30,17 @@ Status ReplicaCatchUp::Begin(const MetadataImage& image, const MetadataImage& pr
     for (std::size_t i = 0; i < topic->partitions.size(); ++i) {
       if (!topic->partitions[i].HasReplica(self_)) continue;
       const Replica replica{topic->id, PartitionId(static_cast<std::int32_t>(i))};
-      const bool is_blank =
-          blank.contains(replica) || (ShouldExist(image, previous, replica) && !is_stored(replica));
+      const bool is_blank = blank.contains(replica) || (ShouldExist(image, previous, replica) &&
+                                                        stored(replica) == Stored::kNothing);
       pending[replica] = is_blank ? State::kBlank : State::kBehind;
+      const PartitionImage& partition = topic->partitions[i];
+      const bool is_gone =
+          HasReplacedDirectory(image, partition, self_) || IsLost(partition, self_);
+      if (!is_blank && is_gone && stored(replica) == Stored::kOffline)
+        pending[replica] = State::kMissing;
     }
   }
+  MarkRefetched(image, pending);
   GNEISS_RETURN_IF_ERROR(StoreBlank(pending));
   const MutexLock lock(mutex_);
   pending_ = std::move(pending);
@@ -60,13 +66,22 @@ void ReplicaCatchUp::Follow(const MetadataImage& image) {
     return partition->leader >= BrokerId(0) && partition->IsInSync(self_) &&
            !HasReplacedDirectory(image, *partition, self_);
   });
-  if (ended == 0) return;
+  if (!MarkRefetched(image, left) && ended == 0) return;
   const Status stored = StoreBlank(left);
-  LOG_IF(WARNING, !stored)
-      << "cluster: replicas that have caught up count as blank again after a restart error="
-      << stored.error().detail;
+  LOG_IF(WARNING, !stored) << "cluster: cannot record which replicas are blank error="
+                           << stored.error().detail;
   const MutexLock lock(mutex_);
   pending_ = std::move(left);
+}
+
+bool ReplicaCatchUp::MarkRefetched(const MetadataImage& image, Pending& pending) {
+  bool has_changed = false;
+  for (auto& [replica, state] : pending) {
+    if (state != State::kMissing || Find(image, replica)->leader < BrokerId(0)) continue;
+    state = State::kBlank;
+    has_changed = true;
+  }
+  return has_changed;
 }
 
 Status ReplicaCatchUp::StoreBlank(const Pending& pending) {

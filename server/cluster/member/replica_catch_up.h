@@ -26,7 +26,9 @@ class ReplicaCatchUp {
 
     auto operator<=>(const Replica&) const = default;
   };
-  enum class State : std::uint8_t { kBehind, kBlank };
+  // kMissing: its store is offline. It is created blank as soon as another broker leads.
+  enum class State : std::uint8_t { kBehind, kMissing, kBlank };
+  enum class Stored : std::uint8_t { kNothing, kOffline, kOnline };
   using Pending = std::map<Replica, State>;
 
   // `log` outlives it.
@@ -35,8 +37,8 @@ class ReplicaCatchUp {
   // Before partitions are opened. `image` has this broker's registration, and `previous` is the
   // image that its last run has stored.
   Status Begin(const MetadataImage& image, const MetadataImage& previous,
-               const std::function<bool(const Replica&)>& is_stored) EXCLUDES(mutex_);
-  // Blocks while it records that blank replicas have caught up.
+               const std::function<Stored(const Replica&)>& stored) EXCLUDES(mutex_);
+  // Before the partition table sees the image. Blocks while it records a change of blank replicas.
   void Follow(const MetadataImage& image) EXCLUDES(mutex_);
 
   bool IsBlank(const Replica& replica) const EXCLUDES(mutex_);
@@ -48,6 +50,7 @@ class ReplicaCatchUp {
  private:
   bool ShouldExist(const MetadataImage& image, const MetadataImage& previous,
                    const Replica& replica) const;
+  static bool MarkRefetched(const MetadataImage& image, Pending& pending);
   Status StoreBlank(const Pending& pending);
 
   engine::MetadataLog& log_;

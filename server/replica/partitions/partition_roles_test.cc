@@ -301,6 +301,17 @@ TEST_F(EarlierReplicaTest, ItIsSetAsideIfItIsRemovedFromAnOfflinePartition) {
   EXPECT_THAT(SetAside(), ElementsAre("old"));
 }
 
+TEST_F(EarlierReplicaTest, ItIsSetAsideIfItsRemovalElectsAReplicaFromOutsideTheIsr) {
+  MakeTopic({2});
+  protocol::PartitionChangeRecord change = ChangeOf(0);
+  change.isr = {1, 2};
+  metadata_.Apply({change});
+  change.replicas = change.isr = std::vector{3};
+  change.leader = 3;
+  metadata_.Apply({change});
+  EXPECT_THAT(SetAside(), ElementsAre("old"));
+}
+
 TEST_F(EarlierReplicaTest, ACompletedReassignmentDeletesIt) {
   MakeTopic({2});
   Assign({2, 3});

@@ -211,7 +211,7 @@ class OwnPartitions {
         }
       }
       Replace(draft, std::move(fresh));
-      for (const std::size_t i : gone) DropUnassigned(*draft.topic, i);
+      for (const std::size_t i : gone) DropUnassigned(draft, i);
     }
     const MutexLock lock(mutex_);
     if (!std::ranges::includes(deferred, deferred_)) ++deferrals_ended_;
@@ -387,10 +387,15 @@ class OwnPartitions {
     return entry.has_value();
   }
 
-  // Without a leader, nobody is known to have its records.
-  void DropUnassigned(const TopicImage& topic, std::size_t index) {
-    if (topic.partitions[index].leader >= BrokerId(0) ||
-        SetAside(topic, index, engine::SetAsideReason::kUnassigned)) {
+  // Only a leader that was elected cleanly is known to have its records. A cancelled reassignment
+  // may elect another.
+  void DropUnassigned(const Draft& draft, std::size_t index) {
+    const TopicImage& topic = *draft.topic;
+    const PartitionImage& after = topic.partitions[index];
+    const bool is_replaced =
+        after.leader >= BrokerId(0) && WasHere(draft, index) &&
+        after.history.clean_since <= draft.touched.before->partitions[index].leader_epoch;
+    if (is_replaced || SetAside(topic, index, engine::SetAsideReason::kUnassigned)) {
       Drop(topic, index);
     } else if (roles_ != nullptr) {
       roles_->Forget({topic.name, PartitionId(static_cast<std::int32_t>(index))}, topic.id);
