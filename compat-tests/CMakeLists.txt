@@ -84,7 +84,8 @@ compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java
   test_linked_logs)
 compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_failover test_linked_topics
   ENVIRONMENT COMPAT_CONTROLLERS=java)
-compat_suite(cluster 100 LONG PART volumes ARGUMENTS test_volumes)
+compat_suite(cluster 100 LONG SANITIZED PART volumes ARGUMENTS test_volumes)
+compat_suite(cluster 50 LONG SANITIZED PART quorum_changes ARGUMENTS test_quorum_changes)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
 compat_suite(controller 60 LONG)

@@ -14,8 +14,10 @@ from confluent_kafka import Consumer, KafkaException, TopicPartition
 
 import nodes
 from cluster import START_SECONDS, Cluster
+from control import page as control_page
 from control import why_not_ready
 from runbook import Runbook
+from test_quorum_changes import scram_flags
 from workload import Records, create_topic, differences
 
 AUTHORIZER = {
@@ -131,6 +133,29 @@ class MaintenanceTest(RunbookCase):
         self.assert_nothing_lost()
 
 
+class RotationTest(RunbookCase):
+    def test_the_nodes_change_to_a_new_user(self) -> None:
+        self.make_cluster()
+        for node in self.cluster.everyone():
+            node.start(*scram_flags("node-a", "old"))
+        self.cluster.wait_until_complete(START_SECONDS)
+        self.start_load()
+        page = Runbook(self.cluster, "rotate-credentials.md")
+        page.follow("A SCRAM password", slice(1))
+        for node in self.cluster.everyone():
+            node.stop()
+            node.start(*scram_flags("node-b", "NEW-PASSWORD"))
+            self.cluster.wait_until_complete()
+        page.follow("A SCRAM password", slice(-1, None))
+        self.records.wait_for_progress()
+        self.assert_nothing_lost()
+
+    def assert_operational(self, new_topic: str) -> None:
+        """The test has no login for the controller listeners."""
+        self.cluster.wait_until_complete()
+        create_topic(self.cluster.bootstrap, new_topic)
+
+
 class GrowTest(RunbookCase):
     def test_a_standalone_broker_grows_and_the_flag_stays(self) -> None:
         self.make_cluster()
@@ -177,6 +202,12 @@ class LostMajorityTest(RunbookCase):
         self.cluster.brokers[1].kill()
         page.follow("From a surviving voter")
         self.assert_operational("recovered")
+        first = self.cluster.brokers[1]
+        self.assertIn("gneiss.recovery", control_page(first, "/readyz"))
+        page.follow("End the recovery")
+        self.cluster.wait_for(
+            lambda: "gneiss.recovery" not in control_page(first, "/readyz"), "the recovery to end"
+        )
         self.records.wait_for_progress()
         self.assertEqual(self.records.stop(), [])
 
@@ -184,6 +215,8 @@ class LostMajorityTest(RunbookCase):
         page.run(f"gneiss snapshot --data_dir={data} --to={self.cluster.folder / 'backup'}")
         self.assertEqual(list(self.cluster.folder.glob("backup/quorum*")), [])
         self.lose_disks(1, 2, 3)
+        self.cluster.mend()  # the new machines form an empty cluster
+        self.cluster.wait_until_complete()
         page.follow("From a backup")
         page.follow("From a surviving voter")
         self.assert_nothing_lost()
@@ -197,8 +230,9 @@ class LostMajorityTest(RunbookCase):
         first = self.cluster.brokers[1]
         self.lose_disks(2, 3)
         first.kill()
-        first.start("--standalone")
+        Runbook(self.cluster, "lost-majority.md").follow("Without spare machines")
         self.cluster.wait_for(lambda: not why_not_ready(first), "the standalone broker")
+        create_topic(first.place.relay, "default-factor", copies=-1)
         self.assertEqual(self.records.check(), [])
         Runbook(self.cluster, "grow-standalone.md").follow("Bootstrap the cluster")
         self.assert_nothing_lost()

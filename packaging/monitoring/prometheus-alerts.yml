@@ -211,6 +211,19 @@ groups:
         annotations:
           summary: '{{ $labels.job }} has {{ $value }} active controllers'
           runbook: docs/cluster.md
+      - alert: GneissControllerWithoutVote
+        expr: count by (job) (gneiss_raft_voters) - max by (job) (gneiss_raft_voters) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} runs {{ $value }} more controllers than it has voters'
+          runbook: docs/cluster/change-voters.md#add-a-voter
+      - alert: GneissRecoveryNotEnded
+        expr: max by (job) (gneiss_metadata_recovery) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} applies no retention until its recovery is ended'
+          runbook: docs/cluster/lost-majority.md#end-the-recovery
       - alert: GneissUncleanLeaderElection
         expr: increase(gneiss_controller_unclean_elections_total[15m]) > 0
         labels: {severity: warning}

@@ -1,0 +1,249 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A quorum is joined, recovered, reduced, and given other credentials."""
+
+import os
+import pathlib
+import shlex
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from confluent_kafka import Producer
+
+from cluster import SETTLE_SECONDS, Cluster
+from control import page, why_not_ready
+from nodes import Node, stop_together
+from workload import create_topic
+
+AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
+EARLIEST, LATEST = -2, -1
+
+
+def scram_flags(user: str, password: str, listener: str = "CONTROLLER") -> list[str]:
+    protocols = {"PLAINTEXT": "PLAINTEXT", "CONTROLLER": "PLAINTEXT", listener: "SASL_PLAINTEXT"}
+    login = f'{SCRAM_MODULE} required username="{user}" password="{password}";'
+    return [
+        "--set=listener.security.protocol.map=" + ",".join(map(":".join, protocols.items())),
+        "--set=sasl.enabled.mechanisms=SCRAM-SHA-512",
+        "--set=sasl.mechanism.controller.protocol=SCRAM-SHA-512",
+        f"--set=listener.name.{listener.lower()}.scram-sha-512.sasl.jaas.config={login}",
+        "--set=super.users=User:ANONYMOUS;User:node-a;User:node-b",
+        f"--add_scram=SCRAM-SHA-512=[name={user},password={password}]",
+    ]
+
+
+def data_of(node: Node) -> pathlib.Path:
+    return node.place.folder / "data"
+
+
+def gneiss(*arguments: str) -> None:
+    program = shlex.split(os.environ["COMPAT_BROKER"])[0]
+    subprocess.run([program, *arguments], check=True, timeout=SETTLE_SECONDS)
+
+
+class ChangeCase(unittest.TestCase):
+    def make_nodes(self, brokers: int, controllers: int, kind: str = "combined") -> list[Node]:
+        """Not started yet; the controllers come first."""
+        folder = self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]))
+        settings = {"log.retention.check.interval.ms": 100}
+        self.cluster = Cluster(
+            pathlib.Path(folder), ["gneiss"] * brokers, controllers, settings, {}, None, kind
+        )
+        self.addCleanup(self.cluster.end)
+        return self.cluster.everyone()
+
+    def start(self, *flags: str) -> None:
+        """All nodes that are down."""
+        for node in self.cluster.everyone():
+            if not node.running:
+                node.start(*flags)
+        self.cluster.wait_until_complete()
+
+    def await_ready(self, node: Node) -> None:
+        self.cluster.wait_for(lambda: not why_not_ready(node), node.log_tail)
+
+    def await_unready(self, node: Node, text: str) -> None:
+        self.cluster.wait_for(lambda: text in why_not_ready(node), lambda: why_not_ready(node))
+
+    def await_log(self, node: Node, text: str) -> None:
+        self.cluster.wait_for(lambda: text in node.log.read_text(), node.log_tail)
+
+    def alter(self, arguments: str) -> None:
+        gneiss(
+            "configs", "--bootstrap-server", self.cluster.bootstrap, "--alter", *arguments.split()
+        )
+
+    def write_old_record(self, topic: str) -> None:
+        producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "log_level": 0})
+        producer.produce(topic, b"value", partition=0, timestamp=1)
+        self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
+
+    def await_offset(self, topic: str, which: int, expected: int) -> None:
+        wanted = [{"Name": topic, "Partitions": [{"PartitionIndex": 0, "Timestamp": which}]}]
+
+        def offset() -> int:
+            leader = self.cluster.leader(topic)
+            response = self.cluster.ask("ListOffsets", 5, leader, ReplicaId=-1, Topics=wanted)
+            return int(response["Topics"][0]["Partitions"][0]["Offset"])
+
+        self.cluster.wait_for(lambda: offset() == expected, f"offset {expected} of {topic}")
+
+
+class SoleVoterTest(ChangeCase):
+    def test_brokers_join_and_its_records_stay(self) -> None:
+        first, second, _ = self.make_nodes(3, 1)
+        first.start()
+        self.await_ready(first)
+        create_topic(first.place.relay, "before", 1, 1, {"retention.ms": "-1"})
+        self.write_old_record("before")
+        self.assertEqual(self.cluster.active_controller(), 1)
+        second.start("--cluster_id=another")
+        self.assertEqual(second.wait(), 1)
+        self.assertFalse((data_of(first) / "quorum").exists())
+
+        self.start()
+        create_topic(self.cluster.bootstrap, "after")
+        first.kill()
+        self.start()
+        self.await_offset("before", LATEST, 1)
+
+    def test_a_voter_joins(self) -> None:
+        self.make_nodes(1, 1)
+        self.start()
+        self.cluster.add_controller()
+        self.start("--set=controller.quorum.auto.join.enable=true")
+        self.assertEqual(len(self.cluster.describe_quorum()["CurrentVoters"]), 2)
+
+    def test_joining_needs_cluster_action(self) -> None:
+        first, second = self.make_nodes(2, 1)
+        first.start(AUTHORIZER, "--set=super.users=User:admin")
+        self.await_ready(first)
+        second.start()
+        self.await_log(second, "needs ClusterAction")
+        self.assertNotIn("wants to join", first.log.read_text())
+
+
+class RecoveryTest(ChangeCase):
+    def test_a_stale_survivor_takes_the_checkpoint_of_another_node(self) -> None:
+        first, *others = self.make_nodes(3, 3)
+        self.start()
+        first.stop()
+        create_topic(self.cluster.bootstrap, "late", 1, 3, {"retention.ms": "-1"})
+        self.write_old_record("late")
+        stop_together(others)
+        for node in others:
+            shutil.rmtree(data_of(node) / "quorum")
+        first.start("--found")
+        self.start()
+        self.await_offset("late", LATEST, 1)
+
+    def test_the_retention_of_an_old_backup_waits_for_the_operator(self) -> None:
+        controller, broker = self.make_nodes(1, 1, "gneiss")
+        self.start()
+        for topic in ("kept", "expired"):
+            create_topic(self.cluster.bootstrap, topic, 1, 1, {"retention.ms": "1000"})
+        backup = self.cluster.folder / "backup"
+        gneiss("snapshot", f"--data_dir={data_of(broker)}", f"--to={backup}")
+        for topic in ("kept", "expired"):
+            self.alter(f"--topic {topic} --add-config retention.ms=-1")
+            self.write_old_record(topic)
+        broker.stop()
+        controller.kill()
+        self.cluster.replace_disk(controller)
+        shutil.copytree(backup, data_of(controller))
+        controller.start("--found")
+        self.start()
+        self.await_log(broker, "kept had the configs {retention.ms=-1}")
+        self.assertIn("gneiss_metadata_recovery 1", page(broker, "/metrics"))
+        self.alter("--topic kept --add-config retention.ms=-1")
+        self.alter("--broker-defaults --delete-config gneiss.recovery")
+        self.await_offset("expired", EARLIEST, 1)
+        self.await_offset("kept", EARLIEST, 0)
+
+
+class SecurityTest(ChangeCase):
+    def test_a_voter_was_down_while_the_user_and_then_the_password_changed(self) -> None:
+        *others, absent = self.make_nodes(3, 3)
+        self.start(*scram_flags("node-a", "first"))
+        for password in ("second", "third"):
+            absent.stop()
+            self.alter(f"--user node-b --add-config SCRAM-SHA-512=[password={password}]")
+            for node in others:
+                node.kill()
+            for node in others:
+                node.start(*scram_flags("node-b", password))
+            self.await_ready(others[0])
+            self.start(*scram_flags("node-b", password))
+
+    def test_a_voter_that_is_locked_out_says_why(self) -> None:
+        *_, node = self.make_nodes(3, 3)
+        flags = scram_flags("node-a", "first")
+        self.start(*flags)
+        node.stop()
+        node.start(*flags, AUTHORIZER, "--set=super.users=User:admin")
+        self.await_unready(node, "voters must be in super.users")
+        node.kill()
+        self.alter("--user node-a --add-config SCRAM-SHA-512=[password=second]")
+        node.start(*scram_flags("node-a", "second"))
+        self.await_unready(node, "reports: cannot authenticate as node-a")
+
+    def test_listeners_are_swapped_with_bootstrap_servers(self) -> None:
+        everyone = self.make_nodes(3, 3)
+        places = {
+            node: {
+                "PLAINTEXT": node.place,
+                "CONTROLLER": node.place.controller,
+                "SECURE": self.cluster.place(node.id),
+            }
+            for node in everyone
+        }
+
+        def start(node: Node, *names: str) -> None:
+            listeners = ",".join(f"{name}://{at.address}" for name, at in places[node].items())
+            servers = ",".join(places[one][names[0]].address for one in everyone)
+            node.set_flag("listeners", listeners)
+            node.start(
+                *scram_flags("node-a", "first", "SECURE"),
+                f"--set=advertised.listeners={listeners}",
+                f"--set=controller.listener.names={','.join(names)}",
+                "--set=controller.quorum.voters=",
+                f"--set=controller.quorum.bootstrap.servers={servers}",
+            )
+
+        for node in everyone:
+            start(node, "CONTROLLER", "SECURE")
+        self.cluster.wait_until_complete()
+        for node in everyone:
+            node.stop()
+            start(node, "SECURE", "CONTROLLER")
+            self.cluster.wait_until_complete()
+
+
+class ShrinkTest(ChangeCase):
+    def test_one_of_two_voters_becomes_a_broker(self) -> None:
+        first, second = self.make_nodes(2, 2)
+        self.start()
+        server = f"--bootstrap-server={first.place.relay}"
+        voter = self.cluster.describe_quorum()["CurrentVoters"][1]
+        self.cluster.ask(
+            "RemoveRaftVoter",
+            0,
+            ClusterId=None,
+            VoterId=2,
+            VoterDirectoryId=voter["ReplicaDirectoryId"],
+        )
+        self.await_unready(second, "was removed from the quorum")
+        second.stop()
+        gneiss("cluster", "unregister-controller", server, "--id=2")
+        first.stop()
+        voters = f"--set=controller.quorum.voters=1@{first.place.controller.relay}"
+        first.start(voters)
+        self.start(voters, "--set=process.roles=broker", "--set=min.insync.replicas=3")
+        self.await_log(second, "min.insync.replicas=3 in this node's settings has no effect")
+
+        gneiss("cluster", "unregister", server, "--id=2")
+        self.await_log(second, "node 2 was unregistered while it was running")
+        self.await_unready(second, "fenced")
+        self.assertNotIn("no controller is reachable", why_not_ready(second))
