@@ -26,7 +26,7 @@ Result<std::string> ReadStoredNodeId(const Properties& settings, const std::stri
   GNEISS_ASSIGN_OR_RETURN(const auto log, engine::OpenFoundMetadata(found));
   if (log == nullptr) return "";
   if (const auto member = log->GetProperty(kNodeIdProperty))
-    return *member == earlier ? earlier : "";
+    return *member == (earlier.empty() ? "1" : earlier) ? *member : "";
   GNEISS_ASSIGN_OR_RETURN(const auto replayed, ReplayLog(*log));
   const auto& brokers = replayed.image->brokers();
   return brokers.empty() ? "" : std::to_string(brokers.begin()->first.value());
