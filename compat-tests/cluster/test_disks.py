@@ -90,7 +90,7 @@ class DisksTest(ClusterCase):
             self.assertEqual(self.without_it(topic), lost)
         self.assertFalse(self.without_it(self.kept))
         self.write(self.kept, {0})
-        self.assertIn("failed over to other brokers until a restart", page(self.broker, "/readyz"))
+        self.assertIn("failed over to other brokers", page(self.broker, "/readyz"))
 
         self.broker.kill()
         pulled.rename(self.disk)

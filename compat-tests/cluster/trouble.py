@@ -51,6 +51,7 @@ class Trouble:
                 self.cut_power: 3,
                 self.fill_disk: 2,
                 self.slow_disk_down: 2,
+                self.hang_disk: 1,
                 self.break_disk: 1,
             }
         # They copy and replace a broker's only log directory; test_disks leaves a second one.
@@ -204,6 +205,12 @@ class Trouble:
         with disk.being(State.SLOW):
             seconds = self._wait(DISK_LENGTHS)
         return f"the disk of broker {broker} was slow for {seconds:.1f} s"
+
+    def hang_disk(self) -> str:
+        broker, disk = self._disk()
+        with disk.being(State.HUNG):
+            seconds = self._wait(DISK_LENGTHS)
+        return f"the disk of broker {broker} hung for {seconds:.1f} s"
 
     def break_disk(self) -> str:
         broker, disk = self._disk()

@@ -86,10 +86,9 @@ Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId 
   }
   if (const std::size_t lost = CountLost(image, self); lost > 0) {
     const bool is_one = lost == 1;
-    readiness.text +=
-        std::to_string(lost) + (is_one ? " partition is" : " partitions are") +
-        " failed over to other brokers until a restart: " + (is_one ? "its" : "their") +
-        " store is not writable\n";
+    readiness.text += std::to_string(lost) + (is_one ? " partition is" : " partitions are") +
+                      " failed over to other brokers: " + (is_one ? "its" : "their") +
+                      " store is not writable\n";
   }
   for (const auto& [whose, missing] : OutOfSync(image, self, fetches)) {
     const auto& [id, why] = whose;

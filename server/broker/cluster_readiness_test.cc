@@ -81,10 +81,9 @@ TEST_F(ClusterReadinessTest, WhoIsOutOfSyncIsNamedWithTheReason) {
 TEST_F(ClusterReadinessTest, WhatAFailedStoreHasLeftToOthersIsCounted) {
   AddLostReplica(2, 1);
   EXPECT_TRUE(Look().ready);
-  EXPECT_EQ(
-      Look().text,
-      "ready\n"
-      "1 partition is failed over to other brokers until a restart: its store is not writable\n");
+  EXPECT_EQ(Look().text,
+            "ready\n"
+            "1 partition is failed over to other brokers: its store is not writable\n");
 }
 
 TEST_F(ClusterReadinessTest, TheFailedStoreOfAFollowerIsNamed) {
