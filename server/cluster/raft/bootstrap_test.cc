@@ -68,6 +68,22 @@ TEST_F(RaftBootstrapTest, BootstrapServersBecomeVotersOfASeededQuorum) {
   EXPECT_THAT(Voters(), ElementsAre(1, 2, 3));
 }
 
+TEST_F(RaftBootstrapTest, ABootstrapServerDecidesItselfWhetherItVotes) {
+  for (const int node : {1, 2, 3}) {
+    RaftOptions& options = cluster_.options(node);
+    for (const auto& [id, address] : std::exchange(options.voters, {})) {
+      options.bootstrap_servers.push_back(address);
+    }
+  }
+  cluster_.options(3).joins_as_observer = true;
+  const RaftSnapshot snapshot = SnapshotBuilder(Offset(4), LeaderEpoch(1), 0).Finish();
+  ASSERT_TRUE(SeedQuorumStore(cluster_.store(1),
+                              {.node_id = BrokerId(1), .cluster_id = "c", .snapshot = snapshot}));
+  StartAll();
+  cluster_.Run(std::chrono::seconds(5));
+  EXPECT_THAT(Voters(), ElementsAre(1, 2));
+}
+
 TEST_F(RaftBootstrapTest, AWipedSoleInitialVoterRejoinsTheGrownQuorum) {
   for (const int node : {1, 2, 3}) {
     RaftOptions& options = cluster_.options(node);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "server/cluster/raft/raft_peers.h"
@@ -20,6 +21,7 @@ class LeaderReachability {
   std::optional<RaftId> successor() const { return successor_; }
 
  private:
+  std::uint64_t index_at_last_tick_ = 0;  // applied
   int ticks_with_better_voter_ = 0;
   std::optional<RaftId> successor_;
 };

@@ -39,7 +39,7 @@ template <class Node>
 bool ShouldVote(const RaftMembership& membership, const RaftOptions& options, const Node& node) {
   if (std::ranges::count(membership.voter_nodes, node.node_id) > 0) return true;
   if (std::ranges::count(membership.removed_nodes, node.node_id) > 0) return false;
-  return node.auto_join || IsListedVoter(options, node.node_id, RaftAddressOf(node));
+  return node.auto_join || options.voters.contains(BrokerId(node.node_id));
 }
 
 // Adds the member, or replaces the one with its Raft id.

@@ -45,6 +45,9 @@ RaftSender RaftDriver::self() const {
   // A cluster id that is only derived from a promise is not one to insist on.
   const bool is_derived = identity_.cluster_id == identity_.quorum_id.ToString();
   const bool is_known = identity_.is_attached || (!identity_.cluster_id.empty() && !is_derived);
+  // Only this node knows whether it is a bootstrap server that is meant to be an observer.
+  const bool wants_vote =
+      options_.voters.empty() && IsListedVoter(options_, identity_.node_id, address);
   return {.node_id = identity_.node_id,
           .directory_id = identity_.directory_id,
           .incarnation_id = incarnation_id_,
@@ -54,7 +57,7 @@ RaftSender RaftDriver::self() const {
           .quorum_id = identity_.quorum_id,
           .is_attached = identity_.is_attached,
           .may_bootstrap = may_bootstrap_,
-          .auto_join = options_.auto_join,
+          .auto_join = options_.auto_join || wants_vote,
           .leader_id = leader_id.value(),
           .leader_host = leader_at.host,
           .leader_port = leader_at.port,

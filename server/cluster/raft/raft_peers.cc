@@ -51,6 +51,8 @@ void RaftPeers::NoteResponse(const HostPort& address, const RaftSender& sender) 
       std::ranges::count(servers, address) > 0 &&
       std::ranges::count(servers, options_.address) == 0) {
     own_bootstrap_address_ = address;
+  } else if (own_bootstrap_address_ == address) {
+    own_bootstrap_address_.reset();  // a stale name had led to this node
   }
 }
 

@@ -124,6 +124,29 @@ TEST_F(RaftVoterTest, LeadershipMovesToTheVoterThatAllReach) {
   EXPECT_TRUE(AwaitReady());
 }
 
+TEST_F(RaftVoterTest, LeadershipDoesNotCircleInARingOfOneWayLinks) {
+  cluster_.network().firewalled = {{2, 1}, {3, 2}, {1, 3}};
+  cluster_.Run(5s);
+  const RaftLeader elected = StatusOf(leader()).leader;
+  cluster_.Run(20s);
+  EXPECT_EQ(StatusOf(leader()).leader, elected);
+}
+
+TEST(RaftPeersTest, StopsAdvertisingABootstrapAddressWhereAnotherNodeResponds) {
+  RaftOptions options;
+  options.node_id = BrokerId(1);
+  options.address = {"pod", 9093};
+  options.bootstrap_servers = {{"one", 9093}, {"two", 9093}};
+  RaftPeers peers(options);
+  peers.UpdateLinks({});
+  RaftSender sender;
+  for (const int responder : {1, 2}) {
+    sender.node_id = responder;
+    peers.NoteResponse({"two", 9093}, sender);
+    EXPECT_EQ(peers.own_address().host, responder == 1 ? "two" : "pod");
+  }
+}
+
 TEST_F(RaftVoterTest, AVoterThatReachesNobodyIsNotMadeTheLeader) {
   const RaftLeader elected = StatusOf(leader()).leader;
   for (const int node : {1, 2, 3}) cluster_.network().firewalled.insert({follower(), node});
