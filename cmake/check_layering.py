@@ -39,7 +39,7 @@ FOLDERS = {
         "cluster/migration security config metadata base/loops engine/stores <boost/asio>",
     "server/broker":
         "registry/rest registry/service "
-        "seed set_aside "
+        "seed set_aside cluster/migration "
         "share "
         "coordinator/share "
         "share/dead_letters admin/client replica/disks "

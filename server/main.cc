@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // gneiss: the command line, the process's own settings, and the way up and down.
 
+#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
@@ -24,6 +25,7 @@
 #include <boost/system/system_error.hpp>
 
 #include "protocol/base/utf8.h"
+#include "server/base/text.h"
 #include "server/base/version.h"
 #include "server/broker/broker_impl.h"
 #include "server/broker/data_at_start.h"
@@ -225,6 +227,25 @@ void StopOrExit(RunningRoles& roles, std::unique_ptr<ThrowAwayCopy>& copy) {
   std::_Exit(EXIT_FAILURE);  // parts of the broker may still be in use
 }
 
+// Ports that the system has picked were announced, and must survive the restart.
+void KeepPorts(const BrokerImpl& broker, BrokerOptions& options) {
+  options.http_address = broker.http_address();
+  const auto open = broker.listeners();
+  BrokerConfig& config = options.config;
+  if (std::ranges::count(config.listeners, 0, &ListenerConfig::port) == 0) return;
+  for (ListenerConfig& wanted : config.listeners) {
+    for (const auto& listener : open) {
+      if (wanted.port == 0 && wanted.name == listener->config().name)
+        wanted.port = listener->port();
+    }
+  }
+  const auto uri = [](const ListenerConfig& one) {
+    return one.name + "://" + HostAndPort(one.host, one.port);
+  };
+  config.static_values["listeners"] =
+      Join(config.listeners, ",", uri) + "," + Join(config.controller->listeners, ",", uri);
+}
+
 // REQUIRES: the signals that stop the process are blocked.
 int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const CommandLine& line) {
   RaiseFileLimit();
@@ -246,9 +267,10 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const Comman
         << "another node wants to join: restarting with a controller quorum. Existing topics, "
            "including internal ones, keep one replica until they are reassigned topics="
         << roles->broker->metadata().image()->topics().size();
+    options.config = *sole_voter;
+    KeepPorts(*roles->broker, options);
     StopOrExit(*roles, copy);
     roles->broker.reset();
-    options.config = *sole_voter;
     roles = Start(options, line, /*starts_sole_voter=*/true);
     if (!roles) return Refuse(roles.error());
     signal = AwaitSignal(signals, nullptr);
@@ -272,6 +294,8 @@ Status CheckHealthOf(BrokerConfig config, const CommandLine& line) {
   if (copy) {
     config.log_dirs = {*copy};
     config.metadata_log_dir.reset();
+  } else if (HasQuorumDirectory(config)) {
+    config = SoleVoterConfig(line.properties, config).value_or(config);
   }
   return CheckHealth(config, line.health_address);
 }

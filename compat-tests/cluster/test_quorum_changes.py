@@ -3,21 +3,24 @@
 
 import os
 import pathlib
+import re
 import shlex
 import shutil
+import socket
 import subprocess
 import tempfile
 import unittest
 
 from confluent_kafka import Producer
 
-from cluster import SETTLE_SECONDS, Cluster
+from cluster import CLUSTER_ID, SETTLE_SECONDS, Cluster
 from control import page, why_not_ready
 from nodes import Node, stop_together
 from workload import create_topic
 
 AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
+FIXED_ID = f"--cluster_id={CLUSTER_ID}"
 EARLIEST, LATEST = -2, -1
 
 
@@ -75,6 +78,11 @@ class ChangeCase(unittest.TestCase):
             "configs", "--bootstrap-server", self.cluster.bootstrap, "--alter", *arguments.split()
         )
 
+    def snapshot(self, node: Node, name: str) -> pathlib.Path:
+        to = self.cluster.folder / name
+        gneiss("snapshot", f"--data_dir={data_of(node)}", f"--to={to}")
+        return to
+
     def write_old_record(self, topic: str) -> None:
         producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "log_level": 0})
         producer.produce(topic, b"value", partition=0, timestamp=1)
@@ -110,11 +118,48 @@ class SoleVoterTest(ChangeCase):
         self.await_offset("before", LATEST, 1)
 
     def test_a_voter_joins(self) -> None:
-        self.make_nodes(1, 1)
+        (first,) = self.make_nodes(1, 1)
         self.start()
         self.cluster.add_controller()
         self.start("--set=controller.quorum.auto.join.enable=true")
         self.assertEqual(len(self.cluster.describe_quorum()["CurrentVoters"]), 2)
+        own = first.place
+        health = [
+            "health",
+            f"--data_dir={data_of(first)}",
+            f"--listeners=PLAINTEXT://{own.address},CONTROLLER://{own.controller.address}",
+            "--set=process.roles=broker,controller",
+            "--set=controller.listener.names=CONTROLLER",
+            f"--set=controller.quorum.voters=1@{own.controller.relay}",
+        ]
+        gneiss(*health)
+        next(node for node in self.cluster.everyone() if node is not first).kill()
+        self.await_unready(first, "voters")
+        self.assertRaises(subprocess.CalledProcessError, gneiss, *health)
+
+    def test_a_member_does_not_join_one_that_lost_its_data(self) -> None:
+        first, second = self.make_nodes(2, 1)
+        self.start(FIXED_ID)
+        second.stop()
+        first.kill()
+        self.cluster.replace_disk(first)
+        first.start(FIXED_ID)
+        second.start(FIXED_ID)
+        self.await_unready(first, "mount its data directory")
+        self.await_log(second, "waiting for the controllers")
+        self.assertFalse((data_of(first) / "quorum").exists())
+
+    def test_ports_that_the_system_picked_stay(self) -> None:
+        first, second = self.make_nodes(2, 1)
+        controller = f"CONTROLLER://{first.place.controller.address}"
+        first.set_flag("listeners", f"PLAINTEXT://127.0.0.1:0,{controller}")
+        first.start("--http_address=127.0.0.1:0")
+        second.start()
+        self.await_ready(second)
+        self.await_ready(first)
+        (ports,) = re.findall(r"ready listeners=\S+:(\d+) http=\S+:(\d+)", first.log.read_text())
+        for port in ports:
+            socket.create_connection(("127.0.0.1", int(port))).close()
 
     def test_joining_needs_cluster_action(self) -> None:
         first, second = self.make_nodes(2, 1)
@@ -144,8 +189,7 @@ class RecoveryTest(ChangeCase):
         self.start()
         for topic in ("kept", "expired"):
             create_topic(self.cluster.bootstrap, topic, 1, 1, {"retention.ms": "1000"})
-        backup = self.cluster.folder / "backup"
-        gneiss("snapshot", f"--data_dir={data_of(broker)}", f"--to={backup}")
+        backup = self.snapshot(broker, "backup")
         for topic in ("kept", "expired"):
             self.alter(f"--topic {topic} --add-config retention.ms=-1")
             self.write_old_record(topic)
@@ -161,6 +205,49 @@ class RecoveryTest(ChangeCase):
         self.alter("--broker-defaults --delete-config gneiss.recovery")
         self.await_offset("expired", EARLIEST, 1)
         self.await_offset("kept", EARLIEST, 0)
+        self.assertNotIn("preserved", page(broker, "/readyz"))
+
+    def test_a_recovery_is_repeated_from_the_metadata_that_a_broker_preserved(self) -> None:
+        first, second = self.make_nodes(2, 1)
+        self.start()
+        old = self.snapshot(second, "old")
+        create_topic(self.cluster.bootstrap, "late", 1, 2, {"retention.ms": "-1"})
+        self.write_old_record("late")
+        second.stop()
+        first.kill()
+        self.cluster.replace_disk(first)
+        first.start(f"--found_from={old}")
+        self.start()
+        second.stop()
+        self.start()
+        self.await_ready(second)
+        self.assertIn("node 2 has preserved metadata", page(second, "/readyz"))
+        self.recover_from(second, first)
+
+    def test_a_checkpoint_outlasts_a_controller_that_started_empty(self) -> None:
+        controller, broker = self.make_nodes(1, 1, "gneiss")
+        self.start(FIXED_ID)
+        create_topic(self.cluster.bootstrap, "late", 1, 1, {"retention.ms": "-1"})
+        self.write_old_record("late")
+        broker.stop()
+        controller.kill()
+        self.cluster.replace_disk(controller)
+        self.start(FIXED_ID)
+        self.alter("--broker-defaults --add-config gneiss.recovery=0")
+        self.cluster.wait_for(lambda: "gneiss.recovery" in page(broker, "/readyz"), "the config")
+        self.recover_from(broker, controller)
+
+    def recover_from(self, broker: Node, voter: Node) -> None:
+        broker.stop()
+        voter.stop()
+        shutil.rmtree(data_of(voter) / "quorum")
+        voter.start(f"--found_from={self.snapshot(broker, 'newest')}")
+        self.start()
+        self.await_offset("late", LATEST, 1)
+        self.write_old_record("late")
+        self.await_offset("late", LATEST, 2)
+        for node in self.cluster.everyone():
+            self.assertNotIn("preserved", page(node, "/readyz"))
 
 
 class SecurityTest(ChangeCase):

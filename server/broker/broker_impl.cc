@@ -262,11 +262,13 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
                                                        .clean_epoch = clean_epoch}));
   metadata_ = &cluster_->member();
   controller_ = &cluster_->controller();
-  const Offset kept_offset = CheckpointOffset(engine_->metadata_log(), *kept);
-  for (const std::string& change : ChangesLostInRecovery(*kept, kept_offset, *metadata_->image())) {
-    LOG(ERROR) << "the recovered metadata is older than this broker's, in which " << change;
-  }
-  return cluster_->FindBlankReplicas(*engine_, *kept);
+  GNEISS_RETURN_IF_ERROR(cluster_->FindBlankReplicas(*engine_, *kept));
+  metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
+    preserved_checkpoint_.Follow(engine_->metadata_log(), before, after);
+  });
+  return preserved_checkpoint_.Open(
+      engine_->metadata_log(), *kept, *metadata_->image(),
+      [this](const Uuid& topic) { return cluster_->member().IsRemoved(topic); });
 }
 
 // Without a time limit: if this node gave up, the others would lack its vote when they come.
@@ -538,6 +540,12 @@ Readiness BrokerImpl::CheckReadiness() const {
     return {.ready = false,
             .text = "not ready\nthe disk is full, startup is waiting for disk space\n"};
   }
+  if (has_lost_metadata_log_) {
+    return {.ready = false,
+            .text =
+                "not ready\nanother node has a metadata log of this cluster, which this node "
+                "lacks: mount its data directory, or list the other voters, and restart\n"};
+  }
   if (colocated_ != nullptr) {
     if (Readiness of_controller = colocated_->CheckReadiness(); !of_controller.ready)
       return of_controller;
@@ -551,6 +559,7 @@ Readiness BrokerImpl::CheckReadiness() const {
   if (IsInRecovery(*metadata_->image())) readiness.text += std::string(kRecoveryNotice) + "\n";
   if (cluster_ == nullptr) return readiness;
   readiness = cluster_->AwaitReplicas(std::move(readiness), *engine_, *partitions_);
+  readiness.text += preserved_checkpoint_.Notice(config_.node_id);
   const ClusterMember& member = cluster_->member();
   return AmongOthers(std::move(readiness), *metadata_->image(), config_.node_id,
                      {.is_serving = member.is_serving(),

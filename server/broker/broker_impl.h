@@ -28,6 +28,7 @@
 #include "server/cluster/controller/deleted_names.h"
 #include "server/cluster/controller/local_controller.h"
 #include "server/cluster/controller/producer_id_allocator.h"
+#include "server/cluster/migration/preserved_checkpoint.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/share/routing_share_persister.h"
@@ -83,6 +84,10 @@ class BrokerImpl final : public Broker {
   // Closes the connections, waits for what runs, and closes the engine. An error means that the
   // data is safe but the stop was not clean: end the process without destroying the broker.
   Status Stop();
+
+  // A peer has followed a quorum of this standalone broker's cluster. Not ready until a restart.
+  void NoteLostMetadataLog() { has_lost_metadata_log_ = true; }
+  bool has_lost_metadata_log() const { return has_lost_metadata_log_; }
 
   ListenerSet::Listeners listeners() const { return listeners_.open(); }
   std::string http_address() const { return admin_.address(); }
@@ -165,6 +170,8 @@ class BrokerImpl final : public Broker {
   const JoinMode join_mode_;
   const bool waits_for_room_;
   std::atomic<bool> lacks_room_ = false;  // for the start
+  std::atomic<bool> has_lost_metadata_log_ = false;
+  PreservedCheckpoint preserved_checkpoint_;
   ComplaintLog complaints_;
   NodeSecurity security_;
   LiveTasks tasks_;

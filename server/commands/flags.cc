@@ -66,7 +66,7 @@ DEFINE_bool(found, false,
             "broker, a surviving voter or a backup; no effect on a healthy quorum");
 DEFINE_string(found_from, "",
               "as --found, from the metadata directories of stopped Kafka controllers, "
-              "comma-separated");
+              "comma-separated, or from the snapshot of a broker");
 DEFINE_bool(as_kafka, false, "print Kafka's startup log lines, for programs that wait for them");
 DEFINE_string(store, "", "the store to check, e.g. store-00; default: all of them");
 DEFINE_bool(dry_run, false, "only report what is damaged and what would be lost");

@@ -36,6 +36,7 @@
 #include "server/handlers/unregister_controller.h"
 #include "server/handlers/update_features.h"
 #include "server/net/dispatch/handler_list.h"
+#include "server/security/sasl_session.h"
 
 namespace gneiss::server {
 namespace {
@@ -93,11 +94,10 @@ asio::awaitable<Status> ServeIfAuthorizable(RequestContext& ctx, wire::Reader in
   ControllerServer& server = ControllerServerOf(ctx);
   const bool is_loaded = server.HasLoadedMetadata();
   const bool is_raft = ctx.api_key() == ApiKey::kRaftExchange;
-  if ((is_loaded || !is_raft) && UsesSasl(ctx.connection().protocol) &&
-      server.startup_logins().IsUnconfirmed(*server.metadata().image(),
-                                            ctx.connection().principal.name)) {
-    co_return Fail(Errc::kInvalidArgument, Quotable(ctx.principal().ToString()) +
-                                               " is in --add_scram, but not in the metadata log");
+  if ((is_loaded || !is_raft) && ctx.sasl() != nullptr && ctx.sasl()->is_provisional()) {
+    co_return Fail(Errc::kInvalidArgument,
+                   Quotable(ctx.principal().ToString()) +
+                       " logged in before this controller had caught up, and must log in again");
   }
   if (!is_loaded && !AccessOf(ctx).has_all()) {
     if (is_raft) server.startup_logins().NoteDeniedVoter(ctx.principal().ToString());

@@ -14,6 +14,7 @@
 #include "server/admin/metrics/request_metrics.h"
 #include "server/broker/part_options.h"
 #include "server/cluster/controller/features.h"
+#include "server/cluster/migration/broker_log.h"
 #include "server/config/listener_settings.h"
 #include "server/config/log_dirs.h"
 #include "server/config/properties.h"
@@ -142,12 +143,9 @@ ControllerServer::~ControllerServer() {
 
 ScramAccounts ControllerServer::Accounts() {
   ScramAccounts accounts = security_.Accounts();
-  accounts.users = [this](const std::string& name,
-                          ScramMechanism mechanism) -> std::optional<ScramCredential> {
-    const bool is_loaded = HasLoadedMetadata();
-    const MetadataImagePtr image = controller_->image();
-    return is_loaded ? image->FindScramCredential(name, mechanism)
-                     : startup_logins_.Find(*image, name, mechanism);
+  accounts.provisional_users = [this](const std::string& name, ScramMechanism mechanism) {
+    return HasLoadedMetadata() ? std::nullopt
+                               : startup_logins_.Find(*controller_->image(), name, mechanism);
   };
   return accounts;
 }
@@ -201,11 +199,15 @@ Status ControllerServer::CheckVotersCanAuthenticate() const {
 }
 
 void ControllerServer::LoadBrokerCheckpoint() {
-  if (!directory_.has_cluster_data || raft_->status().high_watermark > Offset(0)) return;
+  if (!directory_.has_cluster_data) return;
+  if (raft_->status().high_watermark > Offset(0)) return startup_logins_.NoteClusterData(nullptr);
   const Result<EncodedCheckpoint> read = ReadBrokerCheckpoint(config_);
   LOG_IF(ERROR, !read) << "a recovery cannot use this node's metadata checkpoint error="
                        << read.error().detail;
   broker_checkpoint_ = read.value_or(EncodedCheckpoint());
+  SourceLog decoded;
+  startup_logins_.NoteClusterData(AdoptCheckpoint(broker_checkpoint_, decoded) ? decoded.image
+                                                                               : nullptr);
 }
 
 Status ControllerServer::Serve() {

@@ -5,6 +5,7 @@
 
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/gneiss/raft_exchange.h"
 #include "server/controller_server/testing/node_test.h"
 #include "server/net/client/peer_security.h"
 #include "server/testing/certificates.h"
@@ -128,14 +129,20 @@ TEST_F(ControllerServerTest, AQuorumFormsOverSaslSslWithAclsAndTakesBackAWipedNo
   EXPECT_THAT(RefusalOf(), HasSubstr("--add_scram"));
   const std::vector<std::string> users{"--add_scram=SCRAM-SHA-256=[name=node,password=secret]",
                                        "--add_scram=SCRAM-SHA-256=[name=alice,password=secret]"};
-  const auto describe_as = [&](const std::string& user) {
+  const auto connect_as = [&](const std::string& user) {
     ConfigMap own = settings_;
     own[kJaas] = login(user);
     const auto secure = ReadPeerSecurity(
         {"CONTROLLER", SecurityProtocol::kSaslSsl, "sasl.mechanism.controller.protocol"},
         [own] { return own; });
-    const auto peer =
-        PeerConnection::Open({"127.0.0.1", Port(1)}, {.secure = secure.value()}).value();
+    return PeerConnection::Open({"127.0.0.1", Port(1)}, {.secure = secure.value()});
+  };
+  const auto exchanges = [](const auto& peer) {
+    return peer->template Call<protocol::RaftExchangeResponse>(protocol::RaftExchangeRequest())
+        .has_value();
+  };
+  const auto describe_as = [&](const std::string& user) {
+    const auto peer = connect_as(user).value();
     const auto response =
         peer->Call<protocol::DescribeClusterResponse>(protocol::DescribeClusterRequest());
     return response ? FirstError(*response) : ErrorCode::kNetworkException;
@@ -144,11 +151,14 @@ TEST_F(ControllerServerTest, AQuorumFormsOverSaslSslWithAclsAndTakesBackAWipedNo
 
   Start(1, users);
   ASSERT_TRUE(AwaitReadyz(1, StartsWith("not ready")));
-  EXPECT_EQ(describe_as("node"), kAuthorized);
-  EXPECT_EQ(describe_as("alice"), ErrorCode::kNetworkException) << "the ACLs are not known yet";
+  const auto provisional = connect_as("node").value();
+  EXPECT_TRUE(exchanges(provisional));
+  EXPECT_EQ(describe_as("node"), ErrorCode::kNetworkException) << "the login is provisional";
+  EXPECT_FALSE(exchanges(connect_as("alice").value())) << "the ACLs are not known yet";
   Start(2, users);
   Start(3, users);
   for (const int id : {1, 2, 3}) ASSERT_TRUE(AwaitReadyz(id));
+  EXPECT_FALSE(exchanges(provisional));
   EXPECT_EQ(describe_as("alice"), kAuthorized);
   testing::RawClient client(testing::PortIn(nodes_.at(2).ReadLine()));
   client.Send(ClusterAcl("ANONYMOUS", AclOperation::kAll), 3);
@@ -159,6 +169,13 @@ TEST_F(ControllerServerTest, AQuorumFormsOverSaslSslWithAclsAndTakesBackAWipedNo
   Start(1, users);
   ASSERT_TRUE(AwaitReadyz(1));
   EXPECT_EQ(describe_as("alice"), ErrorCode::kClusterAuthorizationFailed);
+
+  for (const int id : {1, 2, 3}) EXPECT_EQ(Stop(id), 0);
+  Start(1, {users.front(), "--add_scram=SCRAM-SHA-256=[name=revoked,password=secret]"});
+  ASSERT_TRUE(AwaitReadyz(1, StartsWith("not ready")));
+  EXPECT_EQ(describe_as("node"), kAuthorized);
+  EXPECT_EQ(describe_as("alice"), ErrorCode::kNetworkException) << "the ACLs may be outdated";
+  EXPECT_FALSE(connect_as("revoked"));
 }
 
 }  // namespace

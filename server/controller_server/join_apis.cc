@@ -25,9 +25,12 @@ JoinListener& JoinListenerOf(const RequestContext& ctx) {
 // The node retries, and then finds the controller. One that has followed a quorum before shows that
 // this node has lost its data, which must not become the cluster's metadata.
 void RequestQuorum(RequestContext& ctx, bool has_metadata_log) {
-  if (has_metadata_log) {
+  BrokerImpl& broker = JoinListenerOf(ctx).broker();
+  if (has_metadata_log) broker.NoteLostMetadataLog();
+  if (broker.has_lost_metadata_log()) {
     return ctx.CloseConnection(
-        "it has a metadata log that this standalone broker lacks; check that the data directory is "
+        "the cluster has a metadata log that this standalone broker lacks; check that the data "
+        "directory is "
         "mounted");
   }
   JoinListenerOf(ctx).NoteJoinRequest();

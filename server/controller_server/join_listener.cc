@@ -49,7 +49,7 @@ Result<std::unique_ptr<JoinListener>> JoinListener::Start(BrokerConfig config, B
   return self;
 }
 
-JoinListener::JoinListener(BrokerConfig config, Broker& broker, std::function<void()> on_join)
+JoinListener::JoinListener(BrokerConfig config, BrokerImpl& broker, std::function<void()> on_join)
     : config_(std::move(config)),
       broker_(broker),
       on_join_(std::move(on_join)),

@@ -29,6 +29,7 @@ class JoinListener final : public ApiServer {
   // Whether the node would start as a controller, and its broker be admitted by it. Blocks.
   Status CheckCanStartQuorum() const;
 
+  BrokerImpl& broker() const { return broker_; }
   const std::string& cluster_id() const { return broker_.cluster_id(); }
   const BrokerConfig& config() const override { return config_; }
   Clock& clock() const override { return broker_.clock(); }
@@ -38,10 +39,10 @@ class JoinListener final : public ApiServer {
   StoragePool& storage() const override { return broker_.storage(); }
 
  private:
-  JoinListener(BrokerConfig config, Broker& broker, std::function<void()> on_join);
+  JoinListener(BrokerConfig config, BrokerImpl& broker, std::function<void()> on_join);
 
   const BrokerConfig config_;
-  Broker& broker_;
+  BrokerImpl& broker_;
   const std::function<void()> on_join_;
   std::atomic<bool> has_join_request_ = false;
   TimePoint next_join_request_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controller_server/startup_logins.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "server/base/text.h"
 #include "server/cluster/controller/features.h"
@@ -13,38 +13,36 @@
 namespace gneiss::server {
 namespace {
 
-bool IsOwnControllerLogin(const BrokerConfig& config, const ScramUser& user) {
+bool IsOwnControllerLogin(const BrokerConfig& config, const ScramUser& user,
+                          const ScramCredential& given) {
   const PeerListener listener = ControllerListenerOf(config);
   WatchedFiles files;
   const auto login = ReadSaslLogin(ListenerSettings(config.static_values, listener.name),
                                    listener.name, listener.mechanism_key, files);
-  const ScramCredential& given = user.credential;
   return login && login->user == user.name &&
          CredentialOf(user.mechanism, login->password, given.salt, given.iterations) == given;
 }
 
 }  // namespace
 
-std::optional<ScramCredential> StartupLogins::Find(const MetadataImage& image,
-                                                   const std::string& name,
-                                                   ScramMechanism mechanism) {
-  std::optional<ScramCredential> stored = image.FindScramCredential(name, mechanism);
-  for (const ScramUser& user : config_.first_scram_users) {
-    if (user.name != name || user.mechanism != mechanism) continue;
-    if (stored && !IsOwnControllerLogin(config_, user)) continue;
-    const MutexLock lock(mutex_);
-    if (!stored && image.FeatureLevel(kMetadataVersionFeature) > 0)
-      offered_.emplace(name, mechanism);
-    return user.credential;
-  }
-  return stored;
+void StartupLogins::NoteClusterData(MetadataImagePtr checkpoint) {
+  has_cluster_data_ = true;
+  checkpoint_ = std::move(checkpoint);
 }
 
-bool StartupLogins::IsUnconfirmed(const MetadataImage& image, const std::string& name) const {
-  const MutexLock lock(mutex_);
-  return std::ranges::any_of(offered_, [&](const auto& user) {
-    return user.first == name && !image.scram_credentials().contains(user);
-  });
+std::optional<ScramCredential> StartupLogins::Find(const MetadataImage& image,
+                                                   const std::string& name,
+                                                   ScramMechanism mechanism) const {
+  const bool has_log = image.FeatureLevel(kMetadataVersionFeature) > 0;
+  const std::optional<ScramCredential> stored = image.FindScramCredential(name, mechanism);
+  for (const ScramUser& user : config_.first_scram_users) {
+    if (user.name != name || user.mechanism != mechanism) continue;
+    if (stored && IsOwnControllerLogin(config_, user, *stored)) return std::nullopt;
+    if ((!has_log && !has_cluster_data_) || IsOwnControllerLogin(config_, user, user.credential))
+      return user.credential;
+  }
+  if (has_log || checkpoint_ == nullptr) return std::nullopt;
+  return checkpoint_->FindScramCredential(name, mechanism);
 }
 
 void StartupLogins::NoteDeniedVoter(std::string principal) {

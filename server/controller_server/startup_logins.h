@@ -2,9 +2,7 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string>
-#include <utility>
 
 #include "protocol/base/mutex.h"
 #include "server/config/broker_config.h"
@@ -14,18 +12,18 @@ namespace gneiss::server {
 
 // StartupLogins admits the leader to a controller whose log is behind. That log may lack the user
 // or the password that the leader logs in with, and only the leader can bring it up to date. So the
-// users of --add_scram count until then.
+// users of --add_scram count until then, provisionally: for RaftExchange only.
 // Threads: any.
 class StartupLogins {
  public:
   explicit StartupLogins(const BrokerConfig& config) : config_(config) {}
 
-  // The credential to check a login against. Where `image` has the user too, that of --add_scram
-  // wins only with the password that this node itself logs in with.
+  // The node has data of a cluster. `checkpoint` is its broker's, or null. Before the first Find.
+  void NoteClusterData(MetadataImagePtr checkpoint);
+  // A credential that takes the place of the one in `image`, if any. Users of --add_scram may have
+  // been revoked, so a node with data accepts only the one that it logs in with itself.
   std::optional<ScramCredential> Find(const MetadataImage& image, const std::string& name,
-                                      ScramMechanism mechanism) EXCLUDES(mutex_);
-  // Whether Find has offered this user, and `image` still lacks it. It may have been deleted.
-  bool IsUnconfirmed(const MetadataImage& image, const std::string& name) const EXCLUDES(mutex_);
+                                      ScramMechanism mechanism) const;
 
   void NoteDeniedVoter(std::string principal) EXCLUDES(mutex_);
   // A line for /readyz; empty if no voter was denied.
@@ -33,8 +31,9 @@ class StartupLogins {
 
  private:
   const BrokerConfig& config_;
+  bool has_cluster_data_ = false;
+  MetadataImagePtr checkpoint_;
   mutable Mutex mutex_;
-  std::set<std::pair<std::string, ScramMechanism>> offered_ GUARDED_BY(mutex_);
   std::string denied_voter_ GUARDED_BY(mutex_);
 };
 

@@ -90,6 +90,16 @@ class ScramExchange final : public SaslExchange {
     return std::move(token->credential);
   }
 
+  std::optional<ScramCredential> CredentialOfUser() {
+    if (accounts_.provisional_users) {
+      if (auto credential = accounts_.provisional_users(first_.user, mechanism_)) {
+        NoteProvisional();
+        return credential;
+      }
+    }
+    return accounts_.users(first_.user, mechanism_);
+  }
+
   Result<std::string> AnswerFirst(std::string_view token) {
     constexpr std::size_t kNonceBytes = 24;
     Result<ScramClientFirst> first = ParseScramClientFirst(token);
@@ -101,7 +111,7 @@ class ScramExchange final : public SaslExchange {
       return OtherAuthorizationId();
     }
     std::optional<ScramCredential> known =
-        first_.is_token ? CredentialOfToken() : accounts_.users(first_.user, mechanism_);
+        first_.is_token ? CredentialOfToken() : CredentialOfUser();
     is_known_ = known.has_value();
     credential_ = known ? std::move(*known) : CredentialOfNobody();
     nonce_ = first_.nonce + Base64(RandomBytes(kNonceBytes));

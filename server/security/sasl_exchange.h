@@ -30,6 +30,8 @@ class SaslExchange {
   const std::string& user() const { return user_; }
   // He has logged in with a delegation token.
   bool is_by_token() const { return is_by_token_; }
+  // The login was checked against ScramAccounts::provisional_users.
+  bool is_provisional() const { return is_provisional_; }
   // For how long what has proved it is valid; 0: for ever.
   std::chrono::milliseconds lifetime() const { return lifetime_; }
 
@@ -46,12 +48,14 @@ class SaslExchange {
     lifetime_ = lifetime;
   }
   void NoteToken() { is_by_token_ = true; }
+  void NoteProvisional() { is_provisional_ = true; }
 
  private:
   std::string user_;
   std::string claimed_user_;
   std::string token_refusal_;
   bool is_by_token_ = false;
+  bool is_provisional_ = false;
   std::chrono::milliseconds lifetime_{0};
 };
 

@@ -104,6 +104,7 @@ SaslSession::Progress SaslSession::Complete(std::string token) {
   if (is_unknown()) LogAuthentication(Attempt());
   user_ = exchange_->user();
   is_by_token_ = exchange_->is_by_token();
+  is_provisional_ = exchange_->is_provisional();
   const std::chrono::milliseconds proven = exchange_->lifetime();
   exchange_.reset();
   stage_ = Stage::kReady;

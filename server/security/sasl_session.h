@@ -79,6 +79,8 @@ class SaslSession {
   const std::string& user() const { return user_; }
   // He did with a delegation token, which is not good for making others.
   bool is_by_token() const { return is_by_token_; }
+  // The login was checked against ScramAccounts::provisional_users.
+  bool is_provisional() const { return is_provisional_; }
 
  private:
   enum class Stage { kNew, kVersionsTold, kTokens, kBareTokens, kReady, kFailed };
@@ -101,6 +103,7 @@ class SaslSession {
   std::unique_ptr<SaslExchange> exchange_;
   std::string user_;
   bool is_by_token_ = false;
+  bool is_provisional_ = false;
   std::optional<TimePoint> ends_;     // the login
   std::optional<TimePoint> renewed_;  // when that last began
 };

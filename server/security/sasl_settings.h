@@ -61,6 +61,8 @@ using ScramTokens = std::function<std::optional<ScramToken>(const std::string& i
 struct ScramAccounts {
   ScramUsers users{};
   ScramTokens tokens{};  // may be none
+  // May be none. They take precedence, and the server restricts their sessions.
+  ScramUsers provisional_users{};
 };
 
 // Where the keys are by which tokens are checked, if not in a file.

@@ -22,6 +22,7 @@
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/metadata_checkpoint.h"
+#include "server/cluster/migration/preserved_checkpoint.h"
 #include "server/cluster/migration/source_log.h"
 #include "server/config/bootstrap_file.h"
 #include "server/config/log_dirs.h"
@@ -225,12 +226,13 @@ Status LeaveCluster(const LeaveOptions& options) {
   for (const auto& log_dir : options.config.log_dirs) {
     GNEISS_RETURN_IF_ERROR(engine::RemoveMembership(log_dir));
   }
-  return engine::Rebind(
-      {.data_dirs = options.engine.data_dirs,
-       .metadata_dir = options.engine.metadata_dir,
-       .topics = {},
-       .producers_from = ProducerId(0),
-       .properties = {{kNodeIdProperty, std::nullopt}, {kCheckpointOffsetProperty, std::nullopt}}});
+  return engine::Rebind({.data_dirs = options.engine.data_dirs,
+                         .metadata_dir = options.engine.metadata_dir,
+                         .topics = {},
+                         .producers_from = ProducerId(0),
+                         .properties = {{kNodeIdProperty, std::nullopt},
+                                        {kCheckpointOffsetProperty, std::nullopt},
+                                        {kPreservedCheckpointProperty, std::nullopt}}});
 }
 
 }  // namespace gneiss::server

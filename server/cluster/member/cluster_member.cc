@@ -7,6 +7,7 @@
 #include <glog/logging.h>
 #include <pthread.h>
 
+#include "engine/api/membership.h"
 #include "protocol/messages/metadata.h"
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/member/last_run.h"
@@ -100,6 +101,7 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
   if (own.admit) GNEISS_RETURN_IF_ERROR(own.admit(member->cluster_id_, *member->image()));
   GNEISS_ASSIGN_OR_RETURN(member->directory_ids_, DirectoryIds(own.log, own.config.log_dirs));
   GNEISS_RETURN_IF_ERROR(member->Register());
+  member->quorum_.RequireExistingQuorum();
   // No sooner: one that is refused has to be free to take another id, or to join other controllers.
   if (!own.admit) {
     GNEISS_RETURN_IF_ERROR(
@@ -116,6 +118,8 @@ Status ClusterMember::FindQuorum() {
   const Result<std::string> stored = parts_.log.GetProperty(kClusterIdProperty);
   const bool is_member = !parts_.admit && stored && parts_.log.GetProperty(kNodeIdProperty);
   quorum_.set_cluster_id(is_member ? *stored : parts_.config.first_cluster_id);
+  if (is_member || std::ranges::any_of(parts_.config.log_dirs, engine::HasOwner))
+    quorum_.RequireExistingQuorum();
   const bool knows_cluster = !quorum_.cluster_id().empty();
   auto found = quorum_.Find(std::min(deadline, Clock::System().Now() + kSilentSearch));
   if (const auto theirs = quorum_.foreign_cluster()) return RefuseForeignCluster(*theirs);

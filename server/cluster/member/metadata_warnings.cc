@@ -35,9 +35,10 @@ void AddLostTopicChanges(const MetadataImage& checkpoint, const MetadataImage& r
 void AddLostConfigChanges(const MetadataImage& checkpoint, const MetadataImage& recovered,
                           std::vector<std::string>& lines) {
   for (const auto& [type, name] : ChangedConfigs(recovered, checkpoint)) {
-    const ConfigMap& newer = checkpoint.Configs(type, name);
+    ConfigMap newer = checkpoint.Configs(type, name);
     ConfigMap older = recovered.Configs(type, name);
     older.erase(kRecoveryKey);
+    newer.erase(kRecoveryKey);
     if (newer == older) continue;
     const bool is_broker = type == ConfigResourceType::kBroker;
     const std::string values = Join(newer, " ", [is_broker](const auto& config) {
@@ -65,6 +66,11 @@ std::vector<std::string> ChangesLostInRecovery(const MetadataImage& checkpoint,
                                                const MetadataImage& recovered) {
   const std::optional<Offset> end = RecoveredEndOffset(recovered);
   if (!end || checkpoint_offset < *end || RecoveredEndOffset(checkpoint) == end) return {};
+  return MetadataDifferences(checkpoint, recovered);
+}
+
+std::vector<std::string> MetadataDifferences(const MetadataImage& checkpoint,
+                                             const MetadataImage& recovered) {
   std::vector<std::string> lines;
   AddLostTopicChanges(checkpoint, recovered, lines);
   AddLostConfigChanges(checkpoint, recovered, lines);

@@ -14,6 +14,9 @@ namespace gneiss::server {
 std::vector<std::string> ChangesLostInRecovery(const MetadataImage& checkpoint,
                                                Offset checkpoint_offset,
                                                const MetadataImage& recovered);
+// The same lines, whichever is newer.
+std::vector<std::string> MetadataDifferences(const MetadataImage& checkpoint,
+                                             const MetadataImage& recovered);
 
 // Logs the start and end of a recovery, and a min.insync.replicas in the broker's file that the
 // cluster-wide value lowers.

@@ -5,6 +5,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/initial_snapshot.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/kafka_directories.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/kafka_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/preserved_checkpoint.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/seed_quorum.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/source_log.cc)
 

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <limits>
 
+#include <glog/logging.h>
+
 #include "server/base/text.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/leader_epoch.h"
@@ -13,7 +15,9 @@
 #include "server/cluster/member/metadata_batches.h"
 #include "server/cluster/member/metadata_checkpoint.h"
 #include "server/cluster/migration/initial_snapshot.h"
+#include "server/cluster/migration/preserved_checkpoint.h"
 #include "server/metadata/metadata_fold.h"
+#include "server/metadata/metadata_recovery.h"
 
 namespace gneiss::server {
 namespace {
@@ -27,6 +31,35 @@ Status AdvanceByClock(SourceLog& source) {
   MetadataFold fold(*source.image);
   GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, ids));
   fold.RaiseLeaderEpochs(source.clock_epoch);
+  source.image = fold.Publish();
+  return {};
+}
+
+// Only during a recovery: at other times the copy may be long outdated.
+Status PreferPreservedCheckpoint(engine::MetadataLog& log, SourceLog& source) {
+  // It must outrank what other nodes have stored of the log that it replaces.
+  constexpr std::int64_t kReplacedLogGap = 100'000'000;
+  GNEISS_ASSIGN_OR_RETURN(EncodedCheckpoint preserved, ReadPreservedCheckpoint(log));
+  if (preserved.offset < Offset(0)) return {};
+  const MetadataImagePtr replaced = source.image;
+  const bool is_used = IsInRecovery(*replaced);
+  LOG(WARNING) << "--found: " << (is_used ? "using" : "gneiss.recovery was not set, so ignoring")
+               << " the preserved metadata checkpoint offset=" << preserved.offset;
+  if (!is_used) return {};
+  preserved.offset = std::max(preserved.offset, source.end_offset) + kReplacedLogGap;
+  GNEISS_RETURN_IF_ERROR(AdoptCheckpoint(preserved, source));
+  // Records may have been written with the producer ids and leader epochs of that log.
+  MetadataFold fold(*source.image);
+  protocol::ProducerIdsRecord ids;
+  ids.next_producer_id =
+      std::max(replaced->next_producer_id(), source.image->next_producer_id()) + 1;
+  GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, ids));
+  LeaderEpoch epoch(0);
+  for (const auto& [name, topic] : replaced->topics()) {
+    for (const PartitionImage& partition : topic->partitions)
+      epoch = std::max(epoch, partition.leader_epoch);
+  }
+  fold.RaiseLeaderEpochs(epoch);
   source.image = fold.Publish();
   return {};
 }
@@ -61,6 +94,7 @@ Result<SourceLog> ReadBrokerLog(engine::MetadataLog& log, TimestampMs now) {
   for (const auto& [id, controller] : image.controllers()) source.voters.insert(id);
   source.end_offset = CheckpointOffset(log, image) + 1;
   GNEISS_RETURN_IF_ERROR(AdvanceByClock(source));
+  GNEISS_RETURN_IF_ERROR(PreferPreservedCheckpoint(log, source));
   return source;
 }
 

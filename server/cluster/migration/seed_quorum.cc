@@ -78,6 +78,7 @@ class QuorumSeeder {
   Status FinishKafkaMigration(const SourceLog& own) const;
   Status FromSurvivor(const SourceLog& own) const;
   Status FromBackup() const;
+  Status FromSnapshot(const std::filesystem::path& snapshot) const;
   Result<QuorumProbe> ReadOwnCheckpoint() const;
   Status Recover(SourceLog source, const ControllerSurvey& survey) const;
 
@@ -101,7 +102,12 @@ Status QuorumSeeder::Run() {
   if (!read && read.error().code != Errc::kCorrupt) return std::unexpected(read.error());
   LOG_IF(WARNING, !read) << "--found: cannot use the quorum store error=" << read.error().detail;
   const std::optional<SourceLog> own = std::move(read).value_or(std::nullopt);
-  if (!options_.kafka_directories.empty()) return own ? FinishKafkaMigration(*own) : FromKafka();
+  const auto& sources = options_.kafka_directories;
+  if (sources.size() == 1 && engine::IsSnapshot(sources.front())) {
+    return own ? StartUnchanged("this node has a metadata log in quorum/")
+               : FromSnapshot(sources.front());
+  }
+  if (!sources.empty()) return own ? FinishKafkaMigration(*own) : FromKafka();
   return own ? FromSurvivor(*own) : FromBackup();
 }
 
@@ -224,6 +230,25 @@ Status QuorumSeeder::FromBackup() const {
   }
   GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadBrokerLog(*log, Clock::System().WallMs()));
   GNEISS_RETURN_IF_ERROR(CheckNodeId(source));
+  return Recover(source, survey);
+}
+
+// Takes only the metadata of any broker's snapshot. This node's partitions stay as they are.
+Status QuorumSeeder::FromSnapshot(const std::filesystem::path& snapshot) const {
+  GNEISS_ASSIGN_OR_RETURN(const QuorumProbe own, ReadOwnCheckpoint());
+  const std::vector<std::filesystem::path> directories{snapshot};
+  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, engine::FindData(directories, {}));
+  GNEISS_ASSIGN_OR_RETURN(const auto log, engine::OpenFoundMetadata(found));
+  if (log == nullptr || !log->GetProperty(kNodeIdProperty) ||
+      (!own.cluster_id.empty() &&
+       log->GetProperty(kClusterIdProperty).value_or("") != own.cluster_id)) {
+    return CannotSeed(snapshot.string() + " is not a snapshot of a broker of this cluster");
+  }
+  ControllerSurvey survey = AwaitControllers();
+  if (const auto why = WhyQuorumMayExist(survey)) return StartUnchanged(*why);
+  survey.empty.insert(config_.node_id);
+  survey.checkpoints.push_back(own);
+  GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadBrokerLog(*log, Clock::System().WallMs()));
   return Recover(source, survey);
 }
 

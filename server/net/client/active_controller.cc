@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "protocol/error_codes.h"
 #include "server/base/text.h"
 
 namespace gneiss::server {
@@ -35,6 +36,26 @@ Status CheckView(const QuorumView& view) {
   return Fail(
       Errc::kInvalidArgument,
       "CLUSTER_AUTHORIZATION_FAILED: this broker's user needs ClusterAction on the cluster");
+}
+
+// A sole voter that is still standalone takes a fetch from offset 0 as a request to join. A later
+// offset tells it that it has lost its log.
+Status CheckRunsQuorum(PeerConnection& connection, const std::string& cluster_id) {
+  const auto serves = [&](protocol::ApiKey key) {
+    return std::ranges::any_of(connection.versions().api_keys, [key](const auto& api) {
+      return api.api_key == std::to_underlying(key);
+    });
+  };
+  if (serves(protocol::ApiKey::kBrokerRegistration) || serves(protocol::ApiKey::kMetadata))
+    return {};
+  protocol::FetchRequest request = MetadataFetch(cluster_id);
+  request.topics.front().partitions.front().fetch_offset = 1;
+  const auto response = connection.Call<protocol::FetchResponse>(request);
+  if (response && response->error_code == ToWire(protocol::ErrorCode::kInconsistentClusterId))
+    return {};  // reported as any foreign controller
+  return Fail(Errc::kInvalidArgument,
+              "it is a standalone broker without this cluster's metadata log; check that its data "
+              "directory is mounted");
 }
 
 }  // namespace
@@ -90,6 +111,7 @@ Result<ActiveController::Found> ActiveController::Ask(const HostPort& server) {
 }
 
 Result<QuorumView> ActiveController::View(PeerConnection& connection) {
+  if (requires_quorum_) GNEISS_RETURN_IF_ERROR(CheckRunsQuorum(connection, cluster_id()));
   if (may_describe_) {
     Result<QuorumView> view = DescribeControllers(connection, cluster_id());
     if (!view || !view->is_denied) return view;

@@ -69,6 +69,8 @@ class ActiveController {
   // The one that was set, else the first that a controller has reported; empty before.
   std::string cluster_id() const EXCLUDES(mutex_);
   void set_cluster_id(std::string id) EXCLUDES(mutex_);
+  // This node has data of the cluster, so it must not make a standalone broker start a quorum.
+  void RequireExistingQuorum() { requires_quorum_ = true; }
   // Set if every server belonged to another cluster when all were last asked: the id of one of
   // these, which is empty where it is not reported.
   std::optional<std::string> foreign_cluster() const EXCLUDES(mutex_);
@@ -104,6 +106,7 @@ class ActiveController {
   const std::vector<HostPort> bootstrap_;
   const std::map<BrokerId, HostPort> voters_;
   std::atomic<bool> may_describe_ = true;  // until DescribeCluster has been denied
+  std::atomic<bool> requires_quorum_ = false;
   mutable Mutex mutex_;
   CondVar changed_;
   std::optional<Found> found_ GUARDED_BY(mutex_);
