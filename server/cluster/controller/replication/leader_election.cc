@@ -91,6 +91,12 @@ class LeaderElection {
   // Whether one of these logs had all committed records. The other replicas' disks may only be
   // unmounted. A log in another directory than the recorded one is a snapshot or an earlier disk.
   bool CoverCommittedRecords(std::vector<ReplicaLogEnd> logs) const {
+    // What a reassignment adds is new, unless it is a replica that recovered metadata had
+    // forgotten.
+    std::erase_if(logs, [this](const ReplicaLogEnd& log) {
+      return log.end == Offset(0) && HasBroker(target_.adding_replicas, log.replica) &&
+             !HasBroker(target_.last_known_elr, log.replica);
+    });
     if (HasUnknownIsr(target_)) return !logs.empty();
     std::erase_if(logs, [this](const ReplicaLogEnd& log) {
       return HasReplacedDirectory(image_, current_, log.replica);

@@ -292,6 +292,13 @@ TEST_F(ReplicationPlansTest, RecoveredMetadataWaitForAllAndAcceptASnapshot) {
   EXPECT_EQ(State(), "leader=-1 isr= elr=");
   Report(3, -1, 0, ReplicaLogState::kBlank);
   EXPECT_EQ(State(), "leader=2 isr=2 elr= recovering");
+
+  Start(2, Restart::kEmptyDisk);
+  Replay({recovered});
+  Reassign({Ids{4}});
+  for (const int id : {1, 2, 3}) Report(id, -1, 0, ReplicaLogState::kBlank);
+  Report(4, -1, 0);
+  EXPECT_EQ(partition().leader, kNoBrokerId) << "a new replica is no log either";
 }
 
 TEST_F(ReplicationPlansTest, APartitionThatIsAddedDuringARecoveryMayHaveALogAlready) {
