@@ -125,12 +125,13 @@ function(gneiss_unity_by_folder name)
   endforeach()
 endfunction()
 
-# Code that records do not pass through is compiled with little inlining, in half the time. The
+# Code that records do not pass through is compiled with little inlining, which is faster. The
 # linker keeps the first copy of an inline function, so such code is linked last.
+# Not -fast-isel: with optimization, clang 19 then gives two live variables the same stack slot.
 set(GNEISS_COLD_OPTIONS)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(GNEISS_COLD_OPTIONS
-    -O1 -mllvm=-inline-threshold=0 -mllvm=-inlinehint-threshold=0 -mllvm=-fast-isel)
+    -O1 -mllvm=-inline-threshold=0 -mllvm=-inlinehint-threshold=0)
 endif()
 
 # gneiss_unity_group(NAME GROUP COLD SOURCE ...): one unity file; COLD is a boolean.

@@ -99,6 +99,16 @@ TEST_F(BrokerLifecycleTest, WhoLacksMetadataIsNotLetToServe) {
   EXPECT_TRUE(lifecycle_.WaitUntilServing(FakeQuorum::kPatience));
 }
 
+TEST_F(BrokerLifecycleTest, HeartbeatsGoOnAfterOneIsRefused) {
+  Join();
+  lifecycle_.Serve();
+  ASSERT_TRUE(lifecycle_.WaitUntilServing(FakeQuorum::kPatience));
+  quorum_.AnswerHeartbeats(ErrorCode::kRequestTimedOut);
+  for (int i = 0; i < 2; ++i) quorum_.WaitForHeartbeat([](const auto&) { return true; });
+  EXPECT_FALSE(lifecycle_.is_heard());
+  EXPECT_TRUE(lifecycle_.reaches_controller());
+}
+
 TEST_F(BrokerLifecycleTest, RefusalsSayWhatToDo) {
   EXPECT_THAT(Refusal(ErrorCode::kDuplicateBrokerRegistration), HasSubstr("stop the other"));
   EXPECT_THAT(Refusal(ErrorCode::kInconsistentClusterId), HasSubstr("bootstrap.servers"));
