@@ -84,4 +84,18 @@ rocksdb::Status DropFiles(const Family& family, const rocksdb::Slice& first,
   return dropped;
 }
 
+rocksdb::Status DropLevelZero(const Family& family) {
+  rocksdb::ColumnFamilyMetaData listing;
+  family.db().GetColumnFamilyMetaData(family.handle(), &listing);
+  DiskFaults& faults = family.file_system().faults();
+  const MutexLock turn(faults.manifest_turn());
+  const std::vector<rocksdb::SstFileMetaData>& files = listing.levels.front().files;
+  rocksdb::Status dropped;
+  for (auto oldest = files.rbegin(); dropped.ok() && oldest != files.rend(); ++oldest) {
+    dropped = family.db().DeleteFile(oldest->name);
+  }
+  if (dropped.IsIOError()) faults.KeepFilesUntilResumed(family.db());
+  return dropped;
+}
+
 }  // namespace gneiss::engine

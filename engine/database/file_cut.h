@@ -29,4 +29,8 @@ Status RewriteAtCut(const Family& family, Offset end);
 rocksdb::Status DropFiles(const Family& family, const rocksdb::Slice& first,
                           const rocksdb::Slice& last);
 
+// Drops the files of level 0 without reading them. REQUIRES: all keys of the family are deleted,
+// and DropFiles has emptied the other levels.
+rocksdb::Status DropLevelZero(const Family& family);
+
 }  // namespace gneiss::engine

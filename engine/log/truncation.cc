@@ -373,6 +373,10 @@ Status Truncation::BeginAnew(Offset start) {
   GNEISS_RETURN_IF_ERROR(WriteCut(std::move(commit), cut));
   GNEISS_FAULT_POINT("cut.restarted");
   DropFilesFrom(kAll);
+  if (!CanRewriteAtCut(*family_, kAll)) {
+    const auto dropped = DropLevelZero(*family_);
+    if (dropped.IsIOError()) store_->committer().ReportFailure(dropped);
+  }
   GNEISS_RETURN_IF_ERROR(TakeUpState(start));
   GNEISS_RETURN_IF_ERROR(CutFiles());
   family_->rules()->BeginAnew(start);
