@@ -279,8 +279,8 @@ class EarlierReplicaTest : public PartitionRolesTest {
         engine_->OpenPartition({"orders", PartitionId(0)}, topic_id_, engine::testing::kForEver)
             .value();
     EXPECT_TRUE(log->BecomeLeader(LeaderEpoch(5)));
-    EXPECT_TRUE(
-        engine::testing::AppendAndWait(*log, engine::testing::BatchOf({"old"}, {.keyed = true})));
+    EXPECT_TRUE(engine::testing::AppendAndWait(
+        *log, engine::testing::BatchOf({"old"}, {.keyed = true}, {Clock::System().WallMs()})));
   }
   void Assign(const std::vector<std::int32_t>& replicas) {
     protocol::PartitionChangeRecord change = ChangeOf(0);
