@@ -35,6 +35,7 @@
 #include <string>
 #include <vector>
 
+#include <exception>
 #include "engine/cleaner/cleaner_pool.h"
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
@@ -469,7 +470,7 @@ void SayPoints() {
 }  // namespace
 }  // namespace gneiss::engine::testing
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   google::InitGoogleLogging(argv[0]);
   FLAGS_logtostderr = true;
   FLAGS_minloglevel = google::GLOG_FATAL;  // a full disk and torn files are no news here
@@ -477,4 +478,6 @@ int main(int argc, char** argv) {
   if (argc == 4) gneiss::engine::testing::KillAtFaultPoint(argv[2], std::atoi(argv[3]));
   gneiss::engine::testing::Scenario(argv[1]).Play();
   gneiss::engine::testing::SayPoints();
+} catch (...) {
+  std::terminate();  // it prints the exception
 }
