@@ -145,11 +145,8 @@ Status ClusterNode::FindBlankReplicas(const engine::Engine& engine, const Metada
 Readiness ClusterNode::AwaitReplicas(Readiness readiness, const engine::Engine& engine,
                                      const PartitionTable& partitions) {
   const MetadataImagePtr image = member_->image();
-  ReplicaCatchUp::Pending pending = catch_up_.pending();
-  // Those of a failed store cannot catch up before a restart, and the broker serves the others.
-  std::erase_if(pending, [&](const auto& entry) {
-    if (entry.second == ReplicaCatchUp::State::kMissing) return false;
-    const auto& [topic_id, id] = entry.first;
+  const auto pending = AwaitedReplicas(catch_up_.pending(), [&](const auto& replica) {
+    const auto& [topic_id, id] = replica;
     const auto topic = image->FindTopic(topic_id);
     const auto store = engine.StoreOf(topic_id, id);
     return topic == nullptr || partitions.IsOffline(topic->name, id) ||

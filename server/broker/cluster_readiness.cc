@@ -132,4 +132,13 @@ Readiness AwaitCatchUp(Readiness readiness, const MetadataImage& image, BrokerId
   return readiness;
 }
 
+ReplicaCatchUp::Pending AwaitedReplicas(
+    ReplicaCatchUp::Pending pending,
+    const std::function<bool(const ReplicaCatchUp::Replica&)>& has_failed) {
+  std::erase_if(pending, [&](const auto& entry) {
+    return entry.second == ReplicaCatchUp::State::kBehind && has_failed(entry.first);
+  });
+  return pending;
+}
+
 }  // namespace gneiss::server

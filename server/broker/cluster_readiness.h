@@ -34,4 +34,10 @@ Readiness AwaitCatchUp(Readiness readiness, const MetadataImage& image, BrokerId
                        const ReplicaCatchUp::Pending& pending, std::chrono::nanoseconds uptime,
                        const Fetches& fetches);
 
+// A replica in a failed store cannot catch up before a restart, and the broker serves the others.
+// A blank one is awaited all the same: the next node to be replaced may have the only records.
+ReplicaCatchUp::Pending AwaitedReplicas(
+    ReplicaCatchUp::Pending pending,
+    const std::function<bool(const ReplicaCatchUp::Replica&)>& has_failed);
+
 }  // namespace gneiss::server

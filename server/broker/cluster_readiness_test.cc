@@ -149,6 +149,15 @@ TEST_F(CatchUpReadinessTest, ABlankReplicaWithoutALeaderDoesNotWaitForBrokersToS
   EXPECT_TRUE(Await(-1, kBehind).ready);
 }
 
+TEST(CatchUpOnFailedStoreTest, ABlankReplicaIsStillAwaited) {
+  using enum ReplicaCatchUp::State;
+  const ReplicaCatchUp::Replica behind{Uuid(), PartitionId(0)}, blank{Uuid(), PartitionId(1)};
+  const ReplicaCatchUp::Pending pending{{behind, kBehind}, {blank, kBlank}};
+  EXPECT_EQ(AwaitedReplicas(pending, [](const auto&) { return false; }), pending);
+  EXPECT_EQ(AwaitedReplicas(pending, [](const auto&) { return true; }),
+            (ReplicaCatchUp::Pending{{blank, kBlank}}));
+}
+
 TEST_F(CatchUpReadinessTest, ALeaderThatIsNotReachedGivesUpWaitingUnlessItIsBlank) {
   EXPECT_TRUE(Await(2, kBehind, 3).ready);
   EXPECT_FALSE(Await(2, kBlank, 3).ready);
