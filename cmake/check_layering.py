@@ -219,7 +219,7 @@ FOLDERS = {
     "engine/quorum": "stores database files rocks format <rocksdb>",
     "engine/rebind": "stores store state metadata format <rocksdb>",
     "engine/stores": "repair store metadata segment files rocks format",
-    "engine/store": "set_aside state database segment files rocks format <rocksdb>",
+    "engine/store": "set_aside repair state database segment files rocks format <rocksdb>",
     "engine/set_aside": "repair segment files <rocksdb>",
     "engine/repair": "state database segment files rocks format <rocksdb>",
     "engine/state": "database format",

@@ -33,10 +33,10 @@ Result<std::vector<fs::path>> SortedChildren(const fs::path& directory) {
   return children;
 }
 
-// The same for the same offsets in the same files.
+// The same for the same offsets, files and reason.
 std::string EntryId(const SetAsideEntry& entry, const std::vector<SetAsideFile>& files) {
   std::ostringstream contents;
-  contents << entry.topic_id << ' ' << entry.begin << ' ' << entry.end;
+  contents << entry.topic_id << ' ' << entry.begin << ' ' << entry.end << ' ' << entry.reason;
   for (const SetAsideFile& file : files) {
     std::error_code error;  // linking it fails as well
     contents << ' ' << file.path.filename() << ' ' << fs::file_size(file.path, error) << ' '

@@ -138,5 +138,25 @@ TEST_P(SetAsideTest, ADivergedTailThatIsDamagedIsSetAsideWithTheWholeLog) {
   EXPECT_EQ(ReadAll(), Values{"new"});
 }
 
+// A restore purges the entry that it has made of a stray, which may be assigned again meanwhile.
+TEST_P(SetAsideTest, PurgingAnEntryLeavesOneOfTheSameRecordsWithAnotherReason) {
+  const auto stray = engine_->SetAside({topic_id_, tp_.partition}, SetAsideReason::kStray);
+  SetAllAside();
+  ASSERT_TRUE(PurgeSetAside(stray.value().value()));
+  EXPECT_EQ(Kept().size(), 6U);
+}
+
+TEST_P(SetAsideTest, RecordsAfterATruncationInADamagedFileAreSetAside) {
+  Lead(Values(20, std::string(100'000, 'x')));
+  const SetAsideEntry linked = SetAllAside();
+  testing::FlipByteAt(testing::FilesWith(linked.path, ".sst").back(), 1'000'000);
+  ASSERT_TRUE(TruncateTo(25));
+  Lead({"a", "b", "last"});
+  testing::FlipByteAt(testing::FilesWith(linked.path, ".sst").back(), 1'850'000);
+  ASSERT_TRUE(PurgeSetAside(linked));
+  EXPECT_EQ(SetAllAside().end, Offset(28));
+  EXPECT_TRUE(Kept().back() == "last");
+}
+
 }  // namespace
 }  // namespace gneiss::engine

@@ -5,6 +5,7 @@
 #include "engine/base/rocksdb_releases.h"
 #include "engine/database/file_cut.h"
 #include "engine/database/partition_reader.h"
+#include "engine/repair/table_scan.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/segment/segment_scan.h"
 #include "engine/set_aside/entry_directory.h"
@@ -44,6 +45,16 @@ std::vector<rocksdb::LiveFileMetaData> LiveTablesFrom(const Family& family, Offs
   return tables;
 }
 
+// A file that ends with a range tombstone has to be read.
+Offset EndOfTable(const std::filesystem::path& file, std::string_view largest_key) {
+  if (const Result<Offset> last = format::DecodeBatchKey(largest_key)) return *last + 1;
+  Offset end(0);
+  SalvageTable(file, rocksdb::Options(), [&end](std::string_view key, std::string_view) {
+    if (const Result<Offset> last = format::DecodeBatchKey(key)) end = std::max(end, *last + 1);
+  });
+  return end;
+}
+
 // Sets the entry's end and size. Segments are left only where the partition is not open.
 Result<std::vector<SetAsideFile>> FindFilesFor(const std::filesystem::path& store,
                                                const Family& family, SetAsideEntry& entry) {
@@ -52,8 +63,7 @@ Result<std::vector<SetAsideFile>> FindFilesFor(const std::filesystem::path& stor
   entry.end = std::max(entry.begin, end.value_or(entry.begin));
   for (const rocksdb::LiveFileMetaData& table : LiveTablesFrom(family, entry.begin)) {
     files.push_back({.path = store / table.relative_filename});
-    const Result<Offset> last = format::DecodeBatchKey(table.largestkey);
-    if (!end && last) entry.end = std::max(entry.end, *last + 1);
+    if (!end) entry.end = std::max(entry.end, EndOfTable(files.back().path, table.largestkey));
   }
   std::optional<SegmentFile> last;
   for (const SegmentFile& segment : SegmentsOf(store)) {
