@@ -62,7 +62,12 @@ rocksdb::Status FullDiskRecovery::ResumeWithoutDeletions() {
 
 rocksdb::Status FullDiskRecovery::PlayFailure() {
   db_.DisableFileDeletions().PermitUncheckedError();  // as above, until AwaitRecovery
-  rocksdb::Status flushed;
+  // A memtable with a range tombstone must not meet the failure: its next switch would abort.
+  rocksdb::Status flushed = db_.Flush(FlushAtOnce(), family_);
+  if (!flushed.ok()) {
+    EnableFileDeletions(db_).PermitUncheckedError();
+    return flushed;
+  }
   while (flushed.ok()) {  // else the failure was that of somebody else's flush
     BeforeWrite();
     // Behind an empty log no other one is begun, and nothing may be written behind a damage.

@@ -143,6 +143,18 @@ TEST_F(FullDiskTest, TopicsThatAreDeletedOnAFullDiskAreGoneWhenThereIsRoom) {
   EXPECT_EQ(ReadAll(), (Values{"a", "b", "b"}));
 }
 
+// Deleting a partition leaves a range tombstone. RocksDB has no background error here, so Resume
+// flushes nothing; it aborts if it then fails to switch that memtable.
+TEST_F(FullDiskTest, AStoreRecoversWithARangeTombstoneInItsStateMemtable) {
+  Append({"a"});
+  ASSERT_TRUE(
+      store().db().DeleteRange(rocksdb::WriteOptions(), store().state().handle(), "y", "z").ok());
+  store().committer().ReportFailure(NoSpace());
+  ExpectAppendsGoOn("b");
+  Reopen();
+  EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
+}
+
 TEST_F(FullDiskTest, PartitionsWhoseFirstRecordsFindTheDiskFullGetThemLater) {
   const Uuid topic_id = Uuid::Random();
   disk().FailWrites(On::kManifest, NoSpace());
