@@ -163,9 +163,10 @@ class SoleVoterTest(ChangeCase):
 
     def test_joining_needs_cluster_action(self) -> None:
         first, second = self.make_nodes(2, 1)
+        second.start()
+        self.await_log(second, "waiting for the controllers:")  # the reason changes afterwards
         first.start(AUTHORIZER, "--set=super.users=User:admin")
         self.await_ready(first)
-        second.start()
         self.await_log(second, "needs ClusterAction")
         self.assertNotIn("wants to join", first.log.read_text())
 

@@ -7,6 +7,7 @@
 #include <glog/logging.h>
 #include <pthread.h>
 
+#include <set>
 #include "engine/api/membership.h"
 #include "protocol/messages/metadata.h"
 #include "server/cluster/controller/node_properties.h"
@@ -123,9 +124,11 @@ Status ClusterMember::FindQuorum() {
   const bool knows_cluster = !quorum_.cluster_id().empty();
   auto found = quorum_.Find(std::min(deadline, Clock::System().Now() + kSilentSearch));
   if (const auto theirs = quorum_.foreign_cluster()) return RefuseForeignCluster(*theirs);
-  if (!found && found.error().code == Errc::kTimedOut) {
-    LOG(INFO) << "cluster: waiting for the controllers: " << found.error().detail;
-    found = quorum_.Find(deadline);
+  std::set<std::string> logged;  // the first reason may pass, and another one stay
+  while (!found && found.error().code == Errc::kTimedOut && Clock::System().Now() < deadline) {
+    LOG_IF(INFO, logged.insert(found.error().detail).second)
+        << "cluster: waiting for the controllers: " << found.error().detail;
+    found = quorum_.Find(std::min(deadline, Clock::System().Now() + kSilentSearch));
   }
   if (!found) {
     return Fail(found.error().code, found.error().detail +
