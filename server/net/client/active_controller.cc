@@ -74,7 +74,10 @@ Result<ActiveController::Found> ActiveController::Find(TimePoint deadline) {
       }
       answer.error().detail =
           HostAndPort(server.host, server.port) + ": " + std::move(answer.error().detail);
-      if (is_stopped() || Clock::System().Now() >= deadline) break;
+      if (!is_stopped() && Clock::System().Now() < deadline) continue;
+      const MutexLock lock(mutex_);
+      PutLast(server);  // or a slow one would use up the time of every search
+      break;
     }
     if (!Pause(deadline) && !is_stopped()) {
       return Fail(Errc::kTimedOut,

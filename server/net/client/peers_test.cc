@@ -162,6 +162,15 @@ TEST_F(QuorumTest, ADeadLeaderIsLookedForWithPauses) {
   EXPECT_EQ(Allocate().value(), 0);
 }
 
+TEST_F(QuorumTest, ASearchContinuesAfterTheServerAtWhichTheLastOneTimedOut) {
+  active_ = -1;
+  ActiveController quorum({nodes_[0].address(), nodes_[1].address()}, {});
+  for (FakeNode& node : nodes_) {
+    EXPECT_FALSE(quorum.Find(In(milliseconds(0))).has_value());
+    EXPECT_EQ(node.calls(DescribeClusterRequest::kApiKey), 1U);
+  }
+}
+
 // A heartbeat has no time to wait for the same one again.
 TEST_F(QuorumTest, AServerThatDoesNotAnswerIsAskedLast) {
   const Gate over;
