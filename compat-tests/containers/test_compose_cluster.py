@@ -25,7 +25,11 @@ class ComposeClusterTest(ComposeCase):
 
     def up(self, *options: str) -> None:
         with HealthTimer(self.project):
-            self.compose(*options, "up", "--no-build", "--wait", "--wait-timeout", "60")
+            try:
+                self.compose(*options, "up", "--no-build", "--wait", "--wait-timeout", "60")
+            except AssertionError as failure:
+                failure.add_note(self.compose(*options, "logs", "--tail", "20"))
+                raise
 
     def check(self, file: pathlib.Path, inner_port: int, *options: str, **settings: str) -> None:
         """The cluster survives new containers, and then a kill of the active controller."""
