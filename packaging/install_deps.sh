@@ -1,17 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # install_deps.sh build [raft] [package] [test] [long]: installs what these need from the packages
-# of Debian 12 or 13. Does nothing, and needs no root, when all are there.
+# that apt offers. Does nothing, and needs no root, when all are there. Of names that are joined by
+# "|" it takes one that is installed, or else the first that is offered.
 set -euo pipefail
 
-boost=1.83 jdk=openjdk-21-jdk-headless
-if grep -qx 'VERSION_ID="12"' /etc/os-release; then
-  boost=1.81 jdk=openjdk-17-jdk-headless
-fi
+boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev'  # brings Boost's headers
+jdk='openjdk-21-jdk-headless|openjdk-17-jdk-headless'
 build=(
-  ca-certificates ccache clang-19 cmake git "libboost$boost-dev" "libboost-url$boost-dev"
+  ca-certificates ccache clang-19 cmake git "$boost"
   libgflags-dev libgoogle-glog-dev libprotobuf-dev libprotoc-dev libyaml-dev
-  libisal-dev liblz4-dev librdkafka-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
+  libisal-dev liblz4-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev lld-19 make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
 )
 # etcd's Raft library, for the controller quorum.
@@ -23,7 +22,7 @@ package+=(patchelf maven "$jdk")
 # Real clients, sanitizers, linters; libbz2 and friends come with librocksdb-dev.
 test=(
   clang-format-19 clang-tidy-19 kcat libbenchmark-dev libclang-rt-19-dev libgmock-dev libgtest-dev
-  llvm-19 maven "$jdk" procps python3-venv rocksdb-tools
+  librdkafka-dev llvm-19 maven "$jdk" procps python3-venv rocksdb-tools
 )
 # For the console's browser tests.
 long=(chromium chromium-driver)
@@ -36,23 +35,45 @@ for group in "$@"; do
   wanted+=("${packages[@]}")
 done
 
+is_installed() { [[ $(dpkg-query -W -f='${Status}' "$1" 2>/dev/null) == *'ok installed'* ]]; }
+is_offered() { [[ $(LC_ALL=C apt-cache policy "$1") == *'Candidate: '[0-9]* ]]; }
+# first_that TEST 'a|b'
+first_that() {
+  local name
+  for name in ${2//|/ }; do
+    if "$1" "$name"; then
+      echo "$name"
+      return
+    fi
+  done
+  return 1
+}
+
 missing=()
-for name in "${wanted[@]}"; do
-  dpkg-query -W -f='${Status}' "$name" 2>/dev/null | grep -q 'ok installed' || missing+=("$name")
+for names in "${wanted[@]}"; do
+  first_that is_installed "$names" >/dev/null || missing+=("$names")
 done
 [ ${#missing[@]} -eq 0 ] && exit 0
 
 command -v apt-get >/dev/null || {
-  echo "only Debian's packages are known here, and apt-get is missing; docker build works as well" >&2
+  echo "apt-get is missing. Use docker build, or run CMake yourself with this system's" \
+    "equivalents of: ${missing[*]}" >&2
   exit 1
 }
-echo "installing: ${missing[*]}"
 sudo=()
 if [ "$(id -u)" -ne 0 ]; then
   command -v sudo >/dev/null || { echo "root or sudo is needed to install packages" >&2; exit 1; }
   sudo=(sudo)
 fi
-# clang 19 is in Debian 12 and 13 themselves.
 "${sudo[@]}" apt-get update -q
+chosen=() unavailable=()
+for names in "${missing[@]}"; do
+  if name=$(first_that is_offered "$names"); then chosen+=("$name"); else unavailable+=("$names"); fi
+done
+if [ ${#unavailable[@]} -gt 0 ]; then
+  echo "nothing was installed, because this system does not offer: ${unavailable[*]}" >&2
+  exit 1
+fi
+echo "installing: ${chosen[*]}"
 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
-  "${missing[@]}"
+  "${chosen[@]}"
