@@ -78,6 +78,8 @@ def main() -> int:
     lines = subprocess.check_output([sys.argv[1]], text=True).splitlines()
     settings = [Setting(*line.split("\t")) for line in lines]
     with_effect = names_with_effect(settings)
+    if unexplained := [one.name for one in settings if one.name in with_effect and not one.meaning]:
+        sys.exit(f"these settings need a meaning in server/config: {', '.join(unexplained)}")
     text = "".join(section(scope, settings, with_effect) for scope in ("Topic", "Broker", "Group"))
     return update(DOC, "make docs", text, only_check="--check" in sys.argv)
 

@@ -48,7 +48,8 @@ constexpr ConfigKey kGroupKeys[] = {
     {"streams.num.standby.replicas", kInt, "0", "0..", kDynamic,
      "group.streams.num.standby.replicas", "Standby tasks for each task"},
     {"streams.rack.aware.assignment.tags", kList, "", "", kDynamic,
-     "group.streams.rack.aware.assignment.tags", "Tags of clients to spread standby tasks over"},
+     "group.streams.rack.aware.assignment.tags",
+     "Client tags that members should have; no effect on placement"},
     {"streams.session.timeout.ms", kInt, "45000", "1..", kDynamic,
      "group.streams.session.timeout.ms", "Time without heartbeats before a member is removed"},
 };
