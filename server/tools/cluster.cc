@@ -2,7 +2,6 @@
 #include "server/tools/cluster.h"
 
 #include <filesystem>
-#include <thread>
 
 #include "protocol/messages/api_versions.h"
 #include "server/config/properties_file.h"
@@ -15,8 +14,6 @@ namespace {
 
 using protocol::ApiVersionsRequest;
 using protocol::MetadataResponse;
-
-constexpr std::chrono::milliseconds kPauseMax{1'000};
 
 ClientConfig AdminConfigOf(const std::string& bootstrap_servers, Settings settings) {
   settings["bootstrap.servers"] = bootstrap_servers;
@@ -71,12 +68,7 @@ Cluster::Cluster(const ClientConfig& config)
       call_time_(ApiTimeoutOf(config)),
       request_time_(config.Millis("request.timeout.ms")) {}
 
-bool Cluster::Wait(Patience& patience) {
-  if (std::chrono::steady_clock::now() + patience.pause > patience.end) return false;
-  std::this_thread::sleep_for(patience.pause);
-  patience.pause = std::min(patience.pause * 2, kPauseMax);
-  return true;
-}
+bool Cluster::Wait(Patience& patience) { return patience.backoff.Sleep(patience.end); }
 
 void Cluster::WaitOrGiveUp(Patience& patience, const Error& error, std::string_view request) {
   if (error.code == Errc::kInvalidArgument || error.code == Errc::kUnsupportedVersion) {

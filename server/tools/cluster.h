@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/result.h"
 #include "protocol/messages/metadata.h"
 #include "server/net/client/api_versions.h"
@@ -119,7 +120,7 @@ class Cluster {
  private:
   struct Patience {
     std::chrono::steady_clock::time_point end;
-    std::chrono::milliseconds pause{50};
+    Backoff backoff{std::chrono::milliseconds(50), std::chrono::seconds(1), /*jitter=*/0.2};
   };
 
   template <class Response, class Request>

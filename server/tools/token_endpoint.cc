@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
-#include <thread>
 #include <utility>
 
 #include <boost/json/parse.hpp>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/base64.h"
 #include "protocol/base/mutex.h"
 #include "server/config/config_schema.h"
@@ -69,14 +69,14 @@ class TokenEndpoint {
  private:
   Result<AccessToken> Request() const {
     const auto deadline = std::chrono::steady_clock::now() + retry_period_;
-    for (auto backoff = std::max(backoff_, std::chrono::milliseconds(1));; backoff *= 2) {
+    Backoff backoff(std::max(backoff_, std::chrono::milliseconds(1)),
+                    std::chrono::milliseconds::max());
+    while (true) {
       const Result<std::string> body = server::FetchBody(request_);
       if (body) return ParseTokenResponse(*body);
-      if (body.error().code == Errc::kInvalidArgument ||
-          std::chrono::steady_clock::now() + backoff > deadline) {
+      if (body.error().code == Errc::kInvalidArgument || !backoff.Sleep(deadline)) {
         return std::unexpected(body.error());
       }
-      std::this_thread::sleep_for(backoff);
     }
   }
 

@@ -13,9 +13,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kProbeTimeout{450};
 constexpr TickTime kSuspectProbeInterval{200};
-// For an address that has never accepted a connection.
-constexpr TickTime kProbeBackoffMin{500};
-constexpr TickTime kProbeBackoffMax{60'000};
 constexpr int kConcurrentProbesMax = 16;
 
 // The address of a dead container does not refuse connections: it times out, or has no route.
@@ -79,9 +76,7 @@ void BrokerProbes::Collect(Target& target) {
   target.down_at.reset();
   if (result.is_down && target.reachable_at) target.down_at = target.started_at;
   if (result.accepted_at) target.reachable_at = std::move(result.accepted_at);
-  target.retry_after = target.reachable_at
-                           ? kSuspectProbeInterval
-                           : std::clamp(2 * target.retry_after, kProbeBackoffMin, kProbeBackoffMax);
+  target.retry_after = target.reachable_at ? kSuspectProbeInterval : target.backoff.Next();
 }
 
 bool BrokerProbes::IsDown(const BrokerImage& broker, TickTime since) const {

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/ids.h"
 #include "server/base/host_port.h"
 #include "server/metadata/metadata_image.h"
@@ -51,6 +52,7 @@ class BrokerProbes {
     std::future<ProbeResult> probe{};
     TickTime started_at{0};
     TickTime retry_after{0};
+    Backoff backoff{TickTime(500), TickTime(60'000)};  // until it is first reached
     std::optional<TickTime> down_at{};
   };
 

@@ -14,6 +14,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/mutex.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/gneiss/raft_exchange.h"
@@ -75,9 +76,9 @@ class RaftLinks::Link {
     while (!is_stopping_) {
       Connect();
       const MutexLock lock(mutex_);
-      if (!is_stopping_ && !skips_backoff_) changed_.WaitFor(mutex_, backoff_);
+      const auto delay = backoff_.Next();
+      if (!is_stopping_ && !skips_backoff_) changed_.WaitFor(mutex_, delay);
       skips_backoff_ = false;
-      backoff_ = std::min(2 * backoff_, kRaftBackoffMax);
     }
     has_ended_ = true;
   }
@@ -145,14 +146,14 @@ class RaftLinks::Link {
     if (code != protocol::ErrorCode::kNone) {
       return Fail(Errc::kInvalidArgument, "it responds with " + std::string(ToString(code)));
     }
-    backoff_ = kRaftBackoffMin;
+    backoff_.Reset();
     owner_.handlers_.on_response(address_, std::move(response.packet));
     return {};
   }
 
   const RaftLinks& owner_;
   const HostPort address_;
-  std::chrono::milliseconds backoff_ = kRaftBackoffMin;
+  Backoff backoff_{kRaftBackoffMin, kRaftBackoffMax};
   std::atomic<bool> is_stopping_ = false;
   std::atomic<bool> has_ended_ = false;
   std::atomic<bool> reconnects_ = false;

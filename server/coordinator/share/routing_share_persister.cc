@@ -26,8 +26,10 @@ RoutingSharePersister::RoutingSharePersister(const Parts& parts)
 
 void RoutingSharePersister::Submit(ShareStateRequest request, Done done) {
   const TimePoint deadline = parts_.clock.Now() + parts_.config.share_coordinator_write_timeout;
-  Attempt(std::make_unique<Call>(
-      Call{std::move(request), std::move(done), deadline, kPersisterBackoffMin}));
+  Attempt(std::make_unique<Call>(Call{std::move(request),
+                                      std::move(done),
+                                      deadline,
+                                      {kPersisterBackoffMin, kPersisterBackoffMax}}));
 }
 
 void RoutingSharePersister::Stop() {
@@ -75,8 +77,7 @@ bool RoutingSharePersister::IsRetriable(ErrorCode error, const SharePartitionKey
 }
 
 void RoutingSharePersister::ScheduleRetry(CallPtr call) {
-  const TimePoint due = parts_.clock.Now() + call->backoff;
-  call->backoff = std::min(2 * call->backoff, kPersisterBackoffMax);
+  const TimePoint due = parts_.clock.Now() + call->backoff.Next();
   {
     const MutexLock lock(mutex_);
     if (!stopped_ && due < call->deadline) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 
+#include "protocol/base/backoff.h"
 #include "server/base/error_mapping.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/cluster/controller/controller.h"
@@ -43,7 +44,7 @@ class RoutingSharePersister final : public SharePersister {
     ShareStateRequest request;
     Done done;
     TimePoint deadline;
-    std::chrono::milliseconds backoff;
+    Backoff backoff;
   };
   using CallPtr = std::unique_ptr<Call>;
 

@@ -11,6 +11,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "server/base/loops/await_callback.h"
 
@@ -95,16 +96,16 @@ asio::awaitable<Codes> TransactionCalls::AddOrVerifyPartitions(
   asked.verify_only = admission == Admission::kVerify;
   asked.topics = ByTopic<Topic>(partitions, [](Topic& topic) -> auto& { return topic.partitions; });
   const TimePoint deadline = Clock::System().Now() + busy_max_;
-  std::chrono::milliseconds pause = kBusyPauseMin;
+  Backoff backoff(kBusyPauseMin, kBusyPauseMax);
   while (true) {
     Codes codes = co_await AskToAdmit(coordinator, asked, partitions);
     const bool is_busy =
         admission == Admission::kAdd &&
         std::ranges::find(codes, ErrorCode::kConcurrentTransactions) != codes.end();
+    const auto pause = backoff.Next();
     if (!is_busy || Clock::System().Now() + pause > deadline) co_return codes;
     asio::steady_timer timer(co_await asio::this_coro::executor, pause);
     co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
-    pause = std::min(2 * pause, kBusyPauseMax);
   }
 }
 

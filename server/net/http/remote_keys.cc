@@ -49,7 +49,7 @@ Result<std::shared_ptr<const BearerTokens>> RemoteKeys::Fetch(const KeysAddress&
     const TimePoint now = Clock::System().Now();
     source = std::make_shared<Source>(Source{.address = address,
                                              .keys = std::move(keys),
-                                             .retry = address.retry_min,
+                                             .backoff = {address.retry_min, address.retry_max},
                                              .asked = now,
                                              .next = now + address.refresh_interval});
   }
@@ -119,14 +119,13 @@ void RemoteKeys::Renew(Source& source, const Result<std::string>& keys) {
   }
   if (renewed) {
     source.keys = *keys;
-    source.retry = source.address.retry_min;
+    source.backoff.Reset();
     source.next = source.asked + source.address.refresh_interval;
     return;
   }
   LOG_EVERY_T(WARNING, 60) << "failed to refresh the JWKS, keeping the previous keys url="
                            << source.address.url << " error=" << renewed.error().detail;
-  source.next = source.asked + source.retry;
-  source.retry = std::min(2 * source.retry, source.address.retry_max);
+  source.next = source.asked + source.backoff.Next();
 }
 
 }  // namespace gneiss::server

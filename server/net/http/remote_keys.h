@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
@@ -38,7 +39,7 @@ class RemoteKeys {
     const KeysAddress address;
     std::string keys;
     std::vector<std::weak_ptr<BearerTokens>> readers{};
-    std::chrono::milliseconds retry{0};  // after the next failure
+    Backoff backoff;
     TimePoint asked{};
     TimePoint next{};
   };

@@ -9,6 +9,7 @@
 
 #include <glog/logging.h>
 
+#include "protocol/base/backoff.h"
 #include "protocol/records/record_iterator.h"
 
 namespace gneiss::server {
@@ -211,20 +212,19 @@ Status SchemaRegistry::Write(const Decide& decide) {
 
 Status SchemaRegistry::WriteUntil(const Decide& decide, TimePoint deadline) {
   std::shared_ptr<Proposal> current;
-  std::chrono::microseconds backoff = kSchemasBackoffMin;
+  BasicBackoff backoff(kSchemasBackoffMin, kSchemasBackoffMax);
   while (Clock::System().Now() < deadline) {
     GNEISS_RETURN_IF_ERROR(CatchUp());
     std::shared_lock reading(state_mutex_);
     if (current != nullptr && current->position == position_) {
       reading.unlock();
-      std::this_thread::sleep_for(backoff);
-      backoff = std::min(backoff * 2, kSchemasBackoffMax);
+      backoff.Sleep();
     } else {
       if (current != nullptr && current->may_be_appended && current->is_in_log) return {};
       current = std::make_shared<Proposal>(decide(state_), position_);
       reading.unlock();
       if (current->records.empty()) return {};
-      backoff = kSchemasBackoffMin;
+      backoff.Reset();
     }
     GNEISS_RETURN_IF_ERROR(Propose(current));
   }

@@ -192,10 +192,10 @@ void DiskMonitor::Repair(const PartitionPtr& partition, Retry& retry) {
     LOG_EVERY_T(ERROR, 10) << "a damaged replica is not repaired yet partition=" << partition->tp
                            << " error=\"" << repaired.error().detail << '"';
     const TimePoint now = Clock::System().Now();
-    retry.at =
-        now + std::min(retry.backoff, std::max<std::chrono::nanoseconds>(
-                                          kRepairBackoffMax, kRepairIdleFactor * (now - began)));
-    retry.backoff = 2 * (retry.at - now) + kRepairInterval;
+    // The loop itself pauses for one interval.
+    const std::chrono::nanoseconds delay = retry.backoff.Next() - kRepairInterval;
+    retry.at = now + std::min(delay, std::max<std::chrono::nanoseconds>(
+                                         kRepairBackoffMax, kRepairIdleFactor * (now - began)));
     return;
   }
   LOG(WARNING) << "a damaged replica was repaired partition=" << partition->tp;

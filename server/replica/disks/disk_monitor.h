@@ -5,6 +5,7 @@
 #include <map>
 #include "engine/api/engine.h"
 #include "engine/base/work_thread.h"
+#include "protocol/base/backoff.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/cluster/member/store_watch.h"
@@ -46,7 +47,7 @@ class DiskMonitor {
  private:
   struct Retry {
     TimePoint at{};
-    std::chrono::nanoseconds backoff{0};
+    Backoff backoff{std::chrono::seconds(1), std::chrono::hours(24)};
   };
 
   std::vector<PartitionPtr> Replicas(const PartitionTable& partitions) const;

@@ -12,6 +12,7 @@
 
 #include <pthread.h>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "server/base/burst_log.h"
@@ -68,7 +69,7 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
   struct Backlog {
     std::deque<Job> jobs;
     std::size_t bytes_in_flight = 0;
-    std::chrono::milliseconds backoff{0};
+    Backoff backoff{kFirstBackoff, kLongestBackoff};
     std::string logged_error;
   };
   using Key = std::tuple<std::string, Uuid, PartitionId>;
@@ -107,7 +108,7 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
   }
 
   void Schedule(Backlogs::iterator it) {
-    due_.emplace(Clock::System().Now() + it->second.backoff, it);
+    due_.emplace(Clock::System().Now() + it->second.backoff.delay(), it);
   }
 
   void Attempt(Backlogs::iterator it) {
@@ -150,7 +151,7 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
   }
 
   static void Advance(Backlog& backlog, const DeadLetterProgress& progress) {
-    backlog.backoff = {};
+    backlog.backoff.Reset();
     backlog.logged_error.clear();
     for (std::size_t i = 0; i < progress.ranges; ++i) {
       if (!backlog.jobs.front().owner.expired()) backlog.jobs.front().done();
@@ -160,9 +161,9 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
   }
 
   static void BackOff(Backlog& backlog, const Error& error) {
-    backlog.backoff = std::clamp(backlog.backoff * 2, kFirstBackoff, kLongestBackoff);
+    backlog.backoff.Next();
     // A leader change or a topic creation is over before the backoff has grown.
-    if (backlog.backoff < kLongestBackoff || backlog.logged_error == error.detail) return;
+    if (!backlog.backoff.is_at_max() || backlog.logged_error == error.detail) return;
     backlog.logged_error = error.detail;
     const DeadLetterRange& range = backlog.jobs.front().range;
     LOG_BURST(WARNING, "cannot write dead letters, retrying")

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/backoff.h"
 #include "server/tools/broker_connection.h"
 #include "server/tools/client_settings.h"
 #include "server/tools/text.h"
@@ -56,8 +57,8 @@ ProducerConfig::ProducerConfig(const ClientConfig& config)
 }
 
 Milliseconds ProducerConfig::Backoff(std::int64_t failures) const {
-  const std::int64_t factor = std::int64_t{1} << std::clamp<std::int64_t>(failures - 1, 0, 20);
-  return std::min(retry_backoff * factor, retry_backoff_max);
+  return gneiss::Backoff(retry_backoff, retry_backoff_max)
+      .After(std::max<std::int64_t>(failures, 1));
 }
 
 void ProducerConfig::Warn(const std::string& message) const {

@@ -2,8 +2,8 @@
 #include "server/tools/producer/transaction_client.h"
 
 #include <algorithm>
-#include <thread>
 
+#include "protocol/base/backoff.h"
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/end_txn.h"
 #include "protocol/messages/init_producer_id.h"
@@ -30,7 +30,7 @@ template <class Response, class Request>
 Response TransactionClient::Call(const Request& request, std::int16_t version_max) {
   const TimePoint deadline = Now() + max_block_;
   // The backoff starts low: each transaction has to wait for the markers of the previous one.
-  for (Milliseconds backoff{1};; backoff = std::min(backoff * 2, Milliseconds(200))) {
+  for (Backoff backoff(Milliseconds(1), Milliseconds(200));; backoff.Sleep()) {
     try {
       if (!coordinator_) {
         cluster_.Metadata(std::vector<std::string>());  // reloads the brokers' addresses
@@ -48,7 +48,6 @@ Response TransactionClient::Call(const Request& request, std::int16_t version_ma
             .CausedBy(failure);
       }
     }
-    std::this_thread::sleep_for(backoff);
   }
 }
 

@@ -111,8 +111,9 @@ std::vector<HostPort> UpstreamBrokers::AddressesToTry(BrokerId broker, TimePoint
   for (HostPort& address : AddressesOf(broker)) {
     const Health health = HealthOf(address);
     if (health.retry_at() > now) continue;
-    by_last_failure.emplace(health.backoff.count() == 0 ? TimePoint::min() : health.failed_at,
-                            std::move(address));
+    by_last_failure.emplace(
+        health.backoff.delay().count() == 0 ? TimePoint::min() : health.failed_at,
+        std::move(address));
   }
   std::vector<HostPort> addresses;
   for (auto& [time, address] : by_last_failure) addresses.push_back(std::move(address));
@@ -137,7 +138,7 @@ bool UpstreamBrokers::IsCurrent(BrokerId broker, const HostPort& address, TimePo
 void UpstreamBrokers::Health::BackOff(TimePoint now) {
   if (now < retry_at()) return;  // connections that fail together count once
   failed_at = now;
-  backoff = std::clamp(2 * backoff, kUpstreamBackoffMin, kUpstreamBackoffMax);
+  backoff.Next();
 }
 
 void UpstreamBrokers::OnSuccess(const HostPort& address) {
@@ -147,7 +148,7 @@ void UpstreamBrokers::OnSuccess(const HostPort& address) {
   LOG_IF(INFO, is_first || !health.logged_advice.empty())
       << "upstream: connected to " << Quotable(HostAndPort(address.host, address.port))
       << " cluster_id=" << cluster_id_;
-  health.backoff = {};
+  health.backoff.Reset();
   health.logged_advice.clear();
 }
 
@@ -179,9 +180,9 @@ bool UpstreamBrokers::is_connected() const {
   const MutexLock lock(mutex_);
   bool has_broker = false;
   for (const auto& [id, address] : brokers_)
-    has_broker = has_broker || HealthOf(address).backoff.count() == 0;
+    has_broker = has_broker || HealthOf(address).backoff.delay().count() == 0;
   return has_broker && std::ranges::any_of(health_, [](const auto& entry) {
-           return entry.second.backoff.count() == 0;
+           return entry.second.backoff.delay().count() == 0;
          });
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
@@ -52,10 +53,10 @@ class UpstreamBrokers {
  private:
   struct Health {
     TimePoint failed_at{};
-    std::chrono::milliseconds backoff{0};  // 0: the last contact succeeded
+    Backoff backoff{kUpstreamBackoffMin, kUpstreamBackoffMax};  // reset by each success
     std::vector<std::string_view> logged_advice{};
 
-    TimePoint retry_at() const { return failed_at + backoff; }
+    TimePoint retry_at() const { return failed_at + backoff.delay(); }
     void BackOff(TimePoint now);
   };
   struct AddressOrder {

@@ -16,7 +16,6 @@ constexpr char kUpstreamClientIdPrefix[] = "gneiss-upstream-";
 constexpr std::size_t kPooledPerBrokerMax = 3;
 constexpr std::size_t kPooledConnectionsMax = 64;
 constexpr std::size_t kCachedUpstreamTopicsMax = 200'000;
-constexpr std::chrono::milliseconds kRefreshBackoffMax{1000};
 
 bool HasSameRouting(const UpstreamTopic& a, const UpstreamTopic& b) {
   return a.error == b.error && a.cluster_id == b.cluster_id && a.id == b.id &&
@@ -118,7 +117,7 @@ UpstreamTopicPtr UpstreamClient::FindTopic(const std::string& name) {
 
 void UpstreamClient::RequestRefresh(const std::string& name) {
   const MutexLock lock(mutex_);
-  if (topics_.try_emplace(name).second) refresh_backoff_ = {};
+  if (topics_.try_emplace(name).second) refresh_backoff_.Reset();
   if (!stale_topics_.insert(name).second) return;
   needs_refresh_ = true;
   changed_.NotifyAll();
@@ -135,8 +134,9 @@ void UpstreamClient::Cache(const UpstreamTopicPtr& topic) {
   UpstreamTopicPtr& cached = topics_[topic->name];
   if (cached != nullptr && cached->requested_at > topic->requested_at) return;
   if (cached != nullptr && !HasSameRouting(*cached, *topic)) {
-    refresh_backoff_ = kUpstreamBackoffMin;
-    needs_refresh_ = true;  // so that the listeners run, whichever thread saw the change
+    refresh_backoff_.Reset();
+    refresh_backoff_.Next();  // still limits the rate of refreshes
+    needs_refresh_ = true;    // so that the listeners run, whichever thread saw the change
     changed_.NotifyAll();
   }
   cached = topic;
@@ -227,10 +227,10 @@ bool UpstreamClient::AwaitRefresh(TimePoint last) {
     }
     const TimePoint now = Clock::System().Now();
     const TimePoint due =
-        std::max(last + refresh_backoff_, brokers_.RetryAt(kAnyUpstreamBroker, now));
+        std::max(last + refresh_backoff_.delay(), brokers_.RetryAt(kAnyUpstreamBroker, now));
     if (now >= due) {
-      if (now - last > 2 * kRefreshBackoffMax) refresh_backoff_ = {};
-      refresh_backoff_ = std::clamp(2 * refresh_backoff_, kUpstreamBackoffMin, kRefreshBackoffMax);
+      if (now - last > 2 * kRefreshBackoffMax) refresh_backoff_.Reset();
+      refresh_backoff_.Next();
       return true;
     }
     // Another connection's success ends the reconnect back-off early.

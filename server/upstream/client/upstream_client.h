@@ -12,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "server/upstream/client/problem_log.h"
@@ -79,6 +80,8 @@ class UpstreamClient {
 
  private:
   friend class UpstreamConnection;
+
+  static constexpr std::chrono::milliseconds kRefreshBackoffMax{1000};
   void Register(UpstreamConnection& connection) EXCLUDES(mutex_);
   void Unregister(UpstreamConnection& connection) EXCLUDES(mutex_);
   void RequestBrokerRefresh() EXCLUDES(mutex_);
@@ -106,7 +109,7 @@ class UpstreamClient {
   std::map<std::string, UpstreamTopicPtr> topics_ GUARDED_BY(mutex_);  // null: only requested
   std::set<std::string> stale_topics_ GUARDED_BY(mutex_);
   bool needs_refresh_ GUARDED_BY(mutex_) = true;
-  std::chrono::milliseconds refresh_backoff_ GUARDED_BY(mutex_){0};
+  Backoff refresh_backoff_ GUARDED_BY(mutex_){kUpstreamBackoffMin, kRefreshBackoffMax};
   std::set<UpstreamConnection*> connections_ GUARDED_BY(mutex_);  // all, to interrupt them
   std::multimap<BrokerId, std::unique_ptr<UpstreamConnection>> pool_ GUARDED_BY(mutex_);
   std::thread thread_;

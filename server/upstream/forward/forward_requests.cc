@@ -69,7 +69,7 @@ void ForwardRequests::OnError(const ForwardedPartition& partition, std::string_v
   client_.RequestRefresh(partition.local->tp.topic);
   // The connection logs its own errors, and a change of the leader is over within a second.
   if (error == ErrorCode::kNetworkException || partition.stop ||
-      partition.backoff < std::chrono::seconds(1))
+      partition.backoff.delay() < std::chrono::seconds(1))
     return;
   LOG_EVERY_T(WARNING, 60) << "upstream: forwarding is being retried; check the upstream "
                               "partition's leader and ISR partition="

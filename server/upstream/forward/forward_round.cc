@@ -148,7 +148,7 @@ void OnForwardResponse(ForwardedPartition& partition, const ForwardResponse& res
     partition.Stop(ExplainRefusal(partition, response), now);
   } else if (outcome == SendOutcome::kAcknowledged) {
     partition.stop.reset();
-    partition.backoff = {};
+    partition.backoff.Reset();
   } else if (outcome == SendOutcome::kTooLarge || outcome == SendOutcome::kInvalidRecord) {
     partition.has_more = true;
   } else {

@@ -110,7 +110,7 @@ void ForwardScheduler::LoadCursors() {
   const Status loaded = LoadForwardCursors(offsets_, partitions);
   for (ForwardedPartition* partition : partitions) {
     if (partition->is_loaded) continue;
-    if (partition->backoff > std::chrono::seconds(1)) {
+    if (partition->backoff.delay() > std::chrono::seconds(1)) {
       LOG_EVERY_T(WARNING, 60) << "upstream: forwarding waits for its cursor partition="
                                << partition->local->tp << " error="
                                << (loaded ? "it has a newer leader epoch" : loaded.error().detail);

@@ -10,8 +10,6 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::chrono::milliseconds kForwardBackoffMin{100}, kForwardBackoffMax{2000};
-
 Offset CoveredEnd(const ForwardCursor& cursor) {
   return std::max(cursor.offset, cursor.pending.end);
 }
@@ -55,7 +53,7 @@ void AdoptCursor(ForwardedPartition& partition, const StoredCursor& stored) {
 void OnCursorFailure(ForwardedPartition& partition, const Error& error, TimePoint now) {
   partition.is_loaded = false;
   partition.BackOff(now);
-  if (partition.backoff < kForwardBackoffMax) return;
+  if (!partition.backoff.is_at_max()) return;
   LOG_EVERY_T(WARNING, 60)
       << "upstream: forwarding waits until its cursor can be committed partition="
       << partition.local->tp << " error=" << error.detail;
@@ -101,10 +99,7 @@ bool ForwardedPartition::NeedsCommit() const {
   return is_loaded && !state->must_move() && committed != cursor();
 }
 
-void ForwardedPartition::BackOff(TimePoint now) {
-  backoff = std::clamp(2 * backoff, kForwardBackoffMin, kForwardBackoffMax);
-  retry_at = now + backoff;
-}
+void ForwardedPartition::BackOff(TimePoint now) { retry_at = now + backoff.Next(); }
 
 void ForwardedPartition::Stop(ForwardStop why, TimePoint now) {
   stop = std::move(why);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/upstream/forward/forward_state.h"
 #include "server/upstream/offsets/offsets_client.h"
@@ -38,7 +39,7 @@ struct ForwardedPartition {
 
   TimePoint served_at{};
   TimePoint retry_at{};
-  std::chrono::milliseconds backoff{0};
+  Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(2)};
   bool has_more = false;  // its next round need not wait for records to accumulate
   std::optional<ForwardStop> stop{};
 };

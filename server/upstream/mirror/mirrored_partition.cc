@@ -11,7 +11,6 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr std::chrono::milliseconds kMirrorBackoffMax{1'000};
 constexpr std::chrono::milliseconds kStoppedMirrorRetry{10'000};
 constexpr std::chrono::milliseconds kLocalWorkPoll{50};
 
@@ -96,7 +95,7 @@ MirrorNeed MirroredPartition::Next(const MirrorAssignment& as, TimePoint now) {
   if (!log) return {.until = retry_at_};
   // Only here is it known that the last response was written, too.
   if (state_.is_verified()) {
-    backoff_ = {};
+    backoff_.Reset();
     report_.SetProgress(log->end, state_.upstream_end(), now);
   }
   fetch_offset_ = state_.FetchOffset(*log);
@@ -257,10 +256,7 @@ void MirroredPartition::Retry(std::optional<MirrorStop> stop, const std::string&
   retry_at_ = Clock::System().Now() + kStoppedMirrorRetry;
 }
 
-void MirroredPartition::BackOff() {
-  backoff_ = std::clamp(2 * backoff_, kLocalWorkPoll, kMirrorBackoffMax);
-  retry_at_ = Clock::System().Now() + backoff_;
-}
+void MirroredPartition::BackOff() { retry_at_ = Clock::System().Now() + backoff_.Next(); }
 
 void MirroredPartition::Publish() {
   if (const auto divergence = state_.divergence()) {

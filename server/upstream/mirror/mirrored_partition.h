@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/messages/fetch.h"
@@ -106,7 +107,7 @@ class MirroredPartition {
   Offset fetch_offset_ GUARDED_BY(mutex_) = kNoOffset;
   TimePoint retry_at_ GUARDED_BY(mutex_);
   TimePoint retention_due_ GUARDED_BY(mutex_);
-  std::chrono::milliseconds backoff_ GUARDED_BY(mutex_){0};
+  Backoff backoff_ GUARDED_BY(mutex_){std::chrono::milliseconds(50), std::chrono::seconds(1)};
 
   std::atomic<int> writes_in_flight_ = 0;
   Mutex write_mutex_;  // a write may complete at once, under mutex_

@@ -14,7 +14,6 @@
 namespace gneiss::server {
 namespace {
 
-constexpr std::chrono::milliseconds kFirstRefreshRetry{100};
 constexpr std::chrono::milliseconds kTopicRetryInterval{1'000};
 // An upstream broker may learn of a new topic later than the one that told us of it.
 constexpr std::chrono::milliseconds kMissingTopicGrace{1'000};
@@ -132,12 +131,11 @@ TimePoint TopicRefresher::RefreshIfDue() {
   if (Clock::System().Now() < refresh_due_) return refresh_due_;
   std::chrono::milliseconds pause = config.refresh_interval;
   if (Refresh()) {
-    retry_backoff_ = {};
+    retry_backoff_.Reset();
   } else {
     // While upstream is down, the client's own back-off limits the attempts.
     if (!parts_.client.is_connected()) pause = std::min(pause, kTopicRetryInterval);
-    pause = std::min(pause, std::max(2 * retry_backoff_, kFirstRefreshRetry));
-    retry_backoff_ = pause;
+    if (retry_backoff_.delay() < pause) pause = std::min(pause, retry_backoff_.Next());
   }
   refresh_due_ = Clock::System().Now() + pause;
   return refresh_due_;

@@ -6,6 +6,7 @@
 #include <string>
 #include <thread>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "server/upstream/topics/promotions.h"
@@ -48,7 +49,7 @@ class TopicRefresher {
   const TopicSync& sync_;
   Promotions promotions_;
   TimePoint refresh_due_{};
-  std::chrono::milliseconds retry_backoff_{0};
+  Backoff retry_backoff_{std::chrono::milliseconds(100), std::chrono::milliseconds::max()};
   std::thread thread_;
 
   Mutex mutex_;
