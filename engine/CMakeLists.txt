@@ -10,7 +10,7 @@ gneiss_library(gneiss_engine
     rocks_engine.cc
     api/batch_list.cc
     api/commit_burst.cc api/log_gaps.cc api/partition_log.cc api/shipped_batches.cc
-    base/rocks_status.cc base/sync_directory.cc base/work_thread.cc
+    base/rocks_status.cc base/sync_directory.cc
     cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/cleaning_judge.cc cleaner/key_hash.cc
     cleaner/key_map.cc cleaner/log_cleaner.cc cleaner/throttle.cc cleaner/transaction_scan.cc
     clone/partition_cloner.cc

@@ -25,7 +25,7 @@ class CutLogCleanerTest : public testing::CleanerFixture {
     ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(++epoch_)));
     ASSERT_TRUE(testing::TruncateAndWait(*log_, LeaderEpoch(epoch_), to));
     std::promise<void> files_are_cut;
-    store().work_thread().Add([&] { files_are_cut.set_value(); });
+    store().RunInBackground([&] { files_are_cut.set_value(); });
     files_are_cut.get_future().wait();
     ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(++epoch_)));
   }

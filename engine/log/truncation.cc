@@ -72,7 +72,7 @@ void Truncation::Begin(const std::shared_ptr<RocksPartitionLog>& log, const Aim&
   }
   if (is_done) return done({});
   const std::shared_ptr<Truncation> truncation(new Truncation(log, store, aim));
-  store->work_thread().Add([truncation, done = std::move(done)]() mutable {
+  store->RunInBackground([truncation, done = std::move(done)]() mutable {
     Status cut = truncation->Run();
     truncation->CutFilesLater();
     done(std::move(cut));
@@ -94,7 +94,7 @@ void Truncation::GoOn(const std::shared_ptr<RocksPartitionLog>& log) {
   if (family) truncation->without_segments_ = store->TakeSegmentsOver(family).value_or(nullptr);
   std::promise<void> promise;
   const std::future<void> done = promise.get_future();
-  store->work_thread().Add([truncation, promise = std::move(promise)]() mutable {
+  store->RunInBackground([truncation, promise = std::move(promise)]() mutable {
     if (!truncation->TryCutFiles().value_or(true)) truncation->CutFilesLater();
     promise.set_value();
   });
@@ -480,7 +480,7 @@ Status Truncation::CutFiles() {
 
 // Each attempt queues behind the other truncations of the store, for it may fail for ever.
 void Truncation::CutFilesLater() {
-  store_->work_thread().Add([self = shared_from_this()] {
+  store_->RunInBackground([self = shared_from_this()] {
     if (!self->TryCutFiles().value_or(true)) self->CutFilesLater();
   });
 }
@@ -528,7 +528,7 @@ Status Truncation::NoteFilesAreCut() {
 // ---- Waiting ----
 
 Status Truncation::Wait(std::chrono::nanoseconds time) {
-  if (!store_->work_thread().Pause(time)) return Fail(Errc::kShuttingDown, "the engine is closing");
+  if (!store_->worker().Sleep(time)) return Fail(Errc::kShuttingDown, "the engine is closing");
   const MutexLock lock(log_->mutex_);
   return log_->CheckThere();
 }

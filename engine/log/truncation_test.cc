@@ -152,7 +152,7 @@ class TruncationTest : public ::testing::TestWithParam<std::size_t> {
   // Files are cut behind everybody's back.
   void AwaitWork() const {
     std::promise<void> promise;
-    engine_->stores().front()->work_thread().Add([&] { promise.set_value(); });
+    engine_->stores().front()->RunInBackground([&] { promise.set_value(); });
     promise.get_future().wait();
   }
 

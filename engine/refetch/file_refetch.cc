@@ -147,7 +147,7 @@ Status FileRefetch::Replace(const Table& damaged) {
   if (!CanBeDropped(damaged))
     GNEISS_RETURN_IF_ERROR(SetOption("level0_file_num_compaction_trigger", "1"));
   for (int pauses = 0; !CanBeDropped(damaged); ++pauses) {
-    if (pauses == kMoveDownPausesMax || !store_->work_thread().Pause(kMoveDownPause)) {
+    if (pauses == kMoveDownPausesMax || !store_->worker().Sleep(kMoveDownPause)) {
       return Fail(Errc::kWouldBlock, damaged.name + " has not reached the last level");
     }
   }
@@ -156,7 +156,7 @@ Status FileRefetch::Replace(const Table& damaged) {
     // Truncations rewrite files on that thread, without a FamilyClaim.
     std::packaged_task<Status()> swap([&] { return Swap(damaged); });
     std::future<Status> swapped = swap.get_future();
-    store_->work_thread().Add(std::move(swap));
+    store_->RunInBackground(std::move(swap));
     replaced = swapped.get();
   }
   std::error_code ignored;  // the next start removes it

@@ -582,7 +582,7 @@ class RepairBehindACutTest : public RepairTest {
 TEST_F(RepairBehindACutTest, WhatWasWrittenStays) {
   ASSERT_TRUE(testing::TruncateAndWait(*logs_[1], kFollowed, kCut));
   ASSERT_TRUE(testing::WaitFor([&](PartitionLog::FetchedDone done) {
-    engine_->stores().front()->work_thread().Add([done = std::move(done)]() mutable { done({}); });
+    engine_->stores().front()->RunInBackground([done = std::move(done)]() mutable { done({}); });
   }));
   ASSERT_NO_FATAL_FAILURE(GoOnAndKill());
   ExpectAllAfterRepair();

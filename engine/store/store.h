@@ -13,7 +13,6 @@
 #include "engine/api/engine_stats.h"
 #include "engine/api/partition_log.h"
 #include "engine/api/set_aside.h"
-#include "engine/base/work_thread.h"
 #include "engine/database/database.h"
 #include "engine/format/format.h"
 #include "engine/rocks/rocks_options.h"
@@ -27,6 +26,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
 
 namespace gneiss::engine {
 
@@ -141,7 +141,11 @@ class Store {
   PendingClones& clones() { return clones_; }
 
   // For what partitions have to do now and then that blocks.
-  WorkThread& work_thread() { return work_thread_; }
+  Worker& worker() { return worker_; }
+  // On the worker, or on the calling thread once the store is closing.
+  void RunInBackground(Worker::Task task) {
+    if (!worker_.Start(std::move(task))) task();  // NOLINT(bugprone-use-after-move): not taken
+  }
 
   // Sets the partition's records from `begin` on aside. None: it has none there. Blocks.
   // REQUIRES: the partition is not open, or the caller holds TakeSegmentsOver.
@@ -217,7 +221,7 @@ class Store {
   std::unique_ptr<FamilyMaker> maker_;
   std::unique_ptr<Committer> committer_;
   std::unique_ptr<SegmentSealer> sealer_;  // with segments_
-  WorkThread work_thread_;
+  Worker worker_{"store-work"};
 };
 
 }  // namespace gneiss::engine

@@ -73,7 +73,7 @@ std::size_t Store::CountSegmentedPartitions() const {
 
 // The committer first: it waits for batches that wait for a family, which the maker has to make.
 void Store::Stop() {
-  work_thread_.Stop();
+  worker_.Stop();
   if (sealer_ != nullptr) sealer_->Stop();
   if (committer_ != nullptr) committer_->Stop();
   if (maker_ != nullptr) maker_->Stop();

@@ -39,18 +39,18 @@ DiskMonitor::DiskMonitor(const BrokerConfig& config, ClusterMember& member, Peer
 }
 
 void DiskMonitor::Start(const engine::Engine& engine, const PartitionTable& partitions) {
-  stall_thread_.Add([this, &engine] {
-    while (stall_thread_.Pause(kStallCheckInterval)) CheckStalls(engine);
+  stall_thread_.Start([this, &engine] {
+    while (stall_thread_.Sleep(kStallCheckInterval)) CheckStalls(engine);
   });
-  repair_thread_.Add([this, &partitions] {
-    while (repair_thread_.Pause(kRepairInterval)) RepairAll(partitions);
+  repair_thread_.Start([this, &partitions] {
+    while (repair_thread_.Sleep(kRepairInterval)) RepairAll(partitions);
   });
   if (scan_bytes_per_second_ == 0) return;
-  scan_thread_.Add([this, &partitions] {
+  scan_thread_.Start([this, &partitions] {
     do {
       ScanAll(partitions);
     } while (
-        scan_thread_.Pause(std::max<std::chrono::nanoseconds>(scan_interval_, kRepairInterval)));
+        scan_thread_.Sleep(std::max<std::chrono::nanoseconds>(scan_interval_, kRepairInterval)));
   });
 }
 
@@ -145,7 +145,7 @@ bool DiskMonitor::Scan(const engine::PartitionLog& log) {
       step += std::min(step, end - next - step);
     }
     const auto cost = static_cast<std::int64_t>(std::max(bytes, kScanReadCostMin));
-    if (!scan_thread_.Pause(std::chrono::nanoseconds(std::chrono::seconds(cost)) /
+    if (!scan_thread_.Sleep(std::chrono::nanoseconds(std::chrono::seconds(cost)) /
                             scan_bytes_per_second_))
       return false;
   }
@@ -171,7 +171,7 @@ void DiskMonitor::RepairAll(const PartitionTable& partitions) {
   std::map<TopicPartition, Retry> earlier = std::exchange(retries_, {});
   for (const PartitionPtr& partition : damaged) {
     Retry& retry = retries_[partition->tp] = earlier[partition->tp];
-    if (Clock::System().Now() >= retry.at && repair_thread_.Pause({})) Repair(partition, retry);
+    if (Clock::System().Now() >= retry.at && repair_thread_.Sleep({})) Repair(partition, retry);
   }
 }
 

@@ -4,8 +4,8 @@
 #include <atomic>
 #include <map>
 #include "engine/api/engine.h"
-#include "engine/base/work_thread.h"
 #include "protocol/base/backoff.h"
+#include "protocol/base/worker.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/cluster/member/store_watch.h"
@@ -72,7 +72,7 @@ class DiskMonitor {
   std::map<TopicPartition, LeaderEpoch> damaged_coordinators_ GUARDED_BY(mutex_);
   DiskStats stats_ GUARDED_BY(mutex_);
 
-  engine::WorkThread stall_thread_, scan_thread_, repair_thread_;
+  Worker stall_thread_{"disk-stalls"}, scan_thread_{"disk-scan"}, repair_thread_{"disk-repair"};
 };
 
 }  // namespace gneiss::server
