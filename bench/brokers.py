@@ -10,9 +10,7 @@ import pathlib
 import shlex
 import shutil
 import signal
-import socket
 import statistics
-import struct
 import subprocess
 import sys
 import tempfile
@@ -22,6 +20,10 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Protocol
 
 import machine
+from harness.ports import free_port
+from harness.process import Process
+from harness.waiting import wait_until
+from raw_client import Client
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 KAFKA_VERSION = "4.4.0"
@@ -49,7 +51,7 @@ def command_line(command: Command, data_dir: str | os.PathLike[str], port: int) 
     return [word.replace("{dir}", str(data_dir)).replace("{port}", str(port)) for word in command]
 
 
-class Broker:
+class Broker(Process):
     """One broker process (with its children) on a port of its own."""
 
     def __init__(self, command: Command, data_dir: str | os.PathLike[str]) -> None:
@@ -57,12 +59,17 @@ class Broker:
         self.port = free_port()
         line = command_line(command, data_dir, self.port)
         self.name = shlex.join(line)
-        self.log = pathlib.Path(data_dir).parent / "broker.log"
+        super().__init__(line, pathlib.Path(data_dir).parent / "broker.log")
         started = time.monotonic()
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(line, stdout=log, stderr=log)
+        self.spawn()
         atexit.register(self.kill)  # it does not outlive a run that fails
-        self._wait_for_metadata(started + START_SECONDS)
+        wait_until(
+            self._metadata,
+            lambda: str(self._failure("to respond")),
+            START_SECONDS,
+            0.001,
+            (OSError, EOFError),
+        )
         self.start_seconds = time.monotonic() - started
         answered = time.clock_gettime(time.CLOCK_BOOTTIME)
         self.server = self._server()
@@ -70,26 +77,14 @@ class Broker:
             # Somebody else started it and waits: that is no part of the broker's start.
             self.start_seconds = answered - self.server.started_ticks / machine.TICKS
 
-    def _wait_for_metadata(self, deadline: float) -> None:
-        while True:
-            if self.process.poll() is not None:
-                raise self._failure("ended early")
-            try:
-                with socket.create_connection(("127.0.0.1", self.port), timeout=10) as s:
-                    # Metadata v1 with an empty topic list.
-                    body = struct.pack(">hhih", 3, 1, 7, -1) + struct.pack(">i", 0)
-                    s.sendall(struct.pack(">i", len(body)) + body)
-                    if len(s.recv(4)) == 4:
-                        return
-            except OSError:
-                pass
-            time.sleep(0.001)
-            if time.monotonic() > deadline:
-                raise self._failure("does not answer")
+    def _metadata(self) -> bytes:
+        if not self.running:
+            raise self._failure("ended early")
+        with contextlib.closing(Client(self.port)) as client:
+            return client.call_encoded(3, 1, bytes(4))  # of no topic
 
     def _failure(self, what: str) -> SystemExit:
-        tail = self.log.read_text(encoding="utf-8", errors="replace")[-4000:]
-        return SystemExit(f"{self.name} {what}:\n{tail}")
+        return SystemExit(f"{self.name} {what}:\n{self.log_tail()}")
 
     def _server(self) -> machine.Process:
         """The one of our processes that listens on the port."""
@@ -196,12 +191,6 @@ def proc_value(path: str, name: str) -> int:
             if line.startswith(f"{name}:"):
                 return int(line.split()[1])
     return 0
-
-
-def free_port() -> int:
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return int(s.getsockname()[1])
 
 
 def size_mb(directory: str | os.PathLike[str]) -> float:

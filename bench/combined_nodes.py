@@ -9,20 +9,18 @@ import shlex
 import shutil
 import sys
 import threading
-import time
 from collections.abc import Callable, Sequence
 from typing import Any, Self
 
-from brokers import ROOT, Command
-from members import CLUSTER_ID, HOST, JAVA_BROKER, START_SECONDS, ThreeBrokers, new_place
-from raw_client import one_record_batch
-
-sys.path[:0] = [str(ROOT / "compat-tests"), str(ROOT / "compat-tests/cluster")]
-
-import nodes
+from brokers import Command
+from harness import nodes
+from harness.cluster import CLUSTER_ID
+from harness.nodes import Node, Place
+from harness.ports import hold_port
+from harness.waiting import wait_until
 from harness.wire import WireClient
-from network import reserve_port
-from nodes import Node, Place
+from members import HOST, JAVA_BROKER, START_SECONDS, ThreeBrokers, new_place
+from raw_client import one_record_batch
 
 RETRY_SECONDS = 0.01
 HEARTBEAT_SECONDS = 2
@@ -33,13 +31,7 @@ DEFAULTS = dict.fromkeys([*nodes.COMMON, *nodes.BROKER, *nodes.CONTROLLER, *node
 
 def repeat(attempt: Callable[[], Any], what: str) -> Any:
     """Until it returns something true."""
-    deadline = time.monotonic() + START_SECONDS
-    while time.monotonic() < deadline:
-        with contextlib.suppress(OSError, EOFError):
-            if result := attempt():
-                return result
-        time.sleep(RETRY_SECONDS)
-    sys.exit(f"gave up waiting for {what}")
+    return wait_until(attempt, what, START_SECONDS, RETRY_SECONDS, (OSError, EOFError))
 
 
 def _call(place: Place, api: str, version: int, **fields: Any) -> Any:
@@ -127,7 +119,7 @@ class ScriptedBroker:
 
     def __init__(self, cluster: CombinedNodes, node: int) -> None:
         self._id = node
-        self._port = reserve_port(HOST)
+        self._port = hold_port(HOST)
         self._controller: Any = WireClient(
             cluster.active_first()[0].place.controller.address, "bench"
         )

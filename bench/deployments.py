@@ -13,14 +13,12 @@ from typing import Any
 
 import brokers
 import machine
-from brokers import ROOT, Broker, Command, Figures
+from brokers import Broker, Command, Figures
+from harness.ports import free_port
+from harness.wire import WireClient
 from members import HOST, Members
 from security import make_certificate
 from warm_up import compiler_seconds
-
-sys.path.insert(0, str(ROOT / "compat-tests"))
-
-from harness.wire import WireClient
 
 IDLE_SECONDS = 0.3
 # By default Kafka removes a deleted topic's files a minute later, in another broker's turn.
@@ -101,7 +99,7 @@ class SingleBroker(Deployment):
 
     def _configured(self, command: Command) -> Command:
         store = make_certificate(pathlib.Path(self.directory))
-        address = f"{HOST}:{brokers.free_port()}"
+        address = f"{HOST}:{free_port()}"
         self.tls_flags = {"bootstrap": address, "ca_file": store}
         settings = {**PROMPT_DELETION, "ssl.keystore.location": store, "ssl.keystore.type": "PEM"}
         listeners = f"--listeners=PLAINTEXT://{HOST}:{{port}},SSL://{address}"

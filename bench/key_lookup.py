@@ -11,7 +11,8 @@ import sys
 import tempfile
 import time
 
-from brokers import ROOT, Broker, free_port, size_mb
+from brokers import ROOT, Broker, size_mb
+from harness.ports import free_port
 
 LOOKUPS = 1000
 

@@ -8,13 +8,9 @@ import abc
 import argparse
 import pathlib
 import subprocess
-import sys
 
 import machine
 from brokers import KAFKA_JVM, ROOT, Broker, proc_value, with_settings
-
-sys.path.insert(0, str(ROOT / "compat-tests"))
-
 from harness import packages
 
 MIRROR_MAKER_TOPICS = (
@@ -51,7 +47,7 @@ class Link(abc.ABC):
         return proc_value(f"/proc/{self.process.pid}/status", "RssAnon") / 1024
 
     def log_tail(self) -> str:
-        return self.local.log.read_text(encoding="utf-8", errors="replace")[-4000:]
+        return self.local.log_tail()
 
 
 class GneissLink(Link):

@@ -194,7 +194,7 @@ def probe(
     written = text("probe")
     while not stop.is_set():
         of, start = phase.value, time.monotonic()
-        answer = client.call(
+        answer = client.call_encoded(
             0,
             8,
             struct.pack(">hhii", -1, -1, 30_000, 1)
@@ -206,7 +206,7 @@ def probe(
         error, offset = struct.unpack_from(">hq", answer, 4 + len(written) + 4 + 4)
         if error != 0:
             sys.exit(f"Produce failed with {error}")
-        client.call(
+        client.call_encoded(
             1,
             4,
             struct.pack(">iiiibi", -1, 500, 1, 1 << 20, 0, 1)
@@ -217,14 +217,6 @@ def probe(
         found.append((of, produced - start, fetched - produced))
         time.sleep(PROBE_INTERVAL)
     results.put(found)
-
-
-def make_offsets_topic(port: int) -> None:
-    client, deadline = Client(port), time.monotonic() + GIVE_UP
-    while struct.unpack_from(">h", client.call(10, 1, text("group-0") + b"\0"), 4)[0] != 0:
-        if time.monotonic() > deadline:
-            sys.exit("no coordinator")
-        time.sleep(0.1)
 
 
 def add_latencies(figures: Figures, found: list[Probed]) -> None:
@@ -238,7 +230,7 @@ def add_latencies(figures: Figures, found: list[Probed]) -> None:
 
 def measure(flags: argparse.Namespace, broker: Broker) -> Figures:
     Client(broker.port).create({"probe": 1})
-    make_offsets_topic(broker.port)
+    Client(broker.port).wait_for_coordinator("group-0")
     broker.settle()
     stop, phase = multiprocessing.Event(), multiprocessing.Value("i", 0)
     results: multiprocessing.Queue[list[Probed]] = multiprocessing.Queue()

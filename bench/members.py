@@ -12,17 +12,15 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from brokers import KAFKA_JVM, ROOT, Command, flag_parser, free_port, load, proc_value
-
-SUITE = ROOT / "compat-tests"
-sys.path[:0] = [str(SUITE), str(SUITE / "cluster")]
-
 import machine
-import nodes
+from brokers import KAFKA_JVM, ROOT, Command, flag_parser, load, proc_value
+from harness import nodes
+from harness.cluster import CLUSTER_ID
+from harness.nodes import Node
+from harness.ports import free_port
+from harness.waiting import wait_until
 from harness.wire import Value, WireClient
-from nodes import Node
 
-CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMQ"
 CONTROLLER = 3001
 HOST = "127.0.0.1"
 JAVA_BROKER = ("-Xmx1g", *KAFKA_JVM.split())
@@ -106,17 +104,16 @@ class ThreeBrokers:
 
     def wait_until_in_sync(self) -> None:
         """All brokers are there, and all replicas."""
-        deadline = time.monotonic() + CATCH_UP_SECONDS
-        while time.monotonic() < deadline:
-            with contextlib.suppress(OSError, EOFError):  # it is starting
-                told = self._metadata(None)
-                partitions = [one for topic in told["Topics"] for one in topic["Partitions"]]
-                if len(told["Brokers"]) == len(self.nodes) and all(
-                    len(one["IsrNodes"]) == len(one["ReplicaNodes"]) for one in partitions
-                ):
-                    return
-            time.sleep(0.2)
-        sys.exit(f"the {self.name} do not get in sync")
+
+        def is_in_sync() -> bool:
+            metadata = self._metadata(None)
+            return len(metadata["Brokers"]) == len(self.nodes) and all(
+                len(one["IsrNodes"]) == len(one["ReplicaNodes"])
+                for topic in metadata["Topics"]
+                for one in topic["Partitions"]
+            )
+
+        wait_until(is_in_sync, "full ISRs", CATCH_UP_SECONDS, 0.2, (OSError, EOFError))
 
     def _metadata(self, topics: Value, of: Node | None = None) -> Any:
         port = of.place.port if of else self.port
@@ -179,12 +176,10 @@ class Members(ThreeBrokers):
 
 def wait_until_complete(flags: argparse.Namespace, members: Members) -> None:
     """A topic of three replicas can be made when all have joined."""
-    deadline = time.monotonic() + START_SECONDS
-    while True:
-        try:
-            load(flags.load, members, topic="first", records=3, partitions=3, **REPLICATED)
-            return
-        except SystemExit:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.5)
+    wait_until(
+        lambda: load(flags.load, members, topic="first", records=3, partitions=3, **REPLICATED),
+        "all brokers",
+        START_SECONDS,
+        0.5,
+        (SystemExit,),
+    )

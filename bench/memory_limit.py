@@ -78,9 +78,9 @@ def fetch_request() -> bytes:
 
 def read(client: Client, requests: list[bytes]) -> None:
     """Until its connection is shut down."""
-    with contextlib.suppress(OSError):
+    with contextlib.suppress(OSError, EOFError):
         while True:
-            client.call(1, 4, random.choice(requests))
+            client.call_encoded(1, 4, random.choice(requests))
 
 
 def run_load(broker: Broker, load: Load, seconds: float) -> float:

@@ -12,42 +12,13 @@ Metadata, after a clean stop and after kill -9.
 import argparse
 import os
 import pathlib
-import struct
-import sys
 
 from brokers import Broker, Command, Figures, flag_parser, print_spreads, run_in_turn
-from raw_client import Client, text
+from raw_client import Client
 
 TOPICS_PER_ROUND = 1000
 CHANGES_PER_TOPIC = 3  # created, configured, deleted
-TOPIC_RESOURCE, SET = 2, 0
 METADATA_FOLDERS = ("metadata", "__cluster_metadata-0")
-
-
-def alter_configs(client: Client, names: list[str], value: int) -> None:
-    body = struct.pack(">i", len(names))
-    for name in names:
-        body += struct.pack(">b", TOPIC_RESOURCE) + text(name) + struct.pack(">i", 1)
-        body += text("retention.ms") + struct.pack(">b", SET) + text(str(value))
-    answer = client.call(44, 0, body + b"\0")
-    at = 8
-    for _ in names:
-        error, message = struct.unpack_from(">hh", answer, at)
-        if error != 0:
-            sys.exit(f"IncrementalAlterConfigs failed with {error}")
-        at += 4 + max(message, 0) + 1
-        at += 2 + struct.unpack_from(">h", answer, at)[0]
-
-
-def delete(client: Client, names: list[str]) -> None:
-    body = struct.pack(">i", len(names)) + b"".join(map(text, names))
-    answer = client.call(20, 1, body + struct.pack(">i", 60_000))
-    at = 8
-    for _ in names:
-        at += 2 + struct.unpack_from(">h", answer, at)[0]
-        if (error := struct.unpack_from(">h", answer, at)[0]) != 0:
-            sys.exit(f"DeleteTopics failed with {error}")
-        at += 2
 
 
 def make_history(port: int, changes: int) -> None:
@@ -56,8 +27,8 @@ def make_history(port: int, changes: int) -> None:
         count = min(TOPICS_PER_ROUND, max(1, changes // CHANGES_PER_TOPIC))
         names = [f"round-{number}-{i}" for i in range(count)]
         client.create(dict.fromkeys(names, 1))
-        alter_configs(client, names, 1000 + number)
-        delete(client, names)
+        client.set_config(names, "retention.ms", str(1000 + number))
+        client.require("DeleteTopics", 1, "Responses", TopicNames=names, TimeoutMs=60_000)
 
 
 def metadata_megabytes(data: str) -> float:

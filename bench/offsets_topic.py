@@ -16,8 +16,6 @@ import os
 import struct
 import sys
 import time
-from collections.abc import Callable
-from typing import TypeVar
 
 from brokers import (
     Broker,
@@ -29,26 +27,11 @@ from brokers import (
     size_mb,
     with_settings,
 )
+from harness.waiting import wait_until
 from raw_client import GIVE_UP, Client, text
 
 TOPIC = "orders"
 WINDOW = 100  # requests of one group that are under way
-
-Answer = TypeVar("Answer")
-
-
-def retry(what: str, ask: Callable[[], Answer | None]) -> Answer:
-    """Until `ask` gives something that is not None."""
-    deadline = time.monotonic() + GIVE_UP
-    while (answer := ask()) is None:
-        if time.monotonic() > deadline:
-            sys.exit(f"{what}: no answer in {GIVE_UP} s")
-        time.sleep(0.01)
-    return answer
-
-
-def find_coordinator(client: Client, group: str) -> bool | None:
-    return True if client.call(10, 1, text(group) + b"\0")[4:6] == b"\0\0" else None
 
 
 def commit_request(group: str, offset: int, correlation: int) -> bytes:
@@ -58,18 +41,17 @@ def commit_request(group: str, offset: int, correlation: int) -> bytes:
     return struct.pack(">i", len(request)) + request
 
 
-def commit_once(client: Client, group: str) -> bool | None:
+def commit_once(client: Client, group: str) -> bool:
     client.socket.sendall(commit_request(group, 0, 1))
-    answer = client.read(struct.unpack(">i", client.read(4))[0])
-    return True if answer.endswith(b"\0\0") else None
+    return client.read_frame().endswith(b"\0\0")
 
 
 def fetch_offset(port: int, group: str) -> int | None:
     try:
-        answer = Client(port).call(
+        answer = Client(port).call_encoded(
             9, 3, text(group) + struct.pack(">i", 1) + text(TOPIC) + struct.pack(">ii", 1, 0)
         )
-    except OSError:
+    except (OSError, EOFError):
         return None
     if not answer.endswith(b"\0\0"):
         return None  # it is still reading the groups
@@ -83,8 +65,10 @@ def commit_all(port: int, directory: str, groups: list[str], rounds: int) -> tup
     for group in groups:
         clients[group] = Client(port)
         # The first one makes the offsets topic, and waits for it.
-        retry("FindCoordinator", functools.partial(find_coordinator, clients[group], group))
-        retry("OffsetCommit", functools.partial(commit_once, clients[group], group))
+        clients[group].wait_for_coordinator(group)
+        wait_until(
+            functools.partial(commit_once, clients[group], group), "OffsetCommit", GIVE_UP, 0.01
+        )
     peak = size_mb(directory)
     measured = start = time.monotonic()
     for first in range(1, rounds + 1, WINDOW):
@@ -112,7 +96,9 @@ def started(command: Command, data: str, groups: list[str], rounds: int) -> tupl
     begin = time.monotonic()
     broker = Broker(command, data)
     for group in groups:
-        offset = retry("OffsetFetch", functools.partial(fetch_offset, broker.port, group))
+        offset = wait_until(
+            functools.partial(fetch_offset, broker.port, group), "OffsetFetch", GIVE_UP, 0.01
+        )
         if offset != rounds:
             sys.exit(f"{group} is at {offset}, not at {rounds}")
     return broker, time.monotonic() - begin

@@ -1,86 +1,65 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests as bytes, so that a load costs next to nothing beside the broker that is measured."""
+"""The requests that benchmarks share. Produce is encoded by hand, so that the load costs little."""
 
 import os
-import socket
 import struct
 import sys
 import time
+from collections.abc import Sequence
+from typing import Any
+
+from harness import records
+from harness.waiting import wait_until
+from harness.wire import WireClient
 
 ROUND_PARTITIONS = 500  # per Produce request
+TOPIC_RESOURCE = 2
 GIVE_UP = 120  # seconds
 LATEST, EARLIEST = -1, -2  # timestamps of ListOffsets
 
 Partition = tuple[str, int]  # topic and index
 
 
-def crc32c(data: bytes) -> int:
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
-
-
-def varint(value: int) -> bytes:
-    value = (value << 1) ^ (value >> 63)
-    out = b""
-    while value > 0x7F:
-        out += bytes([value & 0x7F | 0x80])
-        value >>= 7
-    return out + bytes([value])
-
-
 def one_record_batch(value_bytes: int, timestamp: int | None = None) -> bytes:
     """`timestamp` in milliseconds; now, if there is none."""
-    value = os.urandom(value_bytes)
-    record = b"\0" + varint(0) + varint(0) + varint(-1) + varint(len(value)) + value + varint(0)
-    record = varint(len(record)) + record
     stamp = int(time.time() * 1000) if timestamp is None else timestamp
-    body = struct.pack(">hiqqqhii", 0, 0, stamp, stamp, -1, -1, -1, 1) + record
-    return struct.pack(">qiibI", 0, 9 + len(body), -1, 2, crc32c(body)) + body
+    return records.batch([os.urandom(value_bytes)], stamp)
 
 
 def text(value: str) -> bytes:
     return struct.pack(">h", len(value)) + value.encode()
 
 
-class Client:
-    """One connection, one request at a time."""
-
+class Client(WireClient):
     def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=GIVE_UP)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        super().__init__(f"127.0.0.1:{port}", "bench", GIVE_UP)
 
-    def call(self, key: int, version: int, body: bytes) -> bytes:
-        request = struct.pack(">hhi", key, version, 1) + text("bench") + body
-        self.socket.sendall(struct.pack(">i", len(request)) + request)
-        size = struct.unpack(">i", self.read(4))[0]
-        return self.read(size)[4:]  # behind the correlation id
-
-    def read(self, size: int) -> bytes:
-        data = bytearray()
-        while len(data) < size:
-            part = self.socket.recv(size - len(data))
-            if not part:
-                raise ConnectionError("the broker closed the connection")
-            data += part
-        return bytes(data)
+    def require(self, api: str, version: int, results: str, **fields: Any) -> None:
+        """Exits if an element of the response's field `results` has an error."""
+        response: Any = self.call(api, version, **fields)
+        for result in response[results]:
+            if result["ErrorCode"]:
+                sys.exit(f"{api} failed: {result}")
 
     def create(self, topics: dict[str, int]) -> None:
         """`topics`: {name: partitions}."""
-        body = struct.pack(">i", len(topics))
-        for name, partitions in topics.items():
-            body += text(name) + struct.pack(">ihii", partitions, 1, 0, 0)
-        answer = self.call(19, 4, body + struct.pack(">ib", 60_000, 0))
-        at = 8
-        for _ in topics:
-            at += 2 + struct.unpack_from(">h", answer, at)[0]
-            error, message = struct.unpack_from(">hh", answer, at)
-            if error != 0:
-                sys.exit(f"CreateTopics failed with {error}")
-            at += 4 + max(message, 0)
+        wanted = [
+            {"Name": name, "NumPartitions": count, "ReplicationFactor": 1}
+            for name, count in topics.items()
+        ]
+        self.require("CreateTopics", 4, "Topics", Topics=wanted)
+
+    def set_config(self, topics: Sequence[str], name: str, value: str) -> None:
+        change = {"ResourceType": TOPIC_RESOURCE, "Configs": [{"Name": name, "Value": value}]}
+        resources = [{"ResourceName": topic, **change} for topic in topics]
+        self.require("IncrementalAlterConfigs", 0, "Responses", Resources=resources)
+
+    def wait_for_coordinator(self, key: str, key_type: int = 0) -> None:
+        wait_until(
+            lambda: self.call("FindCoordinator", 1, Key=key, KeyType=key_type)["ErrorCode"] == 0,
+            f"the coordinator of {key}",
+            GIVE_UP,
+        )
 
     def produce(self, partitions: list[Partition], batch: bytes) -> list[Partition]:
         """`partitions`: [(topic, index)], topic by topic. Returns what was refused."""
@@ -93,7 +72,7 @@ class Client:
             for index in indexes:
                 body.append(struct.pack(">ii", index, len(batch)))
                 body.append(batch)
-        answer = self.call(0, 8, b"".join(body))
+        answer = self.call_encoded(0, 8, b"".join(body))
         refused = []
         at = 4
         for _ in by_topic:
@@ -104,8 +83,8 @@ class Client:
             at += 4
             for _ in range(count):
                 index, error = struct.unpack_from(">ih", answer, at)
-                records, message = struct.unpack_from(">ih", answer, at + 30)
-                if records > 0:
+                errors, message = struct.unpack_from(">ih", answer, at + 30)
+                if errors > 0:
                     sys.exit(f"Produce: record errors, code {error}")
                 at += 36 + max(message, 0)
                 if error != 0:
@@ -138,8 +117,8 @@ def list_offsets(
     request = struct.pack(">ii", replica_id, 1) + text(topic)
     request += struct.pack(">i", partitions) + asked
     try:
-        answer = Client(port).call(2, 1, request)
-    except OSError:
+        answer = Client(port).call_encoded(2, 1, request)
+    except (OSError, EOFError):
         return None
     entries = list(struct.iter_unpack(">ihqq", answer[4 + len(text(topic)) + 4 :]))
     if any(error != 0 for _, error, _, _ in entries):

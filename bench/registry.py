@@ -15,7 +15,8 @@ import tempfile
 import time
 from collections.abc import Iterable
 
-from brokers import ROOT, Broker, free_port
+from brokers import ROOT, Broker
+from harness.ports import free_port
 
 CONNECTIONS = 32
 STARTS = 5

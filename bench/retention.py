@@ -12,7 +12,6 @@ here, not every five minutes, and deletes a file file.delete.delay.ms (a minute)
 
 import argparse
 import os
-import struct
 import sys
 import time
 from collections.abc import Callable
@@ -27,21 +26,12 @@ from brokers import (
     size_mb,
     with_settings,
 )
-from raw_client import EARLIEST, GIVE_UP, Client, list_offsets, one_record_batch, produce_all, text
+from raw_client import EARLIEST, GIVE_UP, Client, list_offsets, one_record_batch, produce_all
 
 TOPIC = "bench"
 HOUR_MS = 3_600_000
 BATCH_BYTES = 100_000
 SEGMENT_BYTES = 32_000_000
-
-
-def set_config(client: Client, name: str, value: str) -> None:
-    body = struct.pack(">ib", 1, 2) + text(TOPIC) + struct.pack(">i", 1)
-    body += text(name) + struct.pack(">b", 0) + text(value) + b"\0"
-    answer = client.call(44, 0, body)
-    (error,) = struct.unpack_from(">h", answer, 8)
-    if error != 0:
-        sys.exit(f"{name}={value} was refused with {error}")
 
 
 def fill(client: Client, partitions: int, megabytes: float, timestamp: int) -> int:
@@ -66,7 +56,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
     client = Client(broker.port)
     client.create({TOPIC: flags.partitions})
     for name, value in (("retention.ms", -1), ("segment.bytes", SEGMENT_BYTES)):
-        set_config(client, name, str(value))
+        client.set_config([TOPIC], name, str(value))
     now = int(time.time() * 1000)
     old = fill(client, flags.partitions, flags.megabytes / 2, now - 2 * HOUR_MS)
     fill(client, flags.partitions, flags.megabytes / 2, now)
@@ -76,7 +66,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
     nearly_all = old - int((1.25 * SEGMENT_BYTES + 1e6) / BATCH_BYTES)
     read, written = broker.read_bytes(), broker.written_bytes()
     start = time.monotonic()
-    set_config(client, "retention.ms", str(HOUR_MS))
+    client.set_config([TOPIC], "retention.ms", str(HOUR_MS))
     figures = {
         "invisible after (s)": seconds_until(
             "invisible",

@@ -15,16 +15,15 @@ import argparse
 import os
 import pathlib
 import shutil
-import struct
 import subprocess
 import sys
 
-from brokers import Command, Figures, free_port, print_spreads, run_in_turn
-from raw_client import Client, one_record_batch, produce_all, text
+from brokers import Command, Figures, print_spreads, run_in_turn
+from harness.ports import free_port
+from raw_client import Client, one_record_batch, produce_all
 from workloads import Turn, flag_parser
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-CREATE_ACLS = 30
 ACLS_PER_REQUEST = 1000
 TOPIC, GROUP, CLUSTER = 2, 3, 4
 LITERAL, ALL, ALLOW = 3, 2, 3
@@ -43,10 +42,15 @@ def make_certificate(directory: pathlib.Path) -> pathlib.Path:
     return store
 
 
-def acl(kind: int, name: str, user: str) -> bytes:
-    pattern = struct.pack(">b", LITERAL)
-    rule = struct.pack(">bb", ALL, ALLOW)
-    return struct.pack(">b", kind) + text(name) + pattern + text(f"User:{user}") + text("*") + rule
+def acl(kind: int, name: str, user: str) -> dict[str, object]:
+    resource = {"ResourceType": kind, "ResourceName": name, "ResourcePatternType": LITERAL}
+    return {
+        **resource,
+        "Principal": f"User:{user}",
+        "Host": "*",
+        "Operation": ALL,
+        "PermissionType": ALLOW,
+    }
 
 
 def create_acls(port: int, count: int) -> None:
@@ -56,11 +60,7 @@ def create_acls(port: int, count: int) -> None:
     acls.append(acl(CLUSTER, "kafka-cluster", "ANONYMOUS"))
     client = Client(port)
     for at in range(0, len(acls), ACLS_PER_REQUEST):
-        part = acls[at : at + ACLS_PER_REQUEST]
-        answer = client.call(CREATE_ACLS, 1, struct.pack(">i", len(part)) + b"".join(part))
-        # Each has an error and, if that is 0, an empty text.
-        if any(error for error, _ in struct.iter_unpack(">hh", answer[8:])):
-            sys.exit("CreateAcls failed")
+        client.require("CreateAcls", 1, "Results", Creations=acls[at : at + ACLS_PER_REQUEST])
 
 
 def request_for_many_topics(turn: Turn) -> float:

@@ -26,12 +26,9 @@ from typing import NamedTuple
 import brokers
 import raw_client
 from brokers import ROOT, Broker, Command, Figures
-from warm_up import Window, compiler_seconds, is_warm
-
-sys.path.insert(0, str(ROOT / "compat-tests"))
-
 from harness import java_programs, packages, share
 from harness.wire import WireClient
+from warm_up import Window, compiler_seconds, is_warm
 
 MODES = ["implicit", "explicit", "single"]
 TOPIC, WIDE_TOPIC = "queue", "wide"

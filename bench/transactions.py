@@ -20,7 +20,8 @@ import time
 from multiprocessing.synchronize import Barrier
 
 from brokers import Broker, Command, Figures, flag_parser, print_spreads, run_in_turn
-from raw_client import Client, crc32c, text, varint
+from harness.records import crc32c, varint
+from raw_client import Client
 
 TOPIC = "transactions"
 TIMEOUT_MS = 60_000
@@ -28,7 +29,7 @@ GIVE_UP = 60
 # The coordinator loads, is not there yet, or has not ended the last transaction.
 LATER = {14, 15, 16, 51}
 ADD_PAUSE, PAUSE = 0.02, 0.1  # of the Java client: for a new partition, for anything else
-PRODUCE, FIND_COORDINATOR, INIT_PRODUCER_ID, ADD_PARTITIONS, END_TXN = 0, 10, 22, 24, 26
+PRODUCE, INIT_PRODUCER_ID, ADD_PARTITIONS, END_TXN = 0, 22, 24, 26
 TRANSACTIONAL = 0x10
 SEQUENCE_BITS, EPOCH_BITS = 32, 16
 
@@ -126,7 +127,7 @@ class Producer:
         """Of flexible versions, whose headers and bodies end with tagged fields: none here."""
         deadline = time.monotonic() + GIVE_UP
         while True:
-            answer = self._client.call(key, version, b"\0" + body + b"\0")[1:]
+            answer = self._client.call_encoded(key, version, b"\0" + body + b"\0")[1:]
             error = struct.unpack_from(">h", answer, error_at)[0]
             if error == 0:
                 return answer
@@ -181,11 +182,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
     try:
         client = Client(broker.port)
         client.create({TOPIC: max(flags.producers)})
-        deadline = time.monotonic() + GIVE_UP
-        while struct.unpack_from(">h", client.call(FIND_COORDINATOR, 1, text("any") + b"\1"), 4)[0]:
-            if time.monotonic() > deadline:
-                sys.exit("no coordinator")
-            time.sleep(PAUSE)
+        client.wait_for_coordinator("any", key_type=1)
         for protocol in flags.protocols:
             for producers in flags.producers:
                 found = measure(flags, broker.port, producers, protocol)

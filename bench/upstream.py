@@ -18,7 +18,8 @@ from collections.abc import Callable
 import brokers
 import machine
 from brokers import ROOT, Broker, Figures, PeakMemory
-from delayed_relay import DelayedRelay
+from harness.ports import free_port
+from harness.relay import DelayedRelay
 from links import GneissLink, Link, MirrorMakerLink
 from raw_client import GIVE_UP, Client, list_offsets, one_record_batch, produce_all, text
 from warm_up import Window, compiler_seconds, is_warm
@@ -56,13 +57,13 @@ def median_write_ms(broker: Broker, topic: str, seconds: float) -> float:
 def fetch_last(broker: Broker, topic: str) -> bytes:
     head = struct.pack(">iiiibi", -1, 0, 0, 1 << 20, 0, 1) + text(topic)
     partition = struct.pack(">iiqi", 1, 0, record_count(broker, topic) - 1, 1 << 20)
-    return Client(broker.port).call(FETCH, 4, head + partition)
+    return Client(broker.port).call_encoded(FETCH, 4, head + partition)
 
 
 def delete_records(broker: Broker, topic: str) -> None:
     ends = b"".join(struct.pack(">iq", index, -1) for index in range(PARTITIONS))
     body = struct.pack(">i", 1) + text(topic) + struct.pack(">i", PARTITIONS) + ends
-    Client(broker.port).call(DELETE_RECORDS, 0, body + struct.pack(">i", 30_000))
+    Client(broker.port).call_encoded(DELETE_RECORDS, 0, body + struct.pack(">i", 30_000))
 
 
 def wait_for(link: Link, what: str, is_done: Callable[[], bool]) -> None:
@@ -80,7 +81,7 @@ class Comparison:
         self.flags = flags
         self.figures: dict[str, dict[type[Link], list[float]]] = {}
         self.notes: list[str] = []
-        port, direct = brokers.free_port(), "PLAINTEXT://127.0.0.1:{port}"
+        port, direct = free_port(), "PLAINTEXT://127.0.0.1:{port}"
         self.relay = DelayedRelay(port, ROUND_TRIP_SECONDS)
         command = brokers.commands_of(flags)[flags.upstream]
         command += ["--data_dir={dir}", f"--listeners={direct},DISTANT://127.0.0.1:{port}"]

@@ -11,7 +11,7 @@ import random
 import time
 import unittest
 
-from clients import ClientCase, KafkaError, Record, TopicPartition
+from harness.clients import ClientCase, KafkaError, Record, TopicPartition
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 SEED = int(os.environ.get("COMPACTION_SEED", random.randrange(1 << 32)))

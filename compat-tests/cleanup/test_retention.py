@@ -6,7 +6,7 @@ import unittest
 
 from confluent_kafka.admin import AlterConfigOpType, ConfigEntry, ConfigResource
 
-from clients import ClientCase, KafkaError, KafkaException, Record, TopicPartition, numbered
+from harness.clients import ClientCase, KafkaError, KafkaException, Record, TopicPartition, numbered
 
 HOUR_MS = 3_600_000
 SECONDS = 30

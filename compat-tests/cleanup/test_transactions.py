@@ -21,8 +21,8 @@ import unittest
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
-from clients import ClientCase, Record
 from harness.broker_process import BrokerProcess
+from harness.clients import ClientCase, Record
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CLEAN_LOG = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "tests", "clean_log")

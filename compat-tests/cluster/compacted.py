@@ -8,11 +8,11 @@ import time
 
 from confluent_kafka import KafkaError, KafkaException, Message, Producer
 
-import replicas
-from cluster import ASK_SECONDS, Cluster
+from harness import replicas
+from harness.cluster import ASK_SECONDS, Cluster
 from harness.wire import WireClient
+from harness.workload import CONVERGE_SECONDS, PARTITIONS, create_topic
 from harness.writers import DRAIN_SECONDS, RECONNECT
-from workload import CONVERGE_SECONDS, PARTITIONS, create_topic
 
 COMPACTED = {
     "cleanup.policy": "compact",

@@ -7,9 +7,9 @@ import shlex
 import tempfile
 from collections.abc import Mapping
 
-from cluster import Cluster, broker_kinds
-from cluster_case import ClusterCase
 from harness.broker_process import BrokerProcess
+from harness.cluster import Cluster, broker_kinds
+from harness.cluster_case import ClusterCase
 
 
 class LinkedCase(ClusterCase):

@@ -15,13 +15,13 @@ from collections.abc import Callable, Collection, Sequence
 
 from confluent_kafka import Producer
 
-import nodes
-from cluster import SETTLE_SECONDS, START_SECONDS, Cluster, links
-from control import why_not_ready
+from harness import nodes
+from harness.cluster import SETTLE_SECONDS, START_SECONDS, Cluster, links
+from harness.control import why_not_ready
+from harness.nodes import Node
 from harness.stored import read_partitions
-from nodes import Node
+from harness.workload import INTERNAL, differences
 from volumes import Volumes
-from workload import INTERNAL, differences
 
 OTHER_CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMg"
 

@@ -4,9 +4,9 @@
 import shutil
 from collections.abc import Callable
 
-from cluster import START_SECONDS, Cluster
-from nodes import kill_together
-from runbook import Runbook  # of migrate/
+from harness.cluster import START_SECONDS, Cluster
+from harness.nodes import kill_together
+from harness.runbook import Runbook
 
 
 class Procedures:

@@ -14,9 +14,9 @@ import tempfile
 import time
 import unittest
 
-from cluster import Cluster, broker_kinds
-from cluster_case import ClusterCase
 from harness import java_programs, unit
+from harness.cluster import Cluster, broker_kinds
+from harness.cluster_case import ClusterCase
 
 ALL = [
     "test_join",

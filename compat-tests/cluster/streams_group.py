@@ -7,7 +7,7 @@ from typing import Any
 
 from confluent_kafka import KafkaError
 
-from cluster import SETTLE_SECONDS, Cluster
+from harness.cluster import SETTLE_SECONDS, Cluster
 from harness.retries import COORDINATOR_ERRORS
 from harness.share import errors
 from harness.wire import WireClient

@@ -9,9 +9,9 @@ import subprocess
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient
 
-from cluster_case import ClusterCase
-from nodes import Node
-from workload import create_topic, differences
+from harness.cluster_case import ClusterCase
+from harness.nodes import Node
+from harness.workload import create_topic, differences
 
 RECORDS = 300
 PARTITIONS = 3

@@ -9,13 +9,13 @@ import shlex
 import subprocess
 import unittest
 
-from cluster import SETTLE_SECONDS, broker_kinds
-from cluster_case import ClusterCase
-from control import page
-from disks import State
 from harness import records, share
-from nodes import Node
-from workload import Records, create_topic, differences
+from harness.cluster import SETTLE_SECONDS, broker_kinds
+from harness.cluster_case import ClusterCase
+from harness.control import page
+from harness.disks import State
+from harness.nodes import Node
+from harness.workload import Records, create_topic, differences
 
 SETTINGS = {
     "gneiss.log.scan.interval.ms": 0,

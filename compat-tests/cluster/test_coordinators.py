@@ -3,12 +3,12 @@
 
 from typing import Any
 
-from cluster import Cluster
-from cluster_case import ClusterCase
+from harness.cluster import Cluster
+from harness.cluster_case import ClusterCase
 from harness.excuses import Excuses
 from harness.wire import WireClient
+from harness.workload import INTERNAL, Groups, Records, Transactions, create_topic, differences
 from test_absence import has_stores
-from workload import INTERNAL, Groups, Records, Transactions, create_topic, differences
 
 GROUP, TRANSACTION = 0, 1  # kinds of coordinators
 CLIENTS = 20

@@ -7,12 +7,12 @@ import time
 
 from confluent_kafka import Producer
 
-from cluster_case import ClusterCase
-from control import page
-from disks import State
-from nodes import Node
+from harness.cluster_case import ClusterCase
+from harness.control import page
+from harness.disks import State
+from harness.nodes import Node
+from harness.workload import Records, create_topic, differences
 from test_absence import has_stores
-from workload import Records, create_topic, differences
 
 PARTITIONS = 6
 # A partition that gets so much at once writes into a file of its own, which it has to make.

@@ -7,12 +7,12 @@ import time
 
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
-from cluster import SETTLE_SECONDS
-from cluster_case import ClusterCase
-from control import page
+from harness.cluster import SETTLE_SECONDS
+from harness.cluster_case import ClusterCase
+from harness.control import page
 from harness.stored import read_partitions
+from harness.workload import create_topic, differences
 from test_absence import has_stores
-from workload import create_topic, differences
 
 UNCLEAN = 1  # a type of election
 WATCHED_SECONDS = 2

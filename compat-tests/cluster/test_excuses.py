@@ -8,15 +8,15 @@ from collections.abc import Callable, Iterator
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
-from cluster import SETTLE_SECONDS
-from cluster_case import ClusterCase
-from copier import retried  # of exactly-once/
+from harness.cluster import SETTLE_SECONDS
+from harness.cluster_case import ClusterCase
+from harness.network import CLIENTS
+from harness.readers import has_given_up
+from harness.retries import retried
+from harness.transaction_writer import AFTER_TIMEOUT  # likewise
+from harness.workload import create_topic
 from harness.writers import RECONNECT
-from load import AFTER_TIMEOUT  # likewise
-from network import CLIENTS
-from readers import has_given_up
 from test_coordinators import GROUP, coordinator_of
-from workload import create_topic
 
 TRANSACTION_SECONDS = 3
 

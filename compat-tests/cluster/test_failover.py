@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Leaders of replicated partitions go away, and others go on where they were."""
 
-from cluster_case import ClusterCase
-from workload import Records, differences
+from harness.cluster_case import ClusterCase
+from harness.workload import Records, differences
 
 
 class FailoverCase(ClusterCase):

@@ -6,7 +6,7 @@ It has a cluster of its own, whose session is longer than any wait of the tests.
 
 import unittest
 
-from cluster import SETTLE_SECONDS, broker_kinds
+from harness.cluster import SETTLE_SECONDS, broker_kinds
 from test_failover import FailoverCase
 
 SESSION_MS = 10 * SETTLE_SECONDS * 1000

@@ -6,12 +6,12 @@ import re
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 
-from cluster import links
-from cluster_case import ClusterCase
-from control import page
-from nodes import Node
+from harness.cluster import links
+from harness.cluster_case import ClusterCase
+from harness.control import page
+from harness.nodes import Node
+from harness.workload import create_topic
 from test_absence import has_stores
-from workload import create_topic
 
 
 def under_replicated(broker: Node) -> int:

@@ -7,10 +7,10 @@ import time
 
 from confluent_kafka import Producer
 
-from cluster_case import ClusterCase
+from harness.cluster_case import ClusterCase
 from harness.stored import read_partitions
-from tools import NativeRunner
-from workload import create_topic
+from harness.tools import NativeRunner
+from harness.workload import create_topic
 
 PARTITIONS = 6
 RECORDS = 60

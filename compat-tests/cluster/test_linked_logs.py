@@ -4,11 +4,11 @@
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-import nodes
+from harness import nodes
+from harness.replicas import DEBUGGING_CONSUMER
 from harness.stored import read_partitions
+from harness.workload import create_topic
 from linked_case import LinkedCase
-from replicas import DEBUGGING_CONSUMER
-from workload import create_topic
 
 EARLIEST, LATEST = -2, -1
 

@@ -10,8 +10,8 @@ from confluent_kafka import Producer
 
 from harness.broker_process import BrokerProcess
 from harness.stored import read_partitions
+from harness.workload import create_topic
 from linked_case import LinkedCase
-from workload import create_topic
 
 TOPIC, BROKER = 2, 4
 MODE = "gneiss.upstream"

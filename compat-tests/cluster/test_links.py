@@ -3,10 +3,10 @@
 
 import re
 
-from cluster_case import ClusterCase
-from control import page
-from nodes import Node
-from workload import Records, create_topic, differences
+from harness.cluster_case import ClusterCase
+from harness.control import page
+from harness.nodes import Node
+from harness.workload import Records, create_topic, differences
 
 FETCH_WRITE_BATCHES = 20000
 LINK = re.compile(r'^gneiss_leader_api\{leader="(\d+)",api="(\w+)"\} 1', re.MULTILINE)

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A Java broker joins, and leads what the others follow, and the other way round."""
 
-from cluster_case import ClusterCase
+from harness.cluster_case import ClusterCase
 from harness.excuses import Excuses
-from nodes import Node
+from harness.nodes import Node
+from harness.workload import INTERNAL, Groups, Records, Transactions, differences
 from streams_group import StreamsGroup
-from workload import INTERNAL, Groups, Records, Transactions, differences
 
 
 class MixedTest(ClusterCase):

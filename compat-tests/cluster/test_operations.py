@@ -8,18 +8,18 @@ from collections.abc import Sequence
 
 from confluent_kafka import Producer
 
-from cluster import SETTLE_SECONDS, broker_kinds
-from cluster_case import ClusterCase
-from control import page
-from copier import retried  # of exactly-once/
 from harness import committed
+from harness.cluster import SETTLE_SECONDS, broker_kinds
+from harness.cluster_case import ClusterCase
+from harness.control import page
+from harness.nodes import Node
+from harness.retries import retried
 from harness.stored import read_partitions
-from nodes import Node
+from harness.workload import create_topic, differences
 from operations import delete_with_retries
 from test_coordinators import TRANSACTION, coordinator_of
 from test_elections import UNCLEAN
 from test_trouble import TroubleCase
-from workload import create_topic, differences
 
 VALUES = [b"%d" % number for number in range(1000)]
 BROKER_CONFIG = 4  # a type of resource

@@ -9,11 +9,11 @@ import tempfile
 import time
 from collections.abc import Callable, Collection
 
-from cluster import SETTLE_SECONDS, Cluster, links
-from cluster_case import ClusterCase
-from control import why_not_ready
-from disks import State
-from nodes import Node, kill_together, stop_together
+from harness.cluster import SETTLE_SECONDS, Cluster, links
+from harness.cluster_case import ClusterCase
+from harness.control import why_not_ready
+from harness.disks import State
+from harness.nodes import Node, kill_together, stop_together
 from operations import create_with_retries, delete_with_retries
 from test_failover import FailoverCase
 

@@ -13,28 +13,14 @@ import unittest
 
 from confluent_kafka import Producer
 
-from cluster import CLUSTER_ID, SETTLE_SECONDS, Cluster
-from control import page, why_not_ready
-from nodes import Node, stop_together
-from workload import create_topic
+from harness.cluster import CLUSTER_ID, SETTLE_SECONDS, Cluster
+from harness.control import page, why_not_ready
+from harness.nodes import Node, scram_flags, stop_together
+from harness.workload import create_topic
 
 AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
 FIXED_ID = f"--cluster_id={CLUSTER_ID}"
 EARLIEST, LATEST = -2, -1
-
-
-def scram_flags(user: str, password: str, listener: str = "CONTROLLER") -> list[str]:
-    protocols = {"PLAINTEXT": "PLAINTEXT", "CONTROLLER": "PLAINTEXT", listener: "SASL_PLAINTEXT"}
-    login = f'{SCRAM_MODULE} required username="{user}" password="{password}";'
-    return [
-        "--set=listener.security.protocol.map=" + ",".join(map(":".join, protocols.items())),
-        "--set=sasl.enabled.mechanisms=SCRAM-SHA-512",
-        "--set=sasl.mechanism.controller.protocol=SCRAM-SHA-512",
-        f"--set=listener.name.{listener.lower()}.scram-sha-512.sasl.jaas.config={login}",
-        "--set=super.users=User:ANONYMOUS;User:node-a;User:node-b",
-        f"--add_scram=SCRAM-SHA-512=[name={user},password={password}]",
-    ]
 
 
 def data_of(node: Node) -> pathlib.Path:

@@ -6,12 +6,12 @@ The brokers have only controller.quorum.bootstrap.servers.
 
 import re
 
-from cluster import CLUSTER_ID
-from cluster_case import ClusterCase
-from nodes import Node
+from harness.cluster import CLUSTER_ID
+from harness.cluster_case import ClusterCase
+from harness.nodes import Node
+from harness.tools import table
+from harness.workload import Records, differences
 from operations import create_with_retries
-from tools import table  # of console-tools/
-from workload import Records, differences
 
 
 class JavaTest(ClusterCase):

@@ -17,14 +17,14 @@ from unittest import mock
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from cluster import Cluster, broker_kinds
-from cluster_case import ClusterCase
-from control import page
 from harness import records
+from harness.cluster import Cluster, broker_kinds
+from harness.cluster_case import ClusterCase
+from harness.control import page
+from harness.nodes import Node
+from harness.replicas import DEBUGGING_CONSUMER
 from harness.wire import WireClient
-from nodes import Node
-from replicas import DEBUGGING_CONSUMER
-from workload import differences
+from harness.workload import differences
 
 COMPACTED = {
     "cleanup.policy": "compact",

@@ -6,8 +6,8 @@ import collections
 import json
 import os
 
-import tools
-from cluster_case import ClusterCase
+from harness import tools
+from harness.cluster_case import ClusterCase
 
 
 class NativeToolsTest(ClusterCase):

@@ -7,9 +7,9 @@ import tempfile
 import unittest
 from typing import Any
 
-from cluster import CLUSTER_ID, START_SECONDS, Cluster
+from harness.cluster import CLUSTER_ID, START_SECONDS, Cluster
+from harness.nodes import Node
 from harness.wire import WireClient
-from nodes import Node
 
 JAAS = (
     "org.apache.kafka.common.security.plain.PlainLoginModule required "

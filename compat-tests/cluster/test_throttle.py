@@ -5,8 +5,8 @@ import json
 
 from confluent_kafka import Producer
 
-from cluster_case import ClusterCase
-from workload import create_topic, differences
+from harness.cluster_case import ClusterCase
+from harness.workload import create_topic, differences
 
 MEGABYTE = 1_000_000
 RECORD_BYTES = 10_000

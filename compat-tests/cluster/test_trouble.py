@@ -10,12 +10,12 @@ import random
 import time
 from collections.abc import Callable, Iterable, Iterator
 
-from cluster_case import ClusterCase
 from compacted import Keys
+from harness.cluster_case import ClusterCase
 from harness.excuses import Excuses
+from harness.workload import Groups, Records, Transactions, create_topic, differences
 from test_absence import has_stores
 from trouble import Trouble
-from workload import Groups, Records, Transactions, create_topic, differences
 
 SECONDS = float(os.environ.get("COMPAT_SECONDS", "180"))
 # Each round has topics of its own, and is checked at its end with all its records in memory.

@@ -4,9 +4,9 @@
 import os
 import unittest
 
-from cluster_case import ClusterCase
+from harness.cluster_case import ClusterCase
 from harness.excuses import Excuses
-from workload import Groups, Records, Transactions, differences
+from harness.workload import Groups, Records, Transactions, differences
 
 
 @unittest.skipUnless(os.environ.get("COMPAT_OTHER_BROKER"), "COMPAT_OTHER_BROKER is not set")

@@ -10,13 +10,13 @@ import tempfile
 import time
 from collections.abc import Iterator, Sequence
 
-from cluster import START_SECONDS, Cluster, links
-from cluster_case import ClusterCase
-from control import page, why_not_ready
-from nodes import Node, kill_together, stop_together
+from harness.cluster import START_SECONDS, Cluster, links
+from harness.cluster_case import ClusterCase
+from harness.control import page, why_not_ready
+from harness.nodes import Node, kill_together, stop_together
+from harness.workload import create_topic
 from test_elections import UNCLEAN
 from volumes import Ledger, Volumes, restorable, set_aside, values_in
-from workload import create_topic
 
 STEPS = 6
 # How long the operator waits for /readyz before trying something else.

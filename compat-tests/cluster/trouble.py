@@ -6,9 +6,9 @@ import random
 import time
 from collections.abc import Callable, Collection, Mapping
 
-from cluster import START_SECONDS, Cluster, links
-from disks import Disk, State
-from nodes import kill_together, stop_together
+from harness.cluster import START_SECONDS, Cluster, links
+from harness.disks import Disk, State
+from harness.nodes import kill_together, stop_together
 from operations import Operations
 from procedures import Procedures
 

@@ -12,10 +12,10 @@ import uuid
 
 from confluent_kafka import KafkaError, Message, Producer
 
-from cluster import SETTLE_SECONDS, Cluster
+from harness.cluster import SETTLE_SECONDS, Cluster
+from harness.nodes import Node
 from harness.stored import read_partitions
-from nodes import Node
-from workload import PARTITIONS
+from harness.workload import PARTITIONS
 
 
 class Volumes:

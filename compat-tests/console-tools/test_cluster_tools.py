@@ -7,7 +7,7 @@ import re
 import tempfile
 import unittest
 
-from tools import ToolCase
+from harness.tools import ToolCase
 
 
 class ClusterCase(ToolCase):

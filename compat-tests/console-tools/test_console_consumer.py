@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from harness.broker_process import BrokerProcess
-from tools import TOOLS, ToolCase, ToolRunner, java_command, native_program, table
+from harness.tools import TOOLS, ToolCase, ToolRunner, java_command, native_program, table
 
 PROTOCOLS = ["group.protocol=classic", "group.protocol=consumer"]
 FAST_HEARTBEAT = "heartbeat.interval.ms=100"

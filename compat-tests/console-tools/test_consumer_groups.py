@@ -6,7 +6,7 @@ import tempfile
 import time
 import unittest
 
-from tools import CLASSIC, ToolCase, nothing_done, table
+from harness.tools import CLASSIC, ToolCase, nothing_done, table
 
 
 class GroupCase(ToolCase):

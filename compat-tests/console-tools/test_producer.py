@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from harness.broker_process import BrokerProcess
-from tools import ToolCase, command_of, native_program
+from harness.tools import ToolCase, command_of, native_program
 
 LINES = [str(number) for number in range(100)]
 KEYED = ("--reader-property", "parse.key=true")

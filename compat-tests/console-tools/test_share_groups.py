@@ -4,7 +4,7 @@
 import functools
 import unittest
 
-from tools import ToolCase, native_program, table
+from harness.tools import ToolCase, native_program, table
 
 
 @unittest.skipUnless(native_program(), "tests the native tools")

@@ -6,7 +6,7 @@ import re
 import tempfile
 import unittest
 
-from tools import CLASSIC, ToolCase, nothing_done
+from harness.tools import CLASSIC, ToolCase, nothing_done
 
 
 class TopicsTest(ToolCase):

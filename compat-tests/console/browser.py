@@ -8,12 +8,12 @@ import json
 import os
 import re
 import subprocess
-import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from harness.broker_process import reserve_port
-from harness.child import WITH_PARENT
+from harness.ports import reserve_port
+from harness.process import WITH_PARENT
+from harness.waiting import wait_until
 
 TAB, ENTER, ESCAPE, LEFT = "\ue004", "\ue007", "\ue00c", "\ue012"
 WAIT_SECONDS = 60
@@ -112,16 +112,12 @@ class Browser:
         self._wait(attempt, f"{action} on {xpath}")
 
     def _wait(self, condition: Callable[[], bool], what: str) -> None:
-        deadline = time.monotonic() + WAIT_SECONDS
-        failure = None
-        while time.monotonic() < deadline:
-            try:
-                if condition():
-                    return
-            except DriverError as error:
-                failure = error
-            time.sleep(0.05)
-        raise AssertionError(f"expected {what}; the page shows {self.texts('body')}") from failure
+        wait_until(
+            condition,
+            lambda: f"{what}; the page shows {self.texts('body')}",
+            WAIT_SECONDS,
+            retry_on=(DriverError,),
+        )
 
     def _call(self, path: str, method: str = "POST", /, **body: Any) -> Any:
         connection = http.client.HTTPConnection("127.0.0.1", self._port, timeout=2 * WAIT_SECONDS)

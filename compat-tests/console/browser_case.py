@@ -6,8 +6,8 @@ from typing import Any
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from browser import Browser, chromium
-from console_case import WRITABLE, ConsoleCase
 from harness.case import DEADLINE_SECONDS
+from harness.console_case import WRITABLE, ConsoleCase
 from harness.retries import OF_COMMITS
 
 

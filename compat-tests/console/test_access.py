@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Who may use the console, and what they get from it."""
 
-from console_case import LOGIN, WRITABLE, ConsoleCase
+from harness.console_case import LOGIN, WRITABLE, ConsoleCase
 
 RECORDS = "/topics/orders/records"
 KEY = "/topics/orders/keys/k"

@@ -5,8 +5,8 @@ import pathlib
 
 from browser import ENTER, ESCAPE, LEFT, TAB
 from browser_case import BrowserCase
-from console_case import LOGIN
 from harness.case import DEADLINE_SECONDS
+from harness.console_case import LOGIN
 
 OFFSETS = ".record summary > :nth-child(3)"
 MARKUP = "<img src=x onerror=alert(1)>/?#%ü"

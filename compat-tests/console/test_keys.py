@@ -3,8 +3,8 @@
 
 from confluent_kafka import Producer
 
-from console_case import LOGIN, ConsoleCase
 from harness.case import DEADLINE_SECONDS
+from harness.console_case import LOGIN, ConsoleCase
 
 
 class KeysTest(ConsoleCase):

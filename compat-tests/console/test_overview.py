@@ -7,7 +7,7 @@ from typing import Any
 
 from confluent_kafka import Producer
 
-from console_case import LOGIN, WRITABLE, ConsoleCase
+from harness.console_case import LOGIN, WRITABLE, ConsoleCase
 from harness.records import BEGAN_MS, batch
 from harness.share import errors
 from harness.wire import WireClient

@@ -5,8 +5,8 @@ from typing import Any
 
 from confluent_kafka import Producer
 
-from console_case import LOGIN, WRITABLE, ConsoleCase
 from harness.case import DEADLINE_SECONDS
+from harness.console_case import LOGIN, WRITABLE, ConsoleCase
 
 RECORDS = "/topics/t/records"
 

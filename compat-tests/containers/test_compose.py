@@ -4,7 +4,6 @@
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
 import threading
 import unittest
@@ -14,6 +13,7 @@ import docker
 
 import image
 from exchange import ExchangeCase
+from harness.ports import free_port
 
 FILES = pathlib.Path(__file__).resolve().parent / "compose"
 ALICE = {
@@ -32,12 +32,6 @@ def client() -> list[str]:
     if shutil.which("docker-compose"):
         return ["docker-compose"]
     raise unittest.SkipTest("needs docker compose")
-
-
-def free_port() -> int:
-    with socket.socket() as one:
-        one.bind(("127.0.0.1", 0))
-        return one.getsockname()[1]
 
 
 class HealthTimer:

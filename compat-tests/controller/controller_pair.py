@@ -8,11 +8,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-import nodes
-from harness import records
+from harness import nodes, records
+from harness.ports import hold_port
 from harness.wire import ZERO_UUID, WireClient
 from metadata_replay import Image, Record
-from network import reserve_port
 
 CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMQ"
 CONTROLLER_ID = 3001
@@ -157,7 +156,7 @@ class ControllerPair:
 
 def _place(stack: contextlib.ExitStack, folder: pathlib.Path) -> nodes.Place:
     folder.mkdir()
-    port = stack.enter_context(reserve_port(HOST)).getsockname()[1]
+    port = stack.enter_context(hold_port(HOST)).getsockname()[1]
     return nodes.Place(CONTROLLER_ID, folder, HOST, port, port)
 
 

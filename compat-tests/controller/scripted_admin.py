@@ -2,7 +2,7 @@
 """The requests of an operator, chosen at random from the state of the cluster."""
 
 from controller_pair import CONTROLLER_ID
-from nodes import new_uuid
+from harness.nodes import new_uuid
 from scripted_brokers import BROKERS, FEATURES, Script
 
 TOPICS_MAX = 3

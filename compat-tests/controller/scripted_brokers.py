@@ -4,8 +4,8 @@
 import random
 
 from controller_pair import CLUSTER_ID, ControllerPair, broker_epoch, topic_id
+from harness.nodes import new_uuid
 from metadata_replay import Record
-from nodes import new_uuid
 
 BROKERS = [1, 2, 3, 4, 5]
 STALE_EPOCH = -7

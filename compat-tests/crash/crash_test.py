@@ -18,6 +18,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.broker_process import BrokerProcess
 from harness.stored import check_partition, read_partitions
+from harness.waiting import wait_until
 from harness.writers import RECONNECT, Committer, Writer
 
 TOPIC = "crash"
@@ -75,14 +76,12 @@ class CrashRun:
     def _wait_for_progress(self, writers):
         """Until every writer has had further records acknowledged since now."""
         before = [writer.acknowledged_count() for writer in writers]
-        deadline = time.monotonic() + PROGRESS_SECONDS
-        while any(w.acknowledged_count() <= b for w, b in zip(writers, before, strict=True)):
-            if time.monotonic() > deadline:
-                raise AssertionError(
-                    f"no progress in {PROGRESS_SECONDS} s: "
-                    f"{[(w.name, w.acknowledged_count(), w.fatal) for w in writers]}"
-                )
-            time.sleep(0.01)
+        wait_until(
+            lambda: all(w.acknowledged_count() > b for w, b in zip(writers, before, strict=True)),
+            lambda: f"progress: {[(w.name, w.acknowledged_count(), w.fatal) for w in writers]}",
+            PROGRESS_SECONDS,
+            0.01,
+        )
 
     def _create_topic(self, name, partitions):
         admin = AdminClient({"bootstrap.servers": self._broker.bootstrap, **RECONNECT})

@@ -9,17 +9,15 @@ import pathlib
 import re
 import selectors
 import subprocess
-import sys
 import time
 import zipfile
 
 from harness import packages
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "console-tools"))
 
+from harness.tools import NATIVE, TOOLS, NativeRunner, ToolRunner, java_command
 from tool_steps import STEPS
-from tools import NATIVE, TOOLS, NativeRunner, ToolRunner, java_command
 
 UNTIL_SECONDS = 90  # includes the start of a JVM beside other suites
 

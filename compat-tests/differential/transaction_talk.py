@@ -4,12 +4,12 @@ and steps have numbers."""
 
 import functools
 import re
-import time
 from collections.abc import Callable
 from typing import Any
 
 import conversation
 import groups_run
+from harness.waiting import wait_until
 
 Answer = dict[str, Any] | None
 TIMES = {
@@ -69,11 +69,12 @@ class TransactionConversation(groups_run.GroupConversation):
             self.wait_for(fulfilled, f"the states of {transactional_ids}")
 
     def wait_for(self, condition: Callable[[], bool], what: str) -> None:
-        deadline = time.monotonic() + conversation.UNTIL_SECONDS
-        while not condition():
-            if time.monotonic() > deadline:
-                raise RuntimeError(f"{self.title}: gave up waiting for {what}")
-            time.sleep(conversation.POLL_SECONDS)
+        wait_until(
+            condition,
+            f"{what} in {self.title}",
+            conversation.UNTIL_SECONDS,
+            conversation.POLL_SECONDS,
+        )
 
     def _normal(self, api: str, name: str, value: Any) -> Any:
         if name in PRODUCER_IDS and value >= 0:

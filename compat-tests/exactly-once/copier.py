@@ -9,10 +9,7 @@ which transaction it is of, and how many records that has.
 
 import random
 import sys
-import time
 import uuid
-from collections.abc import Callable
-from typing import Any
 
 from confluent_kafka import (
     OFFSET_BEGINNING,
@@ -24,24 +21,10 @@ from confluent_kafka import (
 )
 
 from harness.committed import RECONNECT
-from harness.retries import RETRY_LINE
+from harness.retries import GIVE_UP_SECONDS, RETRY_LINE, TIMEOUT_SECONDS, retried
 
 BATCH = 20
 ABORTED = 0.15  # of all transactions, on purpose
-TIMEOUT_SECONDS = 10  # of one call
-GIVE_UP_SECONDS = 300  # longer than a cluster may take to start on a busy machine
-
-
-def retried(call: Callable[..., Any], *arguments: Any) -> Any:
-    """The client says of each error whether the same call may be made again."""
-    deadline = time.monotonic() + GIVE_UP_SECONDS
-    while True:
-        try:
-            return call(*arguments)
-        except KafkaException as error:
-            if not error.args[0].retriable() or time.monotonic() > deadline:
-                raise
-            print(f"{call.__name__} is called again after {error}", file=sys.stderr, flush=True)
 
 
 class Copier:

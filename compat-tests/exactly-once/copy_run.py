@@ -21,12 +21,12 @@ from collections.abc import Callable
 from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from checker import Outcome, check
 from copiers import SOURCE, Client, Copier, Java, Librdkafka, MessageCopier
 from harness import committed, retries
 from harness.broker_process import BrokerProcess
 from harness.excuses import Excuses
-from load import Writer, to_seen
+from harness.transaction_checker import Outcome, check
+from harness.transaction_writer import Writer, to_seen
 
 PARTITIONS = 2
 KILLS = int(os.environ.get("COMPAT_KILLS", "9"))

@@ -9,5 +9,6 @@ export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-"$python" -m harness.unit checker_test harness.child_test harness.excuses_test
+"$python" -m harness.unit harness.transaction_checker_test harness.child_test harness.excuses_test \
+  harness.waiting_test
 exec "$python" copy_run.py "$@"

@@ -2,11 +2,12 @@
 """The base of the suites that are written in Python's unittest."""
 
 import os
-import time
 import unittest
 import uuid
 from collections.abc import Callable
 from typing import TypeVar
+
+from harness.waiting import wait_until
 
 Found = TypeVar("Found")
 
@@ -27,11 +28,4 @@ class CompatCase(unittest.TestCase):
         self, condition: Callable[[], Found], what: str, seconds: float = DEADLINE_SECONDS
     ) -> Found:
         """Polls `condition` until it returns something true, and returns that."""
-        deadline = time.monotonic() + seconds
-        while True:
-            found = condition()
-            if found:
-                return found
-            if time.monotonic() > deadline:
-                self.fail(f"gave up after {seconds} s waiting for {what}; last seen: {found!r}")
-            time.sleep(0.05)
+        return wait_until(condition, what, seconds)

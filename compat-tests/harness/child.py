@@ -2,33 +2,27 @@
 """Client programs as child processes that are killed. One that ends by itself is a finding."""
 
 import pathlib
-import subprocess
 import time
 from collections.abc import Sequence
 
-# The program does not outlive who started it.
-WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]
+from harness.process import WITH_PARENT, Process
+
 PAUSE_SECONDS = 0.5  # before a program that has ended by itself is started again
 LOG_TAIL_BYTES = 1500
 
 
-class Child:
+class Child(Process):
     """One program. What it says goes to a log. Threads: one, which has to outlive it."""
 
     def __init__(self, command: Sequence[str], log: pathlib.Path, finishes: bool = False) -> None:
         """`finishes`: it ends with exit code 0 whenever its work is done."""
-        self.log = log
+        super().__init__([*WITH_PARENT, *command], log)
         self.deaths: list[str] = []  # each end that nobody has asked for, with its last output
         self._finishes = finishes
-        self._command = [*WITH_PARENT, *command]
         self._ended = 0.0
-        self._process: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
-        with open(self.log, "ab") as log:
-            self._process = subprocess.Popen(
-                self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+        self.spawn()
         self._ended = 0.0
 
     def mend(self) -> None:
@@ -38,9 +32,8 @@ class Child:
 
     def kill(self) -> None:
         """kill -9. It is not started again until start()."""
-        if self._process is not None and not self._has_ended():
-            self._process.kill()
-            self._process.wait()
+        if not self._has_ended():
+            super().kill()
         self._process = None
 
     def _has_ended(self) -> bool:
@@ -50,6 +43,6 @@ class Child:
         if not self._ended:
             self._ended = time.monotonic()
             if code != 0 or not self._finishes:
-                tail = self.log.read_bytes()[-LOG_TAIL_BYTES:].decode(errors="replace")
+                tail = self.log_tail(LOG_TAIL_BYTES)
                 self.deaths.append(f"{self.log.stem} ended with exit code {code}:\n{tail}")
         return True

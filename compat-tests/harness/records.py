@@ -26,14 +26,14 @@ def _table() -> Iterator[int]:
 _TABLE = list(_table())
 
 
-def _crc32c(data: bytes) -> int:
+def crc32c(data: bytes) -> int:
     value = 0xFFFFFFFF
     for byte in data:
         value = _TABLE[(value ^ byte) & 0xFF] ^ value >> 8
     return value ^ 0xFFFFFFFF
 
 
-def _varint(number: int) -> bytes:
+def varint(number: int) -> bytes:
     number = number << 1 ^ number >> 63
     out = b""
     while number > 127:
@@ -56,14 +56,14 @@ def batch(
     for delta, value in enumerate(values):
         body = (
             b"\0"
-            + _varint(0)
-            + _varint(delta)
-            + (_varint(-1) if key is None else _varint(len(key)) + key)
-            + _varint(len(value))
+            + varint(0)
+            + varint(delta)
+            + (varint(-1) if key is None else varint(len(key)) + key)
+            + varint(len(value))
             + value
-            + _varint(0)
+            + varint(0)
         )
-        records += _varint(len(body)) + body
+        records += varint(len(body)) + body
     checked = (
         struct.pack(
             ">hiqqqhii",
@@ -78,7 +78,7 @@ def batch(
         )
         + records
     )
-    return struct.pack(">qiibI", 0, 9 + len(checked), -1, 2, _crc32c(checked)) + checked
+    return struct.pack(">qiibI", 0, 9 + len(checked), -1, 2, crc32c(checked)) + checked
 
 
 @dataclasses.dataclass(frozen=True)
@@ -156,6 +156,6 @@ def without_default_time(data: bytes) -> bytes:
         offset, length, epoch, magic, crc, *checked = HEADER.unpack_from(data)
         one, data = data[: 12 + length], data[12 + length :]
         checked = [0 if field == BEGAN_MS else field for field in checked]
-        out += HEADER.pack(offset, length, epoch, magic, crc ^ _crc32c(one[21:]), *checked)
+        out += HEADER.pack(offset, length, epoch, magic, crc ^ crc32c(one[21:]), *checked)
         out += one[HEADER.size :]
     return out + data

@@ -3,8 +3,12 @@
 
 import collections
 import pathlib
+import sys
+import time
+from collections.abc import Callable
+from typing import Any
 
-from confluent_kafka import KafkaError
+from confluent_kafka import KafkaError, KafkaException
 
 COORDINATOR_ERRORS = {
     KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
@@ -25,6 +29,8 @@ OF_COMMITS = COORDINATOR_ERRORS | {
     KafkaError.UNKNOWN_MEMBER_ID,
 }
 FAILED_COMMITS_ALLOWED = 50  # and as many as have succeeded
+TIMEOUT_SECONDS = 10  # of one call
+GIVE_UP_SECONDS = 300  # longer than a cluster may take to start on a busy machine
 RETRIES_PER_KILL = 5
 RETRY_LINE = "retrying after "  # what a worker prints for each
 
@@ -64,3 +70,15 @@ def check_worker(log: pathlib.Path, kills: int) -> list[str]:
         return [what]
     print(f"excused: {what}", flush=True)
     return []
+
+
+def retried(call: Callable[..., Any], *arguments: Any) -> Any:
+    """The client says of each error whether the same call may be made again."""
+    deadline = time.monotonic() + GIVE_UP_SECONDS
+    while True:
+        try:
+            return call(*arguments)
+        except KafkaException as error:
+            if not error.args[0].retriable() or time.monotonic() > deadline:
+                raise
+            print(f"{call.__name__} is called again after {error}", file=sys.stderr, flush=True)

@@ -76,12 +76,13 @@ class WireClient:
         self, address: str, client_id: str, answer_seconds: float = ANSWER_SECONDS
     ) -> None:
         host, port = address.rsplit(":", 1)
-        self._socket = socket.create_connection((host.strip("[]"), int(port)), answer_seconds)
+        self.socket = socket.create_connection((host.strip("[]"), int(port)), answer_seconds)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._client_id = client_id.encode()
         self._correlation_id = 0
 
     def start_tls(self, context: ssl.SSLContext) -> None:
-        self._socket = context.wrap_socket(self._socket)
+        self.socket = context.wrap_socket(self.socket)
 
     def call(self, api: str, version: int, **fields: Value) -> Fields:
         self.send(api, version, fields)
@@ -89,33 +90,41 @@ class WireClient:
 
     def send(self, api: str, version: int, fields: Fields) -> None:
         request = messages()[api + "Request"]
+        assert request.key is not None
+        tags = b"\0" if _is_flexible(request, version) else b""
+        self.send_encoded(request.key, version, tags + encode(request.name, version, fields))
+
+    def call_encoded(self, key: int, version: int, body: bytes) -> bytes:
+        """For loads, which must not measure the codec. Returns what follows the correlation id."""
+        self.send_encoded(key, version, body)
+        return self.read_frame()[4:]
+
+    def send_encoded(self, key: int, version: int, body: bytes) -> None:
         self._correlation_id += 1
-        header = (
-            struct.pack(">hhih", request.key, version, self._correlation_id, len(self._client_id))
-            + self._client_id
-        )
-        if _is_flexible(request, version):
-            header += b"\0"
-        frame = header + encode(request.name, version, fields)
-        self._socket.sendall(struct.pack(">i", len(frame)) + frame)
+        header = struct.pack(">hhih", key, version, self._correlation_id, len(self._client_id))
+        frame = header + self._client_id + body
+        self.socket.sendall(struct.pack(">i", len(frame)) + frame)
+
+    def read_frame(self) -> bytes:
+        return self.read(struct.unpack(">i", self.read(4))[0])
 
     def receive(self, api: str, version: int) -> Fields:
-        frame = self._read(struct.unpack(">i", self._read(4))[0])
+        frame = self.read_frame()
         response = messages()[api + "Response"]
         has_tags = _is_flexible(response, version) and api != "ApiVersions"
         return decode(response.name, version, frame[5 if has_tags else 4 :])
 
     def close(self) -> None:
-        self._socket.close()
+        self.socket.close()
 
-    def _read(self, size: int) -> bytes:
-        data = b""
+    def read(self, size: int) -> bytes:
+        data = bytearray()
         while len(data) < size:
-            chunk = self._socket.recv(size - len(data))
+            chunk = self.socket.recv(size - len(data))
             if not chunk:
                 raise EOFError("the broker closed the connection")
             data += chunk
-        return data
+        return bytes(data)
 
 
 def _is_flexible(message: Message, version: int) -> bool:

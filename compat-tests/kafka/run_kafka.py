@@ -23,12 +23,11 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
 from harness import packages
-from harness.broker_process import reserve_port
+from harness.ports import reserve_port
+from harness.process import WITH_PARENT
 
 CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMQ"
 START_SECONDS = 180
-# A kill -9 of this program takes the JVM along.
-WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]
 
 # One broker, so everything internal has one replica.
 SETTINGS = {

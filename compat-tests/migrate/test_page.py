@@ -19,14 +19,14 @@ from confluent_kafka import (
 )
 from confluent_kafka.admin import AdminClient
 
-from cluster import Cluster
 from harness import committed
 from harness.broker_process import BrokerProcess
-from harness.child import WITH_PARENT
+from harness.cluster import Cluster
+from harness.nodes import Node, Place
+from harness.page import DOCS, Page
+from harness.process import WITH_PARENT
 from harness.stored import read_partitions
-from nodes import Node, Place
-from page import DOCS, Page
-from workload import PARTITIONS, Records, create_topic
+from harness.workload import PARTITIONS, Records, create_topic
 
 SOLE = {"offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1}
 KAFKA, OURS, ALONE = 1, 11, 21

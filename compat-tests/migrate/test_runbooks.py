@@ -12,13 +12,13 @@ from typing import Any
 
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
-import nodes
-from cluster import START_SECONDS, Cluster
-from control import page as control_page
-from control import why_not_ready
-from runbook import Runbook
-from test_quorum_changes import scram_flags
-from workload import Records, create_topic, differences
+from harness import nodes
+from harness.cluster import START_SECONDS, Cluster
+from harness.control import page as control_page
+from harness.control import why_not_ready
+from harness.nodes import scram_flags
+from harness.runbook import Runbook
+from harness.workload import Records, create_topic, differences
 
 AUTHORIZER = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

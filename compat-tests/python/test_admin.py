@@ -13,7 +13,14 @@ from confluent_kafka.admin import (
     OffsetSpec,
 )
 
-from clients import OFFSET_BEGINNING, ClientCase, KafkaError, NewTopic, TopicPartition, numbered
+from harness.clients import (
+    OFFSET_BEGINNING,
+    ClientCase,
+    KafkaError,
+    NewTopic,
+    TopicPartition,
+    numbered,
+)
 
 SECONDS = 30
 

@@ -7,7 +7,7 @@ import unittest
 
 from confluent_kafka import TIMESTAMP_CREATE_TIME, TIMESTAMP_LOG_APPEND_TIME
 
-from clients import OFFSET_BEGINNING, ClientCase, Record, TopicPartition, numbered, varied
+from harness.clients import OFFSET_BEGINNING, ClientCase, Record, TopicPartition, numbered, varied
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 

@@ -4,7 +4,7 @@
 import time
 import unittest
 
-from clients import ClientCase, KafkaError, Record, numbered
+from harness.clients import ClientCase, KafkaError, Record, numbered
 
 
 class ErrorsTest(ClientCase):

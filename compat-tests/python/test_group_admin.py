@@ -5,7 +5,7 @@ import unittest
 
 from confluent_kafka import ConsumerGroupState, ConsumerGroupTopicPartitions
 
-from clients import ClientCase, KafkaError, Member, TopicPartition, numbered
+from harness.clients import ClientCase, KafkaError, Member, TopicPartition, numbered
 
 SECONDS = 30
 

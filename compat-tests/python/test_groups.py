@@ -6,7 +6,7 @@ import unittest
 
 from confluent_kafka import OFFSET_INVALID, ConsumerGroupType
 
-from clients import ClientCase, KafkaError, KafkaException, Member, TopicPartition, numbered
+from harness.clients import ClientCase, KafkaError, KafkaException, Member, TopicPartition, numbered
 
 PROTOCOLS = {"classic": ConsumerGroupType.CLASSIC, "consumer": ConsumerGroupType.CONSUMER}
 

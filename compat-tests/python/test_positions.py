@@ -5,7 +5,7 @@ import threading
 import time
 import unittest
 
-from clients import (
+from harness.clients import (
     OFFSET_BEGINNING,
     OFFSET_END,
     ClientCase,

@@ -7,9 +7,9 @@ import urllib.parse
 from collections.abc import Mapping
 from typing import Any
 
-from console_case import ConsoleCase, Response, exchange
-from harness.broker_process import reserve_port
 from harness.case import DEADLINE_SECONDS
+from harness.console_case import ConsoleCase, Response, exchange
+from harness.ports import reserve_port
 
 MEDIA_TYPE = "application/vnd.schemaregistry.v1+json"
 

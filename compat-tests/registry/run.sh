@@ -5,7 +5,7 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 : "${COMPAT_BROKER:?command line of a broker}" "${COMPAT_WORK_DIR:?a folder for data and packages}"
 case $COMPAT_BROKER in *run_kafka.py*) exit 77 ;; esac
-export PYTHONPATH="$here/..:$here/../console:$here/../cluster:$here/../security" PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/requirements.txt")
 cd "$here"

@@ -12,9 +12,9 @@ import tempfile
 import threading
 from typing import Any
 
-from cluster import Cluster
-from harness.broker_process import reserve_port
 from harness.case import DEADLINE_SECONDS, CompatCase
+from harness.cluster import Cluster
+from harness.ports import reserve_port
 from registry_case import MEDIA_TYPE, avro_record
 
 PER_STEP = 10  # registrations of each broker

@@ -7,10 +7,10 @@ import pathlib
 import ssl
 import tempfile
 
-from certificates import Authority
-from console_case import LOGIN
-from harness.broker_process import reserve_port
 from harness.case import DEADLINE_SECONDS
+from harness.certificates import Authority
+from harness.console_case import LOGIN
+from harness.ports import reserve_port
 from registry_case import RegistryCase, avro_record
 
 OWN, OTHER = avro_record("own"), avro_record("other")

@@ -12,8 +12,8 @@ from typing import Any
 
 from confluent_kafka import KafkaError, Producer
 
-from console_case import LOGIN, WRITABLE
 from harness.case import DEADLINE_SECONDS
+from harness.console_case import LOGIN, WRITABLE
 from registry_case import RegistryCase, avro_record
 
 MANUAL = (pathlib.Path(__file__).parents[2] / "docs/seeds.md").read_text()

@@ -15,14 +15,15 @@ import tempfile
 
 from confluent_kafka import Producer
 
-from cluster import Cluster
 from features import FeaturesCase, http_json
 from harness import share
-from harness.broker_process import BrokerProcess, reserve_port
+from harness.broker_process import BrokerProcess
+from harness.cluster import Cluster
+from harness.ports import reserve_port
 from harness.wire import WireClient
+from harness.workload import differences
 from store import stored_cluster
 from what_is_read import AUTHORIZER, AUTHORIZER_FLAGS, SECONDS, what_is_read
-from workload import differences  # of cluster/
 
 HERE = pathlib.Path(__file__).resolve().parent
 UPGRADED = ("metadata.version", "share.version", "streams.version")

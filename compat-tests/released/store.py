@@ -34,8 +34,8 @@ from confluent_kafka.admin import (
     UserScramCredentialUpsertion,
 )
 
-from cluster import Cluster  # of cluster/
 from harness.broker_process import BrokerProcess
+from harness.cluster import Cluster
 from what_is_read import AUTHORIZER, AUTHORIZER_FLAGS, SECONDS, what_is_read
 
 TOPICS = {  # name -> partitions, settings

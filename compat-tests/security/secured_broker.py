@@ -19,7 +19,7 @@ from confluent_kafka.admin import (
     UserScramCredentialUpsertion,
 )
 
-import certificates
+from harness import certificates
 from harness.broker_process import BrokerProcess
 
 DEADLINE = 60

@@ -10,12 +10,12 @@ import shlex
 import ssl
 import subprocess
 import tempfile
-import time
 import unittest
 from collections.abc import Callable, Mapping, Sequence
 
-import certificates
+from harness import certificates
 from harness.broker_process import BrokerProcess
+from harness.waiting import wait_until
 from harness.wire import WireClient
 
 GNEISS = shlex.split(os.environ["COMPAT_BROKER"])
@@ -152,7 +152,4 @@ class SecurityCase(unittest.TestCase):
         )
 
     def wait_until(self, condition: Callable[[], object]) -> None:
-        deadline = time.monotonic() + DEADLINE
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, self.broker.log_tail(1000))
-            time.sleep(0.05)
+        wait_until(condition, lambda: f"the broker:\n{self.broker.log_tail(1000)}", DEADLINE)

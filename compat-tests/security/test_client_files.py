@@ -6,7 +6,7 @@ import subprocess
 import time
 from collections.abc import Mapping
 
-from certificates import PASSWORD, Authority, TokenIssuer, as_pkcs12, keytool
+from harness.certificates import PASSWORD, Authority, TokenIssuer, as_pkcs12, keytool
 from security_case import DIRECTORY_PROVIDER, PLAIN, SecurityCase, client_context, properties
 
 TOOLS = (("topics", "--list"), ("console-producer", "--topic", "a", "--sync"))

@@ -10,7 +10,7 @@ import ssl
 import threading
 import time
 
-from certificates import base64url, openssl
+from harness.certificates import base64url, openssl
 from security_case import INVALID_REQUEST, SecurityCase
 
 URL = "sasl.oauthbearer.jwks.endpoint.url"

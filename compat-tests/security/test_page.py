@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from harness.broker_process import BrokerProcess
-from tools import TOOLS, java_command
+from harness.tools import TOOLS, java_command
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "security.md"
 DEADLINE = 120

@@ -19,9 +19,9 @@ from confluent_kafka.admin import (
     UserScramCredentialUpsertion,
 )
 
-import certificates
+from harness import certificates
 from harness.broker_process import BrokerProcess
-from tools import ToolCase
+from harness.tools import ToolCase
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"

@@ -9,7 +9,7 @@ import textwrap
 import time
 from unittest import mock
 
-from certificates import PASSWORD, Authority, as_jks, as_pkcs12, keytool, openssl
+from harness.certificates import PASSWORD, Authority, as_jks, as_pkcs12, keytool, openssl
 from security_case import DIRECTORY_PROVIDER, INVALID_REQUEST, SecurityCase, client_context
 
 MUTUAL = {"ssl.client.auth": "required", "ssl.truststore.password": PASSWORD}

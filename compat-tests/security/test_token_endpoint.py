@@ -8,7 +8,7 @@ import ssl
 import threading
 import time
 
-from certificates import TokenIssuer
+from harness.certificates import TokenIssuer
 from security_case import SecurityCase, properties
 from test_oauth import OAUTH, URL
 

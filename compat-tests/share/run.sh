@@ -4,7 +4,7 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 : "${COMPAT_BROKER:?command line of a broker}" "${COMPAT_WORK_DIR:?a folder for data and packages}"
-export PYTHONPATH="$here/..:$here/../cluster:$here/../console-tools" PYTHONDONTWRITEBYTECODE=1
+export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 export COMPAT_RECOVERY=rebootstrap # harness/committed.py says why
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")

@@ -6,8 +6,8 @@ import os
 import shutil
 from unittest import mock
 
-from cluster import Cluster, broker_kinds
 from harness import share
+from harness.cluster import Cluster, broker_kinds
 from harness.share import ACCEPT, REJECT, RELEASE, ShareMember, checked
 from harness.wire import WireClient
 from standalone_case import GROUP, TOPIC, RawMemberCase, beyond_kafka

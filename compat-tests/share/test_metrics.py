@@ -6,9 +6,9 @@ import functools
 import re
 import urllib.request
 
-from cluster_case import ClusterCase
-from control import page
 from harness import records, share
+from harness.cluster_case import ClusterCase
+from harness.control import page
 from harness.share import ACCEPT, REJECT, RELEASE, ShareMember, checked
 from harness.wire import WireClient
 from standalone_case import GROUP, LETTERS, TOPIC, RawMemberCase, beyond_kafka

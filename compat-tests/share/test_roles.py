@@ -6,9 +6,9 @@ import pathlib
 import tempfile
 from typing import Any
 
-from cluster import Cluster, broker_kinds
-from cluster_case import ClusterCase
 from harness import java_programs, share
+from harness.cluster import Cluster, broker_kinds
+from harness.cluster_case import ClusterCase
 from work_queue import SETTINGS, WorkQueue
 
 REPLICATED = {

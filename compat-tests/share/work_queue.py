@@ -13,8 +13,8 @@ from confluent_kafka import KafkaError, Message, Producer
 
 from harness import committed, java_programs, packages, share
 from harness.child import Child
+from harness.nodes import FRUGAL_JVM
 from journal import Journal, Position
-from nodes import FRUGAL_JVM
 
 HERE = pathlib.Path(__file__).resolve().parent
 PARTITIONS = 3

@@ -13,12 +13,13 @@ import tempfile
 import urllib.request
 from collections.abc import Mapping, Sequence
 
-from certificates import Authority
 from endpoint import Endpoint
-from harness.broker_process import BrokerProcess, reserve_port
+from harness.broker_process import BrokerProcess
 from harness.case import DEADLINE_SECONDS
-from harness.child import WITH_PARENT
-from relay import Relay
+from harness.certificates import Authority
+from harness.ports import reserve_port
+from harness.process import WITH_PARENT
+from harness.relay import Relay
 
 HOST = "127.0.0.1"
 RUN_KAFKA = pathlib.Path(__file__).resolve().parents[1] / "kafka" / "run_kafka.py"

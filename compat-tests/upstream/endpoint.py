@@ -18,7 +18,7 @@ from confluent_kafka import (
 )
 from confluent_kafka.admin import AdminClient, NewTopic
 
-import replicas
+from harness import replicas
 from harness.case import DEADLINE_SECONDS
 from harness.retries import COORDINATOR_ERRORS
 from harness.wire import WireClient

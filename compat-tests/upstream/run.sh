@@ -6,9 +6,6 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 : "${COMPAT_BROKER:?command line of a broker}" "${COMPAT_WORK_DIR:?a folder for data and packages}"
 export PYTHONPATH="$here/..:$here" PYTHONDONTWRITEBYTECODE=1
-for suite in cluster console-tools exactly-once migrate security; do
-  PYTHONPATH="$PYTHONPATH:$here/../$suite"
-done
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"

@@ -4,7 +4,7 @@
 from confluent_kafka import KafkaError
 
 from harness.records import batch
-from relay import FETCH
+from harness.relay import FETCH
 from upstream_case import UpstreamCase
 
 

@@ -3,12 +3,12 @@
 
 import functools
 
-import nodes
-from cluster import Cluster, links
 from endpoint import Endpoint, send
+from harness import nodes
 from harness.case import DEADLINE_SECONDS
+from harness.cluster import Cluster, links
+from harness.relay import FETCH, PRODUCE
 from harness.writers import Writer
-from relay import FETCH, PRODUCE
 from upstream_case import MODE, UpstreamCase
 
 MODES = ("forward", "mirror", "cache")

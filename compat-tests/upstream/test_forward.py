@@ -5,11 +5,11 @@ import random
 import unittest
 
 from brokers import IS_KAFKA
-from disks import Disk
 from endpoint import EARLIEST, send
 from harness.case import DEADLINE_SECONDS
+from harness.disks import Disk
 from harness.records import BEGAN_MS
-from relay import PRODUCE
+from harness.relay import PRODUCE
 from upstream_case import CURSORS, UpstreamCase
 
 DAYS_AGO = BEGAN_MS - 3 * 24 * 3600 * 1000

@@ -6,7 +6,7 @@ import re
 import time
 
 from brokers import HOST, Broker
-from harness.broker_process import reserve_port
+from harness.ports import reserve_port
 from upstream_case import UpstreamCase
 
 CONNECT_TIMEOUT_SECONDS = 10  # the broker's

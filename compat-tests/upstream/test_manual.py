@@ -6,8 +6,8 @@ import shutil
 import unittest
 
 from brokers import Broker, gneiss_command
-from page import DOCS, Page  # of migrate/
-from tools import command_of, table  # of console-tools/
+from harness.page import DOCS, Page
+from harness.tools import command_of, table
 from upstream_case import CURSORS, MODE, UpstreamCase
 
 

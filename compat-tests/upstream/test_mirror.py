@@ -7,7 +7,7 @@ from confluent_kafka.admin import NewPartitions
 from endpoint import EARLIEST, send
 from harness.case import DEADLINE_SECONDS
 from harness.records import batch
-from relay import FETCH, PRODUCE
+from harness.relay import FETCH, PRODUCE
 from upstream_case import MODE, UpstreamCase
 
 

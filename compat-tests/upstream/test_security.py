@@ -14,11 +14,11 @@ from confluent_kafka.admin import (
     UserScramCredentialUpsertion,
 )
 
-import certificates
 from brokers import AUTHORIZATION, HOST, PASSWORD, PLAIN_MODULE, SCRAM_MODULE, USER, Broker
 from endpoint import TOPIC, Endpoint
-from harness.broker_process import reserve_port
+from harness import certificates
 from harness.case import DEADLINE_SECONDS
+from harness.ports import reserve_port
 from harness.records import batch
 from harness.wire import WireClient
 from upstream_case import CURSORS, MODE, UpstreamCase

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Upstream has three brokers, and the link follows its leaders."""
 
-from cluster import Cluster
 from endpoint import Endpoint
+from harness.cluster import Cluster
 from upstream_case import UpstreamCase
 
 PARTITIONS = 3  # so that each broker leads one at first

@@ -7,7 +7,7 @@ import contextlib
 import struct
 from collections.abc import Iterator
 
-from network import CLIENTS, Address, Directions, Link, Network, Stream
+from harness.network import CLIENTS, Address, Directions, Link, Network, Stream
 
 UPSTREAM = 0  # its node in the network
 PRODUCE, FETCH = 0, 1
@@ -58,7 +58,10 @@ class Relay(Network):
 
         async def requests() -> None:
             frame = await _read_frame(client[0], first)
-            while await self._open[link].wait() and not self._is_down:
+            while True:
+                await self._open[link].wait()
+                if self._is_down:
+                    return
                 _, api_key, _, correlation_id = REQUEST_HEADER.unpack_from(frame)
                 api_keys[correlation_id] = api_key
                 server[1].write(frame)
@@ -91,3 +94,21 @@ class Relay(Network):
 async def _read_frame(reader: asyncio.StreamReader, start: bytes = b"") -> bytes:
     start = start or await reader.readexactly(4)
     return start + await reader.readexactly(4 + int.from_bytes(start[:4]) - len(start))
+
+
+class DelayedRelay(Network):
+    """Adds latency without limiting bandwidth."""
+
+    def __init__(self, target_port: int, round_trip_seconds: float) -> None:
+        super().__init__()
+        self._delay = round_trip_seconds / 2
+        self.relayed_bytes = 0  # in both directions
+        self.port = self.add(UPSTREAM, "127.0.0.1", target_port)
+
+    async def _pass_on(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, _link: Link
+    ) -> None:
+        while data := await reader.read(1 << 20):
+            self.relayed_bytes += len(data)
+            self._loop.call_later(self._delay, writer.write, data)
+        await asyncio.sleep(self._delay)

@@ -2,7 +2,7 @@
 
 import unittest
 
-from readers import Event, Kind, check
+from harness.readers import Event, Kind, check
 
 BEGAN, READ, COMMITTED = Kind
 

@@ -8,7 +8,7 @@ import random
 import unittest
 from collections.abc import Callable
 
-from checker import Outcome, Seen, Sent, check
+from harness.transaction_checker import Outcome, Seen, Sent, check
 
 SEEDS = range(200)
 PARTITIONS = 3

@@ -9,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from disks import Disk, State
+from harness.disks import Disk, State
 
 APPEND = """
 import os, sys

@@ -7,7 +7,7 @@ import threading
 import unittest
 from collections.abc import Iterator
 
-from network import CLIENTS, Network, peer_of
+from harness.network import CLIENTS, Network, peer_of
 
 HOST = "127.0.0.1"
 SHORT_SECONDS = 0.2  # in which nothing comes over a link that is cut

@@ -3,7 +3,7 @@
 import unittest
 
 from harness.records import batch
-from replicas import BEFORE_LENGTH, batches, compare
+from harness.replicas import BEFORE_LENGTH, batches, compare
 
 
 def stored(first: int, values: list[bytes], epoch: int = 0) -> bytes:

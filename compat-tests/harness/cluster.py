@@ -22,17 +22,18 @@ import pathlib
 import random
 import shutil
 import socket
-import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import TracebackType
 from typing import Any, Self
 
-import nodes
-from control import why_not_ready
-from disks import Disk
+from harness import nodes
+from harness.control import why_not_ready
+from harness.disks import Disk
+from harness.network import Network
+from harness.nodes import Node, Place
+from harness.ports import hold_port
+from harness.waiting import wait_until
 from harness.wire import WireClient
-from network import Network, reserve_port
-from nodes import Node, Place
 
 CLUSTER_ID = "Z25laXNzLWNvbXBhdC0wMQ"
 FIRST_CONTROLLER = 3001
@@ -115,7 +116,9 @@ class Cluster:
     def print_logs(self) -> None:
         for node in self.everyone():
             if node.log.exists():
-                print(f"--- the end of the log of node {node.id}:\n{node.log_tail()}", flush=True)
+                print(
+                    f"--- the end of the log of node {node.id}:\n{node.log_tail(3000)}", flush=True
+                )
 
     @property
     def is_combined(self) -> bool:
@@ -289,18 +292,7 @@ class Cluster:
         seconds: float = SETTLE_SECONDS,
     ) -> Any:
         """Polls until `condition` gives something true; brokers may be away meanwhile."""
-        deadline = time.monotonic() + seconds
-        while True:
-            try:
-                if found := condition():
-                    return found
-                failure = ""
-            except ConnectionError as error:
-                failure = str(error)
-            if time.monotonic() > deadline:
-                text = what if isinstance(what, str) else what()
-                raise AssertionError(f"gave up after {seconds} s waiting for {text} {failure}")
-            time.sleep(0.05)
+        return wait_until(condition, what, seconds, retry_on=(ConnectionError,))
 
     def _voter_places(self) -> list[Place]:
         return [node.place for node in self.controllers.values()]
@@ -379,7 +371,7 @@ class Cluster:
         folder = self.folder / f"node-{node}"
         folder.mkdir(parents=True, exist_ok=True)
         host = "::1" if node % 2 == 1 and _uses_ipv6() else self._hosts + str(next(self._numbers))
-        self._held_ports.append(reserve_port(host))
+        self._held_ports.append(hold_port(host))
         port = int(self._held_ports[-1].getsockname()[1])
         return Place(node, folder, host, port, self.network.add(node, host, port), self.network)
 

@@ -15,8 +15,9 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from harness.broker_process import BrokerProcess, reserve_port
+from harness.broker_process import BrokerProcess
 from harness.case import DEADLINE_SECONDS, CompatCase
+from harness.ports import reserve_port
 
 GNEISS = shlex.split(os.environ["COMPAT_BROKER"])
 WRITABLE = {"console.allow": "create-topic,produce,reset-offsets"}

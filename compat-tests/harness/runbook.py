@@ -11,10 +11,10 @@ import pathlib
 import re
 import shlex
 
-from cluster import Cluster
-from nodes import Node
-from page import DOCS, Page
-from tools import java_command  # of console-tools/
+from harness.cluster import Cluster
+from harness.nodes import Node
+from harness.page import DOCS, Page
+from harness.tools import java_command
 
 ON_NODES = re.compile(r"# on nodes? (.*)\n")
 SUDO = re.compile(r"sudo (-u \w+ )?")

@@ -11,9 +11,9 @@ from typing import Protocol, TypeVar
 
 from confluent_kafka import Producer
 
-from cluster import SETTLE_SECONDS, Cluster, broker_kinds
-from nodes import Node
-from tools import ToolCase  # of console-tools/
+from harness.cluster import SETTLE_SECONDS, Cluster, broker_kinds
+from harness.nodes import Node
+from harness.tools import ToolCase
 
 SHOWN = 20
 

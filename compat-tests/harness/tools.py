@@ -6,6 +6,8 @@ import os
 import pathlib
 import struct
 import subprocess
+from collections.abc import Iterable, Sequence
+from typing import Any
 
 from harness import packages
 from harness.case import CompatCase
@@ -73,14 +75,14 @@ NATIVE = {
 }
 
 
-def native_program():
+def native_program() -> str | None:
     """The path of gneiss-tools if COMPAT_TOOLS says "native", or None."""
     if os.environ.get("COMPAT_TOOLS") != "native":
         return None
     return str(pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "bin", "gneiss-tools"))
 
 
-def command_of(tool):
+def command_of(tool: str) -> list[str]:
     """What starts a tool in a process of its own."""
     program = native_program()
     if program and tool in NATIVE:
@@ -88,7 +90,7 @@ def command_of(tool):
     return java_command() + [TOOLS[tool]]
 
 
-def java_command():
+def java_command() -> list[str]:
     """The JVM with Kafka's tools on its class path."""
     archives = packages.classpath(os.environ["COMPAT_WORK_DIR"], HERE.parent / "kafka" / "pom.xml")
     return [
@@ -105,7 +107,7 @@ def java_command():
 CLASSIC = ["--command-property", "group.protocol=classic"]
 
 
-def table(text):
+def table(text: str) -> list[dict[str, str]]:
     """The rows of a tool's table as dictionaries; several tables may follow one another."""
     rows, heads = [], None
     for line in text.splitlines():
@@ -122,14 +124,14 @@ def table(text):
 class ToolRunner:
     """The JVM that runs the tools, one at a time. Threads: one."""
 
-    def __init__(self):
-        self._jvm = subprocess.Popen(
+    def __init__(self) -> None:
+        self._jvm: Any = subprocess.Popen(
             java_command() + [str(HERE / "ToolRunner.java")],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
         )
 
-    def run(self, tool, arguments, stdin):
+    def run(self, tool: str, arguments: Sequence[str], stdin: bytes) -> tuple[int, str, str]:
         """Returns (exit code, standard output, standard error)."""
         strings = [text.encode() for text in [TOOLS[tool], *arguments]]
         request = struct.pack(">i", len(strings))
@@ -140,18 +142,18 @@ class ToolRunner:
         (code,) = struct.unpack(">i", self._read(4))
         return code, self._read_text(), self._read_text()
 
-    def close(self):
+    def close(self) -> None:
         self._jvm.stdin.close()
         self._jvm.wait(30)
         self._jvm.stdout.close()
 
-    def _read(self, size):
-        data = self._jvm.stdout.read(size)
+    def _read(self, size: int) -> bytes:
+        data: bytes = self._jvm.stdout.read(size)
         if len(data) != size:
             raise EOFError("the JVM of the tools has ended")
         return data
 
-    def _read_text(self):
+    def _read_text(self) -> str:
         (size,) = struct.unpack(">i", self._read(4))
         return self._read(size).decode()
 
@@ -159,11 +161,11 @@ class ToolRunner:
 class NativeRunner:
     """Runs the tools of gneiss-tools, and leaves the others to a JVM. Threads: one."""
 
-    def __init__(self, program):
+    def __init__(self, program: str) -> None:
         self._program = program
-        self._others = None
+        self._others: ToolRunner | None = None
 
-    def run(self, tool, arguments, stdin):
+    def run(self, tool: str, arguments: Sequence[str], stdin: bytes) -> tuple[int, str, str]:
         """As ToolRunner.run()."""
         if tool not in NATIVE:
             self._others = self._others or ToolRunner()
@@ -177,7 +179,7 @@ class NativeRunner:
         )
         return ended.returncode, ended.stdout.decode(), ended.stderr.decode()
 
-    def close(self):
+    def close(self) -> None:
         if self._others:
             self._others.close()
 
@@ -187,7 +189,7 @@ def nothing_done() -> int:
     return 1 if native_program() else 0
 
 
-def make_runner():
+def make_runner() -> ToolRunner | NativeRunner:
     """What COMPAT_TOOLS asks for."""
     program = native_program()
     return NativeRunner(program) if program else ToolRunner()
@@ -198,7 +200,14 @@ class ToolCase(CompatCase):
 
     runner = None
 
-    def run_tool(self, tool, *arguments, stdin=b"", expect=0, command=()):
+    def run_tool(
+        self,
+        tool: str,
+        *arguments: str,
+        stdin: bytes = b"",
+        expect: int = 0,
+        command: Sequence[str] = (),
+    ) -> str:
         """Runs a tool to its end and returns its standard output; stderr goes to self.stderr.
 
         `command` is what has to stand before the address of the broker.
@@ -213,7 +222,7 @@ class ToolCase(CompatCase):
             expect=expect,
         )
 
-    def run_locally(self, tool, *arguments, stdin=b"", expect=0):
+    def run_locally(self, tool: str, *arguments: str, stdin: bytes = b"", expect: int = 0) -> str:
         """The same without a broker."""
         if ToolCase.runner is None:
             ToolCase.runner = make_runner()
@@ -222,7 +231,7 @@ class ToolCase(CompatCase):
         self.assertEqual(code, expect, f"{tool} {arguments}: {out}\n{self.stderr}")
         return out
 
-    def start(self, tool, *arguments):
+    def start(self, tool: str, *arguments: str) -> subprocess.Popen[bytes]:
         """A tool in a JVM of its own, for those that are to run on, or to end with their JVM."""
         return subprocess.Popen(
             [*command_of(tool), "--bootstrap-server", self.bootstrap, *arguments],
@@ -230,14 +239,16 @@ class ToolCase(CompatCase):
             stderr=subprocess.DEVNULL,
         )
 
-    def run_alone(self, tool, *arguments):
+    def run_alone(self, tool: str, *arguments: str) -> str:
         """Runs a tool to its end in a JVM of its own and returns its standard output."""
         with self.start(tool, *arguments) as process:
             out = process.communicate(timeout=60)[0].decode()
             self.assertEqual(process.returncode, 0, out)
             return out
 
-    def create_topic(self, stem="tool", partitions=1, configs=()):
+    def create_topic(
+        self, stem: str = "tool", partitions: int = 1, configs: Iterable[str] = ()
+    ) -> str:
         name = self.unique(stem)
         settings = [part for config in configs for part in ("--config", config)]
         self.run_tool(
@@ -253,7 +264,7 @@ class ToolCase(CompatCase):
         )
         return name
 
-    def produce(self, topic, lines, *arguments):
+    def produce(self, topic: str, lines: Iterable[str], *arguments: str) -> None:
         self.run_tool(
             "console-producer",
             "--topic",
@@ -262,7 +273,9 @@ class ToolCase(CompatCase):
             stdin="".join(line + "\n" for line in lines).encode(),
         )
 
-    def consume(self, topic, count, *arguments, start=("--from-beginning",)):
+    def consume(
+        self, topic: str, count: int, *arguments: str, start: Sequence[str] = ("--from-beginning",)
+    ) -> list[str]:
         out = self.run_tool(
             "console-consumer",
             "--topic",

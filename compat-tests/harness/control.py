@@ -5,7 +5,7 @@ import contextlib
 import http.client
 import socket
 
-from nodes import Node
+from harness.nodes import Node
 
 ANSWER_SECONDS = 30
 

@@ -4,13 +4,14 @@
 import random
 import threading
 import time
+from typing import Any
 
-from confluent_kafka import KafkaError, KafkaException, Message, Producer
+from confluent_kafka import KafkaError, KafkaException, Producer
 
-from checker import Outcome, Seen, Sent
-from copier import TIMEOUT_SECONDS, retried
 from harness.committed import RECONNECT
 from harness.excuses import Excuse, Excuses
+from harness.retries import TIMEOUT_SECONDS, retried
+from harness.transaction_checker import Outcome, Seen, Sent
 
 PAUSE_SECONDS = 0.02
 ABORTED = 0.2
@@ -131,7 +132,7 @@ class Writer:
         return producer
 
 
-def to_seen(message: Message) -> Seen:
+def to_seen(message: Any) -> Seen:
     partition, number = map(int, message.value().decode().split("/"))
     if partition != message.partition():
         raise AssertionError(f"{message.value()} is in partition {message.partition()}")

@@ -13,13 +13,14 @@ import uuid
 from collections.abc import Collection, Mapping, Sequence
 
 from harness import packages
-from harness.child import WITH_PARENT
-from network import Address, Network
+from harness.network import Address, Network
+from harness.process import WITH_PARENT, Process
 
 HERE = pathlib.Path(__file__).resolve().parent
 STOP_SECONDS = 60
 IN_ORDER = (0, 128 + signal.SIGTERM)  # the latter is a JVM's
 SESSION_MS = 3000
+SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
 PROGRAMS = {"gneiss": "COMPAT_BROKER", "other": "COMPAT_OTHER_BROKER"}
 
 # Of JVMs that start fast and share a small machine.
@@ -113,7 +114,7 @@ class Place:
         return f"[{self.host}]:{port}" if ":" in self.host else f"{self.host}:{port}"
 
 
-class Node:
+class Node(Process):
     """One process, which may be started again on the same data. Threads: one, which has to outlive
     it."""
 
@@ -121,26 +122,12 @@ class Node:
         self.place = place
         self.id = place.node
         self.is_java = command[0] == "java"
-        self.log = place.folder / "log"
-        self.environment: Mapping[str, str] = {}  # besides the test's own
-        self._command = [*WITH_PARENT, *command]
-        self._process: subprocess.Popen[bytes] | None = None
-
-    @property
-    def running(self) -> bool:
-        return self._process is not None and self._process.poll() is None
+        super().__init__([*WITH_PARENT, *command], place.folder / "log")
 
     def start(self, *more_flags: str) -> None:
         """Does not wait until it serves."""
         self.place.set_up(True)
-        with open(self.log, "ab") as log:
-            self._process = subprocess.Popen(
-                [*self._command, *more_flags],
-                env={**os.environ, **self.environment},
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-            )
+        self.spawn(*more_flags)
 
     def stop(self) -> None:
         """In order, which may take a while: leadership moves away first."""
@@ -148,25 +135,14 @@ class Node:
 
     def wait(self) -> int:
         """Until it has ended. Returns the exit code."""
-        assert self._process is not None
-        code = self._process.wait(STOP_SECONDS)
+        code = self.process.wait(STOP_SECONDS)
         self.place.set_up(False)
         return code
 
     def kill(self) -> None:
-        """kill -9: what a crash looks like from outside."""
-        if self._process is not None and self.running:
+        if self.running:
             self.place.set_up(False)
-            self._process.kill()
-            self._process.wait()
-
-    def sleep(self) -> None:
-        """Returns when all of its threads stand still, which takes a while on a busy machine."""
-        self.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, self.pid, os.WSTOPPED)
-
-    def wake(self) -> None:
-        self.send_signal(signal.SIGCONT)
+        super().kill()
 
     def set_program(self, kind: str) -> None:
         """Another build of ours, one of PROGRAMS; from the next start on."""
@@ -178,19 +154,6 @@ class Node:
         self._command = [
             f"{given}{value}" if part.startswith(given) else part for part in self._command
         ]
-
-    @property
-    def pid(self) -> int:
-        assert self._process is not None
-        return self._process.pid
-
-    def log_tail(self, bytes_max: int = 3000) -> str:
-        return self.log.read_bytes()[-bytes_max:].decode(errors="replace")
-
-    def send_signal(self, number: int) -> None:
-        if self._process is None or self._process.poll() is not None:
-            raise AssertionError(f"node {self.id} is not running:\n{self.log_tail()}")
-        self._process.send_signal(number)
 
 
 def stop_together(stopped: Collection[Node]) -> None:
@@ -207,6 +170,19 @@ def kill_together(killed: Collection[Node]) -> None:
         node.send_signal(signal.SIGSTOP)
     for node in killed:
         node.kill()
+
+
+def scram_flags(user: str, password: str, listener: str = "CONTROLLER") -> list[str]:
+    protocols = {"PLAINTEXT": "PLAINTEXT", "CONTROLLER": "PLAINTEXT", listener: "SASL_PLAINTEXT"}
+    login = f'{SCRAM_MODULE} required username="{user}" password="{password}";'
+    return [
+        "--set=listener.security.protocol.map=" + ",".join(map(":".join, protocols.items())),
+        "--set=sasl.enabled.mechanisms=SCRAM-SHA-512",
+        "--set=sasl.mechanism.controller.protocol=SCRAM-SHA-512",
+        f"--set=listener.name.{listener.lower()}.scram-sha-512.sasl.jaas.config={login}",
+        "--set=super.users=User:ANONYMOUS;User:node-a;User:node-b",
+        f"--add_scram=SCRAM-SHA-512=[name={user},password={password}]",
+    ]
 
 
 def voters(places: Collection[Place]) -> str:

@@ -5,6 +5,8 @@ import dataclasses
 import os
 import threading
 import time
+from collections.abc import Sequence
+from typing import Any
 
 from confluent_kafka import (
     OFFSET_BEGINNING,
@@ -41,11 +43,11 @@ class Record:
 
     value: bytes | None
     key: bytes | None = None
-    headers: tuple = ()
+    headers: tuple[tuple[str, bytes | None], ...] = ()
     timestamp: int = 0  # milliseconds; 0 lets the client choose, and is then not compared
 
     @staticmethod
-    def of(message, with_timestamp):
+    def of(message: Any, with_timestamp: int) -> "Record":
         timestamp = message.timestamp()[1] if with_timestamp else 0
         return Record(message.value(), message.key(), tuple(message.headers() or ()), timestamp)
 
@@ -53,17 +55,21 @@ class Record:
 class ClientCase(CompatCase):
     """Clients of one broker. Everything opened here is closed when the test ends."""
 
+    admin: AdminClient
+
     @classmethod
-    def setUpClass(cls):
+    def setUpClass(cls) -> None:
         cls.admin = AdminClient({"bootstrap.servers": cls.bootstrap})
 
-    def create_topic(self, stem="topic", partitions=1, config=None):
+    def create_topic(
+        self, stem: str = "topic", partitions: int = 1, config: dict[str, str] | None = None
+    ) -> str:
         name = self.unique(stem)
         topic = NewTopic(name, num_partitions=partitions, replication_factor=1, config=config or {})
         self.admin.create_topics([topic])[name].result(DEADLINE_SECONDS)
         return name
 
-    def consumer(self, **settings):
+    def consumer(self, **settings: Any) -> Consumer:
         consumer = Consumer(
             {
                 "bootstrap.servers": self.bootstrap,
@@ -77,17 +83,21 @@ class ClientCase(CompatCase):
         self.addCleanup(consumer.close)
         return consumer
 
-    def producer(self, **settings):
+    def producer(self, **settings: Any) -> Producer:
         return Producer({"bootstrap.servers": self.bootstrap, "linger.ms": 5, **_dotted(settings)})
 
-    def produce(self, topic, records, partition=0, **settings):
+    def produce(
+        self, topic: str, records: Sequence[Record], partition: int = 0, **settings: Any
+    ) -> list[int]:
         """Produces `records` in order and returns their offsets; a failed delivery is a failure."""
         reports = self.deliver(topic, records, partition, **settings)
         failed = [error for error, _ in reports if error is not None]
         self.assertEqual(failed, [])
         return [message.offset() for _, message in reports]
 
-    def deliver(self, topic, records, partition=0, **settings):
+    def deliver(
+        self, topic: str, records: Sequence[Record], partition: int = 0, **settings: Any
+    ) -> list[tuple[KafkaError | None, Any]]:
         """As produce(), but returns every delivery report as (error or None, message)."""
         producer, reports = self.producer(**settings), []
         for record in records:
@@ -105,7 +115,9 @@ class ClientCase(CompatCase):
         self.assertEqual(len(reports), len(records))
         return reports
 
-    def read_messages(self, topic, count, partition=0, start=0, **settings):
+    def read_messages(
+        self, topic: str, count: int, partition: int = 0, start: int = 0, **settings: Any
+    ) -> list[Any]:
         """Reads until the end of the partition, and checks that this gave `count` messages.
 
         A number as a start is found at once; OFFSET_BEGINNING may cost librdkafka half a second.
@@ -115,16 +127,18 @@ class ClientCase(CompatCase):
         messages, deadline = [], time.monotonic() + DEADLINE_SECONDS
         while time.monotonic() < deadline:
             for message in consumer.consume(500, 0.2):
-                if message.error() is None:
+                if (error := message.error()) is None:
                     messages.append(message)
-                elif message.error().code() != KafkaError._PARTITION_EOF:
+                elif error.code() != KafkaError._PARTITION_EOF:
                     raise KafkaException(message.error())
                 elif len(messages) >= count:
                     self.assertEqual(len(messages), count)
                     return messages
         return self.fail(f"{len(messages)} of {count} messages after {DEADLINE_SECONDS} s")
 
-    def assert_reads_back(self, topic, records, partition=0, **settings):
+    def assert_reads_back(
+        self, topic: str, records: Sequence[Record], partition: int = 0, **settings: Any
+    ) -> None:
         """Every record once, in order, byte-equal, at dense offsets from 0."""
         messages = self.read_messages(topic, len(records), partition, **settings)
         self.assertEqual([message.offset() for message in messages], list(range(len(records))))
@@ -136,7 +150,7 @@ class ClientCase(CompatCase):
             list(records),
         )
 
-    def assert_fails(self, code, future):
+    def assert_fails(self, code: int, future: Any) -> Any:
         """`future` must end in the error `code`; returns that error."""
         with self.assertRaises(KafkaException) as raised:
             future.result(DEADLINE_SECONDS)
@@ -151,10 +165,10 @@ class Member:
     Threads: construct and close on the test's thread; records and partitions may be read there.
     """
 
-    def __init__(self, case, group, topics, **settings):
+    def __init__(self, case: CompatCase, group: str, topics: list[str], **settings: Any) -> None:
         self._lock = threading.Lock()
-        self._records = []
-        self._partitions = set()
+        self._records: list[Any] = []
+        self._partitions: set[tuple[str, int]] = set()
         self._rebalances = 0
         self._stopping = threading.Event()
         protocol = settings.setdefault("group_protocol", "classic")
@@ -173,34 +187,34 @@ class Member:
         self._thread.start()
         case.addCleanup(self.close)
 
-    def records(self):
+    def records(self) -> list[Any]:
         with self._lock:
             return list(self._records)
 
-    def partitions(self):
+    def partitions(self) -> set[tuple[str, int]]:
         """The (topic, partition) pairs that this member owns now."""
         with self._lock:
             return set(self._partitions)
 
-    def rebalances(self):
+    def rebalances(self) -> int:
         with self._lock:
             return self._rebalances
 
-    def close(self):
+    def close(self) -> None:
         """Leaves the group (static members stay until their session ends). May be called twice."""
         if not self._stopping.is_set():
             self._stopping.set()
             self._thread.join()
             self.consumer.close()
 
-    def _run(self):
+    def _run(self) -> None:
         while not self._stopping.is_set():
             message = self.consumer.poll(0.05)
             if message is not None and message.error() is None:
                 with self._lock:
                     self._records.append(message)
 
-    def _assigned(self, consumer, partitions):
+    def _assigned(self, consumer: Consumer, partitions: list[TopicPartition]) -> None:
         if self._cooperative:
             consumer.incremental_assign(partitions)
         else:
@@ -209,7 +223,7 @@ class Member:
             self._rebalances += 1
             self._partitions |= {(p.topic, p.partition) for p in partitions}
 
-    def _revoked(self, consumer, partitions):
+    def _revoked(self, consumer: Consumer, partitions: list[TopicPartition]) -> None:
         if self._cooperative:
             consumer.incremental_unassign(partitions)
         else:
@@ -218,7 +232,7 @@ class Member:
             self._partitions -= {(p.topic, p.partition) for p in partitions}
 
 
-def _of_protocol(settings, strategy):
+def _of_protocol(settings: dict[str, Any], strategy: str) -> dict[str, Any]:
     """In the consumer protocol the timeouts, and who reads what, are the broker's business."""
     if settings["group_protocol"] == "consumer":
         settings.pop("session_timeout_ms", None)
@@ -231,12 +245,14 @@ def _of_protocol(settings, strategy):
     }
 
 
-def numbered(count, stem="value", key=None, **fields):
+def numbered(
+    count: int, stem: str = "value", key: bytes | None = None, **fields: Any
+) -> list[Record]:
     """`count` records whose values tell their position."""
     return [Record(f"{stem}-{i}".encode(), key, **fields) for i in range(count)]
 
 
-def varied(count, seed=1):
+def varied(count: int, seed: int = 1) -> list[Record]:
     """`count` records of many shapes; the same seed gives the same ones."""
     records = []
     for i in range(count):
@@ -252,5 +268,5 @@ def varied(count, seed=1):
     return records
 
 
-def _dotted(settings):
+def _dotted(settings: dict[str, Any]) -> dict[str, Any]:
     return {name.replace("_", "."): value for name, value in settings.items()}

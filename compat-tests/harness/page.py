@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Mapping, Sequence
 
 from harness import packages
-from tools import TOOLS, java_command  # of console-tools/
+from harness.tools import TOOLS, java_command
 
 HERE = pathlib.Path(__file__).resolve().parent
 DOCS = HERE.parents[1] / "docs"
@@ -34,7 +34,9 @@ class Page:
     def add_kafka_tools(self) -> None:
         for name, java_class in TOOLS.items():
             self.add_program(f"kafka-{name}.sh", [*java_command(), java_class])
-        archives = packages.classpath(os.environ["COMPAT_WORK_DIR"], HERE / "pom.xml")
+        archives = packages.classpath(
+            os.environ["COMPAT_WORK_DIR"], HERE.parent / "migrate" / "pom.xml"
+        )
         mirror = ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
         self.add_program("connect-mirror-maker.sh", [*mirror, "-cp", archives, MIRROR_MAKER])
 

@@ -7,14 +7,12 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from confluent_kafka.admin import AdminClient, NewTopic
 
-import load  # of exactly-once/
-import readers
-import replicas
-from checker import check as check_transactions  # likewise
-from cluster import ASK_SECONDS, SETTLE_SECONDS, Cluster
-from harness import committed
+from harness import committed, readers, replicas
+from harness import transaction_writer as load
+from harness.cluster import ASK_SECONDS, SETTLE_SECONDS, Cluster
 from harness.excuses import Excuses
 from harness.stored import check_partition, read_partitions
+from harness.transaction_checker import check as check_transactions  # likewise
 from harness.wire import WireClient
 from harness.writers import Committer, Writer
 

@@ -18,6 +18,8 @@ import threading
 from collections.abc import Coroutine, Iterable, Iterator
 from typing import Any, TypeAlias
 
+from harness.ports import hold_port
+
 CHUNK = 1 << 16
 CLOSE_SECONDS = 10
 # Of a request: size, API key and version, correlation id, and the length of the client id.
@@ -36,14 +38,6 @@ def peer_of(client_id: str) -> int:
     """The node that calls itself so."""
     found = PEER.match(client_id)
     return int(found.group(1)) if found else CLIENTS
-
-
-def reserve_port(host: str) -> socket.socket:
-    """While it is open, a server can listen on its port, and the system gives it to nobody else."""
-    reserved = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET)
-    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    reserved.bind((host, 0))
-    return reserved
 
 
 @dataclasses.dataclass
@@ -73,7 +67,7 @@ class Network:
 
     def add(self, node: int, host: str, port: int) -> int:
         """A relay for the node that listens there, or will. Returns the relay's port."""
-        relay = self._relays[host, port] = _Relay(node, (host, port), reserve_port(host))
+        relay = self._relays[host, port] = _Relay(node, (host, port), hold_port(host))
         self._run(self._update(relay))
         return int(relay.reserved.getsockname()[1])
 
@@ -223,7 +217,7 @@ class Network:
         ]
 
     async def _pass_on(
-        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, link: Link
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, link: Link, /
     ) -> None:
         """Until one side has closed the connection."""
         while data := await reader.read(CHUNK):
