@@ -161,4 +161,44 @@ std::string_view ToString(ErrorCode code) {
   return kNames[static_cast<std::size_t>(number - kFirst)];
 }
 
+bool IsRetriable(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kCorruptMessage:
+    case ErrorCode::kUnknownTopicOrPartition:
+    case ErrorCode::kLeaderNotAvailable:
+    case ErrorCode::kNotLeaderOrFollower:
+    case ErrorCode::kRequestTimedOut:
+    case ErrorCode::kReplicaNotAvailable:
+    case ErrorCode::kNetworkException:
+    case ErrorCode::kCoordinatorLoadInProgress:
+    case ErrorCode::kCoordinatorNotAvailable:
+    case ErrorCode::kNotCoordinator:
+    case ErrorCode::kNotEnoughReplicas:
+    case ErrorCode::kNotEnoughReplicasAfterAppend:
+    case ErrorCode::kNotController:
+    case ErrorCode::kConcurrentTransactions:
+    case ErrorCode::kKafkaStorageError:
+    case ErrorCode::kFetchSessionIdNotFound:
+    case ErrorCode::kInvalidFetchSessionEpoch:
+    case ErrorCode::kListenerNotFound:
+    case ErrorCode::kFencedLeaderEpoch:
+    case ErrorCode::kUnknownLeaderEpoch:
+    case ErrorCode::kOffsetNotAvailable:
+    case ErrorCode::kPreferredLeaderNotAvailable:
+    case ErrorCode::kEligibleLeadersNotAvailable:
+    case ErrorCode::kElectionNotNeeded:
+    case ErrorCode::kUnstableOffsetCommit:
+    case ErrorCode::kThrottlingQuotaExceeded:
+    case ErrorCode::kUnknownTopicId:
+    case ErrorCode::kInconsistentTopicId:
+    case ErrorCode::kFetchSessionTopicIdError:
+    case ErrorCode::kShareSessionNotFound:
+    case ErrorCode::kInvalidShareSessionEpoch:
+    case ErrorCode::kShareSessionLimitReached:
+      return true;
+    default:
+      return false;
+  }
+}
+
 }  // namespace gneiss::protocol

@@ -156,4 +156,8 @@ constexpr ErrorCode ErrorCodeFromWire(std::int16_t code) { return static_cast<Er
 // Kafka's name, such as "OFFSET_OUT_OF_RANGE"; "UNKNOWN" for a number without one.
 std::string_view ToString(ErrorCode code);
 
+// Whether the same request may succeed later: the codes of Kafka's RetriableException. A caller
+// that differs states its exceptions next to this call.
+bool IsRetriable(ErrorCode code);
+
 }  // namespace gneiss::protocol
