@@ -7,18 +7,23 @@
 
 // Clang's thread-safety analysis: a member says GUARDED_BY(mutex_), a function REQUIRES(mutex_) or
 // EXCLUDES(mutex_), and a violation does not compile.
-#define CAPABILITY(x) __attribute__((capability(x)))
-#define SCOPED_CAPABILITY __attribute__((scoped_lockable))
-#define GUARDED_BY(x) __attribute__((guarded_by(x)))
-#define PT_GUARDED_BY(x) __attribute__((pt_guarded_by(x)))
-#define REQUIRES(...) __attribute__((requires_capability(__VA_ARGS__)))
-#define EXCLUDES(...) __attribute__((locks_excluded(__VA_ARGS__)))
-#define ACQUIRE(...) __attribute__((acquire_capability(__VA_ARGS__)))
-#define RELEASE(...) __attribute__((release_capability(__VA_ARGS__)))
-#define TRY_ACQUIRE(...) __attribute__((try_acquire_capability(__VA_ARGS__)))
-#define ASSERT_CAPABILITY(x) __attribute__((assert_capability(x)))
-#define RETURN_CAPABILITY(x) __attribute__((lock_returned(x)))
-#define NO_THREAD_SAFETY_ANALYSIS __attribute__((no_thread_safety_analysis))
+#ifdef __clang__
+#define GNEISS_ANALYSIS(x) __attribute__((x))
+#else
+#define GNEISS_ANALYSIS(x)
+#endif
+#define CAPABILITY(x) GNEISS_ANALYSIS(capability(x))
+#define SCOPED_CAPABILITY GNEISS_ANALYSIS(scoped_lockable)
+#define GUARDED_BY(x) GNEISS_ANALYSIS(guarded_by(x))
+#define PT_GUARDED_BY(x) GNEISS_ANALYSIS(pt_guarded_by(x))
+#define REQUIRES(...) GNEISS_ANALYSIS(requires_capability(__VA_ARGS__))
+#define EXCLUDES(...) GNEISS_ANALYSIS(locks_excluded(__VA_ARGS__))
+#define ACQUIRE(...) GNEISS_ANALYSIS(acquire_capability(__VA_ARGS__))
+#define RELEASE(...) GNEISS_ANALYSIS(release_capability(__VA_ARGS__))
+#define TRY_ACQUIRE(...) GNEISS_ANALYSIS(try_acquire_capability(__VA_ARGS__))
+#define ASSERT_CAPABILITY(x) GNEISS_ANALYSIS(assert_capability(x))
+#define RETURN_CAPABILITY(x) GNEISS_ANALYSIS(lock_returned(x))
+#define NO_THREAD_SAFETY_ANALYSIS GNEISS_ANALYSIS(no_thread_safety_analysis)
 
 namespace gneiss {
 

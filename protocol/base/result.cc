@@ -3,6 +3,16 @@
 
 namespace gneiss {
 
+std::unexpected<Error> Fail(Errc code, std::string detail, int os_error) {
+  return std::unexpected(Error{code, std::move(detail), os_error});
+}
+
+std::unexpected<Error> Fail(Errc code, const char* detail, int os_error) {
+  return Fail(code, std::string(detail), os_error);
+}
+
+std::unexpected<Error> PassError(Error&& error) { return std::unexpected(std::move(error)); }
+
 std::string_view ToString(Errc code) {
   switch (code) {
     case Errc::kMalformed:

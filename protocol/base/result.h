@@ -57,9 +57,10 @@ class [[nodiscard]] Result : public std::expected<T, Error> {
 
 using Status = Result<void>;
 
-inline std::unexpected<Error> Fail(Errc code, std::string detail, int os_error = 0) {
-  return std::unexpected<Error>(Error{code, std::move(detail), os_error});
-}
+// Out of line and cold, so that the compiler spends little time on the paths that lead here.
+[[gnu::cold]] std::unexpected<Error> Fail(Errc code, std::string detail, int os_error = 0);
+[[gnu::cold]] std::unexpected<Error> Fail(Errc code, const char* detail, int os_error = 0);
+[[gnu::cold]] std::unexpected<Error> PassError(Error&& error);  // for the macros below
 
 }  // namespace gneiss
 
@@ -67,18 +68,18 @@ inline std::unexpected<Error> Fail(Errc code, std::string detail, int os_error =
 #define GNEISS_CONCAT(a, b) GNEISS_CONCAT_INNER(a, b)
 
 // Leaves the function with the error of `expr` (a Status or a Result), if it has one.
-#define GNEISS_RETURN_IF_ERROR(expr)                                             \
-  do {                                                                           \
-    if (auto gneiss_status = (expr); !gneiss_status.has_value()) {               \
-      return std::unexpected<::gneiss::Error>(std::move(gneiss_status.error())); \
-    }                                                                            \
+#define GNEISS_RETURN_IF_ERROR(expr)                                \
+  do {                                                              \
+    if (auto gneiss_status = (expr); !gneiss_status.has_value()) {  \
+      return ::gneiss::PassError(std::move(gneiss_status.error())); \
+    }                                                               \
   } while (false)
 
-#define GNEISS_ASSIGN_OR_RETURN_INNER(result, lhs, expr)                \
-  auto result = (expr);                                                 \
-  if (!result.has_value()) {                                            \
-    return std::unexpected<::gneiss::Error>(std::move(result.error())); \
-  }                                                                     \
+#define GNEISS_ASSIGN_OR_RETURN_INNER(result, lhs, expr)   \
+  auto result = (expr);                                    \
+  if (!result.has_value()) {                               \
+    return ::gneiss::PassError(std::move(result.error())); \
+  }                                                        \
   lhs = std::move(*result)
 
 // GNEISS_ASSIGN_OR_RETURN(const Header header, Header::Parse(bytes));
@@ -86,18 +87,18 @@ inline std::unexpected<Error> Fail(Errc code, std::string detail, int os_error =
   GNEISS_ASSIGN_OR_RETURN_INNER(GNEISS_CONCAT(gneiss_result_, __LINE__), lhs, expr)
 
 // The same for coroutines.
-#define GNEISS_CO_RETURN_IF_ERROR(expr)                                             \
-  do {                                                                              \
-    if (auto gneiss_status = (expr); !gneiss_status.has_value()) {                  \
-      co_return std::unexpected<::gneiss::Error>(std::move(gneiss_status.error())); \
-    }                                                                               \
+#define GNEISS_CO_RETURN_IF_ERROR(expr)                                \
+  do {                                                                 \
+    if (auto gneiss_status = (expr); !gneiss_status.has_value()) {     \
+      co_return ::gneiss::PassError(std::move(gneiss_status.error())); \
+    }                                                                  \
   } while (false)
 
-#define GNEISS_CO_ASSIGN_OR_RETURN_INNER(result, lhs, expr)                \
-  auto result = (expr);                                                    \
-  if (!result.has_value()) {                                               \
-    co_return std::unexpected<::gneiss::Error>(std::move(result.error())); \
-  }                                                                        \
+#define GNEISS_CO_ASSIGN_OR_RETURN_INNER(result, lhs, expr)   \
+  auto result = (expr);                                       \
+  if (!result.has_value()) {                                  \
+    co_return ::gneiss::PassError(std::move(result.error())); \
+  }                                                           \
   lhs = std::move(*result)
 
 #define GNEISS_CO_ASSIGN_OR_RETURN(lhs, expr) \

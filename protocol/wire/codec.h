@@ -15,11 +15,16 @@
 
 namespace gneiss::wire {
 
+[[gnu::cold, gnu::noinline]] inline Status NoSuchVersion(std::string_view message,
+                                                         std::int16_t version) {
+  return gneiss::Fail(Errc::kUnsupportedVersion,
+                      std::string(message) + " has no version " + std::to_string(version));
+}
+
 template <class Message>
 Status CheckVersion(std::int16_t version) {
   if (version >= Message::kMinVersion && version <= Message::kMaxVersion) return {};
-  return gneiss::Fail(Errc::kUnsupportedVersion,
-                      std::string(Message::kName) + " has no version " + std::to_string(version));
+  return NoSuchVersion(Message::kName, version);
 }
 
 // A message for people may quote what a client has sent, and get too long for a string by that: its

@@ -8,6 +8,32 @@
 
 namespace gneiss::wire {
 
+// Out of line: the generated code has thousands of calls.
+template <class Int>
+void Writer::WriteInt(Int value) {
+  char bytes[sizeof(Int)];
+  StoreBigEndian(bytes, value);
+  buffer_.append(bytes, sizeof bytes);
+}
+template void Writer::WriteInt(std::int8_t);
+template void Writer::WriteInt(std::uint8_t);
+template void Writer::WriteInt(std::int16_t);
+template void Writer::WriteInt(std::uint16_t);
+template void Writer::WriteInt(std::int32_t);
+template void Writer::WriteInt(std::uint32_t);
+template void Writer::WriteInt(std::int64_t);
+template void Writer::WriteInt(std::uint64_t);
+
+void Writer::WriteLongVarint(std::uint64_t value) {
+  while (value >= 0x80) {
+    buffer_.push_back(static_cast<char>(value | 0x80));
+    value >>= 7;
+  }
+  buffer_.push_back(static_cast<char>(value));
+}
+
+void Writer::WriteRaw(std::span<const std::byte> bytes) { buffer_.append(AsText(bytes)); }
+
 Status Writer::status() const {
   if (ok()) return {};
   return std::unexpected<Error>(*error_);

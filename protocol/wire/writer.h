@@ -51,7 +51,7 @@ class Writer {
   void WriteInt64(std::int64_t value) { WriteInt(value); }
   void WriteFloat64(double value) { WriteInt(std::bit_cast<std::uint64_t>(value)); }
   void WriteUuid(const Uuid& id) { WriteRaw(std::as_bytes(std::span(id.bytes))); }
-  void WriteRaw(std::span<const std::byte> bytes) { buffer_.append(AsText(bytes)); }
+  void WriteRaw(std::span<const std::byte> bytes);
 
   void WriteUnsignedVarint(std::uint32_t value) { WriteLongVarint(value); }
   void WriteVarint(std::int32_t value) {
@@ -114,18 +114,8 @@ class Writer {
   };
 
   template <class Int>
-  void WriteInt(Int value) {
-    char bytes[sizeof(Int)];
-    StoreBigEndian(bytes, value);
-    buffer_.append(bytes, sizeof bytes);
-  }
-  void WriteLongVarint(std::uint64_t value) {
-    while (value >= 0x80) {
-      buffer_.push_back(static_cast<char>(value | 0x80));
-      value >>= 7;
-    }
-    buffer_.push_back(static_cast<char>(value));
-  }
+  void WriteInt(Int value);
+  void WriteLongVarint(std::uint64_t value);
   void WriteSize(Form form, std::size_t size);  // of bytes or an array
   void WriteNullSize(Form form);
   void AppendOrReference(const Fragment& bytes);

@@ -1,5 +1,7 @@
 # Event loops, storage threads, and the ways between them.
 target_sources(gneiss_server PRIVATE
+  await_callback.cc
+  block_on.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/commit_relay.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/event_loop.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/live_tasks.cc

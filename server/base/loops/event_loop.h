@@ -2,11 +2,12 @@
 #pragma once
 
 #include <string>
-#include <thread>
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+
+#include "protocol/base/worker.h"
 
 namespace gneiss::server {
 
@@ -30,10 +31,9 @@ class EventLoop {
   asio::any_io_executor executor() { return context_.get_executor(); }
 
  private:
-  const std::string name_;  // of the thread, as debuggers and top show it; 15 bytes at most
   asio::io_context context_{1};
   asio::executor_work_guard<asio::io_context::executor_type> keep_running_;
-  std::thread thread_;
+  Worker worker_;
 };
 
 }  // namespace gneiss::server

@@ -2,7 +2,6 @@
 #include "server/base/loops/pause_detector.h"
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "protocol/base/clock.h"
 
@@ -20,26 +19,14 @@ constexpr std::chrono::seconds kAnswerPatience{1};
 
 void PauseDetector::Start() {
   Tick(Now());
-  thread_ = std::thread(&PauseDetector::Run, this);
+  worker_.Start([this] {
+    while (worker_.Sleep(kTickInterval)) Tick(Now());
+  });
 }
 
 void PauseDetector::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  stop_.NotifyAll();
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
   last_tick_ = Time(0);
-}
-
-void PauseDetector::Run() {
-  ::pthread_setname_np(::pthread_self(), "pause-detector");
-  const MutexLock lock(mutex_);
-  while (!stopping_) {
-    Tick(Now());
-    stop_.WaitFor(mutex_, kTickInterval);
-  }
 }
 
 PauseDetector::Time PauseDetector::Now() { return Clock::System().SinceBoot().time_since_epoch(); }

@@ -3,9 +3,8 @@
 
 #include <atomic>
 #include <chrono>
-#include <thread>
 
-#include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 
 namespace gneiss::server {
 
@@ -22,8 +21,8 @@ class PauseDetector {
   PauseDetector(const PauseDetector&) = delete;
   PauseDetector& operator=(const PauseDetector&) = delete;
 
-  void Start() EXCLUDES(mutex_);  // a thread that ticks
-  void Stop() EXCLUDES(mutex_);
+  void Start();  // a thread that ticks
+  void Stop();
 
   static Time Now();  // by a clock that goes on while the machine sleeps
 
@@ -34,15 +33,10 @@ class PauseDetector {
   bool IsRecent(Time now) const;
 
  private:
-  void Run() EXCLUDES(mutex_);
-
   std::atomic<Time> last_tick_ = Time(0);  // 0: nobody ticks
   std::atomic<Time> woke_at_ = Time(0);    // 0: the news are known
 
-  Mutex mutex_;
-  CondVar stop_;
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  Worker worker_{"pause-detector"};
 };
 
 }  // namespace gneiss::server

@@ -6,13 +6,10 @@
 #include <type_traits>
 #include <utility>
 
-#include <boost/asio/associated_executor.hpp>
-#include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/prefer.hpp>
-#include <boost/asio/thread_pool.hpp>
-#include <boost/asio/use_awaitable.hpp>
+
+#include "protocol/base/worker.h"
+#include "server/base/loops/await_callback.h"
 
 namespace gneiss::server {
 
@@ -23,48 +20,41 @@ namespace asio = boost::asio;
 // Threads: any.
 class StoragePool {
  public:
-  explicit StoragePool(std::size_t threads) : threads_(threads) {}
-  // REQUIRES: the io_contexts of all callers still exist.
-  ~StoragePool() { Join(); }
+  // REQUIRES: the io_contexts of all callers outlive it.
+  explicit StoragePool(std::size_t threads) : threads_("storage", {.threads_max = threads}) {
+    threads_.Start([] {});  // with one thread running, no later Start throws
+  }
 
   // Runs `work` on a pool thread; the caller goes on upon its own loop with what it returned or
-  // threw. A plain function: nothing of `work` lives in a coroutine frame.
+  // threw.
   //   auto work = [log, from, limits] { return log->Read(from, limits); };
   //   Result<ReadView> view = co_await ctx.broker().storage().Run(std::move(work));
   template <class Work>
   asio::awaitable<std::invoke_result_t<Work&>> Run(Work work) {
-    using T = std::invoke_result_t<Work&>;
-    auto start = [this](auto handler, Work job) {
-      auto home = asio::prefer(asio::get_associated_executor(handler),
-                               asio::execution::outstanding_work.tracked);
-      asio::post(threads_, [h = std::move(handler), job = std::move(job), home]() mutable {
-        T result{};
-        std::exception_ptr thrown;
+    std::invoke_result_t<Work&> result{};
+    std::exception_ptr thrown;
+    co_await Suspend([&](Resume resume) {
+      Post([&result, &thrown, job = std::move(work), resume = std::move(resume)]() mutable {
         try {
           result = job();
         } catch (...) {
           thrown = std::current_exception();
         }
-        asio::post(home, [h = std::move(h), thrown, r = std::move(result)]() mutable {
-          std::move(h)(thrown, std::move(r));
-        });
+        resume();
       });
-    };
-    return asio::async_initiate<const asio::use_awaitable_t<>, void(std::exception_ptr, T)>(
-        std::move(start), asio::use_awaitable, std::move(work));
+    });
+    if (thrown) std::rethrow_exception(thrown);
+    co_return result;
   }
 
   // Runs `work`, which must not throw, on a pool thread; nobody waits for it.
-  template <class Work>
-  void Post(Work work) {
-    asio::post(threads_, std::move(work));
-  }
+  void Post(Worker::Task work) { threads_.Start(std::move(work)); }
 
   // Runs everything that is queued and ends the threads; Run may not be called afterwards.
-  void Join() { threads_.join(); }
+  void Join() { threads_.Stop(); }
 
  private:
-  asio::thread_pool threads_;
+  Worker threads_;
 };
 
 }  // namespace gneiss::server
