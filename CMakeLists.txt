@@ -2,10 +2,12 @@ cmake_minimum_required(VERSION 3.25)
 include(cmake/GneissDefaults.cmake)
 project(gneiss VERSION 0.4.0 LANGUAGES C CXX)
 
-if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
+set(oldest_Clang 19)
+set(oldest_GNU 14)
+if(NOT CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${CMAKE_CXX_COMPILER_ID}}")
   message(FATAL_ERROR
-    "Gneiss needs clang 19. Use a preset, cmake --preset release, or set CC=clang-19 CXX=clang++-19 "
-    "for the project that adds this one.")
+    "Gneiss needs clang 19 or GCC 14, or later, but ${CMAKE_CXX_COMPILER} is "
+    "${CMAKE_CXX_COMPILER_VERSION}. Set CC and CXX, and configure a new build directory.")
 endif()
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")

@@ -15,34 +15,27 @@ HTTP_FLAG = --http_address=127.0.0.1:$(shell python3 -c \
 CLUSTER_FLAGS ?=
 BENCH_FLAGS ?=
 SOAK_SECONDS ?= 3600
-# Warnings are errors on the system that CI runs; another one may have warnings of its own. All
+# Warnings are errors with CI's system and compiler; others may have warnings of their own. All
 # targets agree on this, or `make test` would compile the broker again after `make run`.
 WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debian 12 x86_64" ] \
-  && echo ON || echo OFF)
-# The lock waits for the tools that `make run` may still be building.
-CONFIGURE = flock -o Makefile cmake --preset release -DGNEISS_WERROR=$(WERROR)
+  && [ $(origin CXX) = default ] && echo ON || echo OFF)
+# To start sooner, libraries off the record path are not optimized, except for what is shipped or
+# measured. For a production build from source: make build, or make run OPTIMIZE_ALL=ON
+OPTIMIZE_ALL ?= $(if $(filter build build-raft package bench,$(MAKECMDGOALS)),ON,OFF)
+CONFIGURE = cmake --preset release -DGNEISS_WERROR=$(WERROR) -DGNEISS_OPTIMIZE_ALL=$(OPTIMIZE_ALL)
 # Huge pages for the compiler, and no run of the preprocessor for ccache: a seventh of a first build.
 BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1 cmake --build
 # Tests wait about half of their time, so two run on each processor.
 RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $$((2 * $(JOBS)))
 RUN_CLUSTER = COMPAT_WORK_DIR=$(CURDIR)/build/compat COMPAT_BROKER=$(CURDIR)/build/bin/gneiss \
   compat-tests/cluster/run.sh
-BROKER_TARGETS = gneiss gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin
-TOOL_TARGETS = gneiss-tools gneiss_embed
-# On a slow machine the broker waits for the tools only until then; they finish beside it.
-START_BY := $(shell date -d '+570 seconds' +%s)
+PROGRAMS = gneiss gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin gneiss_embed
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
   cluster build-raft deps-build deps-test deps-long
 
-run: deps-build
-	$(CONFIGURE) -DGNEISS_TESTS=OFF
-	$(BUILD) build -j $(JOBS) --target $(BROKER_TARGETS)
-	@flock -o Makefile env $(BUILD) build -j $(JOBS) --target $(TOOL_TARGETS) & \
-	  left=$$(($(START_BY) - $$(date +%s))); \
-	  if timeout --foreground $$((left > 1 ? left : 1)) tail -s 0.05 --pid=$$! -f /dev/null; \
-	  then wait $$!; else echo "starting the broker; the tools are still being built"; fi
+run: build
 	exec build/bin/gneiss $(RUN_FLAGS) $(if $(findstring -http_address,$(RUN_FLAGS)),,$(HTTP_FLAG))
 
 cluster: build-raft
@@ -59,12 +52,12 @@ deps-long:
 
 build: deps-build
 	$(CONFIGURE) -DGNEISS_TESTS=OFF
-	$(BUILD) build -j $(JOBS) --target $(BROKER_TARGETS) $(TOOL_TARGETS)
+	$(BUILD) build -j $(JOBS) --target $(PROGRAMS)
 
 # Adds the Raft library, which only controllers load and which alone needs Go.
 build-raft:
 	@packaging/install_deps.sh build raft
-	$(MAKE) build
+	$(MAKE) build OPTIMIZE_ALL=$(OPTIMIZE_ALL)
 	$(BUILD) build -j $(JOBS) --target gneiss_raft go_notices
 
 # build/packages: a .deb, a tar.gz, and the wheel and the jar for tests

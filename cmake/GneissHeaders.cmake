@@ -3,7 +3,8 @@
 # and for the rest. Only where sources are joined, so that other builds find an include that a source
 # lacks.
 
-# Lets the sources of `target` have the headers of its `kind`: libraries or tests. `deps`: what it links.
+# Lets the sources of `target` have the headers of its `kind`: libraries, cold_libraries or tests.
+# `deps`: what it links.
 function(gneiss_use_headers target kind deps)
   set(owner gneiss_headers_of_${kind})
   if("${target};${deps}" MATCHES "gneiss_server")
@@ -21,12 +22,12 @@ function(gneiss_use_headers target kind deps)
 endfunction()
 
 # The options in which a target has to agree with its compiled headers, be it a library or a program.
-# In a release build code that only tests have is compiled for speed of compilation.
+# In a release build cold libraries and tests are compiled for speed of compilation.
 function(gneiss_compile_as target kind)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
   target_compile_options(${target} PRIVATE -fPIC)
-  if(kind STREQUAL "tests" AND CMAKE_BUILD_TYPE STREQUAL "Release")
-    target_compile_options(${target} PRIVATE -O0)
+  if(NOT kind STREQUAL "libraries" AND CMAKE_BUILD_TYPE STREQUAL "Release")
+    target_compile_options(${target} PRIVATE -O0 -g0)
   endif()
 endfunction()
 
@@ -57,7 +58,8 @@ function(gneiss_compile_headers name kind)
   target_link_libraries(${name} PRIVATE glog::glog $<$<STREQUAL:${kind},tests>:GTest::gmock>)
   target_compile_definitions(${name} PRIVATE ${GNEISS_ASIO_DEFINITIONS})
   target_precompile_headers(${name} PRIVATE ${packages_stamp} ${ARGN})
-  target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # for ccache
+  target_compile_options(${name} PRIVATE
+    "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # for ccache
   gneiss_compile_as(${name} ${kind})
   if(name MATCHES "_with_server$")
     target_include_directories(${name} PRIVATE ${PROJECT_BINARY_DIR}/gen)
@@ -72,7 +74,7 @@ set(common_headers
   <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector>
   <glog/logging.h>
   <protocol/base/clock.h> <protocol/base/ids.h> <protocol/base/mutex.h> <protocol/base/result.h>
-  <protocol/base/shared_bytes.h> <protocol/base/uuid.h>)
+  <protocol/base/shared_bytes.h> <protocol/base/uuid.h> <protocol/base/worker.h>)
 set(engine_headers <engine/log/rocks_partition_log.h> <engine/store/store.h>)
 set(server_headers
   <boost/asio/as_tuple.hpp> <boost/asio/awaitable.hpp> <boost/asio/co_spawn.hpp>
@@ -80,9 +82,9 @@ set(server_headers
   <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
   <engine/api/engine.h> <protocol/frame.h> <protocol/messages/fetch.h>
   <protocol/messages/metadata.h> <server/config/broker_config.h> <server/net/dispatch/request_context.h>
-  <server/metadata/metadata_records.h> <server/cluster/controller/controller.h>
+  <server/metadata/metadata_records.h> <server/base/loops/await_callback.h>
   <server/replica/partitions/partition_table.h>)
-set(kinds libraries)
+set(kinds libraries cold_libraries)
 if(GNEISS_TESTS)
   list(APPEND kinds tests)
 endif()

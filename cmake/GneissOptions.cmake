@@ -2,6 +2,7 @@
 
 option(GNEISS_TESTS "Build the tests, the benchmarks and the checks with real clients"
   ${PROJECT_IS_TOP_LEVEL})
+option(GNEISS_OPTIMIZE_ALL "In a release build, also optimize libraries off the record path" ON)
 option(GNEISS_WERROR "Treat every warning as an error" OFF)
 option(GNEISS_LIBFUZZER "Build the fuzzers as libFuzzer programs" OFF)
 set(GNEISS_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined or thread")
@@ -10,6 +11,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)  # clang-tidy reads them
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)  # the RocksDB plugin is a shared library
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 if(NOT DEFINED CMAKE_UNITY_BUILD AND CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -26,17 +28,30 @@ if(GNEISS_CCACHE)
     env CCACHE_SLOPPINESS=pch_defines,time_macros ${GNEISS_CCACHE})
 endif()
 
-add_compile_options(
-  -Wall -Wextra -Wshadow -Wconversion -Wnon-virtual-dtor -Wthread-safety
-  -Werror=unused-result -Werror=switch -Werror=return-type -Werror=thread-safety)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  add_compile_options(
+    -Wall -Wextra -Wshadow -Wconversion -Wnon-virtual-dtor -Wthread-safety
+    -Werror=unused-result -Werror=switch -Werror=return-type -Werror=thread-safety)
+else()
+  add_compile_options(-Wall -Werror=switch -Wno-subobject-linkage)  # which unity files set off
+endif()
 if(GNEISS_WERROR)
   add_compile_options(-Werror)
 endif()
 add_compile_options(-ffunction-sections -fdata-sections)  # libgneiss.so drops what it does not use
-add_link_options(-fuse-ld=lld-19)
+include(CheckLinkerFlag)
+string(REGEX MATCH "^[0-9]+" compiler_major ${CMAKE_CXX_COMPILER_VERSION})
+foreach(linker lld-${compiler_major} lld)  # or else the system's, which is slower
+  string(MAKE_C_IDENTIFIER GNEISS_HAS_${linker} found)
+  check_linker_flag(CXX -fuse-ld=${linker} ${found})
+  if(${found})
+    add_link_options(-fuse-ld=${linker})
+    break()
+  endif()
+endforeach()
 if(GNEISS_SANITIZE)
   add_compile_options(-fsanitize=${GNEISS_SANITIZE} -fno-omit-frame-pointer
-    -fno-sanitize-recover=all -gline-tables-only)
+    -fno-sanitize-recover=all -g1)
   add_link_options(-fsanitize=${GNEISS_SANITIZE})
 endif()
 if(GNEISS_LIBFUZZER)

@@ -1,15 +1,46 @@
 # One way to declare a library, a test and a fuzzer. Sources are listed, never globbed.
 
-# Release builds join sources, ten to a compilation, since half of a source's time goes into the
+# Release builds join sources into unity files, since half of a source's time goes into the
 # headers that all of them include. So a name that is local to a source is that of one thing only in
 # the whole library or test. (`using protocol::FetchRequest;` may stand in any number of sources.)
 
-# gneiss_library(NAME SOURCES a.cc ... DEPS target ...)
+# gneiss_library(NAME [COLD] SOURCES a.cc ... DEPS target ...). A COLD library is off the record
+# path, and is optimized only with GNEISS_OPTIMIZE_ALL.
 function(gneiss_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "" "SOURCES;DEPS" ${ARGN})
   add_library(${name} STATIC ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC ${ARG_DEPS})
-  gneiss_use_headers(${name} libraries "${ARG_DEPS}")
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE ${GNEISS_LIBRARY_BATCH_SIZE})
+  if(ARG_COLD AND NOT GNEISS_OPTIMIZE_ALL)
+    gneiss_use_headers(${name} cold_libraries "${ARG_DEPS}")
+  else()
+    gneiss_use_headers(${name} libraries "${ARG_DEPS}")
+    set_target_properties(${name} PROPERTIES GNEISS_OPTIMIZED ON)
+  endif()
+endfunction()
+set(GNEISS_LIBRARY_BATCH_SIZE 40)
+
+# The linker keeps the first copy of an inline function. So that the record path never gets a cold
+# library's copy, this links the objects of all optimized libraries that `name` needs before any
+# archive. Call it when those libraries are declared.
+function(gneiss_link_optimized_first name)
+  if(GNEISS_OPTIMIZE_ALL)
+    return()
+  endif()
+  set(pending ${name})
+  set(seen)
+  while(pending)
+    list(POP_FRONT pending library)
+    if(TARGET "${library}" AND NOT library IN_LIST seen)
+      list(APPEND seen ${library})
+      get_property(deps TARGET ${library} PROPERTY LINK_LIBRARIES)
+      list(APPEND pending ${deps})
+      get_property(optimized TARGET ${library} PROPERTY GNEISS_OPTIMIZED)
+      if(optimized)
+        target_link_libraries(${name} PRIVATE $<TARGET_OBJECTS:${library}>)
+      endif()
+    endif()
+  endwhile()
 endfunction()
 
 # What each test needs that runs what we have compiled. Sanitizers take their time. RocksDB is not
@@ -101,47 +132,19 @@ function(gneiss_fuzzer name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 endfunction()
 
-# gneiss_unity_by_folder(NAME COLD prefix ...): each unity file has sources of one folder, up to two
-# levels below the target's. With batches in the order of sources, one new file would recompile all
-# that follow it. COLD lists regular expressions for the start of a source's path.
+# Each unity file of the target gets sources of one folder, up to two levels below the target's.
+# With batches in the order of sources, one new file would recompile all that follow it.
 function(gneiss_unity_by_folder name)
-  cmake_parse_arguments(ARG "" "" "COLD" ${ARGN})
-  set(batch_size 32)
-  list(JOIN ARG_COLD "|" cold_paths)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${name} SOURCES)
   foreach(source ${sources})
     cmake_path(ABSOLUTE_PATH source)
     cmake_path(RELATIVE_PATH source OUTPUT_VARIABLE relative)
     string(REGEX MATCH "^[^/]+/([^/]+/)?" folder ${relative})
-    set(cold OFF)
-    if(ARG_COLD AND relative MATCHES "^(${cold_paths})")
-      set(cold ON)
-    endif()
     string(MAKE_C_IDENTIFIER "${folder}" folder)
-    list(LENGTH sources_of_${folder}${cold} earlier)
-    list(APPEND sources_of_${folder}${cold} ${source})
-    math(EXPR batch "${earlier} / ${batch_size}")
-    gneiss_unity_group(${name} ${folder}${batch} ${cold} ${source})
+    list(LENGTH sources_of_${folder} earlier)
+    list(APPEND sources_of_${folder} ${source})
+    math(EXPR batch "${earlier} / ${GNEISS_LIBRARY_BATCH_SIZE}")
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder}${batch})
   endforeach()
-endfunction()
-
-# Code that records do not pass through is compiled with little inlining, which is faster. The
-# linker keeps the first copy of an inline function, so such code is linked last.
-# Not -fast-isel: with optimization, clang 19 then gives two live variables the same stack slot.
-set(GNEISS_COLD_OPTIONS)
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  set(GNEISS_COLD_OPTIONS
-    -O1 -mllvm=-inline-threshold=0 -mllvm=-inlinehint-threshold=0)
-endif()
-
-# gneiss_unity_group(NAME GROUP COLD SOURCE ...): one unity file; COLD is a boolean.
-function(gneiss_unity_group name group cold)
-  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
-  if(cold)
-    string(PREPEND group cold_)
-    set_source_files_properties(
-      ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${name}.dir/Unity/unity_${group}_cxx.cxx
-      PROPERTIES COMPILE_OPTIONS "${GNEISS_COLD_OPTIONS}")
-  endif()
-  set_source_files_properties(${ARGN} PROPERTIES UNITY_GROUP ${group})
 endfunction()

@@ -58,7 +58,6 @@ gneiss_library(gneiss_engine
     quorum/rocks_quorum_store.cc
     key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
-set_target_properties(gneiss_engine PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
 

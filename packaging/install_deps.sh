@@ -8,11 +8,12 @@ set -euo pipefail
 boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev'  # brings Boost's headers
 jdk='openjdk-21-jdk-headless|openjdk-17-jdk-headless'
 build=(
-  ca-certificates ccache clang-19 cmake git "$boost"
+  ca-certificates ccache cmake git "$boost"
   libgflags-dev libgoogle-glog-dev libprotobuf-dev libprotoc-dev libyaml-dev
   libisal-dev liblz4-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
-  libzstd-dev lld-19 make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
+  libzstd-dev make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
 )
+[ -n "${CXX:-}" ] || build+=('clang-19|clang-20|clang-21|clang-22' 'lld-19|lld-20|lld-21|lld-22')
 # etcd's Raft library, for the controller quorum.
 raft=(golang-go golang-etcd-server-dev)
 # CPack finds out by them which packages a .deb depends on.

@@ -1,10 +1,12 @@
-# The broker. One library; each folder adds its own sources.
-add_library(gneiss_server STATIC)
+# The broker, in two libraries that need each other; each folder adds its own sources. Records pass
+# through gneiss_server. gneiss_server_cold has the rest: startup, administration and controllers.
+gneiss_library(gneiss_server
+  DEPS gneiss_engine gneiss_messages gneiss_frame gneiss_records gneiss_base Boost::boost glog::glog
+       Threads::Threads ${GNEISS_RE2})
+gneiss_library(gneiss_server_cold COLD DEPS gneiss_server)
+target_link_libraries(gneiss_server PUBLIC gneiss_server_cold)
+set_target_properties(gneiss_server PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)  # for GNU ld
 target_compile_definitions(gneiss_server PUBLIC ${GNEISS_ASIO_DEFINITIONS})
-gneiss_use_headers(gneiss_server libraries gneiss_server)
-target_link_libraries(gneiss_server PUBLIC
-  gneiss_engine gneiss_messages gneiss_frame gneiss_records gneiss_base Boost::boost glog::glog Threads::Threads
-  ${GNEISS_RE2})
 
 add_subdirectory(security/authorizer)
 add_subdirectory(base)
@@ -47,13 +49,8 @@ add_subdirectory(replica/disks)
 if(GNEISS_TESTS)
   add_subdirectory(testing)
 endif()
-gneiss_unity_by_folder(gneiss_server COLD
-  admin/client/ admin/console/ admin/telemetry/ broker/ cluster/member/ cluster/migration/
-  commands/ controller_server/ registry/service/ replica/disks/ seed/ set_aside/
-  "upstream/[^/]+$" upstream/client/ upstream/offsets/ upstream/topics/
-  "handlers/(alter|create|delete|describe|elect|incremental|sasl|streams|unregister|update)_"
-  "handlers/list_(config|groups|partition|transactions)"
-  "handlers/.*(_describe|_token|_voter|envelope|find_key|sync_schemas|telemetry)")
+gneiss_unity_by_folder(gneiss_server)
+gneiss_unity_by_folder(gneiss_server_cold)
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc
@@ -63,10 +60,8 @@ gneiss_test(deleted_topics_test
 add_executable(gneiss main.cc commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc)
 target_link_libraries(gneiss PRIVATE gneiss_server gflags)
 gneiss_use_headers(gneiss libraries gneiss_server)
-# Objects come before libraries, and so before the code with GNEISS_COLD_OPTIONS.
-foreach(library gneiss_engine gneiss_server gneiss_groups gneiss_messages)
-  target_link_libraries(gneiss PRIVATE "$<FILTER:$<TARGET_OBJECTS:${library}>,EXCLUDE,unity_cold_>")
-endforeach()
+gneiss_link_optimized_first(gneiss)
+gneiss_link_optimized_first(gneiss-tools)
 
 gneiss_test(process_test
   SOURCES process_test.cc

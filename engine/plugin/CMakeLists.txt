@@ -1,6 +1,6 @@
 # What other RocksDB programs need to understand our stores, and RocksDB's own tools with it inside.
 
-gneiss_library(gneiss_tools
+gneiss_library(gneiss_tools COLD
   SOURCES
     batch_text.cc decoded_run.cc fact_text.cc family_commands.cc output_decoder.cc property_text.cc
     registration.cc segment_dump.cc segment_view.cc tool_arguments.cc tool_store.cc virtual_wal.cc

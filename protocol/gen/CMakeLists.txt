@@ -29,17 +29,12 @@ endfunction()
 
 gneiss_generate(generate.py ${PROJECT_BINARY_DIR}/gen/protocol/messages)
 add_custom_target(gneiss_message_headers DEPENDS ${generated_files})
-gneiss_library(gneiss_messages
-  SOURCES ${generated_sources}
-  DEPS gneiss_wire)
-# APIs 30 to 69 and from 80 on are for administration, heartbeats and controllers.
-set(cold_sources ${generated_sources})
-list(FILTER cold_sources INCLUDE REGEX "/(apis_0[3-689]0_...|(data|raft|storage)/records)[.]cc$")
-list(REMOVE_ITEM generated_sources ${cold_sources})
-gneiss_unity_group(gneiss_messages messages OFF ${generated_sources})
-gneiss_unity_group(gneiss_messages messages ON ${cold_sources})
-add_dependencies(gneiss_messages gneiss_message_headers)
-target_include_directories(gneiss_messages PUBLIC ${PROJECT_BINARY_DIR}/gen)
+set(record_path ${PROJECT_BINARY_DIR}/gen/protocol/messages/record_path.cc)
+list(REMOVE_ITEM generated_sources ${record_path})
+gneiss_library(gneiss_messages_cold COLD SOURCES ${generated_sources} DEPS gneiss_wire)
+add_dependencies(gneiss_messages_cold gneiss_message_headers)
+target_include_directories(gneiss_messages_cold PUBLIC ${PROJECT_BINARY_DIR}/gen)
+gneiss_library(gneiss_messages SOURCES ${record_path} DEPS gneiss_messages_cold)
 
 if(GNEISS_TESTS)
   # For tests that go through all messages; never part of the broker.

@@ -19,9 +19,15 @@ from functions import source_text
 from headers import header_text
 from layout import SchemaFile, load
 
+# The schema files whose code every release build optimizes: API keys, and folders of records.
+RECORD_PATH_APIS = (0, 1, 2, 3, 8, 9, 12, 22, 24, 25, 26, 27, 28, 68, 78, 79, 85)
+RECORD_PATH = (*("%03d" % key for key in RECORD_PATH_APIS), "gneiss/", "group/", "share/", "txn/")
+
 
 def code_file(source: str) -> str:
     """The .cc file for a schema file: by tens of the API key, or by folder."""
+    if source.startswith(RECORD_PATH):
+        return "record_path.cc"
     if "/" in source:
         return str(pathlib.Path(source).parent / "records.cc")
     first = int(source[:3]) // 10 * 10

@@ -38,9 +38,9 @@ ValidationFailure Refuse(Error error) { return Refuse(error.code, std::move(erro
 std::expected<std::optional<std::size_t>, ValidationFailure> BatchSizeAt(
     std::span<const std::byte> bytes) {
   constexpr std::int32_t kLegacyLengthMin = 14;
-  constexpr std::size_t kLengthAt = 8;
+  constexpr std::size_t kBatchLengthAt = 8;
   if (bytes.size() < kBatchOverheadBytes) return std::nullopt;
-  const auto length = LoadBigEndian<std::int32_t>(bytes.data() + kLengthAt);
+  const auto length = LoadBigEndian<std::int32_t>(bytes.data() + kBatchLengthAt);
   if (length < kLegacyLengthMin) {
     return std::unexpected(
         RefuseAloud(Errc::kCorrupt, "no record batch has length " + std::to_string(length)));

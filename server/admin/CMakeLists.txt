@@ -4,7 +4,7 @@ add_subdirectory(console)
 add_subdirectory(metrics)
 add_subdirectory(telemetry)
 
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/console.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/pages.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/readiness.cc)

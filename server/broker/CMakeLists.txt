@@ -1,5 +1,5 @@
 # The broker put together: who owns whom, in which order they start and stop.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/admin_server.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_impl.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/node_security.cc

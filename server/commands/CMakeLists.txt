@@ -1,5 +1,5 @@
 # The command line, and what the program does besides serving: health, snapshots, repair.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/bash.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/container_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/container_setup.cc

@@ -1,5 +1,5 @@
 # Settings: the schema, server.properties, what is in force and how it may change. No sockets.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/authorizer_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_change.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_config_parser.cc
@@ -21,17 +21,17 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/served_check.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/standalone_warning.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/setting_hints.cc)
-target_link_libraries(gneiss_server PRIVATE ${GNEISS_RE2})
+target_link_libraries(gneiss_server_cold PRIVATE ${GNEISS_RE2})
 
 # Types, defaults and ranges of settings, for the broker and its tools.
-gneiss_library(gneiss_config_schema
+gneiss_library(gneiss_config_schema COLD
   SOURCES broker_keys.cc config_schema.cc group_keys.cc listener_settings.cc share_keys.cc
           topic_keys.cc upstream_keys.cc
   DEPS gneiss_common gneiss_messages gneiss_frame)
 target_link_libraries(gneiss_server PUBLIC gneiss_config_schema)
 
 # Properties files and config providers, for the broker and its tools.
-gneiss_library(gneiss_properties
+gneiss_library(gneiss_properties COLD
   SOURCES config_providers.cc process_roles.cc properties_file.cc
   DEPS gneiss_common gneiss_messages gneiss_frame ${GNEISS_RE2})
 target_link_libraries(gneiss_server PUBLIC gneiss_properties)

@@ -1,5 +1,5 @@
 # The controller role of a node: its parts, its listeners and the APIs that only controllers serve.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_action_handlers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_apis.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_directory.cc

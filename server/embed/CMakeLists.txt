@@ -8,7 +8,8 @@ add_library(gneiss::engine ALIAS gneiss_embed)
 target_sources(gneiss_embed PUBLIC FILE_SET HEADERS BASE_DIRS include
   FILES include/gneiss/database.h include/gneiss/log.h include/gneiss/status.h)
 target_compile_features(gneiss_embed INTERFACE cxx_std_17)
-target_link_libraries(gneiss_embed PRIVATE gneiss_server)
+target_link_libraries(gneiss_embed PRIVATE gneiss_server
+  $<TARGET_OBJECTS:gneiss_engine> $<TARGET_OBJECTS:gneiss_records>)  # before any cold library
 # nodelete: its signal handler and RocksDB's threads may outlive a dlclose.
 target_link_options(gneiss_embed PRIVATE
   LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map

@@ -2,6 +2,33 @@
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/add_offsets_to_txn.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/add_partitions_to_txn.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/request_wakeup.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/share_request.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_heartbeat.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/end_txn.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fetch.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_upstream.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/handler_table.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/heartbeat.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/init_producer_id.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/list_offsets.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/offset_commit.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/offset_fetch.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce_answer.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce_schema_ids.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce_transaction.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce_upstream.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_acknowledge.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_fetch.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_group_state.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/txn_offset_commit.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/write_txn_markers.cc)
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/add_raft_voter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_client_quotas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_configs.cc
@@ -13,12 +40,9 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_envelope.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/linked_creation.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/request_wakeup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/serve_envelope.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/share_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/upstream_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_describe.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_acls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_delegation_token.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_partitions.cc
@@ -42,58 +66,35 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_transactions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/describe_user_scram_credentials.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/elect_leaders.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/end_txn.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/expire_delegation_token.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/fetch.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_upstream.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_key.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_schemas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/get_telemetry_subscriptions.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/handler_table.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/incremental_alter_configs.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/init_producer_id.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/join_group.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/leave_group.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_config_resources.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_groups.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/list_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_partition_reassignments.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_transactions.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/metadata.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/offset_commit.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_delete.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/offset_fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_fetch_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_for_leader_epoch.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/produce.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/produce_answer.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/produce_schema_ids.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/produce_transaction.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/produce_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/push_telemetry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/remove_raft_voter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/renew_delegation_token.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_authenticate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_handshake.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/share_acknowledge.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/share_fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/streams_group_topology_description_update.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/share_group_state.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_group.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/txn_offset_commit.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unregister_broker.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unregister_controller.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/update_features.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/write_txn_markers.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/update_features.cc)
 
 gneiss_test(api_versions_test
   SOURCES api_versions_test.cc ../net/dispatch/known_brokers_test.cc

@@ -1,16 +1,17 @@
 # Who a client is: TLS, SASL, and the settings of both. No sockets.
 target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/sasl_session.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/tls_stream.cc)
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/authentication_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/bearer_tokens.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/distinguished_name.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_security.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/principal_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_exchange.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/sasl_session.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/static_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tls_context.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/tls_stream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/token_logins.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/watched_files.cc)
 # Boost.JSON, for the broker and its tools.
@@ -18,7 +19,7 @@ gneiss_library(gneiss_json SOURCES json_library.cc DEPS Boost::boost)
 target_link_libraries(gneiss_server PRIVATE gneiss_json OpenSSL::SSL OpenSSL::Crypto)
 
 # Key stores, JAAS and SCRAM, for listeners and clients.
-gneiss_library(gneiss_credentials
+gneiss_library(gneiss_credentials COLD
   SOURCES first_users.cc hashes.cc jaas_config.cc java_key_store.cc key_store.cc scram.cc
           scram_user.cc tls_settings_reader.cc tls_setup.cc
   DEPS gneiss_config_schema gneiss_common gneiss_messages gneiss_frame OpenSSL::SSL OpenSSL::Crypto)

@@ -1,18 +1,17 @@
 # Seed files: their format, which `gneiss export` shares, and applying one to a starting broker.
-gneiss_library(gneiss_seed_format
+gneiss_library(gneiss_seed_format COLD
   SOURCES format/document.cc format/entries.cc format/json_document.cc format/reader.cc
           format/seed.cc format/timestamp.cc format/writer.cc format/yaml_document.cc
   DEPS gneiss_common gneiss_json ${GNEISS_RE2} ${GNEISS_YAML})
-target_compile_options(gneiss_seed_format PRIVATE ${GNEISS_COLD_OPTIONS})
 
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_schemas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_topics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/seed_marker.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/seeder.cc)
-target_link_libraries(gneiss_server PRIVATE gneiss_seed_format)
+target_link_libraries(gneiss_server_cold PRIVATE gneiss_seed_format)
 
 gneiss_test(seed_format_test SOURCES format/format_test.cc DEPS gneiss_seed_format)
 if(GNEISS_TESTS)

@@ -1,5 +1,5 @@
 # `gneiss set-aside`: lists, restores and purges the records that the engine has set aside.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/catalog.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/restore.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/restored_batches.cc

@@ -2,7 +2,7 @@
 # Kafka's command line tools, in a program of their own: the broker neither loads nor waits for
 # their libraries.
 
-gneiss_library(gneiss_kafka_tools
+gneiss_library(gneiss_kafka_tools COLD
   SOURCES
     acl_calls.cc acls.cc broker_api_versions.cc broker_connection.cc client_config.cc
     client_keys.cc client_settings.cc metadata_client.cc
@@ -29,8 +29,6 @@ set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 
-target_compile_options(gneiss_kafka_tools PRIVATE ${GNEISS_COLD_OPTIONS})
-
 gneiss_library(gneiss_consumer_tools
   SOURCES
     consumer/assignors.cc consumer/classic_member.cc consumer/completed_fetch.cc
@@ -43,8 +41,6 @@ gneiss_library(gneiss_consumer_tools
     consumer/console_command.cc consumer/console_share_consumer.cc consumer/share_consumer.cc
     consumer/export.cc consumer/export_decoding.cc
   DEPS gneiss_kafka_tools gneiss_registry_serde gneiss_seed_format)
-# Each unity file instantiates the same templates again.
-set_target_properties(gneiss_kafka_tools gneiss_consumer_tools PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
 
 gneiss_library(gneiss_producer_tools
   SOURCES
@@ -56,8 +52,8 @@ gneiss_library(gneiss_producer_tools
 gneiss_test(producer_tools_test SOURCES producer/producer_test.cc DEPS gneiss_producer_tools)
 
 add_executable(gneiss-tools main.cc tool_scripts.cc)
-target_link_libraries(gneiss-tools PRIVATE gneiss_consumer_tools gneiss_producer_tools
-  $<TARGET_OBJECTS:gneiss_consumer_tools> $<TARGET_OBJECTS:gneiss_producer_tools>)
+target_link_libraries(gneiss-tools PRIVATE gneiss_consumer_tools gneiss_producer_tools)
+gneiss_use_headers(gneiss-tools libraries "")
 
 gneiss_test(tools_test
   SOURCES admin_input_test.cc client_config_test.cc

@@ -8,13 +8,13 @@ add_custom_command(OUTPUT ${assets_source}
   VERBATIM)
 # A library of its own, so that a change to the pages compiles nothing else.
 add_library(gneiss_console_assets STATIC ${assets_source})
-target_link_libraries(gneiss_server PRIVATE gneiss_console_assets)
+target_link_libraries(gneiss_server_cold PRIVATE gneiss_console_assets)
 
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/console_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/console_guard.cc)
 
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/json_api.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/key_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/paging.cc

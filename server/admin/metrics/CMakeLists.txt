@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_lag.cc
@@ -15,7 +15,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/storage_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_link_metrics.cc)
-target_link_libraries(gneiss_server PRIVATE prometheus-cpp::core)
+target_link_libraries(gneiss_server_cold PRIVATE prometheus-cpp::core)
 
 gneiss_test(server_metrics_test
   SOURCES broker_metrics_test.cc request_metrics_test.cc storage_metrics_test.cc

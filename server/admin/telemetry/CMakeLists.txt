@@ -1,5 +1,5 @@
 # The receiver of the metrics that clients push (KIP-714).
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/client_instances.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_metric_board.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_telemetry.cc

@@ -1,5 +1,5 @@
 # The data of a broker on their way into a cluster, and out of it.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/group_move.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/join_cluster.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/leave_cluster.cc

@@ -1,5 +1,5 @@
 # The metadata log: records, images, and the controller of a single node.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/acls_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_configs_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/change.cc

@@ -1,6 +1,6 @@
 # A member of a cluster, whose controllers decide: its registration, the metadata that it reads, and
 # calls to the controllers and to other brokers.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_lifecycle.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/clean_stop.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_member.cc

@@ -1,5 +1,5 @@
 # Bootstrapping a quorum from existing metadata, and exporting it for Kafka's controllers.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_survey.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/initial_snapshot.cc

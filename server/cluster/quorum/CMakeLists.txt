@@ -1,5 +1,5 @@
 # The controller of a Raft quorum: the replicated state machine, and the active controller.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_probes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_sessions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_core.cc

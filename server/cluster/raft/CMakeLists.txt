@@ -1,7 +1,7 @@
 # Consensus for the controller quorum: etcd's Raft library behind KRaft's view of a log.
 add_subdirectory(go)
 
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/bootstrap.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/committed_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fast_election.cc

@@ -15,25 +15,23 @@ gneiss_library(gneiss_groups
     records/consumer_group_records.cc records/group_records.cc records/group_replay.cc
   DEPS gneiss_java_string gneiss_messages gneiss_frame gneiss_records gneiss_base)
 # A library of its own, since the tools use it too.
-gneiss_library(gneiss_topic_pattern SOURCES protocol/topic_pattern.cc DEPS gneiss_base ${GNEISS_RE2})
+gneiss_library(gneiss_topic_pattern COLD SOURCES protocol/topic_pattern.cc DEPS gneiss_base ${GNEISS_RE2})
 target_link_libraries(gneiss_groups PUBLIC gneiss_topic_pattern)
 target_link_libraries(gneiss_server PUBLIC gneiss_groups)
 
-gneiss_library(gneiss_streams_groups
+gneiss_library(gneiss_streams_groups COLD
   SOURCES
     streams/sticky_task_assignor.cc streams/streams_group.cc streams/streams_group_checks.cc
     streams/streams_group_records.cc streams/streams_group_target.cc streams/streams_group_views.cc
     streams/streams_members.cc streams/streams_topology.cc
   DEPS gneiss_groups gneiss_common)
-target_compile_options(gneiss_streams_groups PRIVATE ${GNEISS_COLD_OPTIONS})
 target_link_libraries(gneiss_server PUBLIC gneiss_streams_groups)
 
-gneiss_library(gneiss_share_groups
+gneiss_library(gneiss_share_groups COLD
   SOURCES
     share/share_assignor.cc share/share_group.cc share/share_group_records.cc
     share/share_state_partitions.cc
   DEPS gneiss_groups)
-target_compile_options(gneiss_share_groups PRIVATE ${GNEISS_COLD_OPTIONS})
 target_link_libraries(gneiss_server PUBLIC gneiss_share_groups)
 
 # The shells: storage, timers, metadata.

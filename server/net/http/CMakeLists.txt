@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The sources that use Beast are adjacent, so that few units of a unity build include it.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/control_client.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_dispatcher.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_exchange.cc
@@ -15,10 +15,10 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/scram_passwords.cc)
 
 # The part that the tools need too.
-gneiss_library(gneiss_http_client
+gneiss_library(gneiss_http_client COLD
   SOURCES http_client.cc http_stream.cc http_url.cc
   DEPS gneiss_asio gneiss_common Boost::url)
-target_link_libraries(gneiss_server PRIVATE gneiss_http_client)
+target_link_libraries(gneiss_server_cold PRIVATE gneiss_http_client)
 
 gneiss_test(server_http_test
   SOURCES http_json_test.cc http_security_test.cc http_server_test.cc http_url_test.cc

@@ -1,9 +1,8 @@
 # Avro schemas: parsing, canonical forms, compatibility, and payloads to JSON and back.
-gneiss_library(gneiss_registry_avro
+gneiss_library(gneiss_registry_avro COLD
   SOURCES avro_schema.cc compatibility.cc decoder.cc encoder.cc parser.cc printer.cc types.cc
           values.cc
   DEPS gneiss_registry_schema)
-target_compile_options(gneiss_registry_avro PRIVATE ${GNEISS_COLD_OPTIONS})
 
 gneiss_test(registry_avro_test SOURCES avro_schema_test.cc DEPS gneiss_registry_avro)
 if(NOT GNEISS_SANITIZE STREQUAL "thread")  # no threads here

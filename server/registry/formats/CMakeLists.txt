@@ -1,3 +1,2 @@
-gneiss_library(gneiss_registry_formats SOURCES formats.cc
+gneiss_library(gneiss_registry_formats COLD SOURCES formats.cc
   DEPS gneiss_registry_avro gneiss_registry_json_schema gneiss_registry_protobuf)
-target_compile_options(gneiss_registry_formats PRIVATE ${GNEISS_COLD_OPTIONS})

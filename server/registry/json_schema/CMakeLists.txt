@@ -1,8 +1,7 @@
-gneiss_library(gneiss_registry_json_schema
+gneiss_library(gneiss_registry_json_schema COLD
   SOURCES comparison.cc comparison_combined.cc comparison_containers.cc decimal.cc json_schema.cc
           keywords.cc loader.cc patterns.cc ref_resolver.cc
   DEPS gneiss_registry_schema ${GNEISS_RE2})
-target_compile_options(gneiss_registry_json_schema PRIVATE ${GNEISS_COLD_OPTIONS})
 
 gneiss_test(registry_json_test SOURCES ../schema/json_test.cc json_schema_test.cc
   DEPS gneiss_registry_json_schema)

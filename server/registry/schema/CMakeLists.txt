@@ -1,4 +1,4 @@
 # What the schema formats share: their interface, their limits and a JSON value.
 gneiss_library(gneiss_registry_schema SOURCES json.cc json_parser.cc schema.cc
   DEPS gneiss_common gneiss_json)
-# Without GNEISS_COLD_OPTIONS: each stored schema passes through this code at startup.
+# Not COLD: each stored schema passes through this code at startup.

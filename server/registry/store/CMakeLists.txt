@@ -4,7 +4,7 @@ gneiss_library(gneiss_registry_store
           queries.cc records.cc registration.cc schema_cache.cc settings.cc state.cc subject.cc
           write_steps.cc
   DEPS gneiss_registry_formats OpenSSL::Crypto)
-# Without GNEISS_COLD_OPTIONS: each stored schema passes through this code at startup.
+# Not COLD: each stored schema passes through this code at startup.
 
 gneiss_test(registry_store_test SOURCES decisions_test.cc simulation_test.cc state_test.cc
   DEPS gneiss_registry_store)

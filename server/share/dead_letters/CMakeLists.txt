@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/dead_letter_batch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/dead_letter_producer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/dead_letter_queue.cc)

@@ -1,5 +1,5 @@
 # Which topics are linked to the upstream cluster: their creation, partitions, configs and promotion.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/copy_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/linked_topics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/promotions.cc

@@ -1,5 +1,5 @@
 # The console's routes for topics, groups and the cluster.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_reader.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_resource.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_diagnosis.cc

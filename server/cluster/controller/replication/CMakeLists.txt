@@ -1,5 +1,5 @@
 # The decisions of a quorum's active controller about brokers and partitions, as pure functions.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_plans.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_plans.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/election_plans.cc
