@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/base/burst_log.h"
 
-#include <system_error>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 
 namespace gneiss::server {
 
@@ -16,15 +15,6 @@ class BurstLog::Registry {
   static Registry& Get() {
     static Registry registry;
     return registry;
-  }
-
-  ~Registry() {
-    {
-      MutexLock lock(mutex_);
-      stopping_ = true;
-    }
-    changed_.NotifyAll();
-    if (thread_.joinable()) thread_.join();
   }
 
   void Add(BurstLog* log) {
@@ -44,7 +34,13 @@ class BurstLog::Registry {
       return true;
     }
     ++log.suppressed_;
-    if (!std::exchange(has_counts_, true)) WakeThread();
+    if (!has_counts_) {
+      const auto log_later = [this] {
+        worker_.Sleep(kInterval);
+        LogCounts();
+      };
+      has_counts_ = worker_.Post(log_later).has_value();  // else the next line tries again
+    }
     return false;
   }
 
@@ -69,32 +65,10 @@ class BurstLog::Registry {
   }
 
  private:
-  void WakeThread() REQUIRES(mutex_) {
-    changed_.NotifyAll();
-    if (stopping_ || thread_.joinable()) return;
-    try {
-      thread_ = std::thread([this] {
-        for (bool goes_on = true; goes_on; LogCounts()) goes_on = AwaitCounts();
-      });
-    } catch (const std::system_error&) {
-      has_counts_ = false;  // so the next suppressed line tries again
-    }
-  }
-
-  // False: the process ends.
-  bool AwaitCounts() {
-    MutexLock lock(mutex_);
-    while (!has_counts_ && !stopping_) changed_.Wait(mutex_);
-    if (!stopping_) changed_.WaitFor(mutex_, kInterval);
-    return !stopping_;
-  }
-
   Mutex mutex_;
-  CondVar changed_;
   std::vector<BurstLog*> logs_ GUARDED_BY(mutex_);
   bool has_counts_ GUARDED_BY(mutex_) = false;
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  Worker worker_{"burst-log"};
 };
 
 BurstLog::BurstLog(const char* file, int line, google::LogSeverity severity, const char* event)

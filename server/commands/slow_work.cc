@@ -31,13 +31,13 @@ SlowWork::SlowWork(Text what, std::function<void(int)> on_signal)
       on_signal_(std::move(on_signal)),
       end_(::eventfd(0, EFD_CLOEXEC)),
       signals_(on_signal_ ? OpenSignals() : -1) {
-  if (end_ >= 0) thread_ = std::thread([this] { Run(); });  // else there are no descriptors left
+  if (end_ >= 0) worker_.Start([this] { Run(); });  // else there are no descriptors left
 }
 
 SlowWork::~SlowWork() {
-  if (!thread_.joinable()) return;
+  if (end_ < 0) return;
   ::eventfd_write(end_, 1);
-  thread_.join();
+  worker_.Stop();
   ::close(end_);
   if (signals_ >= 0) ::close(signals_);
 }

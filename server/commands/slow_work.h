@@ -3,7 +3,8 @@
 
 #include <functional>
 #include <string>
-#include <thread>
+
+#include "protocol/base/worker.h"
 
 namespace gneiss::server {
 
@@ -27,7 +28,7 @@ class SlowWork {
   const std::function<void(int)> on_signal_;
   const int end_;      // becomes readable when the work is done
   const int signals_;  // -1: they are not heard
-  std::thread thread_;
+  Worker worker_{"slow-work"};
 };
 
 }  // namespace gneiss::server

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "protocol/messages/unregister_broker.h"
 
@@ -81,7 +80,8 @@ Status BrokerLifecycle::Register(LastRun last_run) {
                         : "")
                 << " answer=" << ToString(code);
     }
-    if (!Pause(kRegistrationPause)) return Fail(Errc::kShuttingDown, "the broker is shutting down");
+    if (!worker_.Sleep(kRegistrationPause))
+      return Fail(Errc::kShuttingDown, "the broker is shutting down");
   }
 }
 
@@ -130,10 +130,11 @@ std::string BrokerLifecycle::WhyRefused(ErrorCode code) const {
   }
 }
 
-void BrokerLifecycle::Start() { thread_ = std::thread(&BrokerLifecycle::Run, this); }
+void BrokerLifecycle::Start() {
+  worker_.Start([this] { Run(); });
+}
 
 void BrokerLifecycle::Run() {
-  ::pthread_setname_np(::pthread_self(), "heartbeats");
   while (WaitForHeartbeat()) {
     const auto response =
         channel_.Call<BrokerHeartbeatResponse>(MakeHeartbeat(), config_.session_timeout / 2);
@@ -149,7 +150,7 @@ void BrokerLifecycle::Run() {
 
 bool BrokerLifecycle::WaitForHeartbeat() {
   const MutexLock lock(mutex_);
-  while (!stopping_ && !may_go_) {
+  while (!worker_.is_stopping() && !may_go_) {
     const auto left = next_heartbeat_ - Clock::System().Now();
     if (left.count() <= 0) {
       next_heartbeat_ = Clock::System().Now() + config_.heartbeat_interval;
@@ -230,7 +231,7 @@ void BrokerLifecycle::ExplainStaleEpoch() {
 void BrokerLifecycle::NoteSilence(const Error& error) {
   const MutexLock lock(mutex_);
   is_refused_ = false;
-  if (is_heard_ && !stopping_) {
+  if (is_heard_ && !worker_.is_stopping()) {
     LOG(WARNING) << "cluster: no controller is reachable; still serving clients error="
                  << error.detail;
   }
@@ -260,7 +261,7 @@ void BrokerLifecycle::Wish(Wanted wanted) {
 bool BrokerLifecycle::WaitUntilServing(milliseconds time_max) {
   const TimePoint deadline = Clock::System().Now() + time_max;
   const MutexLock lock(mutex_);
-  while (fenced_ && !stopping_) {
+  while (fenced_ && !worker_.is_stopping()) {
     const auto left = deadline - Clock::System().Now();
     if (left.count() <= 0) break;
     changed_.WaitFor(mutex_, left);
@@ -272,7 +273,7 @@ void BrokerLifecycle::Leave(milliseconds time_max) {
   Wish(Wanted::kGone);
   const TimePoint begin = Clock::System().Now();
   const MutexLock lock(mutex_);
-  while (!may_go_ && !stopping_) {
+  while (!may_go_ && !worker_.is_stopping()) {
     // Without controllers nobody else can be made a leader, and they may have been stopped first.
     const auto wait_max = is_heard_ ? time_max : std::min(time_max, kElectionMax);
     const auto left = begin + wait_max - Clock::System().Now();
@@ -284,29 +285,16 @@ void BrokerLifecycle::Leave(milliseconds time_max) {
   }
 }
 
-bool BrokerLifecycle::Pause(milliseconds time) {
-  const TimePoint end = Clock::System().Now() + time;
-  const MutexLock lock(mutex_);
-  while (!stopping_) {
-    const auto left = end - Clock::System().Now();
-    if (left.count() <= 0) return true;
-    changed_.WaitFor(mutex_, left);
-  }
-  return false;
-}
-
 void BrokerLifecycle::BeginStop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.NotifyAll();
+  worker_.RequestStop();
   channel_.Stop();
+  const MutexLock lock(mutex_);
+  changed_.NotifyAll();
 }
 
 void BrokerLifecycle::Stop() {
   BeginStop();
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
 }
 
 std::int64_t BrokerLifecycle::epoch() const {

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "protocol/base/clock.h"
@@ -13,6 +12,7 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
+#include "protocol/base/worker.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/broker_heartbeat.h"
 #include "protocol/messages/broker_registration.h"
@@ -86,7 +86,6 @@ class BrokerLifecycle {
   void ExplainStaleEpoch() EXCLUDES(mutex_);
   void NoteSilence(const Error& error) EXCLUDES(mutex_);
   void SetFenced(bool fenced) REQUIRES(mutex_);
-  bool Pause(std::chrono::milliseconds time) EXCLUDES(mutex_);  // false: Stop was called
 
   const ActiveController& quorum_;
   const QuorumConfig config_;
@@ -102,10 +101,9 @@ class BrokerLifecycle {
   bool may_go_ GUARDED_BY(mutex_) = false;
   bool is_heard_ GUARDED_BY(mutex_) = true;     // by a controller, as far as we know
   bool is_refused_ GUARDED_BY(mutex_) = false;  // the latest heartbeat that failed
-  bool stopping_ GUARDED_BY(mutex_) = false;
   TimePoint next_heartbeat_ GUARDED_BY(mutex_);
-  std::string stale_epoch_cause_;  // as last logged by `thread_`
-  std::thread thread_;
+  std::string stale_epoch_cause_;  // as last logged by `worker_`
+  Worker worker_{"heartbeats"};
 };
 
 }  // namespace gneiss::server

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include <set>
 #include "engine/api/membership.h"
@@ -287,20 +286,16 @@ void ClusterMember::Start() {
   // Whoever follows the metadata deletes what they do not have any more.
   follower_.StayWithLog();
   lifecycle_->Serve();  // before the thread, which may know better
-  thread_ = std::thread(&ClusterMember::Run, this);
-  keeper_ = std::thread(&ClusterMember::KeepImages, this);
+  worker_.Start([this] { Run(); });
+  keeper_.Start([this] { KeepImages(); });
 }
 
 void ClusterMember::Run() {
-  ::pthread_setname_np(::pthread_self(), "metadata");
   while (true) {
     const PauseDetector::Time asked = PauseDetector::Now();
     const Result<MetadataImagePtr> polled = follower_.Poll(kPollMax);
     follower_.TakeRemovedTopics();  // the subscribers see what goes
-    {
-      const MutexLock lock(stop_mutex_);
-      if (stopping_) return;
-    }
+    if (worker_.is_stopping()) return;
     if (!polled) {
       NoteTrouble(polled.error());
     } else if (follower_.is_caught_up()) {  // while the log is read anew, what was known holds
@@ -314,13 +309,13 @@ void ClusterMember::Run() {
 }
 
 void ClusterMember::SetPublishing(std::optional<TimePoint> since) {
-  const MutexLock lock(stop_mutex_);
+  const MutexLock lock(publishing_mutex_);
   publishing_since_ = since;
   if (std::exchange(is_blocked_, false)) lifecycle_->Serve();
 }
 
 void ClusterMember::FenceIfBlocked(std::chrono::nanoseconds time_max) {
-  const MutexLock lock(stop_mutex_);
+  const MutexLock lock(publishing_mutex_);
   if (!publishing_since_ || Clock::System().Now() - *publishing_since_ < time_max) return;
   if (std::exchange(is_blocked_, true)) return;
   lifecycle_->Fence();
@@ -328,17 +323,12 @@ void ClusterMember::FenceIfBlocked(std::chrono::nanoseconds time_max) {
 }
 
 void ClusterMember::KeepImages() {
-  ::pthread_setname_np(::pthread_self(), "kept-metadata");
-  while (true) {
+  do {
     peer_directories_.Update(*image());
-    {
-      const MutexLock lock(kept_mutex_);
-      kept_.Note(image(), Clock::System().Now());
-    }
-    const MutexLock lock(stop_mutex_);
-    if (!stopping_) stop_.WaitFor(stop_mutex_, kKeepInterval);
-    if (stopping_) return;
-  }
+    const MutexLock lock(kept_mutex_);
+    kept_.Note(image(), Clock::System().Now());
+  } while (keeper_.Sleep(kKeepInterval));
+  Checkpoint();
 }
 
 void ClusterMember::Checkpoint() {
@@ -402,24 +392,16 @@ void ClusterMember::NoteTrouble(const Error& error) {
     LOG(ERROR) << "metadata: cannot be read, so this broker stops serving error=" << error.detail;
     lifecycle_->Fence();
   }
-  const MutexLock lock(stop_mutex_);
-  if (!stopping_) stop_.WaitFor(stop_mutex_, kUnreadablePause);
+  worker_.Sleep(kUnreadablePause);
 }
 
 void ClusterMember::Stop() {
-  {
-    const MutexLock lock(stop_mutex_);
-    stopping_ = true;
-  }
-  stop_.NotifyAll();
+  worker_.RequestStop();
   if (lifecycle_ != nullptr) lifecycle_->BeginStop();
   quorum_.Stop();
   follower_.Stop();
-  if (thread_.joinable()) {
-    thread_.join();
-    keeper_.join();
-    Checkpoint();
-  }
+  worker_.Stop();
+  keeper_.Stop();  // checkpoints the last image
   if (directory_reports_ != nullptr) directory_reports_->Stop();
   if (lifecycle_ != nullptr) lifecycle_->Stop();
 }

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <unordered_set>
 #include <vector>
 
@@ -15,6 +14,7 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
+#include "protocol/base/worker.h"
 #include "server/base/loops/pause_detector.h"
 #include "server/cluster/member/broker_lifecycle.h"
 #include "server/cluster/member/directory_reports.h"
@@ -98,14 +98,14 @@ class ClusterMember final : public MetadataSource {
   }
   // Asks to be fenced if one change of the metadata has been in progress for so long, until it is
   // applied. A broker that is blocked there by its disk cannot hand over single partitions.
-  void FenceIfBlocked(std::chrono::nanoseconds time_max) EXCLUDES(stop_mutex_);
+  void FenceIfBlocked(std::chrono::nanoseconds time_max) EXCLUDES(publishing_mutex_);
 
   // A controlled shutdown: leadership moves away, which is applied as any change. Blocks until the
   // controllers are content, or for `time_max`.
   void Leave(std::chrono::milliseconds time_max) { lifecycle_->Leave(time_max); }
   // Brings the metadata checkpoint in the data directory up to date. Blocks.
   void Checkpoint() EXCLUDES(kept_mutex_);
-  void Stop() EXCLUDES(stop_mutex_);
+  void Stop();
 
  private:
   enum class Trouble : std::uint8_t { kNone, kSilence, kUnreadable };
@@ -126,9 +126,9 @@ class ClusterMember final : public MetadataSource {
   // Where partitions lie of which the metadata have changed, or that have moved.
   void ReportPlaces(const MetadataImage& before, const MetadataImage& after);
   std::vector<Uuid> IdsOf(const std::vector<bool>& marked) const;  // of log directories
-  void SetPublishing(std::optional<TimePoint> since) EXCLUDES(stop_mutex_);
+  void SetPublishing(std::optional<TimePoint> since) EXCLUDES(publishing_mutex_);
   void NoteNews();
-  void NoteTrouble(const Error& error) EXCLUDES(stop_mutex_);
+  void NoteTrouble(const Error& error);
 
   const Parts parts_;
   const QuorumConfig& config_;
@@ -152,13 +152,11 @@ class ClusterMember final : public MetadataSource {
   MetadataImagePtr image_ GUARDED_BY(image_mutex_);
   Offset applied_ GUARDED_BY(image_mutex_){-1};  // all subscribers have acted on it
 
-  Mutex stop_mutex_;
-  CondVar stop_;
-  bool stopping_ GUARDED_BY(stop_mutex_) = false;
-  std::optional<TimePoint> publishing_since_ GUARDED_BY(stop_mutex_);
-  bool is_blocked_ GUARDED_BY(stop_mutex_) = false;
-  std::thread thread_;
-  std::thread keeper_;
+  Mutex publishing_mutex_;
+  std::optional<TimePoint> publishing_since_ GUARDED_BY(publishing_mutex_);
+  bool is_blocked_ GUARDED_BY(publishing_mutex_) = false;
+  Worker worker_{"metadata"};
+  Worker keeper_{"kept-metadata"};
 };
 
 }  // namespace gneiss::server

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "protocol/error_codes.h"
 #include "server/metadata/lost_replicas.h"
@@ -60,8 +59,9 @@ DirectoryReports::DirectoryReports(ActiveController& quorum, PeerOptions options
     : self_(self),
       directories_(std::move(directories)),
       epoch_(std::move(epoch)),
-      channel_(quorum, std::move(options)),
-      thread_(&DirectoryReports::Run, this) {}
+      channel_(quorum, std::move(options)) {
+  worker_.Start([this] { Run(); });
+}
 
 DirectoryReports::~DirectoryReports() { Stop(); }
 
@@ -87,7 +87,7 @@ void DirectoryReports::Compare(const MetadataImage& before, const MetadataImage&
     }
     for (const auto& [replica, lies_in] : found.differing) to_report_[replica] = lies_in;
   }
-  changed_.NotifyAll();
+  worker_.Wake();
 }
 
 void DirectoryReports::Judge(const TopicImage& topic, PartitionId id, const LocalReplica& local,
@@ -169,24 +169,27 @@ void DirectoryReports::Log(const Found& found, bool is_of_all) {
 }
 
 void DirectoryReports::Run() {
-  ::pthread_setname_np(::pthread_self(), "directories");
-  while (true) {
+  while (!worker_.is_stopping()) {
     Places places;
     {
       const MutexLock lock(mutex_);
-      while (to_report_.empty() && !stopping_) changed_.Wait(mutex_);
-      if (stopping_) return;
       while (!to_report_.empty() && on_the_way_.size() < kReplicasMax) {
         on_the_way_.insert(to_report_.extract(to_report_.begin()));
       }
       places = on_the_way_;
     }
+    if (places.empty()) {
+      worker_.Wait();
+      continue;
+    }
     const bool is_told = Send(places);
-    const MutexLock lock(mutex_);
-    const Places left = std::exchange(on_the_way_, {});
-    if (is_told) continue;
-    to_report_.insert(left.begin(), left.end());  // what was noted meanwhile is newer and stays
-    if (!stopping_) changed_.WaitFor(mutex_, kRetryPause);
+    {
+      const MutexLock lock(mutex_);
+      const Places left = std::exchange(on_the_way_, {});
+      if (is_told) continue;
+      to_report_.insert(left.begin(), left.end());  // what was noted meanwhile is newer and stays
+    }
+    worker_.WaitFor(kRetryPause);
   }
 }
 
@@ -222,13 +225,9 @@ bool DirectoryReports::Send(const Places& places) {
 }
 
 void DirectoryReports::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.NotifyAll();
+  worker_.RequestStop();
   channel_.Stop();
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
 }
 
 }  // namespace gneiss::server

@@ -7,7 +7,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -15,6 +14,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/uuid.h"
+#include "protocol/base/worker.h"
 #include "protocol/messages/assign_replicas_to_dirs.h"
 #include "server/cluster/member/store_watch.h"
 #include "server/metadata/metadata_image.h"
@@ -94,11 +94,9 @@ class DirectoryReports {
 
   ControllerChannel channel_;
   Mutex mutex_;
-  CondVar changed_;
   Places to_report_ GUARDED_BY(mutex_);
   Places on_the_way_ GUARDED_BY(mutex_);  // told again if that fails, unless it is right by then
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;  // last: it uses all of the above
+  Worker worker_{"directories"};          // last: it uses all of the above
 };
 
 }  // namespace gneiss::server

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "server/cluster/controller/replication/election_plans.h"
 #include "server/metadata/recovery_plan.h"
@@ -46,17 +45,13 @@ void LogEndReporter::Start(MetadataSource& metadata, FindLog find_log) {
   metadata.Subscribe([this, &metadata](const MetadataImage& before, const MetadataImage&) {
     OnChange(before, metadata.image());
   });
-  thread_ = std::thread(&LogEndReporter::Run, this, std::move(find_log));
+  worker_.Start([this, find = std::move(find_log)] { Run(find); });
 }
 
 void LogEndReporter::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.NotifyAll();
+  worker_.RequestStop();
   channel_.Stop();
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
 }
 
 void LogEndReporter::OnChange(const MetadataImage& before, const MetadataImagePtr& after) {
@@ -65,21 +60,14 @@ void LogEndReporter::OnChange(const MetadataImage& before, const MetadataImagePt
       std::ranges::any_of(ChangedTopics(before, *after), HasLeaderlessPartition);
   const MutexLock lock(mutex_);
   applied_ = after;
-  if (!is_relevant) return;
-  is_due_ = true;
-  changed_.NotifyAll();
+  if (is_relevant) worker_.Wake();
 }
 
 void LogEndReporter::Run(const FindLog& find_log) {
-  ::pthread_setname_np(::pthread_self(), "log-ends");
-  for (bool repeats = false;;) {
+  for (bool repeats = false; repeats ? worker_.WaitFor(kLogEndReportInterval) : worker_.Wait();) {
     MetadataImagePtr image;
     {
       const MutexLock lock(mutex_);
-      if (repeats && !is_due_ && !stopping_) changed_.WaitFor(mutex_, kLogEndReportInterval);
-      while (!repeats && !is_due_ && !stopping_) changed_.Wait(mutex_);
-      if (stopping_) return;
-      is_due_ = false;
       image = applied_;
     }
     repeats = Report(*image, find_log);

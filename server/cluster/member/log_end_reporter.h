@@ -5,10 +5,10 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "engine/api/partition_log.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "protocol/messages/gneiss/report_log_ends.h"
 #include "server/cluster/member/replica_catch_up.h"
 #include "server/metadata/metadata_source.h"
@@ -49,11 +49,8 @@ class LogEndReporter {
   const ReplicaCatchUp& catch_up_;
   ControllerChannel channel_;
   Mutex mutex_;
-  CondVar changed_;
   MetadataImagePtr applied_ GUARDED_BY(mutex_);  // the logs have their roles from it
-  bool is_due_ GUARDED_BY(mutex_) = false;
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  Worker worker_{"log-ends"};
 };
 
 }  // namespace gneiss::server

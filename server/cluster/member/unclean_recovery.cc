@@ -6,7 +6,6 @@
 #include <string>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "protocol/base/topic_entry.h"
 #include "protocol/messages/alter_partition_reassignments.h"
@@ -72,17 +71,13 @@ void UncleanRecovery::Start() {
   if (!HasReplacedReplicas(*parts_.metadata.image())) return;
   LOG(WARNING)
       << "a log directory was replaced; its replicas do not lead before they have caught up";
-  thread_ = std::thread(&UncleanRecovery::Run, this);
+  worker_.Start([this] { Run(); });
 }
 
 void UncleanRecovery::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  stop_.NotifyAll();
+  worker_.RequestStop();
   channel_.Stop();
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
 }
 
 bool UncleanRecovery::WithholdsDirectory(const TopicImage& topic, PartitionId id) const {
@@ -96,13 +91,10 @@ bool UncleanRecovery::WithholdsDirectory(const TopicImage& topic, PartitionId id
 }
 
 void UncleanRecovery::Run() {
-  ::pthread_setname_np(::pthread_self(), "recovery");
   for (auto image = parts_.metadata.image(); HasReplacedReplicas(*image);
        image = parts_.metadata.image()) {
     if (IsUnfenced(*image, self_)) Recover(*image);
-    const MutexLock lock(mutex_);
-    if (!stopping_) stop_.WaitFor(mutex_, kRecoveryInterval);
-    if (stopping_) return;
+    if (!worker_.Sleep(kRecoveryInterval)) return;
   }
   LOG(INFO) << "all replicas of the replaced log directory are back in service";
 }

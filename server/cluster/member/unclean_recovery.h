@@ -4,12 +4,12 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/cluster/member/replica_catch_up.h"
 #include "server/config/broker_config.h"
 #include "server/metadata/metadata_source.h"
@@ -80,11 +80,9 @@ class UncleanRecovery {
   ControllerChannel channel_;
   std::atomic<std::uint64_t> changes_ = 0;
   mutable Mutex mutex_;
-  CondVar stop_;
-  bool stopping_ GUARDED_BY(mutex_) = false;
   // Where this broker has the longest log after all, and in which leader epoch that was found.
   std::map<std::pair<Uuid, PartitionId>, LeaderEpoch> longest_here_ GUARDED_BY(mutex_);
-  std::thread thread_;
+  Worker worker_{"recovery"};
 };
 
 }  // namespace gneiss::server

@@ -6,7 +6,6 @@
 #include <string>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "server/cluster/raft/raft_links.h"
 
@@ -49,22 +48,20 @@ Status RaftService::Start(RaftListener& listener) {
   PublishStatus();
   const MutexLock lock(mutex_);
   phase_ = Phase::kRunning;
-  thread_ = std::thread([this] { Run(); });
+  worker_.Start([this] { Run(); });
   return {};
 }
 
 void RaftService::Stop() {
+  bool was_started = false;
   {
     const MutexLock lock(mutex_);
     if (phase_ >= Phase::kStopping) return;
-    phase_ = Phase::kStopping;
+    was_started = std::exchange(phase_, Phase::kStopping) == Phase::kRunning;
   }
   posted_.NotifyOne();
-  if (thread_.joinable()) {
-    thread_.join();
-  } else {
-    voter_.Stop();
-  }
+  worker_.Stop();
+  if (!was_started) voter_.Stop();
   {
     const MutexLock lock(mutex_);
     status_ = voter_.status();
@@ -100,7 +97,6 @@ RaftStatus RaftService::status() const {
 }
 
 void RaftService::Run() {
-  ::pthread_setname_np(::pthread_self(), "raft");
   const Clock& clock = Clock::System();
   TimePoint next_tick = clock.Now();
   TimePoint next_fast_tick = next_tick;

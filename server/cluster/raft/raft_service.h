@@ -3,13 +3,13 @@
 
 #include <functional>
 #include <memory>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "engine/api/quorum_store.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
 #include "server/cluster/raft/raft_voter.h"
 #include "server/net/client/peer_connection.h"
 
@@ -64,7 +64,7 @@ class RaftService {
   void PublishStatus() EXCLUDES(mutex_);
 
   mutable Mutex mutex_;
-  CondVar posted_;
+  CondVar posted_;  // not the worker's Wait: leadership is transferred during the stop
   std::vector<Task> tasks_ GUARDED_BY(mutex_);
   Phase phase_ GUARDED_BY(mutex_) = Phase::kNew;
   bool runs_late_tasks_ GUARDED_BY(mutex_) = false;
@@ -76,7 +76,7 @@ class RaftService {
   std::unique_ptr<engine::QuorumStore> store_;
   const std::unique_ptr<RaftLinks> links_;
   RaftVoter voter_;
-  std::thread thread_;
+  Worker worker_{"raft"};
 };
 
 }  // namespace gneiss::server

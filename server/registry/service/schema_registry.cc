@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/registry/service/schema_registry.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <chrono>
 #include <future>
@@ -55,24 +53,21 @@ SchemaRegistry::~SchemaRegistry() {
 }
 
 void SchemaRegistry::Start() {
-  thread_ = std::thread([this] { Run(); });
+  worker_.Start([this] { Run(); });
 }
 
 void SchemaRegistry::Stop() {
   std::vector<Done> waiters;
   {
     const MutexLock lock(mutex_);
-    is_stopped_ = true;
+    worker_.RequestStop();
     waiters.swap(waiters_);
-    wake_.NotifyAll();
   }
   topic_.Stop();
   for (Done& done : waiters) done(RegistryStopped());
 }
 
-void SchemaRegistry::Join() {
-  if (thread_.joinable()) thread_.join();
-}
+void SchemaRegistry::Join() { worker_.Stop(); }
 
 SchemasPosition SchemaRegistry::position() const {
   const std::shared_lock lock(state_mutex_);
@@ -92,9 +87,9 @@ Status SchemaRegistry::CatchUp() {
 void SchemaRegistry::CatchUpAsync(Done done) {
   {
     const MutexLock lock(mutex_);
-    if (!is_stopped_) {
+    if (!worker_.is_stopping()) {
       waiters_.push_back(std::move(done));
-      wake_.NotifyOne();
+      worker_.Wake();
       return;
     }
   }
@@ -102,14 +97,12 @@ void SchemaRegistry::CatchUpAsync(Done done) {
 }
 
 void SchemaRegistry::Run() {
-  ::pthread_setname_np(::pthread_self(), "schema-registry");
   std::vector<Done> served;  // all came before the fetch began
   while (true) {
     const Status fetched = FetchWithRetries();
     for (Done& done : std::exchange(served, {})) done(fetched);
+    if (!worker_.WaitFor(kSchemasPollInterval)) return;
     const MutexLock lock(mutex_);
-    if (waiters_.empty() && !is_stopped_) wake_.WaitFor(mutex_, kSchemasPollInterval);
-    if (is_stopped_) return;
     served.swap(waiters_);
   }
 }
@@ -129,9 +122,7 @@ Status SchemaRegistry::FetchWithRetries() {
       LOG_EVERY_T(WARNING, 60) << "schema registry: " << fetched.error().detail;
       return fetched;
     }
-    std::this_thread::sleep_for(kSchemasBackoffMax);
-    const MutexLock lock(mutex_);
-    if (is_stopped_) return RegistryStopped();
+    if (!worker_.Sleep(kSchemasBackoffMax)) return RegistryStopped();
   }
 }
 

@@ -7,13 +7,13 @@
 #include <mutex>
 #include <optional>
 #include <shared_mutex>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
 #include "server/registry/service/fair_shared_mutex.h"
 #include "server/registry/service/schemas_topic.h"
 #include "server/registry/store/state.h"
@@ -71,7 +71,7 @@ class SchemaRegistry {
     SchemasPosition position;  // of the state that they were decided against
     bool may_be_appended = false;
     std::optional<LeaderEpoch> appended_in = std::nullopt;
-    std::atomic<bool> is_in_log = false;  // a committed batch has these records; set by thread_
+    std::atomic<bool> is_in_log = false;  // a committed batch has these records; set by worker_
   };
 
   void Run() EXCLUDES(mutex_);
@@ -89,19 +89,17 @@ class SchemaRegistry {
   std::atomic<bool> is_loaded_ = false;
   std::atomic<bool> prepares_topic_ = false;
   std::atomic<bool> needs_topic_ = false;
-  std::optional<TimePoint> failing_since_;  // thread_ only
+  std::optional<TimePoint> failing_since_;  // worker_ only
 
   // Lock order: as declared.
   Mutex write_mutex_;
-  mutable FairSharedMutex state_mutex_;  // of the next two, which only thread_ changes
+  mutable FairSharedMutex state_mutex_;  // of the next two, which only worker_ changes
   State state_;
   SchemasPosition position_;
   Mutex mutex_;
-  CondVar wake_;
   std::vector<Done> waiters_ GUARDED_BY(mutex_);
   std::weak_ptr<Proposal> proposal_ GUARDED_BY(mutex_);
-  bool is_stopped_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  Worker worker_{"schema-registry"};
 };
 
 }  // namespace gneiss::server

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/partitions/key_indexer.h"
 
-#include <pthread.h>
-
 #include <cstdint>
 #include <functional>
 #include <system_error>
@@ -44,17 +42,6 @@ void KeyIndexer::Start() {
   Wake();  // to remove it, if no topic wants it any more
 }
 
-void KeyIndexer::Stop() {
-  std::thread thread;
-  {
-    const MutexLock lock(mutex_);
-    stopped_ = true;
-    thread = std::move(thread_);
-    changed_.NotifyAll();
-  }
-  if (thread.joinable()) thread.join();
-}
-
 void KeyIndexer::OnMetadataChange(const MetadataImage& before, const MetadataImage& after) {
   for (const auto& [type, name] : ChangedConfigs(before, after)) {
     if (type != ConfigResourceType::kTopic) continue;
@@ -68,15 +55,14 @@ void KeyIndexer::OnMetadataChange(const MetadataImage& before, const MetadataIma
 }
 
 void KeyIndexer::Wake() {
-  if (!stopped_ && !thread_.joinable()) thread_ = std::thread(&KeyIndexer::Run, this);
-  changed_.NotifyAll();
+  if (!std::exchange(is_started_, true)) worker_.Start([this] { Run(); });
+  worker_.Wake();
 }
 
 void KeyIndexer::Run() {
-  ::pthread_setname_np(::pthread_self(), "key-index");
   Logs retained;
   TimePoint retry_at{};
-  while (!stopped_) {
+  while (!worker_.is_stopping()) {
     const Logs logs = IndexedLogs();
     if (logs != retained || Clock::System().Now() >= retry_at) {
       if (const Status status = index_->Retain(logs); !status) {
@@ -112,7 +98,7 @@ KeyIndexer::Logs KeyIndexer::IndexedLogs() {
 bool KeyIndexer::Update(const Logs& logs) {
   bool has_more = false;
   for (const auto& log : logs) {
-    if (stopped_) break;
+    if (worker_.is_stopping()) break;
     const TopicPartition& tp = log->topic_partition();
     if (failed_.contains(tp)) continue;
     // The last free space is left to the stores.
@@ -132,9 +118,12 @@ bool KeyIndexer::Update(const Logs& logs) {
 void KeyIndexer::Pause(const Logs& logs) {
   // Idle partitions must not keep a core busy, however many they are.
   const auto interval = kKeyIndexPollInterval * (1 + std::ssize(logs) / 500);
-  const MutexLock lock(mutex_);
-  if (!stopped_) changed_.WaitFor(mutex_, interval);
-  while (!stopped_ && topics_.empty() && logs.empty()) changed_.Wait(mutex_);
+  bool is_unused = false;
+  {
+    const MutexLock lock(mutex_);
+    is_unused = topics_.empty() && logs.empty();
+  }
+  worker_.WaitFor(is_unused ? Worker::Duration::max() : interval);
 }
 
 }  // namespace gneiss::server

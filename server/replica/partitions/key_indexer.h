@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <memory>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "engine/api/engine.h"
 #include "engine/api/key_index.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/metadata/metadata_source.h"
 #include "server/replica/partitions/partition_table.h"
 
@@ -29,10 +28,9 @@ class KeyIndexer {
  public:
   KeyIndexer(const std::filesystem::path& data_dir, const engine::Engine& engine,
              MetadataSource& metadata, const PartitionTable& partitions);
-  ~KeyIndexer() { Stop(); }
 
   void Start();
-  void Stop() EXCLUDES(mutex_);
+  void Stop() { worker_.Stop(); }
 
   engine::KeyIndex& index() const { return *index_; }
 
@@ -53,12 +51,11 @@ class KeyIndexer {
   const PartitionTable& partitions_;
   const std::unique_ptr<engine::KeyIndex> index_;
   std::set<TopicPartition> failed_;  // the thread's: skipped until the next retry
-  std::atomic<bool> stopped_ = false;
 
   Mutex mutex_;
-  CondVar changed_;
   std::set<std::string> topics_ GUARDED_BY(mutex_);
-  std::thread thread_ GUARDED_BY(mutex_);
+  bool is_started_ GUARDED_BY(mutex_) = false;
+  Worker worker_{"key-index"};
 };
 
 }  // namespace gneiss::server

@@ -35,24 +35,21 @@ IsrAnswer AnswerOf(const protocol::AlterPartitionResponse::PartitionData& data) 
 }  // namespace
 
 IsrUpdates::IsrUpdates(ActiveController& quorum, PeerOptions peer, Self self)
-    : self_(std::move(self)), channel_(quorum, std::move(peer)), thread_([this] { Run(); }) {}
-
-IsrUpdates::~IsrUpdates() {
-  Stop();
-  thread_.join();
+    : self_(std::move(self)), channel_(quorum, std::move(peer)) {
+  worker_.Start([this] { Run(); });
 }
+
+IsrUpdates::~IsrUpdates() { Stop(); }
 
 void IsrUpdates::Add(std::shared_ptr<ReplicaSet> set) {
   const MutexLock lock(mutex_);
   waiting_.push_back(std::move(set));
-  changed_.NotifyOne();
+  worker_.Wake();
 }
 
 void IsrUpdates::Stop() {
   channel_.Stop();
-  const MutexLock lock(mutex_);
-  stopped_ = true;
-  changed_.NotifyOne();
+  worker_.RequestStop();
 }
 
 IsrUpdates::Figures IsrUpdates::figures() const {
@@ -68,27 +65,20 @@ void IsrUpdates::Run() {
     for (const std::shared_ptr<ReplicaSet>& set : sets) {
       if (auto proposal = set->proposal()) asked.push_back({set, std::move(*proposal)});
     }
-    if (!asked.empty() && !Ask(asked)) Pause();
+    if (!asked.empty() && !Ask(asked)) worker_.Sleep(kPauseAfterFailure);
   }
 }
 
 std::vector<std::shared_ptr<ReplicaSet>> IsrUpdates::Take() {
-  const MutexLock lock(mutex_);
-  while (waiting_.empty() && !stopped_) changed_.Wait(mutex_);
-  if (stopped_) return {};
-  std::vector<std::shared_ptr<ReplicaSet>> sets = std::exchange(waiting_, {});
+  std::vector<std::shared_ptr<ReplicaSet>> sets;
+  while (sets.empty() && worker_.Wait()) {
+    const MutexLock lock(mutex_);
+    sets.swap(waiting_);
+  }
   std::ranges::sort(sets);  // one may have had two proposals, one after the other
   const auto again = std::ranges::unique(sets);
   sets.erase(again.begin(), again.end());
   return sets;
-}
-
-void IsrUpdates::Pause() {
-  const TimePoint end = Clock::System().Now() + kPauseAfterFailure;
-  const MutexLock lock(mutex_);
-  for (TimePoint now = Clock::System().Now(); now < end && !stopped_; now = Clock::System().Now()) {
-    static_cast<void>(changed_.WaitFor(mutex_, end - now));
-  }
 }
 
 IsrUpdates::Request IsrUpdates::MakeRequest(const std::vector<Asked>& asked) const {

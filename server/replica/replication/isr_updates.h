@@ -5,12 +5,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "protocol/messages/alter_partition.h"
 #include "server/net/client/controller_channel.h"
 #include "server/replica/replication/replica_set.h"
@@ -56,7 +56,6 @@ class IsrUpdates {
   void Run();
   // Waits for sets with proposals; none when it is to stop.
   std::vector<std::shared_ptr<ReplicaSet>> Take() EXCLUDES(mutex_);
-  void Pause() EXCLUDES(mutex_);
   Request MakeRequest(const std::vector<Asked>& asked) const;
   // False: some have to be asked for again.
   bool Ask(const std::vector<Asked>& asked);
@@ -69,10 +68,8 @@ class IsrUpdates {
   std::atomic<std::uint64_t> shrinks_ = 0;
   std::atomic<std::uint64_t> refused_ = 0;
   Mutex mutex_;
-  CondVar changed_;
   std::vector<std::shared_ptr<ReplicaSet>> waiting_ GUARDED_BY(mutex_);
-  bool stopped_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  Worker worker_{"isr-updates"};
 };
 
 }  // namespace gneiss::server

@@ -10,20 +10,14 @@ constexpr std::chrono::seconds kLookInterval{1};
 
 }  // namespace
 
-LedPartitions::LedPartitions(Options options)
-    : options_(std::move(options)), thread_([this] { Run(); }) {}
-
-LedPartitions::~LedPartitions() {
-  Stop();
-  thread_.join();
+LedPartitions::LedPartitions(Options options) : options_(std::move(options)) {
+  worker_.Start([this] { Run(); });
 }
 
+LedPartitions::~LedPartitions() { Stop(); }
+
 void LedPartitions::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopped_ = true;
-    changed_.NotifyAll();
-  }
+  worker_.RequestStop();
   for (const std::shared_ptr<ReplicaSet>& set : All()) set->Resign();
 }
 
@@ -51,7 +45,7 @@ std::shared_ptr<ReplicaSet> LedPartitions::BecomeLeader(const Partition& partiti
     set->SetThrottled(throttled);
     const MutexLock lock(mutex_);
     sets_[key] = set;
-    changed_.NotifyAll();
+    worker_.Wake();
     return set;
   }
   if (set != nullptr) {
@@ -90,18 +84,11 @@ bool LedPartitions::Fetches(BrokerId replica, const Uuid& topic_id, PartitionId 
 }
 
 void LedPartitions::Run() {
-  while (true) {
-    {
-      const MutexLock lock(mutex_);
-      while (sets_.empty() && !stopped_) changed_.Wait(mutex_);
-      const TimePoint next = Clock::System().Now() + kLookInterval;
-      for (TimePoint now; !stopped_ && (now = Clock::System().Now()) < next;) {
-        static_cast<void>(changed_.WaitFor(mutex_, next - now));
-      }
-      if (stopped_) return;
-    }
+  while (worker_.Sleep(kLookInterval)) {
+    const Sets sets = All();
     // The sets are asked without our mutex: those who lead and forget need not wait for all.
-    for (const std::shared_ptr<ReplicaSet>& set : All()) set->MaybeShrinkIsr(Clock::System().Now());
+    for (const std::shared_ptr<ReplicaSet>& set : sets) set->MaybeShrinkIsr(Clock::System().Now());
+    if (sets.empty()) worker_.Wait();
   }
 }
 

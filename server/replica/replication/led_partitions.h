@@ -6,13 +6,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/uuid.h"
+#include "protocol/base/worker.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/replica/replication/replica_set.h"
 
@@ -66,10 +66,8 @@ class LedPartitions {
 
   const Options options_;
   mutable Mutex mutex_;
-  CondVar changed_;
   std::map<Key, std::shared_ptr<ReplicaSet>> sets_ GUARDED_BY(mutex_);
-  bool stopped_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  Worker worker_{"isr-expiration"};
 };
 
 }  // namespace gneiss::server

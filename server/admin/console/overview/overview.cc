@@ -79,27 +79,16 @@ void Overview::AddRoutes(ConsoleRoutes& routes) {
 }
 
 void Overview::Start(const Broker& broker, std::vector<const LoopMetrics*> loops) {
-  sampler_ = std::thread([this, &broker, loops = std::move(loops)] {
+  worker_.Start([this, &broker, loops = std::move(loops)] {
     do {
       history_.Add(ReadCounters(broker, loops));
-    } while (WaitForNextSample());
+    } while (worker_.Sleep(kSampleInterval));
   });
 }
 
 void Overview::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  stop_requested_.NotifyOne();
-  if (sampler_.joinable()) sampler_.join();
+  worker_.Stop();
   quorum_.Join();
-}
-
-bool Overview::WaitForNextSample() {
-  const MutexLock lock(mutex_);
-  if (!stopping_) stop_requested_.WaitFor(mutex_, kSampleInterval);
-  return !stopping_;
 }
 
 }  // namespace gneiss::server::console

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <thread>
 #include <vector>
 
-#include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/admin/console/console_routes.h"
 #include "server/admin/console/overview/history.h"
 #include "server/admin/console/overview/quorum_probe.h"
@@ -22,18 +21,13 @@ class Overview {
   void AddRoutes(ConsoleRoutes& routes);
   // The broker's parts and `loops` stay valid until Stop returns.
   void Start(const Broker& broker, std::vector<const LoopMetrics*> loops);
-  void Stop() EXCLUDES(mutex_);
+  void Stop();
 
  private:
-  bool WaitForNextSample() EXCLUDES(mutex_);
-
   History history_;
   QuorumProbe quorum_;
   StallTracker stalls_;
-  Mutex mutex_;
-  CondVar stop_requested_;
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread sampler_;
+  Worker worker_{"console-history"};
 };
 
 }  // namespace gneiss::server::console

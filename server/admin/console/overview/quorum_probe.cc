@@ -46,21 +46,18 @@ boost::json::value QuorumJson(const InternalClient& kafka) {
 
 boost::json::value QuorumProbe::Describe(const InternalClient& kafka) {
   const Attempt attempt = CurrentAttempt(kafka);
+  if (!attempt.response.valid()) return nullptr;
   if (attempt.response.wait_until(attempt.deadline) != std::future_status::ready) return nullptr;
   return attempt.response.get();
-}
-
-void QuorumProbe::Join() {
-  const MutexLock lock(mutex_);
-  if (attempt_.response.valid()) attempt_.response.wait();
 }
 
 QuorumProbe::Attempt QuorumProbe::CurrentAttempt(const InternalClient& kafka) {
   const MutexLock lock(mutex_);
   if (!attempt_.response.valid() ||
       attempt_.response.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
-    attempt_ = {std::async(std::launch::async, QuorumJson, kafka).share(),
-                Clock::System().Now() + kQuorumWaitMax};
+    std::packaged_task<boost::json::value()> call([kafka] { return QuorumJson(kafka); });
+    attempt_ = {call.get_future().share(), Clock::System().Now() + kQuorumWaitMax};
+    if (!worker_.Post(std::move(call))) attempt_ = {};
   }
   return attempt_;
 }

@@ -7,6 +7,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/admin/client/internal_client.h"
 
 namespace gneiss::server::console {
@@ -19,7 +20,7 @@ class QuorumProbe {
   // REQUIRES: the caller may describe the cluster, because concurrent callers share the response.
   boost::json::value Describe(const InternalClient& kafka) EXCLUDES(mutex_);
   // Waits for the request in flight, which ends at once if its RequestSender has stopped.
-  void Join() EXCLUDES(mutex_);
+  void Join() { worker_.Stop(); }
 
  private:
   struct Attempt {
@@ -31,6 +32,7 @@ class QuorumProbe {
 
   Mutex mutex_;
   Attempt attempt_ GUARDED_BY(mutex_);
+  Worker worker_{"console-quorum", {.idle_max = {}}};
 };
 
 }  // namespace gneiss::server::console
