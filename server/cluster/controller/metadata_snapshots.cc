@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/metadata/metadata_records.h"
@@ -26,17 +25,11 @@ constexpr std::size_t kRecordBytesMin = std::size_t{64} << 10;
 }  // namespace
 
 MetadataSnapshots::MetadataSnapshots(engine::MetadataLog& log, Limits limits)
-    : log_(log), limits_(limits), thread_(&MetadataSnapshots::Run, this) {}
-
-MetadataSnapshots::~MetadataSnapshots() { Stop(); }
-
-void MetadataSnapshots::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.NotifyAll();
-  if (thread_.joinable()) thread_.join();
+    : log_(log), limits_(limits) {
+  worker_.Start([this] {
+    while (worker_.Wait(DueAt())) WriteWhileDue();
+    WriteWhileDue();
+  });
 }
 
 void MetadataSnapshots::Begin(Replayed replayed) {
@@ -54,7 +47,7 @@ void MetadataSnapshots::Note(MetadataImagePtr image, std::size_t bytes,
   removed_.insert(removed.begin(), removed.end());
   if (bytes_ == 0) since_ = TimePoint::clock::now();
   bytes_ += bytes;
-  wake_.NotifyAll();
+  worker_.Wake();
 }
 
 bool MetadataSnapshots::IsRemoved(const Uuid& topic_id) const {
@@ -67,18 +60,9 @@ void MetadataSnapshots::SetMayHold(MayHold may_hold) {
   may_hold_ = std::move(may_hold);
 }
 
-void MetadataSnapshots::Run() {
-  ::pthread_setname_np(::pthread_self(), "meta-snapshots");
-  for (;;) {
-    Job job;
-    {
-      const MutexLock lock(mutex_);
-      while (!IsDue()) {
-        if (stopping_) return;
-        WaitForWork();
-      }
-      job = TakeJob();
-    }
+void MetadataSnapshots::WriteWhileDue() {
+  while (DueAt() <= TimePoint::clock::now()) {
+    Job job = TakeJob();
     const auto obsolete = std::ranges::partition(
         job.removed, [&](const Uuid& id) { return !job.may_hold || job.may_hold(id); });
     const Result<std::size_t> written = Write(*job.image, {job.removed.begin(), obsolete.begin()});
@@ -86,27 +70,18 @@ void MetadataSnapshots::Run() {
   }
 }
 
-bool MetadataSnapshots::IsDue() const {
-  if (bytes_ == 0) return false;
-  const TimePoint now = TimePoint::clock::now();
-  if (now < retry_at_) return false;
+TimePoint MetadataSnapshots::DueAt() const {
+  const MutexLock lock(mutex_);
+  if (bytes_ == 0) return TimePoint::max();
   const std::size_t worthwhile = std::max(kRecordBytesMin, kRecordsPerSnapshot * snapshot_bytes_);
-  if (bytes_ >= std::min(limits_.record_bytes, worthwhile)) return true;
-  return limits_.interval.count() > 0 && now - since_ >= limits_.interval;
-}
-
-void MetadataSnapshots::WaitForWork() {
-  const TimePoint now = TimePoint::clock::now();
-  if (bytes_ > 0 && now < retry_at_) {
-    wake_.WaitFor(mutex_, retry_at_ - now);
-  } else if (bytes_ > 0 && limits_.interval.count() > 0) {
-    wake_.WaitFor(mutex_, limits_.interval - (now - since_));
-  } else {
-    wake_.Wait(mutex_);
-  }
+  if (bytes_ >= std::min(limits_.record_bytes, worthwhile)) return retry_at_;
+  const auto longest = std::chrono::floor<std::chrono::milliseconds>(TimePoint::max() - since_);
+  if (limits_.interval.count() <= 0 || limits_.interval >= longest) return TimePoint::max();
+  return std::max(retry_at_, since_ + limits_.interval);
 }
 
 MetadataSnapshots::Job MetadataSnapshots::TakeJob() {
+  const MutexLock lock(mutex_);
   since_ = TimePoint::clock::now();  // what comes from now on is not in it
   return {.image = image_,
           .removed = {removed_.begin(), removed_.end()},

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <functional>
 #include <span>
-#include <thread>
 #include <unordered_set>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
+#include "protocol/base/worker.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
@@ -38,7 +38,6 @@ class MetadataSnapshots {
 
   // `log` outlives it.
   MetadataSnapshots(engine::MetadataLog& log, Limits limits);
-  ~MetadataSnapshots();  // as Stop
   MetadataSnapshots(const MetadataSnapshots&) = delete;
   MetadataSnapshots& operator=(const MetadataSnapshots&) = delete;
 
@@ -64,8 +63,8 @@ class MetadataSnapshots {
   using MayHold = std::function<bool(const Uuid&)>;
   void SetMayHold(MayHold may_hold) EXCLUDES(mutex_);
 
-  // Writes what is due, then ends the thread.
-  void Stop() EXCLUDES(mutex_);
+  // Writes what is due, then ends the thread. So does the destructor.
+  void Stop() EXCLUDES(mutex_) { worker_.Stop(); }
 
  private:
   struct Job {
@@ -75,10 +74,9 @@ class MetadataSnapshots {
     MayHold may_hold;
   };
 
-  void Run();
-  bool IsDue() const REQUIRES(mutex_);
-  void WaitForWork() REQUIRES(mutex_);
-  Job TakeJob() REQUIRES(mutex_);
+  void WriteWhileDue() EXCLUDES(mutex_);
+  TimePoint DueAt() const EXCLUDES(mutex_);
+  Job TakeJob() EXCLUDES(mutex_);
   // Returns the bytes of its records.
   Result<std::size_t> Write(const MetadataImage& image, std::span<const Uuid> removed);
   void Finish(const Job& job, const Result<std::size_t>& written, std::span<const Uuid> obsolete)
@@ -88,7 +86,6 @@ class MetadataSnapshots {
   const Limits limits_;
 
   mutable Mutex mutex_;
-  CondVar wake_;
   MetadataImagePtr image_ GUARDED_BY(mutex_);
   std::unordered_set<Uuid> removed_ GUARDED_BY(mutex_);
   MayHold may_hold_ GUARDED_BY(mutex_);
@@ -96,8 +93,7 @@ class MetadataSnapshots {
   std::size_t snapshot_bytes_ GUARDED_BY(mutex_) = 0;  // of the last one
   TimePoint since_ GUARDED_BY(mutex_);                 // the oldest of them came not before
   TimePoint retry_at_ GUARDED_BY(mutex_);              // after a failure
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;  // last: it uses all of the above
+  Worker worker_{"meta-snapshots"};
 };
 
 }  // namespace gneiss::server

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "server/cluster/controller/replication/controller_plans.h"
 #include "server/metadata/metadata_version.h"
@@ -44,15 +43,8 @@ ControllerRegistrar::ControllerRegistrar(BrokerId self,
   options_.timeout = kRegistrationCallMax;
 }
 
-void ControllerRegistrar::Start() { thread_ = std::thread(&ControllerRegistrar::Run, this); }
-
-void ControllerRegistrar::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.NotifyAll();
-  if (thread_.joinable()) thread_.join();
+void ControllerRegistrar::Start() {
+  worker_.Start([this] { Run(); });
 }
 
 void ControllerRegistrar::OnImage(const MetadataImage& image) {
@@ -61,26 +53,19 @@ void ControllerRegistrar::OnImage(const MetadataImage& image) {
       image.FeatureLevel(kMetadataVersionFeature) >= kControllerRegistrationSince &&
       (found == image.controllers().end() ||
        found->second.incarnation_id != request_.incarnation_id);
-  const MutexLock lock(mutex_);
-  if (!std::exchange(is_needed_, is_needed) && is_needed) changed_.NotifyAll();
+  if (!is_needed_.exchange(is_needed) && is_needed) worker_.Wake();
 }
 
 void ControllerRegistrar::Run() {
-  ::pthread_setname_np(::pthread_self(), "registrar");
-  while (true) {
-    {
-      const MutexLock lock(mutex_);
-      while (!is_needed_ && !stopping_) changed_.Wait(mutex_);
-      if (stopping_) return;
-    }
+  std::chrono::milliseconds retry{0};
+  while (is_needed_ ? worker_.WaitFor(retry) : worker_.Wait()) {
+    if (!is_needed_) continue;
     const Status sent = Register();
     const bool is_rejected = !sent && sent.error().code == Errc::kInvalidArgument;
     if (is_rejected) {
       LOG_EVERY_T(WARNING, 60) << "controller: registration failed error=" << sent.error().detail;
     }
-    const MutexLock lock(mutex_);
-    if (!stopping_)
-      changed_.WaitFor(mutex_, is_rejected ? kRejectedRegistrationRetry : kRegistrationRetry);
+    retry = is_rejected ? kRejectedRegistrationRetry : kRegistrationRetry;
   }
 }
 

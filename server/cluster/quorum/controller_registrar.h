@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <functional>
-#include <thread>
 #include <vector>
 
-#include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "protocol/messages/controller_registration.h"
 #include "server/cluster/raft/raft_service.h"
 #include "server/config/broker_config.h"
@@ -25,25 +25,21 @@ class ControllerRegistrar {
   // `raft` outlives it.
   ControllerRegistrar(BrokerId self, const std::vector<ListenerConfig>& listeners,
                       PeerOptions options, const RaftService& raft, SubmitLocally submit_locally);
-  ~ControllerRegistrar() { Stop(); }
 
   void Start();
-  void Stop() EXCLUDES(mutex_);
-  void OnImage(const MetadataImage& image) EXCLUDES(mutex_);
+  void Stop() { worker_.Stop(); }
+  void OnImage(const MetadataImage& image);
 
  private:
-  void Run() EXCLUDES(mutex_);
+  void Run();
   Status Register();
 
   const protocol::ControllerRegistrationRequest request_;
   PeerOptions options_;
   const RaftService& raft_;
   const SubmitLocally submit_locally_;
-  Mutex mutex_;
-  CondVar changed_;
-  bool is_needed_ GUARDED_BY(mutex_) = false;
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  std::atomic<bool> is_needed_ = false;
+  Worker worker_{"registrar"};
 };
 
 }  // namespace gneiss::server

@@ -87,10 +87,6 @@ Result<std::unique_ptr<HttpSecurity>> HttpSecurity::Read(Parts parts) {
   return security;
 }
 
-HttpSecurity::~HttpSecurity() {
-  if (renewal_.joinable()) renewal_.join();
-}
-
 Result<ListenerConfig> HttpSecurity::PortIn(const ConfigMap& settings) const {
   ListenerConfig port;
   port.name = listener_name();
@@ -120,23 +116,29 @@ Status HttpSecurity::Check(const ConfigMap& settings) const {
 }
 
 std::shared_ptr<const TlsContext> HttpSecurity::tls() {
+  if (const auto renewal = StartRenewalIfDue(); renewal.valid()) renewal.wait_for(kRenewalWaitMax);
+  const MutexLock lock(mutex_);
+  return security_.tls;
+}
+
+std::future<void> HttpSecurity::StartRenewalIfDue() {
   const MutexLock lock(mutex_);
   const TimePoint now = parts_.clock.Now();
-  if (is_renewing_) return security_.tls;
+  if (is_renewing_) return {};
   const bool data_has_opened = !has_seen_data_ && parts_.image() != nullptr;
   has_seen_data_ = has_seen_data_ || data_has_opened;
-  if (!data_has_opened && now - checked_ < limits::kCertificateCheckInterval) return security_.tls;
+  if (!data_has_opened && now - checked_ < limits::kCertificateCheckInterval) return {};
   checked_ = now;
   ConfigMap settings = parts_.settings();
-  if (settings == settings_ && !security_.NeedsRenewal()) return security_.tls;
-  if (renewal_.joinable()) renewal_.join();  // it has ended
-  renewal_ = std::thread(&HttpSecurity::Renew, this, std::move(settings));
-  is_renewing_ = true;
-  const TimePoint give_up = Clock::System().Now() + kRenewalWaitMax;
-  while (is_renewing_ && Clock::System().Now() < give_up) {
-    renewed_.WaitFor(mutex_, kRenewalWaitMax);
-  }
-  return security_.tls;
+  if (settings == settings_ && !security_.NeedsRenewal()) return {};
+  std::promise<void> renewed;
+  std::future<void> renewal = renewed.get_future();
+  auto renew = [this, settings = std::move(settings), renewed = std::move(renewed)]() mutable {
+    Renew(std::move(settings));
+    renewed.set_value();
+  };
+  is_renewing_ = worker_.Start(std::move(renew));
+  return renewal;
 }
 
 void HttpSecurity::Renew(ConfigMap settings) {
@@ -157,7 +159,6 @@ void HttpSecurity::Renew(ConfigMap settings) {
         << renewed.error().detail;
   }
   is_renewing_ = false;
-  renewed_.NotifyAll();
 }
 
 ListenerSecurity HttpSecurity::Current() const {

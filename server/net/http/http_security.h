@@ -2,13 +2,14 @@
 #pragma once
 
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
 #include "server/config/authorizer_config.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_config.h"
@@ -25,7 +26,7 @@ inline constexpr char kHttpListener[] = "HTTP";
 // HttpSecurity protects the HTTP port as its security protocol says, with the settings, users and
 // ACLs of the broker. Users of PLAIN and SCRAM come by basic authentication, OAUTHBEARER's with a
 // bearer token. While it runs, the port can gain TLS or authentication but never lose them.
-// Threads: any, except the destructor.
+// Threads: any, except the destructor, which waits for settings that are being read.
 class HttpSecurity {
  public:
   struct Parts {
@@ -42,9 +43,6 @@ class HttpSecurity {
   };
   // An error is a sentence for an operator.
   static Result<std::unique_ptr<HttpSecurity>> Read(Parts parts);
-  ~HttpSecurity();  // waits for settings that are being read
-  HttpSecurity(const HttpSecurity&) = delete;
-  HttpSecurity& operator=(const HttpSecurity&) = delete;
 
   // Of the next connection; null: plain text. Looks from time to time whether settings or their
   // files have changed. While an issuer of tokens does not answer, what was there before holds.
@@ -66,6 +64,8 @@ class HttpSecurity {
   // The port as a listener, with no less protection than it has.
   Result<ListenerConfig> PortIn(const ConfigMap& settings) const EXCLUDES(mutex_);
   Result<ListenerSecurity> ReadFrom(const ConfigMap& settings) const EXCLUDES(mutex_);
+  // Not valid if no renewal has been started.
+  std::future<void> StartRenewalIfDue() EXCLUDES(mutex_);
   void Renew(ConfigMap settings) EXCLUDES(mutex_);
   ListenerSecurity Current() const EXCLUDES(mutex_);
 
@@ -77,8 +77,7 @@ class HttpSecurity {
   TimePoint checked_ GUARDED_BY(mutex_){};         // when both were last looked at
   bool has_seen_data_ GUARDED_BY(mutex_) = false;  // and with it the dynamic settings
   bool is_renewing_ GUARDED_BY(mutex_) = false;
-  CondVar renewed_;
-  std::thread renewal_;  // the last one
+  Worker worker_{"http-security", {.idle_max = Worker::Duration(0)}};
 };
 
 }  // namespace gneiss::server

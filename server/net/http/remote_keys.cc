@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "server/net/http/http_client.h"
 
@@ -20,15 +19,6 @@ Result<std::string> FetchKeys(const KeysAddress& address) {
 }
 
 }  // namespace
-
-RemoteKeys::~RemoteKeys() {
-  {
-    const MutexLock lock(mutex_);
-    stops_ = true;
-  }
-  changed_.NotifyAll();
-  if (thread_.joinable()) thread_.join();
-}
 
 std::shared_ptr<RemoteKeys::Source> RemoteKeys::Find(const KeysAddress& address) {
   const auto found = std::ranges::find_if(sources_, [&](const std::shared_ptr<Source>& source) {
@@ -60,8 +50,8 @@ Result<std::shared_ptr<const BearerTokens>> RemoteKeys::Fetch(const KeysAddress&
       BearerTokens::Make(source->keys, std::move(rules), std::move(on_unknown_key)));
   source->readers.push_back(tokens);
   if (std::ranges::find(sources_, source) == sources_.end()) sources_.push_back(source);
-  if (!thread_.joinable()) thread_ = std::thread(&RemoteKeys::Run, this);
-  changed_.NotifyAll();
+  if (!is_started_) is_started_ = worker_.Start([this] { Run(); });
+  worker_.Wake();
   return tokens;
 }
 
@@ -69,31 +59,23 @@ void RemoteKeys::AskSoon(const std::weak_ptr<Source>& source) {
   const MutexLock lock(mutex_);
   if (const std::shared_ptr<Source> known = source.lock()) {
     known->next = std::min(known->next, known->asked + kAskedForIntervalMin);
-    changed_.NotifyAll();
+    worker_.Wake();
   }
 }
 
 void RemoteKeys::Run() {
-  ::pthread_setname_np(::pthread_self(), "token-keys");
-  while (const std::shared_ptr<Source> due = AwaitDue()) {
+  while (worker_.Wait(NextTime())) {
+    const std::shared_ptr<Source> due = TakeDue(Clock::System().Now());
+    if (due == nullptr) continue;
     const Result<std::string> keys = FetchKeys(due->address);  // which never changes
     const MutexLock lock(mutex_);
     Renew(*due, keys);
   }
 }
 
-std::shared_ptr<RemoteKeys::Source> RemoteKeys::AwaitDue() {
-  const MutexLock lock(mutex_);
-  while (!stops_) {
-    const TimePoint now = Clock::System().Now();
-    if (std::shared_ptr<Source> due = TakeDue(now)) return due;
-    changed_.WaitFor(mutex_, NextTime() - now);
-  }
-  return nullptr;
-}
-
 // Drops what nobody needs any more.
 std::shared_ptr<RemoteKeys::Source> RemoteKeys::TakeDue(TimePoint now) {
+  const MutexLock lock(mutex_);
   std::erase_if(sources_, [](const std::shared_ptr<Source>& source) {
     std::erase_if(source->readers, [](const auto& reader) { return reader.expired(); });
     return source->readers.empty();
@@ -103,7 +85,8 @@ std::shared_ptr<RemoteKeys::Source> RemoteKeys::TakeDue(TimePoint now) {
   return due == sources_.end() ? nullptr : *due;
 }
 
-TimePoint RemoteKeys::NextTime() const {
+TimePoint RemoteKeys::NextTime() {
+  const MutexLock lock(mutex_);
   constexpr std::chrono::hours kLongest{1};
   TimePoint next = Clock::System().Now() + kLongest;
   for (const std::shared_ptr<Source>& source : sources_) next = std::min(next, source->next);

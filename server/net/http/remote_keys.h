@@ -4,13 +4,13 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
 #include "server/security/bearer_tokens.h"
 #include "server/security/sasl_settings.h"
 
@@ -21,14 +21,9 @@ namespace gneiss::server {
 // the keys that are there count.
 //
 // It has a thread of its own from the first Fetch on, so that nobody who logs in waits for an
-// issuer. Threads: any, except the destructor.
+// issuer. Threads: any, except the destructor, which waits for a request in flight.
 class RemoteKeys {
  public:
-  RemoteKeys() = default;
-  ~RemoteKeys();  // waits for an answer that is under way
-  RemoteKeys(const RemoteKeys&) = delete;
-  RemoteKeys& operator=(const RemoteKeys&) = delete;
-
   // As FetchTokens. What another listener, or an earlier reading of the settings, has fetched from
   // there is not asked for again.
   Result<std::shared_ptr<const BearerTokens>> Fetch(const KeysAddress& address, TokenRules rules)
@@ -47,17 +42,14 @@ class RemoteKeys {
   std::shared_ptr<Source> Find(const KeysAddress& address) REQUIRES(mutex_);
   void AskSoon(const std::weak_ptr<Source>& source) EXCLUDES(mutex_);
   void Run() EXCLUDES(mutex_);
-  // Null: it is to end.
-  std::shared_ptr<Source> AwaitDue() EXCLUDES(mutex_);
-  std::shared_ptr<Source> TakeDue(TimePoint now) REQUIRES(mutex_);
-  TimePoint NextTime() const REQUIRES(mutex_);
+  std::shared_ptr<Source> TakeDue(TimePoint now) EXCLUDES(mutex_);
+  TimePoint NextTime() EXCLUDES(mutex_);
   void Renew(Source& source, const Result<std::string>& keys) REQUIRES(mutex_);
 
   Mutex mutex_;
-  CondVar changed_;
   std::vector<std::shared_ptr<Source>> sources_ GUARDED_BY(mutex_);
-  bool stops_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  bool is_started_ GUARDED_BY(mutex_) = false;
+  Worker worker_{"token-keys"};
 };
 
 }  // namespace gneiss::server
