@@ -3,7 +3,6 @@
 
 #include "server/base/loops/await_callback.h"
 #include "server/controller_server/controller_server.h"
-#include "server/handlers/common/from_client.h"
 
 namespace gneiss::server {
 namespace {
@@ -15,10 +14,6 @@ asio::awaitable<Response> AskRaft(const RequestContext& ctx, Request request) {
     raft->Handle(std::move(request), RaftResponder<Response>(std::move(done)));
   };
   return AwaitCallback<Response>(std::move(start));
-}
-
-QuorumController& QuorumControllerOf(const RequestContext& ctx) {
-  return ControllerServerOf(ctx).controller();
 }
 
 }  // namespace
@@ -47,42 +42,6 @@ boost::asio::awaitable<protocol::RaftExchangeResponse> ServeClusterAction(
     response.checkpoint_offset = checkpoint.offset.value();
   }
   co_return response;
-}
-
-boost::asio::awaitable<protocol::BrokerHeartbeatResponse> ServeClusterAction(
-    RequestContext& ctx, protocol::BrokerHeartbeatRequest request) {
-  return QuorumControllerOf(ctx).BrokerHeartbeat(FromClient(ctx), std::move(request),
-                                                 ctx.connection_lifetime());
-}
-
-boost::asio::awaitable<protocol::AlterPartitionResponse> ServeClusterAction(
-    RequestContext& ctx, protocol::AlterPartitionRequest request) {
-  return QuorumControllerOf(ctx).AlterPartition(FromClient(ctx), std::move(request));
-}
-
-boost::asio::awaitable<protocol::BrokerRegistrationResponse> ServeClusterAction(
-    RequestContext& ctx, protocol::BrokerRegistrationRequest request) {
-  return QuorumControllerOf(ctx).BrokerRegistration(FromClient(ctx), std::move(request));
-}
-
-boost::asio::awaitable<protocol::AllocateProducerIdsResponse> ServeClusterAction(
-    RequestContext& ctx, protocol::AllocateProducerIdsRequest request) {
-  return QuorumControllerOf(ctx).AllocateProducerIds(FromClient(ctx), std::move(request));
-}
-
-boost::asio::awaitable<protocol::ControllerRegistrationResponse> ServeClusterAction(
-    RequestContext& ctx, protocol::ControllerRegistrationRequest request) {
-  return QuorumControllerOf(ctx).ControllerRegistration(FromClient(ctx), std::move(request));
-}
-
-boost::asio::awaitable<protocol::AssignReplicasToDirsResponse> ServeClusterAction(
-    RequestContext& ctx, protocol::AssignReplicasToDirsRequest request) {
-  return QuorumControllerOf(ctx).AssignReplicasToDirs(FromClient(ctx), std::move(request));
-}
-
-boost::asio::awaitable<protocol::ReportLogEndsResponse> ServeClusterAction(
-    RequestContext& ctx, protocol::ReportLogEndsRequest request) {
-  return QuorumControllerOf(ctx).ReportLogEnds(FromClient(ctx), std::move(request));
 }
 
 }  // namespace gneiss::server

@@ -10,6 +10,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_delegation_token.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
+#include "server/cluster/controller/api_list.h"
 #include "server/cluster/member/envelope.h"
 #include "server/controller_server/cluster_action_handlers.h"
 #include "server/controller_server/testing/node_test.h"

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controller_server/envelope_handler.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
+#include "server/cluster/controller/api_list.h"
 #include "server/controller_server/controller_apis.h"
 #include "server/controller_server/controller_server.h"
 #include "server/handlers/common/serve_envelope.h"
@@ -10,28 +13,11 @@
 namespace gneiss::server {
 namespace {
 
-constexpr ApiKey kForwardableApis[] = {ApiKey::kCreateTopics,
-                                       ApiKey::kDeleteTopics,
-                                       ApiKey::kCreateAcls,
-                                       ApiKey::kDeleteAcls,
-                                       ApiKey::kAlterConfigs,
-                                       ApiKey::kCreatePartitions,
-                                       ApiKey::kCreateDelegationToken,
-                                       ApiKey::kRenewDelegationToken,
-                                       ApiKey::kExpireDelegationToken,
-                                       ApiKey::kElectLeaders,
-                                       ApiKey::kIncrementalAlterConfigs,
-                                       ApiKey::kAlterPartitionReassignments,
-                                       ApiKey::kListPartitionReassignments,
-                                       ApiKey::kAlterClientQuotas,
-                                       ApiKey::kAlterUserScramCredentials,
-                                       ApiKey::kDescribeQuorum,
-                                       ApiKey::kUpdateFeatures,
-                                       ApiKey::kUnregisterBroker,
-                                       ApiKey::kAllocateProducerIds,
-                                       ApiKey::kAddRaftVoter,
-                                       ApiKey::kRemoveRaftVoter,
-                                       ApiKey::kUnregisterController};
+constexpr auto kForwardableApis = [] {
+  std::array<ApiKey, AdminApis::kKeys.size() + 1> keys{ApiKey::kAllocateProducerIds};
+  std::ranges::copy(AdminApis::kKeys, keys.begin() + 1);
+  return keys;
+}();
 
 }  // namespace
 

@@ -4,6 +4,9 @@
 
 #include "gneiss/database.h"
 #include "protocol/error_codes.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/delete_topics.h"
+#include "protocol/messages/incremental_alter_configs.h"
 #include "server/base/loops/block_on.h"
 #include "server/embed/embedded_log.h"
 #include "server/embed/storage.h"
@@ -51,7 +54,9 @@ class EmbeddedDatabase final : public embed::Database {
     wanted.replication_factor = 1;
     AddConfigs(settings, wanted.configs);
     return UseFor(topic, [&](const Parts& parts) {
-      return StatusOfTopic(BlockOn(parts.controller->CreateTopics({}, request)).topics.at(0));
+      return StatusOfTopic(
+          BlockOn(parts.controller->Submit<protocol::CreateTopicsResponse>({}, request))
+              .topics.at(0));
     });
   }
 
@@ -63,7 +68,8 @@ class EmbeddedDatabase final : public embed::Database {
     AddConfigs(settings, resource.configs);
     return UseFor(topic, [&](const Parts& parts) {
       return StatusOfTopic(
-          BlockOn(parts.controller->IncrementalAlterConfigs({}, request)).responses.at(0));
+          BlockOn(parts.controller->Submit<protocol::IncrementalAlterConfigsResponse>({}, request))
+              .responses.at(0));
     });
   }
 
@@ -74,7 +80,8 @@ class EmbeddedDatabase final : public embed::Database {
     return UseFor(topic, [&](const Parts& parts) {
       const ControllerRequest newest{.version = protocol::DeleteTopicsRequest::kMaxVersion};
       return StatusOfTopic(
-          BlockOn(parts.controller->DeleteTopics(newest, request)).responses.at(0));
+          BlockOn(parts.controller->Submit<protocol::DeleteTopicsResponse>(newest, request))
+              .responses.at(0));
     });
   }
 

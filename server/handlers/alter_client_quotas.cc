@@ -15,10 +15,10 @@ boost::asio::awaitable<AlterClientQuotasHandler::Response> AlterClientQuotasHand
     RequestContext& ctx, Request request) {
   if (!AccessOf(ctx).MayCluster(AclOperation::kAlterConfigs)) {
     constexpr auto kCode = protocol::ErrorCode::kClusterAuthorizationFailed;
-    co_return Refused(request, {kCode, UnauthorizedText(kCode)});
+    co_return Refused<Response>(request, {kCode, UnauthorizedText(kCode)});
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.server().controller().AlterClientQuotas(who, std::move(request));
+  co_return co_await ctx.server().controller().Submit<Response>(who, std::move(request));
 }
 
 }  // namespace gneiss::server

@@ -28,7 +28,7 @@ boost::asio::awaitable<AlterConfigsHandler::Response> AlterConfigsHandler::Handl
   co_await TakeInvalidBrokerChanges(ctx.server(), &PlanAlterConfigs, request, hidden);
   KeepLinkAliases(*ctx.server().metadata().image(), request);
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.server().controller().AlterConfigs(who, request);
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
   if (!request.validate_only) LogBrokerChanges(ctx, asked, response);
   co_await ApplyModeChanges(ctx, modes, response);
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));

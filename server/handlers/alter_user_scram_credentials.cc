@@ -17,10 +17,10 @@ boost::asio::awaitable<AlterUserScramCredentialsHandler::Response>
 AlterUserScramCredentialsHandler::Handle(RequestContext& ctx, Request request) {
   if (!AccessOf(ctx).MayCluster(AclOperation::kAlter)) {
     constexpr auto kCode = protocol::ErrorCode::kClusterAuthorizationFailed;
-    co_return Refused(request, {kCode, UnauthorizedText(kCode)});
+    co_return Refused<Response>(request, {kCode, UnauthorizedText(kCode)});
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.server().controller().AlterUserScramCredentials(who, request);
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
   std::set<std::string_view> changed;
   for (const auto& result : response.results) {
     if (result.error_code == 0) changed.insert(result.user);

@@ -43,15 +43,16 @@ boost::asio::awaitable<CreateAclsHandler::Response> CreateAclsHandler::Handle(Re
     co_return Response();
   }
   if (const auto refusal = WhyNoAcls(ctx, AclOperation::kAlter)) {
-    co_return Refused(request, *refusal);
+    co_return Refused<Response>(request, *refusal);
   }
   if (std::ranges::any_of(request.creations, IsFilter)) {
-    co_return Refused(request, {ErrorCode::kUnknownServerError,
-                                "The server experienced an unexpected error when processing the "
-                                "request."});
+    co_return Refused<Response>(request,
+                                {ErrorCode::kUnknownServerError,
+                                 "The server experienced an unexpected error when processing the "
+                                 "request."});
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.server().controller().CreateAcls(who, request);
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
   for (std::size_t i = 0; i < std::min(request.creations.size(), response.results.size()); ++i) {
     if (response.results[i].error_code != 0) continue;
     const Creation& acl = request.creations[i];

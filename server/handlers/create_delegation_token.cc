@@ -65,8 +65,7 @@ boost::asio::awaitable<CreateDelegationTokenHandler::Response> CreateDelegationT
                          Refused(ErrorCode::kDelegationTokenAuthorizationFailed, owner, requester));
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response =
-      co_await ctx.server().controller().CreateDelegationToken(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
   if (response.error_code == 0) {
     LogChange(ctx, "delegation token created",
               "token_id=" + response.token_id + " owner=" + Quotable(owner.ToString()));

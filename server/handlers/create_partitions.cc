@@ -35,7 +35,7 @@ boost::asio::awaitable<CreatePartitionsHandler::Response> CreatePartitionsHandle
   });
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithPartitionQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
-  Response response = co_await ctx.server().controller().CreatePartitions(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
   ctx.Pause(quota.pause());
   for (const auto& topic : copies) {
     auto& result = response.results.emplace_back();

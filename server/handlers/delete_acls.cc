@@ -32,10 +32,10 @@ boost::asio::awaitable<DeleteAclsHandler::Response> DeleteAclsHandler::Handle(Re
     co_return Response();
   }
   if (const auto refusal = WhyNoAcls(ctx, AclOperation::kAlter)) {
-    co_return Refused(request, *refusal);
+    co_return Refused<Response>(request, *refusal);
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.server().controller().DeleteAcls(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
   for (const auto& filter : response.filter_results) {
     for (const auto& acl : filter.matching_acls) {
       if (acl.error_code == 0) LogChange(ctx, "ACL deleted", AclFields(acl, acl.pattern_type));

@@ -96,7 +96,7 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
   } else {
     MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithDeletionQuota);
     const ControllerRequest who = FromClient(ctx, &quota);
-    response = co_await ctx.server().controller().DeleteTopics(who, std::move(request));
+    response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
     ctx.Pause(quota.pause());
   }
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));

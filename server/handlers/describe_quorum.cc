@@ -29,7 +29,7 @@ boost::asio::awaitable<DescribeQuorumHandler::Response> DescribeQuorumHandler::H
     co_return UnauthorizedForCluster<Response>();
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.server().controller().DescribeQuorum(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
   if (ctx.version() < 2) DropFieldsOfVersion2(response);
   // A node without controller listeners of its own is found where this client found it.
   for (Response::Node& node : response.nodes) {

@@ -51,7 +51,7 @@ boost::asio::awaitable<ElectLeadersHandler::Response> ElectLeadersHandler::Handl
     co_return Refused(request, ctx.version());
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.server().controller().ElectLeaders(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
   if (ctx.version() == 0) response.error_code = 0;  // it has only those of the partitions
   co_return response;
 }

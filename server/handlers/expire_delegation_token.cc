@@ -15,8 +15,7 @@ boost::asio::awaitable<ExpireDelegationTokenHandler::Response> ExpireDelegationT
     RequestContext& ctx, Request request) {
   if (!MayUseTokens(ctx)) co_return TokenChangeRefused<Response>();
   const ControllerRequest who = FromClient(ctx);
-  Response response =
-      co_await ctx.server().controller().ExpireDelegationToken(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
   if (response.error_code == 0) {
     LogChange(ctx, "delegation token expiry set",
               "expiry_ms=" + std::to_string(response.expiry_timestamp_ms));

@@ -87,7 +87,7 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   Response response;
   if (!request.resources.empty()) {
     const ControllerRequest who = FromClient(ctx);
-    response = co_await ctx.server().controller().IncrementalAlterConfigs(who, std::move(request));
+    response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
     if (!validate_only) LogBrokerChanges(ctx, asked, response);
   }
   for (const Altered& resource : accepted) {

@@ -44,7 +44,7 @@ ListPartitionReassignmentsHandler::Handle(RequestContext& ctx, Request request) 
     co_return Refused(request);
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.server().controller().ListPartitionReassignments(who, std::move(request));
+  co_return co_await ctx.server().controller().Submit<Response>(who, std::move(request));
 }
 
 }  // namespace gneiss::server

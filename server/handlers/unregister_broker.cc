@@ -16,7 +16,7 @@ boost::asio::awaitable<UnregisterBrokerHandler::Response> UnregisterBrokerHandle
     co_return UnauthorizedForCluster<Response>();
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.server().controller().UnregisterBroker(who, std::move(request));
+  co_return co_await ctx.server().controller().Submit<Response>(who, std::move(request));
 }
 
 }  // namespace gneiss::server

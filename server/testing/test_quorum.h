@@ -9,27 +9,53 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include <gtest/gtest.h>
 
 #include "server/cluster/controller/features.h"
 #include "server/cluster/quorum/controller_core.h"
+#include "server/cluster/quorum/term_plans.h"
 #include "server/cluster/raft/testing/raft_test_cluster.h"
 
 namespace gneiss::server {
 
 // A request whose records a test makes. They may be split over batches.
 struct ScriptedRequest {
-  std::function<std::vector<MetadataRecord>(ControllerTerm&)> plan;
+  ControllerCore::Planner plan;
 };
-template <>
-inline constexpr Batching kBatchingOf<ScriptedRequest> = Batching::kSplittable;
 
-inline Plan<protocol::UnregisterBrokerResponse> PlanRequest(ControllerTerm& term,
-                                                            const ControllerRequest&,
-                                                            const ScriptedRequest& request) {
-  return {.records = request.plan(term), .response = {}};
+template <class Request>
+Request WireRequest(const Request& request) {
+  return request;
+}
+inline auto WireRequest(const ReceivedHeartbeat& heartbeat) { return heartbeat.request; }
+inline auto WireRequest(const ScriptedRequest&) { return protocol::UnregisterBrokerRequest(); }
+
+template <class Request>
+using PlannedResponse =
+    decltype(PlanRequest(std::declval<ControllerTerm&>(), {}, WireRequest(Request())).response);
+
+// Calls `respond` with the response, when it comes.
+template <class Request, class Respond>
+void SendToCore(ControllerCore& core, const Request& request, Respond respond) {
+  struct Messages {
+    decltype(WireRequest(Request())) sent;
+    PlannedResponse<Request> response{};
+    ControllerRequest who{.version = PlannedResponse<Request>::kMaxVersion};
+  };
+  const auto kept = std::make_shared<Messages>(Messages{WireRequest(request)});
+  if constexpr (std::is_same_v<Request, ReceivedHeartbeat>) {
+    kept->who.connection = request.connection;
+  }
+  const ControllerCall call(kept->who, kept->sent, kept->response);
+  auto done = [kept, respond = std::move(respond)]() mutable { respond(kept->response); };
+  if constexpr (std::is_same_v<Request, ScriptedRequest>) {
+    core.Execute(call, request.plan, Batching::kSplittable, std::move(done));
+  } else {
+    core.Serve(call, std::move(done));
+  }
 }
 
 // TestQuorum is three real controllers, nodes 1 to 3, in simulated time, and the requests of their
@@ -70,10 +96,9 @@ class TestQuorum {
   // The response is filled in when it comes.
   template <class Request>
   auto Send(int node, const Request& request) {
-    using Response = decltype(PlanRequest(std::declval<ControllerTerm&>(), {}, request).response);
+    using Response = PlannedResponse<Request>;
     auto result = std::make_shared<std::optional<Response>>();
-    core(node).Handle({.version = Response::kMaxVersion}, request,
-                      [result](Response response) { *result = std::move(response); });
+    SendToCore(core(node), request, [result](Response response) { *result = std::move(response); });
     return result;
   }
   template <class Request>

@@ -2,8 +2,8 @@
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/acls_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_configs_plan.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/change.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_quotas_plan.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/controller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_partitions_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_topics_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/delegation_tokens_plan.cc
@@ -26,6 +26,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/refused_answers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/scram_credentials_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_records.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/standalone_responses.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_clone.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_name.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/update_features_plan.cc)

@@ -70,7 +70,8 @@ boost::asio::awaitable<Status> EnsureInternalTopic(Controller& controller,
   protocol::CreateTopicsRequest request;
   request.topics.push_back(std::move(*topic));
   const protocol::CreateTopicsResponse response =
-      co_await controller.CreateTopics(ControllerRequest{}, std::move(request));
+      co_await controller.Submit<protocol::CreateTopicsResponse>(ControllerRequest{},
+                                                                 std::move(request));
   const auto& result = response.topics.at(0);
   // Somebody else was faster: as good.
   const bool exists = result.error_code == ToWire(protocol::ErrorCode::kNone) ||

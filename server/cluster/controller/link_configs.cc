@@ -64,7 +64,8 @@ protocol::IncrementalAlterConfigsRequest LinkAliasRequest(const std::string& top
 // may be behind, and an alias would turn an existing local topic into a copy.
 boost::asio::awaitable<protocol::CreateTopicsResponse> LinkConfigs::CreateTopics(
     protocol::CreateTopicsRequest request) const {
-  protocol::CreateTopicsResponse response = co_await controller_.CreateTopics({}, request);
+  protocol::CreateTopicsResponse response =
+      co_await controller_.Submit<protocol::CreateTopicsResponse>({}, request);
   std::vector<LinkedCreatable> topics = std::exchange(request.topics, {});
   const MetadataImagePtr image = metadata_.image();
   protocol::IncrementalAlterConfigsRequest aliases;
@@ -85,9 +86,9 @@ boost::asio::awaitable<protocol::CreateTopicsResponse> LinkConfigs::CreateTopics
   const Checked<void> written = co_await Alter(std::move(aliases));
   protocol::CreateTopicsResponse retried;
   if (!written) {
-    retried = server::Refused(request, written.error());
+    retried = server::Refused<protocol::CreateTopicsResponse>(request, written.error());
   } else if (!request.topics.empty()) {
-    retried = co_await controller_.CreateTopics({}, std::move(request));
+    retried = co_await controller_.Submit<protocol::CreateTopicsResponse>({}, std::move(request));
   }
   std::ranges::move(retried.topics, std::back_inserter(response.topics));
   co_return response;
@@ -128,7 +129,8 @@ boost::asio::awaitable<Checked<void>> LinkConfigs::DeleteAliases(const std::stri
 
 boost::asio::awaitable<Checked<void>> LinkConfigs::Alter(
     protocol::IncrementalAlterConfigsRequest request) const {
-  const auto response = co_await controller_.IncrementalAlterConfigs({}, std::move(request));
+  const auto response = co_await controller_.Submit<protocol::IncrementalAlterConfigsResponse>(
+      {}, std::move(request));
   for (const auto& result : response.responses) {
     const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
     if (code == ErrorCode::kNone) continue;

@@ -6,6 +6,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/incremental_alter_configs.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/plan.h"
 #include "server/metadata/metadata_source.h"

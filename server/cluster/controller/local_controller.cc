@@ -2,30 +2,23 @@
 #include "server/cluster/controller/local_controller.h"
 
 #include <span>
+#include <type_traits>
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "protocol/base/clock.h"
+#include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
-#include "server/cluster/controller/acls_plan.h"
-#include "server/cluster/controller/alter_configs_plan.h"
-#include "server/cluster/controller/client_quotas_plan.h"
-#include "server/cluster/controller/create_partitions_plan.h"
-#include "server/cluster/controller/create_topics_plan.h"
-#include "server/cluster/controller/delegation_tokens_plan.h"
-#include "server/cluster/controller/delete_topics_plan.h"
-#include "server/cluster/controller/elections.h"
+#include "server/cluster/controller/api_list.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/leader_epoch.h"
 #include "server/cluster/controller/log_replay.h"
 #include "server/cluster/controller/node_properties.h"
-#include "server/cluster/controller/quorum_view.h"
-#include "server/cluster/controller/reassignments.h"
+#include "server/cluster/controller/refused_answers.h"
 #include "server/cluster/controller/registration.h"
-#include "server/cluster/controller/scram_credentials_plan.h"
-#include "server/cluster/controller/update_features_plan.h"
+#include "server/cluster/controller/request_plans.h"
+#include "server/cluster/controller/standalone_responses.h"
 
 // One change of the metadata:
 //
@@ -41,26 +34,10 @@
 namespace gneiss::server {
 namespace {
 
-// One block of producer ids; the answer is its first.
-Plan<Result<std::int64_t>> PlanProducerIds(const MetadataImage& image, const BrokerConfig& config) {
-  protocol::ProducerIdsRecord record;
-  record.broker_id = config.node_id.value();
-  record.broker_epoch = image.brokers().at(config.node_id).epoch;
-  record.next_producer_id = image.next_producer_id() + kProducerIdBlockLength;
-  return {.records = {record}, .response = image.next_producer_id()};
-}
-
-// A node that forgot itself would serve nothing until its next start, and then be back.
-protocol::UnregisterBrokerResponse AnswerUnregisterBroker(
-    BrokerId self, const protocol::UnregisterBrokerRequest& request) {
-  protocol::UnregisterBrokerResponse response;
-  if (request.broker_id == self.value()) {
-    Refuse(response, {ErrorCode::kInvalidRequest, "The only broker cannot be unregistered."});
-  } else {
-    Refuse(response, {ErrorCode::kBrokerIdNotRegistered,
-                      "There is no broker " + std::to_string(request.broker_id) + "."});
-  }
-  return response;
+// Admin clients look for another controller when this one stops.
+Refusal RefusalOfFailedWrite(const Error& error) {
+  return {error.code == Errc::kShuttingDown ? ErrorCode::kNotController : ToKafka(error.code),
+          "The change could not be written."};
 }
 
 // Takes the records of a part of a plan back.
@@ -81,6 +58,34 @@ Refusal RefusalOfClone(const Error& error) {
   }
 }
 
+// The last first, so that what is taken back does not move what is before it.
+void MakeClones(const LocalController::Cloner& cloner, Plan<protocol::CreateTopicsResponse>& plan) {
+  for (auto planned = plan.clones.rbegin(); planned != plan.clones.rend(); ++planned) {
+    const Status made = cloner ? cloner(planned->clone)
+                               : Fail(Errc::kInvalidArgument, "Topics cannot be cloned here.");
+    if (made) continue;
+    LOG(WARNING) << "clone failed source=" << planned->clone.source
+                 << " target=" << planned->clone.target << " error=" << made.error().detail;
+    TakeBack(plan, *planned);
+    protocol::CreateTopicsResponse::CreatableTopicResult refused;
+    refused.name = planned->clone.target;
+    Refuse(refused, RefusalOfClone(made.error()));
+    plan.response.topics[planned->answer] = std::move(refused);
+  }
+}
+
+template <class Response>
+std::shared_ptr<void> BindListeners(const LocalController::ListenerBinder& binder,
+                                    Plan<Response>& plan) {
+  if (!plan.listeners || !binder) return nullptr;
+  Result<std::shared_ptr<void>> bound = binder(plan.listeners->listeners, plan.listeners->settings);
+  if (bound) return std::move(*bound);
+  TakeBack(plan, *plan.listeners);
+  Refuse(plan.response.responses[plan.listeners->answer],
+         {ErrorCode::kInvalidRequest, std::move(bound.error().detail)});
+  return nullptr;
+}
+
 }  // namespace
 
 LocalController::LocalController(engine::MetadataLog& log, const BrokerConfig& config)
@@ -98,19 +103,13 @@ Result<std::unique_ptr<LocalController>> LocalController::Open(engine::MetadataL
                           BeginLeaderEpoch(log, Clock::System().WallMs()));
   GNEISS_RETURN_IF_ERROR(controller->Replay());
   GNEISS_RETURN_IF_ERROR(controller->Register());
-  controller->thread_ = std::thread(&LocalController::Run, controller.get());
   return controller;
 }
 
 LocalController::~LocalController() { Stop(); }
 
 void LocalController::Stop() {
-  {
-    const MutexLock lock(queue_mutex_);
-    stopping_ = true;
-  }
-  queue_filled_.NotifyAll();
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
   snapshots_.Stop();
 }
 
@@ -202,233 +201,89 @@ Status LocalController::ForgetOwnSettings(std::span<const char* const> names) {
   return WriteAtStart(records);
 }
 
-template <class Response, class Planner>
-boost::asio::awaitable<Response> LocalController::Await(Planner planner) {
-  auto start = [this, planner = std::move(planner)](auto done) mutable {
-    this->Submit<Response>(std::move(planner), std::move(done));
+PlanInput LocalController::InputOf(const MetadataImage& image, const ControllerRequest& who) const {
+  return {.image = image,
+          .context = {.config = config_,
+                      .directory_id = directory_id_,
+                      .quota = who.quota,
+                      .leader_epoch = leader_epoch_},
+          .who = who,
+          .now = Clock::System().WallMs(),
+          .metadata_version = kMetadataVersion};
+}
+
+void LocalController::Serve(ControllerCall call, Resume done) {
+  CHECK(AdminApis::Has(call.key()));
+  if (RespondStandalone(InputOf(*image(), call.who()), cluster_id_, call)) return done();
+  auto plan = [this, call](const MetadataImage& image) { return PlanCall(image, call); };
+  auto respond = [call, done = std::move(done)](const Status& written) mutable {
+    if (!written) RefuseCall(call, RefusalOfFailedWrite(written.error()));
+    done();
   };
-  return AwaitCallback<Response>(std::move(start));
+  Enqueue({plan, std::move(respond)});
 }
 
-// The planners below keep their request by value: they run when the caller is suspended.
-
-boost::asio::awaitable<protocol::CreateTopicsResponse> LocalController::CreateTopics(
-    ControllerRequest who, protocol::CreateTopicsRequest request) {
-  return Await<protocol::CreateTopicsResponse>(
-      [this, who, request = std::move(request)](const MetadataImage& image) {
-        auto plan = PlanCreateTopics(image, ContextOf(who), request);
-        MakeClones(plan);
-        return plan;
-      });
-}
-
-// The last first, so that what is taken back does not move what is before it.
-void LocalController::MakeClones(Plan<protocol::CreateTopicsResponse>& plan) const {
-  for (auto planned = plan.clones.rbegin(); planned != plan.clones.rend(); ++planned) {
-    const Status made = cloner_ ? cloner_(planned->clone)
-                                : Fail(Errc::kInvalidArgument, "Topics cannot be cloned here.");
-    if (made) continue;
-    LOG(WARNING) << "clone failed source=" << planned->clone.source
-                 << " target=" << planned->clone.target << " error=" << made.error().detail;
-    TakeBack(plan, *planned);
-    protocol::CreateTopicsResponse::CreatableTopicResult refused;
-    refused.name = planned->clone.target;
-    Refuse(refused, RefusalOfClone(made.error()));
-    plan.response.topics[planned->answer] = std::move(refused);
-  }
-}
-
-boost::asio::awaitable<protocol::DeleteTopicsResponse> LocalController::DeleteTopics(
-    ControllerRequest who, protocol::DeleteTopicsRequest request) {
-  return Await<protocol::DeleteTopicsResponse>(
-      [this, who, request = std::move(request)](const MetadataImage& image) {
-        return PlanDeleteTopics(image, ContextOf(who), who.version, request);
-      });
-}
-
-boost::asio::awaitable<protocol::CreatePartitionsResponse> LocalController::CreatePartitions(
-    ControllerRequest who, protocol::CreatePartitionsRequest request) {
-  return Await<protocol::CreatePartitionsResponse>(
-      [this, who, request = std::move(request)](const MetadataImage& image) {
-        return PlanCreatePartitions(image, ContextOf(who), request);
-      });
-}
-
-template <class Response>
-void LocalController::BindListeners(Plan<Response>& plan) const {
-  if (!plan.listeners || !listener_binder_) return;
-  Result<std::shared_ptr<void>> bound =
-      listener_binder_(plan.listeners->listeners, plan.listeners->settings);
-  if (bound) {
-    plan.held = std::move(*bound);
-    return;
-  }
-  TakeBack(plan, *plan.listeners);
-  Refuse(plan.response.responses[plan.listeners->answer],
-         {ErrorCode::kInvalidRequest, std::move(bound.error().detail)});
-}
-
-boost::asio::awaitable<protocol::IncrementalAlterConfigsResponse>
-LocalController::IncrementalAlterConfigs(ControllerRequest who,
-                                         protocol::IncrementalAlterConfigsRequest request) {
-  return Await<protocol::IncrementalAlterConfigsResponse>(
-      [this, who, request = std::move(request)](const MetadataImage& image) {
-        auto plan = PlanIncrementalAlterConfigs(image, ContextOf(who), request);
-        BindListeners(plan);
-        return plan;
-      });
-}
-
-boost::asio::awaitable<protocol::AlterConfigsResponse> LocalController::AlterConfigs(
-    ControllerRequest who, protocol::AlterConfigsRequest request) {
-  return Await<protocol::AlterConfigsResponse>(
-      [this, who, request = std::move(request)](const MetadataImage& image) {
-        auto plan = PlanAlterConfigs(image, ContextOf(who), request);
-        BindListeners(plan);
-        return plan;
-      });
-}
-
-boost::asio::awaitable<protocol::AlterClientQuotasResponse> LocalController::AlterClientQuotas(
-    ControllerRequest, protocol::AlterClientQuotasRequest request) {
-  return Await<protocol::AlterClientQuotasResponse>(
-      [request = std::move(request)](const MetadataImage& image) {
-        return PlanAlterClientQuotas(image, request);
-      });
-}
-
-boost::asio::awaitable<protocol::AlterUserScramCredentialsResponse>
-LocalController::AlterUserScramCredentials(ControllerRequest,
-                                           protocol::AlterUserScramCredentialsRequest request) {
-  return Await<protocol::AlterUserScramCredentialsResponse>(
-      [request = std::move(request)](const MetadataImage& image) {
-        return PlanAlterScramCredentials(image, request);
-      });
-}
-
-boost::asio::awaitable<protocol::CreateDelegationTokenResponse>
-LocalController::CreateDelegationToken(ControllerRequest who,
-                                       protocol::CreateDelegationTokenRequest request) {
-  return Await<protocol::CreateDelegationTokenResponse>(
-      [this, who = std::move(who), request = std::move(request)](const MetadataImage& image) {
-        return PlanCreateDelegationToken(image, config_.delegation_tokens, PrincipalOf(who),
-                                         request, Clock::System().WallMs());
-      });
-}
-
-boost::asio::awaitable<protocol::RenewDelegationTokenResponse>
-LocalController::RenewDelegationToken(ControllerRequest who,
-                                      protocol::RenewDelegationTokenRequest request) {
-  return Await<protocol::RenewDelegationTokenResponse>(
-      [this, who = std::move(who), request = std::move(request)](const MetadataImage& image) {
-        return PlanRenewDelegationToken(image, config_.delegation_tokens, PrincipalOf(who), request,
-                                        Clock::System().WallMs());
-      });
-}
-
-boost::asio::awaitable<protocol::ExpireDelegationTokenResponse>
-LocalController::ExpireDelegationToken(ControllerRequest who,
-                                       protocol::ExpireDelegationTokenRequest request) {
-  return Await<protocol::ExpireDelegationTokenResponse>(
-      [this, who = std::move(who), request = std::move(request)](const MetadataImage& image) {
-        return PlanExpireDelegationToken(image, config_.delegation_tokens, PrincipalOf(who),
-                                         request, Clock::System().WallMs());
-      });
-}
-
-boost::asio::awaitable<protocol::CreateAclsResponse> LocalController::CreateAcls(
-    ControllerRequest, protocol::CreateAclsRequest request) {
-  return Await<protocol::CreateAclsResponse>(
-      [request = std::move(request)](const MetadataImage& image) {
-        return PlanCreateAcls(image, request);
-      });
-}
-
-boost::asio::awaitable<protocol::DeleteAclsResponse> LocalController::DeleteAcls(
-    ControllerRequest, protocol::DeleteAclsRequest request) {
-  return Await<protocol::DeleteAclsResponse>(
-      [request = std::move(request)](const MetadataImage& image) {
-        return PlanDeleteAcls(image, request);
-      });
-}
-
-// These and UnregisterBroker change nothing on a single node, so the image answers them.
-
-boost::asio::awaitable<protocol::ElectLeadersResponse> LocalController::ElectLeaders(
-    ControllerRequest, protocol::ElectLeadersRequest request) {
-  co_return AnswerElectLeaders(*image(), request);
-}
-
-boost::asio::awaitable<protocol::AlterPartitionReassignmentsResponse>
-LocalController::AlterPartitionReassignments(ControllerRequest who,
-                                             protocol::AlterPartitionReassignmentsRequest request) {
-  co_return AnswerAlterReassignments(*image(), ContextOf(who), request);
-}
-
-boost::asio::awaitable<protocol::ListPartitionReassignmentsResponse>
-LocalController::ListPartitionReassignments(ControllerRequest,
-                                            protocol::ListPartitionReassignmentsRequest request) {
-  co_return AnswerListReassignments(*image(), request);
-}
-
-boost::asio::awaitable<protocol::DescribeQuorumResponse> LocalController::DescribeQuorum(
-    ControllerRequest, protocol::DescribeQuorumRequest request) {
-  co_return DescribeQuorumOfOne(config_.node_id, *image(), Clock::System().WallMs(), request);
-}
-
-boost::asio::awaitable<protocol::UpdateFeaturesResponse> LocalController::UpdateFeatures(
-    ControllerRequest who, protocol::UpdateFeaturesRequest request) {
-  return Await<protocol::UpdateFeaturesResponse>(
-      [this, who, request = std::move(request)](const MetadataImage& image) {
-        return PlanUpdateFeatures(image, ContextOf(who), who.version, request);
-      });
-}
-
-boost::asio::awaitable<protocol::UnregisterBrokerResponse> LocalController::UnregisterBroker(
-    ControllerRequest, protocol::UnregisterBrokerRequest request) {
-  co_return AnswerUnregisterBroker(config_.node_id, request);
+LocalController::Planned LocalController::PlanCall(const MetadataImage& image,
+                                                   const ControllerCall& call) const {
+  const PlanInput in = InputOf(image, call.who());
+  Planned planned;
+  AdminApis::Visit(call, [&]<class Response>(const auto& request, Response& response) {
+    if constexpr (requires { PlanRequest(in, request); }) {
+      Plan<Response> plan = PlanRequest(in, request);
+      if constexpr (std::is_same_v<Response, protocol::CreateTopicsResponse>) {
+        MakeClones(cloner_, plan);
+      } else if constexpr (std::is_same_v<Response, protocol::AlterConfigsResponse> ||
+                           std::is_same_v<Response, protocol::IncrementalAlterConfigsResponse>) {
+        planned.held = BindListeners(listener_binder_, plan);
+      }
+      planned.records = std::move(plan.records);
+      response = std::move(plan.response);
+    }
+  });
+  return planned;
 }
 
 boost::asio::awaitable<Result<std::int64_t>> LocalController::AllocateProducerIds() {
-  return Await<Result<std::int64_t>>(
-      [this](const MetadataImage& image) { return PlanProducerIds(image, config_); });
+  std::int64_t first = 0;
+  auto plan = [this, &first](const MetadataImage& image) {
+    first = image.next_producer_id();
+    protocol::ProducerIdsRecord record;
+    record.broker_id = config_.node_id.value();
+    record.broker_epoch = image.brokers().at(config_.node_id).epoch;
+    record.next_producer_id = first + kProducerIdBlockLength;
+    return Planned{.records = {record}};
+  };
+  auto start = [this, plan](auto done) { Enqueue({plan, std::move(done)}); };
+  const Status written = co_await AwaitCallback<Status>(start);
+  GNEISS_CO_RETURN_IF_ERROR(written);
+  co_return first;
 }
 
-void LocalController::Enqueue(std::unique_ptr<Change> change) {
+void LocalController::Enqueue(Change change) {
+  Status posted;
   {
     const MutexLock lock(queue_mutex_);
-    if (!stopping_) {
-      queue_.push_back(std::move(change));
-      queue_filled_.NotifyOne();
-      return;
-    }
+    if (queue_.empty()) posted = worker_.Post([this] { Commit(TakeGroup()); });
+    if (posted) return queue_.push_back(std::move(change));
   }
-  change->Plan(*image());  // for the names that the answer lists
-  change->Answer(Fail(Errc::kShuttingDown, "the controller has stopped"));
+  change.respond(posted);
 }
 
-void LocalController::Run() {
-  ::pthread_setname_np(::pthread_self(), "controller");
-  for (;;) {
-    std::vector<std::unique_ptr<Change>> group;
-    {
-      const MutexLock lock(queue_mutex_);
-      while (queue_.empty() && !stopping_) queue_filled_.Wait(queue_mutex_);
-      if (queue_.empty()) return;
-      group.swap(queue_);
-    }
-    Commit(group);
-  }
+std::vector<LocalController::Change> LocalController::TakeGroup() {
+  const MutexLock lock(queue_mutex_);
+  return std::exchange(queue_, {});
 }
 
-void LocalController::Commit(std::vector<std::unique_ptr<Change>>& group) {
+void LocalController::Commit(std::vector<Change> group) {
+  std::vector<std::shared_ptr<void>> held;
   MetadataFold fold(*image());
   std::vector<std::string> records;
   std::vector<Uuid> removed;
   std::vector<Status> outcomes(group.size());
   const Offset first = log_.log_end();
   for (std::size_t i = 0; i < group.size(); ++i) {
-    const std::vector<MetadataRecord> planned = group[i]->Plan(fold.image());
+    const auto [planned, resources] = group[i].plan(fold.image());
+    held.push_back(resources);
     const std::size_t kept = records.size();
     for (const MetadataRecord& record : planned) {
       Result<std::string> encoded = EncodeMetadataRecord(record);
@@ -455,7 +310,8 @@ void LocalController::Commit(std::vector<std::unique_ptr<Change>>& group) {
   }
   const Status written = records.empty() ? Status() : Write(records, fold, removed);
   for (std::size_t i = 0; i < group.size(); ++i) {
-    group[i]->Answer(outcomes[i] ? written : outcomes[i]);
+    // Also a plan without records fails: it may rely on those of an earlier one.
+    group[i].respond(outcomes[i] ? written : outcomes[i]);
   }
 }
 

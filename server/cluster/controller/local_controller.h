@@ -6,7 +6,6 @@
 #include <memory>
 #include <span>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -14,7 +13,7 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
-#include "server/cluster/controller/change.h"
+#include "protocol/base/worker.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/metadata_snapshots.h"
 #include "server/cluster/controller/plan.h"
@@ -24,6 +23,8 @@
 #include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
+
+struct PlanInput;
 
 // LocalController is the controller of a single node: it turns admin requests into Kafka's metadata
 // records and keeps them in the local metadata log.
@@ -74,53 +75,20 @@ class LocalController final : public MetadataSource, public Controller {
       const std::vector<ListenerConfig>& listeners, const ConfigMap& settings)>;
   void SetListenerBinder(ListenerBinder binder) { listener_binder_ = std::move(binder); }
 
-  boost::asio::awaitable<protocol::CreateTopicsResponse> CreateTopics(
-      ControllerRequest who, protocol::CreateTopicsRequest request) override;
-  boost::asio::awaitable<protocol::DeleteTopicsResponse> DeleteTopics(
-      ControllerRequest who, protocol::DeleteTopicsRequest request) override;
-  boost::asio::awaitable<protocol::CreatePartitionsResponse> CreatePartitions(
-      ControllerRequest who, protocol::CreatePartitionsRequest request) override;
-  boost::asio::awaitable<protocol::IncrementalAlterConfigsResponse> IncrementalAlterConfigs(
-      ControllerRequest who, protocol::IncrementalAlterConfigsRequest request) override;
-  boost::asio::awaitable<protocol::AlterConfigsResponse> AlterConfigs(
-      ControllerRequest who, protocol::AlterConfigsRequest request) override;
-  boost::asio::awaitable<protocol::AlterClientQuotasResponse> AlterClientQuotas(
-      ControllerRequest who, protocol::AlterClientQuotasRequest request) override;
-  boost::asio::awaitable<protocol::AlterUserScramCredentialsResponse> AlterUserScramCredentials(
-      ControllerRequest who, protocol::AlterUserScramCredentialsRequest request) override;
-  boost::asio::awaitable<protocol::CreateDelegationTokenResponse> CreateDelegationToken(
-      ControllerRequest who, protocol::CreateDelegationTokenRequest request) override;
-  boost::asio::awaitable<protocol::RenewDelegationTokenResponse> RenewDelegationToken(
-      ControllerRequest who, protocol::RenewDelegationTokenRequest request) override;
-  boost::asio::awaitable<protocol::ExpireDelegationTokenResponse> ExpireDelegationToken(
-      ControllerRequest who, protocol::ExpireDelegationTokenRequest request) override;
-  boost::asio::awaitable<protocol::CreateAclsResponse> CreateAcls(
-      ControllerRequest who, protocol::CreateAclsRequest request) override;
-  boost::asio::awaitable<protocol::DeleteAclsResponse> DeleteAcls(
-      ControllerRequest who, protocol::DeleteAclsRequest request) override;
-  boost::asio::awaitable<protocol::ElectLeadersResponse> ElectLeaders(
-      ControllerRequest who, protocol::ElectLeadersRequest request) override;
-  boost::asio::awaitable<protocol::AlterPartitionReassignmentsResponse> AlterPartitionReassignments(
-      ControllerRequest who, protocol::AlterPartitionReassignmentsRequest request) override;
-  boost::asio::awaitable<protocol::ListPartitionReassignmentsResponse> ListPartitionReassignments(
-      ControllerRequest who, protocol::ListPartitionReassignmentsRequest request) override;
-  boost::asio::awaitable<protocol::DescribeQuorumResponse> DescribeQuorum(
-      ControllerRequest who, protocol::DescribeQuorumRequest request) override;
-  boost::asio::awaitable<protocol::UpdateFeaturesResponse> UpdateFeatures(
-      ControllerRequest who, protocol::UpdateFeaturesRequest request) override;
-  boost::asio::awaitable<protocol::UnregisterBrokerResponse> UnregisterBroker(
-      ControllerRequest who, protocol::UnregisterBrokerRequest request) override;
+  void Serve(ControllerCall call, Resume done) override;
   boost::asio::awaitable<Result<std::int64_t>> AllocateProducerIds() override;
 
-  // The way of all of the above: `done` is called once with the response, on the controller's
-  // thread, or before this returns when the controller is stopped. It must not block.
-  template <class Response>
-  void Submit(typename PlannedChange<Response>::Planner planner,
-              typename PlannedChange<Response>::Done done) {
-    Enqueue(std::make_unique<PlannedChange<Response>>(std::move(planner), std::move(done)));
-  }
-
  private:
+  struct Planned {
+    std::vector<MetadataRecord> records;
+    std::shared_ptr<void> held{};  // what must live until they are written
+  };
+  // One request in the queue. `respond` is called once; with success only after `plan`.
+  struct Change {
+    std::move_only_function<Planned(const MetadataImage&)> plan;
+    std::move_only_function<void(const Status&)> respond;
+  };
+
   LocalController(engine::MetadataLog& log, const BrokerConfig& config);
 
   Status LoadClusterId();
@@ -128,21 +96,12 @@ class LocalController final : public MetadataSource, public Controller {
   // Checks that the log is this node's, and registers the node when it is new or has changed.
   Status Register();
   Status WriteAtStart(const std::vector<MetadataRecord>& records);
-  PlanContext ContextOf(const ControllerRequest& who) const {
-    return {.config = config_,
-            .directory_id = directory_id_,
-            .quota = who.quota,
-            .leader_epoch = leader_epoch_};
-  }
-  void MakeClones(Plan<protocol::CreateTopicsResponse>& plan) const;
-  template <class Response>
-  void BindListeners(Plan<Response>& plan) const;
-  template <class Response, class Planner>
-  boost::asio::awaitable<Response> Await(Planner planner);
+  PlanInput InputOf(const MetadataImage& image, const ControllerRequest& who) const;
+  Planned PlanCall(const MetadataImage& image, const ControllerCall& call) const;
 
-  void Enqueue(std::unique_ptr<Change> change);
-  void Run();  // the controller's thread
-  void Commit(std::vector<std::unique_ptr<Change>>& group);
+  void Enqueue(Change change) EXCLUDES(queue_mutex_);
+  std::vector<Change> TakeGroup() EXCLUDES(queue_mutex_);
+  void Commit(std::vector<Change> group);
   // Writes, publishes, runs the subscribers. `fold` holds what the records lead to, which remove
   // these topics.
   Status Write(const std::vector<std::string>& records, MetadataFold& fold,
@@ -162,10 +121,8 @@ class LocalController final : public MetadataSource, public Controller {
   MetadataImagePtr image_ GUARDED_BY(image_mutex_);
 
   Mutex queue_mutex_;
-  CondVar queue_filled_;
-  std::vector<std::unique_ptr<Change>> queue_ GUARDED_BY(queue_mutex_);
-  bool stopping_ GUARDED_BY(queue_mutex_) = false;
-  std::thread thread_;
+  std::vector<Change> queue_ GUARDED_BY(queue_mutex_);  // the next group; one task commits it
+  Worker worker_{"controller"};
 };
 
 }  // namespace gneiss::server

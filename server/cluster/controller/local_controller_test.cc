@@ -58,16 +58,18 @@ class LocalControllerTest : public ::testing::Test {
       topic.num_partitions = 2;
       topic.replication_factor = 1;
     }
-    std::promise<CreateTopicsResponse> answered;
-    std::future<CreateTopicsResponse> answer = answered.get_future();
-    controller_->Submit<CreateTopicsResponse>(
-        [this, request = std::move(request)](const MetadataImage& image) {
-          return PlanCreateTopics(image, PlanContext{config_, Uuid()}, request);
-        },
-        [answered = std::move(answered)](CreateTopicsResponse response) mutable {
-          answered.set_value(std::move(response));
-        });
-    return answer;
+    struct Messages {
+      ControllerRequest who;
+      protocol::CreateTopicsRequest request;
+      CreateTopicsResponse response;
+      std::promise<CreateTopicsResponse> done;
+    };
+    const auto kept = std::make_shared<Messages>();
+    kept->request = std::move(request);
+    std::future<CreateTopicsResponse> response = kept->done.get_future();
+    controller_->Serve({kept->who, kept->request, kept->response},
+                       [kept] { kept->done.set_value(kept->response); });
+    return response;
   }
   ErrorCode Create(const std::string& name) { return CodeOf(Submit({name})); }
 
@@ -92,13 +94,7 @@ class LocalControllerTest : public ::testing::Test {
     protocol::DeleteTopicsRequest request;
     request.topic_names = {name};
     request.timeout_ms = 1000;
-    std::promise<void> answered;
-    controller_->Submit<protocol::DeleteTopicsResponse>(
-        [&](const MetadataImage& image) {
-          return PlanDeleteTopics(image, PlanContext{config_, Uuid()}, 5, request);
-        },
-        [&](const protocol::DeleteTopicsResponse&) { answered.set_value(); });
-    answered.get_future().wait();
+    Await(controller_->Submit<protocol::DeleteTopicsResponse>({.version = 5}, request));
   }
 
   // The topic as it is but for what rises with each start.
@@ -256,6 +252,20 @@ TEST_F(LocalControllerTest, WhatCouldNotBeWrittenIsNeitherAnsweredAsDoneNorVisib
   EXPECT_EQ(controller_->image()->FindTopic("orders"), nullptr);
   log_.FailAppends(false);
   EXPECT_EQ(Create("orders"), ErrorCode::kNone);
+}
+
+// The second plan has no records, because it sees the topic of the first.
+TEST_F(LocalControllerTest, AResponseNeverReliesOnRecordsThatWereNotWritten) {
+  std::future<CreateTopicsResponse> first;
+  std::future<CreateTopicsResponse> second;
+  controller_->Subscribe([&](const MetadataImage&, const MetadataImage&) {
+    log_.FailAppends(true);
+    first = Submit({"a"});
+    second = Submit({"a"});
+  });
+  ASSERT_EQ(Create("orders"), ErrorCode::kNone);
+  EXPECT_EQ(CodeOf(std::move(first)), ErrorCode::kKafkaStorageError);
+  EXPECT_EQ(CodeOf(std::move(second)), ErrorCode::kKafkaStorageError);
 }
 
 TEST_F(LocalControllerTest, AfterStopChangesAreRefused) {

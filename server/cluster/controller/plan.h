@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -52,7 +51,6 @@ struct Plan {
   std::vector<PlannedClone> clones{};
   // To be bound before the records are written. Changes of configs only.
   std::optional<PlannedListeners> listeners{};
-  std::shared_ptr<void> held{};  // what must live until the records are written
 };
 
 // One refused element of a request.

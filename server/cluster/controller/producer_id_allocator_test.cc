@@ -26,78 +26,7 @@ class FakeController final : public Controller {
     auto start = [this](auto done) { answer = std::move(done); };
     co_return co_await AwaitCallback<Result<std::int64_t>>(std::move(start));
   }
-  asio::awaitable<protocol::CreateAclsResponse> CreateAcls(ControllerRequest,
-                                                           protocol::CreateAclsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::DeleteAclsResponse> DeleteAcls(ControllerRequest,
-                                                           protocol::DeleteAclsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::CreateDelegationTokenResponse> CreateDelegationToken(
-      ControllerRequest, protocol::CreateDelegationTokenRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::RenewDelegationTokenResponse> RenewDelegationToken(
-      ControllerRequest, protocol::RenewDelegationTokenRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::ExpireDelegationTokenResponse> ExpireDelegationToken(
-      ControllerRequest, protocol::ExpireDelegationTokenRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::CreateTopicsResponse> CreateTopics(
-      ControllerRequest, protocol::CreateTopicsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::DeleteTopicsResponse> DeleteTopics(
-      ControllerRequest, protocol::DeleteTopicsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::CreatePartitionsResponse> CreatePartitions(
-      ControllerRequest, protocol::CreatePartitionsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::IncrementalAlterConfigsResponse> IncrementalAlterConfigs(
-      ControllerRequest, protocol::IncrementalAlterConfigsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::AlterConfigsResponse> AlterConfigs(
-      ControllerRequest, protocol::AlterConfigsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::AlterClientQuotasResponse> AlterClientQuotas(
-      ControllerRequest, protocol::AlterClientQuotasRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::AlterUserScramCredentialsResponse> AlterUserScramCredentials(
-      ControllerRequest, protocol::AlterUserScramCredentialsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::ElectLeadersResponse> ElectLeaders(
-      ControllerRequest, protocol::ElectLeadersRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::AlterPartitionReassignmentsResponse> AlterPartitionReassignments(
-      ControllerRequest, protocol::AlterPartitionReassignmentsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::ListPartitionReassignmentsResponse> ListPartitionReassignments(
-      ControllerRequest, protocol::ListPartitionReassignmentsRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::DescribeQuorumResponse> DescribeQuorum(
-      ControllerRequest, protocol::DescribeQuorumRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::UpdateFeaturesResponse> UpdateFeatures(
-      ControllerRequest, protocol::UpdateFeaturesRequest) override {
-    std::abort();
-  }
-  asio::awaitable<protocol::UnregisterBrokerResponse> UnregisterBroker(
-      ControllerRequest, protocol::UnregisterBrokerRequest) override {
-    std::abort();
-  }
+  void Serve(ControllerCall, Resume) override { std::abort(); }
 
   int fetches = 0;
   bool throws = false;  // once

@@ -5,6 +5,10 @@
 #include <set>
 #include <string>
 
+#include <glog/logging.h>
+
+#include "server/cluster/controller/api_list.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -26,10 +30,8 @@ constexpr auto kByResource = [](const auto& asked, auto& answer) {
 };
 constexpr auto kNameless = [](const auto&, auto&) {};
 
-}  // namespace
-
-protocol::AlterClientQuotasResponse Refused(const protocol::AlterClientQuotasRequest& request,
-                                            const Refusal& refusal) {
+protocol::AlterClientQuotasResponse RefusedElements(
+    const protocol::AlterClientQuotasRequest& request, const Refusal& refusal) {
   protocol::AlterClientQuotasResponse response;
   RefuseEach(request.entries, refusal, response.entries, [](const auto& asked, auto& answer) {
     for (const auto& part : asked.entity) {
@@ -39,14 +41,14 @@ protocol::AlterClientQuotasResponse Refused(const protocol::AlterClientQuotasReq
   return response;
 }
 
-protocol::AlterConfigsResponse Refused(const protocol::AlterConfigsRequest& request,
-                                       const Refusal& refusal) {
+protocol::AlterConfigsResponse RefusedElements(const protocol::AlterConfigsRequest& request,
+                                               const Refusal& refusal) {
   protocol::AlterConfigsResponse response;
   RefuseEach(request.resources, refusal, response.responses, kByResource);
   return response;
 }
 
-protocol::AlterUserScramCredentialsResponse Refused(
+protocol::AlterUserScramCredentialsResponse RefusedElements(
     const protocol::AlterUserScramCredentialsRequest& request, const Refusal& refusal) {
   std::set<std::string> users;
   for (const auto& deletion : request.deletions) users.insert(deletion.name);
@@ -60,36 +62,36 @@ protocol::AlterUserScramCredentialsResponse Refused(
   return response;
 }
 
-protocol::CreateAclsResponse Refused(const protocol::CreateAclsRequest& request,
-                                     const Refusal& refusal) {
+protocol::CreateAclsResponse RefusedElements(const protocol::CreateAclsRequest& request,
+                                             const Refusal& refusal) {
   protocol::CreateAclsResponse response;
   RefuseEach(request.creations, refusal, response.results, kNameless);
   return response;
 }
 
-protocol::CreatePartitionsResponse Refused(const protocol::CreatePartitionsRequest& request,
-                                           const Refusal& refusal) {
+protocol::CreatePartitionsResponse RefusedElements(const protocol::CreatePartitionsRequest& request,
+                                                   const Refusal& refusal) {
   protocol::CreatePartitionsResponse response;
   RefuseEach(request.topics, refusal, response.results, kByName);
   return response;
 }
 
-protocol::CreateTopicsResponse Refused(const protocol::CreateTopicsRequest& request,
-                                       const Refusal& refusal) {
+protocol::CreateTopicsResponse RefusedElements(const protocol::CreateTopicsRequest& request,
+                                               const Refusal& refusal) {
   protocol::CreateTopicsResponse response;
   RefuseEach(request.topics, refusal, response.topics, kByName);
   return response;
 }
 
-protocol::DeleteAclsResponse Refused(const protocol::DeleteAclsRequest& request,
-                                     const Refusal& refusal) {
+protocol::DeleteAclsResponse RefusedElements(const protocol::DeleteAclsRequest& request,
+                                             const Refusal& refusal) {
   protocol::DeleteAclsResponse response;
   RefuseEach(request.filters, refusal, response.filter_results, kNameless);
   return response;
 }
 
-protocol::DeleteTopicsResponse Refused(const protocol::DeleteTopicsRequest& request,
-                                       const Refusal& refusal) {
+protocol::DeleteTopicsResponse RefusedElements(const protocol::DeleteTopicsRequest& request,
+                                               const Refusal& refusal) {
   protocol::DeleteTopicsResponse response;
   RefuseEach(request.topics, refusal, response.responses, [](const auto& asked, auto& answer) {
     answer.name = asked.name;
@@ -100,11 +102,26 @@ protocol::DeleteTopicsResponse Refused(const protocol::DeleteTopicsRequest& requ
   return response;
 }
 
-protocol::IncrementalAlterConfigsResponse Refused(
+protocol::IncrementalAlterConfigsResponse RefusedElements(
     const protocol::IncrementalAlterConfigsRequest& request, const Refusal& refusal) {
   protocol::IncrementalAlterConfigsResponse response;
   RefuseEach(request.resources, refusal, response.responses, kByResource);
   return response;
+}
+
+}  // namespace
+
+void RefuseCall(const ControllerCall& call, const Refusal& refusal) {
+  CHECK(AdminApis::Has(call.key()) || NodeApis::Has(call.key()));
+  VisitControllerCall(call, [&]<class Response>(const auto& request, Response& response) {
+    if constexpr (requires { response.error_code; }) {
+      response = Response();
+      response.error_code = ToWire(refusal.code);
+      if constexpr (requires { response.error_message; }) response.error_message = refusal.message;
+    } else {
+      response = RefusedElements(request, refusal);
+    }
+  });
 }
 
 }  // namespace gneiss::server

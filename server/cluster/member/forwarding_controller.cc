@@ -2,19 +2,17 @@
 #include "server/cluster/member/forwarding_controller.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <string>
 #include <type_traits>
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "protocol/error_codes.h"
-#include "protocol/messages/allocate_producer_ids.h"
 #include "server/base/limits.h"
 #include "server/base/loops/await_callback.h"
+#include "server/cluster/controller/api_list.h"
 #include "server/cluster/controller/reassignments.h"
 #include "server/cluster/controller/refused_answers.h"
 #include "server/cluster/member/envelope.h"
@@ -30,19 +28,10 @@ constexpr std::chrono::seconds kForwardedCallMax{25};
 // What was changed is on its way here already: a few milliseconds.
 constexpr std::chrono::seconds kOwnMetadataWaitMax{1};
 
-template <class... Requests>
-constexpr std::array<std::int16_t, sizeof...(Requests)> kKeysOf{Requests::kApiKey...};
-constexpr std::array kForwarded =
-    kKeysOf<protocol::AddRaftVoterRequest, protocol::AlterClientQuotasRequest,
-            protocol::AlterConfigsRequest, protocol::AlterPartitionReassignmentsRequest,
-            protocol::AlterUserScramCredentialsRequest, protocol::CreateAclsRequest,
-            protocol::CreateDelegationTokenRequest, protocol::CreatePartitionsRequest,
-            protocol::CreateTopicsRequest, protocol::DeleteAclsRequest,
-            protocol::DeleteTopicsRequest, protocol::DescribeQuorumRequest,
-            protocol::ElectLeadersRequest, protocol::ExpireDelegationTokenRequest,
-            protocol::IncrementalAlterConfigsRequest, protocol::RenewDelegationTokenRequest,
-            protocol::RemoveRaftVoterRequest, protocol::UnregisterBrokerRequest,
-            protocol::UnregisterControllerRequest, protocol::UpdateFeaturesRequest>;
+// Reassignments are known here, also while there is no controller: tools that describe topics ask.
+bool IsForwarded(ApiKey key) {
+  return AdminApis::Has(key) && key != ApiKey::kListPartitionReassignments;
+}
 
 // The answers as this broker's handlers expect them: in the order of the request. Kafka's
 // controllers have an order of their own.
@@ -56,7 +45,7 @@ void KeepOrder(const protocol::IncrementalAlterConfigsRequest& request,
   for (const Answer& answer : response.responses) {
     answers[{answer.resource_type, answer.resource_name}] = &answer;
   }
-  protocol::IncrementalAlterConfigsResponse ordered = server::Refused(
+  auto ordered = server::Refused<protocol::IncrementalAlterConfigsResponse>(
       request, {ErrorCode::kUnknownServerError, "Missing from the controller's response."});
   for (Answer& answer : ordered.responses) {
     const auto found = answers.find({answer.resource_type, answer.resource_name});
@@ -81,10 +70,13 @@ Refusal RefusalOf(const Error& error) {
 
 }  // namespace
 
-ForwardingController::ForwardingController(Parts parts) : parts_(std::move(parts)) {
+ForwardingController::ForwardingController(Parts parts)
+    : parts_(std::move(parts)),
+      worker_("forward", {.threads_max = limits::kForwardingThreads,
+                          .queued_max = limits::kForwardedCallsMax}) {
   for (int i = 0; i < limits::kForwardingThreads; ++i) {
     channels_.push_back(std::make_unique<ControllerChannel>(parts_.quorum, parts_.options));
-    threads_.emplace_back([this, &channel = *channels_.back()] { Run(channel); });
+    idle_.push_back(channels_.back().get());
   }
 }
 
@@ -109,73 +101,77 @@ void ForwardingController::Start() {
 void ForwardingController::Stop() {
   {
     const MutexLock lock(mutex_);
-    if (std::exchange(stopping_, true)) return;
-    filled_.NotifyAll();
+    worker_.RequestStop();
     applied_more_.NotifyAll();
   }
   for (const auto& channel : channels_) channel->Stop();
-  for (std::thread& thread : threads_) thread.join();
-  std::deque<Waiting> left;
-  {
-    const MutexLock lock(mutex_);
-    left.swap(waiting_);
-  }
-  for (Waiting& one : left) one.call(Fail(Errc::kShuttingDown, "the broker is shutting down"));
+  worker_.Stop();
 }
 
 // --- the threads ---
 
 void ForwardingController::Enqueue(Call call) {
-  Error refusal{Errc::kShuttingDown, "the broker is shutting down"};
-  {
-    const MutexLock lock(mutex_);
-    if (!stopping_ && waiting_.size() < limits::kForwardedCallsMax) {
-      waiting_.push_back({Clock::System().Now() + kForwardedCallMax, std::move(call)});
-      filled_.NotifyOne();
-      return;
-    }
-    if (!stopping_) refusal = {Errc::kResourceExhausted, "too many requests are queued"};
-  }
-  call(std::unexpected(std::move(refusal)));
+  const auto shared = std::make_shared<Call>(std::move(call));
+  const TimePoint deadline = Clock::System().Now() + kForwardedCallMax;
+  const Status posted = worker_.Post([this, shared, deadline] { Run(*shared, deadline); });
+  if (!posted) (*shared)(std::unexpected(posted.error()));
 }
 
-void ForwardingController::Run(ControllerChannel& channel) {
-  ::pthread_setname_np(::pthread_self(), "forward");
-  while (true) {
-    Waiting next;
-    {
-      const MutexLock lock(mutex_);
-      while (waiting_.empty() && !stopping_) filled_.Wait(mutex_);
-      if (stopping_) return;
-      next = std::move(waiting_.front());
-      waiting_.pop_front();
-    }
-    next.call(Line{channel, next.deadline});
+void ForwardingController::Run(Call& call, TimePoint deadline) {
+  if (worker_.is_stopping()) return call(Fail(Errc::kShuttingDown, "the broker is shutting down"));
+  ControllerChannel* channel = nullptr;
+  {
+    const MutexLock lock(mutex_);
+    CHECK(!idle_.empty()) << "more threads than channels";
+    channel = idle_.back();
+    idle_.pop_back();
   }
+  call(Line{*channel, deadline});
+  const MutexLock lock(mutex_);
+  idle_.push_back(channel);
 }
 
 // --- one call ---
 
-template <class Response, class Request>
-asio::awaitable<Response> ForwardingController::Forward(ControllerRequest who, Request request,
-                                                        Repeat repeat, Effect effect) {
-  auto start = [this, who = std::move(who), request = std::move(request), repeat,
-                effect](auto done) mutable {
-    Enqueue([this, who = std::move(who), request = std::move(request), repeat, effect,
-             done = std::move(done)](Result<Line> line) mutable {
-      Result<Response> answer = std::unexpected(line ? Error() : line.error());
-      if (line) answer = Ask<Response>(*line, who, request, repeat);
-      if (answer && effect == Effect::kChange) AwaitOwnMetadata(*line);
-      if (answer) {
-        KeepOrder(request, *answer);
-        return done(std::move(*answer));
+void ForwardingController::Serve(ControllerCall call, Resume done) {
+  CHECK(AdminApis::Has(call.key()));
+  if (!IsForwarded(call.key())) {
+    AdminApis::Visit(call, [&]<class Request>(const Request& request, auto& response) {
+      if constexpr (std::is_same_v<Request, protocol::ListPartitionReassignmentsRequest>) {
+        response = AnswerListReassignments(*parts_.metadata.image(), request);
       }
-      LOG_EVERY_T(WARNING, 10) << "no response from the controller request=" << Request::kName
-                               << " error=" << answer.error().detail;
-      done(RefusedAnswer<Response>(request, RefusalOf(answer.error())));
     });
-  };
-  return AwaitCallback<Response>(std::move(start));
+    return done();
+  }
+  Enqueue([this, call, done = std::move(done)](const Result<Line>& line) mutable {
+    const Status forwarded = line ? Forward(*line, call) : std::unexpected(line.error());
+    if (!forwarded) {
+      std::string_view name;
+      AdminApis::Visit(call, [&]<class Request>(const Request&, auto&) { name = Request::kName; });
+      LOG_EVERY_T(WARNING, 10) << "no response from the controller request=" << name
+                               << " error=" << forwarded.error().detail;
+      RefuseCall(call, RefusalOf(forwarded.error()));
+    }
+    done();
+  });
+}
+
+Status ForwardingController::Forward(const Line& line, const ControllerCall& call) {
+  // The broker itself is content if the topic is there.
+  const bool is_own_topic = call.key() == ApiKey::kCreateTopics && !call.who().client;
+  const Repeat repeat =
+      is_own_topic || AdminApis::IsIdempotent(call.key()) ? Repeat::kYes : Repeat::kNo;
+  Status status;
+  AdminApis::Visit(call, [&]<class Response>(const auto& request, Response& response) {
+    if (Result<Response> received = Ask<Response>(line, call.who(), request, repeat)) {
+      response = std::move(*received);
+      KeepOrder(request, response);
+    } else {
+      status = std::unexpected(received.error());
+    }
+  });
+  if (status && call.key() != ApiKey::kDescribeQuorum) AwaitOwnMetadata(line);
+  return status;
 }
 
 template <class Response, class Request>
@@ -214,7 +210,7 @@ void ForwardingController::NoteVersions(const ControllerChannel& channel) {
   const MutexLock lock(mutex_);
   versions_.clear();
   for (const auto& api : told->api_keys) {
-    if (std::ranges::find(kForwarded, api.api_key) == kForwarded.end()) continue;
+    if (!IsForwarded(static_cast<ApiKey>(api.api_key))) continue;
     versions_[api.api_key] = {api.min_version, api.max_version};
   }
 }
@@ -238,142 +234,11 @@ void ForwardingController::AwaitOwnMetadata(const Line& line) {
   const Offset last(quorum->topics.front().partitions.front().high_watermark - 1);
   const TimePoint end = Clock::System().Now() + kOwnMetadataWaitMax;
   const MutexLock lock(mutex_);
-  while (!stopping_ && applied_ && *applied_ < last) {
+  while (!worker_.is_stopping() && applied_ && *applied_ < last) {
     const auto left = end - Clock::System().Now();
     if (left.count() <= 0) return;
     applied_more_.WaitFor(mutex_, left);
   }
-}
-
-// --- the requests ---
-
-asio::awaitable<protocol::CreateTopicsResponse> ForwardingController::CreateTopics(
-    ControllerRequest who, protocol::CreateTopicsRequest request) {
-  // The broker itself is content if the topic is there.
-  const Repeat repeat = who.client ? Repeat::kNo : Repeat::kYes;
-  return Forward<protocol::CreateTopicsResponse>(std::move(who), std::move(request), repeat);
-}
-
-asio::awaitable<protocol::DeleteTopicsResponse> ForwardingController::DeleteTopics(
-    ControllerRequest who, protocol::DeleteTopicsRequest request) {
-  return Forward<protocol::DeleteTopicsResponse>(std::move(who), std::move(request), Repeat::kNo);
-}
-
-asio::awaitable<protocol::CreatePartitionsResponse> ForwardingController::CreatePartitions(
-    ControllerRequest who, protocol::CreatePartitionsRequest request) {
-  return Forward<protocol::CreatePartitionsResponse>(std::move(who), std::move(request),
-                                                     Repeat::kNo);
-}
-
-asio::awaitable<protocol::IncrementalAlterConfigsResponse>
-ForwardingController::IncrementalAlterConfigs(ControllerRequest who,
-                                              protocol::IncrementalAlterConfigsRequest request) {
-  return Forward<protocol::IncrementalAlterConfigsResponse>(std::move(who), std::move(request),
-                                                            Repeat::kYes);
-}
-
-asio::awaitable<protocol::AlterConfigsResponse> ForwardingController::AlterConfigs(
-    ControllerRequest who, protocol::AlterConfigsRequest request) {
-  return Forward<protocol::AlterConfigsResponse>(std::move(who), std::move(request), Repeat::kYes);
-}
-
-asio::awaitable<protocol::AlterClientQuotasResponse> ForwardingController::AlterClientQuotas(
-    ControllerRequest who, protocol::AlterClientQuotasRequest request) {
-  return Forward<protocol::AlterClientQuotasResponse>(std::move(who), std::move(request),
-                                                      Repeat::kYes);
-}
-
-asio::awaitable<protocol::AlterUserScramCredentialsResponse>
-ForwardingController::AlterUserScramCredentials(
-    ControllerRequest who, protocol::AlterUserScramCredentialsRequest request) {
-  return Forward<protocol::AlterUserScramCredentialsResponse>(std::move(who), std::move(request),
-                                                              Repeat::kNo);
-}
-
-asio::awaitable<protocol::CreateDelegationTokenResponse>
-ForwardingController::CreateDelegationToken(ControllerRequest who,
-                                            protocol::CreateDelegationTokenRequest request) {
-  return Forward<protocol::CreateDelegationTokenResponse>(std::move(who), std::move(request),
-                                                          Repeat::kNo);
-}
-
-asio::awaitable<protocol::RenewDelegationTokenResponse> ForwardingController::RenewDelegationToken(
-    ControllerRequest who, protocol::RenewDelegationTokenRequest request) {
-  return Forward<protocol::RenewDelegationTokenResponse>(std::move(who), std::move(request),
-                                                         Repeat::kNo);
-}
-
-asio::awaitable<protocol::ExpireDelegationTokenResponse>
-ForwardingController::ExpireDelegationToken(ControllerRequest who,
-                                            protocol::ExpireDelegationTokenRequest request) {
-  return Forward<protocol::ExpireDelegationTokenResponse>(std::move(who), std::move(request),
-                                                          Repeat::kNo);
-}
-
-asio::awaitable<protocol::CreateAclsResponse> ForwardingController::CreateAcls(
-    ControllerRequest who, protocol::CreateAclsRequest request) {
-  return Forward<protocol::CreateAclsResponse>(std::move(who), std::move(request), Repeat::kYes);
-}
-
-asio::awaitable<protocol::DeleteAclsResponse> ForwardingController::DeleteAcls(
-    ControllerRequest who, protocol::DeleteAclsRequest request) {
-  return Forward<protocol::DeleteAclsResponse>(std::move(who), std::move(request), Repeat::kNo);
-}
-
-asio::awaitable<protocol::ElectLeadersResponse> ForwardingController::ElectLeaders(
-    ControllerRequest who, protocol::ElectLeadersRequest request) {
-  return Forward<protocol::ElectLeadersResponse>(std::move(who), std::move(request), Repeat::kNo);
-}
-
-asio::awaitable<protocol::AlterPartitionReassignmentsResponse>
-ForwardingController::AlterPartitionReassignments(
-    ControllerRequest who, protocol::AlterPartitionReassignmentsRequest request) {
-  return Forward<protocol::AlterPartitionReassignmentsResponse>(std::move(who), std::move(request),
-                                                                Repeat::kYes);
-}
-
-asio::awaitable<protocol::ListPartitionReassignmentsResponse>
-ForwardingController::ListPartitionReassignments(
-    ControllerRequest, protocol::ListPartitionReassignmentsRequest request) {
-  // Everything is known here, also while there is no controller: tools that describe topics ask.
-  co_return AnswerListReassignments(*parts_.metadata.image(), request);
-}
-
-asio::awaitable<protocol::DescribeQuorumResponse> ForwardingController::DescribeQuorum(
-    ControllerRequest who, protocol::DescribeQuorumRequest request) {
-  return Forward<protocol::DescribeQuorumResponse>(std::move(who), std::move(request), Repeat::kYes,
-                                                   Effect::kNone);
-}
-
-asio::awaitable<protocol::UpdateFeaturesResponse> ForwardingController::UpdateFeatures(
-    ControllerRequest who, protocol::UpdateFeaturesRequest request) {
-  return Forward<protocol::UpdateFeaturesResponse>(std::move(who), std::move(request), Repeat::kNo);
-}
-
-asio::awaitable<protocol::UnregisterBrokerResponse> ForwardingController::UnregisterBroker(
-    ControllerRequest who, protocol::UnregisterBrokerRequest request) {
-  return Forward<protocol::UnregisterBrokerResponse>(std::move(who), std::move(request),
-                                                     Repeat::kNo);
-}
-
-asio::awaitable<std::optional<protocol::AddRaftVoterResponse>> ForwardingController::AddRaftVoter(
-    ControllerRequest who, protocol::AddRaftVoterRequest request) {
-  co_return co_await Forward<protocol::AddRaftVoterResponse>(std::move(who), std::move(request),
-                                                             Repeat::kNo);
-}
-
-asio::awaitable<std::optional<protocol::RemoveRaftVoterResponse>>
-ForwardingController::RemoveRaftVoter(ControllerRequest who,
-                                      protocol::RemoveRaftVoterRequest request) {
-  co_return co_await Forward<protocol::RemoveRaftVoterResponse>(std::move(who), std::move(request),
-                                                                Repeat::kNo);
-}
-
-asio::awaitable<std::optional<protocol::UnregisterControllerResponse>>
-ForwardingController::UnregisterController(ControllerRequest who,
-                                           protocol::UnregisterControllerRequest request) {
-  co_return co_await Forward<protocol::UnregisterControllerResponse>(
-      std::move(who), std::move(request), Repeat::kNo);
 }
 
 // --- producer ids ---

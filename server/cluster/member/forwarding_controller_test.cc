@@ -15,9 +15,12 @@
 #include <boost/asio/use_future.hpp>
 
 #include "protocol/messages/allocate_producer_ids.h"
+#include "protocol/messages/create_topics.h"
 #include "protocol/messages/data/default_principal_data.h"
 #include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/envelope.h"
+#include "protocol/messages/incremental_alter_configs.h"
 #include "server/testing/fake_metadata.h"
 #include "server/testing/fake_node.h"
 
@@ -130,7 +133,8 @@ class ForwardingControllerTest : public ::testing::Test {
   ErrorCode CreateTopic(const ControllerRequest& who) {
     CreateTopicsRequest request;
     request.topics.emplace_back().name = kTopic;
-    const CreateTopicsResponse response = Await(controller_->CreateTopics(who, std::move(request)));
+    const CreateTopicsResponse response =
+        Await(controller_->Submit<protocol::CreateTopicsResponse>(who, std::move(request)));
     EXPECT_EQ(response.topics.at(0).name, kTopic);
     return protocol::ErrorCodeFromWire(response.topics.at(0).error_code);
   }
@@ -237,7 +241,8 @@ TEST_F(ForwardingControllerTest, AnswersAboutConfigsKeepTheOrderOfTheRequest) {
       });
   protocol::IncrementalAlterConfigsRequest request;
   for (const char* name : {"a", "b", "c"}) request.resources.emplace_back().resource_name = name;
-  const auto response = Await(controller_->IncrementalAlterConfigs({}, std::move(request)));
+  const auto response =
+      Await(controller_->Submit<protocol::IncrementalAlterConfigsResponse>({}, std::move(request)));
   ASSERT_EQ(response.responses.size(), 3U);
   EXPECT_EQ(response.responses[0].resource_name, "a");
   EXPECT_EQ(response.responses[0].error_code, 0);

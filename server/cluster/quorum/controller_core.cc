@@ -7,9 +7,12 @@
 
 #include <glog/logging.h>
 
+#include "server/cluster/controller/api_list.h"
 #include "server/cluster/controller/features.h"
+#include "server/cluster/controller/refused_answers.h"
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/cluster/member/metadata_batches.h"
+#include "server/cluster/quorum/term_plans.h"
 
 namespace gneiss::server {
 namespace {
@@ -23,12 +26,56 @@ Status ReplayAll(const SharedBytes& batches, MetadataFold& fold, std::optional<O
   return {};
 }
 
+// These concern Raft itself, not the metadata.
+using VoterApis = ControllerApiList<
+    ControllerApi<protocol::DescribeQuorumRequest, protocol::DescribeQuorumResponse>,
+    ControllerApi<protocol::AddRaftVoterRequest, protocol::AddRaftVoterResponse>,
+    ControllerApi<protocol::RemoveRaftVoterRequest, protocol::RemoveRaftVoterResponse>>;
+
+std::vector<MetadataRecord> PlanCall(ControllerTerm& term, const ControllerCall& call) {
+  std::vector<MetadataRecord> records;
+  VisitControllerCall(call, [&]<class Request>(const Request& request, auto& response) {
+    if constexpr (!VoterApis::Has(static_cast<ApiKey>(Request::kApiKey))) {
+      auto plan = PlanRequest(term, call.who(), request);
+      records = std::move(plan.records);
+      response = std::move(plan.response);
+    }
+  });
+  return records;
+}
+
 }  // namespace
 
 ControllerCore::ControllerCore(Parts parts)
     : parts_(std::move(parts)),
       image_(committed_.Publish()),
       probes_(parts_.prober, parts_.config.inter_broker_listener) {}
+
+void ControllerCore::Serve(ControllerCall call, Resume done) {
+  CHECK(AdminApis::Has(call.key()) || NodeApis::Has(call.key()));
+  if (!VoterApis::Has(call.key())) {
+    const auto plan = [call](ControllerTerm& term) { return PlanCall(term, call); };
+    return Execute(call, plan, BatchingOf(call.key()), std::move(done));
+  }
+  VoterApis::Visit(call, [&]<class Response>(const auto& request, Response& response) {
+    parts_.voter.Handle(request, [&response, resume = std::move(done)](Response result) mutable {
+      response = std::move(result);
+      resume();
+    });
+  });
+}
+
+void ControllerCore::Execute(ControllerCall call, const Planner& plan, Batching batching,
+                             Resume done) {
+  auto respond = [call, done = std::move(done)](const Status& status) mutable {
+    if (!status) RefuseCall(call, RefusalOf(status.error()));
+    done();
+  };
+  Status appended = Prepare();
+  if (appended) appended = term_->Append(plan(*term_), batching);
+  if (!appended) return respond(appended);
+  term_->writer().AfterCommit(std::move(respond));
+}
 
 Status ControllerCore::OnSnapshot(const RaftSnapshot& snapshot) {
   MetadataFold fold;

@@ -6,11 +6,10 @@
 #include <functional>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "protocol/base/mutex.h"
-#include "server/cluster/controller/refused_answers.h"
 #include "server/cluster/quorum/controller_term.h"
-#include "server/cluster/quorum/request_plans.h"
 #include "server/cluster/raft/raft_listener.h"
 
 namespace gneiss::server {
@@ -35,24 +34,12 @@ class ControllerCore : public RaftListener {
   };
   explicit ControllerCore(Parts parts);
 
-  // Takes any request for which there is a PlanRequest. `respond` is called once: when all records
-  // that the plan has seen or made are committed, or with an error. It must not call the core.
-  template <class Request, class Respond>
-  void Handle(const ControllerRequest& who, Request request, Respond respond) {
-    using Response = decltype(PlanRequest(*term_, who, request).response);
-    const auto failed = [](const Request& asked, const Status& status) {
-      return RefusedAnswer<Response>(asked, RefusalOf(status.error()));
-    };
-    if (const Status prepared = Prepare(); !prepared) return respond(failed(request, prepared));
-    Plan<Response> plan = PlanRequest(*term_, who, request);
-    const Status appended = term_->Append(plan.records, kBatchingOf<Request>);
-    if (!appended) return respond(failed(request, appended));
-    term_->writer().AfterCommit([failed, asked = std::move(request),
-                                 response = std::move(plan.response),
-                                 done = std::move(respond)](const Status& committed) mutable {
-      done(committed ? std::move(response) : failed(asked, committed));
-    });
-  }
+  // As Controller::Serve. `done` is called when all records that the plan has seen or made are
+  // committed, or after an error. It must not call the core.
+  void Serve(ControllerCall call, Resume done);
+  // The same with a given plan, which fills in the response.
+  using Planner = std::function<std::vector<MetadataRecord>(ControllerTerm&)>;
+  void Execute(ControllerCall call, const Planner& plan, Batching batching, Resume done);
 
   const MetadataImagePtr& image() const { return image_; }  // the last one published
   ControllerStats stats() const EXCLUDES(mutex_);           // as of the last tick

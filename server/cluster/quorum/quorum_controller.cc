@@ -26,7 +26,7 @@ class QuorumController::Impl {
                .seed = std::random_device()()}),
         registrar_(config.node_id, options.advertised_listeners, options.to_controllers, raft,
                    [this](const protocol::ControllerRegistrationRequest& request) {
-                     raft_.Post([this, request] { core_.Handle({}, request, [](const auto&) {}); });
+                     RegisterSelf(request);
                    }) {}
 
   Status Start() {
@@ -52,26 +52,23 @@ class QuorumController::Impl {
   void Subscribe(Subscriber subscriber) { subscribers_.push_back(std::move(subscriber)); }
   ControllerStats stats() const { return core_.stats(); }
 
-  template <class Response, class Request>
-  asio::awaitable<Response> Serve(ControllerRequest who, Request request) {
-    auto start = [this, who = std::move(who), request = std::move(request)](auto done) mutable {
-      raft_.Post([this, who = std::move(who), request = std::move(request),
-                  done = std::move(done)]() mutable {
-        core_.Handle(who, std::move(request), std::move(done));
-      });
-    };
-    return AwaitCallback<Response>(std::move(start));
-  }
-
-  template <class Response, class Request>
-  asio::awaitable<Response> PassToRaft(Request request) {
-    auto start = [this, request = std::move(request)](auto done) mutable {
-      raft_.Handle(std::move(request), std::move(done));
-    };
-    return AwaitCallback<Response>(std::move(start));
+  void Serve(ControllerCall call, Resume done) {
+    raft_.Post(
+        [this, call, done = std::move(done)]() mutable { core_.Serve(call, std::move(done)); });
   }
 
  private:
+  // Nobody waits for the response: the registrar follows the image.
+  void RegisterSelf(const protocol::ControllerRegistrationRequest& request) {
+    struct Messages {
+      ControllerRequest who{};
+      protocol::ControllerRegistrationRequest request;
+      protocol::ControllerRegistrationResponse response{};
+    };
+    const auto kept = std::make_shared<Messages>(Messages{.request = request});
+    Serve({kept->who, kept->request, kept->response}, [kept] {});
+  }
+
   void Publish(const MetadataImagePtr& after) EXCLUDES(mutex_) {
     const MetadataImagePtr before = image();
     {
@@ -102,156 +99,8 @@ void QuorumController::Subscribe(Subscriber subscriber) { impl_->Subscribe(std::
 bool QuorumController::is_active() const { return stats().is_active; }
 ControllerStats QuorumController::stats() const { return impl_->stats(); }
 
-asio::awaitable<protocol::BrokerHeartbeatResponse> QuorumController::BrokerHeartbeat(
-    ControllerRequest who, protocol::BrokerHeartbeatRequest request,
-    std::weak_ptr<const void> connection) {
-  return impl_->Serve<protocol::BrokerHeartbeatResponse>(
-      std::move(who), ReceivedHeartbeat{std::move(request), std::move(connection)});
-}
-
-asio::awaitable<protocol::CreateTopicsResponse> QuorumController::CreateTopics(
-    ControllerRequest who, protocol::CreateTopicsRequest request) {
-  return impl_->Serve<protocol::CreateTopicsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::DeleteTopicsResponse> QuorumController::DeleteTopics(
-    ControllerRequest who, protocol::DeleteTopicsRequest request) {
-  return impl_->Serve<protocol::DeleteTopicsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::CreatePartitionsResponse> QuorumController::CreatePartitions(
-    ControllerRequest who, protocol::CreatePartitionsRequest request) {
-  return impl_->Serve<protocol::CreatePartitionsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::IncrementalAlterConfigsResponse>
-QuorumController::IncrementalAlterConfigs(ControllerRequest who,
-                                          protocol::IncrementalAlterConfigsRequest request) {
-  return impl_->Serve<protocol::IncrementalAlterConfigsResponse>(std::move(who),
-                                                                 std::move(request));
-}
-
-asio::awaitable<protocol::AlterConfigsResponse> QuorumController::AlterConfigs(
-    ControllerRequest who, protocol::AlterConfigsRequest request) {
-  return impl_->Serve<protocol::AlterConfigsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::AlterClientQuotasResponse> QuorumController::AlterClientQuotas(
-    ControllerRequest who, protocol::AlterClientQuotasRequest request) {
-  return impl_->Serve<protocol::AlterClientQuotasResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::AlterUserScramCredentialsResponse>
-QuorumController::AlterUserScramCredentials(ControllerRequest who,
-                                            protocol::AlterUserScramCredentialsRequest request) {
-  return impl_->Serve<protocol::AlterUserScramCredentialsResponse>(std::move(who),
-                                                                   std::move(request));
-}
-
-asio::awaitable<protocol::CreateDelegationTokenResponse> QuorumController::CreateDelegationToken(
-    ControllerRequest who, protocol::CreateDelegationTokenRequest request) {
-  return impl_->Serve<protocol::CreateDelegationTokenResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::RenewDelegationTokenResponse> QuorumController::RenewDelegationToken(
-    ControllerRequest who, protocol::RenewDelegationTokenRequest request) {
-  return impl_->Serve<protocol::RenewDelegationTokenResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::ExpireDelegationTokenResponse> QuorumController::ExpireDelegationToken(
-    ControllerRequest who, protocol::ExpireDelegationTokenRequest request) {
-  return impl_->Serve<protocol::ExpireDelegationTokenResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::CreateAclsResponse> QuorumController::CreateAcls(
-    ControllerRequest who, protocol::CreateAclsRequest request) {
-  return impl_->Serve<protocol::CreateAclsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::DeleteAclsResponse> QuorumController::DeleteAcls(
-    ControllerRequest who, protocol::DeleteAclsRequest request) {
-  return impl_->Serve<protocol::DeleteAclsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::ElectLeadersResponse> QuorumController::ElectLeaders(
-    ControllerRequest who, protocol::ElectLeadersRequest request) {
-  return impl_->Serve<protocol::ElectLeadersResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::AlterPartitionReassignmentsResponse>
-QuorumController::AlterPartitionReassignments(
-    ControllerRequest who, protocol::AlterPartitionReassignmentsRequest request) {
-  return impl_->Serve<protocol::AlterPartitionReassignmentsResponse>(std::move(who),
-                                                                     std::move(request));
-}
-
-asio::awaitable<protocol::ListPartitionReassignmentsResponse>
-QuorumController::ListPartitionReassignments(ControllerRequest who,
-                                             protocol::ListPartitionReassignmentsRequest request) {
-  return impl_->Serve<protocol::ListPartitionReassignmentsResponse>(std::move(who),
-                                                                    std::move(request));
-}
-
-asio::awaitable<protocol::UpdateFeaturesResponse> QuorumController::UpdateFeatures(
-    ControllerRequest who, protocol::UpdateFeaturesRequest request) {
-  return impl_->Serve<protocol::UpdateFeaturesResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::UnregisterBrokerResponse> QuorumController::UnregisterBroker(
-    ControllerRequest who, protocol::UnregisterBrokerRequest request) {
-  return impl_->Serve<protocol::UnregisterBrokerResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<std::optional<protocol::UnregisterControllerResponse>>
-QuorumController::UnregisterController(ControllerRequest who,
-                                       protocol::UnregisterControllerRequest request) {
-  return impl_->Serve<std::optional<protocol::UnregisterControllerResponse>>(std::move(who),
-                                                                             std::move(request));
-}
-
-asio::awaitable<protocol::AssignReplicasToDirsResponse> QuorumController::AssignReplicasToDirs(
-    ControllerRequest who, protocol::AssignReplicasToDirsRequest request) {
-  return impl_->Serve<protocol::AssignReplicasToDirsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::AllocateProducerIdsResponse> QuorumController::AllocateProducerIds(
-    ControllerRequest who, protocol::AllocateProducerIdsRequest request) {
-  return impl_->Serve<protocol::AllocateProducerIdsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::ControllerRegistrationResponse> QuorumController::ControllerRegistration(
-    ControllerRequest who, protocol::ControllerRegistrationRequest request) {
-  return impl_->Serve<protocol::ControllerRegistrationResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::BrokerRegistrationResponse> QuorumController::BrokerRegistration(
-    ControllerRequest who, protocol::BrokerRegistrationRequest request) {
-  return impl_->Serve<protocol::BrokerRegistrationResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::AlterPartitionResponse> QuorumController::AlterPartition(
-    ControllerRequest who, protocol::AlterPartitionRequest request) {
-  return impl_->Serve<protocol::AlterPartitionResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::ReportLogEndsResponse> QuorumController::ReportLogEnds(
-    ControllerRequest who, protocol::ReportLogEndsRequest request) {
-  return impl_->Serve<protocol::ReportLogEndsResponse>(std::move(who), std::move(request));
-}
-
-asio::awaitable<protocol::DescribeQuorumResponse> QuorumController::DescribeQuorum(
-    ControllerRequest, protocol::DescribeQuorumRequest request) {
-  return impl_->PassToRaft<protocol::DescribeQuorumResponse>(std::move(request));
-}
-
-asio::awaitable<std::optional<protocol::AddRaftVoterResponse>> QuorumController::AddRaftVoter(
-    ControllerRequest, protocol::AddRaftVoterRequest request) {
-  return impl_->PassToRaft<std::optional<protocol::AddRaftVoterResponse>>(std::move(request));
-}
-
-asio::awaitable<std::optional<protocol::RemoveRaftVoterResponse>> QuorumController::RemoveRaftVoter(
-    ControllerRequest, protocol::RemoveRaftVoterRequest request) {
-  return impl_->PassToRaft<std::optional<protocol::RemoveRaftVoterResponse>>(std::move(request));
+void QuorumController::Serve(ControllerCall call, Resume done) {
+  impl_->Serve(call, std::move(done));
 }
 
 asio::awaitable<Result<std::int64_t>> QuorumController::AllocateProducerIds() {

@@ -173,8 +173,7 @@ class SimulatedQuorum final : public testing::PartitionController {
 
   template <class Request, class Respond>
   void Ask(int node, const Request& request, Respond respond) {
-    constexpr std::int16_t kVersion = protocol::AlterPartitionRequest::kMaxVersion;
-    if (Serves(node)) quorum_.core(node).Handle({.version = kVersion}, request, std::move(respond));
+    if (Serves(node)) SendToCore(quorum_.core(node), request, std::move(respond));
   }
   template <class Request>
   void Ask(int node, const Request& request) {

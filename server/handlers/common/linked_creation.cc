@@ -120,7 +120,8 @@ boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext&
                                                                  CreateTopicsRequest request) {
   Controller& controller = ctx.server().controller();
   if (IsFromBrokerToController(ctx)) {
-    co_return co_await controller.CreateTopics(std::move(who), std::move(request));
+    co_return co_await controller.Submit<protocol::CreateTopicsResponse>(std::move(who),
+                                                                         std::move(request));
   }
   const LinkConfigs links(controller, ctx.server().metadata());
   auto topics = std::exchange(request.topics, {});
@@ -139,8 +140,8 @@ boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext&
       server::Refuse(refused.topics.back(), route.error());
     }
   }
-  CreateTopicsResponse response =
-      co_await controller.CreateTopics(std::move(who), std::move(routes.local));
+  CreateTopicsResponse response = co_await controller.Submit<protocol::CreateTopicsResponse>(
+      std::move(who), std::move(routes.local));
   for (const auto& created : response.topics) {
     if (created.error_code != 0 || request.validate_only) continue;
     if (ModeOfNewTopic(ctx, created.name) != UpstreamMode::kForward) continue;

@@ -6,6 +6,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include "protocol/messages/create_topics.h"
 #include "server/cluster/controller/controller.h"
 #include "server/net/dispatch/request_context.h"
 #include "server/upstream/topics/topic_lookup.h"

@@ -7,6 +7,7 @@
 
 #include <glog/logging.h>
 
+#include "protocol/messages/create_topics.h"
 #include "server/base/loops/block_on.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/member/peer_calls.h"
@@ -104,8 +105,8 @@ Status SchemasTopic::Create() const {
   topic.replication_factor = replicas;
   topic.configs = {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}};
   if (replicas >= 3) topic.configs.push_back({"min.insync.replicas", "2"});
-  const auto response =
-      BlockOn(parts_.broker.controller().CreateTopics(ControllerRequest{}, std::move(request)));
+  const auto response = BlockOn(parts_.broker.controller().Submit<protocol::CreateTopicsResponse>(
+      ControllerRequest{}, std::move(request)));
   for (const auto& result : response.topics) {
     const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
     if (code == ErrorCode::kTopicAlreadyExists) continue;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "protocol/messages/create_topics.h"
 #include "protocol/messages/produce.h"
 #include "server/base/error_mapping.h"
 #include "server/base/loops/live_tasks.h"
@@ -41,7 +42,8 @@ boost::asio::awaitable<void> CreateDlqTopic(Controller* controller, std::string 
   topic.num_partitions = -1;
   topic.replication_factor = -1;
   topic.configs = {{kDlqEnableConfig, "true"}, {"message.timestamp.type", "CreateTime"}};
-  const auto response = co_await controller->CreateTopics(ControllerRequest{}, std::move(request));
+  const auto response = co_await controller->Submit<protocol::CreateTopicsResponse>(
+      ControllerRequest{}, std::move(request));
   std::string problem = "not created yet";
   for (const auto& result : response.topics) {
     if (result.error_message) problem += ": " + *result.error_message;

@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/comes_true.h"
+#include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/offset_delete.h"
 #include "protocol/records/batch_builder.h"
@@ -47,7 +48,9 @@ class BrokerOffsetsTest : public ::testing::TestWithParam<bool> {
     protocol::CreateTopicsRequest request;
     request.topics = {testing::NewTopic("orders", kPartitions,
                                         {{kUpstreamModeConfig, "forward"}, {"retention.ms", "1"}})};
-    topic_id_ = BlockOn(broker_.controller().CreateTopics({}, request)).topics.at(0).topic_id;
+    topic_id_ = BlockOn(broker_.controller().Submit<protocol::CreateTopicsResponse>({}, request))
+                    .topics.at(0)
+                    .topic_id;
   }
 
   CursorKey Key(std::int32_t partition = 0) const {
@@ -166,8 +169,11 @@ TEST(PromotedTopicTest, ProducerIdsAreRandomEvenWithoutAnUpstream) {
   protocol::CreateTopicsRequest request;
   request.topics = {
       testing::NewTopic("t", 1, {{kUpstreamModeConfig, "none"}, {kUpstreamSourceConfig, source}})};
-  ASSERT_EQ(BlockOn(server.broker().controller().CreateTopics({}, request)).topics.at(0).error_code,
-            0);
+  ASSERT_EQ(
+      BlockOn(server.broker().controller().Submit<protocol::CreateTopicsResponse>({}, request))
+          .topics.at(0)
+          .error_code,
+      0);
   EXPECT_GE(next_id(), kRandomProducerIdMin);
   server.Restart();
   EXPECT_GE(next_id(), kRandomProducerIdMin);

@@ -27,7 +27,7 @@ protocol::CreateTopicsResponse LocalizeCreated(const protocol::CreateTopicsReque
                                                const MetadataImage& image) {
   std::map<std::string_view, const protocol::CreateTopicsResponse::CreatableTopicResult*> results;
   for (const auto& result : upstream.topics) results[result.name] = &result;
-  protocol::CreateTopicsResponse response = server::Refused(
+  protocol::CreateTopicsResponse response = server::Refused<protocol::CreateTopicsResponse>(
       request, {ErrorCode::kUnknownServerError, "Missing from the upstream cluster's response."});
   for (auto& result : response.topics) {
     const auto found = results.find(result.name);
@@ -104,7 +104,7 @@ void LinkedTopics::Create(protocol::CreateTopicsRequest request, Created done) {
     }
     refusal = {ErrorCode::kRequestTimedOut, "The request cannot be sent upstream now."};
   }
-  done(server::Refused(request, refusal));
+  done(server::Refused<protocol::CreateTopicsResponse>(request, refusal));
 }
 
 // What is queued at a stop is still run, and fails at once.
@@ -171,9 +171,10 @@ protocol::CreateTopicsResponse LinkedTopics::RunCreation(
   for (const auto& topic : request.topics) lookup.names.insert(topic.name);
   // This also finds the current controller.
   if (!parts_.client.DescribeTopics({*lookup.names.begin()})) {
-    return server::Refused(request, {ErrorCode::kBrokerNotAvailable,
-                                     "A topic of this name is created in the upstream cluster, "
-                                     "which cannot be reached."});
+    return server::Refused<protocol::CreateTopicsResponse>(
+        request, {ErrorCode::kBrokerNotAvailable,
+                  "A topic of this name is created in the upstream cluster, "
+                  "which cannot be reached."});
   }
   const auto response =
       parts_.client.Call<protocol::CreateTopicsResponse>(parts_.client.controller(), request);
@@ -188,9 +189,10 @@ protocol::CreateTopicsResponse LinkedTopics::RunCreation(
 
 protocol::CreateTopicsResponse UpstreamCreationTimedOut(
     const protocol::CreateTopicsRequest& request) {
-  return server::Refused(request, {ErrorCode::kRequestTimedOut,
-                                   "The upstream cluster did not respond: the topic may or may not "
-                                   "have been created."});
+  return server::Refused<protocol::CreateTopicsResponse>(
+      request, {ErrorCode::kRequestTimedOut,
+                "The upstream cluster did not respond: the topic may or may not "
+                "have been created."});
 }
 
 }  // namespace gneiss::server

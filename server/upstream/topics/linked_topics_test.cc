@@ -6,8 +6,13 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/comes_true.h"
+#include "protocol/messages/alter_configs.h"
+#include "protocol/messages/create_acls.h"
+#include "protocol/messages/create_partitions.h"
 #include "protocol/messages/delete_records.h"
+#include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_configs.h"
+#include "protocol/messages/incremental_alter_configs.h"
 #include "server/cluster/controller/controller.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"

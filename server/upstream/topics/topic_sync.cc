@@ -7,6 +7,9 @@
 
 #include <glog/logging.h>
 
+#include "protocol/messages/create_partitions.h"
+#include "protocol/messages/delete_topics.h"
+#include "protocol/messages/incremental_alter_configs.h"
 #include "server/base/burst_log.h"
 #include "server/base/loops/block_on.h"
 #include "server/cluster/controller/link_configs.h"
@@ -112,7 +115,8 @@ bool TopicSync::AddPartitions(Topics topics) const {
     request.timeout_ms = kTopicChangeTimeoutMs;
     request.topics.push_back(
         {topic->name, static_cast<std::int32_t>(topic->leaders.size()), std::nullopt});
-    const auto response = BlockOn(parts_.controller.CreatePartitions({}, std::move(request)));
+    const auto response = BlockOn(
+        parts_.controller.Submit<protocol::CreatePartitionsResponse>({}, std::move(request)));
     for (const auto& result : response.results) {
       if (result.error_code == ToWire(ErrorCode::kInvalidPartitions)) continue;  // added meanwhile
       if (!Succeeded("add partitions to " + topic->name, result.error_code, result.error_message)) {
@@ -152,7 +156,8 @@ bool TopicSync::AlterBatch(Topics topics, const ConfigsByTopic& configs) const {
     }
   }
   if (request.resources.empty()) return true;
-  const auto response = BlockOn(parts_.controller.IncrementalAlterConfigs({}, std::move(request)));
+  const auto response = BlockOn(
+      parts_.controller.Submit<protocol::IncrementalAlterConfigsResponse>({}, std::move(request)));
   return std::ranges::count_if(response.responses, [this](const auto& result) {
            return !Succeeded("copy the configs of " + result.resource_name, result.error_code,
                              result.error_message);
@@ -200,7 +205,8 @@ bool TopicSync::ReplaceCache(const Uuid& local_id, const UpstreamTopicPtr& topic
     request.timeout_ms = kTopicChangeTimeoutMs;
     request.topics.emplace_back().topic_id = local_id;
     const ControllerRequest who{.version = protocol::DeleteTopicsRequest::kMaxVersion};
-    const auto response = BlockOn(parts_.controller.DeleteTopics(who, std::move(request)));
+    const auto response =
+        BlockOn(parts_.controller.Submit<protocol::DeleteTopicsResponse>(who, std::move(request)));
     for (const auto& result : response.responses) {
       if (result.error_code == ToWire(ErrorCode::kUnknownTopicId)) continue;
       if (!Succeeded("delete the cache " + topic->name, result.error_code, result.error_message)) {
