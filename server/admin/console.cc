@@ -58,6 +58,7 @@ class Console::GuardedRoutes final : public ConsoleRoutes {
   void Add(std::string path, std::optional<ConsoleAction> action, ConsoleHandler handler) {
     table_.Add({.method = action ? "POST" : "GET",
                 .path = std::move(path),
+                .origins = {OriginPolicy::Pages::kSameOrigin, owner_.guard_.hosts()},
                 .permission =
                     HttpPermission::CheckedBy(std::bind_front(&Console::DenialOf, &owner_, action)),
                 .handler = std::bind_front(&Console::Serve, &owner_, std::move(handler)),
@@ -73,6 +74,7 @@ void Console::AddRoutes(RouteTable& table) {
   for (const char* const path : {"/", "/assets/{file}"}) {
     table.Add({.method = "GET",
                .path = path,
+               .origins = {OriginPolicy::Pages::kAny, guard_.hosts()},
                .permission = HttpPermission::CheckedBy(
                    std::bind_front(&ConsoleGuard::DenialOfAsset, &guard_)),
                .handler = &AssetResponse});

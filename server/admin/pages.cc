@@ -69,27 +69,33 @@ RouteTable AdminRoutes(const PageSources& sources) {
   RouteTable routes;
   routes.Add({.method = "GET",
               .path = "/metrics",
+              .origins = kScrapers,
               .permission = HttpPermission::OnCluster(AclOperation::kDescribe),
               .handler = std::bind_front(&MetricsPage, sources)});
   routes.Add({.method = "GET",
               .path = "/healthz",
+              .origins = kAnyOrigin,
               .permission = HttpPermission::Public(),
               .handler = &LivenessPage,
               .runs_on_loop = true});
   routes.Add({.method = "GET",
               .path = "/readyz",
+              .origins = kAnyOrigin,
               .permission = HttpPermission::Public(),
               .handler = std::bind_front(&ReadinessPage, sources)});
   routes.Add({.method = "POST",
               .path = "/snapshot",
+              .origins = kNoPages,
               .permission = HttpPermission::OnCluster(AclOperation::kAlter),
               .handler = std::bind_front(&SnapshotPage, sources)});
   routes.Add({.method = "POST",
               .path = "/flush",
+              .origins = kNoPages,
               .permission = HttpPermission::ControlSocketOnly(),
               .handler = std::bind_front(&FlushPage, sources)});
   routes.Add({.method = "POST",
               .path = "/set-aside",
+              .origins = kNoPages,
               .permission = HttpPermission::ControlSocketOnly(),
               .handler = std::bind_front(&SetAsidePage, sources)});
   return routes;

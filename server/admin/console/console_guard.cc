@@ -4,45 +4,14 @@
 #include <string_view>
 #include <utility>
 
-#include <boost/asio/ip/address.hpp>
-
-#include "server/base/address_text.h"
-#include "server/base/text.h"
 #include "server/net/http/http_json.h"
 #include "server/net/http/http_permission.h"
-#include "server/net/http/http_url.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr char kConsoleLoginHint[] =
     "the console needs console.access=login and authentication on the HTTP port";
-
-std::string RequestHeader(const HttpRequest& request, const std::string& name) {
-  const auto found = request.headers.find(name);
-  return found == request.headers.end() ? "" : LowerCase(found->second);
-}
-
-bool IsLoopbackName(const std::string& host) {
-  boost::system::error_code error;
-  const auto address = boost::asio::ip::make_address(host, error);
-  return error ? EqualsIgnoringCase(host, "localhost") : Unmapped(address).is_loopback();
-}
-
-// Against DNS rebinding: a site can point its own name at 127.0.0.1, but not change this header.
-bool HasLoopbackHostHeader(const HttpRequest& request) {
-  const std::optional<HttpUrl> url = ParseHttpUrl("http://" + RequestHeader(request, "host"));
-  return url && IsLoopbackName(url->host);
-}
-
-bool IsCrossOrigin(const HttpRequest& request) {
-  const std::string site = RequestHeader(request, "sec-fetch-site");
-  if (!site.empty() && site != "same-origin" && site != "none") return true;
-  if (!request.headers.contains("origin")) return false;
-  const std::string origin = RequestHeader(request, "origin");
-  const std::string host = RequestHeader(request, "host");
-  return origin != "http://" + host && origin != "https://" + host;  // a proxy may terminate TLS
-}
 
 HttpResponse LoginRequired(const HttpRequest& request) {
   HttpResponse response = JsonErrorResponse(401, "authentication required");
@@ -57,7 +26,7 @@ HttpResponse LoginRequired(const HttpRequest& request) {
 ConsoleGuard::ConsoleGuard(ConsoleConfig config, const std::string& bound_host,
                            std::function<bool()> is_secured)
     : config_(std::move(config)),
-      binds_loopback_(IsLoopbackName(bound_host)),
+      binds_loopback_(IsLoopbackHost(bound_host)),
       is_secured_(std::move(is_secured)) {}
 
 std::optional<std::string> ConsoleGuard::WhyDisabled() const {
@@ -77,17 +46,13 @@ std::optional<HttpResponse> ConsoleGuard::DenialOfAsset(const HttpRequest& reque
   if (const auto why = WhyDisabled()) return JsonErrorResponse(403, *why);
   if (config_.access == ConsoleAccess::kLogin) return std::nullopt;
   const bool is_local = request.peer.is_local || config_.access == ConsoleAccess::kContainer;
-  if (is_local && HasLoopbackHostHeader(request)) return std::nullopt;
-  return JsonErrorResponse(
-      403,
-      std::string("through a proxy or under a name other than localhost, ") + kConsoleLoginHint);
+  if (is_local) return std::nullopt;
+  return JsonErrorResponse(403, std::string("through a proxy, ") + kConsoleLoginHint);
 }
 
 std::optional<HttpResponse> ConsoleGuard::DenialOfApi(const HttpRequest& request,
                                                       std::optional<ConsoleAction> action) const {
   if (auto denial = DenialOfAsset(request)) return denial;
-  if (IsCrossOrigin(request))
-    return JsonErrorResponse(403, "cross-origin requests are not allowed");
   const auto required = config_.access == ConsoleAccess::kLogin
                             ? HttpCaller::Authentication::kSucceeded
                             : HttpCaller::Authentication::kNotRequired;

@@ -7,6 +7,7 @@
 
 #include "server/admin/console/console_config.h"
 #include "server/net/http/http_message.h"
+#include "server/net/http/origin_policy.h"
 
 namespace gneiss::server {
 
@@ -21,6 +22,11 @@ class ConsoleGuard {
   const ConsoleConfig& config() const { return config_; }
   // False if the settings admit nobody.
   bool is_enabled() const { return !WhyDisabled(); }
+  // For the origin policy of its routes.
+  OriginPolicy::Hosts hosts() const {
+    return config_.access == ConsoleAccess::kLogin ? OriginPolicy::Hosts::kAny
+                                                   : OriginPolicy::Hosts::kLoopback;
+  }
 
   // The 401 or 403 response; none if the request is permitted. The static files hold no data and
   // include the login form, so they need no login.

@@ -2,17 +2,15 @@
 #include "server/admin/console/console_guard.h"
 
 #include <string>
-#include <utility>
 
 #include <gtest/gtest.h>
 
 namespace gneiss::server {
 namespace {
 
-HttpRequest LocalRequest(HttpHeaders headers = {}) {
-  headers.try_emplace("host", "localhost:9644");
+HttpRequest LocalRequest() {
   return {.method = "GET",
-          .headers = std::move(headers),
+
           .peer = {.is_local = true},
           .caller = {.authentication = HttpCaller::Authentication::kNotRequired}};
 }
@@ -27,25 +25,6 @@ TEST(ConsoleGuardTest, APortBeyondLoopbackRefusesEvenLocalPeers) {
   for (const char* const host : {"", "0.0.0.0", "::", "192.0.2.1", "broker.example"}) {
     EXPECT_EQ(GuardStatus(LocalRequest(), ConsoleAccess::kLoopback, host), 403) << host;
   }
-}
-
-TEST(ConsoleGuardTest, TheHostHeaderMustNameLoopback) {
-  for (const char* const host : {"localhost", "LOCALHOST:1", "127.0.0.2:80", "[::1]:9644"}) {
-    EXPECT_EQ(GuardStatus(LocalRequest({{"host", host}})), 200) << host;
-  }
-  for (const char* const host :
-       {"", "localhost.example", "127.0.0.1.example", "0.0.0.0", "a@localhost", "["}) {
-    EXPECT_EQ(GuardStatus(LocalRequest({{"host", host}})), 403) << host;
-    EXPECT_EQ(GuardStatus(LocalRequest({{"host", host}}), ConsoleAccess::kContainer), 403) << host;
-  }
-}
-
-TEST(ConsoleGuardTest, TheOriginMustBeTheConsoleItself) {
-  EXPECT_EQ(GuardStatus(LocalRequest({{"origin", "http://localhost:9644"}})), 200);
-  for (const char* const origin : {"", "null", "http://localhost", "http://localhost:3000"}) {
-    EXPECT_EQ(GuardStatus(LocalRequest({{"origin", origin}})), 403) << origin;
-  }
-  EXPECT_EQ(GuardStatus(LocalRequest({{"sec-fetch-site", "same-site"}})), 403);
 }
 
 TEST(ConsoleGuardTest, ARemotePeerNeedsAContainerOrALogin) {

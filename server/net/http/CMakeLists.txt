@@ -10,6 +10,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/http_permission.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_security.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/local_socket.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/origin_policy.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/remote_keys.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/route_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/scram_passwords.cc)
@@ -22,5 +23,5 @@ target_link_libraries(gneiss_server_cold PRIVATE gneiss_http_client)
 
 gneiss_test(server_http_test
   SOURCES http_json_test.cc http_security_test.cc http_server_test.cc http_url_test.cc
-          route_table_test.cc
+          origin_policy_test.cc route_table_test.cc
   DEPS gneiss_server_testing)

@@ -8,7 +8,7 @@ namespace gneiss::server {
 HttpCaller AnonymousCaller(const HttpPeer& peer, std::function<bool()> broker_is_secured) {
   auto may = [peer, is_secured = std::move(broker_is_secured)](const HttpAction& action) {
     if (peer.is_control_socket || action.is_monitoring()) return true;
-    return peer.is_local && !peer.is_browser && !is_secured();
+    return peer.is_local && !is_secured();
   };
   return {.authentication = HttpCaller::Authentication::kNotRequired, .may = std::move(may)};
 }

@@ -12,8 +12,7 @@ namespace gneiss::server {
 // Where a request comes from, and its credentials.
 struct HttpPeer {
   bool is_control_socket = false;
-  bool is_local = false;    // from a loopback address, and not forwarded by a proxy
-  bool is_browser = false;  // the request has an Origin header
+  bool is_local = false;  // from a loopback address, and not forwarded by a proxy
   std::string host{};
   std::string authorization{};     // the header; may be empty
   std::string certificate_user{};  // empty: no client certificate
@@ -25,7 +24,7 @@ struct HttpAction {
   AclResourceType type = AclResourceType::kCluster;
   std::string_view name = kClusterResource;
 
-  // DESCRIBE on the cluster is the only action open to browsers and to anonymous remote callers.
+  // DESCRIBE on the cluster is the only action open to anonymous remote callers.
   bool is_monitoring() const {
     return operation == AclOperation::kDescribe && type == AclResourceType::kCluster;
   }

@@ -67,13 +67,13 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExcha
   if (options_.rewrite_target) options_.rewrite_target(request->target);
   auto match = options_.routes.Find(*request);
   if (!match) {  // wrong credentials are logged and delayed on any path
-    const MaybeResponse denial = co_await CheckAccess(*request, HttpPermission::Public());
+    const MaybeResponse denial = co_await CheckAccess(*request, nullptr);
     co_return co_await RejectHttpRequest(exchange, denial.value_or(match.error()));
   }
   const HttpRoute& route = *match->route;
   request->path_parameters = std::move(match->path_parameters);
   if (!route.runs_on_loop) {
-    MaybeResponse denial = co_await CheckAccess(*request, route.permission);
+    MaybeResponse denial = co_await CheckAccess(*request, &route);
     if (denial) co_return co_await RejectHttpRequest(exchange, std::move(*denial));
   }
   const HttpExchange::ReadResult body = co_await exchange.ReadBody(route.body_bytes_max);
@@ -85,11 +85,11 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExcha
   co_return co_await RunHandler(route, *request);
 }
 
-asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::CheckAccess(
-    HttpRequest& request, HttpPermission permission) {
+asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::CheckAccess(HttpRequest& request,
+                                                                           const HttpRoute* route) {
   auto check = [&] {
     request.caller = Authenticate(request.peer);
-    return permission.DenialOf(request);
+    return route == nullptr ? std::nullopt : DenialOf(request, *route);
   };
   if (request.peer.authorization.empty()) {
     if (options_.checks_permissions_on_loop) co_return check();
@@ -105,6 +105,17 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::CheckAccess(
     co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
   }
   co_return denial;
+}
+
+// The permission's own 403 says more. Its 401 would open a login dialog for another site's page.
+HttpDispatcher::MaybeResponse HttpDispatcher::DenialOf(const HttpRequest& request,
+                                                       const HttpRoute& route) const {
+  MaybeResponse denial = route.permission.DenialOf(request);
+  if (denial && denial->status == 403) return denial;
+  const auto why =
+      route.origins.WhyRefused(request, options_.address ? options_.address->host : "");
+  if (why) return JsonErrorResponse(403, *why);
+  return denial;
 }
 
 HttpCaller HttpDispatcher::Authenticate(const HttpPeer& peer) const {

@@ -35,8 +35,9 @@ class HttpDispatcher {
 
   // None: the client has disconnected.
   asio::awaitable<MaybeResponse> Respond(HttpExchange& exchange, const HttpPeer& peer);
-  // Sets the request's caller, and returns the denial if there is one.
-  asio::awaitable<MaybeResponse> CheckAccess(HttpRequest& request, HttpPermission permission);
+  // Sets the request's caller, and returns the denial if there is one. `route` may be null.
+  asio::awaitable<MaybeResponse> CheckAccess(HttpRequest& request, const HttpRoute* route);
+  MaybeResponse DenialOf(const HttpRequest& request, const HttpRoute& route) const;
   HttpCaller Authenticate(const HttpPeer& peer) const;
   asio::awaitable<HttpResponse> RunHandler(const HttpRoute& route, const HttpRequest& request);
   // False: the response is incomplete.

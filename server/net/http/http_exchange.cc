@@ -70,7 +70,6 @@ std::optional<HttpRequest> HttpExchange::ToRequest(HttpPeer peer,
   }
   if (!peer.is_control_socket) {
     peer.is_local = peer.is_local && !HasProxyHeader(headers);
-    peer.is_browser = headers.contains("origin");
     peer.authorization = std::string_view(message[http::field::authorization]);
   }
   return HttpRequest{.method = is_head() ? "GET" : std::string(message.method_string()),

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "protocol/base/result.h"
 #include "server/net/http/http_caller.h"
@@ -22,6 +23,12 @@ struct HttpRequest {
   HttpPeer peer{};
   HttpCaller caller{};
   std::string body{};  // empty unless the route accepts a body
+
+  // Empty if it is absent.
+  std::string_view Header(const std::string& name) const {
+    const auto found = headers.find(name);
+    return found == headers.end() ? std::string_view() : std::string_view(found->second);
+  }
 };
 
 // The next part of a streamed body. Empty: no data yet, ask again shortly. None: the body is

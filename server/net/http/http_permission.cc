@@ -20,10 +20,7 @@ std::string HttpActionText(const HttpAction& action) {
 
 HttpResponse DenialResponse(const HttpRequest& request, const HttpAction& action) {
   const HttpCaller& caller = request.caller;
-  const bool no_credentials_would_help =
-      caller.authentication == HttpCaller::Authentication::kNotRequired ||
-      (request.peer.is_browser && !action.is_monitoring());
-  if (no_credentials_would_help) {
+  if (caller.authentication == HttpCaller::Authentication::kNotRequired) {
     return JsonErrorResponse(403,
                              "allowed only from the broker's own machine, and not from a browser; "
                              "with authentication or ACLs, only for an authenticated user or on "

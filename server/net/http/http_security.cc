@@ -184,11 +184,9 @@ HttpCaller HttpSecurity::Authenticate(const HttpPeer& peer) {
     if (user.empty()) return {.authentication = HttpCaller::Authentication::kFailed};
   }
   if (user.empty()) return {};
-  // A browser sends its user's credentials with the requests of any site.
-  auto may = [access = Access(parts_.authorizer, Principal{.name = user}, peer.host, image),
-              is_browser = peer.is_browser](const HttpAction& action) {
-    return access.May(action.operation, action.type, action.name) &&
-           (!is_browser || action.is_monitoring());
+  auto may = [access = Access(parts_.authorizer, Principal{.name = user}, peer.host, image)](
+                 const HttpAction& action) {
+    return access.May(action.operation, action.type, action.name);
   };
   return {.authentication = HttpCaller::Authentication::kSucceeded,
           .user = std::move(user),

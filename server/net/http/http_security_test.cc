@@ -86,10 +86,12 @@ class HttpSecurityTest : public ::testing::Test {
     RouteTable routes;
     routes.Add({.method = "GET",
                 .path = "/{name}",
+                .origins = kNoPages,
                 .permission = HttpPermission::Public(),
                 .handler = handler});
     routes.Add({.method = "GET",
                 .path = "/topics/{topic}",
+                .origins = kNoPages,
                 .permission = HttpPermission::OnResource(AclOperation::kRead,
                                                          AclResourceType::kTopic, "topic"),
                 .handler = handler});
@@ -158,7 +160,7 @@ TEST_F(HttpSecurityTest, RouteRequiresTheAclOfTheResourceInItsPath) {
   EXPECT_EQ(GetAs("alice:wander", "/topics/orders"), "authentication required\n");
   EXPECT_EQ(GetAs("", "/topics/orders"), "authentication required\n");
   EXPECT_THAT(GetAs("alice:wonder", "/topics/orders", "Origin: null\r\n"),
-              HasSubstr("not from a browser"));
+              HasSubstr("web pages are not allowed"));
 }
 
 TEST_F(HttpSecurityTest, SecondServiceHasItsOwnSecurityProtocolAndRoutes) {
@@ -182,9 +184,9 @@ TEST_F(HttpSecurityTest, SecondServiceHasItsOwnSecurityProtocolAndRoutes) {
 }
 
 // A browser sends what its user has typed in once with the requests of any page.
-TEST_F(HttpSecurityTest, APageOfSomebodyElseOnlyLooks) {
+TEST_F(HttpSecurityTest, APageOfSomebodyElseIsRefusedDespiteCredentials) {
   Start("SASL_PLAINTEXT");
-  EXPECT_EQ(AskAs("root:r:oot", "Origin: http://other.example\r\n"), "root visitor");
+  EXPECT_THAT(AskAs("root:r:oot", "Origin: http://other.example\r\n"), HasSubstr("web pages"));
 }
 
 TEST_F(HttpSecurityTest, WithoutLoginsWhoIsOnThisMachineIsTheOperator) {

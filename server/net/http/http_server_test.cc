@@ -52,6 +52,7 @@ class HttpServerTest : public ::testing::Test {
     RouteTable routes;
     routes.Add({.method = "GET",
                 .path = "/interactive",
+                .origins = kNoPages,
                 .permission = HttpPermission::Public(),
                 .handler =
                     [this](const HttpRequest&) {
@@ -61,6 +62,7 @@ class HttpServerTest : public ::testing::Test {
                 .is_interactive = true});
     routes.Add({.method = "POST",
                 .path = "/echo",
+                .origins = kNoPages,
                 .permission = HttpPermission::OnCluster(AclOperation::kAlter),
                 .handler =
                     [](const HttpRequest& request) {
@@ -72,6 +74,7 @@ class HttpServerTest : public ::testing::Test {
       for (const char* const path : {"/", "/{name}"}) {
         routes.Add({.method = method,
                     .path = path,
+                    .origins = kNoPages,
                     .permission = HttpPermission::Public(),
                     .handler = [this](const HttpRequest& request) { return Handle(request); }});
       }
@@ -194,11 +197,11 @@ TEST_F(HttpServerTest, AHeadHasNoBodyAndTellsTheLengthOfTheOneOfAGet) {
 }
 
 // A web page that somebody on this machine looks at can send a POST here.
-TEST_F(HttpServerTest, ABrowsersRequestIsAVisitors) {
+TEST_F(HttpServerTest, TheOriginPolicyOfTheRouteIsEnforced) {
   Start();
   const std::string answer =
       Exchange("POST /x HTTP/1.1\r\nHost: x\r\nOrigin: http://evil.example\r\n\r\n");
-  EXPECT_THAT(answer, EndsWith("POST /x visitor"));
+  EXPECT_THAT(answer, StartsWith("HTTP/1.1 403"));
 }
 
 TEST_F(HttpServerTest, AForwardedRequestIsAVisitors) {

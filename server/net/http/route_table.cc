@@ -40,7 +40,8 @@ void RouteTable::Add(HttpRoute route) {
   std::optional<HttpTarget> target = ParseHttpTarget(route.path);
   CHECK(target.has_value()) << "invalid path " << route.path;
   std::vector<std::string> pattern = std::move(target->segments);
-  CHECK(!route.runs_on_loop || route.permission.is_public()) << route.path << " must be public";
+  CHECK(!route.runs_on_loop || (route.permission.is_public() && route.origins == kAnyOrigin))
+      << route.path << " must be public";
   if (const auto& name = route.permission.path_parameter()) {
     CHECK(std::ranges::count(pattern, "{" + *name + "}") == 1)
         << route.path << " needs one parameter " << *name;

@@ -10,12 +10,14 @@
 
 #include "server/net/http/http_message.h"
 #include "server/net/http/http_permission.h"
+#include "server/net/http/origin_policy.h"
 
 namespace gneiss::server {
 
 struct HttpRoute {
   std::string method;  // "GET" serves HEAD as well
   std::string path;    // "/topics/{topic}": a parameter matches one non-empty segment
+  OriginPolicy origins;
   HttpPermission permission;
   // Runs on the server's handler threads, several at a time; may block.
   std::function<HttpResponse(const HttpRequest&)> handler;

@@ -17,6 +17,7 @@ class RouteTableTest : public ::testing::Test {
                          HttpPermission permission = HttpPermission::Public()) {
     return {.method = method,
             .path = path,
+            .origins = kNoPages,
             .permission = std::move(permission),
             .handler = [](const HttpRequest&) { return HttpResponse(); }};
   }
@@ -78,7 +79,6 @@ TEST(HttpPermissionTest, OnlyALocalProgramOfAnUnsecuredBrokerReadsATopicAnonymou
   };
   EXPECT_EQ(status({.is_local = true}, false), 200);
   EXPECT_EQ(status({.is_local = true}, true), 403);
-  EXPECT_EQ(status({.is_local = true, .is_browser = true}, false), 403);
   EXPECT_EQ(status({.is_local = false}, false), 403);
 }
 

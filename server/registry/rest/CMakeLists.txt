@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The REST API of the Schema Registry; compat-tests/registry tests it.
 target_sources(gneiss_server_cold PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/browser_guard.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/call.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/config_routes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_conventions.cc

@@ -53,11 +53,6 @@ std::string* SubjectIn(server::HttpTarget& target) {
 
 }  // namespace
 
-std::string_view HeaderOf(const server::HttpRequest& request, const std::string& name) {
-  const auto found = request.headers.find(name);
-  return found == request.headers.end() ? std::string_view() : std::string_view(found->second);
-}
-
 std::optional<std::string_view> ResponseMediaType(std::string_view accept) {
   if (accept.empty()) return kRegistryMediaType;
   bool has_wildcard = false;

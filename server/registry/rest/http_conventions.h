@@ -13,8 +13,6 @@ namespace gneiss::registry {
 
 inline constexpr std::string_view kRegistryMediaType = "application/vnd.schemaregistry.v1+json";
 
-std::string_view HeaderOf(const server::HttpRequest& request, const std::string& name);  // or ""
-
 // None: the Accept header admits no type of ours.
 std::optional<std::string_view> ResponseMediaType(std::string_view accept);
 bool IsRequestMediaType(std::string_view content_type);

@@ -6,7 +6,6 @@
 #include <glog/logging.h>
 
 #include "server/config/listener_config.h"
-#include "server/registry/rest/browser_guard.h"
 #include "server/registry/rest/http_conventions.h"
 #include "server/registry/rest/route_runner.h"
 #include "server/registry/schema/limits.h"
@@ -80,6 +79,7 @@ RouteTable RestServer::Routes() const {
       table.Add(
           {.method = method,
            .path = route.path,
+           .origins = kApiClients,
            .permission = permission,
            .handler = [this, route](const HttpRequest& request) { return Serve(route, request); },
            .body_bytes_max = method == "POST" || method == "PUT" ? registry::kSchemaBytesMax : 0,
@@ -97,8 +97,6 @@ bool RestServer::AdmitsAnonymous() const {
 }
 
 std::optional<HttpResponse> RestServer::DenialOf(const HttpRequest& request) const {
-  if (const auto why = registry::WhyRefusedAsWebPage(request, parts_.address.host))
-    return registry::ErrorResponse(403, *why);
   using enum HttpCaller::Authentication;
   if (request.caller.authentication == kNotRequired && !AdmitsAnonymous())
     return registry::ErrorResponse(403, kRegistryLoginHint);

@@ -97,9 +97,9 @@ Outcome<Reply> RunOnStore(server::SchemaRegistry& store, const RestRoute& route,
 
 server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& route,
                               const server::HttpRequest& request, const server::Access& access) {
-  const auto type = ResponseMediaType(HeaderOf(request, "accept"));
+  const auto type = ResponseMediaType(request.Header("accept"));
   if (!type) return ErrorResponse(406, "HTTP 406 Not Acceptable");
-  if (!request.body.empty() && !IsRequestMediaType(HeaderOf(request, "content-type")))
+  if (!request.body.empty() && !IsRequestMediaType(request.Header("content-type")))
     return ErrorResponse(415, "HTTP 415 Unsupported Media Type");
   const Outcome<Arguments> arguments = ParseArguments(request);
   const Attempt attempt = [&](const State& state) -> Outcome<Reply> {
@@ -119,7 +119,7 @@ std::optional<server::HttpResponse> TryKnownRoute(const server::SchemaRegistry& 
                                                   const RestRoute& route,
                                                   const server::HttpRequest& request,
                                                   const server::Access& access) {
-  const auto type = ResponseMediaType(HeaderOf(request, "accept"));
+  const auto type = ResponseMediaType(request.Header("accept"));
   if (!type || AsksForFormat(request) || !MayReadWithoutCatchUp(store, request))
     return std::nullopt;
   const Arguments none;
