@@ -2,7 +2,7 @@
 
 gneiss_library(gneiss_base
   SOURCES base/base64.cc base/clock.cc base/crc32c.cc base/fragment.cc base/lost_pages.cc
-          base/java_double.cc
+          base/java_double.cc base/json_string.cc
           base/nearest_name.cc base/pages.cc base/process_memory.cc base/result.cc base/text.cc
           base/unmap.cc base/utf8.cc base/uuid.cc base/worker.cc
   DEPS glog::glog ${GNEISS_ISAL} Threads::Threads)
@@ -10,6 +10,7 @@ gneiss_library(gneiss_base
 gneiss_test(base_test
   SOURCES base/base64_test.cc base/crc32c_test.cc base/process_memory_test.cc base/text_test.cc
           base/backoff_test.cc base/utf8_test.cc base/worker_test.cc
+          base/json_string_test.cc base/utc_text_test.cc
   DEPS gneiss_base)
 
 # What stands around the messages: frames, headers, the numbers of APIs and errors.

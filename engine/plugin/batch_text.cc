@@ -2,13 +2,11 @@
 #include "engine/plugin/batch_text.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <cstdio>
-#include <ctime>
 #include <optional>
 
 #include "protocol/base/shared_bytes.h"
+#include "protocol/base/utc_text.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/record_iterator.h"
@@ -20,7 +18,6 @@ using records::BatchHeader;
 using records::RecordBatchView;
 using records::RecordView;
 
-constexpr TimestampMs kYear10000 = 253'402'300'800'000;
 constexpr std::string_view kRecordIndent = "\n    ";
 
 std::string TextOrNull(const std::optional<std::string_view>& bytes) {
@@ -105,16 +102,7 @@ std::string RecordText(const RecordView& record, bool is_control) {
 }  // namespace
 
 std::string TimeText(TimestampMs timestamp) {
-  if (timestamp == kNoTimestamp) return "none";
-  if (timestamp < 0 || timestamp >= kYear10000) return std::to_string(timestamp);
-  const std::time_t seconds = timestamp / 1000;
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  std::array<char, 32> date{};
-  const std::size_t size = std::strftime(date.data(), date.size(), "%Y-%m-%dT%H:%M:%S", &utc);
-  std::array<char, 8> rest{};
-  std::snprintf(rest.data(), rest.size(), ".%03dZ", static_cast<int>(timestamp % 1000));
-  return std::string(date.data(), size) + rest.data();
+  return timestamp == kNoTimestamp ? "none" : UtcText(timestamp);
 }
 
 std::string QuotedText(std::string_view bytes) {

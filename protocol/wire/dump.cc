@@ -5,6 +5,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "protocol/base/json_string.h"
+
 namespace gneiss::wire {
 namespace {
 
@@ -36,21 +38,7 @@ void Dump::Value(const Uuid& value) {
 }
 
 void Dump::Value(const std::string& value) {
-  text_.push_back('"');
-  for (const char c : value) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') {
-      text_.push_back('\\');
-      text_.push_back(c);
-    } else if (byte < 0x20) {
-      text_.append("\\u00");
-      text_.push_back(kHexDigits[byte >> 4]);
-      text_.push_back(kHexDigits[byte & 15]);
-    } else {
-      text_.push_back(c);
-    }
-  }
-  text_.push_back('"');
+  AppendJsonString(value, text_, JsonEscapes::kNumeric);
 }
 
 void Dump::Value(const Records& value) {

@@ -2,9 +2,7 @@
 #include "server/broker/data_at_start.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
-#include <ctime>
 #include <filesystem>
 #include <iterator>
 #include <set>
@@ -13,6 +11,7 @@
 #include <glog/logging.h>
 
 #include "engine/snapshot/directory_copy.h"
+#include "protocol/base/utc_text.h"
 #include "server/config/log_dirs.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
@@ -31,13 +30,8 @@ std::string AbsoluteNames(const std::vector<std::filesystem::path>& directories)
   return names;
 }
 
-std::string UtcText(TimestampMs timestamp) {
-  if (timestamp == kNoTimestamp) return "unknown";
-  const std::time_t seconds = timestamp / 1000;
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  std::array<char, 32> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &utc)};
+std::string SinceText(TimestampMs timestamp) {
+  return timestamp == kNoTimestamp ? "unknown" : UtcText(timestamp, TimePrecision::kSeconds);
 }
 
 }  // namespace
@@ -100,7 +94,7 @@ std::string DataLine(const engine::FoundData& found, const Broker& broker) {
                      " topics=" + std::to_string(image->topics().size()) +
                      " partitions=" + std::to_string(partitions) +
                      " bytes=" + std::to_string(engine::StoredBytes(broker.config().log_dirs)) +
-                     " since=" + UtcText(found.begun_ms);
+                     " since=" + SinceText(found.begun_ms);
   if (found.metadata_dir != broker.config().log_dirs.front()) {
     line += " metadata_dir=" + AbsoluteNames({found.metadata_dir});
   }

@@ -2,8 +2,8 @@
 #include "server/set_aside/catalog.h"
 #include <algorithm>
 #include <array>
+#include "protocol/base/utc_text.h"
 #include "server/base/text.h"
-#include "server/seed/format/timestamp.h"
 
 namespace gneiss::server {
 
@@ -43,7 +43,7 @@ std::string EntryTable(const SetAsideEntries& entries) {
     rows.push_back({entry.id, entry.tp.topic.empty() ? "-" : entry.tp.topic,
                     std::to_string(entry.tp.partition.value()), std::to_string(entry.begin.value()),
                     std::to_string(entry.end.value()), std::to_string(entry.bytes), entry.reason,
-                    entry.time == kNoTimestamp ? "-" : seed::TimestampText(entry.time)});
+                    entry.time == kNoTimestamp ? "-" : UtcText(entry.time)});
   }
   std::array<std::size_t, kColumns> widths{};
   for (const auto& row : rows) {

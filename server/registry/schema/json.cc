@@ -5,7 +5,6 @@
 #include <cstdlib>
 #include <utility>
 
-#include "protocol/base/utf8.h"
 #include "server/base/text.h"
 
 namespace gneiss::registry {
@@ -15,19 +14,6 @@ namespace {
 int Utf16Rank(char c) {
   const int byte = static_cast<unsigned char>(c);
   return byte == 0xee || byte == 0xef ? byte + 0x10 : byte;
-}
-
-void AppendEscape(char c, std::string& out) {
-  constexpr std::string_view kCharacters = "\"\\\b\f\n\r\t";
-  constexpr std::string_view kLetters = "\"\\bfnrt";
-  constexpr std::string_view kHexDigits = "0123456789ABCDEF";
-  out += '\\';
-  if (const std::size_t index = kCharacters.find(c); index != std::string_view::npos) {
-    out += kLetters[index];
-    return;
-  }
-  out += c < 0x10 ? "u000" : "u001";
-  out += kHexDigits[static_cast<unsigned char>(c) & 0xfU];
 }
 
 }  // namespace
@@ -98,24 +84,6 @@ void Json::SortKeys() {
   std::ranges::sort(members_, [](const JsonMember& a, const JsonMember& b) {
     return std::ranges::lexicographical_compare(a.key, b.key, {}, Utf16Rank, Utf16Rank);
   });
-}
-
-void AppendJsonString(std::string_view text, std::string& out) {
-  std::string replaced;
-  if (!IsUtf8(text)) {
-    replaced = ReplaceInvalidUtf8(text);
-    text = replaced;
-  }
-  out += '"';
-  const char* unwritten = text.data();
-  for (const char& c : text) {
-    if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') continue;
-    out += std::string_view(unwritten, &c);
-    AppendEscape(c, out);
-    unwritten = &c + 1;
-  }
-  out += std::string_view(unwritten, text.data() + text.size());
-  out += '"';
 }
 
 void AppendJson(const Json& value, std::string& out) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/json_string.h"
 #include "protocol/base/result.h"
 
 namespace gneiss::registry {
@@ -90,6 +91,5 @@ Result<Json> ParseJson(std::string_view text, JsonSyntax syntax = {});
 // Invalid UTF-8 becomes U+FFFD.
 std::string WriteJson(const Json& value);
 void AppendJson(const Json& value, std::string& out);
-void AppendJsonString(std::string_view text, std::string& out);
 
 }  // namespace gneiss::registry

@@ -6,36 +6,12 @@
 
 #include <re2/re2.h>
 
-#include "protocol/base/hex.h"
+#include "protocol/base/json_string.h"
 #include "protocol/base/text.h"
 #include "server/seed/format/seed.h"
 
 namespace gneiss::seed {
 namespace {
-
-// JSON's short escapes, then what YAML forbids in a file or takes for a line end.
-constexpr std::pair<std::string_view, std::string_view> kEscapes[] = {
-    {"\"", "\\\""},        {"\\", "\\\\"},        {"\n", "\\n"},         {"\r", "\\r"},
-    {"\t", "\\t"},         {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}, {"\ufeff", "\\ufeff"},
-    {"\ufffe", "\\ufffe"}, {"\uffff", "\\uffff"}};
-
-// Returns the number of bytes taken from `text`.
-std::size_t AppendEscapedCharacter(std::string_view text, std::string& out) {
-  for (const auto& [character, escape] : kEscapes) {
-    if (text[0] != character[0] || !text.starts_with(character)) continue;
-    out += escape;
-    return character.size();
-  }
-  const bool is_c1 =
-      text.size() > 1 && text[0] == '\xc2' && static_cast<unsigned char>(text[1]) < 0xa0;
-  const unsigned code = static_cast<unsigned char>(text[is_c1 ? 1 : 0]);
-  if (is_c1 || code < 0x20 || code == 0x7f) {
-    out += "\\u00" + ToHex(text.substr(is_c1 ? 1 : 0, 1));
-  } else {
-    out += text[0];
-  }
-  return is_c1 ? 2 : 1;
-}
 
 std::string UnquotedToJson(const std::string& text) {
   static const RE2& number = *new RE2(R"(-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)");
@@ -110,9 +86,9 @@ std::unexpected<Error> DocumentBuilder::Refuse(int line, std::string_view proble
 }
 
 std::string DoubleQuoted(std::string_view text) {
-  std::string out = "\"";
-  while (!text.empty()) text.remove_prefix(AppendEscapedCharacter(text, out));
-  return out + '"';
+  std::string out;
+  AppendJsonString(text, out, JsonEscapes::kYaml);
+  return out;
 }
 
 std::string ToJson(const Node& node) {

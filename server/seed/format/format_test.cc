@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "protocol/base/utc_text.h"
 #include "server/seed/format/reader.h"
 #include "server/seed/format/timestamp.h"
 #include "server/seed/format/writer.h"
@@ -111,7 +112,7 @@ TEST(SeedFormatTest, Timestamps) {
   for (const char* text : {"", "-2", "2026-02-30", "1969-12-31", "2026-01-01T24:00"}) {
     EXPECT_EQ(ParseTimestamp(text), std::nullopt) << text;
   }
-  EXPECT_EQ(TimestampText(86'400'050), "1970-01-02T00:00:00.050Z");
+  EXPECT_EQ(UtcText(86'400'050), "1970-01-02T00:00:00.050Z");
 }
 
 TEST(SeedFormatTest, WrittenRecordsReadBackByteForByte) {

@@ -3,7 +3,6 @@
 
 #include <array>
 #include <chrono>
-#include <ctime>
 
 #include <re2/re2.h>
 
@@ -41,17 +40,6 @@ std::optional<std::int64_t> ParseTimestamp(const std::string& text) {
                     chrono::milliseconds(value(fraction)) + (sign == "-" ? zone : -zone);
   const std::int64_t timestamp = time.time_since_epoch().count();
   return timestamp >= 0 ? std::optional(timestamp) : std::nullopt;
-}
-
-std::string TimestampText(std::int64_t timestamp) {
-  constexpr std::int64_t kYear10000 = 253'402'300'800'000;
-  if (timestamp < 0 || timestamp >= kYear10000) return std::to_string(timestamp);
-  const std::time_t seconds = timestamp / 1000;
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  std::array<char, 32> text{};
-  return std::string(text.data(), std::strftime(text.data(), text.size(), "%FT%T.", &utc)) +
-         std::to_string(1000 + timestamp % 1000).substr(1) + "Z";
 }
 
 }  // namespace gneiss::seed

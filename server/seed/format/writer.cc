@@ -7,8 +7,8 @@
 #include <re2/re2.h>
 
 #include "protocol/base/base64.h"
+#include "protocol/base/utc_text.h"
 #include "protocol/base/utf8.h"
-#include "server/seed/format/timestamp.h"
 
 namespace gneiss::seed {
 namespace {
@@ -117,7 +117,7 @@ void SeedWriter::Write(const Record& record) {
   PutSchemaChoice(entry, "value_schema", record.value_serialization);
   if (!record.headers.empty()) entry.children.push_back(HeadersNode(record.headers));
   PutNumber(entry, "partition", record.partition);
-  if (record.timestamp) PutText(entry, "timestamp", TimestampText(*record.timestamp));
+  if (record.timestamp) PutText(entry, "timestamp", UtcText(*record.timestamp));
   WriteEntry(entry, std::exchange(topic_has_records_, true) ? "" : "    records:\n", 6);
 }
 
