@@ -102,7 +102,7 @@ FOLDERS = {
     "server/admin/client":
         "cluster/member net/client net/counters net/dispatch security/authorizer base/loops "
         "<boost/asio>",
-    "server/admin/telemetry": "admin/metrics config metadata",
+    "server/admin/telemetry": "admin/metrics config metadata <google/protobuf>",
     "server/admin/metrics":
         "share share/lag share/dead_letters replica/disks "
         "coordinator/group coordinator/transaction replica/fetch replica/replication "

@@ -3,8 +3,8 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/client_instances.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_metric_board.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_telemetry.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/otlp_metrics.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_reader.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/otlp_metrics.cc)
+target_link_libraries(gneiss_server_cold PRIVATE gneiss_registry_protobuf)  # for its libprotobuf
 
 gneiss_test(telemetry_test
   SOURCES client_instances_test.cc client_metric_board_test.cc otlp_metrics_test.cc
