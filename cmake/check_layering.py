@@ -24,11 +24,13 @@ FOLDERS = {
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
         "net/http engine/format",
-    "server": "commands controller_server broker net/dispatch config",
+    "server": "commands commands/container controller_server broker net/dispatch config",
     "server/commands":
-        "seed set_aside cluster/controller "
+        "commands/container seed set_aside cluster/controller "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
+    "server/commands/container":
+        "cluster/controller security config metadata engine/format engine/stores",
     "server/embed":
         "broker replica/partitions cluster/controller config metadata base/loops <boost/asio>",
     "server/embed/example": "",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/container_settings.h"
+#include "server/commands/container/container_settings.h"
 
 #include <gtest/gtest.h>
 

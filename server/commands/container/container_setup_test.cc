@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/container_setup.h"
+#include "server/commands/container/container_setup.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,9 +12,9 @@
 #include "engine/api/engine.h"
 #include "engine/testing/temp_dir.h"
 #include "server/cluster/controller/local_controller.h"
-#include "server/commands/image_variables.h"
+#include "server/commands/container/image_variables.h"
+#include "server/commands/container/stored_node_id.h"
 #include "server/commands/node_config.h"
-#include "server/commands/stored_node_id.h"
 #include "server/config/properties_file.h"
 
 namespace gneiss::server {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/image_secrets.h"
+#include "server/commands/container/image_secrets.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/stored_node_id.h"
+#include "server/commands/container/stored_node_id.h"
 #include "engine/api/metadata_log.h"
 #include "engine/stores/data_directory.h"
 #include "engine/stores/found_data.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/bash.h"
+#include "server/commands/container/bash.h"
 
 #include <fcntl.h>
 #include <poll.h>

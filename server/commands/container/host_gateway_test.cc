@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/host_gateway.h"
+#include "server/commands/container/host_gateway.h"
 
 #include <gtest/gtest.h>
 

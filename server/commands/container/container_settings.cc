@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/container_settings.h"
+#include "server/commands/container/container_settings.h"
 
 #include <sys/stat.h>
 
@@ -13,9 +13,9 @@
 #include <utility>
 
 #include "engine/format/format.h"
-#include "server/commands/image_files.h"
-#include "server/commands/image_secrets.h"
-#include "server/commands/image_variables.h"
+#include "server/commands/container/image_files.h"
+#include "server/commands/container/image_secrets.h"
+#include "server/commands/container/image_variables.h"
 #include "server/config/bootstrap_file.h"
 #include "server/config/config_schema.h"
 #include "server/config/process_roles.h"

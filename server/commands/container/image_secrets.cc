@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/image_secrets.h"
+#include "server/commands/container/image_secrets.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "server/base/text.h"
-#include "server/commands/image_variables.h"
+#include "server/commands/container/image_variables.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
 #include "server/config/process_roles.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/image_variables.h"
+#include "server/commands/container/image_variables.h"
 
 #include <algorithm>
 #include <system_error>
@@ -7,7 +7,7 @@
 
 #include "server/base/read_file.h"
 #include "server/base/text.h"
-#include "server/commands/bash.h"
+#include "server/commands/container/bash.h"
 #include "server/config/config_schema.h"
 #include "server/config/properties.h"
 #include "server/security/jaas_config.h"

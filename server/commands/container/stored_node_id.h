@@ -3,7 +3,7 @@
 
 #include <filesystem>
 #include <ostream>
-#include "server/commands/container_settings.h"
+#include "server/commands/container/container_settings.h"
 
 namespace gneiss::server {
 

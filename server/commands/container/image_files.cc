@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/image_files.h"
+#include "server/commands/container/image_files.h"
 
 #include <sys/stat.h>
 
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "server/commands/image_variables.h"
+#include "server/commands/container/image_variables.h"
 #include "server/config/properties.h"
 #include "server/config/properties_file.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/commands/container_setup.h"
+#include "server/commands/container/container_setup.h"
 
 #include <fstream>
 #include <map>
@@ -10,11 +10,11 @@
 
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
-#include "server/commands/bash.h"
-#include "server/commands/container_settings.h"
-#include "server/commands/image_files.h"
-#include "server/commands/image_secrets.h"
-#include "server/commands/image_variables.h"
+#include "server/commands/container/bash.h"
+#include "server/commands/container/container_settings.h"
+#include "server/commands/container/image_files.h"
+#include "server/commands/container/image_secrets.h"
+#include "server/commands/container/image_variables.h"
 #include "server/config/config_schema.h"
 #include "server/config/properties.h"
 #include "server/config/properties_file.h"
