@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <glog/logging.h>
 #include <boost/asio/post.hpp>
 
 #include "server/share/dead_letters/dead_letter_writer.h"
@@ -43,7 +44,10 @@ void SharePartitionLeader::Update(Change change) {
     const TimePoint now = services_.clock.Now();
     change(*state_, now);
     write = state_->TakeWrite(now);
-    if (write) in_current_write_.swap(in_next_write_);
+    if (write) {
+      CHECK(in_current_write_.empty()) << "two state writes are in flight";
+      in_current_write_.swap(in_next_write_);
+    }
     dead_letters = state_->TakeDeadLetters();
     if (const auto deadline = state_->NextDeadline()) SetAlarm(*deadline);
     waiters_.NoteChange();

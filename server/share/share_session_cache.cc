@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include <glog/logging.h>
+
 namespace gneiss::server {
 namespace {
 
@@ -65,11 +67,13 @@ std::map<ShareSessionKey, ShareSessionPartitions> ShareSessionCache::RemoveDisco
     removed.emplace(entry.first, entry.second.partitions);
     return true;
   });
+  CHECK(!sessions_.empty() || partition_count_ == 0);
   return removed;
 }
 
 void ShareSessionCache::Remove(const ShareSessionKey& key) {
   if (const auto node = sessions_.extract(key)) {
+    CHECK_GE(partition_count_, node.mapped().partitions->size());
     partition_count_ -= node.mapped().partitions->size();
   }
 }

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include <glog/logging.h>
+
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
 #include "server/cluster/member/peer_calls.h"
@@ -74,6 +76,7 @@ class BatchedCalls {
   Callers TakeBatch(BrokerId peer, Request& request) EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
     Line& line = lines_[peer];
+    CHECK(line.is_busy) << "only the owner of the call in flight takes the next batch";
     Callers callers;
     std::deque<Waiting> later;
     for (Waiting& one : line.waiting) {

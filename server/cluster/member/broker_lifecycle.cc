@@ -174,6 +174,7 @@ BrokerHeartbeatRequest BrokerLifecycle::MakeHeartbeat() {
   request.broker_id = registration_.broker_id;
   request.current_metadata_offset = report.metadata.value();
   const MutexLock lock(mutex_);
+  CHECK(!may_go_) << "a heartbeat after the controlled shutdown";
   request.broker_epoch = epoch_;
   request.want_fence = wanted_ == Wanted::kFenced;
   request.want_shut_down = wanted_ == Wanted::kGone;

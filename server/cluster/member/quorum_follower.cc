@@ -91,6 +91,7 @@ FetchRequest QuorumFollower::MakeRequest() const {
 }
 
 Status QuorumFollower::Take(const FetchResponse& response) {
+  CHECK(!has_lost_log_) << "another log must never be applied";
   caught_up_ = false;  // until an answer says so
   if (response.error_code == ToWire(ErrorCode::kInconsistentClusterId)) channel_.Disconnect();
   if (response.error_code != 0) return RefusedWith(response.error_code);
@@ -161,6 +162,7 @@ Status QuorumFollower::TakeRecords(const FetchResponse::PartitionData& log) {
   GNEISS_ASSIGN_OR_RETURN(const ReadBatches read,
                           ApplyBatches(bytes.view(), high_watermark_, fold_, &broker_));
   if (read.next) {
+    CHECK_LE(*read.next, high_watermark_) << "uncommitted metadata were applied";
     next_ = *read.next;
     last_epoch_ = read.epoch;
     image_ = fold_.Publish();
@@ -173,6 +175,7 @@ Status QuorumFollower::TakeRecords(const FetchResponse::PartitionData& log) {
 }
 
 Status QuorumFollower::LoadSnapshot(const FetchResponse::SnapshotId& id) {
+  CHECK_GE(Offset(id.end_offset), next_) << "a snapshot would undo applied metadata";
   const Offset last(id.end_offset - 1);
   MetadataFold fold;
   std::string rest;  // the beginning of a batch that the next piece goes on with

@@ -77,7 +77,9 @@ void ReplicaCatchUp::Follow(const MetadataImage& image) {
 bool ReplicaCatchUp::MarkRefetched(const MetadataImage& image, Pending& pending) {
   bool has_changed = false;
   for (auto& [replica, state] : pending) {
-    if (state != State::kMissing || Find(image, replica)->leader < BrokerId(0)) continue;
+    const PartitionImage* const partition = Find(image, replica);
+    CHECK(partition != nullptr) << "a deleted partition is still pending";
+    if (state != State::kMissing || partition->leader < BrokerId(0)) continue;
     state = State::kBlank;
     has_changed = true;
   }

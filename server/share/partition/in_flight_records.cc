@@ -4,12 +4,22 @@
 #include <algorithm>
 #include <utility>
 
+#include <glog/logging.h>
+
 namespace gneiss::server {
 namespace {
 
 constexpr std::size_t kIdleRangeCapacity = 8;
 
 bool HaveSameState(const InFlightState& left, const InFlightState& right) { return left == right; }
+
+void CheckInvariants(const InFlightRange& range) {
+  CHECK_LE(range.first, range.last);
+  CHECK_EQ(range.member != nullptr, range.state == DeliveryState::kAcquired || range.tentative);
+  CHECK(!range.tentative || range.dirty || range.writing) << "no write will settle it";
+  CHECK(!range.delayed || range.state == DeliveryState::kAvailable);
+  CHECK(!range.dead_lettered || range.state == DeliveryState::kArchiving);
+}
 
 }  // namespace
 
@@ -50,6 +60,9 @@ std::size_t InFlightRecords::SplitAt(std::int64_t offset) {
 void InFlightRecords::Compact() {
   std::size_t kept = 0;
   for (InFlightRange& range : ranges_) {
+    CheckInvariants(range);
+    CHECK_EQ(range.first, kept == 0 ? start_ : ranges_[kept - 1].last + 1)
+        << "a hole or an overlap";
     if (kept == 0 && range.IsFinished()) {
       start_ = range.last + 1;
     } else if (kept > 0 && HaveSameState(ranges_[kept - 1], range)) {

@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include <glog/logging.h>
+
 #include "server/coordinator/share/state/state_merge.h"
 
 namespace gneiss::server {
@@ -128,6 +130,7 @@ void SharePartition::Lock(std::string_view member, std::span<const AcquiredRange
     const std::int64_t size = selected.last - selected.first + 1;
     if (selected.delivery_count > 1) redeliveries_ += size;
     for (InFlightRange& range : records_.Isolate(selected.first, selected.last)) {
+      CHECK(range.IsAcquirable()) << "offset " << range.first << " would have two owners";
       range.state = DeliveryState::kAcquired;
       range.member = owner;
       range.deadline = now + config_.lock_duration;
@@ -301,6 +304,7 @@ std::optional<ShareState> SharePartition::TakeWrite(TimePoint now) {
 }
 
 void SharePartition::CompleteWrite(bool success, TimePoint now) {
+  CHECK(write_in_progress_);
   write_in_progress_ = false;
   for (InFlightRange& range : records_.ranges()) {
     // A range that has changed since is decided by the next write.
