@@ -10,5 +10,5 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/readiness.cc)
 
 gneiss_test(admin_test
-  SOURCES console/console_guard_test.cc pages_test.cc
-  DEPS gneiss_server gneiss_engine_testing)
+  SOURCES console/console_guard_test.cc console_test.cc pages_test.cc
+  DEPS gneiss_server_testing gneiss_engine_testing)

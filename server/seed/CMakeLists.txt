@@ -14,6 +14,7 @@ target_sources(gneiss_server_cold PRIVATE
 target_link_libraries(gneiss_server_cold PRIVATE gneiss_seed_format)
 
 gneiss_test(seed_format_test SOURCES format/format_test.cc DEPS gneiss_seed_format)
+gneiss_test(seeder_test SOURCES seeder_test.cc DEPS gneiss_server_testing)
 if(GNEISS_TESTS)
   add_test(NAME seed_process_test
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/seed_process_test.py $<TARGET_FILE:gneiss>)

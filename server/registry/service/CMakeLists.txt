@@ -6,6 +6,6 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/schemas_topic.cc)
 target_link_libraries(gneiss_server PUBLIC gneiss_registry_store)
 
-gneiss_test(schemas_leader_test
-  SOURCES schemas_leader_test.cc
+gneiss_test(registry_service_test
+  SOURCES schemas_leader_test.cc writers_simulation_test.cc ../rest/rest_server_test.cc
   DEPS gneiss_server_testing)
