@@ -14,3 +14,7 @@ if(TARGET gneiss_raft)
     SOURCES seed_quorum_test.cc
     DEPS gneiss_server_testing gneiss_engine_testing gneiss_raft_testing)
 endif()
+gneiss_fuzzer(fuzz_kafka_metadata
+  SOURCES fuzz/fuzz_kafka_metadata.cc
+  CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus RUNS 1000
+  DEPS gneiss_server gneiss_engine_testing)

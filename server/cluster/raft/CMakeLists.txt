@@ -45,3 +45,7 @@ set_property(TEST raft_simulation_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=
 add_test(NAME raft_broken_rules_test COMMAND raft_simulation_test --gtest_filter=*BrokenRule)
 gneiss_sanitized_test(raft_broken_rules_test)
 gneiss_long_test(raft_broken_rules_test 20)
+gneiss_fuzzer(fuzz_raft_packets
+  SOURCES fuzz/fuzz_raft_packets.cc
+  CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus RUNS 50
+  DEPS gneiss_raft_testing)

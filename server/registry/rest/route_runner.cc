@@ -74,12 +74,6 @@ bool AsksForFormat(const server::HttpRequest& request) {
   return format != request.target.query.end() && !format->second.empty();
 }
 
-Outcome<Reply> RunCall(const RestRoute& route, Call call) {
-  if (auto may = ResolveAndAuthorize(route.operation, call); !may)
-    return std::unexpected(may.error());
-  return route.handler(call);
-}
-
 Outcome<Reply> RunOnStore(server::SchemaRegistry& store, const RestRoute& route,
                           const server::HttpRequest& request, const Attempt& attempt) {
   if (route.use == StoreUse::kWrite) return RunWrite(store, route, attempt);
@@ -94,6 +88,12 @@ Outcome<Reply> RunOnStore(server::SchemaRegistry& store, const RestRoute& route,
 }
 
 }  // namespace
+
+Outcome<Reply> RunCall(const RestRoute& route, Call call) {
+  if (auto may = ResolveAndAuthorize(route.operation, call); !may)
+    return std::unexpected(may.error());
+  return route.handler(call);
+}
 
 server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& route,
                               const server::HttpRequest& request, const server::Access& access) {

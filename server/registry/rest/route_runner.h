@@ -9,6 +9,9 @@ class SchemaRegistry;
 
 namespace gneiss::registry {
 
+// One attempt, without I/O: resolves and authorizes the subject, and runs the route's handler.
+Outcome<Reply> RunCall(const RestRoute& route, Call call);
+
 // Authorizes an authenticated request, runs the route's handler on a state that is recent enough,
 // and commits its records. Blocks. Threads: any.
 server::HttpResponse RunRoute(server::SchemaRegistry& store, const RestRoute& route,
