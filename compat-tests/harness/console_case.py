@@ -20,6 +20,7 @@ from harness.case import DEADLINE_SECONDS, CompatCase
 from harness.ports import reserve_port
 
 GNEISS = shlex.split(os.environ["COMPAT_BROKER"])
+UNAVAILABLE_MAX = 5  # responses with 503 that one test may retry
 WRITABLE = {"console.allow": "create-topic,produce,reset-offsets"}
 # Kafka clients and admin may do everything, eve only what ACLs allow. Passwords: NAME-secret.
 LOGIN = {
@@ -64,6 +65,7 @@ def exchange(
 
 class ConsoleCase(CompatCase):
     broker: BrokerProcess  # the one that was started last; requests go to it
+    _unavailable = 0
 
     def start(self, settings: Mapping[str, object] | None = None, *flags: str) -> BrokerProcess:
         """Raises RuntimeError, with the log, if the broker refuses to start."""
@@ -114,13 +116,15 @@ class ConsoleCase(CompatCase):
         return exchange(connection, method, path, body, user, headers or {})
 
     def get(self, path: str, user: str = "") -> Response:
-        """Retries after a 503, which a slow broker gives when a request's time limit passes."""
-        deadline = time.monotonic() + DEADLINE_SECONDS
-        while True:
-            response = self.request(path, user=user)
-            if response.status != 503 or time.monotonic() > deadline:
-                return response
-            time.sleep(0.05)
+        """Retries after a 503, which a slow broker gives when a request's time limit passes.
+        Each is printed for the closing lines of `make test`, and too many fail the test."""
+        while (response := self.request(path, user=user)).status == 503:
+            self._unavailable += 1
+            what = f"503 number {self._unavailable} in {self.id()}: {path} {response.text.strip()}"
+            self.assertLessEqual(self._unavailable, UNAVAILABLE_MAX, what)
+            print(f"\nexcused: {what}", flush=True)
+            time.sleep(0.1 * 2**self._unavailable)
+        return response
 
     def api(self, path: str, body: object = None, user: str = "") -> dict[str, Any]:
         """The JSON of a request that has to succeed."""
