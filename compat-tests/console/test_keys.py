@@ -74,4 +74,10 @@ class KeysTest(ConsoleCase):
         self.wait_for(200, "a", "eve")
         self.put((b"a", "2"))
         leader.kill()
+
+        def has_failed_over() -> bool:
+            partition = self.api("/topics/users", user="admin")["partitions"][0]
+            return bool(partition["leader"] == 1)
+
+        self.wait_until(has_failed_over, "the failover")
         self.assertEqual(self.value("a", "eve"), "2")
