@@ -44,16 +44,16 @@ FOLDERS = {
         "seed set_aside cluster/migration "
         "share "
         "coordinator/share "
-        "share/dead_letters admin/client replica/disks "
+        "share/dead_letters internal_client replica/disks "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
-    "server/set_aside": "seed/format admin/client admin/metrics net/http metadata",
+    "server/set_aside": "seed/format internal_client admin/metrics net/http metadata",
     "server/seed":
         "registry/serde registry/service registry/store registry/schema "
-        "seed/format admin/client replica/partitions net/dispatch config metadata engine/base "
+        "seed/format internal_client replica/partitions net/dispatch config metadata engine/base "
         "engine/files engine/stores",
     "server/seed/format": "<boost/json>",
     "server/broker/join":
@@ -86,12 +86,12 @@ FOLDERS = {
         "admin/console/overview admin/console metadata "
         "admin/metrics coordinator/group coordinator/transaction net/http net <boost/json>",
     "server/admin/console/overview":
-        "admin/console admin/client admin/metrics upstream upstream/client coordinator/group "
+        "admin/console internal_client admin/metrics upstream upstream/client coordinator/group "
         "coordinator/group/offsets coordinator/group/protocol replica/partitions net/counters "
         "metadata <boost/json>",
     "server/admin/console":
         "registry/rest registry/serde registry/service registry/store "
-        "admin/client replica/partitions net/http net/dispatch security/authorizer config metadata "
+        "internal_client replica/partitions net/http net/dispatch security/authorizer config metadata "
         "<boost/asio> <boost/json>",
     "server/registry/serde": "registry/store",
     "server/registry/rest":
@@ -101,7 +101,7 @@ FOLDERS = {
         "registry/store coordinator/runtime replica/replication replica/partitions cluster/member "
         "cluster/controller net/dispatch config metadata base/loops",
     "server/registry/store": "registry/formats registry/schema <openssl>",
-    "server/admin/client":
+    "server/internal_client":
         "cluster/member net/client net/counters net/dispatch security/authorizer base/loops "
         "<boost/asio>",
     "server/admin/telemetry": "admin/metrics config metadata <google/protobuf>",

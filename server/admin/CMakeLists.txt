@@ -1,5 +1,4 @@
 # What operators see of the broker: the admin routes, metrics and client telemetry.
-add_subdirectory(client)
 add_subdirectory(console)
 add_subdirectory(metrics)
 add_subdirectory(telemetry)

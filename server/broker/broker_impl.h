@@ -11,7 +11,7 @@
 #include "engine/stores/found_data.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
-#include "server/admin/client/request_sender.h"
+#include "server/internal_client/request_sender.h"
 #include "server/admin/metrics/broker_metrics.h"
 #include "server/admin/pages.h"
 #include "server/admin/telemetry/client_telemetry.h"

@@ -6,7 +6,7 @@
 #include <span>
 #include <string>
 
-#include "server/admin/client/internal_client.h"
+#include "server/internal_client/internal_client.h"
 #include "server/net/dispatch/broker.h"
 #include "server/seed/format/seed.h"
 

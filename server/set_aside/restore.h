@@ -2,7 +2,7 @@
 #pragma once
 
 #include <string>
-#include "server/admin/client/internal_client.h"
+#include "server/internal_client/internal_client.h"
 #include "server/metadata/metadata_source.h"
 #include "server/set_aside/catalog.h"
 

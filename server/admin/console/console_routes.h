@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "server/admin/client/internal_client.h"
+#include "server/internal_client/internal_client.h"
 #include "server/admin/console/console_config.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/http/http_message.h"

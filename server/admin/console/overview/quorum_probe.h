@@ -8,7 +8,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/worker.h"
-#include "server/admin/client/internal_client.h"
+#include "server/internal_client/internal_client.h"
 
 namespace gneiss::server::console {
 

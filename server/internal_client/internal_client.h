@@ -9,7 +9,7 @@
 #include "protocol/base/result.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
-#include "server/admin/client/request_sender.h"
+#include "server/internal_client/request_sender.h"
 
 namespace gneiss::server {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/admin/client/local_requests.h"
+#include "server/internal_client/local_requests.h"
 
 #include <algorithm>
 #include <optional>

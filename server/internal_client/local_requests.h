@@ -8,7 +8,7 @@
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/shared_bytes.h"
-#include "server/admin/client/request_sender.h"
+#include "server/internal_client/request_sender.h"
 #include "server/base/loops/event_loop.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/api_table.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/admin/client/request_sender.h"
+#include "server/internal_client/request_sender.h"
 
 #include <algorithm>
 #include <thread>
@@ -7,8 +7,8 @@
 
 #include <glog/logging.h>
 
-#include "server/admin/client/local_requests.h"
-#include "server/admin/client/remote_request.h"
+#include "server/internal_client/local_requests.h"
+#include "server/internal_client/remote_request.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/net/dispatch/broker.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "server/admin/client/request_sender.h"
+#include "server/internal_client/request_sender.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/security/authorizer/access.h"
 

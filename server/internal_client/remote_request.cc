@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/admin/client/remote_request.h"
+#include "server/internal_client/remote_request.h"
 
 #include <algorithm>
 #include <future>
