@@ -19,14 +19,15 @@ Rows = dict[str, set[str]]
 # fmt: off
 FOLDERS = {
     "server/tools/consumer":
-        "tools coordinator/group/assignor seed/format registry/serde registry/store",
-    "server/tools/producer": "tools",
+        "tools coordinator/group/assignor seed/format registry/serde registry/store "
+        "net/client net/client/calls",
+    "server/tools/producer": "tools net/client net/client/calls",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
-        "net/http engine/format",
+        "net/http engine/format net/client/calls",
     "server": "commands commands/container controller_server broker net/dispatch config",
     "server/commands":
-        "commands/container seed set_aside cluster/controller "
+        "commands/container seed set_aside cluster/controller net/client/calls "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
     "server/commands/container":
@@ -50,16 +51,18 @@ FOLDERS = {
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
-    "server/set_aside": "seed/format internal_client admin/metrics net/http metadata",
+    "server/set_aside":
+        "seed/format internal_client admin/metrics net/http metadata net/client net/client/calls",
     "server/seed":
         "registry/serde registry/service registry/store registry/schema "
         "seed/format internal_client replica/partitions net/dispatch config metadata engine/base "
-        "engine/files engine/stores",
+        "engine/files engine/stores net/client net/client/calls",
     "server/seed/format": "<boost/json>",
     "server/broker/join":
         "coordinator/share coordinator/share/state "
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
-        "cluster/migration cluster/controller net/client config metadata engine/rebind",
+        "cluster/migration cluster/controller net/client config metadata engine/rebind "
+        "net/client/calls",
     "server/cluster/quorum":
         "cluster/raft cluster/member cluster/controller/replication cluster/controller net/client "
         "config metadata base/loops <boost/asio>",
@@ -88,11 +91,11 @@ FOLDERS = {
     "server/admin/console/overview":
         "admin/console internal_client admin/metrics upstream upstream/client coordinator/group "
         "coordinator/group/offsets coordinator/group/protocol replica/partitions net/counters "
-        "metadata <boost/json>",
+        "metadata <boost/json> net/client net/client/calls",
     "server/admin/console":
         "registry/rest registry/serde registry/service registry/store "
-        "internal_client replica/partitions net/http net/dispatch security/authorizer config metadata "
-        "<boost/asio> <boost/json>",
+        "internal_client replica/partitions net/http net/dispatch security/authorizer config "
+        "metadata <boost/asio> <boost/json> net/client/calls",
     "server/registry/serde": "registry/store",
     "server/registry/rest":
         "registry/service registry/store registry/schema net/http security/authorizer config "
@@ -114,27 +117,32 @@ FOLDERS = {
         "upstream/topics upstream/proxy upstream/mirror upstream/forward upstream/offsets "
         "upstream/client replica/partitions net/dispatch metadata",
     "server/upstream/proxy":
-        "upstream/topics upstream/offsets upstream/client replica/partitions metadata",
+        "upstream/topics upstream/offsets upstream/client replica/partitions metadata "
+        "net/client net/client/calls",
     "server/upstream/mirror":
         "upstream/topics upstream/offsets upstream/client replica/replication replica/partitions "
-        "metadata",
+        "metadata net/client net/client/calls",
     "server/upstream/topics":
         "upstream/client cluster/member cluster/controller replica/partitions config metadata "
-        "base/loops",
-    "server/upstream/forward": "upstream/offsets upstream/client replica/partitions metadata",
+        "base/loops net/client net/client/calls",
+    "server/upstream/forward":
+        "upstream/offsets upstream/client replica/partitions metadata net/client/calls",
     "server/upstream/offsets":
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "
-        "base/loops <boost/asio>",
+        "base/loops <boost/asio> net/client net/client/calls",
     "server/share":
         "share/partition share/dead_letters coordinator/share/state coordinator/runtime "
         "replica/partitions config metadata base/loops <boost/asio>",
-    "server/share/lag": "coordinator/share/state replica/partitions cluster/member config metadata",
+    "server/share/lag":
+        "coordinator/share/state replica/partitions cluster/member config metadata "
+        "net/client/calls",
     "server/share/partition": "coordinator/share/state config",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "
-        "metadata base/loops <boost/asio>",
-    "server/upstream/client": "net/client config metadata",
+        "metadata base/loops <boost/asio> net/client net/client/calls",
+    "server/upstream/client":
+        "net/client config metadata net/client/calls",
     "server/coordinator/group":
         "coordinator/group/share "
         "coordinator/group/streams "
@@ -173,7 +181,8 @@ FOLDERS = {
     "server/coordinator/transaction/state": "coordinator/runtime",
     "server/coordinator/runtime": "replica/partitions metadata base/loops <boost/asio>",
     "server/replica/disks":
-        "replica/replication replica/partitions cluster/member config metadata engine/base",
+        "replica/replication replica/partitions cluster/member config metadata engine/base "
+        "net/client/calls",
     "server/replica/fetch":
         "replica/replication replica/partitions net/counters net/dispatch metadata base/loops "
         "<boost/asio>",
@@ -182,11 +191,13 @@ FOLDERS = {
         "net/counters security/authorizer config metadata base/loops <boost/asio>",
     "server/cluster/member":
         "cluster/controller/replication cluster/controller net/client config metadata base/loops "
-        "<boost/asio>",
+        "<boost/asio> net/client/calls",
     "server/cluster/raft": "cluster/controller net/client metadata",
     "server/cluster/controller/replication": "cluster/controller config metadata",
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",
-    "server/net/client": "security config metadata <boost/json> <openssl>",
+    "server/net/client":
+        "net/client/calls net/http security config metadata <boost/json> <openssl>",
+    "server/net/client/calls": "",
     "server/net/http":
         "net security security/authorizer config metadata base/loops <boost/asio> <boost/json> "
         "<boost/url> <openssl>",

@@ -2,23 +2,10 @@
 #include "engine/refetch/batch_source.h"
 #include <algorithm>
 #include "engine/api/log_gaps.h"
+#include "protocol/records/aborted_filter.h"
 #include "protocol/records/batch_builder.h"
 
 namespace gneiss::engine {
-namespace {
-
-// As a read_committed consumer decides it. A marker removes its transaction from `aborted`.
-bool PassesAbortedBatch(const records::BatchHeader& batch,
-                        std::vector<AbortedTransaction>& aborted) {
-  const auto is_its_own = [&batch](const AbortedTransaction& transaction) {
-    return transaction.producer_id == batch.producer_id &&
-           transaction.first_offset <= batch.last_offset();
-  };
-  if (batch.is_control()) std::erase_if(aborted, is_its_own);
-  return batch.is_transactional() && std::ranges::any_of(aborted, is_its_own);
-}
-
-}  // namespace
 
 Result<BatchSource::Piece> BatchSource::At(Offset offset) {
   while (!fetched_.empty() && fetched_.front().end <= offset) fetched_.pop_front();
@@ -46,6 +33,7 @@ Result<std::deque<BatchSource::Piece>> BatchSource::Fetch(const ReplicaReader& r
                                                           Offset from) const {
   GNEISS_ASSIGN_OR_RETURN(ReplicaBatches read, replica(from, /*read_committed=*/is_compacted_));
   std::deque<Piece> pieces;
+  records::AbortedFilter filter(read.aborted);
   for (SharedBytes& batch : read.batches) {
     GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
     if (header.next_offset() <= from) continue;
@@ -58,7 +46,7 @@ Result<std::deque<BatchSource::Piece>> BatchSource::Fetch(const ReplicaReader& r
     if (IsGapBatch(header)) continue;
     if (header.leader_epoch != log_.EpochAt(header.last_offset())) break;
     // Compaction here may have removed the transaction already, and with it the note of its abort.
-    if (PassesAbortedBatch(header, read.aborted))
+    if (filter.IsAborted(header) && !header.is_control())
       batch = SharedBytes::Own(records::BuildEmptiedBatch(header));
     pieces.push_back({std::move(batch), from});
   }

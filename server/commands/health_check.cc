@@ -5,17 +5,16 @@
 #include <chrono>
 #include <cstdint>
 
-#include "protocol/messages/metadata.h"
 #include "server/base/address_text.h"
 #include "server/broker/data_at_start.h"
-#include "server/net/client/blocking_client.h"
+#include "server/net/client/calls/metadata.h"
+#include "server/net/client/peer_connection.h"
 #include "server/net/http/control_client.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr std::chrono::seconds kHealthCheckPatience{5};
-constexpr std::int16_t kMetadataRequestVersion = 12;
 
 // Where nobody needs to log in.
 const ListenerConfig* PlainListener(const BrokerConfig& config) {
@@ -59,14 +58,9 @@ Status CheckHealth(const BrokerConfig& config, const std::string& address) {
     }
     target = *parsed;
   }
-  protocol::MetadataRequest request;
-  request.topics.emplace();  // none, as opposed to all
-  request.allow_auto_topic_creation = false;
-  auto client = BlockingClient::Connect(target.host, target.port, kHealthCheckPatience);
-  Result<protocol::MetadataResponse> answer =
-      client ? client->Call<protocol::MetadataRequest, protocol::MetadataResponse>(
-                   request, kMetadataRequestVersion)
-             : std::unexpected(client.error());
+  const auto connection = PeerConnection::Open(target, {.timeout = kHealthCheckPatience});
+  const auto answer =
+      connection ? (*connection)->Call(client::Metadata()) : std::unexpected(connection.error());
   if (answer) return {};
   return Fail(answer.error().code, "no broker responds on " +
                                        HostAndPort(target.host, target.port) + ": " +

@@ -38,7 +38,8 @@ bool IsReadOnlySecurityKey(std::string_view name) {
 bool IsFileOnlySecurityKey(std::string_view name) {
   const std::string_view base = WithoutPrefixes(name);
   return IsReadOnlySecurityKey(name) &&
-         (base == name || base == kJaasFileKey || base == "sasl.oauthbearer.jwks.endpoint.url");
+         (base == name || base == kJaasFileKey || base == "sasl.oauthbearer.jwks.endpoint.url" ||
+          base == "sasl.oauthbearer.token.endpoint.url");
 }
 
 Status CheckSecuritySetting(std::string_view name, std::string_view value) {

@@ -24,7 +24,9 @@ constexpr ConfigKey kUpstreamKeys[] = {
     {"upstream.sasl.jaas.config", ConfigType::kPassword, std::nullopt, "", !kDynamic, "",
      "Login module with the user name and password for upstream"},
     {"upstream.sasl.mechanism", ConfigType::kString, std::nullopt,
-     "PLAIN|SCRAM-SHA-256|SCRAM-SHA-512", !kDynamic, "", "SASL mechanism for upstream"},
+     "PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER", !kDynamic, "", "SASL mechanism for upstream"},
+    {"upstream.sasl.oauthbearer.token.endpoint.url", ConfigType::kString, std::nullopt, "",
+     !kDynamic, "", "Where OAUTHBEARER gets the token for upstream"},
     {"upstream.security.protocol", ConfigType::kString, "PLAINTEXT", "", !kDynamic, "",
      "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"},
 };

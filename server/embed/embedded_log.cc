@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "protocol/base/lost_pages.h"
+#include "protocol/records/aborted_filter.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_iterator.h"
 #include "server/metadata/validation_rules.h"
@@ -60,19 +61,6 @@ Status DecodeRecords(const records::RecordBatchView& batch, Offset from,
   }
 }
 
-// `aborted`: the transactions whose markers have not been passed yet.
-bool IsCommittedData(const records::BatchHeader& batch,
-                     std::vector<engine::AbortedTransaction>& aborted) {
-  if (!batch.is_transactional()) return !batch.is_control();
-  const auto covers = [&](const engine::AbortedTransaction& transaction) {
-    return transaction.producer_id == batch.producer_id &&
-           transaction.first_offset <= batch.last_offset();
-  };
-  if (!batch.is_control()) return std::ranges::none_of(aborted, covers);
-  std::erase_if(aborted, covers);
-  return false;
-}
-
 Result<embed::ReadResult> ReadCommitted(const engine::PartitionLog& log, Offset from,
                                         const engine::ReadLimits& limits) {
   GNEISS_ASSIGN_OR_RETURN(const engine::ReadView view, log.Read(from, limits));
@@ -80,10 +68,10 @@ Result<embed::ReadResult> ReadCommitted(const engine::PartitionLog& log, Offset 
     return embed::ReadResult{.next_offset = std::max(from, limits.upper_bound).value()};
   GNEISS_ASSIGN_OR_RETURN(const auto last, records::BatchHeader::Parse(view.batches.back().view()));
   embed::ReadResult result{.next_offset = last.next_offset().value()};
-  auto aborted = log.AbortedTransactions(from, last.next_offset());
+  records::AbortedFilter filter(log.AbortedTransactions(from, last.next_offset()));
   for (const SharedBytes& bytes : view.batches) {
     GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
-    if (IsCommittedData(batch.header(), aborted)) {
+    if (!filter.IsAborted(batch.header()) && !batch.header().is_control()) {
       GNEISS_RETURN_IF_ERROR(DecodeRecords(batch, from, result.records));
     }
     if (LostPages::Overlap(bytes.view())) return Fail(Errc::kStorage, "A file cannot be read.");

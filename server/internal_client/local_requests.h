@@ -8,8 +8,8 @@
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/shared_bytes.h"
-#include "server/internal_client/request_sender.h"
 #include "server/base/loops/event_loop.h"
+#include "server/internal_client/request_sender.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/api_table.h"
 

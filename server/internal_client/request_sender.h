@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -12,10 +11,9 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
-#include "protocol/wire/reader.h"
-#include "protocol/wire/writer.h"
 #include "server/base/host_port.h"
 #include "server/base/principal.h"
+#include "server/net/client/channel.h"
 
 namespace gneiss::server {
 
@@ -23,7 +21,6 @@ class Broker;
 class LiveTasks;
 class LocalRequests;
 class PeerCalls;
-struct ServedApi;
 
 // Whom the handlers see as the client.
 struct ClientIdentity {
@@ -33,17 +30,6 @@ struct ClientIdentity {
   // The broker's own work: on this broker it passes every ACL check and is not throttled. Other
   // nodes see the broker's principal.
   bool is_broker = false;
-};
-
-struct RequestToSend {
-  std::int16_t api_key;
-  std::int16_t version_max;
-  std::function<Status(wire::Writer&, std::int16_t version)> encode;
-};
-
-struct ResponseBody {
-  wire::Reader reader;
-  std::int16_t version;
 };
 
 // RequestSender carries the requests of InternalClients. Those for this broker run on an event loop
@@ -57,16 +43,16 @@ class RequestSender {
   ~RequestSender();
 
   BrokerId self() const;
-  Result<ResponseBody> Send(const ClientIdentity& client, BrokerId to, const RequestToSend& request)
-      EXCLUDES(mutex_);
-  // Holds back the principal's next requests, as a muted connection would.
-  void Throttle(const ClientIdentity& client, std::chrono::milliseconds time) EXCLUDES(mutex_);
+  Status Send(const ClientIdentity& client, BrokerId to, client::Outgoing request,
+              const client::Decoder& decode) EXCLUDES(mutex_);
   // Fails the calls in progress and all later ones. Stops `peers` too.
   void Stop();
 
  private:
-  Result<ResponseBody> SendRemotely(const ClientIdentity& client, BrokerId to, const ServedApi& api,
-                                    const RequestToSend& request) EXCLUDES(mutex_);
+  Status SendRemotely(const ClientIdentity& client, BrokerId to, const client::Outgoing& request,
+                      const client::Decoder& decode) EXCLUDES(mutex_);
+  // Holds back the principal's next requests, as a muted connection would.
+  void Throttle(const ClientIdentity& client, std::chrono::milliseconds time) EXCLUDES(mutex_);
   Status AwaitThrottle(const ClientIdentity& client) EXCLUDES(mutex_);
 
   Broker& broker_;

@@ -251,8 +251,9 @@ Result<SaslLogin> ReadSaslLogin(const ListenerSettings& settings, std::string_vi
                                 std::string_view mechanism_key, WatchedFiles& files) {
   const std::optional<SaslMechanism> mechanism = SaslMechanismNamed(settings.Text(mechanism_key));
   if (!mechanism || *mechanism == SaslMechanism::kOauthBearer) {
-    return settings.Wrong(mechanism_key,
-                          "brokers can authenticate with PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512");
+    return settings.Wrong(
+        mechanism_key,
+        "brokers can authenticate with PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER");
   }
   GNEISS_ASSIGN_OR_RETURN(const std::vector<JaasEntry> entries,
                           ReadModules(settings, listener, *mechanism, files));

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <chrono>
-#include <thread>
 
 #include "protocol/base/clock.h"
 #include "protocol/error_codes.h"
-#include "protocol/messages/find_coordinator.h"
-#include "protocol/messages/offset_commit.h"
 #include "server/base/internal_topic_names.h"
+#include "server/net/client/calls/find_coordinator.h"
+#include "server/net/client/calls/offset_commit.h"
+#include "server/net/client/retry.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/seed/apply.h"
 
 namespace gneiss::seed {
 namespace {
 
-constexpr std::int16_t kLastOffsetCommitVersionByName = 9;
 constexpr std::chrono::seconds kCoordinatorLoadTimeout{60};
-constexpr std::chrono::microseconds kCoordinatorPollInterval{200};
+constexpr Backoff kCoordinatorLoadBackoff(std::chrono::milliseconds(1),
+                                          std::chrono::milliseconds(2));
 
 Result<std::int64_t> ResolveOffset(const CommittedOffset& entry, std::int32_t index,
                                    const Target& target) {
@@ -33,35 +33,27 @@ Result<std::int64_t> ResolveOffset(const CommittedOffset& entry, std::int32_t in
 
 Status CommitOffset(const CommittedOffset& entry, std::int32_t index, const Target& target) {
   using enum protocol::ErrorCode;
-  protocol::OffsetCommitRequest request;
-  request.group_id = entry.group;
-  request.topics.emplace_back().name = entry.topic;
-  auto& partition = request.topics.back().partitions.emplace_back();
-  partition.partition_index = index;
-  partition.committed_metadata = entry.metadata;
-  GNEISS_ASSIGN_OR_RETURN(partition.committed_offset, ResolveOffset(entry, index, target));
-  const TimePoint deadline = target.broker.clock().Now() + kCoordinatorLoadTimeout;
-  while (true) {
-    GNEISS_ASSIGN_OR_RETURN(const auto response, target.client.Call<protocol::OffsetCommitResponse>(
-                                                     request, kLastOffsetCommitVersionByName));
-    const protocol::ErrorCode code{response.topics.at(0).partitions.at(0).error_code};
-    if (code == kNone) return {};
-    if (code == kUnknownMemberId)
-      return entry.source.Refuse("group", "it has members in the snapshot");
-    const bool is_loading = code == kCoordinatorLoadInProgress || code == kNotCoordinator;
-    if (!is_loading || target.broker.clock().Now() > deadline) {
-      return entry.source.Refuse(code == kOffsetMetadataTooLarge ? "metadata" : "group",
-                                 ToString(code));
-    }
-    std::this_thread::sleep_for(kCoordinatorPollInterval);
-  }
+  GNEISS_ASSIGN_OR_RETURN(const std::int64_t offset, ResolveOffset(entry, index, target));
+  const client::OffsetCommit call{
+      entry.group,
+      {{{entry.topic, PartitionId(index)}, Offset(offset), kNoLeaderEpoch, entry.metadata}}};
+  // A standalone broker has no other coordinator to fail over to.
+  const client::RetryPolicy policy{kCoordinatorLoadTimeout, kCoordinatorLoadBackoff, [](auto code) {
+                                     return IsRetriable(code) && code != kCoordinatorNotAvailable;
+                                   }};
+  GNEISS_ASSIGN_OR_RETURN(const auto reply,
+                          client::Retry(policy, [&] { return target.client.ToSelf().Call(call); }));
+  const protocol::ErrorCode code = client::FirstError(reply);
+  if (code == kNone) return {};
+  if (code == kUnknownMemberId)
+    return entry.source.Refuse("group", "it has members in the snapshot");
+  return entry.source.Refuse(code == kOffsetMetadataTooLarge ? "metadata" : "group",
+                             ToString(code));
 }
 
 // As for a client, the first FindCoordinator creates it.
 Status CreateOffsetsTopic(const CommittedOffset& entry, const Target& target) {
-  protocol::FindCoordinatorRequest request;
-  request.coordinator_keys = {entry.group};
-  GNEISS_RETURN_IF_ERROR(target.client.Call<protocol::FindCoordinatorResponse>(request));
+  GNEISS_RETURN_IF_ERROR(target.client.ToSelf().Call(client::FindCoordinator{entry.group}));
   GNEISS_RETURN_IF_ERROR(PartitionCount(target, entry.source, server::kOffsetsTopic, {}));
   return {};
 }

@@ -5,19 +5,18 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/error_codes.h"
-#include "protocol/messages/produce.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/murmur2.h"
+#include "server/net/client/calls/produce.h"
 #include "server/seed/apply.h"
 
 namespace gneiss::seed {
 namespace {
 
-constexpr std::int16_t kLastProduceVersionByName = 12;
 constexpr std::size_t kSeedBatchBytes = std::size_t{64} << 10;
 
 using RecordSpan = std::span<const Record* const>;
-using ProduceResult = protocol::ProduceResponse::PartitionProduceResponse;
+using ProduceResult = client::Produce::Produced;
 
 // Takes records from the front until it is full.
 records::BatchBuilder FillBatch(RecordSpan pending, records::Codec codec, TimestampMs now) {
@@ -35,16 +34,10 @@ records::BatchBuilder FillBatch(RecordSpan pending, records::Codec codec, Timest
 Result<ProduceResult> SendBatch(const TopicPartition& partition, records::BatchBuilder batch,
                                 const Target& target) {
   GNEISS_ASSIGN_OR_RETURN(std::string bytes, batch.Build());
-  protocol::ProduceRequest request;
-  request.acks = 1;
-  request.timeout_ms = 30'000;
-  request.topic_data.emplace_back().name = partition.topic;
-  auto& data = request.topic_data.back().partition_data.emplace_back();
-  data.index = partition.partition.value();
-  data.records = wire::Records(SharedBytes::Own(std::move(bytes)));
-  GNEISS_ASSIGN_OR_RETURN(const auto response, target.client.Call<protocol::ProduceResponse>(
-                                                   request, kLastProduceVersionByName));
-  return response.responses.at(0).partition_responses.at(0);
+  const client::Produce call{.partitions = {{partition, SharedBytes::Own(std::move(bytes))}},
+                             .acks = 1};
+  GNEISS_ASSIGN_OR_RETURN(const auto reply, target.client.ToSelf().Call(call));
+  return reply.partitions[0];
 }
 
 bool IsTooLarge(const ProduceResult& result) {
@@ -57,10 +50,7 @@ Status RefuseRecord(const Record& record, const ProduceResult& result) {
     return record.source.Refuse(
         "value", "the record exceeds max.message.bytes or segment.bytes of " + record.topic);
   }
-  const std::string text =
-      ErrorText(result.error_code, result.record_errors.empty()
-                                       ? result.error_message
-                                       : result.record_errors[0].batch_index_error_message);
+  const std::string text = ErrorText(result.error_code, client::ErrorMessageOf(result));
   const protocol::ErrorCode code{result.error_code};
   if (code == protocol::ErrorCode::kInvalidTimestamp)
     return record.source.Refuse("timestamp", text);

@@ -7,11 +7,11 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/error_codes.h"
-#include "protocol/messages/create_topics.h"
 #include "server/base/internal_topic_names.h"
 #include "server/base/text.h"
 #include "server/config/effective_config.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/client/calls/create_topics.h"
 #include "server/seed/apply.h"
 
 namespace gneiss::seed {
@@ -83,26 +83,18 @@ std::string_view FieldAtFault(const Topic& topic, protocol::ErrorCode code,
 }
 
 Status CreateInOneRequest(std::span<const Topic> topics, const Target& target) {
-  protocol::CreateTopicsRequest request;
+  client::CreateTopics call;
   for (const Topic& topic : topics) {
-    auto& wanted = request.topics.emplace_back();
-    wanted.name = topic.name;
-    wanted.num_partitions = topic.partitions.value_or(-1);
-    wanted.replication_factor = 1;
-    for (const auto& [name, value] : topic.configs) {
-      wanted.configs.emplace_back().name = name;
-      wanted.configs.back().value = value;
-    }
+    call.topics.push_back({topic.name, topic.partitions.value_or(-1), /*replication_factor=*/1});
+    for (const auto& [name, value] : topic.configs)
+      call.topics.back().configs.push_back({name, value});
   }
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          target.client.Call<protocol::CreateTopicsResponse>(request));
-  for (const auto& result : response.topics) {
-    if (result.error_code == 0) continue;
-    const std::string text = ErrorText(result.error_code, result.error_message);
-    const auto topic = std::ranges::find(topics, result.name, &Topic::name);
-    if (topic == topics.end()) return Fail(Errc::kInternal, text);
-    return topic->source.Refuse(FieldAtFault(*topic, protocol::ErrorCode{result.error_code}, text),
-                                text);
+  GNEISS_ASSIGN_OR_RETURN(const auto results, target.client.ToSelf().Call(call));
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    const protocol::ErrorCode code{results[i].error_code};
+    if (code == protocol::ErrorCode::kNone) continue;
+    const std::string text = ErrorText(results[i].error_code, results[i].error_message);
+    return topics[i].source.Refuse(FieldAtFault(topics[i], code, text), text);
   }
   return {};
 }

@@ -2,14 +2,14 @@
 #include "server/set_aside/restore.h"
 #include <algorithm>
 #include <limits>
-#include <thread>
 #include "protocol/base/text.h"
 #include "protocol/error_codes.h"
-#include "protocol/messages/create_topics.h"
 #include "protocol/messages/init_producer_id.h"
-#include "protocol/messages/produce.h"
 #include "server/base/text.h"
 #include "server/metadata/recovery_plan.h"
+#include "server/net/client/calls/create_topics.h"
+#include "server/net/client/calls/produce.h"
+#include "server/net/client/retry.h"
 #include "server/set_aside/restored_batches.h"
 
 namespace gneiss::server {
@@ -18,7 +18,6 @@ namespace {
 using protocol::ErrorCode;
 
 constexpr std::chrono::seconds kRestoreRetryMax{60};
-constexpr std::chrono::milliseconds kRestoreRetryPause{100};
 constexpr std::int32_t kRestoreProduceTimeoutMs = 4000;
 constexpr std::int64_t kRestoredReplicasMax = 3;
 
@@ -27,40 +26,17 @@ Status RestoreStatus(std::int16_t wire_code,
                      const std::optional<std::string>& message = std::nullopt) {
   const ErrorCode code = protocol::ErrorCodeFromWire(wire_code);
   if (code == ErrorCode::kNone) return {};
-  constexpr ErrorCode kRetriable[] = {ErrorCode::kNotLeaderOrFollower,
-                                      ErrorCode::kUnknownTopicOrPartition,
-                                      ErrorCode::kUnknownTopicId,
-                                      ErrorCode::kRequestTimedOut,
-                                      ErrorCode::kNotEnoughReplicas,
-                                      ErrorCode::kNotEnoughReplicasAfterAppend,
-                                      ErrorCode::kCoordinatorLoadInProgress,
-                                      ErrorCode::kKafkaStorageError};
-  return Fail(std::ranges::count(kRetriable, code) > 0 ? Errc::kWouldBlock : Errc::kInvalidArgument,
+  return Fail(IsRetriable(code) ? Errc::kWouldBlock : Errc::kInvalidArgument,
               std::string(ToString(code)) + (message ? ": " + *message : ""));
 }
 
-Status RetryRestoreStep(const std::function<Status()>& attempt) {
-  const TimePoint deadline = Clock::System().Now() + kRestoreRetryMax;
-  while (true) {
-    Status status = attempt();
-    if (status || status.error().code == Errc::kInvalidArgument ||
-        status.error().code == Errc::kShuttingDown || Clock::System().Now() >= deadline) {
-      return status;
-    }
-    std::this_thread::sleep_for(kRestoreRetryPause);
-  }
-}
-
 // It accepts and keeps whatever the original did, regardless of the broker's defaults.
-protocol::CreateTopicsRequest RestoredTopic(const MetadataImage& image, const std::string& name,
-                                            std::int32_t partitions) {
+client::CreateTopics RestoredTopic(const MetadataImage& image, const std::string& name,
+                                   std::int32_t partitions) {
   const std::int64_t brokers = std::ranges::count_if(
       image.brokers(), [&](const auto& one) { return IsUnfenced(image, one.first); });
   const std::string unlimited = std::to_string(std::numeric_limits<std::int64_t>::max());
-  protocol::CreateTopicsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name;
-  topic.num_partitions = partitions;
+  client::CreateTopics::Topic topic{name, partitions};
   topic.replication_factor =
       static_cast<std::int16_t>(std::clamp<std::int64_t>(brokers, 1, kRestoredReplicasMax));
   topic.configs = {{"cleanup.policy", "delete"},
@@ -70,7 +46,7 @@ protocol::CreateTopicsRequest RestoredTopic(const MetadataImage& image, const st
                    {"message.timestamp.type", "CreateTime"},
                    {"message.timestamp.before.max.ms", unlimited},
                    {"message.timestamp.after.max.ms", unlimited}};
-  return request;
+  return {{topic}};
 }
 
 Status PrepareRestoreTarget(const SetAsideEntries& entries, const RestoreTarget& target,
@@ -103,12 +79,10 @@ Status PrepareRestoreTarget(const SetAsideEntries& entries, const RestoreTarget&
   if (const auto original = image.FindTopic(entries.front().topic_id)) {
     partitions = std::max(partitions, static_cast<std::int32_t>(original->partitions.size()));
   }
-  GNEISS_ASSIGN_OR_RETURN(const auto response, client.Call<protocol::CreateTopicsResponse>(
-                                                   RestoredTopic(image, target.topic, partitions)));
-  for (const auto& topic : response.topics) {
-    const Status created = RestoreStatus(topic.error_code, topic.error_message);
-    if (!created) return refuse("cannot be created: " + created.error().detail);
-  }
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          client.ToSelf().Call(RestoredTopic(image, target.topic, partitions)));
+  const Status created = RestoreStatus(response[0].error_code, response[0].error_message);
+  if (!created) return refuse("cannot be created: " + created.error().detail);
   return {};
 }
 
@@ -119,7 +93,7 @@ class RestoreProducer {
       : client_(client), metadata_(metadata), tp_(std::move(tp)) {}
 
   Result<RestoredCounts> Restore(const engine::SetAsideEntry& entry, const SetAsideEntries& all) {
-    GNEISS_RETURN_IF_ERROR(RetryRestoreStep([this] { return InitProducerId(); }));
+    GNEISS_RETURN_IF_ERROR(client::Retry({kRestoreRetryMax}, [this] { return InitProducerId(); }));
     return RestoreBatches(entry, all,
                           {.options = [this] { return next_; },
                            .write = std::bind_front(&RestoreProducer::Write, this)});
@@ -131,7 +105,7 @@ class RestoreProducer {
     protocol::InitProducerIdRequest request;
     request.transactional_id.reset();
     GNEISS_ASSIGN_OR_RETURN(const auto response,
-                            client_.Call<protocol::InitProducerIdResponse>(request));
+                            client_.ToSelf().Call<protocol::InitProducerIdResponse>(request));
     next_.producer_id = ProducerId(response.producer_id);
     next_.producer_epoch = response.producer_epoch;
     return RestoreStatus(response.error_code);
@@ -139,7 +113,7 @@ class RestoreProducer {
 
   Status Write(std::string batch, std::int32_t records) {
     const SharedBytes bytes = SharedBytes::Own(std::move(batch));
-    GNEISS_RETURN_IF_ERROR(RetryRestoreStep([&] { return Produce(bytes); }));
+    GNEISS_RETURN_IF_ERROR(client::Retry({kRestoreRetryMax}, [&] { return Produce(bytes); }));
     written_ += records;
     next_.base_sequence =
         static_cast<std::int32_t>(written_ & std::numeric_limits<std::int32_t>::max());
@@ -153,21 +127,11 @@ class RestoreProducer {
         known->partitions[index].leader < BrokerId(0)) {
       return Fail(Errc::kWouldBlock, "the partition has no leader");
     }
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = kRestoreProduceTimeoutMs;
-    auto& topic = request.topic_data.emplace_back();
-    topic.name = tp_.topic;
-    topic.topic_id = known->id;
-    auto& data = topic.partition_data.emplace_back();
-    data.index = tp_.partition.value();
-    data.records = wire::Records(batch);
-    GNEISS_ASSIGN_OR_RETURN(const auto response, client_.CallBroker<protocol::ProduceResponse>(
-                                                     known->partitions[index].leader, request));
-    if (response.responses.empty() || response.responses[0].partition_responses.empty()) {
-      return Fail(Errc::kInternal, "the partition is missing from the Produce response");
-    }
-    const auto& result = response.responses[0].partition_responses[0];
+    const client::Produce call{.partitions = {{tp_, batch, known->id}},
+                               .timeout_ms = kRestoreProduceTimeoutMs};
+    GNEISS_ASSIGN_OR_RETURN(const auto reply,
+                            client_.To(known->partitions[index].leader).Call(call));
+    const auto& result = reply.partitions[0];
     return RestoreStatus(result.error_code, result.error_message);
   }
 

@@ -112,7 +112,7 @@ Result<bool> FakeNode::Answer(const SharedBytes& frame, wire::Writer& out) {
   if (api == nullptr) return false;
   const wire::Form form = wire::FormOf(header.api_version, api->first_flexible);
   if (form == wire::Form::kCompact) GNEISS_RETURN_IF_ERROR(protocol::SkipHeaderTags(in));
-  protocol::BeginResponse(out, header.correlation_id,
+  protocol::BeginResponse(out, header.correlation_id + (misnumbers_.exchange(false) ? 1 : 0),
                           protocol::ResponseHeaderVersionOf(header.api_key, form));
   GNEISS_ASSIGN_OR_RETURN(const bool answered, api->serve(in, header.api_version, out));
   if (answered) GNEISS_RETURN_IF_ERROR(protocol::EndResponse(out));

@@ -59,6 +59,8 @@ class FakeNode {
 
   // How many calls of this API came, answered or not.
   std::size_t calls(std::int16_t api_key) const;
+  // The next response gets the correlation id of another request.
+  void MisnumberNextResponse() { misnumbers_ = true; }
   // Those of now; new ones are accepted.
   void CloseConnections();
   // The port refuses connections from now on, and those that are there are closed.
@@ -85,6 +87,7 @@ class FakeNode {
   std::map<std::int16_t, std::size_t> calls_ GUARDED_BY(mutex_);
   std::set<int> open_ GUARDED_BY(mutex_);
   std::vector<std::thread> connections_ GUARDED_BY(mutex_);
+  std::atomic<bool> misnumbers_ = false;
   std::atomic<bool> stopped_ = false;
   std::thread acceptor_;
 };

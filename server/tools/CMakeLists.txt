@@ -4,12 +4,12 @@
 
 gneiss_library(gneiss_kafka_tools COLD
   SOURCES
-    acl_calls.cc acls.cc broker_api_versions.cc broker_connection.cc client_config.cc
+    acl_calls.cc acls.cc broker_api_versions.cc client_config.cc
     client_keys.cc client_settings.cc metadata_client.cc
     cluster.cc cluster_calls.cc
     cluster_tool.cc config_calls.cc configs.cc configs_options.cc configs_quotas.cc
     consumer_groups.cc
-    consumer_groups_describe.cc consumer_groups_offsets.cc coordinators.cc delete_records.cc
+    consumer_groups_describe.cc consumer_groups_offsets.cc connector.cc delete_records.cc
     delimiter.cc metrics_table.cc
     failure.cc feature_levels.cc features.cc files.cc get_offsets.cc group_calls.cc groups.cc
     input_lines.cc java_pattern.cc json_file.cc kafka_apis.cc leader_election.cc line_reader.cc log_dirs.cc
@@ -17,11 +17,11 @@ gneiss_library(gneiss_kafka_tools COLD
     reassign_partitions.cc reassignment_actions.cc reassignment_calls.cc reassignment_file.cc
     reassignment_throttles.cc reset_plan.cc
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
-    topics.cc topics_describe.cc transaction_calls.cc transactions.cc token_endpoint.cc
+    topics.cc topics_describe.cc transaction_calls.cc transactions.cc
     dead_letters.cc group_command.cc record_calls.cc share_groups.cc streams_groups.cc
     streams_groups_describe.cc typed_groups.cc
     ../metadata/striped_placement.cc
-  DEPS gneiss_groups gneiss_client gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
+  DEPS gneiss_groups gneiss_client_cold gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records gneiss_http_client)
 # An object of its own, so that a program can link the server's copy too.
 set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
@@ -58,6 +58,6 @@ gneiss_use_headers(gneiss-tools libraries "")
 gneiss_test(tools_test
   SOURCES admin_input_test.cc client_config_test.cc
           options_test.cc reassignment_test.cc storage_test.cc streams_groups_test.cc
-          text_forms_test.cc
+          text_forms_test.cc cluster_test.cc ../testing/fake_node.cc
   DEPS gneiss_kafka_tools)
 gneiss_test(tools_consumer_test SOURCES consumer/consumer_test.cc DEPS gneiss_consumer_tools)

@@ -76,7 +76,7 @@ Acls DescribeAcls(Cluster& cluster, const std::optional<AclResource>& filter) {
     request.resource_name_filter = filter->name;
     request.pattern_type_filter = NumberOf(filter->pattern);
   }
-  const auto response = cluster.Ask<DescribeAclsResponse>(request);
+  const auto response = cluster.Call<DescribeAclsResponse>(request);
   Check(response.error_code, response.error_message);
   Acls acls;
   for (const auto& found : response.resources) {
@@ -98,7 +98,7 @@ void CreateAcls(Cluster& cluster, const AclResource& resource, const std::set<Ac
                                  entry.principal, entry.host, NumberOf(entry.operation),
                                  NumberOf(entry.permission)});
   }
-  for (const auto& result : cluster.Ask<CreateAclsResponse>(request).results) {
+  for (const auto& result : cluster.Call<CreateAclsResponse>(request).results) {
     Check(result.error_code, result.error_message);
   }
 }
@@ -115,7 +115,7 @@ void DeleteAcls(Cluster& cluster, const AclResource& filter, const std::set<AclE
   for (const AclEntry& entry : entries) {
     add(entry.principal, entry.host, NumberOf(entry.operation), NumberOf(entry.permission));
   }
-  for (const auto& result : cluster.Ask<DeleteAclsResponse>(request).filter_results) {
+  for (const auto& result : cluster.Call<DeleteAclsResponse>(request).filter_results) {
     Check(result.error_code, result.error_message);
   }
 }

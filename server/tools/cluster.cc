@@ -5,8 +5,8 @@
 
 #include "protocol/messages/api_versions.h"
 #include "server/config/properties_file.h"
+#include "server/net/client/calls/metadata.h"
 #include "server/tools/client_settings.h"
-#include "server/tools/metadata_client.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {
@@ -68,44 +68,95 @@ Cluster::Cluster(const ClientConfig& config)
       call_time_(ApiTimeoutOf(config)),
       request_time_(config.Millis("request.timeout.ms")) {}
 
-bool Cluster::Wait(Patience& patience) { return patience.backoff.Sleep(patience.end); }
-
-void Cluster::WaitOrGiveUp(Patience& patience, const Error& error, std::string_view request) {
-  if (error.code == Errc::kInvalidArgument || error.code == Errc::kUnsupportedVersion) {
-    throw KafkaError("UnsupportedVersionException", error.detail);  // no other try would change it
-  }
-  if (!complained_) {
-    complained_ = true;
-    Log(LogLevel::kWarn, error.detail, "org.apache.kafka.clients.NetworkClient");
-  }
-  if (Wait(patience)) return;
-  throw TimedOut("Timed out waiting for a node assignment. Call: " + CallName(request));
+void Cluster::RetryThrowing(const std::function<void()>& attempt) {
+  std::optional<Failure> last;
+  const Status done = client::Retry({call_time_}, [&]() -> Status {
+    if (last) ForgetLeaders();
+    try {
+      attempt();
+      return {};
+    } catch (const Failure& failure) {
+      if (!failure.is_retriable()) throw;
+      last = failure;
+      return Fail(Errc::kWouldBlock, failure.message());
+    }
+  });
+  if (!done) throw Failure(*last);
 }
 
-Result<BrokerConnection*> Cluster::Connect(std::int32_t node) {
+void Cluster::WithConnection(std::int32_t node, std::string_view request,
+                             const std::function<Status(server::PeerConnection&)>& use) {
+  const Status done = client::Retry({call_time_}, [&] {
+    const auto connection = Connect(node);
+    Status status = connection ? use(**connection) : Status(std::unexpected(connection.error()));
+    if (status) return status;
+    connections_.erase(node);
+    ThrowIfUnsupported(status.error());
+    if (!std::exchange(complained_, true))
+      Log(LogLevel::kWarn, status.error().detail, "org.apache.kafka.clients.NetworkClient");
+    return status;
+  });
+  if (!done) throw TimedOut("Timed out waiting for a node assignment. Call: " + CallName(request));
+}
+
+client::Route Cluster::To(std::int32_t node) {
+  return client::Route([this, node](const client::Outgoing& request, const auto& decode) {
+    WithConnection(node, request.api.request_name,
+                   [&](auto& broker) { return broker.Exchange(request, decode); });
+    return Status();
+  });
+}
+
+Result<server::PeerConnection*> Cluster::Connect(std::int32_t node) {
   if (const auto known = connections_.find(node); known != connections_.end()) {
-    return &known->second;
+    return known->second.get();
   }
   std::vector<ServerAddress> addresses = bootstrap_;
   if (node != kAny) {
     const Node& broker = NodeOf(node);
     addresses = {{broker.host, broker.port}};
   }
-  Result<BrokerConnection> connection = Fail(Errc::kNotFound, "no address");
+  Result<ConnectionPtr> connection = Fail(Errc::kNotFound, "no address");
   for (const auto& [host, port] : addresses) {
     connection = connector_.Connect(host, port, request_time_);
-    if (connection) return &connections_.emplace(node, std::move(*connection)).first->second;
+    if (connection) return (connections_[node] = std::move(*connection)).get();
   }
   return std::unexpected(connection.error());
 }
 
-BrokerConnection& Cluster::AwaitConnection(std::int32_t node) {
-  Patience patience = NewPatience();
-  while (true) {
-    const Result<BrokerConnection*> connection = Connect(node);
-    if (connection) return **connection;
-    WaitOrGiveUp(patience, connection.error(), ApiVersionsRequest::kName);
+server::PeerConnection& Cluster::AwaitConnection(std::int32_t node) {
+  WithConnection(node, ApiVersionsRequest::kName, [](auto&) { return Status(); });
+  return *connections_.at(node);
+}
+
+bool Cluster::IsConnected(BrokerId node) const {
+  const auto found = connections_.find(node.value());
+  return node.value() != kAny && found != connections_.end() && !found->second->is_closed();
+}
+
+std::int32_t Cluster::LeaderOf(const gneiss::TopicPartition& tp) {
+  using enum protocol::ErrorCode;
+  client::TopicPtr topic = cache_.FindTopic(tp.topic);
+  if (topic == nullptr || !IsConnected(topic->LeaderOf(tp.partition).id)) {
+    for (const auto& listed : client::ReadTopics(Metadata(std::vector{tp.topic})))
+      cache_.Update(listed);
+    topic = cache_.FindTopic(tp.topic);
   }
+  if (topic == nullptr) throw Failure::Of(ToWire(kUnknownTopicOrPartition));
+  Check(ToWire(topic->error));
+  const std::int32_t leader = topic->LeaderOf(tp.partition).id.value();
+  if (leader >= 0) return leader;
+  const bool exists = static_cast<std::size_t>(tp.partition.value()) < topic->leaders.size();
+  throw Failure::Of(ToWire(exists ? kLeaderNotAvailable : kUnknownTopicOrPartition));
+}
+
+std::int32_t Cluster::CoordinatorOf(const client::FindCoordinator& key) {
+  if (const auto known = cache_.CoordinatorOf(key); known && IsConnected(*known))
+    return known->value();
+  const auto found = Call(key);
+  Check(found.error_code, found.error_message);
+  cache_.Update(key, BrokerId(found.node_id));
+  return found.node_id;
 }
 
 bool Cluster::Serves(std::int16_t api_key, std::int16_t version) {
@@ -113,7 +164,7 @@ bool Cluster::Serves(std::int16_t api_key, std::int16_t version) {
 }
 
 MetadataResponse Cluster::Metadata(const std::optional<std::vector<std::string>>& topics) {
-  MetadataResponse response = Ask<MetadataResponse>(MetadataRequestFor(topics, false));
+  MetadataResponse response = Call(client::Metadata{topics});
   nodes_.clear();
   for (const MetadataResponse::MetadataResponseBroker& broker : response.brokers) {
     nodes_.push_back({broker.node_id, broker.host, broker.port, broker.rack});
@@ -122,7 +173,7 @@ MetadataResponse Cluster::Metadata(const std::optional<std::vector<std::string>>
 }
 
 void Cluster::CreateOnDemand(const std::string& topic) {
-  Ask<MetadataResponse>(MetadataRequestFor(std::vector{topic}, true));
+  Call(client::Metadata{.topics = std::vector{topic}, .allow_auto_topic_creation = true});
 }
 
 const std::vector<Node>& Cluster::Nodes() {
@@ -151,6 +202,7 @@ void Cluster::ForgetLeaders() {
     std::ranges::rotate(bootstrap_, bootstrap_.begin() + 1);
   } else {
     nodes_.clear();
+    cache_ = {};
   }
 }
 

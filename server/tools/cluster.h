@@ -12,12 +12,14 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/base/backoff.h"
+#include <functional>
 #include "protocol/base/result.h"
 #include "protocol/messages/metadata.h"
 #include "server/net/client/api_versions.h"
-#include "server/tools/broker_connection.h"
+#include "server/net/client/metadata_cache.h"
+#include "server/net/client/retry.h"
 #include "server/tools/client_config.h"
+#include "server/tools/connector.h"
 #include "server/tools/failure.h"
 
 namespace gneiss::tools {
@@ -48,46 +50,56 @@ class Cluster {
   // One request and its answer. `node` is a broker's id, or kAny for the bootstrap broker, which
   // passes on what is the controller's work. The answer may still have error codes in it.
   template <class Response, class Request>
-  Response Ask(const Request& request, std::int32_t node = kAny,
-               std::int16_t version_max = Request::kMaxVersion) {
-    Patience patience = NewPatience();
-    while (true) {
-      Result<Response> response = TryToAsk<Response>(request, node, version_max);
-      if (response) return std::move(*response);
-      connections_.erase(node);
-      WaitOrGiveUp(patience, response.error(), Request::kName);
-    }
+  Response Call(const Request& request, std::int32_t node = kAny,
+                std::int16_t version_max = Request::kMaxVersion) {
+    return *To(node).Call<Response>(request, version_max);
+  }
+  template <client::TypedCall C>
+  C::Reply Call(const C& call, std::int32_t node = kAny) {
+    return *To(node).Call(call);
   }
 
-  // The version that Ask() would take, for requests that say the same in other fields by version.
+  // The version that Call() would take, for requests that say the same in other fields by version.
   template <class Request>
   std::int16_t VersionOf(std::int32_t node = kAny,
                          std::int16_t version_max = Request::kMaxVersion) {
-    return AwaitConnection(node).VersionOf<Request>(version_max);
+    const auto version = AwaitConnection(node).VersionOf<Request>(version_max);
+    if (!version) ThrowIfUnsupported(version.error());
+    return *version;
   }
 
   // Whether the bootstrap broker serves an API.
   bool Serves(std::int16_t api_key, std::int16_t version = 0);
 
-  // Runs `attempt` again while it throws what passes by itself: leaders and coordinators move.
+  // client::Retry for an attempt that throws: it is repeated while its Failure is retriable, with
+  // leaders and coordinators looked up again.
   template <class Attempt>
-  auto Insist(Attempt attempt) {
-    Patience patience = NewPatience();
-    while (true) {
-      try {
-        return attempt();
-      } catch (const Failure& failure) {
-        if (!failure.passes_by_itself() || !Wait(patience)) throw;
-        ForgetLeaders();
-      }
+  auto Retry(Attempt attempt) {
+    if constexpr (std::is_void_v<decltype(attempt())>) {
+      RetryThrowing(attempt);
+    } else {
+      std::optional<decltype(attempt())> result;
+      RetryThrowing([&] { result.emplace(attempt()); });
+      return std::move(*result);
     }
   }
+  // Calls `attempt(coordinator)` until the coordinator is found and ready.
+  template <class Attempt>
+  auto AtCoordinator(const client::FindCoordinator& key, Attempt attempt) {
+    return Retry([&] { return attempt(CoordinatorOf(key)); });
+  }
 
-  // Ask() for the active controller, retried across a failover. Throws the top-level error.
+  // These throw while there is none. They are cached while the connection to that broker lasts.
+  std::int32_t LeaderOf(const gneiss::TopicPartition& tp);
+  std::int32_t CoordinatorOf(const client::FindCoordinator& key);
+  // Before a retry: empties the cache, or turns to the next controller.
+  void ForgetLeaders();
+
+  // Call() for the active controller, retried across a failover. Throws the top-level error.
   template <class Response, class Request>
-  Response AskController(const Request& request) {
-    return Insist([&] {
-      auto response = Ask<Response>(request);
+  Response CallController(const Request& request) {
+    return Retry([&] {
+      auto response = Call<Response>(request);
       Check(response.error_code, response.error_message);
       return response;
     });
@@ -115,34 +127,26 @@ class Cluster {
 
   using Versions = server::SupportedApi;
   // What a broker says that it speaks.
-  std::vector<Versions> VersionsOf(std::int32_t node) { return AwaitConnection(node).versions(); }
-
- private:
-  struct Patience {
-    std::chrono::steady_clock::time_point end;
-    Backoff backoff{std::chrono::milliseconds(50), std::chrono::seconds(1), /*jitter=*/0.2};
-  };
-
-  template <class Response, class Request>
-  Result<Response> TryToAsk(const Request& request, std::int32_t node, std::int16_t version_max) {
-    GNEISS_ASSIGN_OR_RETURN(BrokerConnection* const connection, Connect(node));
-    return connection->Call<Response>(request, version_max);
+  std::vector<Versions> VersionsOf(std::int32_t node) {
+    return AwaitConnection(node).versions().api_keys;
   }
 
-  // Before a retry: reloads the brokers, or turns to the next controller.
-  void ForgetLeaders();
-  Result<BrokerConnection*> Connect(std::int32_t node);
-  BrokerConnection& AwaitConnection(std::int32_t node);
-
-  Patience NewPatience() const { return {std::chrono::steady_clock::now() + call_time_}; }
-  static bool Wait(Patience& patience);  // false: the time is up
-  void WaitOrGiveUp(Patience& patience, const Error& error, std::string_view request);
+ private:
+  client::Route To(std::int32_t node);  // its calls succeed or throw
+  void RetryThrowing(const std::function<void()>& attempt);
+  // Reconnects and repeats `use` until it succeeds.
+  void WithConnection(std::int32_t node, std::string_view request,
+                      const std::function<Status(server::PeerConnection&)>& use);
+  Result<server::PeerConnection*> Connect(std::int32_t node);
+  server::PeerConnection& AwaitConnection(std::int32_t node);
+  bool IsConnected(BrokerId node) const;
 
   Connector connector_;
   std::vector<ServerAddress> bootstrap_;
   std::chrono::milliseconds call_time_;
   std::chrono::milliseconds request_time_;
-  std::map<std::int32_t, BrokerConnection> connections_;
+  std::map<std::int32_t, ConnectionPtr> connections_;
+  client::MetadataCache cache_;
   std::vector<Node> nodes_;
   bool is_of_controllers_ = false;
   bool complained_ = false;

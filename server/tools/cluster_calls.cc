@@ -12,7 +12,7 @@ namespace {
 Cluster ActiveController(const std::string& controllers, const Settings& settings) {
   Cluster any(controllers, settings);
   any.SetControllers({});  // so that a retry asks the next one: this one may be cut off
-  return any.Insist([&] {
+  return any.Retry([&] {
     const auto response = DescribeCluster(any, Endpoints::kControllers, false);
     std::vector<Node> nodes;
     std::string active;
@@ -47,7 +47,7 @@ protocol::DescribeClusterResponse DescribeCluster(Cluster& cluster, Endpoints en
   protocol::DescribeClusterRequest request;
   request.endpoint_type = static_cast<std::int8_t>(endpoints);
   request.include_fenced_brokers = fenced;
-  auto response = cluster.Ask<protocol::DescribeClusterResponse>(request);
+  auto response = cluster.Call<protocol::DescribeClusterResponse>(request);
   Check(response.error_code, response.error_message);
   return response;
 }

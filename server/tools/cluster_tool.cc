@@ -55,7 +55,7 @@ template <class Response, class Request>
 void Unregister(Cluster& cluster, const Request& request, const std::string& what,
                 std::int32_t id) {
   try {
-    const auto response = cluster.Ask<Response>(request);
+    const auto response = cluster.Call<Response>(request);
     Check(response.error_code, response.error_message);
     std::cout << UpperCase(what.substr(0, 1)) << what.substr(1) << " " << id
               << " is no longer registered.\n";

@@ -62,7 +62,7 @@ std::vector<ConfigEntry> DescribeConfig(Cluster& cluster, ConfigKind kind, const
   DescribeConfigsRequest request;
   request.include_synonyms = synonyms == Synonyms::kWith;
   request.resources.push_back({static_cast<std::int8_t>(kind), name, std::nullopt});
-  auto response = cluster.Ask<DescribeConfigsResponse>(request, NodeFor(cluster, kind, name));
+  auto response = cluster.Call<DescribeConfigsResponse>(request, NodeFor(cluster, kind, name));
   for (DescribeConfigsResponse::DescribeConfigsResult& result : response.results) {
     Check(result.error_code, result.error_message);
     return std::move(result.configs);
@@ -75,7 +75,7 @@ void AlterConfig(Cluster& cluster, ConfigKind kind, const std::string& name,
   IncrementalAlterConfigsRequest request;
   request.resources.push_back({static_cast<std::int8_t>(kind), name, std::move(changes)});
   const auto response =
-      cluster.Ask<IncrementalAlterConfigsResponse>(request, NodeFor(cluster, kind, name));
+      cluster.Call<IncrementalAlterConfigsResponse>(request, NodeFor(cluster, kind, name));
   for (const auto& result : response.responses) Check(result.error_code, result.error_message);
 }
 
@@ -85,7 +85,7 @@ std::vector<std::string> ListConfigured(Cluster& cluster, ConfigKind kind) {
   if (cluster.VersionOf<ListConfigResourcesRequest>() > 0) {
     request.resource_types = {static_cast<std::int8_t>(kind)};
   }
-  const auto response = cluster.Ask<ListConfigResourcesResponse>(request);
+  const auto response = cluster.Call<ListConfigResourcesResponse>(request);
   Check(response.error_code);
   std::vector<std::string> names;
   for (const auto& resource : response.config_resources) {

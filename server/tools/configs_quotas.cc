@@ -63,7 +63,7 @@ std::vector<Entry> FindQuotas(Cluster& cluster, const Entities& entities) {
       request.components.push_back({wire, kExact, entities.names[i]});
     }
   }
-  auto response = cluster.Ask<DescribeClientQuotasResponse>(request);
+  auto response = cluster.Call<DescribeClientQuotasResponse>(request);
   Check(response.error_code, response.error_message);
   return std::move(response.entries).value_or(std::vector<Entry>());
 }
@@ -84,7 +84,7 @@ std::string DescribeEntity(const Entry& entry) {
 void DescribeCredentials(Cluster& cluster, const std::vector<std::string>& users) {
   DescribeUserScramCredentialsRequest request;
   for (const std::string& user : users) request.users->push_back({user});
-  const auto response = cluster.Ask<DescribeUserScramCredentialsResponse>(request);
+  const auto response = cluster.Call<DescribeUserScramCredentialsResponse>(request);
   Check(response.error_code, response.error_message);
   for (const auto& result : response.results) {
     if (result.error_code == ToWire(protocol::ErrorCode::kResourceNotFound)) continue;
@@ -193,7 +193,7 @@ void AlterCredentials(Cluster& cluster, const Entities& entities, const ConfigCh
   for (const auto& [name, text] : changes.added) {
     request.upsertions.push_back(NewCredential(user, name, text));
   }
-  for (const auto& result : cluster.Ask<AlterUserScramCredentialsResponse>(request).results) {
+  for (const auto& result : cluster.Call<AlterUserScramCredentialsResponse>(request).results) {
     Check(result.error_code, result.error_message);
   }
 }
@@ -256,7 +256,7 @@ void AlterQuotas(Cluster& cluster, const Entities& entities, const ConfigChanges
     entry.ops.push_back({name, ReadQuota(name, value), false});
   }
   for (const std::string& name : changes.deleted) entry.ops.push_back({name, 0, true});
-  for (const auto& result : cluster.Ask<AlterClientQuotasResponse>(request).entries) {
+  for (const auto& result : cluster.Call<AlterClientQuotasResponse>(request).entries) {
     Check(result.error_code, result.error_message);
   }
 }

@@ -2,6 +2,7 @@
 #include "server/tools/failure.h"
 
 #include <iostream>
+#include "server/net/client/retry.h"
 
 namespace gneiss::tools {
 namespace {
@@ -138,20 +139,16 @@ Failure Failure::CausedBy(const Failure& cause) const {
   return failure;
 }
 
-bool Failure::passes_by_itself() const {
-  switch (code_) {  // NOLINT(clang-diagnostic-switch-enum)
-    case ErrorCode::kLeaderNotAvailable:
-    case ErrorCode::kNotLeaderOrFollower:
-    case ErrorCode::kCoordinatorLoadInProgress:
-    case ErrorCode::kCoordinatorNotAvailable:
-    case ErrorCode::kNotCoordinator:
-    case ErrorCode::kNotController:
-    case ErrorCode::kUnstableOffsetCommit:
-    case ErrorCode::kConcurrentTransactions:
-      return true;
-    default:
-      return false;
-  }
+bool Failure::is_retriable() const {
+  using enum ErrorCode;
+  // These are the result of a command, or need an operator. After the last two it may have had its
+  // effect.
+  return IsRetriable(code_) &&
+         !client::IsOneOf(code_, {kUnknownTopicOrPartition, kUnknownTopicId, kElectionNotNeeded,
+                                  kPreferredLeaderNotAvailable, kEligibleLeadersNotAvailable,
+                                  kReplicaNotAvailable, kListenerNotFound, kKafkaStorageError,
+                                  kCorruptMessage, kThrottlingQuotaExceeded, kNotEnoughReplicas,
+                                  kNotEnoughReplicasAfterAppend, kRequestTimedOut});
 }
 
 void Check(std::int16_t code, const std::optional<std::string>& message) {

@@ -25,8 +25,8 @@ class Failure : public std::exception {
 
   const std::string& message() const { return message_; }
   protocol::ErrorCode code() const { return code_; }  // kNone: not from a response
-  // Whether the same call may succeed a moment later: a leader or coordinator is being chosen.
-  bool passes_by_itself() const;
+  // Whether an admin command repeats its call.
+  bool is_retriable() const;
   // "org.apache.kafka.common.errors.TimeoutException: The request timed out."
   std::string ToString() const { return java_class_ + ": " + message_; }
   // The lines of a stack trace that are not about places. Where Java has waited for an answer, the

@@ -87,7 +87,7 @@ void PrintFeatures(Cluster& cluster, const Options& options) {
   ApiVersionsRequest request;
   request.client_software_name = "gneiss-tools";
   request.client_software_version = "4.4.0";
-  auto response = cluster.Ask<ApiVersionsResponse>(request, node);
+  auto response = cluster.Call<ApiVersionsResponse>(request, node);
   Check(response.error_code);
   std::ranges::sort(response.supported_features, {},
                     &ApiVersionsResponse::SupportedFeatureKey::name);
@@ -193,7 +193,7 @@ void ChangeFeatures(Cluster& cluster, const Options& options, std::string_view c
     update.max_version_level = level;
     update.upgrade_type = static_cast<std::int8_t>(change);
   }
-  const auto response = cluster.Ask<UpdateFeaturesResponse>(request);
+  const auto response = cluster.Call<UpdateFeaturesResponse>(request);
   std::size_t failed = 0;
   const std::string verb(command);
   for (const auto& [name, level] : levels) {

@@ -8,10 +8,9 @@
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/list_groups.h"
-#include "protocol/messages/offset_commit.h"
 #include "protocol/messages/offset_delete.h"
-#include "protocol/messages/offset_fetch.h"
-#include "server/tools/coordinators.h"
+#include "server/net/client/calls/offset_commit.h"
+#include "server/net/client/calls/offset_fetch.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {
@@ -22,21 +21,8 @@ using protocol::ConsumerGroupDescribeResponse;
 using protocol::DescribeGroupsRequest;
 using protocol::DescribeGroupsResponse;
 using protocol::ErrorCode;
-using protocol::OffsetCommitRequest;
-using protocol::OffsetCommitResponse;
 using protocol::OffsetDeleteRequest;
 using protocol::OffsetDeleteResponse;
-using protocol::OffsetFetchRequest;
-using protocol::OffsetFetchResponse;
-
-// From version 10 on, offsets are of topics by their ids.
-constexpr std::int16_t kLastByNames = 9;
-
-// Calls `attempt(coordinator)` until the group's coordinator is found and ready.
-template <class Attempt>
-auto AtGroupCoordinator(Cluster& cluster, const std::string& group, Attempt attempt) {
-  return AtCoordinator(cluster, Coordinated::kGroup, group, attempt);
-}
 
 // What a classic member was given, in the form that consumers agree on.
 std::vector<TopicPartition> DecodeAssignment(const SharedBytes& bytes) {
@@ -114,7 +100,7 @@ GroupDescription Describe(Cluster& cluster, const std::string& id, std::int32_t 
   if (cluster.Serves(ConsumerGroupDescribeRequest::kApiKey)) {
     ConsumerGroupDescribeRequest request;
     request.group_ids = {id};
-    const auto response = cluster.Ask<ConsumerGroupDescribeResponse>(request, coordinator);
+    const auto response = cluster.Call<ConsumerGroupDescribeResponse>(request, coordinator);
     const auto& group = response.groups.at(0);
     // Then it is a classic one, if anything.
     const bool classic = group.error_code == ToWire(ErrorCode::kGroupIdNotFound) ||
@@ -126,7 +112,7 @@ GroupDescription Describe(Cluster& cluster, const std::string& id, std::int32_t 
   }
   DescribeGroupsRequest request;
   request.groups = {id};
-  const auto response = cluster.Ask<DescribeGroupsResponse>(request, coordinator);
+  const auto response = cluster.Call<DescribeGroupsResponse>(request, coordinator);
   const auto& group = response.groups.at(0);
   Check(group.error_code, group.error_message);
   return FromClassic(group, node);
@@ -141,11 +127,11 @@ std::string Capitalised(const std::string& text) {
 
 std::vector<Group> ListGroups(Cluster& cluster) {
   const protocol::ListGroupsRequest request;
-  return cluster.Insist([&] {
+  return cluster.Retry([&] {
     std::vector<Group> groups;
     const std::vector<Node> nodes = cluster.Nodes();
     for (const Node& node : nodes) {
-      const auto response = cluster.Ask<protocol::ListGroupsResponse>(request, node.id);
+      const auto response = cluster.Call<protocol::ListGroupsResponse>(request, node.id);
       Check(response.error_code);
       for (const auto& group : response.groups) {
         groups.push_back({group.group_id, group.protocol_type, Capitalised(group.group_state),
@@ -158,40 +144,18 @@ std::vector<Group> ListGroups(Cluster& cluster) {
 }
 
 GroupDescription DescribeGroup(Cluster& cluster, const std::string& id) {
-  return AtGroupCoordinator(
-      cluster, id, [&](std::int32_t coordinator) { return Describe(cluster, id, coordinator); });
+  return cluster.AtCoordinator(
+      {id}, [&](std::int32_t coordinator) { return Describe(cluster, id, coordinator); });
 }
 
 std::map<TopicPartition, Committed> CommittedOffsets(Cluster& cluster, const std::string& group) {
-  constexpr std::int16_t kFirstOfSeveral = 8;
-  OffsetFetchRequest request;
-  if (cluster.VersionOf<OffsetFetchRequest>(Cluster::kAny, kLastByNames) >= kFirstOfSeveral) {
-    OffsetFetchRequest::OffsetFetchRequestGroup& asked = request.groups.emplace_back();
-    asked.group_id = group;
-    asked.topics.reset();  // all
-  } else {
-    request.group_id = group;
-    request.topics.reset();
-  }
-  return AtGroupCoordinator(cluster, group, [&](std::int32_t coordinator) {
-    const auto response = cluster.Ask<OffsetFetchResponse>(request, coordinator, kLastByNames);
+  return cluster.AtCoordinator({group}, [&](std::int32_t coordinator) {
+    const auto reply = cluster.Call(client::OffsetFetch{group}, coordinator);
+    Check(ToWire(client::FirstError(reply)));
     std::map<TopicPartition, Committed> offsets;
-    const auto add = [&offsets](const auto& topics) {
-      for (const auto& topic : topics) {
-        for (const auto& partition : topic.partitions) {
-          Check(partition.error_code);
-          if (partition.committed_offset < 0) continue;
-          offsets[{topic.name, partition.partition_index}] = {partition.committed_offset,
-                                                              partition.committed_leader_epoch,
-                                                              partition.metadata.value_or("")};
-        }
-      }
-    };
-    Check(response.error_code);
-    add(response.topics);
-    for (const auto& found : response.groups) {
-      Check(found.error_code);
-      add(found.topics);
+    for (const auto& [tp, error, offset, epoch, metadata] : reply.partitions) {
+      if (offset < Offset(0)) continue;
+      offsets[{tp.topic, tp.partition.value()}] = {offset.value(), epoch.value(), metadata};
     }
     return offsets;
   });
@@ -200,19 +164,11 @@ std::map<TopicPartition, Committed> CommittedOffsets(Cluster& cluster, const std
 void CommitOffsets(Cluster& cluster, const std::string& group,
                    const std::map<TopicPartition, std::int64_t>& offsets) {
   if (offsets.empty()) return;
-  OffsetCommitRequest request;
-  request.group_id = group;
-  for (const auto& [partition, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name != partition.topic) {
-      request.topics.emplace_back().name = partition.topic;
-    }
-    request.topics.back().partitions.push_back({partition.partition, offset, -1, ""});
-  }
-  AtGroupCoordinator(cluster, group, [&](std::int32_t coordinator) {
-    const auto response = cluster.Ask<OffsetCommitResponse>(request, coordinator, kLastByNames);
-    for (const auto& topic : response.topics) {
-      for (const auto& partition : topic.partitions) Check(partition.error_code);
-    }
+  client::OffsetCommit call{group};
+  for (const auto& [tp, offset] : offsets)
+    call.partitions.push_back({tp.ForCall(), Offset(offset)});
+  cluster.AtCoordinator({group}, [&](std::int32_t coordinator) {
+    Check(ToWire(client::FirstError(cluster.Call(call, coordinator))));
   });
 }
 
@@ -226,8 +182,8 @@ std::map<TopicPartition, std::int16_t> DeleteOffsets(
     }
     request.topics.back().partitions.push_back({partition.partition});
   }
-  return AtGroupCoordinator(cluster, group, [&](std::int32_t coordinator) {
-    const auto response = cluster.Ask<OffsetDeleteResponse>(request, coordinator);
+  return cluster.AtCoordinator({group}, [&](std::int32_t coordinator) {
+    const auto response = cluster.Call<OffsetDeleteResponse>(request, coordinator);
     Check(response.error_code);
     std::map<TopicPartition, std::int16_t> codes;
     for (const auto& topic : response.topics) {
@@ -242,8 +198,8 @@ std::map<TopicPartition, std::int16_t> DeleteOffsets(
 void DeleteGroup(Cluster& cluster, const std::string& group) {
   protocol::DeleteGroupsRequest request;
   request.groups_names = {group};
-  AtGroupCoordinator(cluster, group, [&](std::int32_t coordinator) {
-    const auto response = cluster.Ask<protocol::DeleteGroupsResponse>(request, coordinator);
+  cluster.AtCoordinator({group}, [&](std::int32_t coordinator) {
+    const auto response = cluster.Call<protocol::DeleteGroupsResponse>(request, coordinator);
     for (const auto& result : response.results) Check(result.error_code, result.error_message);
   });
 }

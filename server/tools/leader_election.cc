@@ -113,8 +113,8 @@ Settings ElectionClientSettings(const Options& options) {
 ElectLeadersResponse ElectLeaders(Cluster& cluster, ElectLeadersRequest request) {
   request.timeout_ms = cluster.timeout_ms();
   try {
-    return cluster.Insist([&] {
-      auto response = cluster.Ask<ElectLeadersResponse>(request);
+    return cluster.Retry([&] {
+      auto response = cluster.Call<ElectLeadersResponse>(request);
       Check(response.error_code);
       return response;
     });

@@ -83,7 +83,7 @@ boost::json::array DirectoriesOf(Cluster& cluster, std::int32_t broker,
                                  const std::set<std::string>& topics) {
   DescribeLogDirsRequest request;
   request.topics.reset();
-  const auto response = cluster.Ask<DescribeLogDirsResponse>(request, broker);
+  const auto response = cluster.Call<DescribeLogDirsResponse>(request, broker);
   if (response.results.empty()) {
     // Before 3.2 a broker says nothing to those who may not know.
     Check(response.error_code);

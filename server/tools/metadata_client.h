@@ -9,27 +9,26 @@
 #include <vector>
 
 #include "protocol/base/result.h"
-#include "protocol/messages/metadata.h"
-#include "server/tools/broker_connection.h"
+#include "server/net/client/calls/metadata.h"
+#include "server/tools/connector.h"
 
 namespace gneiss::tools {
 
 // MetadataClient keeps a connection to any one broker. After an error it turns to the next of the
 // bootstrap servers and the brokers that it has learned of. It also does so every few fetches,
 // since a broker that is cut off from the controller keeps naming stale leaders. Each call makes
-// one attempt: the caller retries. Errors: as in broker_connection.h. Threads: one at a time.
+// one attempt: the caller retries. Errors: as in connector.h. Threads: one at a time.
 class MetadataClient {
  public:
   explicit MetadataClient(Connector connector)
       : connector_(std::move(connector)), addresses_(connector_.bootstrap_servers()) {}
 
-  // Of the given topics, or of all. `wait_max` bounds each wait.
-  Result<protocol::MetadataResponse> Fetch(const std::optional<std::vector<std::string>>& topics,
-                                           bool allow_auto_topic_creation,
+  // `wait_max` bounds each wait.
+  Result<protocol::MetadataResponse> Fetch(const client::Metadata& call,
                                            std::chrono::milliseconds wait_max);
 
   // For other requests that any broker serves. Call Disconnect if one fails.
-  Result<BrokerConnection*> AnyBroker(std::chrono::milliseconds wait_max);
+  Result<server::PeerConnection*> AnyBroker(std::chrono::milliseconds wait_max);
   void Disconnect();
 
  private:
@@ -37,11 +36,7 @@ class MetadataClient {
   std::vector<ServerAddress> addresses_;
   std::size_t attempt_ = 0;
   int fetches_ = 0;  // on this connection
-  std::optional<BrokerConnection> connection_;
+  ConnectionPtr connection_;
 };
-
-// For the given topics, or for all.
-protocol::MetadataRequest MetadataRequestFor(const std::optional<std::vector<std::string>>& topics,
-                                             bool allow_auto_topic_creation);
 
 }  // namespace gneiss::tools

@@ -68,8 +68,8 @@ constexpr Subcommand kQuorumSubcommands[] = {
 DescribeQuorumResponse DescribeQuorum(Cluster& cluster) {
   DescribeQuorumRequest request;
   request.topics.push_back({"__cluster_metadata", {{0}}});
-  return cluster.Insist([&] {
-    auto response = cluster.Ask<DescribeQuorumResponse>(request);
+  return cluster.Retry([&] {
+    auto response = cluster.Call<DescribeQuorumResponse>(request);
     Check(response.error_code, response.error_message);
     if (response.topics.size() != 1 || response.topics.front().partitions.size() != 1) {
       throw KafkaError("UnknownServerException", "The response has no quorum information.");
@@ -201,7 +201,7 @@ void AddController(const Options& options) {
     Cluster cluster = ClusterOf(options, *file);
     // The controller's reason for a timeout has to arrive before the connection's own.
     request.timeout_ms = cluster.timeout_ms() / 10 * 9;
-    cluster.AskController<protocol::AddRaftVoterResponse>(request);
+    cluster.CallController<protocol::AddRaftVoterResponse>(request);
   }
   std::cout << (dry_run ? "DRY RUN of adding" : "Added") << " controller " << request.voter_id
             << " with directory id " << request.voter_directory_id << " and endpoints: "
@@ -222,7 +222,7 @@ void RemoveVoter(Cluster& cluster, std::int32_t id, const Uuid& directory, bool 
   request.voter_id = id;
   request.voter_directory_id = directory;
   try {
-    cluster.AskController<protocol::RemoveRaftVoterResponse>(request);
+    cluster.CallController<protocol::RemoveRaftVoterResponse>(request);
   } catch (const Failure& failure) {
     const bool unsupported = failure.ShortClass() == "UnsupportedVersionException";
     if (unregister && (unsupported || failure.ShortClass() == "VoterNotFoundException")) {
@@ -237,7 +237,7 @@ void UnregisterVoter(Cluster& cluster, std::int32_t id) {
   protocol::UnregisterControllerRequest request;
   request.controller_id = id;
   try {
-    cluster.AskController<protocol::UnregisterControllerResponse>(request);
+    cluster.CallController<protocol::UnregisterControllerResponse>(request);
   } catch (const Failure& failure) {
     GiveUp("Failed to unregister controller " + HowToUnregister(id, failure));
   }

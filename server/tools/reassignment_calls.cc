@@ -58,7 +58,7 @@ Reassignments ListReassignments(Cluster& cluster,
     }
   }
   const auto response =
-      cluster.AskController<protocol::ListPartitionReassignmentsResponse>(request);
+      cluster.CallController<protocol::ListPartitionReassignmentsResponse>(request);
   Reassignments found;
   for (const auto& topic : response.topics) {
     for (const Reassignment& partition : topic.partitions) {
@@ -82,7 +82,7 @@ std::map<TopicPartition, Failure> AlterReassignments(Cluster& cluster,
   std::map<TopicPartition, Failure> refused;
   try {
     const auto response =
-        cluster.AskController<protocol::AlterPartitionReassignmentsResponse>(request);
+        cluster.CallController<protocol::AlterPartitionReassignmentsResponse>(request);
     for (const auto& topic : response.responses) {
       for (const auto& result : topic.partitions) {
         if (result.error_code == ToWire(protocol::ErrorCode::kNone)) continue;
@@ -108,7 +108,7 @@ std::map<ReplicaOnBroker, ReplicaLogDirs> DescribeReplicaLogDirs(
     protocol::DescribeLogDirsRequest request;
     request.topics.emplace();
     for (const auto& [name, indexes] : topics) request.topics->push_back({name, indexes});
-    const auto response = cluster.Ask<protocol::DescribeLogDirsResponse>(request, broker);
+    const auto response = cluster.Call<protocol::DescribeLogDirsResponse>(request, broker);
     Check(response.error_code);
     AddLogDirs(broker, response, found);
   }
@@ -123,7 +123,7 @@ std::set<ReplicaOnBroker> AlterReplicaLogDirs(Cluster& cluster, const LogDirAssi
   std::set<ReplicaOnBroker> started;
   for (const auto& [broker, directories] : by_broker) {
     const auto response =
-        cluster.Ask<protocol::AlterReplicaLogDirsResponse>(LogDirMoveRequest(directories), broker);
+        cluster.Call<protocol::AlterReplicaLogDirsResponse>(LogDirMoveRequest(directories), broker);
     for (const auto& topic : response.results) {
       for (const auto& result : topic.partitions) {
         const ReplicaOnBroker replica{broker, {topic.topic_name, result.partition_index}};

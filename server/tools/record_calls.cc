@@ -2,28 +2,13 @@
 #include "server/tools/record_calls.h"
 
 #include "protocol/base/clock.h"
-#include "protocol/messages/fetch.h"
-#include "protocol/messages/produce.h"
 #include "protocol/records/batch_builder.h"
+#include "server/net/client/calls/produce.h"
 
 namespace gneiss::tools {
 namespace {
 
-constexpr std::int16_t kLastDataVersionByName = 12;  // of both Fetch and Produce
 constexpr std::int32_t kRecordFetchBytes = 256 << 10;
-
-std::int32_t LeaderOfPartition(Cluster& cluster, const TopicPartition& partition) {
-  const auto metadata = cluster.Metadata(std::vector{partition.topic});
-  for (const auto& topic : metadata.topics) {
-    Check(topic.error_code);
-    for (const auto& known : topic.partitions) {
-      if (known.partition_index != partition.partition) continue;
-      if (known.leader_id >= 0) return known.leader_id;
-      throw Failure::Of(ToWire(protocol::ErrorCode::kLeaderNotAvailable));
-    }
-  }
-  throw Failure::Of(ToWire(protocol::ErrorCode::kUnknownTopicOrPartition));
-}
 
 Status CopyBatch(const records::RecordBatchView& batch, FetchedRecords& fetched) {
   GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
@@ -61,17 +46,11 @@ bool ProduceOneBatch(Cluster& cluster, const TopicPartition& partition,
     for (const auto& [key, value] : record.headers) headers.push_back({key, value});
     builder.Add(records::NewRecord{Clock::System().WallMs(), record.key, record.value, headers});
   }
-  protocol::ProduceRequest request;
-  request.acks = -1;
-  request.timeout_ms = cluster.timeout_ms();
-  request.topic_data.emplace_back().name = partition.topic;
-  auto& data = request.topic_data.back().partition_data.emplace_back();
-  data.index = partition.partition;
-  data.records = wire::Records(SharedBytes::Own(ValueOrThrow(builder.Build())));
-  return cluster.Insist([&] {
-    const auto response = cluster.Ask<protocol::ProduceResponse>(
-        request, LeaderOfPartition(cluster, partition), kLastDataVersionByName);
-    const auto& result = response.responses.at(0).partition_responses.at(0);
+  const client::Produce call{
+      .partitions = {{partition.ForCall(), SharedBytes::Own(ValueOrThrow(builder.Build()))}},
+      .timeout_ms = cluster.timeout_ms()};
+  return cluster.Retry([&] {
+    const auto result = cluster.Call(call, cluster.LeaderOf(partition.ForCall())).partitions[0];
     if (result.error_code == ToWire(protocol::ErrorCode::kMessageTooLarge)) return false;
     Check(result.error_code, result.error_message);
     return true;
@@ -86,33 +65,18 @@ std::size_t OwnedRecord::size_in_bytes() const {
   return bytes;
 }
 
-FetchedBatches FetchBatches(Cluster& cluster, const TopicPartition& partition, std::int64_t offset,
-                            FetchIsolation isolation) {
-  protocol::FetchRequest request;
-  request.isolation_level = std::to_underlying(isolation);
-  request.topics.emplace_back().topic = partition.topic;
-  auto& wanted = request.topics.back().partitions.emplace_back();
-  wanted.partition = partition.partition;
-  wanted.fetch_offset = offset;
-  wanted.partition_max_bytes = kRecordFetchBytes;
-  return cluster.Insist([&] {
-    const auto response = cluster.Ask<protocol::FetchResponse>(
-        request, LeaderOfPartition(cluster, partition), kLastDataVersionByName);
-    Check(response.error_code);
-    if (!response.responses.empty()) {
-      const auto& data = response.responses[0].partitions.at(0);
-      Check(data.error_code);
-      FetchedBatches fetched;
-      if (data.records && !data.records->empty()) fetched.batches = data.records->Contiguous();
-      if (data.aborted_transactions) {
-        for (const auto& aborted : *data.aborted_transactions)
-          fetched.aborted_transactions.emplace(aborted.first_offset, aborted.producer_id);
-      }
-      const std::int64_t end = isolation == FetchIsolation::kReadCommitted ? data.last_stable_offset
-                                                                           : data.high_watermark;
-      if (fetched.batches.size() > 0 || offset >= end) return fetched;
-    }
-    // Throttled. Insist retries this code.
+client::FetchedBatches FetchBatches(Cluster& cluster, const TopicPartition& partition,
+                                    std::int64_t offset, std::int8_t isolation_level) {
+  const client::Fetch call{
+      {{partition.ForCall(), Offset(offset)}}, isolation_level, kRecordFetchBytes};
+  return cluster.Retry([&] {
+    const auto data = cluster.Call(call, cluster.LeaderOf(partition.ForCall())).partitions[0];
+    Check(data.error_code);
+    client::FetchedBatches fetched = client::BatchesOf(data);
+    const std::int64_t end =
+        isolation_level == server::kReadCommitted ? data.last_stable_offset : data.high_watermark;
+    if (!fetched.bytes.empty() || offset >= end) return fetched;
+    // Throttled. This code is retriable.
     throw Failure::Of(ToWire(protocol::ErrorCode::kLeaderNotAvailable),
                       "The leader returned no records.");
   });
@@ -123,8 +87,7 @@ FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition,
   FetchedRecords fetched{.first = offset, .end = offset};
   try {
     const Status copied = CopyBatches(
-        FetchBatches(cluster, partition, offset, FetchIsolation::kReadUncommitted).batches,
-        fetched);
+        FetchBatches(cluster, partition, offset, server::kReadUncommitted).bytes, fetched);
     if (!copied) throw KafkaError("CorruptRecordException", copied.error().detail);
   } catch (const Failure& failure) {
     if (failure.code() != protocol::ErrorCode::kOffsetOutOfRange &&

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/net/client/calls/fetch.h"
 #include "server/tools/topic_calls.h"
 
 // Synchronous Fetch and Produce requests for single partitions. They throw Failure.
@@ -22,14 +23,9 @@ struct OwnedRecord {
   std::size_t size_in_bytes() const;  // without framing
 };
 
-enum class FetchIsolation : std::int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
-
-struct FetchedBatches {
-  SharedBytes batches{};  // empty at the end of what the isolation level can read
-  std::multimap<std::int64_t, std::int64_t> aborted_transactions{};  // first offset -> producer id
-};
-FetchedBatches FetchBatches(Cluster& cluster, const TopicPartition& partition, std::int64_t offset,
-                            FetchIsolation isolation);
+// No bytes at the end of what the isolation level can read.
+client::FetchedBatches FetchBatches(Cluster& cluster, const TopicPartition& partition,
+                                    std::int64_t offset, std::int8_t isolation_level);
 
 // All data records from `first` to below `end`, read uncommitted.
 struct FetchedRecords {

@@ -47,8 +47,8 @@ std::map<TopicPartition, ShareOffset> DescribeShareOffsets(Cluster& cluster,
   protocol::DescribeShareGroupOffsetsRequest request;
   request.groups.emplace_back().group_id = group;
   request.groups.back().topics.reset();  // all
-  return AtCoordinator(cluster, Coordinated::kGroup, group, [&](std::int32_t node) {
-    const auto response = cluster.Ask<protocol::DescribeShareGroupOffsetsResponse>(request, node);
+  return cluster.AtCoordinator({group}, [&](std::int32_t node) {
+    const auto response = cluster.Call<protocol::DescribeShareGroupOffsetsResponse>(request, node);
     const auto& described = response.groups.at(0);
     Check(described.error_code, described.error_message);
     std::map<TopicPartition, ShareOffset> offsets;
@@ -79,8 +79,8 @@ void AlterShareOffsets(Cluster& cluster, const std::string& group,
       request.topics.emplace_back().topic_name = partition.topic;
     request.topics.back().partitions.push_back({partition.partition, offset});
   }
-  AtCoordinator(cluster, Coordinated::kGroup, group, [&](std::int32_t node) {
-    const auto response = cluster.Ask<protocol::AlterShareGroupOffsetsResponse>(request, node);
+  cluster.AtCoordinator({group}, [&](std::int32_t node) {
+    const auto response = cluster.Call<protocol::AlterShareGroupOffsetsResponse>(request, node);
     Check(response.error_code, response.error_message);
     for (const auto& topic : response.responses) {
       for (const auto& partition : topic.partitions)
@@ -205,8 +205,8 @@ bool DeleteShareOffsets(Cluster& cluster, const Options& options,
   std::vector<Row> rows;
   bool has_deleted = false;
   try {
-    AtCoordinator(cluster, Coordinated::kGroup, request.group_id, [&](std::int32_t node) {
-      const auto response = cluster.Ask<protocol::DeleteShareGroupOffsetsResponse>(request, node);
+    cluster.AtCoordinator({request.group_id}, [&](std::int32_t node) {
+      const auto response = cluster.Call<protocol::DeleteShareGroupOffsetsResponse>(request, node);
       Check(response.error_code, response.error_message);
       for (const auto& topic : response.responses) {
         has_deleted = has_deleted || topic.error_code == 0;

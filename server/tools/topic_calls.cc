@@ -8,7 +8,6 @@
 #include "protocol/messages/delete_records.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_topic_partitions.h"
-#include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
 
 namespace gneiss::tools {
@@ -19,8 +18,6 @@ using protocol::DeleteRecordsResponse;
 using protocol::DescribeTopicPartitionsRequest;
 using protocol::DescribeTopicPartitionsResponse;
 using protocol::ErrorCode;
-using protocol::ListOffsetsRequest;
-using protocol::ListOffsetsResponse;
 using protocol::MetadataResponse;
 
 void SortPartitions(Topic& topic) { std::ranges::sort(topic.partitions, {}, &Partition::index); }
@@ -68,7 +65,7 @@ std::map<std::string, Topic> DescribeInPages(Cluster& cluster,
   for (const std::string& name : sorted) request.topics.push_back({name});
   std::map<std::string, Topic> topics;
   while (true) {
-    const auto response = cluster.Ask<DescribeTopicPartitionsResponse>(request);
+    const auto response = cluster.Call<DescribeTopicPartitionsResponse>(request);
     Add(response, topics);
     if (!response.next_cursor) return topics;
     request.cursor = {response.next_cursor->topic_name, response.next_cursor->partition_index};
@@ -86,9 +83,9 @@ void DeleteTopics(Cluster& cluster, const std::vector<std::string>& names) {
   request.timeout_ms = cluster.timeout_ms();
   request.topic_names = names;
   constexpr std::int16_t kLastDeleteByNames = 5;
-  cluster.Insist([&] {
+  cluster.Retry([&] {
     const auto response =
-        cluster.Ask<protocol::DeleteTopicsResponse>(request, Cluster::kAny, kLastDeleteByNames);
+        cluster.Call<protocol::DeleteTopicsResponse>(request, Cluster::kAny, kLastDeleteByNames);
     for (const auto& topic : response.responses) Check(topic.error_code, topic.error_message);
   });
 }
@@ -167,21 +164,17 @@ std::map<std::int32_t, ByTopic> FindLeaders(Cluster& cluster,
 PerPartition<std::int64_t> ListOffsets(Cluster& cluster,
                                        const std::vector<TopicPartition>& partitions,
                                        std::int64_t time) {
-  return cluster.Insist([&] {
+  return cluster.Retry([&] {
     PerPartition<std::int64_t> results = NotFound<std::int64_t>(partitions);
     for (const auto& [leader, topics] : FindLeaders(cluster, partitions)) {
-      ListOffsetsRequest request;
-      request.replica_id = -1;
-      request.timeout_ms = cluster.timeout_ms();
+      client::ListOffsets call{.timeout_ms = cluster.timeout_ms()};
       for (const auto& [name, indexes] : topics) {
-        ListOffsetsRequest::ListOffsetsTopic& topic = request.topics.emplace_back();
-        topic.name = name;
-        for (const std::int32_t index : indexes) topic.partitions.push_back({index, -1, time});
+        for (const std::int32_t index : std::set(indexes.begin(), indexes.end()))
+          call.partitions.push_back({{name, PartitionId(index)}, time});
       }
-      for (const auto& topic : cluster.Ask<ListOffsetsResponse>(request, leader).topics) {
-        for (const auto& found : topic.partitions) {
-          Put(results, {topic.name, found.partition_index}, found.error_code, found.offset);
-        }
+      auto asked = call.partitions.begin();
+      for (const auto& found : cluster.Call(call, leader)) {
+        Put(results, {(asked++)->tp.topic, found.partition_index}, found.error_code, found.offset);
       }
     }
     return results;
@@ -192,7 +185,7 @@ PerPartition<std::int64_t> DeleteRecords(Cluster& cluster,
                                          const std::map<TopicPartition, std::int64_t>& offsets) {
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
-  return cluster.Insist([&] {
+  return cluster.Retry([&] {
     PerPartition<std::int64_t> results = NotFound<std::int64_t>(partitions);
     for (const auto& [leader, topics] : FindLeaders(cluster, partitions)) {
       DeleteRecordsRequest request;
@@ -204,7 +197,7 @@ PerPartition<std::int64_t> DeleteRecords(Cluster& cluster,
           topic.partitions.push_back({index, offsets.at({name, index})});
         }
       }
-      for (const auto& topic : cluster.Ask<DeleteRecordsResponse>(request, leader).topics) {
+      for (const auto& topic : cluster.Call<DeleteRecordsResponse>(request, leader).topics) {
         for (const auto& done : topic.partitions) {
           Put(results, {topic.name, done.partition_index}, done.error_code, done.low_watermark);
         }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "protocol/base/uuid.h"
+#include "server/net/client/calls/list_offsets.h"
 #include "server/tools/cluster.h"
 #include "server/tools/failure.h"
 
@@ -26,6 +27,7 @@ struct TopicPartition {
 
   auto operator<=>(const TopicPartition&) const = default;
   std::string ToString() const { return topic + "-" + std::to_string(partition); }
+  gneiss::TopicPartition ForCall() const { return {topic, PartitionId(partition)}; }
 };
 
 struct Partition {
@@ -58,9 +60,8 @@ void DeleteTopics(Cluster& cluster, const std::vector<std::string>& names);
 std::vector<TopicPartition> Existing(Cluster& cluster,
                                      const std::vector<TopicPartition>& partitions);
 
-// Times with a meaning of their own, for ListOffsets.
-inline constexpr std::int64_t kLatest = -1;
-inline constexpr std::int64_t kEarliest = -2;
+using client::kEarliest;
+using client::kLatest;
 
 template <class T>
 using PerPartition = std::map<TopicPartition, std::variant<T, Failure>>;
@@ -75,7 +76,7 @@ PerPartition<T> NotFound(const std::vector<TopicPartition>& partitions) {
   return results;
 }
 
-// Notes what a broker answered for a partition; throws what passes by itself.
+// Notes what a broker answered for a partition; throws what is retriable.
 template <class T>
 void Put(PerPartition<T>& results, TopicPartition partition, std::int16_t error_code, T value) {
   if (error_code == ToWire(protocol::ErrorCode::kNone)) {
@@ -83,7 +84,7 @@ void Put(PerPartition<T>& results, TopicPartition partition, std::int16_t error_
     return;
   }
   Failure failure = Failure::Of(error_code);
-  if (failure.passes_by_itself()) throw failure;
+  if (failure.is_retriable()) throw failure;
   results.insert_or_assign(std::move(partition), std::move(failure));
 }
 

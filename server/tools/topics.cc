@@ -7,7 +7,7 @@
 #include <set>
 
 #include "protocol/messages/create_partitions.h"
-#include "protocol/messages/create_topics.h"
+#include "server/net/client/calls/create_topics.h"
 #include "server/tools/lists.h"
 #include "server/tools/name_filter.h"
 #include "server/tools/text.h"
@@ -20,8 +20,6 @@ namespace {
 
 using protocol::CreatePartitionsRequest;
 using protocol::CreatePartitionsResponse;
-using protocol::CreateTopicsRequest;
-using protocol::CreateTopicsResponse;
 
 constexpr std::string_view kAboutTopics =
     "This tool helps to create, delete, describe, or change a topic.";
@@ -130,8 +128,8 @@ std::vector<std::vector<std::int32_t>> ReadAssignment(const Options& options) {
   return assignment;
 }
 
-CreateTopicsRequest::CreatableTopic NewTopic(const Options& options) {
-  CreateTopicsRequest::CreatableTopic topic;
+client::CreateTopics::Topic NewTopic(const Options& options) {
+  client::CreateTopics::Topic topic;
   topic.name = options.Get("topic");
   for (const std::string& setting : options.All("config")) {
     const std::vector<std::string_view> parts = JavaSplit(Trim(setting), '=');
@@ -162,9 +160,7 @@ CreateTopicsRequest::CreatableTopic NewTopic(const Options& options) {
 }
 
 void CreateTopic(Cluster& cluster, const Options& options) {
-  CreateTopicsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  request.topics.push_back(NewTopic(options));
+  const client::CreateTopics request{{NewTopic(options)}, cluster.timeout_ms()};
   const std::string& name = request.topics.front().name;
   if (name.find_first_of("._") != std::string::npos) {
     std::cout
@@ -172,8 +168,8 @@ void CreateTopic(Cluster& cluster, const Options& options) {
            "underscore ('_') could collide. To avoid issues it is best to use either, but not "
            "both.\n";
   }
-  cluster.Insist([&] {
-    for (const auto& topic : cluster.Ask<CreateTopicsResponse>(request).topics) {
+  cluster.Retry([&] {
+    for (const auto& topic : cluster.Call(request)) {
       const bool exists = topic.error_code == ToWire(protocol::ErrorCode::kTopicAlreadyExists);
       if (exists && options.Has("if-not-exists")) continue;
       Check(topic.error_code, topic.error_message);
@@ -199,8 +195,8 @@ void AlterTopics(Cluster& cluster, const Options& options) {
       change.assignments->push_back({assignment[i]});
     }
   }
-  cluster.Insist([&] {
-    for (const auto& topic : cluster.Ask<CreatePartitionsResponse>(request).results) {
+  cluster.Retry([&] {
+    for (const auto& topic : cluster.Call<CreatePartitionsResponse>(request).results) {
       Check(topic.error_code, topic.error_message);
     }
   });

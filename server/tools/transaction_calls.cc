@@ -7,7 +7,6 @@
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/list_transactions.h"
 #include "protocol/messages/write_txn_markers.h"
-#include "server/tools/coordinators.h"
 
 namespace gneiss::tools {
 namespace {
@@ -58,11 +57,11 @@ std::vector<TransactionListing> ListTransactions(Cluster& cluster,
   request.producer_id_filters = filter.producer_ids;
   request.duration_filter = filter.longer_than_ms;
   request.transactional_id_pattern = filter.pattern;
-  return cluster.Insist([&] {
+  return cluster.Retry([&] {
     std::vector<TransactionListing> found;
     const std::vector<Node> nodes = cluster.Nodes();
     for (const Node& node : nodes) {
-      const auto response = cluster.Ask<ListTransactionsResponse>(request, node.id);
+      const auto response = cluster.Call<ListTransactionsResponse>(request, node.id);
       Check(response.error_code, "ListTransactions request sent to broker " +
                                      std::to_string(node.id) +
                                      " failed with an unexpected exception");
@@ -78,28 +77,30 @@ std::vector<TransactionListing> ListTransactions(Cluster& cluster,
 TransactionDescription DescribeTransaction(Cluster& cluster, const std::string& id) {
   DescribeTransactionsRequest request;
   request.transactional_ids = {id};
-  return AtCoordinator(cluster, Coordinated::kTransactionalId, id, [&](std::int32_t coordinator) {
-    const auto response = cluster.Ask<DescribeTransactionsResponse>(request, coordinator);
-    const DescribeTransactionsResponse::TransactionState& found = response.transaction_states.at(0);
-    CheckCall(found.error_code, "DescribeTransactions", id, ErrorCode::kTransactionalIdNotFound,
-              "because the ID could not be found");
-    TransactionDescription described{.coordinator = coordinator,
-                                     .producer_id = found.producer_id,
-                                     .producer_epoch = found.producer_epoch,
-                                     .state = found.transaction_state,
-                                     .timeout_ms = found.transaction_timeout_ms,
-                                     .started_ms = {},
-                                     .partitions = {}};
-    if (found.transaction_start_time_ms >= 0) {
-      described.started_ms = found.transaction_start_time_ms;
-    }
-    for (const auto& topic : found.topics) {
-      for (const std::int32_t index : topic.partitions) {
-        described.partitions.insert({topic.topic, index});
-      }
-    }
-    return described;
-  });
+  return cluster.AtCoordinator(
+      {id, client::CoordinatorType::kTransaction}, [&](std::int32_t coordinator) {
+        const auto response = cluster.Call<DescribeTransactionsResponse>(request, coordinator);
+        const DescribeTransactionsResponse::TransactionState& found =
+            response.transaction_states.at(0);
+        CheckCall(found.error_code, "DescribeTransactions", id, ErrorCode::kTransactionalIdNotFound,
+                  "because the ID could not be found");
+        TransactionDescription described{.coordinator = coordinator,
+                                         .producer_id = found.producer_id,
+                                         .producer_epoch = found.producer_epoch,
+                                         .state = found.transaction_state,
+                                         .timeout_ms = found.transaction_timeout_ms,
+                                         .started_ms = {},
+                                         .partitions = {}};
+        if (found.transaction_start_time_ms >= 0) {
+          described.started_ms = found.transaction_start_time_ms;
+        }
+        for (const auto& topic : found.topics) {
+          for (const std::int32_t index : topic.partitions) {
+            described.partitions.insert({topic.topic, index});
+          }
+        }
+        return described;
+      });
 }
 
 PerPartition<Producers> DescribeProducers(Cluster& cluster,
@@ -116,7 +117,7 @@ PerPartition<Producers> DescribeProducers(Cluster& cluster,
     for (const auto& [node, topics] : by_broker) {
       DescribeProducersRequest request;
       for (const auto& [name, indexes] : topics) request.topics.push_back({name, indexes});
-      auto response = cluster.Ask<DescribeProducersResponse>(request, node);
+      auto response = cluster.Call<DescribeProducersResponse>(request, node);
       for (auto& topic : response.topics) {
         for (auto& found : topic.partitions) {
           Put(results, {topic.name, found.partition_index}, found.error_code,
@@ -127,7 +128,7 @@ PerPartition<Producers> DescribeProducers(Cluster& cluster,
     return results;
   };
   // A leader may be another one a moment later; a replica that was asked for by its id may not.
-  return broker ? attempt() : cluster.Insist(attempt);
+  return broker ? attempt() : cluster.Retry(attempt);
 }
 
 std::string OpenTransaction::ToString() const {
@@ -145,10 +146,10 @@ void AbortTransaction(Cluster& cluster, const OpenTransaction& transaction) {
   marker.producer_epoch = producer_epoch;
   marker.coordinator_epoch = coordinator_epoch;
   marker.topics.push_back({partition.topic, {partition.partition}});
-  cluster.Insist([&] {
+  cluster.Retry([&] {
     const std::map<std::int32_t, ByTopic> leader = FindLeaders(cluster, {partition});
     if (leader.empty()) Check(ToWire(ErrorCode::kUnknownTopicOrPartition));
-    const auto response = cluster.Ask<WriteTxnMarkersResponse>(request, leader.begin()->first);
+    const auto response = cluster.Call<WriteTxnMarkersResponse>(request, leader.begin()->first);
     for (const auto& answered : response.markers) {
       for (const auto& topic : answered.topics) {
         for (const auto& done : topic.partitions) {
@@ -163,8 +164,8 @@ void FenceProducer(Cluster& cluster, const std::string& id) {
   InitProducerIdRequest request;
   request.transactional_id = id;
   request.transaction_timeout_ms = cluster.timeout_ms();
-  AtCoordinator(cluster, Coordinated::kTransactionalId, id, [&](std::int32_t coordinator) {
-    const auto response = cluster.Ask<InitProducerIdResponse>(request, coordinator);
+  cluster.AtCoordinator({id, client::CoordinatorType::kTransaction}, [&](std::int32_t coordinator) {
+    const auto response = cluster.Call<InitProducerIdResponse>(request, coordinator);
     CheckCall(response.error_code, "InitProducerId", id,
               ErrorCode::kTransactionalIdAuthorizationFailed,
               "due to transactional ID authorization failure");

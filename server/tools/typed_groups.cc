@@ -86,7 +86,7 @@ void RequireOneOf(const Options& options, const std::string& action,
 }
 
 std::string CoordinatorColumn(Cluster& cluster, const std::string& group, const std::string& gap) {
-  return AtCoordinator(cluster, Coordinated::kGroup, group, [&](std::int32_t id) {
+  return cluster.AtCoordinator({group}, [&](std::int32_t id) {
     const Node& node = cluster.NodeOf(id);
     return node.host + ":" + std::to_string(node.port) + gap + "(" + std::to_string(id) + ")";
   });

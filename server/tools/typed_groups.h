@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "server/tools/cluster.h"
 #include "server/tools/consumer_groups.h"
-#include "server/tools/coordinators.h"
 #include "server/tools/table.h"
 
 // What kafka-share-groups and kafka-streams-groups have in common.
@@ -38,8 +38,8 @@ template <class Response, class Request>
 typename Response::DescribedGroup DescribeAtCoordinator(Cluster& cluster, const std::string& group,
                                                         Request request) {
   request.group_ids = {group};
-  return AtCoordinator(cluster, Coordinated::kGroup, group, [&](std::int32_t node) {
-    auto described = cluster.Ask<Response>(request, node).groups.at(0);
+  return cluster.AtCoordinator({group}, [&](std::int32_t node) {
+    auto described = cluster.Call<Response>(request, node).groups.at(0);
     Check(described.error_code, described.error_message);
     return described;
   });

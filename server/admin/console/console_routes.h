@@ -5,8 +5,8 @@
 #include <functional>
 #include <string>
 
-#include "server/internal_client/internal_client.h"
 #include "server/admin/console/console_config.h"
+#include "server/internal_client/internal_client.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/http/http_message.h"
 #include "server/security/authorizer/access.h"

@@ -56,7 +56,7 @@ struct KeyLookup {
                           topic.name + "-" + std::to_string(partitions.front()));
     }
     const protocol::FindKeyRequest find{topic.id, std::move(partitions), SharedBytes::CopyOf(key)};
-    auto response = request.kafka.CallBroker<protocol::FindKeyResponse>(leader, find);
+    auto response = request.kafka.To(leader).Call<protocol::FindKeyResponse>(find);
     Status status =
         response ? CheckFindError(response->error_code) : std::unexpected(response.error());
     if (status) return std::move(response->matches);

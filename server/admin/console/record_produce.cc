@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/messages/produce.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/murmur2.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/record_json.h"
+#include "server/net/client/calls/produce.h"
 
 namespace gneiss::server::console {
 namespace {
@@ -76,23 +76,15 @@ Result<PostedRecord> ParsePostedRecord(std::string_view text, const TopicImage& 
   return record;
 }
 
-Result<protocol::ProduceRequest> ProduceRequestFor(const PostedRecord& record,
-                                                   const TopicImage& topic) {
+Result<client::Produce> ProduceRequestFor(const PostedRecord& record, const TopicImage& topic) {
   std::vector<records::HeaderView> headers;
   for (const auto& [key, value] : record.headers) headers.push_back({key, value});
   records::BatchBuilder builder;
   builder.Add(records::NewRecord{record.timestamp, record.key, record.value, headers});
   GNEISS_ASSIGN_OR_RETURN(std::string batch, builder.Build());
-  protocol::ProduceRequest request;
-  request.acks = -1;
-  request.timeout_ms = kConsoleProduceTimeoutMs;
-  auto& topic_data = request.topic_data.emplace_back();
-  topic_data.name = topic.name;
-  topic_data.topic_id = topic.id;
-  auto& data = topic_data.partition_data.emplace_back();
-  data.index = static_cast<std::int32_t>(record.partition);
-  data.records = wire::Records(SharedBytes::Own(std::move(batch)));
-  return request;
+  const TopicPartition tp{topic.name, PartitionId(static_cast<std::int32_t>(record.partition))};
+  return client::Produce{.partitions = {{tp, SharedBytes::Own(std::move(batch)), topic.id}},
+                         .timeout_ms = kConsoleProduceTimeoutMs};
 }
 
 }  // namespace
@@ -106,16 +98,10 @@ Result<boost::json::object> ProduceTopicRecord(const ConsoleRequest& request,
   const BrokerId leader = topic.partitions[record.partition].leader;
   if (leader.value() < 0) return KafkaFailure(protocol::ErrorCode::kLeaderNotAvailable, name);
   GNEISS_ASSIGN_OR_RETURN(const auto produce, ProduceRequestFor(record, topic));
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          request.kafka.CallBroker<protocol::ProduceResponse>(leader, produce));
-  if (response.responses.empty() || response.responses[0].partition_responses.empty()) {
-    return Fail(Errc::kMalformed, "empty Produce response");
-  }
-  const auto& result = response.responses[0].partition_responses[0];
-  const auto& reason = result.record_errors.empty()
-                           ? result.error_message
-                           : result.record_errors[0].batch_index_error_message;
-  GNEISS_RETURN_IF_ERROR(CheckErrorCode(result.error_code, reason.value_or(name)));
+  GNEISS_ASSIGN_OR_RETURN(const auto reply, request.kafka.To(leader).Call(produce));
+  const auto& result = reply.partitions[0];
+  GNEISS_RETURN_IF_ERROR(
+      CheckErrorCode(result.error_code, client::ErrorMessageOf(result).value_or(name)));
   const bool is_stamped = result.log_append_time_ms != kNoTimestamp;
   return boost::json::object{
       {"partition", record.partition},

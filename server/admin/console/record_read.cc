@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/messages/fetch.h"
-#include "protocol/messages/list_offsets.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/record_decoder.h"
 #include "server/admin/console/record_query.h"
+#include "server/net/client/calls/fetch.h"
+#include "server/net/client/calls/list_offsets.h"
 
 namespace gneiss::server::console {
 namespace {
@@ -44,8 +44,6 @@ class RecordPageReader {
   using Partitions = std::vector<ScanPartition*>;
   static constexpr std::int32_t kBackoffMs = 250;
   static constexpr std::int32_t kListOffsetsTimeoutMs = 1000;
-  static constexpr std::int64_t kLogEndQuery = -1;
-  static constexpr std::int64_t kLogStartQuery = -2;
 
   BrokerId LeaderOf(std::int32_t index) const {
     return topic_.partitions[static_cast<std::size_t>(index)].leader;
@@ -79,71 +77,50 @@ class RecordPageReader {
   Status ListBounds(BrokerId leader, const Partitions& led) const {
     if (leader.value() < 0)
       return KafkaFailure(protocol::ErrorCode::kLeaderNotAvailable, topic_.name);
-    GNEISS_RETURN_IF_ERROR(List(leader, led, kLogStartQuery, &ScanPartition::log_start_offset));
-    GNEISS_RETURN_IF_ERROR(List(leader, led, kLogEndQuery, &ScanPartition::last_stable_offset));
-    GNEISS_RETURN_IF_ERROR(List(leader, led, kLogEndQuery, &ScanPartition::high_watermark));
+    GNEISS_RETURN_IF_ERROR(List(leader, led, client::kEarliest, &ScanPartition::log_start_offset));
+    GNEISS_RETURN_IF_ERROR(List(leader, led, client::kLatest, &ScanPartition::last_stable_offset));
+    GNEISS_RETURN_IF_ERROR(List(leader, led, client::kLatest, &ScanPartition::high_watermark));
     return List(leader, led, std::nullopt, &ScanPartition::position);
   }
 
   // Sets `field` of the partitions. Without `timestamp`, looks up those in the cursor.
   Status List(BrokerId leader, const Partitions& led, std::optional<std::int64_t> timestamp,
               std::int64_t ScanPartition::* field) const {
-    protocol::ListOffsetsRequest request;
-    request.replica_id = -1;
-    request.timeout_ms = kListOffsetsTimeoutMs;
-    if (field == &ScanPartition::last_stable_offset) {
-      request.isolation_level = std::to_underlying(Isolation::kCommitted);
-    }
-    auto& wanted = request.topics.emplace_back();
-    wanted.name = topic_.name;
-    for (const ScanPartition* partition : led) {
+    client::ListOffsets call{.timeout_ms = kListOffsetsTimeoutMs};
+    if (field == &ScanPartition::last_stable_offset) call.isolation_level = kReadCommitted;
+    Partitions asked;
+    for (ScanPartition* partition : led) {
       const StartPosition start = query_.cursor.at(partition->index);
       if (!timestamp && !start.is_timestamp) continue;
-      wanted.partitions.emplace_back().partition_index = partition->index;
-      wanted.partitions.back().timestamp = timestamp.value_or(start.value);
+      call.partitions.push_back(
+          {{topic_.name, PartitionId(partition->index)}, timestamp.value_or(start.value)});
+      asked.push_back(partition);
     }
-    if (wanted.partitions.empty()) return {};
-    GNEISS_ASSIGN_OR_RETURN(
-        const auto response,
-        request_.kafka.CallBroker<protocol::ListOffsetsResponse>(leader, request));
-    if (response.topics.empty()) return Fail(Errc::kMalformed, "empty ListOffsets response");
-    for (const auto& listed : response.topics.front().partitions) {
-      const auto found = std::ranges::find(led, listed.partition_index, &ScanPartition::index);
-      if (found == led.end()) continue;
-      (*found)->*field = listed.offset;
-      const Status status = CheckErrorCode(listed.error_code, NameOf(listed.partition_index));
-      if (!status) (*found)->error = status.error().detail;
+    if (asked.empty()) return {};
+    GNEISS_ASSIGN_OR_RETURN(const auto listed, request_.kafka.To(leader).Call(call));
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      asked[i]->*field = listed[i].offset;
+      const Status status = CheckErrorCode(listed[i].error_code, NameOf(asked[i]->index));
+      if (!status) asked[i]->error = status.error().detail;
     }
     return {};
   }
 
   Result<FetchedBatches> Fetch(std::int32_t index, std::int64_t offset, Isolation isolation) {
-    protocol::FetchRequest request;
-    request.isolation_level = std::to_underlying(isolation);
-    auto& topic = request.topics.emplace_back();
-    topic.topic = topic_.name;
-    topic.topic_id = topic_.id;
-    auto& wanted = topic.partitions.emplace_back();
-    wanted.partition = index;
-    wanted.fetch_offset = offset;
-    wanted.partition_max_bytes = kScanFetchBytes;
-    auto response = request_.kafka.CallBroker<protocol::FetchResponse>(LeaderOf(index), request);
-    FetchedBatches fetched;
-    if (!response && response.error().code == Errc::kResourceExhausted) return fetched;
-    if (!response) return std::unexpected(response.error());
-    GNEISS_RETURN_IF_ERROR(CheckErrorCode(response->error_code, NameOf(index)));
-    throttle_ms_ = std::max(throttle_ms_, response->throttle_time_ms);
-    if (response->responses.empty() || response->responses[0].partitions.empty()) return fetched;
-    const auto& data = response->responses[0].partitions[0];
+    const TopicPartition tp{topic_.name, PartitionId(index)};
+    const client::Fetch call{.partitions = {{tp, Offset(offset), kNoLeaderEpoch, topic_.id}},
+                             .isolation_level = std::to_underlying(isolation),
+                             .partition_bytes_max = kScanFetchBytes};
+    const auto reply = request_.kafka.To(LeaderOf(index)).Call(call);
+    if (!reply && reply.error().code == Errc::kResourceExhausted) return FetchedBatches();
+    if (!reply) return std::unexpected(reply.error());
+    throttle_ms_ = std::max(throttle_ms_, reply->throttle_time_ms);
+    const auto& data = reply->partitions[0];
+    if (data.error_code == client::kNotInResponse) return FetchedBatches();  // throttled
     // Retention has overtaken the scan. The next request starts at the new log start offset.
-    if (data.error_code == ToWire(protocol::ErrorCode::kOffsetOutOfRange)) return fetched;
+    if (data.error_code == ToWire(protocol::ErrorCode::kOffsetOutOfRange)) return FetchedBatches();
     GNEISS_RETURN_IF_ERROR(CheckErrorCode(data.error_code, NameOf(index)));
-    if (data.records) fetched.bytes = data.records->Contiguous();
-    if (!data.aborted_transactions) return fetched;
-    for (const auto& aborted : *data.aborted_transactions) {
-      fetched.aborted_transactions.emplace(aborted.first_offset, aborted.producer_id);
-    }
-    return fetched;
+    return client::BatchesOf(data);
   }
 
   std::int64_t Remaining() const {

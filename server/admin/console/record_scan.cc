@@ -56,23 +56,14 @@ struct ScanBatch {
 Result<std::vector<ScanBatch>> BatchesWithOutcomes(const FetchedBatches& fetched,
                                                    Isolation isolation) {
   std::vector<ScanBatch> batches;
-  std::set<std::int64_t> aborted_producers;
-  auto pending = fetched.aborted_transactions.begin();
+  records::AbortedFilter filter = fetched.aborted;
   records::BatchScanner scanner(fetched.bytes.view());
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(const auto batch, scanner.Next());
     if (!batch) return batches;
-    const records::BatchHeader& header = batch->header();
-    while (pending != fetched.aborted_transactions.end() &&
-           pending->first <= header.last_offset().value()) {
-      aborted_producers.insert((pending++)->second);
-    }
     auto outcome = isolation == Isolation::kCommitted ? TransactionOutcome::kCommitted
                                                       : TransactionOutcome::kUnstable;
-    if (header.is_transactional() && aborted_producers.contains(header.producer_id.value())) {
-      outcome = TransactionOutcome::kAborted;
-      if (header.is_control()) aborted_producers.erase(header.producer_id.value());
-    }
+    if (filter.IsAborted(batch->header())) outcome = TransactionOutcome::kAborted;
     batches.push_back({*batch, outcome});
   }
 }

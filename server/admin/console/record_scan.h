@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +13,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/shared_bytes.h"
 #include "server/admin/console/record_json.h"
+#include "server/net/client/calls/fetch.h"
 
 // One bounded step of reading or searching partitions, in either direction.
 namespace gneiss::server::console {
@@ -45,11 +45,7 @@ struct ScanPartition {
   std::int64_t Remaining(const ScanOptions& options) const;
 };
 
-// One partition of a Fetch response.
-struct FetchedBatches {
-  SharedBytes bytes{};  // empty: nothing for now, as when the caller is throttled
-  std::multimap<std::int64_t, std::int64_t> aborted_transactions{};  // first offset -> producer id
-};
+using client::FetchedBatches;  // without bytes: nothing for now, as when the caller is throttled
 inline constexpr std::int32_t kScanFetchBytes = 256 << 10;
 using FetchBatches =
     std::function<Result<FetchedBatches>(std::int32_t partition, std::int64_t offset, Isolation)>;

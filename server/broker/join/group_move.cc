@@ -7,15 +7,12 @@
 #include <future>
 #include <optional>
 #include <set>
-#include <thread>
 
 #include <glog/logging.h>
 
 #include "protocol/base/clock.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/alter_share_group_offsets.h"
-#include "protocol/messages/find_coordinator.h"
-#include "protocol/messages/offset_commit.h"
 #include "server/broker/join/own_retention.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/log_replay.h"
@@ -25,87 +22,53 @@
 #include "server/coordinator/share/share_state_shard.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_link.h"
+#include "server/net/client/calls/find_coordinator.h"
+#include "server/net/client/calls/offset_commit.h"
+#include "server/net/client/retry.h"
 
 namespace gneiss::server {
 namespace {
 
 using protocol::ErrorCode;
-using protocol::FindCoordinatorRequest;
-using protocol::FindCoordinatorResponse;
-using protocol::OffsetCommitRequest;
-using protocol::OffsetCommitResponse;
 
 // The topic may have to be made, and its partitions to find their leaders.
 constexpr std::chrono::seconds kCoordinatorMax{60};
 constexpr std::chrono::milliseconds kNoCoordinatorPause{100};
 
-template <class Response, class Request>
-Result<Response> Ask(PeerCalls& brokers, BrokerId to, Request request) {
-  std::promise<Result<Response>> answer;
-  std::future<Result<Response>> answered = answer.get_future();
-  brokers.Send<Response>(to, std::move(request), [&answer](Result<Response> response) {
-    answer.set_value(std::move(response));
-  });
-  return answered.get();
-}
-
 // Any broker knows it; this one has a connection to itself at least.
 Result<BrokerId> FindCoordinator(const GroupMove::Cluster& cluster, const std::string& group) {
-  FindCoordinatorRequest request;
-  request.coordinator_keys = {group};
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          Ask<FindCoordinatorResponse>(cluster.brokers, cluster.self, request));
-  if (response.coordinators.empty()) return Fail(Errc::kMalformed, "no coordinator was found");
-  const auto& found = response.coordinators.front();
+  GNEISS_ASSIGN_OR_RETURN(const auto found,
+                          cluster.brokers.To(cluster.self).Call(client::FindCoordinator{group}));
   if (found.error_code == 0) return BrokerId(found.node_id);
   return Fail(Errc::kNotFound,
               std::string(ToString(protocol::ErrorCodeFromWire(found.error_code))));
 }
 
-template <class Topics>
-ErrorCode FirstErrorIn(const Topics& topics) {
-  for (const auto& topic : topics) {
-    for (const auto& partition : topic.partitions) {
-      if (partition.error_code != 0) return protocol::ErrorCodeFromWire(partition.error_code);
-    }
-  }
-  return ErrorCode::kNone;
-}
-
 // As one who is not in the group. Offsets of topics that the cluster does not have are left out.
 // Those that still follow upstream's go with kCopiedOffsetsMemberId, the others with no member id.
-OffsetCommitRequest RequestFor(
+client::OffsetCommit RequestFor(
     const std::string& group, const std::string& member_id, const MetadataImage& image,
     const std::vector<std::pair<TopicPartition, CommittedOffset>>& offsets) {
-  OffsetCommitRequest request;
-  request.group_id = group;
-  request.member_id = member_id;
+  client::OffsetCommit request{.group = group, .member_id = member_id};
   for (const auto& [tp, committed] : offsets) {
     const auto topic = image.FindTopic(tp.topic);
     if (topic == nullptr) continue;
     const bool is_copied = committed.is_copied && ReadTopicLink(image, tp.topic).IsCopy();
     if (is_copied != (member_id == kCopiedOffsetsMemberId)) continue;
-    if (request.topics.empty() || request.topics.back().name != tp.topic) {
-      auto& named = request.topics.emplace_back();
-      named.name = tp.topic;
-      named.topic_id = topic->id;
-    }
-    auto& partition = request.topics.back().partitions.emplace_back();
-    partition.partition_index = tp.partition.value();
-    partition.committed_offset = committed.offset.value();
-    partition.committed_metadata = committed.metadata;
+    request.partitions.push_back(
+        {tp, committed.offset, kNoLeaderEpoch, committed.metadata, topic->id});
   }
   return request;
 }
 
 // Nothing: it has worked, or there is nothing more to be done. Else why it has to be tried again.
 std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
-                                       const OffsetCommitRequest& request) {
-  const Result<BrokerId> coordinator = FindCoordinator(cluster, request.group_id);
+                                       const client::OffsetCommit& request) {
+  const Result<BrokerId> coordinator = FindCoordinator(cluster, request.group);
   if (!coordinator) return coordinator.error().detail;
-  const auto response = Ask<OffsetCommitResponse>(cluster.brokers, *coordinator, request);
+  const auto response = cluster.brokers.To(*coordinator).Call(request);
   if (!response) return response.error().detail;
-  const ErrorCode error = FirstErrorIn(response->topics);
+  const ErrorCode error = client::FirstError(*response);
   switch (error) {
     case ErrorCode::kNone:
       return std::nullopt;
@@ -114,7 +77,7 @@ std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
     case ErrorCode::kRebalanceInProgress:
       LOG(WARNING) << "joining: a group has members in the cluster and keeps the offsets that it "
                       "has there group="
-                   << request.group_id;
+                   << request.group;
       return std::nullopt;
     default:
       return std::string(ToString(error));
@@ -171,7 +134,7 @@ std::optional<std::string> TryToMoveShareGroup(const GroupMove::Cluster& cluster
   const Result<BrokerId> coordinator = FindCoordinator(cluster, group);
   if (!coordinator) return coordinator.error().detail;
   const auto response =
-      Ask<protocol::AlterShareGroupOffsetsResponse>(cluster.brokers, *coordinator, request);
+      cluster.brokers.To(*coordinator).Call<protocol::AlterShareGroupOffsetsResponse>(request);
   if (!response) return response.error().detail;
   ErrorCode error = protocol::ErrorCodeFromWire(response->error_code);
   if (error == ErrorCode::kNonEmptyGroup || error == ErrorCode::kGroupIdNotFound) {
@@ -179,7 +142,7 @@ std::optional<std::string> TryToMoveShareGroup(const GroupMove::Cluster& cluster
                  << group;
     return std::nullopt;
   }
-  if (error == ErrorCode::kNone) error = FirstErrorIn(response->responses);
+  if (error == ErrorCode::kNone) error = client::FirstError(response->responses);
   if (error == ErrorCode::kNone)
     error = CopyShareStates(*cluster.share_persister, std::move(writes));
   if (error == ErrorCode::kNone) return std::nullopt;
@@ -188,16 +151,14 @@ std::optional<std::string> TryToMoveShareGroup(const GroupMove::Cluster& cluster
 
 Status RetryMove(const std::string& group,
                  const std::function<std::optional<std::string>()>& attempt) {
-  const TimePoint deadline = Clock::System().Now() + kCoordinatorMax;
-  while (const auto why = attempt()) {
-    if (Clock::System().Now() >= deadline) {
-      return Fail(Errc::kTimedOut,
-                  "the offsets of group " + group + " cannot be committed in the cluster (" + *why +
-                      "): start the broker again when its coordinator is available");
-    }
-    std::this_thread::sleep_for(kNoCoordinatorPause);
-  }
-  return {};
+  return client::Retry(
+      {kCoordinatorMax, {kNoCoordinatorPause, kNoCoordinatorPause}}, [&]() -> Status {
+        const auto why = attempt();
+        if (!why) return {};
+        return Fail(Errc::kTimedOut,
+                    "the offsets of group " + group + " cannot be committed in the cluster (" +
+                        *why + "): start the broker again when its coordinator is available");
+      });
 }
 
 }  // namespace
@@ -254,9 +215,9 @@ Status GroupMove::ReadShareGroups(const engine::PartitionLog& log, const Metadat
 Status GroupMove::Finish(const Cluster& cluster) {
   for (const Group& group : groups_) {
     for (const char* const member_id : {"", kCopiedOffsetsMemberId}) {
-      const OffsetCommitRequest request =
+      const client::OffsetCommit request =
           RequestFor(group.name, member_id, *cluster.metadata.image(), group.offsets);
-      if (request.topics.empty()) continue;
+      if (request.partitions.empty()) continue;
       GNEISS_RETURN_IF_ERROR(RetryMove(group.name, [&] { return TryToCommit(cluster, request); }));
     }
   }

@@ -357,10 +357,13 @@ TEST_F(JoinClusterTest, GroupsGoOnAtTheirOffsets) {
         const MutexLock lock(mutex);
         commits.push_back(request);
         protocol::OffsetCommitResponse response;
-        auto& partition = response.topics.emplace_back().partitions.emplace_back();
         const bool is_first = commits.size() == 1;  // the coordinator loads its partition still
-        partition.error_code =
-            ToWire(is_first ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNone);
+        const auto error = is_first ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNone;
+        for (const auto& topic : request.topics) {
+          response.topics.push_back({topic.name, topic.topic_id, {}});
+          for (const auto& partition : topic.partitions)
+            response.topics.back().partitions.push_back({partition.partition_index, ToWire(error)});
+        }
         return std::optional(response);
       });
   testing::FakeMetadata metadata;

@@ -2,13 +2,11 @@
 #include "server/cluster/member/peer_calls.h"
 
 #include <algorithm>
-#include <deque>
-#include <optional>
-#include <thread>
 
-#include <pthread.h>
-
+#include <atomic>
+#include <future>
 #include "protocol/base/clock.h"
+#include "protocol/base/worker.h"
 #include "server/metadata/broker_address.h"
 
 namespace gneiss::server {
@@ -23,90 +21,56 @@ class PeerCalls::Peer {
   void Stop() EXCLUDES(mutex_);
 
  private:
-  void Run() EXCLUDES(mutex_);
-  // Nothing: the thread is to end.
-  std::optional<Job> Next() EXCLUDES(mutex_);
+  void Run(Job& job, std::uint64_t number) EXCLUDES(mutex_);
   Result<PeerConnection*> Connect() EXCLUDES(mutex_);
   // By the metadata: others do what it did, and have to be asked.
   bool IsGone() const;
-  void FailAll(const Error& error) EXCLUDES(mutex_);
 
   const Parts& parts_;
   const BrokerId id_;
 
   Mutex mutex_;
-  CondVar filled_;
-  std::deque<Job> waiting_ GUARDED_BY(mutex_);
-  bool is_running_ GUARDED_BY(mutex_) = false;
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_ GUARDED_BY(mutex_);
   // Set and reset by the thread alone; the mutex guards it against Stop.
   std::unique_ptr<PeerConnection> connection_ GUARDED_BY(mutex_);
-  HostPort address_;  // of the connection; the thread's
+  std::atomic<std::uint64_t> enqueued_ = 0;  // numbers the jobs
+
+  // The thread's own.
+  HostPort address_;  // of the connection
+  TimePoint used_at_;
+  Error connect_error_;
+  std::uint64_t failed_below_ = 0;  // the jobs that were waiting when connect_error_ occurred
+
+  Worker worker_{"peer-calls", {.queued_max = limits::kPeerCallsMax, .idle_max = parts_.idle_max}};
 };
 
 void PeerCalls::Peer::Enqueue(Job job) {
-  std::optional<Error> refusal;
-  {
-    const MutexLock lock(mutex_);
-    if (stopping_) {
-      refusal = Error{Errc::kShuttingDown, "the broker is shutting down"};
-    } else if (waiting_.size() >= limits::kPeerCallsMax) {
-      refusal = Error{Errc::kResourceExhausted, "too many requests are queued for the broker"};
-    } else {
-      waiting_.push_back(std::move(job));
-      filled_.NotifyOne();
-      if (is_running_) return;
-      if (thread_.joinable()) thread_.join();  // it has ended, but for its last few instructions
-      is_running_ = true;
-      thread_ = std::thread([this] { Run(); });
-      return;
-    }
-  }
-  job(std::unexpected(std::move(*refusal)));
+  const auto shared = std::make_shared<Job>(std::move(job));
+  const Status posted =
+      worker_.Post([this, shared, number = enqueued_++] { Run(*shared, number); });
+  if (!posted) (*shared)(std::unexpected(posted.error()));
 }
 
 void PeerCalls::Peer::Stop() {
-  std::thread thread;
+  worker_.RequestStop();
   {
     const MutexLock lock(mutex_);
-    stopping_ = true;
-    filled_.NotifyAll();
     if (connection_ != nullptr) connection_->Interrupt();
-    thread.swap(thread_);
   }
-  if (thread.joinable()) thread.join();
-  FailAll({Errc::kShuttingDown, "the broker is shutting down"});
+  worker_.Stop();
 }
 
-void PeerCalls::Peer::Run() {
-  ::pthread_setname_np(::pthread_self(), "peer-calls");
-  while (std::optional<Job> job = Next()) {
-    const Result<PeerConnection*> connection = Connect();
-    if (!(*job)(connection)) {
-      const MutexLock lock(mutex_);
-      connection_.reset();
-    }
-    if (!connection) FailAll(connection.error());
+void PeerCalls::Peer::Run(Job& job, std::uint64_t number) {
+  if (worker_.is_stopping()) return job(Fail(Errc::kShuttingDown, "the broker is shutting down"));
+  if (number < failed_below_) return job(std::unexpected(connect_error_));
+  const Result<PeerConnection*> connection = Connect();
+  if (!connection) {
+    connect_error_ = connection.error();
+    failed_below_ = enqueued_;
   }
-}
-
-std::optional<PeerCalls::Job> PeerCalls::Peer::Next() {
-  const TimePoint end = Clock::System().Now() + parts_.idle_max;
+  job(connection);
+  used_at_ = Clock::System().Now();
   const MutexLock lock(mutex_);
-  while (waiting_.empty() && !stopping_) {
-    const auto left = end - Clock::System().Now();
-    if (left.count() <= 0) break;
-    filled_.WaitFor(mutex_, left);
-  }
-  if (waiting_.empty() || stopping_) {
-    connection_.reset();
-    is_running_ = false;
-    return std::nullopt;
-  }
-  Job job = std::move(waiting_.front());
-  waiting_.pop_front();
-  return job;
+  if (!connection || (*connection)->has_failed()) connection_.reset();
 }
 
 Result<PeerConnection*> PeerCalls::Peer::Connect() {
@@ -114,8 +78,9 @@ Result<PeerConnection*> PeerCalls::Peer::Connect() {
                           FindBrokerAddress(*parts_.metadata.image(), id_, parts_.listener));
   {
     const MutexLock lock(mutex_);
-    const bool is_same = address.host == address_.host && address.port == address_.port;
-    if (connection_ != nullptr && is_same && !connection_->is_closed()) return connection_.get();
+    const bool is_current =
+        address == address_ && Clock::System().Now() - used_at_ < parts_.idle_max;
+    if (connection_ != nullptr && is_current && !connection_->is_closed()) return connection_.get();
     connection_.reset();
   }
   address_ = address;
@@ -127,7 +92,7 @@ Result<PeerConnection*> PeerCalls::Peer::Connect() {
                           PeerConnection::Open(address, options));
   connection->set_timeout(parts_.options.timeout);
   const MutexLock lock(mutex_);
-  if (stopping_) return Fail(Errc::kShuttingDown, "the broker is shutting down");
+  if (worker_.is_stopping()) return Fail(Errc::kShuttingDown, "the broker is shutting down");
   connection_ = std::move(connection);
   return connection_.get();
 }
@@ -136,15 +101,6 @@ bool PeerCalls::Peer::IsGone() const {
   const MetadataImagePtr image = parts_.metadata.image();
   const auto broker = image->brokers().find(id_);
   return broker == image->brokers().end() || broker->second.fenced;
-}
-
-void PeerCalls::Peer::FailAll(const Error& error) {
-  std::deque<Job> failed;
-  {
-    const MutexLock lock(mutex_);
-    failed.swap(waiting_);
-  }
-  for (Job& job : failed) job(std::unexpected(error));
 }
 
 PeerCalls::PeerCalls(Parts parts) : parts_(std::move(parts)) {}
@@ -163,6 +119,21 @@ void PeerCalls::Enqueue(BrokerId to, Job job) {
   }
   if (peer != nullptr) return peer->Enqueue(std::move(job));
   job(Fail(Errc::kShuttingDown, "the broker is shutting down"));
+}
+
+Status PeerCalls::WithConnection(BrokerId to, const std::function<Status(PeerConnection&)>& use) {
+  std::promise<Status> promise;
+  std::future<Status> status = promise.get_future();
+  Enqueue(to, [&use, done = std::move(promise)](Result<PeerConnection*> connection) mutable {
+    done.set_value(connection ? use(**connection) : Status(std::unexpected(connection.error())));
+  });
+  return status.get();
+}
+
+client::Route PeerCalls::To(BrokerId to) {
+  return client::Route([this, to](const client::Outgoing& request, const client::Decoder& decode) {
+    return WithConnection(to, [&](PeerConnection& peer) { return peer.Exchange(request, decode); });
+  });
 }
 
 void PeerCalls::Stop() {

@@ -44,12 +44,16 @@ class PeerCalls {
   void Send(BrokerId to, Request request, std::move_only_function<void(Result<Response>)> done) {
     Enqueue(to, [request = std::move(request),
                  done = std::move(done)](Result<PeerConnection*> connection) mutable {
-      Result<Response> response = std::unexpected(connection ? Error() : connection.error());
-      if (connection) response = (*connection)->template Call<Response>(request);
-      const bool is_usable =
-          response.has_value() || response.error().code == Errc::kUnsupportedVersion;
-      done(std::move(response));
-      return is_usable;
+      if (!connection) return done(std::unexpected(connection.error()));
+      done((*connection)->template Call<Response>(request));
+    });
+  }
+  template <client::TypedCall C>
+  void Send(BrokerId to, C call, std::move_only_function<void(Result<typename C::Reply>)> done) {
+    Enqueue(to, [call = std::move(call),
+                 done = std::move(done)](Result<PeerConnection*> connection) mutable {
+      if (!connection) return done(std::unexpected(connection.error()));
+      done((*connection)->Call(call));
     });
   }
   template <class Response, class Request>
@@ -60,10 +64,10 @@ class PeerCalls {
     return AwaitCallback<Result<Response>>(std::move(start));
   }
 
-  // Makes one call; false if the connection is of no more use.
-  using Job = std::move_only_function<bool(Result<PeerConnection*>)>;
-  // For a caller that chooses its request by what the broker supports. `job` runs as `done` does.
-  void Enqueue(BrokerId to, Job job) EXCLUDES(mutex_);
+  // For a caller that may block.
+  client::Route To(BrokerId to);
+  // Likewise, if it chooses its request by what the broker supports.
+  Status WithConnection(BrokerId to, const std::function<Status(PeerConnection&)>& use);
 
   // Ends the calls under way; these, those that wait and later ones fail with kShuttingDown or as
   // their connection does.
@@ -71,6 +75,9 @@ class PeerCalls {
 
  private:
   class Peer;
+  using Job = std::move_only_function<void(Result<PeerConnection*>)>;
+
+  void Enqueue(BrokerId to, Job job) EXCLUDES(mutex_);
 
   const Parts parts_;
   Mutex mutex_;

@@ -10,12 +10,12 @@
 #include "protocol/base/topic_entry.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/elect_leaders.h"
-#include "protocol/messages/list_offsets.h"
 #include "server/base/burst_log.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replication/leader_election.h"
 #include "server/config/effective_config.h"
 #include "server/metadata/broker_address.h"
+#include "server/net/client/calls/list_offsets.h"
 
 namespace gneiss::server {
 namespace {
@@ -191,18 +191,12 @@ void UncleanRecovery::Recover(const MetadataImage& image) {
 // sure that they have stopped fetching.
 Status UncleanRecovery::AddLogEnds(const MetadataImage& image, BrokerId broker,
                                    Offlines& offlines) const {
-  constexpr std::int32_t kDebuggingReplicaId = -2;
-  constexpr std::int64_t kLatestTimestamp = -1;
-  protocol::ListOffsetsRequest request;
-  request.replica_id = kDebuggingReplicaId;
-  std::map<TopicPartition, Offline*> asked;
+  client::ListOffsets call{.replica_id = client::kDebuggingReplica};
+  std::vector<Offline*> asked;
   for (Offline& offline : offlines) {
     if (!offline.state->HasReplica(broker)) continue;
-    auto& partition = EntryFor(request.topics, offline.tp.topic).partitions.emplace_back();
-    partition.partition_index = offline.tp.partition.value();
-    partition.current_leader_epoch = offline.state->leader_epoch.value();
-    partition.timestamp = kLatestTimestamp;
-    asked[offline.tp] = &offline;
+    call.partitions.push_back({offline.tp, client::kLatest, offline.state->leader_epoch});
+    asked.push_back(&offline);
   }
   if (asked.empty()) return {};
   GNEISS_ASSIGN_OR_RETURN(const HostPort address,
@@ -211,25 +205,21 @@ Status UncleanRecovery::AddLogEnds(const MetadataImage& image, BrokerId broker,
   options.timeout = kRecoveryCallMax;
   options.node_id = broker;
   GNEISS_ASSIGN_OR_RETURN(const auto connection, PeerConnection::Open(address, options));
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          connection->Call<protocol::ListOffsetsResponse>(request));
-  for (const auto& topic : response.topics) {
-    for (const auto& partition : topic.partitions) {
-      const auto found = asked.extract({topic.name, PartitionId(partition.partition_index)});
-      if (found.empty()) continue;
-      Offline& offline = *found.mapped();
-      // With several log directories, a lost replica has no log until it can be fetched again.
-      if (partition.error_code == ToWire(protocol::ErrorCode::kNotLeaderOrFollower) &&
-          HasReplacedDirectory(image, *offline.state, broker)) {
-        offline.logs.push_back({broker, Offset(0), std::nullopt});
-      }
-      if (partition.error_code != 0 || partition.offset < 0) continue;
-      // A Java broker reports the current epoch, in which nobody has led.
-      const LeaderEpoch epoch(partition.leader_epoch);
-      const bool is_of_a_record = epoch >= LeaderEpoch(0) && epoch < offline.state->leader_epoch;
-      offline.logs.push_back(
-          {broker, Offset(partition.offset), is_of_a_record ? std::optional(epoch) : std::nullopt});
+  GNEISS_ASSIGN_OR_RETURN(const auto listed, connection->Call(call));
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    const auto& partition = listed[i];
+    Offline& offline = *asked[i];
+    // With several log directories, a lost replica has no log until it can be fetched again.
+    if (partition.error_code == ToWire(protocol::ErrorCode::kNotLeaderOrFollower) &&
+        HasReplacedDirectory(image, *offline.state, broker)) {
+      offline.logs.push_back({broker, Offset(0), std::nullopt});
     }
+    if (partition.error_code != 0 || partition.offset < 0) continue;
+    // A Java broker reports the current epoch, in which nobody has led.
+    const LeaderEpoch epoch(partition.leader_epoch);
+    const bool is_of_a_record = epoch >= LeaderEpoch(0) && epoch < offline.state->leader_epoch;
+    offline.logs.push_back(
+        {broker, Offset(partition.offset), is_of_a_record ? std::optional(epoch) : std::nullopt});
   }
   return {};
 }

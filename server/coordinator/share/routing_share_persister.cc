@@ -72,8 +72,8 @@ bool RoutingSharePersister::IsRetriable(ErrorCode error, const SharePartitionKey
   if (error == ErrorCode::kUnknownTopicOrPartition) {
     return HasTopicPartition(*parts_.metadata.image(), key);  // one broker's metadata is behind
   }
-  return error == ErrorCode::kCoordinatorNotAvailable || error == ErrorCode::kNotCoordinator ||
-         error == ErrorCode::kCoordinatorLoadInProgress || error == ErrorCode::kRequestTimedOut;
+  // A newer leader of the partition has taken over its state.
+  return protocol::IsRetriable(error) && error != ErrorCode::kFencedLeaderEpoch;
 }
 
 void RoutingSharePersister::ScheduleRetry(CallPtr call) {

@@ -121,7 +121,7 @@ BlockingClient::BlockingClient(BlockingClient&& other) noexcept
       channel_(std::move(other.channel_)),
       timeout_(other.timeout_),
       client_id_(std::move(other.client_id_)),
-      next_correlation_id_(other.next_correlation_id_),
+      sent_correlation_id_(other.sent_correlation_id_),
       last_correlation_id_(other.last_correlation_id_) {}
 
 BlockingClient& BlockingClient::operator=(BlockingClient&& other) noexcept {
@@ -130,7 +130,7 @@ BlockingClient& BlockingClient::operator=(BlockingClient&& other) noexcept {
   std::swap(channel_, other.channel_);
   timeout_ = other.timeout_;
   std::swap(client_id_, other.client_id_);
-  next_correlation_id_ = other.next_correlation_id_;
+  sent_correlation_id_ = other.sent_correlation_id_;
   last_correlation_id_ = other.last_correlation_id_;
   return *this;
 }
@@ -153,21 +153,34 @@ std::optional<HostPort> BlockingClient::PeerAddress() const {
   return HostPort{host, static_cast<std::uint16_t>(std::stoi(port))};
 }
 
-void BlockingClient::BeginRequest(wire::Writer& out, std::int16_t api_key, std::int16_t version,
-                                  bool flexible) {
-  out.WriteInt32(0);  // the size, filled in by SendRequest
-  out.WriteInt16(api_key);
+Result<std::string> BlockingClient::Encode(const client::Outgoing& request, std::int16_t version) {
+  sent_correlation_id_ = sent_correlation_id_ % INT32_MAX + 1;
+  wire::Writer out;
+  out.WriteInt32(0);  // the size, filled in below
+  out.WriteInt16(request.api.key);
   out.WriteInt16(version);
-  out.WriteInt32(next_correlation_id_++);
-  out.WriteString(wire::Form::kClassic, client_id_);
-  if (flexible) out.WriteUnsignedVarint(0);
-}
-
-Status BlockingClient::SendRequest(wire::Writer& out) {
+  out.WriteInt32(sent_correlation_id_);
+  out.WriteString(wire::Form::kClassic, request.client_id.value_or(client_id_));
+  if (version >= request.api.first_flexible) out.WriteUnsignedVarint(0);
+  GNEISS_RETURN_IF_ERROR(request.encode(out, version));
   GNEISS_RETURN_IF_ERROR(out.status());
   std::string bytes = out.TakeString();
   StoreBigEndian(bytes.data(), static_cast<std::int32_t>(bytes.size() - sizeof(std::int32_t)));
-  return SendRaw(AsBytes(bytes));
+  return bytes;
+}
+
+Result<wire::Reader> BlockingClient::ReceiveBody(std::int16_t api_key, wire::Form form) {
+  GNEISS_ASSIGN_OR_RETURN(SharedBytes frame, ReceiveFrame());
+  wire::Reader in(std::move(frame));
+  last_correlation_id_ = in.ReadInt32();
+  if (protocol::ResponseHeaderVersionOf(api_key, form) == protocol::ResponseHeaderVersion::kV1)
+    in.SkipTags();
+  return in;
+}
+
+Status BlockingClient::CheckCorrelationId(std::int32_t expected) const {
+  if (last_correlation_id_ == expected) return {};
+  return Fail(Errc::kMalformed, "a response has the wrong correlation id");
 }
 
 Status BlockingClient::AwaitSocket(short events, Deadline deadline) const {
@@ -189,7 +202,7 @@ Status BlockingClient::SendRaw(std::span<const std::byte> bytes) {
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
       GNEISS_RETURN_IF_ERROR(AwaitSocket(POLLOUT, deadline));
     } else if (errno == EPIPE || errno == ECONNRESET) {
-      return Fail(Errc::kShuttingDown, "the peer closed the connection");
+      return Fail(Errc::kShuttingDown, "the peer closed the connection", ECONNRESET);
     } else if (errno != EINTR) {
       return Failed("send");
     }
@@ -203,7 +216,7 @@ Result<std::size_t> BlockingClient::ReceiveSome(std::span<std::byte> into, Deadl
         channel_ ? channel_->Receive(into) : ::recv(fd_, into.data(), into.size(), 0);
     if (received > 0) return static_cast<std::size_t>(received);
     if (received == 0 || errno == ECONNRESET) {
-      return Fail(Errc::kShuttingDown, "the peer closed the connection");
+      return Fail(Errc::kShuttingDown, "the peer closed the connection", ECONNRESET);
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) {
       GNEISS_RETURN_IF_ERROR(AwaitSocket(POLLIN, deadline));

@@ -19,6 +19,7 @@
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
 #include "server/base/host_port.h"
+#include "server/net/client/channel.h"
 
 namespace gneiss::server {
 
@@ -37,9 +38,8 @@ struct RemoteOptions {
 };
 inline constexpr std::int32_t kRemoteResponseBytesMax = 256 << 20;
 
-// BlockingClient speaks Kafka's protocol over one connection, without an event loop: for peers,
-// `gneiss health`, the tools and tests. secure_client.h adds TLS and SASL to it, and api_versions.h
-// chooses the version of a request.
+// BlockingClient is the socket below a PeerConnection: frames and timeouts. Only the handshake
+// (secure_client.h) and tests, which choose versions or send invalid bytes, make calls with it.
 // Errors: kTimedOut when the deadline passes, kShuttingDown when the peer has closed.
 // Threads: one at a time.
 class BlockingClient {
@@ -72,29 +72,32 @@ class BlockingClient {
   template <class Request, class Response>
   Result<Response> Call(const Request& request, std::int16_t version) {
     GNEISS_RETURN_IF_ERROR(Send(request, version));
-    return Receive<Response>(version);
+    GNEISS_ASSIGN_OR_RETURN(Response response, Receive<Response>(version));
+    GNEISS_RETURN_IF_ERROR(CheckCorrelationId(sent_correlation_id_));
+    return response;
   }
 
   // The halves of Call, for pipelining: answers come in the order of the requests.
   template <class Request>
   Status Send(const Request& request, std::int16_t version) {
-    wire::Writer out;
-    BeginRequest(out, Request::kApiKey, version, version >= Request::kFirstFlexible);
-    GNEISS_RETURN_IF_ERROR(request.Encode(out, version));
-    return SendRequest(out);
+    GNEISS_ASSIGN_OR_RETURN(const std::string frame,
+                            Encode(client::Outgoing::Of(request, version), version));
+    return SendRaw(AsBytes(frame));
   }
   template <class Response>
   Result<Response> Receive(std::int16_t version) {
-    const protocol::ResponseHeaderVersion header = protocol::ResponseHeaderVersionOf(
-        Response::kApiKey, wire::FormOf(version, Response::kFirstFlexible));
-    GNEISS_ASSIGN_OR_RETURN(SharedBytes frame, ReceiveFrame());
-    wire::Reader in(std::move(frame));
-    last_correlation_id_ = in.ReadInt32();
-    if (header == protocol::ResponseHeaderVersion::kV1) in.SkipTags();
+    GNEISS_ASSIGN_OR_RETURN(
+        wire::Reader in,
+        ReceiveBody(Response::kApiKey, wire::FormOf(version, Response::kFirstFlexible)));
     GNEISS_ASSIGN_OR_RETURN(Response response, Response::Decode(in, version));
     if (in.remaining() != 0) return Fail(Errc::kMalformed, "bytes are left after the response");
     return response;
   }
+
+  // The whole frame, with the next correlation id.
+  Result<std::string> Encode(const client::Outgoing& request, std::int16_t version);
+  Result<wire::Reader> ReceiveBody(std::int16_t api_key, wire::Form form);
+  Status CheckCorrelationId(std::int32_t expected) const;  // of the last response
 
   Status SendRaw(std::span<const std::byte> bytes);
   Result<SharedBytes> ReceiveFrame();  // without its size prefix
@@ -102,10 +105,11 @@ class BlockingClient {
   Status WaitUntilClosed();
 
   std::int32_t last_correlation_id() const { return last_correlation_id_; }
-  std::int32_t last_sent_correlation_id() const { return next_correlation_id_ - 1; }
+  std::int32_t last_sent_correlation_id() const { return sent_correlation_id_; }
   // Whether input is waiting that polling the socket does not show.
   bool HasBufferedInput() const { return channel_ && channel_->HasBufferedInput(); }
   int fd() const { return fd_; }
+  const RemoteOptions* remote() const { return remote_; }
   std::optional<HostPort> PeerAddress() const;  // numeric; none if the connection was reset
 
  private:
@@ -113,8 +117,6 @@ class BlockingClient {
       : fd_(fd), remote_(remote), timeout_(timeout) {}
 
   Status AwaitSocket(short events, std::chrono::steady_clock::time_point deadline) const;
-  void BeginRequest(wire::Writer& out, std::int16_t api_key, std::int16_t version, bool flexible);
-  Status SendRequest(wire::Writer& out);  // fills in the size prefix
   // At least one byte.
   Result<std::size_t> ReceiveSome(std::span<std::byte> into,
                                   std::chrono::steady_clock::time_point deadline);
@@ -125,7 +127,7 @@ class BlockingClient {
   std::unique_ptr<Channel> channel_;  // none: the socket itself
   std::chrono::milliseconds timeout_;
   std::string client_id_ = "gneiss";
-  std::int32_t next_correlation_id_ = 1;
+  std::int32_t sent_correlation_id_ = 0;
   std::int32_t last_correlation_id_ = 0;
 };
 

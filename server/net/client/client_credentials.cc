@@ -69,16 +69,16 @@ Result<ClientModules> FindClientModules(const ClientProperties& properties) {
 }
 
 Result<SaslLogin> ReadBearerCredentials(const ClientProperties& properties,
-                                        const HttpRetrieverFactory& http) {
+                                        const LoginWarning& warn) {
   if (LowerCase(ClientProperty(properties, "enable.sasl.oauthbearer.unsecure.jwt")) == "true") {
     return OAuthBearerLogin(
         properties, OptionsOfLibrdkafkaJwt(ClientProperty(properties, "sasl.oauthbearer.config")),
-        http);
+        warn);
   }
   GNEISS_ASSIGN_OR_RETURN(const ClientModules modules, FindClientModules(properties));
   for (const JaasEntry& entry : modules.entries) {
     if (entry.module.ends_with("OAuthBearerLoginModule"))
-      return OAuthBearerLogin(properties, entry.options, http);
+      return OAuthBearerLogin(properties, entry.options, warn);
   }
   return InvalidCredentials(modules.source, "OAUTHBEARER needs OAuthBearerLoginModule");
 }
@@ -86,9 +86,9 @@ Result<SaslLogin> ReadBearerCredentials(const ClientProperties& properties,
 }  // namespace
 
 Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties,
-                                        const HttpRetrieverFactory& http) {
+                                        const LoginWarning& warn) {
   const std::string mechanism = ClientProperty(properties, "sasl.mechanism", "GSSAPI");
-  if (mechanism == "OAUTHBEARER") return ReadBearerCredentials(properties, http);
+  if (mechanism == "OAUTHBEARER") return ReadBearerCredentials(properties, warn);
   if (mechanism != "PLAIN" && !ScramHashOf(mechanism)) {
     return InvalidCredentials("sasl.mechanism=" + Quotable(mechanism),
                               "it must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");

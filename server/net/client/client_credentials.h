@@ -12,6 +12,6 @@ namespace gneiss::server {
 // else from librdkafka's settings, such as sasl.username. Errors: as in client_properties.h.
 // Threads: any.
 Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties,
-                                        const HttpRetrieverFactory& http);
+                                        const LoginWarning& warn = nullptr);
 
 }  // namespace gneiss::server

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/client/interrupter.h"
 
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include <sys/socket.h>
+#include "protocol/base/worker.h"
 
 namespace gneiss::server {
 
@@ -29,16 +28,14 @@ void Interrupter::SetSocket(int fd) {
 
 Status Interrupter::Run(std::function<void()> call, std::chrono::milliseconds timeout) {
   const auto is_done = std::make_shared<bool>(false);
-  try {
-    std::thread([state = state_, is_done, owned = std::move(call)] {
-      owned();
-      const MutexLock lock(state->mutex);
-      *is_done = true;
-      state->changed.NotifyAll();
-    }).detach();
-  } catch (const std::system_error& error) {
-    return Fail(Errc::kResourceExhausted, error.what());
-  }
+  // Never destroyed: the process does not wait for an abandoned call when it exits.
+  static Worker& worker = *new Worker("client-lookup", {.threads_max = 64, .queued_max = 64});
+  GNEISS_RETURN_IF_ERROR(worker.Post([state = state_, is_done, owned = std::move(call)] {
+    owned();
+    const MutexLock lock(state->mutex);
+    *is_done = true;
+    state->changed.NotifyAll();
+  }));
   const MutexLock lock(state_->mutex);
   while (!*is_done) {
     if (state_->is_interrupted) return Fail(Errc::kShuttingDown, "interrupted");

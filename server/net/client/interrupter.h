@@ -19,7 +19,7 @@ class Interrupter {
 
   // The socket that Interrupt shuts down. Set it to -1 before it is closed.
   void SetSocket(int fd);
-  // Runs a call that cannot be cancelled on a thread of its own, and abandons it after `timeout` or
+  // Runs a call that cannot be cancelled on another thread, and abandons it after `timeout` or
   // an interruption. REQUIRES: `call` owns all that it touches.
   Status Run(std::function<void()> call, std::chrono::milliseconds timeout);
 

@@ -72,8 +72,8 @@ Result<std::string> TokenOfFile(const std::string& path) {
   return std::string(TrimWhitespace(*token));
 }
 
-Result<TokenRetriever> RetrieverFor(const std::string& url, const ClientProperties& options,
-                                    const HttpRetrieverFactory& http) {
+Result<TokenRetriever> RetrieverFor(const std::string& url, const ClientProperties& properties,
+                                    const ClientProperties& options, const LoginWarning& warn) {
   constexpr std::string_view kFileScheme = "file:";
   if (url.empty()) return TokenRetriever([options] { return UnsecuredJwt(options); });
   const std::string property = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
@@ -81,7 +81,7 @@ Result<TokenRetriever> RetrieverFor(const std::string& url, const ClientProperti
   if (!allowed.empty() && std::ranges::count(SplitList(allowed), url) == 0) {
     return Fail(Errc::kInvalidArgument, "the URL is not in -D" + property);
   }
-  if (!url.starts_with(kFileScheme)) return http(options);
+  if (!url.starts_with(kFileScheme)) return MakeHttpTokenRetriever(properties, options, warn);
   return TokenRetriever([path = url.substr(kFileScheme.size())] { return TokenOfFile(path); });
 }
 
@@ -99,21 +99,25 @@ Result<std::string> BearerMessage(const TokenRetriever& retrieve,
 }  // namespace
 
 Result<SaslLogin> OAuthBearerLogin(const ClientProperties& properties,
-                                   const ClientProperties& options,
-                                   const HttpRetrieverFactory& http) {
+                                   const ClientProperties& options, const LoginWarning& warn) {
   const std::string key = "sasl.oauthbearer.token.endpoint.url";
   const std::string url = ClientProperty(properties, key);
-  const auto invalid = [&](const Error& error) {
+  const auto invalid = [key, url](const Error& error) {
     return Fail(Errc::kInvalidArgument,
                 (url.empty() ? "" : key + "=" + Quotable(url) + ": ") + error.detail);
   };
-  const Result<TokenRetriever> retriever = RetrieverFor(url, options, http);
+  const Result<TokenRetriever> retriever = RetrieverFor(url, properties, options, warn);
   if (!retriever) return invalid(retriever.error());
-  if (const Result<std::string> first = (*retriever)(); !first) return invalid(first.error());
+  const TokenRetriever retrieve = [invalid, get = *retriever]() -> Result<std::string> {
+    Result<std::string> token = get();
+    if (!token) return invalid(token.error());
+    return token;
+  };
+  if (!url.starts_with("http")) GNEISS_RETURN_IF_ERROR(retrieve());
   SaslLogin login;
   login.mechanism = "OAUTHBEARER";
   login.bearer_message = std::bind_front(
-      BearerMessage, *retriever,
+      BearerMessage, retrieve,
       OptionsWithPrefix(options, url.empty() ? "unsecuredLoginExtension_" : "extension_"));
   return login;
 }

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "protocol/base/text.h"
 #include "protocol/error_codes.h"
 #include "server/base/software_name.h"
 #include "server/base/version.h"
@@ -15,14 +16,22 @@
 namespace gneiss::server {
 namespace {
 
-// Every node of a cluster that has a KRaft quorum serves it.
-constexpr std::int16_t kApiVersionsVersion = 3;
-constexpr std::int16_t kRemoteApiVersionsVersion = 2;
 constexpr std::int16_t kApiVersionsWithIdentity = 5;
 // So long a call waits before it is asked whether it is in vain, and between two times.
 constexpr std::chrono::milliseconds kDoubtAfter{1000};
 constexpr std::chrono::milliseconds kDoubtInterval{100};
 constexpr std::chrono::milliseconds kQuickConnectMax{150};
+
+// CREATE_TOPICS for a CreateTopicsRequest, which is what Java calls the API.
+std::string KeyName(std::string_view request) {
+  request.remove_suffix(std::string_view("Request").size());
+  std::string name;
+  for (const char c : request) {
+    if (c >= 'A' && c <= 'Z' && !name.empty()) name += '_';
+    name += c;
+  }
+  return UpperCase(name);
+}
 
 }  // namespace
 
@@ -33,20 +42,26 @@ Result<std::unique_ptr<PeerConnection>> PeerConnection::Open(const HostPort& add
   GNEISS_ASSIGN_OR_RETURN(
       BlockingClient client,
       BlockingClient::Connect(target.host, target.port, connect_max, options.remote));
+  return Handshake(std::move(client), address, options);
+}
+
+Result<std::unique_ptr<PeerConnection>> PeerConnection::Handshake(BlockingClient client,
+                                                                  const HostPort& address,
+                                                                  const PeerOptions& options) {
   client.set_timeout(options.timeout);
   client.set_client_id(options.client_id);
-  std::chrono::milliseconds renew_after{0};
-  if (options.secure.begin) {
-    GNEISS_ASSIGN_OR_RETURN(renew_after, options.secure.begin(client, address.host));
-  }
   std::unique_ptr<PeerConnection> connection(new PeerConnection(std::move(client), options));
-  connection->NoteLogin(renew_after);
+  if (options.secure.begin) {
+    GNEISS_RETURN_IF_ERROR(
+        connection->LogIn([&] { return options.secure.begin(connection->client_, address.host); }));
+  }
   protocol::ApiVersionsRequest request;
   request.client_software_name = kSoftwareName;
   request.client_software_version = kVersion;
-  const auto version = options.remote != nullptr ? kRemoteApiVersionsVersion : kApiVersionsVersion;
+  connection->versions_.api_keys = {
+      {protocol::ApiVersionsRequest::kApiKey, 0, options.handshake_version}};
   GNEISS_ASSIGN_OR_RETURN(connection->versions_,
-                          connection->Exchange<protocol::ApiVersionsResponse>(request, version));
+                          connection->Call<protocol::ApiVersionsResponse>(request));
   auto error = protocol::ErrorCodeFromWire(connection->versions_.error_code);
   if (!options.cluster_id.empty() && options.node_id >= BrokerId(0) &&
       connection->VersionOf<protocol::ApiVersionsRequest>().value_or(0) >=
@@ -69,22 +84,60 @@ Result<std::unique_ptr<PeerConnection>> PeerConnection::Open(const HostPort& add
   return connection;
 }
 
-Result<std::int16_t> PeerConnection::ChooseVersion(std::int16_t api_key, std::string_view name,
-                                                   std::int16_t min, std::int16_t max) const {
-  const auto version = LatestUsableVersion(versions_.api_keys, api_key, min, max);
+// In the words of Java's client, which the tools print.
+Result<std::int16_t> PeerConnection::ChooseVersion(const client::Api& api) const {
+  const auto version =
+      LatestUsableVersion(versions_.api_keys, api.key, api.version_min, api.version_max);
   if (version) return *version;
-  return Fail(Errc::kUnsupportedVersion,
-              "the node supports no usable version of " + std::string(name));
+  std::string refusal = "The node does not support " + KeyName(api.request_name);
+  if (const auto* const served = FindSupportedApi(versions_.api_keys, api.key)) {
+    const auto range = [](std::int16_t first, std::int16_t last) {
+      return "[" + std::to_string(first) + "," + std::to_string(last) + "].";
+    };
+    refusal += " with version in range " + range(api.version_min, api.version_max) +
+               " The supported range is " + range(served->min_version, served->max_version);
+  }
+  return Fail(Errc::kUnsupportedVersion, std::move(refusal));
 }
 
-void PeerConnection::NoteLogin(std::chrono::milliseconds renew_after) {
-  renew_at_ = renew_after.count() > 0 ? Clock::System().Now() + renew_after : TimePoint::max();
+Status PeerConnection::LogIn(const std::function<Result<std::chrono::milliseconds>()>& exchange) {
+  const TimePoint begin = Clock::System().Now();
+  GNEISS_ASSIGN_OR_RETURN(const std::chrono::milliseconds renew_after, exchange());
+  renew_at_ = renew_after.count() > 0 ? begin + renew_after : TimePoint::max();
+  return {};
 }
 
 Status PeerConnection::RenewLogin() {
-  if (!is_login_due()) return {};
-  GNEISS_ASSIGN_OR_RETURN(const std::chrono::milliseconds renew_after, renew_login_(client_));
-  NoteLogin(renew_after);
+  if (status_ && in_flight_.empty() && is_login_due())
+    status_ = LogIn([this] { return renew_login_(client_); });
+  return status_;
+}
+
+Status PeerConnection::SendRequest(const client::Outgoing& request) {
+  GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, ChooseVersion(request.api));
+  const bool is_handshake = request.api.key == protocol::ApiVersionsRequest::kApiKey;
+  GNEISS_RETURN_IF_ERROR(is_handshake ? status_ : RenewLogin());
+  GNEISS_ASSIGN_OR_RETURN(const std::string frame, client_.Encode(request, version));
+  if (request.has_response)
+    in_flight_.push_back({request.api, version, client_.last_sent_correlation_id()});
+  status_ = client_.SendRaw(AsBytes(frame));
+  return status_;
+}
+
+Status PeerConnection::ReceiveResponse(const client::Decoder& decode) {
+  if (status_) status_ = ReadResponse(decode);
+  return status_;
+}
+
+Status PeerConnection::ReadResponse(const client::Decoder& decode) {
+  if (in_flight_.empty()) return Fail(Errc::kInvalidArgument, "no response is expected");
+  const auto [api, version, correlation_id] = in_flight_.front();
+  in_flight_.pop_front();
+  if (is_in_vain_ && !HasBufferedInput()) GNEISS_RETURN_IF_ERROR(AwaitAnswer());
+  GNEISS_ASSIGN_OR_RETURN(wire::Reader body,
+                          client_.ReceiveBody(api.key, wire::FormOf(version, api.first_flexible)));
+  GNEISS_RETURN_IF_ERROR(client_.CheckCorrelationId(correlation_id));
+  GNEISS_RETURN_IF_ERROR(decode(body, version));
   return {};
 }
 

@@ -12,12 +12,14 @@
 #include <utility>
 #include <vector>
 
+#include <deque>
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 #include "protocol/messages/api_versions.h"
 #include "server/base/host_port.h"
 #include "server/net/client/blocking_client.h"
+#include "server/net/client/channel.h"
 
 namespace gneiss::server {
 
@@ -44,41 +46,46 @@ struct PeerOptions {
   // For a node that has probably died: its last numeric address, which is given only a moment to
   // accept. A dead container refuses nothing, and its name may take seconds not to resolve.
   std::optional<HostPort> quick_connect_to{};
-  // Set for a broker of another cluster, which may be as old as Kafka 2.1.
+  // Set for a broker of another cluster.
   const RemoteOptions* remote = nullptr;
+  // Of the ApiVersions request. Every node with a KRaft quorum serves 3, and every broker 0.
+  std::int16_t handshake_version = 3;
 };
 
-// PeerConnection is a connection to another node of the cluster: one call at a time, each in the
-// highest version that both sides know. A login that is to end is renewed before the next call.
+// PeerConnection is the connection of every Kafka client here: of brokers, controllers, upstream
+// and the tools. It negotiates versions, checks correlation ids, and re-authenticates (KIP-368).
 //
-// Those who use it have threads of their own that do nothing else, so calls block.
 // Errors: kUnsupportedVersion when the other side does not serve a call, kTimedOut when one is in
-// vain, else those of BlockingClient; after any of these the connection is of no more use.
+// vain, else those of BlockingClient. Once sending or receiving has failed, every later call fails.
 // Threads: one at a time, but for Interrupt.
-class PeerConnection {
+class PeerConnection final : public client::PipelinedChannel {
  public:
   static Result<std::unique_ptr<PeerConnection>> Open(const HostPort& address,
                                                       const PeerOptions& options);
+  // The second half of Open, on a connected socket.
+  static Result<std::unique_ptr<PeerConnection>> Handshake(BlockingClient client,
+                                                           const HostPort& address,
+                                                           const PeerOptions& options);
 
+  Result<std::int16_t> ChooseVersion(const client::Api& api) const;
   template <class Request>
-  Result<std::int16_t> VersionOf(std::int16_t version_max = Request::kMaxVersion) const {
-    return ChooseVersion(Request::kApiKey, Request::kName, Request::kMinVersion, version_max);
+  Result<std::int16_t> VersionOf(std::int16_t version_max = client::kAnyVersion) const {
+    return ChooseVersion(client::Api::Of<Request>(version_max));
   }
 
-  template <class Response, class Request>
-  Result<Response> Call(const Request& request, std::int16_t version_max = Request::kMaxVersion) {
-    GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, VersionOf<Request>(version_max));
-    GNEISS_RETURN_IF_ERROR(RenewLogin());
-    return Exchange<Response>(request, version);
-  }
-
-  // For pipelining. RenewLogin does nothing unless it is due, and then no request may be in flight.
-  BlockingClient& client() { return client_; }
-  bool is_login_due() const { return Clock::System().Now() >= renew_at_; }
+  Status SendRequest(const client::Outgoing& request) override;
+  Status ReceiveResponse(const client::Decoder& decode) override;
+  std::size_t in_flight() const { return in_flight_.size(); }
+  bool has_failed() const { return !status_; }
+  // Whether to receive all responses before the next Send, which then re-authenticates.
+  bool must_drain() const { return !in_flight_.empty() && is_login_due(); }
+  // Does that now, if it is due and no request is in flight.
   Status RenewLogin();
+  bool HasBufferedInput() const { return client_.HasBufferedInput(); }
 
   // How long each following call waits for progress.
   void set_timeout(std::chrono::milliseconds timeout) { client_.set_timeout(timeout); }
+  std::chrono::milliseconds timeout() const { return client_.timeout(); }
 
   // Whether the other side has closed it meanwhile, as servers do with idle connections: a call
   // would be lost. Between calls only.
@@ -95,27 +102,29 @@ class PeerConnection {
   const protocol::ApiVersionsResponse& versions() const { return versions_; }
 
  private:
+  struct InFlight {
+    client::Api api;
+    std::int16_t version;
+    std::int32_t correlation_id;
+  };
+
   PeerConnection(BlockingClient client, const PeerOptions& options)
       : client_(std::move(client)),
         renew_login_(options.secure.renew_login),
         is_in_vain_(options.is_in_vain) {}
 
-  template <class Response, class Request>
-  Result<Response> Exchange(const Request& request, std::int16_t version) {
-    GNEISS_RETURN_IF_ERROR(client_.Send(request, version));
-    if (is_in_vain_) GNEISS_RETURN_IF_ERROR(AwaitAnswer());
-    return client_.Receive<Response>(version);
-  }
+  bool is_login_due() const { return Clock::System().Now() >= renew_at_; }
+  Status LogIn(const std::function<Result<std::chrono::milliseconds>()>& exchange);
+  Status ReadResponse(const client::Decoder& decode);
   Status AwaitAnswer() const;  // its first bytes
-  Result<std::int16_t> ChooseVersion(std::int16_t api_key, std::string_view name, std::int16_t min,
-                                     std::int16_t max) const;
-  void NoteLogin(std::chrono::milliseconds renew_after);
 
   BlockingClient client_;
   const std::function<Result<std::chrono::milliseconds>(BlockingClient&)> renew_login_;
   const std::function<bool()> is_in_vain_;
   TimePoint renew_at_ = TimePoint::max();
   protocol::ApiVersionsResponse versions_;
+  std::deque<InFlight> in_flight_;
+  Status status_;
 };
 
 }  // namespace gneiss::server

@@ -8,12 +8,9 @@
 
 #include <glog/logging.h>
 
-#include "protocol/base/mutex.h"
-#include "protocol/messages/sasl_authenticate.h"
 #include "server/config/listener_settings.h"
-#include "server/net/client/api_versions.h"
 #include "server/net/client/client_credentials.h"
-#include "server/net/client/secure_client.h"
+#include "server/net/client/credential_source.h"
 #include "server/security/sasl_settings.h"
 #include "server/security/tls_context.h"
 #include "server/security/watched_files.h"
@@ -21,88 +18,23 @@
 namespace gneiss::server {
 namespace {
 
-using RenewAfter = std::chrono::milliseconds;  // 0: never
-
-constexpr std::int16_t kSaslWithLifetime = 1;  // of SaslAuthenticate; since Kafka 2.2
-
-struct CredentialSource {
-  std::string name;  // for the log
-  SecurityProtocol protocol;
-  std::function<Result<ClientTls>()> read_tls;
-  std::function<Result<SaslLogin>()> read_login;
-  bool negotiates_sasl_version = false;
-};
-
-Result<std::int16_t> NegotiateSaslVersion(BlockingClient& client) {
-  GNEISS_ASSIGN_OR_RETURN(
-      const auto response,
-      (client.Call<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>({}, 0)));
-  return LatestUsableVersion(response.api_keys, protocol::SaslAuthenticateRequest::kApiKey, 0,
-                             kSaslWithLifetime)
-      .value_or(0);
-}
-
-// PeerEntrance gets connections past a listener. Settings are read anew each time, since files may
-// have been renewed. Threads: any.
-class PeerEntrance {
- public:
-  explicit PeerEntrance(CredentialSource source) : source_(std::move(source)) {}
-
-  // Whether the settings can work.
-  Status Check() const {
-    if (UsesTls(source_.protocol)) GNEISS_RETURN_IF_ERROR(OrLast(source_.read_tls(), last_tls_));
-    if (UsesSasl(source_.protocol))
-      GNEISS_RETURN_IF_ERROR(OrLast(source_.read_login(), last_login_));
-    return {};
+Result<SaslLogin> ReadPeerBearerLogin(const ListenerSettings& settings) {
+  constexpr char kMechanism[] = "OAUTHBEARER";
+  constexpr char kUrlKey[] = "sasl.oauthbearer.token.endpoint.url";
+  ClientProperties properties{{"sasl.mechanism", kMechanism},
+                              {"sasl.jaas.config", "OAuthBearerLoginModule required;"}};
+  for (const char* const key :
+       {kUrlKey, "sasl.jaas.config", "sasl.oauthbearer.scope",
+        "sasl.oauthbearer.client.credentials.client.id",
+        "sasl.oauthbearer.client.credentials.client.secret", "sasl.login.connect.timeout.ms",
+        "sasl.login.read.timeout.ms", "sasl.login.refresh.window.factor",
+        "sasl.login.retry.backoff.ms", "sasl.login.retry.backoff.max.ms"}) {
+    if (const auto value = settings.FindFor(kMechanism, key)) properties[key] = *value;
   }
-
-  Result<RenewAfter> Begin(BlockingClient& client, const std::string& host) const {
-    if (UsesTls(source_.protocol)) {
-      GNEISS_ASSIGN_OR_RETURN(const ClientTls tls, OrLast(source_.read_tls(), last_tls_));
-      GNEISS_RETURN_IF_ERROR(BeginTls(client, tls.context, host, tls.host_check));
-    }
-    if (!UsesSasl(source_.protocol)) return RenewAfter(0);
-    if (!source_.negotiates_sasl_version) return LogInTo(client);
-    GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, NegotiateSaslVersion(client));
-    return LogInTo(client, version);
-  }
-
-  Result<RenewAfter> LogInTo(BlockingClient& client,
-                             std::int16_t version = kSaslWithLifetime) const {
-    GNEISS_ASSIGN_OR_RETURN(const SaslLogin login, OrLast(source_.read_login(), last_login_));
-    GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, login, version));
-    if (answer.code == protocol::ErrorCode::kNone) return ReauthenticationDelay(answer.lifetime);
-    return Fail(Errc::kInvalidArgument,
-                "cannot authenticate as " + login.user + " with " + login.mechanism + ": " +
-                    answer.message.value_or(std::string(ToString(answer.code))));
-  }
-
- private:
-  // A key and its certificate do not match while their two files are being replaced.
-  template <class T>
-  Result<T> OrLast(Result<T> read, std::optional<T>& last) const {
-    const MutexLock lock(mutex_);
-    if (read) last = *read;
-    if (read || !last) return read;
-    LOG_EVERY_T(WARNING, 10) << "connecting with the old credentials " << source_.name << ": "
-                             << read.error().detail;
-    return *last;
-  }
-
-  const CredentialSource source_;
-  mutable Mutex mutex_;  // for the two below, which only OrLast touches
-  mutable std::optional<ClientTls> last_tls_;
-  mutable std::optional<SaslLogin> last_login_;
-};
-
-Result<SecureConnection> SecureConnectionOf(CredentialSource source) {
-  if (source.protocol == SecurityProtocol::kPlaintext) return SecureConnection();
-  const auto entrance = std::make_shared<const PeerEntrance>(std::move(source));
-  GNEISS_RETURN_IF_ERROR(entrance->Check());
-  return SecureConnection{
-      .begin = [entrance](BlockingClient& client,
-                          const std::string& host) { return entrance->Begin(client, host); },
-      .renew_login = [entrance](BlockingClient& client) { return entrance->LogInTo(client); }};
+  if (properties.contains(kUrlKey)) return ReadClientCredentials(properties);
+  return Fail(
+      Errc::kInvalidArgument,
+      settings.OwnName(kUrlKey) + ": this broker needs it to authenticate with OAUTHBEARER");
 }
 
 }  // namespace
@@ -118,8 +50,10 @@ Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
   };
   const auto read_login = [listener, settings] {
     WatchedFiles files;
-    return ReadSaslLogin(ListenerSettings(settings(), listener.name), listener.name,
-                         listener.mechanism_key, files);
+    const ConfigMap all = settings();
+    const ListenerSettings own(all, listener.name);
+    if (own.Text(listener.mechanism_key) == "OAUTHBEARER") return ReadPeerBearerLogin(own);
+    return ReadSaslLogin(own, listener.name, listener.mechanism_key, files);
   };
   return SecureConnectionOf({"listener=" + listener.name, listener.protocol, read_tls, read_login});
 }
@@ -131,7 +65,7 @@ Result<SecureConnection> ReadRemoteSecurity(const std::string& name,
       {.name = "cluster=" + name,
        .protocol = security,
        .read_tls = [properties] { return ReadClientTls(properties); },
-       .read_login = [properties] { return ReadClientCredentials(properties, {}); },
+       .read_login = [properties] { return ReadClientCredentials(properties); },
        .negotiates_sasl_version = true});
 }
 

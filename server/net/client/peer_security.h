@@ -33,7 +33,7 @@ Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
                                           const std::function<ConfigMap()>& settings);
 
 // The same for the brokers of another cluster, from a Kafka client's settings. `name` is for the
-// log. REQUIRES: the mechanism is not OAUTHBEARER.
+// log.
 Result<SecureConnection> ReadRemoteSecurity(const std::string& name,
                                             const ClientProperties& properties);
 

@@ -15,10 +15,14 @@
 #include <gtest/gtest.h>
 
 #include "protocol/messages/metadata.h"
+#include "protocol/messages/sasl_authenticate.h"
+#include "protocol/messages/sasl_handshake.h"
 #include "server/config/listener_settings.h"
+#include "server/net/client/interrupter.h"
 #include "server/security/scram.h"
 #include "server/security/static_settings.h"
 #include "server/testing/certificates.h"
+#include "server/testing/fake_node.h"
 #include "server/testing/in_process_broker.h"
 
 namespace gneiss::server {
@@ -114,6 +118,36 @@ TEST_F(PeerSecurityTest, BrokersLogInByPasswords) {
           << protocol << " " << mechanism;
     }
   }
+}
+
+TEST_F(PeerSecurityTest, BrokersAndUpstreamAuthenticateWithTheCurrentToken) {
+  testing::FakeNode node;
+  node.On<protocol::SaslHandshakeRequest, protocol::SaslHandshakeResponse>(
+      [](const auto&, std::int16_t) { return protocol::SaslHandshakeResponse(); });
+  node.On<protocol::SaslAuthenticateRequest, protocol::SaslAuthenticateResponse>(
+      [](const auto& request, std::int16_t) {
+        protocol::SaslAuthenticateResponse response;
+        if (!request.auth_bytes.text().contains("auth=Bearer valid"))
+          response.error_code = ToWire(protocol::ErrorCode::kSaslAuthenticationFailed);
+        return response;
+      });
+  const std::string key = "sasl.oauthbearer.token.endpoint.url";
+  const std::string url = "file:" + Write("token", "valid");
+  EXPECT_THAT(SpeakTo(node.port(), "SASL_PLAINTEXT", {{kMechanism, "OAUTHBEARER"}}),
+              HasSubstr(key));
+  EXPECT_TRUE(ConnectTo(node.port(), "SASL_PLAINTEXT", {{kMechanism, "OAUTHBEARER"}, {key, url}}));
+
+  const ClientProperties upstream{{"security.protocol", "SASL_PLAINTEXT"},
+                                  {"sasl.mechanism", "OAUTHBEARER"},
+                                  {"sasl.jaas.config", "OAuthBearerLoginModule required;"},
+                                  {key, url}};
+  Interrupter interrupter;
+  ByteCounts bytes;
+  const RemoteOptions remote{interrupter, bytes};
+  const PeerOptions options{.secure = ReadRemoteSecurity("", upstream).value(), .remote = &remote};
+  EXPECT_TRUE(PeerConnection::Open(node.address(), options));
+  Write("token", "expired");
+  EXPECT_FALSE(PeerConnection::Open(node.address(), options));
 }
 
 TEST_F(PeerSecurityTest, ScramIterationsOutOfBoundsGetNoProof) {

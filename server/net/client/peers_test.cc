@@ -237,7 +237,7 @@ TEST(PeerConnectionTest, AnApiThatTheOtherSideLacksIsAnErrorOfTheCall) {
   const auto answer =
       (*connection)->Call<AllocateProducerIdsResponse>(AllocateProducerIdsRequest());
   EXPECT_EQ(answer.error().code, Errc::kUnsupportedVersion);
-  EXPECT_THAT(answer.error().detail, HasSubstr("AllocateProducerIds"));
+  EXPECT_THAT(answer.error().detail, HasSubstr("ALLOCATE_PRODUCER_IDS"));
 }
 
 TEST(PeerConnectionTest, ALoginThatEndsIsRenewedBeforeTheNextCall) {

@@ -19,6 +19,7 @@
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
 #include "server/base/text.h"
+#include "server/net/client/interrupter.h"
 #include "server/security/hashes.h"
 #include "server/security/scram.h"
 #include "server/security/tls_setup.h"
@@ -53,7 +54,7 @@ class TlsChannel final : public BlockingClient::Channel {
   ssize_t Receive(std::span<std::byte> into) override {
     return Outcome(SSL_read(connection_.get(), into.data(), Bounded(into.size())));
   }
-  bool HasBufferedInput() const override { return server::HasBufferedInput(*connection_); }
+  bool HasBufferedInput() const override { return SSL_pending(connection_.get()) > 0; }
 
  private:
   static int Bounded(std::size_t size) {
@@ -109,7 +110,8 @@ Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
     if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) {
       const bool is_refused = error == SSL_ERROR_SSL && ERR_GET_REASON(ERR_peek_error()) !=
                                                             SSL_R_UNEXPECTED_EOF_WHILE_READING;
-      return Fail(is_refused ? Errc::kMalformed : Errc::kShuttingDown, WhyNoTls(connection));
+      return Fail(is_refused ? Errc::kMalformed : Errc::kShuttingDown, WhyNoTls(connection),
+                  is_refused ? EPROTO : ECONNRESET);
     }
     pollfd ready{fd, static_cast<short>(error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT), 0};
     const auto left =
@@ -193,10 +195,19 @@ Result<LoginAnswer> SayScram(BlockingClient& client, std::int16_t version, const
   return Told(last);
 }
 
+// A token endpoint may be slow, and a connection to another cluster must not delay a shutdown.
+Result<std::string> AwaitBearerMessage(const BlockingClient& client, const SaslLogin& login) {
+  if (client.remote() == nullptr) return login.bearer_message();
+  const auto message = std::make_shared<Result<std::string>>();
+  GNEISS_RETURN_IF_ERROR(client.remote()->interrupter.Run(
+      [message, login] { *message = login.bearer_message(); }, client.timeout()));
+  return *message;
+}
+
 // RFC 7628. The server reports an invalid token as a challenge, which the client acknowledges.
 Result<LoginAnswer> SendBearerToken(BlockingClient& client, std::int16_t version,
                                     const SaslLogin& login) {
-  const Result<std::string> message = login.bearer_message();
+  const Result<std::string> message = AwaitBearerMessage(client, login);
   if (!message) return Denied(message.error().detail);
   GNEISS_ASSIGN_OR_RETURN(const SaslAnswer response, Say(client, version, *message));
   if (response.error_code != 0 || response.auth_bytes.text().empty()) return Told(response);
@@ -207,14 +218,15 @@ Result<LoginAnswer> SendBearerToken(BlockingClient& client, std::int16_t version
 
 }  // namespace
 
+bool IsTlsRefusal(const Error& error) { return error.os_error == EPROTO; }
 bool IsTlsAlert(const Error& error) { return error.os_error == kTlsAlertErrno; }
 
 std::chrono::milliseconds ReauthenticationDelay(std::chrono::milliseconds lifetime) {
   return std::clamp<std::chrono::milliseconds>(lifetime - lifetime / 10, {}, std::chrono::days(1));
 }
 
-Result<const ssl_st*> BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
-                               const std::string& host, HostCheck check) {
+Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
+                const std::string& host, HostCheck check) {
   SslPointer connection(SSL_new(context.get()), &SSL_free);
   if (connection == nullptr || SSL_set_fd(connection.get(), client.fd()) != 1) {
     return Fail(Errc::kInternal, "cannot initialize TLS");
@@ -224,12 +236,9 @@ Result<const ssl_st*> BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_s
   SSL_set_mode(connection.get(),
                SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   GNEISS_RETURN_IF_ERROR(Shake(connection.get(), client.fd(), client.timeout()));
-  const SSL* const session = connection.get();
   client.set_channel(std::make_unique<TlsChannel>(std::move(context), std::move(connection)));
-  return session;
+  return {};
 }
-
-bool HasBufferedInput(const ssl_st& session) { return SSL_pending(&session) > 0; }
 
 Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login, std::int16_t version) {
   const SaslHandshakeRequest request{login.mechanism};

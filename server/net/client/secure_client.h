@@ -13,7 +13,6 @@
 #include "server/security/sasl_login.h"
 
 struct ssl_ctx_st;
-struct ssl_st;
 
 namespace gneiss::server {
 
@@ -24,16 +23,15 @@ namespace gneiss::server {
 enum class HostCheck : std::uint8_t { kYes, kNo };
 
 // Goes on by TLS. Errors: kMalformed when the two do not come to terms, with the reason; else those
-// of BlockingClient. The client owns the returned session.
-Result<const ssl_st*> BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
-                               const std::string& host, HostCheck check);
-
-// Whether decrypted bytes are waiting, which polling the socket does not show.
-bool HasBufferedInput(const ssl_st& session);
+// of BlockingClient.
+Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
+                const std::string& host, HostCheck check);
 
 // Whether a call failed with a TLS alert. In TLS 1.3, that is how the first call learns that the
 // client certificate was refused.
 bool IsTlsAlert(const Error& error);
+// Whether BeginTls failed because the two sides did not come to terms.
+bool IsTlsRefusal(const Error& error);
 
 // What the server says of a login.
 struct LoginAnswer {

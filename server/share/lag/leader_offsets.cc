@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "engine/api/partition_log.h"
-#include "protocol/messages/list_offsets.h"
 #include "server/base/error_mapping.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/client/calls/list_offsets.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -41,8 +41,6 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
 
  private:
   using Indexes = std::map<TopicPartition, std::vector<std::size_t>>;  // into results_
-  using Response = protocol::ListOffsetsResponse;
-  static constexpr std::int32_t kConsumerReplicaId = -1;
 
   LeaderOffset ReadOrDefer(const LeaderOffsetQuery& query) {
     const auto index = static_cast<std::size_t>(query.partition.value());
@@ -57,33 +55,23 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
   }
 
   void AskLeader(BrokerId leader, TimestampMs timestamp, const Indexes& indexes) {
-    protocol::ListOffsetsRequest request;
-    request.replica_id = kConsumerReplicaId;
-    for (const auto& [tp, unused] : indexes) {
-      if (request.topics.empty() || request.topics.back().name != tp.topic) {
-        request.topics.emplace_back().name = tp.topic;
-      }
-      auto& partition = request.topics.back().partitions.emplace_back();
-      partition.partition_index = tp.partition.value();
-      partition.timestamp = timestamp;
-    }
-    auto done = [self = shared_from_this(), &indexes](const Result<Response>& response) {
-      if (response.has_value()) self->OnOffsets(indexes, *response);
-      self->FinishOne();
-    };
-    sources_.peers->Send<Response>(leader, std::move(request), std::move(done));
+    client::ListOffsets call;
+    for (const auto& [tp, unused] : indexes) call.partitions.push_back({tp, timestamp});
+    sources_.peers->Send(leader, std::move(call),
+                         [self = shared_from_this(), &indexes](const auto& reply) {
+                           if (reply) self->OnOffsets(indexes, *reply);
+                           self->FinishOne();
+                         });
   }
 
-  void OnOffsets(const Indexes& indexes, const Response& response) {
-    for (const auto& topic : response.topics) {
-      for (const auto& partition : topic.partitions) {
-        const auto asked = indexes.find({topic.name, PartitionId(partition.partition_index)});
-        if (asked == indexes.end()) continue;
-        LeaderOffset result = partition.offset;
-        if (partition.error_code != 0)
-          result = std::unexpected(protocol::ErrorCodeFromWire(partition.error_code));
-        for (const std::size_t i : asked->second) results_[i] = result;
-      }
+  void OnOffsets(const Indexes& indexes, const client::ListOffsets::Reply& reply) {
+    auto listed = reply.begin();
+    for (const auto& [tp, positions] : indexes) {
+      const ErrorCode error = protocol::ErrorCodeFromWire(listed->error_code);
+      for (const std::size_t i : positions)
+        results_[i] =
+            error == ErrorCode::kNone ? LeaderOffset(listed->offset) : std::unexpected(error);
+      ++listed;
     }
   }
 

@@ -187,7 +187,7 @@ class ClassicMember final : public GroupMember {
     const std::uint64_t request = ++state.metadata_requests;
     state.wake_workers.NotifyAll();
     // No update comes once the consumer is closing, and its leaving starts another rebalance.
-    while (!state.closing && state.metadata->request < request)
+    while (!state.is_closing() && state.metadata->request < request)
       state.wake_workers.Wait(state.mutex);
     for (const std::string& topic : state.group_topics)
       assigned_counts_[topic] = CountOf(*state.metadata, topic);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "protocol/base/big_endian.h"
-#include "protocol/records/control_record.h"
 #include "server/tools/consumer/legacy_message.h"
 #include "server/tools/failure.h"
 
@@ -88,30 +87,14 @@ Result<std::optional<records::RecordBatchView>> FetchReader::NextBatch() {
 
 Status FetchReader::Open(const records::RecordBatchView& batch) {
   if (options_.check_crcs) GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
-  GNEISS_ASSIGN_OR_RETURN(const bool skipped, IsSkipped(batch));
-  if (skipped) {
-    AdvancePast(batch.header(), position_);
+  const records::BatchHeader& header = batch.header();
+  if (fetch_.aborted.IsAborted(header) || header.is_control() || header.record_count == 0) {
+    AdvancePast(header, position_);
     return {};
   }
   GNEISS_ASSIGN_OR_RETURN(batch_, records::RecordIterator::Open(batch));
   in_batch_ = true;
   return {};
-}
-
-Result<bool> FetchReader::IsSkipped(const records::RecordBatchView& batch) {
-  const records::BatchHeader& header = batch.header();
-  auto& pending = fetch_.aborted_transactions;
-  while (!pending.empty() && pending.begin()->first <= header.last_offset().value()) {
-    aborted_producers_.insert(pending.extract(pending.begin()).mapped());
-  }
-  const bool aborted = aborted_producers_.contains(header.producer_id.value());
-  if (aborted && header.is_control()) {
-    GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
-    if (marker && marker->type == records::ControlType::kAbort) {
-      aborted_producers_.erase(header.producer_id.value());
-    }
-  }
-  return header.is_control() || header.record_count == 0 || (aborted && header.is_transactional());
 }
 
 }  // namespace gneiss::tools::consumer

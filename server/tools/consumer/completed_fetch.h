@@ -2,14 +2,13 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
-#include <set>
 #include <span>
 #include <vector>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/shared_bytes.h"
+#include "protocol/records/aborted_filter.h"
 #include "protocol/records/record_iterator.h"
 #include "server/tools/consumer/partition_set.h"
 
@@ -37,7 +36,7 @@ struct CompletedFetch {
   std::int32_t node = -1;
   Position start{};
   SharedBytes batches{};
-  std::multimap<std::int64_t, std::int64_t> aborted_transactions{};  // first offset -> producer id
+  records::AbortedFilter aborted{};
 };
 
 // The position after the last whole batch.
@@ -69,7 +68,6 @@ class FetchReader {
   Status ReadInto(std::vector<ConsumerRecord>& out);
   Result<std::optional<records::RecordBatchView>> NextBatch();
   Status Open(const records::RecordBatchView& batch);
-  Result<bool> IsSkipped(const records::RecordBatchView& batch);
 
   CompletedFetch fetch_;
   Options options_;
@@ -79,7 +77,6 @@ class FetchReader {
   Position position_;
   std::optional<records::RecordIterator> batch_;  // owns the records if they were compressed
   bool in_batch_ = false;                         // batch_ may have more records
-  std::set<std::int64_t> aborted_producers_;
   Status status_;
 };
 

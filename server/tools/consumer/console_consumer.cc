@@ -71,8 +71,8 @@ Settings ConsumerSettings(const Options& options) {
 std::int64_t FirstOffset(const Options& options) {
   const std::string text =
       options.Get("offset", options.Has("from-beginning") ? "earliest" : "latest");
-  if (LowerCase(text) == "earliest") return consumer::kEarliestOffset;
-  if (LowerCase(text) == "latest") return consumer::kLatestOffset;
+  if (LowerCase(text) == "earliest") return client::kEarliest;
+  if (LowerCase(text) == "latest") return client::kLatest;
   const std::optional<std::int64_t> offset = ParseLong(text);
   if (!offset || *offset < 0) {
     options.Refuse(

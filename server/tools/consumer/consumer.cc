@@ -61,7 +61,7 @@ Consumer::~Consumer() {
       steady_clock::now() + std::min(kCloseTimeout, state.request_timeout);
   {
     const MutexLock lock(state.mutex);
-    state.closing = true;
+    state.workers.RequestStop();
     state.wake_workers.NotifyAll();
     while (state.in_group && steady_clock::now() < end)
       state.wake_application.WaitFor(state.mutex, end - steady_clock::now());

@@ -13,7 +13,7 @@ namespace gneiss::tools::consumer {
 
 // Consumer is the Kafka consumer of the tools, configured like Java's. Without a group.id it reads
 // all partitions of its subscription. Only acknowledged records are committed.
-// Threads: one. Its workers are detached, so the process has to end with ExitProcess.
+// Threads: one. Its workers are not joined, so the process has to end with ExitProcess.
 class Consumer final : public RecordSource {
  public:
   // Throws Failure for invalid settings.

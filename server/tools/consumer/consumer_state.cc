@@ -2,7 +2,6 @@
 #include "server/tools/consumer/consumer_state.h"
 
 #include <algorithm>
-#include <thread>
 
 namespace gneiss::tools::consumer {
 namespace {
@@ -38,7 +37,7 @@ ConsumerState::ConsumerState(const ClientConfig& client_config, Subscription wha
                                                        config.Millis("retry.backoff.max.ms")))) {}
 
 void ConsumerState::Spawn(std::function<void(ConsumerState&)> work) {
-  std::thread([self = shared_from_this(), run = std::move(work)] {
+  workers.Start([self = shared_from_this(), run = std::move(work)] {
     try {
       run(*self);
     } catch (const Failure& thrown) {
@@ -46,25 +45,12 @@ void ConsumerState::Spawn(std::function<void(ConsumerState&)> work) {
     } catch (const std::exception& thrown) {
       ReportFailure(*self, Failure("org.apache.kafka.common.KafkaException", thrown.what()));
     }
-  }).detach();
+  });
 }
 
 void ConsumerState::Warn(std::string message) {
   const MutexLock lock(mutex);
   if (warnings.size() < kQueuedWarningsMax) warnings.push_back(std::move(message));
-}
-
-bool ConsumerState::Sleep(milliseconds time) {
-  const steady_clock::time_point end = steady_clock::now() + time;
-  const MutexLock lock(mutex);
-  while (!closing && steady_clock::now() < end)
-    wake_workers.WaitFor(mutex, end - steady_clock::now());
-  return !closing;
-}
-
-bool ConsumerState::IsClosing() {
-  const MutexLock lock(mutex);
-  return closing;
 }
 
 std::shared_ptr<const ClusterMetadata> ConsumerState::Metadata() {

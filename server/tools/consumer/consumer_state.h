@@ -13,7 +13,10 @@
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/uuid.h"
-#include "server/tools/broker_connection.h"
+#include "protocol/base/worker.h"
+#include "server/net/client/calls/list_offsets.h"
+#include "server/net/client/metadata_cache.h"
+#include "server/tools/connector.h"
 #include "server/tools/consumer/completed_fetch.h"
 #include "server/tools/consumer/partition_set.h"
 #include "server/tools/java_pattern.h"
@@ -23,26 +26,17 @@ namespace gneiss::tools::consumer {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-// The special timestamps of ListOffsets.
-inline constexpr std::int64_t kLatestOffset = -1;
-inline constexpr std::int64_t kEarliestOffset = -2;
-
 struct Subscription {
   std::string topic{};
   std::optional<std::string> pattern{};     // instead of the topic
   std::optional<std::int32_t> partition{};  // only this one of the topic,
-  std::int64_t offset = kLatestOffset;      // from here
-};
-
-struct PartitionLeader {
-  std::int32_t node = -1;
-  std::int32_t epoch = -1;
+  std::int64_t offset = client::kLatest;    // from here
 };
 
 struct ClusterMetadata {
   std::uint64_t request = 0;  // the last RequestMetadata that it answers; 0: not loaded yet
   std::map<std::int32_t, ServerAddress> brokers;
-  std::map<TopicPartition, PartitionLeader> leaders;
+  std::map<TopicPartition, client::Leader> leaders;
   std::map<Uuid, std::string> topic_names;
   PartitionCounts partition_counts;
   std::vector<std::string> subscribed;  // sorted
@@ -82,13 +76,11 @@ struct ConsumerMetrics {
 struct ConsumerState : std::enable_shared_from_this<ConsumerState> {
   ConsumerState(const ClientConfig& client_config, Subscription what);
 
-  // Runs `work` on a detached thread. What it throws is rethrown by Consumer::Poll.
+  // Runs `work` on a thread of `workers`. What it throws is rethrown by Consumer::Poll.
   void Spawn(std::function<void(ConsumerState&)> work);
   // Logged by Consumer::Poll, since the standard streams are not synchronized.
   void Warn(std::string message) EXCLUDES(mutex);
-  // Returns false, at once, when the consumer is closing.
-  bool Sleep(milliseconds time) EXCLUDES(mutex);
-  bool IsClosing() EXCLUDES(mutex);
+  bool is_closing() const { return workers.is_stopping(); }  // set under the mutex
   std::shared_ptr<const ClusterMetadata> Metadata() EXCLUDES(mutex);
   PartitionSet Assignment() EXCLUDES(mutex);
   std::uint64_t RequestMetadata() EXCLUDES(mutex);
@@ -125,7 +117,8 @@ struct ConsumerState : std::enable_shared_from_this<ConsumerState> {
   std::optional<Failure> failure GUARDED_BY(mutex);
   ConsumerMetrics metrics GUARDED_BY(mutex);
   bool in_group GUARDED_BY(mutex) = false;
-  bool closing GUARDED_BY(mutex) = false;
+  // Never destroyed: closing does not wait for a long poll, or for a broker that is down.
+  Worker& workers = *new Worker("consumer", {.threads_max = SIZE_MAX});
 };
 
 Failure TopicAuthorizationFailure(const std::string& topic);

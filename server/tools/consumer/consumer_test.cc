@@ -5,6 +5,7 @@
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/control_record.h"
+#include "server/net/client/calls/fetch.h"
 #include "server/tools/consumer/date_format.h"
 #include "server/tools/consumer/deserializer.h"
 #include "server/tools/consumer/embedded_protocol.h"
@@ -48,8 +49,10 @@ TEST(FetchReaderTest, SkipsAnAbortedTransactionButNotTheProducersNext) {
   marker[7] = 3;  // the base offset
   const std::string bytes =
       BatchOf(0, "ab", transaction) + BatchOf(2, "c") + marker + BatchOf(4, "d", transaction);
-  FetchReader reader({.batches = SharedBytes::Own(bytes), .aborted_transactions = {{0, 7}}},
-                     {.records_max = 9});
+  const std::vector<protocol::FetchResponse::AbortedTransaction> aborted{{7, 0}};
+  FetchReader reader(
+      {.batches = SharedBytes::Own(bytes), .aborted = records::AbortedFilter(aborted)},
+      {.records_max = 9});
   EXPECT_EQ(ReadValues(reader), "cd");
 }
 

@@ -11,27 +11,19 @@ namespace gneiss::tools::consumer {
 
 // CoordinatorClient sends requests to the group coordinator, and finds it again after an error.
 // Returned errors are retriable; others are thrown as Failure. Threads: one.
-class CoordinatorClient {
+class CoordinatorClient final : public client::Channel {
  public:
   explicit CoordinatorClient(ConsumerState& state) : state_(state), any_broker_(state.connector) {}
 
-  Result<BrokerConnection*> Connect();
-
-  template <class Response, class Request>
-  Result<Response> Call(const Request& request, std::int16_t version_max = Request::kMaxVersion) {
-    GNEISS_RETURN_IF_ERROR(Connect());
-    return DisconnectOnError(connection_->Call<Response>(request, version_max));
-  }
-
+  Status Connect();
+  Status Exchange(const client::Outgoing& request, const client::Decoder& decode) override;
   // For a request that waits for other members. It is abandoned when the consumer closes.
   template <class Response, class Request>
   Result<Response> CallAndWait(const Request& request) {
     GNEISS_RETURN_IF_ERROR(Connect());
-    const std::int16_t version = connection_->VersionOf<Request>();
-    GNEISS_RETURN_IF_ERROR(DisconnectOnError(connection_->ReauthenticateIfDue()));
-    GNEISS_RETURN_IF_ERROR(DisconnectOnError(connection_->client().Send(request, version)));
+    GNEISS_RETURN_IF_ERROR(DisconnectOnError(connection_->Send(request)));
     GNEISS_RETURN_IF_ERROR(DisconnectOnError(AwaitResponse()));
-    return DisconnectOnError(connection_->client().Receive<Response>(version));
+    return DisconnectOnError(connection_->Receive<Response>());
   }
 
   // Handles the error codes that mean the same in every response.
@@ -40,14 +32,16 @@ class CoordinatorClient {
  private:
   template <class T>
   Result<T> DisconnectOnError(Result<T> result) {
-    if (!result) connection_.reset();
+    if (result) return result;
+    connection_.reset();
+    ThrowIfUnsupported(result.error());
     return result;
   }
   Status AwaitResponse();
 
   ConsumerState& state_;
   MetadataClient any_broker_;
-  std::optional<BrokerConnection> connection_;
+  ConnectionPtr connection_;
   bool warned_ = false;
 };
 

@@ -120,17 +120,17 @@ class SeedExport {
 
   // Returns the next offset.
   std::int64_t WriteFetch(const TopicPartition& partition, std::int64_t from, std::int64_t end) {
-    FetchedBatches fetched =
-        FetchBatches(cluster_, partition, from, FetchIsolation::kReadCommitted);
-    if (fetched.batches.size() == 0) {
+    client::FetchedBatches fetched =
+        FetchBatches(cluster_, partition, from, server::kReadCommitted);
+    if (fetched.bytes.size() == 0) {
       std::cerr << "Warning: " << partition.ToString() << " is exported up to offset " << from
                 << ", where an open transaction begins.\n";
       return end;
     }
     consumer::FetchReader reader({.partition = {partition.topic, PartitionId(partition.partition)},
                                   .start = {.offset = from},
-                                  .batches = std::move(fetched.batches),
-                                  .aborted_transactions = std::move(fetched.aborted_transactions)},
+                                  .batches = std::move(fetched.bytes),
+                                  .aborted = std::move(fetched.aborted)},
                                  {});
     for (auto read = reader.Read(); !read.empty(); read = reader.Read()) {
       for (const consumer::ConsumerRecord& record : read) {

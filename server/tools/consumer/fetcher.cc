@@ -4,20 +4,15 @@
 #include <algorithm>
 
 #include "protocol/base/topic_entry.h"
-#include "protocol/messages/fetch.h"
-#include "protocol/messages/list_offsets.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
+#include "server/net/client/calls/fetch.h"
 
 namespace gneiss::tools::consumer {
 namespace {
 
 using protocol::ErrorCode;
-using protocol::FetchRequest;
-using protocol::FetchResponse;
-using protocol::ListOffsetsRequest;
 using protocol::OffsetForLeaderEpochRequest;
 
-constexpr std::int16_t kLastFetchWithTopicNames = 12;
 constexpr std::int16_t kFirstEpochLookupForConsumers = 3;
 
 // A copy of a partition's state for one round of requests.
@@ -45,6 +40,7 @@ class Fetcher {
     while (AwaitTasks()) {
       const Status status = RunTasks();
       if (!status) {
+        ThrowIfUnsupported(status.error());
         if (reachable) state_.Warn("Node " + std::to_string(node_) + ": " + status.error().detail);
         connection_.reset();
         for (auto& [partition, task] : tasks_) BackOff(task);
@@ -59,7 +55,7 @@ class Fetcher {
   bool AwaitTasks() {
     tasks_.clear();
     const MutexLock lock(state_.mutex);
-    while (!state_.closing) {
+    while (!state_.is_closing()) {
       if (std::ranges::find(state_.fetches, node_, &CompletedFetch::node) == state_.fetches.end())
         CollectTasks();
       if (!tasks_.empty()) return true;
@@ -79,11 +75,11 @@ class Fetcher {
       const auto leader = metadata.leaders.find(partition);
       if (leader == metadata.leaders.end()) continue;
       FetchTask task{assigned.fetch, assigned.assignment_id, assigned.revision,
-                     leader->second.epoch};
+                     leader->second.epoch.value()};
       if (task.NeedsValidation() || now >= task.read_replica_expires ||
           !metadata.brokers.contains(task.read_replica))
         task.read_replica = -1;
-      if ((task.read_replica >= 0 ? task.read_replica : leader->second.node) == node_) {
+      if ((task.read_replica >= 0 ? task.read_replica : leader->second.id.value()) == node_) {
         tasks_.emplace(partition, std::move(task));
       }
     }
@@ -93,8 +89,7 @@ class Fetcher {
     if (!connection_) {
       GNEISS_ASSIGN_OR_RETURN(connection_,
                               state_.connector.Connect(address_.first, address_.second));
-      connection_->client().set_timeout(state_.request_timeout +
-                                        state_.config.Millis("fetch.max.wait.ms"));
+      connection_->set_timeout(state_.request_timeout + state_.config.Millis("fetch.max.wait.ms"));
     }
     GNEISS_RETURN_IF_ERROR(ValidatePositions());
     GNEISS_RETURN_IF_ERROR(ResetPositions());
@@ -176,42 +171,37 @@ class Fetcher {
           "Undefined offset with no reset policy for partitions: [" + partition.ToString() + "]");
     }
     const std::optional<milliseconds> duration = ResetDurationOf(reset_policy_);
-    if (!duration) return reset_policy_ == "earliest" ? kEarliestOffset : kLatestOffset;
+    if (!duration) return reset_policy_ == "earliest" ? client::kEarliest : client::kLatest;
     const auto now = std::chrono::floor<milliseconds>(std::chrono::system_clock::now());
     return std::max(now.time_since_epoch() - *duration, milliseconds(0)).count();
   }
 
   Status ResetPositions() {
-    ListOffsetsRequest request;
-    request.replica_id = -1;
-    request.isolation_level = isolation_level_;
+    client::ListOffsets request{.isolation_level = isolation_level_};
     request.timeout_ms = static_cast<std::int32_t>(state_.request_timeout.count());
     for (auto& [partition, task] : tasks_) {
       if (task.position) continue;
       if (!task.reset_to) task.reset_to = ResetTimestamp(partition);
-      EntryFor(request.topics, partition.topic)
-          .partitions.push_back({partition.partition.value(), task.leader_epoch, *task.reset_to});
+      request.partitions.push_back({partition, *task.reset_to, LeaderEpoch(task.leader_epoch)});
     }
-    if (request.topics.empty()) return {};
-    GNEISS_ASSIGN_OR_RETURN(const auto response,
-                            connection_->Call<protocol::ListOffsetsResponse>(request));
-    for (const auto& topic : response.topics) {
-      for (const auto& listed : topic.partitions) {
-        const TopicPartition partition{topic.name, PartitionId(listed.partition_index)};
-        FetchTask* task = Accept(partition, listed.error_code);
-        // Without a record after the timestamp, the lookup is repeated until there is one.
-        if (task != nullptr && listed.offset >= 0) Seek(partition, *task, {listed.offset, -1});
-      }
+    if (request.partitions.empty()) return {};
+    GNEISS_ASSIGN_OR_RETURN(const auto reply, connection_->Call(request));
+    auto asked = request.partitions.begin();
+    for (const auto& listed : reply) {
+      const TopicPartition& partition = (asked++)->tp;
+      FetchTask* task = Accept(partition, listed.error_code);
+      // Without a record after the timestamp, the lookup is repeated until there is one.
+      if (task != nullptr && listed.offset >= 0) Seek(partition, *task, {listed.offset, -1});
     }
     return {};
   }
 
   Status ValidatePositions() {
-    const bool supported =
-        server::LatestUsableVersion(connection_->versions(), OffsetForLeaderEpochRequest::kApiKey,
-                                    kFirstEpochLookupForConsumers,
-                                    OffsetForLeaderEpochRequest::kMaxVersion)
-            .has_value();
+    const bool supported = server::LatestUsableVersion(connection_->versions().api_keys,
+                                                       OffsetForLeaderEpochRequest::kApiKey,
+                                                       kFirstEpochLookupForConsumers,
+                                                       OffsetForLeaderEpochRequest::kMaxVersion)
+                               .has_value();
     OffsetForLeaderEpochRequest request;
     request.replica_id = -1;
     for (auto& [partition, task] : tasks_) {
@@ -251,49 +241,41 @@ class Fetcher {
     Seek(partition, task, end);
   }
 
-  FetchRequest MakeFetchRequest() const {
-    FetchRequest request;
-    request.max_wait_ms = state_.config.Int("fetch.max.wait.ms");
-    request.min_bytes = state_.config.Int("fetch.min.bytes");
-    request.max_bytes = state_.config.Int("fetch.max.bytes");
-    request.isolation_level = isolation_level_;
-    request.rack_id = state_.config.String("client.rack");
-    const std::int32_t partition_bytes = state_.config.Int("max.partition.fetch.bytes");
+  client::Fetch MakeFetchRequest() const {
+    client::Fetch request{.isolation_level = isolation_level_,
+                          .partition_bytes_max = state_.config.Int("max.partition.fetch.bytes"),
+                          .bytes_max = state_.config.Int("fetch.max.bytes"),
+                          .bytes_min = state_.config.Int("fetch.min.bytes"),
+                          .wait_ms = state_.config.Int("fetch.max.wait.ms"),
+                          .rack = state_.config.String("client.rack")};
     // The broker fills a response in request order. Rotating it lets no partition starve.
     auto next = tasks_.upper_bound(first_served_);
     for (std::size_t i = 0; i < tasks_.size(); ++i, ++next) {
       if (next == tasks_.end()) next = tasks_.begin();
       const auto& [partition, task] = *next;
       if (!task.position || task.NeedsValidation()) continue;
-      auto& entry = EntryFor(request.topics, partition.topic, &FetchRequest::FetchTopic::topic)
-                        .partitions.emplace_back();
-      entry.partition = partition.partition.value();
-      entry.current_leader_epoch = task.leader_epoch;
-      entry.fetch_offset = task.position->offset;
-      entry.partition_max_bytes = partition_bytes;
+      request.partitions.push_back(
+          {partition, Offset(task.position->offset), LeaderEpoch(task.leader_epoch)});
     }
     return request;
   }
 
   Status Fetch() {
-    const FetchRequest request = MakeFetchRequest();
-    if (request.topics.empty()) {
-      state_.Sleep(state_.retry_backoff);
+    const client::Fetch request = MakeFetchRequest();
+    if (request.partitions.empty()) {
+      state_.workers.Sleep(state_.retry_backoff);
       return {};
     }
-    GNEISS_ASSIGN_OR_RETURN(const auto response,
-                            connection_->Call<FetchResponse>(request, kLastFetchWithTopicNames));
-    if (response.error_code != 0)
-      return Fail(Errc::kNotLeader, Failure::Of(response.error_code).message());
+    GNEISS_ASSIGN_OR_RETURN(const auto reply, connection_->Call(request));
     bool served = false;
-    for (const auto& topic : response.responses) {
-      for (const auto& data : topic.partitions) {
-        const TopicPartition partition{topic.topic, PartitionId(data.partition_index)};
-        FetchTask* task = Accept(partition, data.error_code);
-        if (task == nullptr || !task->position || task->result) continue;
-        OnFetched(partition, *task, data);
-        if (task->result && !std::exchange(served, true)) first_served_ = partition;
-      }
+    auto asked = request.partitions.begin();
+    for (const auto& data : reply.partitions) {
+      const TopicPartition& partition = (asked++)->tp;
+      if (data.error_code == client::kNotInResponse && reply.throttle_time_ms > 0) continue;
+      FetchTask* task = Accept(partition, data.error_code);
+      if (task == nullptr) continue;
+      OnFetched(partition, *task, data);
+      if (task->result && !std::exchange(served, true)) first_served_ = partition;
     }
     const MutexLock lock(state_.mutex);
     ++state_.metrics.fetches;
@@ -301,7 +283,7 @@ class Fetcher {
   }
 
   void OnFetched(const TopicPartition& partition, FetchTask& task,
-                 const FetchResponse::PartitionData& data) {
+                 const client::Fetch::Fetched& data) {
     if (data.preferred_read_replica >= 0) {
       task.read_replica = data.preferred_read_replica;
       task.read_replica_expires =
@@ -309,14 +291,11 @@ class Fetcher {
           std::max(state_.config.Millis("metadata.max.age.ms"), state_.request_timeout);
       if (!state_.Metadata()->brokers.contains(task.read_replica)) BackOff(task);
     }
-    if (!data.records || data.records->empty()) return;
-    task.result = CompletedFetch{partition, task.assignment_id, node_, *task.position,
-                                 data.records->Contiguous()};
-    if (isolation_level_ != 0 && data.aborted_transactions) {
-      for (const auto& aborted : *data.aborted_transactions) {
-        task.result->aborted_transactions.emplace(aborted.first_offset, aborted.producer_id);
-      }
-    }
+    auto [bytes, aborted] = client::BatchesOf(data);
+    if (bytes.empty()) return;
+    task.result =
+        CompletedFetch{partition, task.assignment_id, node_, *task.position, std::move(bytes)};
+    if (isolation_level_ != 0) task.result->aborted = std::move(aborted);
     task.position = EndOf(*task.result);
   }
 
@@ -326,7 +305,7 @@ class Fetcher {
   const std::int8_t isolation_level_ =
       state_.config.String("isolation.level") == "read_committed" ? 1 : 0;
   ServerAddress address_;
-  std::optional<BrokerConnection> connection_;
+  ConnectionPtr connection_;
   std::map<TopicPartition, FetchTask> tasks_;
   TopicPartition first_served_{};  // in the last response that had records
 };

@@ -3,23 +3,22 @@
 
 #include <thread>
 
-#include "protocol/base/topic_entry.h"
-#include "protocol/messages/offset_commit.h"
-#include "protocol/messages/offset_fetch.h"
+#include "server/net/client/calls/offset_commit.h"
+#include "server/net/client/calls/offset_fetch.h"
 
 namespace gneiss::tools::consumer {
 
 void GroupMember::Run() {
   constexpr milliseconds kStepInterval{25};
   try {
-    while (state.Sleep(Step() ? kStepInterval : state.retry_backoff)) {
+    while (state.workers.Sleep(Step() ? kStepInterval : state.retry_backoff)) {
     }
   } catch (const Failure& failure) {
     // What the application is printing now still has to be committed.
     const MutexLock lock(state.mutex);
     if (!state.failure) state.failure = failure;
     state.wake_application.NotifyAll();
-    while (!state.closing) state.wake_workers.Wait(state.mutex);
+    while (!state.is_closing()) state.wake_workers.Wait(state.mutex);
   }
   Close();
 }
@@ -106,69 +105,51 @@ void GroupMember::LosePartitions() {
 }
 
 Status GroupMember::FetchCommittedOffsets() {
-  using Request = protocol::OffsetFetchRequest;
-  constexpr std::int16_t kVersion = 7;  // the last for one group, and the first with require_stable
-  Request request;
-  request.group_id = *state.group_id;
-  auto& topics = request.topics.emplace();
+  client::OffsetFetch call{.group = *state.group_id, .require_stable = true};
+  auto& wanted = call.partitions.emplace();
   {
     const MutexLock lock(state.mutex);
     for (const auto& [partition, assigned] : state.partitions) {
-      if (assigned.initialized) continue;
-      EntryFor(topics, partition.topic).partition_indexes.push_back(partition.partition.value());
+      if (!assigned.initialized) wanted.push_back({partition});
     }
   }
-  if (topics.empty()) return {};
-  GNEISS_ASSIGN_OR_RETURN(const BrokerConnection* connection, coordinator.Connect());
-  request.require_stable = connection->VersionOf<Request>() >= kVersion;
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          coordinator.Call<protocol::OffsetFetchResponse>(request, kVersion));
+  if (wanted.empty()) return {};
+  GNEISS_ASSIGN_OR_RETURN(const auto response, coordinator.Call(call));
   GNEISS_RETURN_IF_ERROR(coordinator.CheckError(response.error_code));
   const MutexLock lock(state.mutex);
   state.wake_workers.NotifyAll();
-  for (const auto& topic : response.topics) {
-    for (const auto& fetched : topic.partitions) {
-      GNEISS_RETURN_IF_ERROR(coordinator.CheckError(fetched.error_code));
-      const auto found = state.partitions.find({topic.name, PartitionId(fetched.partition_index)});
-      if (found == state.partitions.end()) continue;
-      AssignedPartition& assigned = found->second;
-      if (std::exchange(assigned.initialized, true) || fetched.committed_offset < 0) continue;
-      assigned.committed = Position{fetched.committed_offset, fetched.committed_leader_epoch};
-      assigned.fetch.position = assigned.consumed = assigned.committed;
-    }
+  for (const auto& fetched : response.partitions) {
+    GNEISS_RETURN_IF_ERROR(coordinator.CheckError(fetched.error_code));
+    const auto found = state.partitions.find(fetched.tp);
+    if (found == state.partitions.end()) continue;
+    AssignedPartition& assigned = found->second;
+    if (std::exchange(assigned.initialized, true) || fetched.offset.value() < 0) continue;
+    assigned.committed = Position{fetched.offset.value(), fetched.leader_epoch.value()};
+    assigned.fetch.position = assigned.consumed = assigned.committed;
   }
   return {};
 }
 
 Status GroupMember::Commit() {
-  using Request = protocol::OffsetCommitRequest;
-  constexpr std::int16_t kLastVersionWithTopicNames = 9;
   if (!state.auto_commit) return {};
-  Request request;
-  request.group_id = *state.group_id;
-  request.generation_id_or_member_epoch = epoch;
-  request.member_id = member_id;
-  request.group_instance_id = instance_id;
+  client::OffsetCommit call{*state.group_id, {}, member_id, epoch, instance_id};
   std::map<TopicPartition, Position> sent;
   {
     const MutexLock lock(state.mutex);
     for (const auto& [partition, assigned] : state.partitions) {
       if (!assigned.consumed) continue;
       const Position& position = sent[partition] = *assigned.consumed;
-      EntryFor(request.topics, partition.topic)
-          .partitions.push_back(
-              {partition.partition.value(), position.offset, position.leader_epoch, ""});
+      call.partitions.push_back(
+          {partition, Offset(position.offset), LeaderEpoch(position.leader_epoch)});
     }
   }
   if (sent.empty()) return {};
-  GNEISS_ASSIGN_OR_RETURN(const auto response, coordinator.Call<protocol::OffsetCommitResponse>(
-                                                   request, kLastVersionWithTopicNames));
-  for (const auto& topic : response.topics) {
-    for (const auto& result : topic.partitions) {
-      const TopicPartition partition{topic.name, PartitionId(result.partition_index)};
-      GNEISS_RETURN_IF_ERROR(CheckCommit(partition, result.error_code));
-      if (result.error_code != 0) sent.erase(partition);
-    }
+  GNEISS_ASSIGN_OR_RETURN(const auto reply, coordinator.Call(call));
+  auto asked = call.partitions.begin();
+  for (const auto& result : reply) {
+    const TopicPartition& partition = (asked++)->tp;
+    GNEISS_RETURN_IF_ERROR(CheckCommit(partition, result.error_code));
+    if (result.error_code != 0) sent.erase(partition);
   }
   const MutexLock lock(state.mutex);
   ++state.metrics.commits;

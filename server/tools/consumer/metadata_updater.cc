@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/backoff.h"
 #include "server/tools/consumer/fetcher.h"
 #include "server/tools/metadata_client.h"
 
@@ -19,11 +20,11 @@ class MetadataUpdater {
   void Run() {
     const milliseconds backoff_max =
         std::max(state_.retry_backoff, state_.config.Millis("retry.backoff.max.ms"));
-    milliseconds backoff = state_.retry_backoff;
+    Backoff backoff(state_.retry_backoff, backoff_max, /*jitter=*/0.2);
     do {
-      backoff = AwaitNeed() ? state_.retry_backoff : std::min(backoff + backoff / 4, backoff_max);
+      if (AwaitNeed()) backoff.Reset();
       if (const Status updated = Update(); !updated) WarnOnce(updated.error().detail);
-    } while (state_.Sleep(backoff));
+    } while (state_.workers.Sleep(backoff.Next()));
   }
 
  private:
@@ -31,7 +32,7 @@ class MetadataUpdater {
   bool AwaitNeed() {
     const MutexLock lock(state_.mutex);
     bool waited = false;
-    while (!state_.closing && steady_clock::now() < expires_ && !IsIncomplete()) {
+    while (!state_.is_closing() && steady_clock::now() < expires_ && !IsIncomplete()) {
       state_.wake_workers.WaitFor(state_.mutex, expires_ - steady_clock::now());
       waited = true;
     }
@@ -46,7 +47,8 @@ class MetadataUpdater {
       return true;
     return std::ranges::any_of(state_.partitions, [&](const auto& entry) {
       const auto leader = metadata.leaders.find(entry.first);
-      return leader == metadata.leaders.end() || !metadata.brokers.contains(leader->second.node);
+      return leader == metadata.leaders.end() ||
+             !metadata.brokers.contains(leader->second.id.value());
     });
   }
 
@@ -69,7 +71,7 @@ class MetadataUpdater {
       topics.emplace(wanted.begin(), wanted.end());
     }
     GNEISS_ASSIGN_OR_RETURN(const MetadataResponse response,
-                            client_.Fetch(topics, may_create_, state_.request_timeout));
+                            client_.Fetch({topics, may_create_}, state_.request_timeout));
     for (const auto& broker : response.brokers) {
       const std::int32_t node = broker.node_id;
       metadata->brokers[node] = {broker.host, broker.port};
@@ -77,7 +79,7 @@ class MetadataUpdater {
         state_.Spawn([node](ConsumerState& state) { RunFetcher(state, node); });
       }
     }
-    for (const auto& topic : response.topics) AddTopic(topic, *metadata);
+    for (const auto& topic : client::ReadTopics(response)) AddTopic(*topic, *metadata);
     std::ranges::sort(metadata->subscribed);
     expires_ = steady_clock::now() + state_.config.Millis("metadata.max.age.ms");
     const MutexLock lock(state_.mutex);
@@ -87,9 +89,9 @@ class MetadataUpdater {
     return {};
   }
 
-  void AddTopic(const MetadataResponse::MetadataResponseTopic& topic, ClusterMetadata& metadata) {
-    const std::string name = topic.name.value_or("");
-    const ErrorCode error = protocol::ErrorCodeFromWire(topic.error_code);
+  void AddTopic(const client::TopicMetadata& topic, ClusterMetadata& metadata) {
+    const std::string& name = topic.name;
+    const ErrorCode error = topic.error;
     if (error == ErrorCode::kTopicAuthorizationFailed) throw TopicAuthorizationFailure(name);
     if (error == ErrorCode::kInvalidTopicException) {
       throw KafkaError("InvalidTopicException", "Invalid topics: [" + name + "]");
@@ -104,11 +106,10 @@ class MetadataUpdater {
         !(topic.is_internal && state_.config.Bool("exclude.internal.topics"))) {
       metadata.subscribed.push_back(name);
     }
-    metadata.topic_names[topic.topic_id] = name;
-    metadata.partition_counts[name] = static_cast<std::int32_t>(topic.partitions.size());
-    for (const auto& partition : topic.partitions) {
-      metadata.leaders[{name, PartitionId(partition.partition_index)}] = {partition.leader_id,
-                                                                          partition.leader_epoch};
+    metadata.topic_names[topic.id] = name;
+    metadata.partition_counts[name] = static_cast<std::int32_t>(topic.leaders.size());
+    for (std::int32_t i = 0; i < std::ssize(topic.leaders); ++i) {
+      metadata.leaders[{name, PartitionId(i)}] = topic.LeaderOf(PartitionId(i));
     }
   }
 
@@ -130,7 +131,7 @@ class MetadataUpdater {
     state_.Assign(assignment);
     // All records of a partition that was added to a topic are new.
     for (const TopicPartition& partition : added)
-      state_.partitions[partition].fetch.reset_to = kEarliestOffset;
+      state_.partitions[partition].fetch.reset_to = client::kEarliest;
   }
 
   ConsumerState& state_;

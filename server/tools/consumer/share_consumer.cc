@@ -10,7 +10,7 @@
 #include "protocol/messages/share_fetch.h"
 #include "protocol/messages/share_group_heartbeat.h"
 #include "server/base/fetch_epoch.h"
-#include "server/tools/coordinators.h"
+#include "server/tools/cluster.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools::consumer {
@@ -23,15 +23,12 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 bool IsRetriableForShare(const Failure& failure) {
-  constexpr ErrorCode kShareRetriable[] = {
-      ErrorCode::kShareSessionNotFound,     ErrorCode::kInvalidShareSessionEpoch,
-      ErrorCode::kShareSessionLimitReached, ErrorCode::kUnknownTopicOrPartition,
-      ErrorCode::kUnknownTopicId,           ErrorCode::kFencedLeaderEpoch,
-      ErrorCode::kUnknownLeaderEpoch,       ErrorCode::kKafkaStorageError,
-      ErrorCode::kOffsetNotAvailable,       ErrorCode::kUnknownServerError,
-      ErrorCode::kUnknownMemberId,          ErrorCode::kFencedMemberEpoch};
-  return failure.passes_by_itself() || failure.ShortClass() == "TimeoutException" ||
-         std::ranges::count(kShareRetriable, failure.code()) > 0;
+  using enum ErrorCode;
+  if (failure.code() == kCorruptMessage) return false;  // the same records would be fetched again
+  // The next heartbeat joins the group again.
+  return IsRetriable(failure.code()) || failure.ShortClass() == "TimeoutException" ||
+         client::IsOneOf(failure.code(),
+                         {kUnknownMemberId, kFencedMemberEpoch, kUnknownServerError});
 }
 
 // Runs `step`, and only logs its failure.
@@ -116,6 +113,7 @@ class ShareConsumer final : public RecordSource {
       Fetch(wait);
     } catch (const Failure& failure) {
       if (!IsRetriableForShare(failure)) throw;
+      cluster_.ForgetLeaders();
       heartbeat_at_ = std::min(heartbeat_at_, steady_clock::now() + 2 * wait);
       std::this_thread::sleep_for(wait);
     }
@@ -158,8 +156,8 @@ class ShareConsumer final : public RecordSource {
     request.member_id = member_id_;
     request.member_epoch = epoch;
     request.subscribed_topic_names = std::vector{topic_};
-    return cluster_.Ask<protocol::ShareGroupHeartbeatResponse>(
-        request, CoordinatorOf(cluster_, Coordinated::kGroup, group_));
+    return cluster_.Call<protocol::ShareGroupHeartbeatResponse>(request,
+                                                                cluster_.CoordinatorOf({group_}));
   }
 
   // Also refreshes the leaders.
@@ -229,7 +227,7 @@ class ShareConsumer final : public RecordSource {
     const bool all_idle = ++fetches_since_records_ > sessions_.size();
     const auto request = MakeFetch(session, all_idle ? wait : milliseconds(0));
     session.epoch = server::kInitialFetchEpoch;  // if the request fails
-    const auto response = cluster_.Ask<ShareFetchResponse>(request, node);
+    const auto response = cluster_.Call<ShareFetchResponse>(request, node);
     Check(response.error_code, response.error_message);
     session.epoch = server::NextFetchEpoch(request.share_session_epoch);
     for (const auto& topic : response.responses) {
@@ -277,7 +275,7 @@ class ShareConsumer final : public RecordSource {
     request.member_id = member_id_;
     request.share_session_epoch = epoch;
     if (!partitions.empty()) request.topics.push_back({topic_id_, partitions});
-    const auto response = cluster_.Ask<protocol::ShareAcknowledgeResponse>(request, node);
+    const auto response = cluster_.Call<protocol::ShareAcknowledgeResponse>(request, node);
     Check(response.error_code, response.error_message);
     for (const auto& topic : response.responses) {
       for (const auto& partition : topic.partitions)

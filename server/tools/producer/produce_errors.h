@@ -9,8 +9,6 @@
 
 namespace gneiss::tools::producer {
 
-bool IsRetriable(const Failure& failure);
-
 // The exception of Java's producer for a topic's error in a Metadata or Produce response.
 Failure TopicFailure(const std::string& topic, std::int16_t code,
                      const std::optional<std::string>& message);

@@ -41,18 +41,11 @@ std::optional<Failure> CheckRecordSize(const ProducerConfig& config, std::size_t
 }  // namespace
 
 Producer::Producer(const ClientConfig& config, std::string topic, Callback callback)
-    : partitioner_(config),
-      state_(config, std::move(topic), std::move(callback)),
-      metadata_thread_(&Producer::RunMetadataUpdates, this) {}
-
-Producer::~Producer() {
-  {
-    const MutexLock lock(state_.mutex);
-    state_.closing = true;
-  }
-  state_.metadata_wanted.NotifyOne();
-  metadata_thread_.join();
+    : partitioner_(config), state_(config, std::move(topic), std::move(callback)) {
+  state_.metadata_worker.Start([this] { RunMetadataUpdates(); });
 }
+
+Producer::~Producer() { state_.metadata_worker.Stop(); }
 
 void Producer::Send(records::NewRecord record) {
   const SentRecord sent{next_index_++, Now(), SizeOrNull(record.key), SizeOrNull(record.value)};
@@ -181,14 +174,14 @@ void Producer::RunMetadataUpdates() {
 
 bool Producer::AwaitUpdate(Milliseconds backoff) {
   const TimePoint since = Now();
-  const MutexLock lock(state_.mutex);
-  while (!state_.closing) {
+  for (TimePoint wake_at; state_.metadata_worker.Wait(wake_at);) {
+    const MutexLock lock(state_.mutex);
     const TimePoint now = Now();
     state_.accumulator.Expire(now);
     const bool due = state_.metadata_stale || now - since >= state_.config.metadata_max_age ||
                      state_.accumulator.HasBatchesFor(kNoLeader) || NeedsProducerId();
     if ((due && now - since >= backoff) || topic_wanted_ != topic_requested_) return true;
-    state_.metadata_wanted.WaitFor(state_.mutex, std::min(backoff, kExpiryInterval));
+    wake_at = now + std::min(backoff, kExpiryInterval);
   }
   return false;
 }
@@ -230,32 +223,31 @@ Status Producer::UpdateMetadata(MetadataClient& client) {
   if (topic_requested_) topics.push_back(state_.topic);
   GNEISS_ASSIGN_OR_RETURN(
       const auto response,
-      client.Fetch(topics, /*allow_auto_topic_creation=*/true, state_.ConnectTimeout()));
+      client.Fetch({.topics = topics, .allow_auto_topic_creation = true}, state_.ConnectTimeout()));
   const MutexLock lock(state_.mutex);
   metadata_error_.reset();
   for (const auto& broker : response.brokers) {
     if (broker.node_id >= 0) state_.brokers[broker.node_id] = {broker.host, broker.port};
   }
-  for (const auto& topic : response.topics) {
-    if (topic.name == state_.topic) UpdateLeaders(topic);
+  for (const auto& topic : client::ReadTopics(response)) {
+    if (topic->name == state_.topic) UpdateLeaders(*topic);
   }
   state_.progress.NotifyAll();
   return {};
 }
 
-void Producer::UpdateLeaders(const protocol::MetadataResponse::MetadataResponseTopic& topic) {
-  if (topic.error_code != 0) {
-    metadata_error_ = TopicFailure(state_.topic, topic.error_code, std::nullopt);
+void Producer::UpdateLeaders(const client::TopicMetadata& topic) {
+  if (topic.error != protocol::ErrorCode::kNone) {
+    metadata_error_ = TopicFailure(state_.topic, ToWire(topic.error), std::nullopt);
     state_.config.Warn("Error while fetching metadata: {" + state_.topic + "=" +
                        std::string(protocol::ToString(metadata_error_->code())) + "}");
     if (!FailsSendAtOnce(*metadata_error_)) state_.accumulator.SetLeaders({});
     return;
   }
-  std::vector<std::int32_t> leaders(topic.partitions.size(), kNoLeader);
-  for (const auto& partition : topic.partitions) {
-    const auto index = static_cast<std::size_t>(partition.partition_index);
-    const std::int32_t leader = partition.leader_id;
-    if (index >= leaders.size() || !state_.brokers.contains(leader)) continue;
+  std::vector<std::int32_t> leaders(topic.leaders.size(), kNoLeader);
+  for (std::size_t index = 0; index < leaders.size(); ++index) {
+    const std::int32_t leader = topic.leaders[index].id.value();
+    if (!state_.brokers.contains(leader)) continue;
     if (senders_.size() == kLeadersMax && !senders_.contains(leader)) {
       throw IllegalArgument("The topic has more than " + std::to_string(kLeadersMax) + " leaders");
     }
@@ -270,8 +262,7 @@ Status Producer::UpdateProducerId(MetadataClient& client) {
     const MutexLock lock(state_.mutex);
     if (!NeedsProducerId()) return {};
   }
-  GNEISS_ASSIGN_OR_RETURN(BrokerConnection* const broker,
-                          client.AnyBroker(state_.ConnectTimeout()));
+  GNEISS_ASSIGN_OR_RETURN(auto* const broker, client.AnyBroker(state_.ConnectTimeout()));
   protocol::InitProducerIdRequest request;
   request.transactional_id = std::nullopt;
   request.transaction_timeout_ms = INT32_MAX;
@@ -279,13 +270,15 @@ Status Producer::UpdateProducerId(MetadataClient& client) {
       broker->Call<protocol::InitProducerIdResponse>(request, kInitProducerIdVersionMax);
   if (!response) {
     client.Disconnect();
+    ThrowIfUnsupported(response.error());
     return std::unexpected(response.error());
   }
   const MutexLock lock(state_.mutex);
   if (response->error_code == 0) {
     state_.accumulator.SetProducerId(
         {ProducerId(response->producer_id), response->producer_epoch, 0});
-  } else if (const Failure failure = Failure::Of(response->error_code); !IsRetriable(failure)) {
+  } else if (const Failure failure = Failure::Of(response->error_code);
+             !IsRetriable(failure.code())) {
     state_.accumulator.SetFatalError(failure);
   }
   return {};

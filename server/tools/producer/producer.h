@@ -4,8 +4,8 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <thread>
 
+#include "server/net/client/metadata_cache.h"
 #include "server/tools/metadata_client.h"
 #include "server/tools/producer/partitioner.h"
 #include "server/tools/producer/producer_state.h"
@@ -52,8 +52,7 @@ class Producer {
   bool NeedsProducerId() const REQUIRES(state_.mutex);
   Status UpdateMetadata(MetadataClient& client);
   Status UpdateProducerId(MetadataClient& client);
-  void UpdateLeaders(const protocol::MetadataResponse::MetadataResponseTopic& topic)
-      REQUIRES(state_.mutex);
+  void UpdateLeaders(const client::TopicMetadata& topic) REQUIRES(state_.mutex);
 
   Partitioner partitioner_;
   ProducerState state_;
@@ -64,7 +63,6 @@ class Producer {
   bool topic_requested_ = false;  // metadata thread only
   std::optional<Failure> metadata_error_ GUARDED_BY(state_.mutex);
   std::map<std::int32_t, Sender> senders_ GUARDED_BY(state_.mutex);
-  std::thread metadata_thread_;
 };
 
 }  // namespace gneiss::tools::producer

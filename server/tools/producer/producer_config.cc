@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "protocol/base/backoff.h"
-#include "server/tools/broker_connection.h"
 #include "server/tools/client_settings.h"
+#include "server/tools/connector.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools::producer {

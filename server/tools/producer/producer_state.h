@@ -7,7 +7,8 @@
 #include <utility>
 
 #include "protocol/base/mutex.h"
-#include "server/tools/broker_connection.h"
+#include "protocol/base/worker.h"
+#include "server/tools/connector.h"
 #include "server/tools/producer/record_accumulator.h"
 
 namespace gneiss::tools::producer {
@@ -27,7 +28,7 @@ struct ProducerState {
 
   void RequestMetadata() REQUIRES(mutex) {
     metadata_stale = true;
-    metadata_wanted.NotifyOne();
+    metadata_worker.Wake();
   }
 
   // Bounds each step of connecting and of fetching metadata, which closing has to wait for.
@@ -41,11 +42,10 @@ struct ProducerState {
 
   Mutex mutex;
   CondVar progress;  // metadata has arrived, or batches have completed
-  CondVar metadata_wanted;
   RecordAccumulator accumulator GUARDED_BY(mutex);
   std::map<std::int32_t, ServerAddress> brokers GUARDED_BY(mutex);
   bool metadata_stale GUARDED_BY(mutex) = true;
-  bool closing GUARDED_BY(mutex) = false;
+  Worker metadata_worker{"metadata"};  // stopped when the producer closes
 };
 
 }  // namespace gneiss::tools::producer

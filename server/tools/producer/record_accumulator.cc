@@ -168,7 +168,7 @@ void RecordAccumulator::OnFailure(ProducerBatch& batch, const Failure& failure, 
       return Retry(batch, failure, now);
     }
   }
-  if (may_retry && IsRetriable(failure)) return Retry(batch, failure, now);
+  if (may_retry && IsRetriable(failure.code())) return Retry(batch, failure, now);
   FailBatch(batch, failure);
 }
 

@@ -2,14 +2,7 @@
 #include "server/tools/producer/sender.h"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstring>
 #include <utility>
-
-#include <poll.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 namespace gneiss::tools::producer {
 namespace {
@@ -21,20 +14,17 @@ constexpr Milliseconds kRecheckInterval{100};
 
 }  // namespace
 
-Sender::Sender(ProducerState& state, std::int32_t broker)
-    : state_(state), broker_(broker), wake_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  if (wake_fd_ < 0) throw Failure("java.io.IOException", std::strerror(errno));
-  thread_ = std::thread(&Sender::Run, this);
+Sender::Sender(ProducerState& state, std::int32_t broker) : state_(state), broker_(broker) {
+  worker_.Start([this] { Run(); });
 }
 
 Sender::~Sender() {
-  ::eventfd_write(wake_fd_, 1);
-  thread_.join();
-  ::close(wake_fd_);
+  worker_.RequestStop();
+  waiter_.Wake();
 }
 
 void Sender::Wake() {
-  if (awaits_batches_.exchange(false)) ::eventfd_write(wake_fd_, 1);
+  if (awaits_batches_.exchange(false)) waiter_.Wake();
 }
 
 void Sender::Run() {
@@ -49,7 +39,7 @@ void Sender::Run() {
 
 std::optional<Sender::Work> Sender::NextWork() {
   const MutexLock lock(state_.mutex);
-  if (state_.closing) return std::nullopt;
+  if (worker_.is_stopping() || state_.metadata_worker.is_stopping()) return std::nullopt;
   const TimePoint now = Now();
   Work work;
   awaits_batches_ = false;
@@ -59,8 +49,7 @@ std::optional<Sender::Work> Sender::NextWork() {
     awaits_batches_ = true;
   } else if (!connection_) {
     work.connect_to = state_.brokers.at(broker_);
-  } else if (in_flight_.empty() || (in_flight_.size() < state_.config.max_in_flight &&
-                                    !connection_->IsReauthenticationDue())) {
+  } else if (in_flight_.size() < state_.config.max_in_flight && !connection_->must_drain()) {
     work.batches = state_.accumulator.Drain(broker_, now);
     if (work.batches.empty()) {
       work.wake_at = std::min(state_.accumulator.ReadyAt(broker_), now + kRecheckInterval);
@@ -78,32 +67,28 @@ Status Sender::Perform(Work work) {
 
 Status Sender::Connect(const ServerAddress& address) {
   GNEISS_ASSIGN_OR_RETURN(
-      BrokerConnection connection,
+      ConnectionPtr connection,
       state_.connector.Connect(address.first, address.second, state_.ConnectTimeout()));
-  version_ = connection.VersionOf<protocol::ProduceRequest>(kProduceVersionMax);
+  GNEISS_RETURN_IF_ERROR(connection->VersionOf<protocol::ProduceRequest>(kProduceVersionMax));
   // Without responses, a quota shows only as a socket that takes no more bytes.
-  if (state_.config.acks == 0) connection.client().set_timeout(state_.config.delivery_timeout);
+  if (state_.config.acks == 0) connection->set_timeout(state_.config.delivery_timeout);
   connection_ = std::move(connection);
   failures_ = 0;
   return {};
 }
 
 Status Sender::SendRequest(std::vector<ProducerBatch*> batches) {
-  InFlight& sent = in_flight_.emplace_back(InFlight{std::move(batches), {}});
-  if (in_flight_.size() == 1) GNEISS_RETURN_IF_ERROR(connection_->ReauthenticateIfDue());
-  protocol::ProduceRequest request;
+  InFlight& sent = in_flight_.emplace_back(InFlight{std::move(batches)});
+  client::Produce& request = sent.call;
   request.transactional_id = state_.config.transactional_id;
   request.acks = state_.config.acks;
   request.timeout_ms = static_cast<std::int32_t>(state_.config.request_timeout.count());
-  auto& topic = request.topic_data.emplace_back();
-  topic.name = state_.topic;
   for (ProducerBatch* const batch : sent.batches) {
     GNEISS_ASSIGN_OR_RETURN(const SharedBytes bytes, batch->Encode());
-    auto& partition = topic.partition_data.emplace_back();
-    partition.index = static_cast<std::int32_t>(batch->partition());
-    partition.records = wire::Records(bytes);
+    const PartitionId partition(static_cast<std::int32_t>(batch->partition()));
+    request.partitions.push_back({{state_.topic, partition}, bytes});
   }
-  GNEISS_RETURN_IF_ERROR(connection_->client().Send(request, version_));
+  GNEISS_RETURN_IF_ERROR(connection_->Send(request, kProduceVersionMax));
   sent.sent_at = Now();
   if (request.acks != 0) return {};
   const MutexLock lock(state_.mutex);
@@ -114,53 +99,34 @@ Status Sender::SendRequest(std::vector<ProducerBatch*> batches) {
 }
 
 Status Sender::Poll(TimePoint wake_at) {
-  if (connection_ && connection_->HasBufferedInput()) return ReceiveResponse();
   TimePoint deadline = TimePoint::max();
   if (!in_flight_.empty()) {
     deadline = std::max(in_flight_.front().sent_at, paused_until_) + state_.config.request_timeout;
   }
-  const auto wait_ms = std::chrono::ceil<Milliseconds>(std::min(wake_at, deadline) - Now()).count();
-  std::array<pollfd, 2> fds = {
-      {{wake_fd_, POLLIN, 0}, {connection_ ? connection_->client().fd() : -1, POLLIN, 0}}};
-  ::poll(fds.data(), fds.size(), static_cast<int>(std::clamp<std::int64_t>(wait_ms, 0, INT32_MAX)));
-  eventfd_t wakeups = 0;
-  if (fds[0].revents != 0) ::eventfd_read(wake_fd_, &wakeups);
-  if (fds[1].revents != 0) return ReceiveResponse();
+  const bool has_input = waiter_.Wait(connection_.get(), std::min(wake_at, deadline));
+  waiter_.TakeWake();
+  if (has_input) return ReceiveResponse();
   if (Now() >= deadline) return Fail(Errc::kTimedOut, "request.timeout.ms has passed");
   return {};
 }
 
 Status Sender::ReceiveResponse() {
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          connection_->client().Receive<protocol::ProduceResponse>(version_));
-  if (in_flight_.empty() || response.responses.size() != 1) {
-    return Fail(Errc::kMalformed, "a response does not match its request");
-  }
+  if (in_flight_.empty()) return Fail(Errc::kShuttingDown, "the broker closed the connection");
+  GNEISS_ASSIGN_OR_RETURN(const auto response, connection_->Receive(in_flight_.front().call));
   paused_until_ = std::max(paused_until_, Now() + Milliseconds(response.throttle_time_ms));
   std::vector<ProducerBatch*>& batches = in_flight_.front().batches;
   const MutexLock lock(state_.mutex);
-  for (const auto& result : response.responses.front().partition_responses) {
-    const auto batch = std::ranges::find(batches, static_cast<std::size_t>(result.index),
-                                         &ProducerBatch::partition);
-    if (batch == batches.end()) continue;
-    Complete(**batch, result);
-    batches.erase(batch);
-  }
-  if (!batches.empty()) return Fail(Errc::kMalformed, "a response lacks a partition");
+  for (std::size_t i = 0; i < batches.size(); ++i) Complete(*batches[i], response.partitions[i]);
   in_flight_.pop_front();
   state_.progress.NotifyAll();
   return {};
 }
 
-void Sender::Complete(ProducerBatch& batch,
-                      const protocol::ProduceResponse::PartitionProduceResponse& result) {
+void Sender::Complete(ProducerBatch& batch, const client::Produce::Produced& result) {
   if (result.error_code == 0) return state_.accumulator.OnSuccess(batch);
-  std::optional<std::string> message = result.error_message;
-  if (!result.record_errors.empty() && result.record_errors.front().batch_index_error_message) {
-    message = result.record_errors.front().batch_index_error_message;
-  }
-  const Failure failure = TopicFailure(state_.topic, result.error_code, message);
-  if (IsRetriable(failure)) state_.RequestMetadata();
+  const Failure failure =
+      TopicFailure(state_.topic, result.error_code, client::ErrorMessageOf(result));
+  if (IsRetriable(failure.code())) state_.RequestMetadata();
   if (failure.code() == protocol::ErrorCode::kNotLeaderOrFollower) {
     state_.accumulator.OnNotLeader(batch.partition(), broker_);
   }

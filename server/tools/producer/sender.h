@@ -4,10 +4,11 @@
 #include <atomic>
 #include <deque>
 #include <optional>
-#include <thread>
 #include <vector>
 
-#include "protocol/messages/produce.h"
+#include "protocol/base/worker.h"
+#include "server/net/client/calls/produce.h"
+#include "server/net/client/input_waiter.h"
 #include "server/tools/producer/producer_state.h"
 
 namespace gneiss::tools::producer {
@@ -17,7 +18,7 @@ namespace gneiss::tools::producer {
 // closing.
 class Sender {
  public:
-  Sender(ProducerState& state, std::int32_t broker);  // throws Failure
+  Sender(ProducerState& state, std::int32_t broker);
   ~Sender();
 
   // Has it look at the accumulator again. Threads: any, under the producer's mutex.
@@ -26,7 +27,8 @@ class Sender {
  private:
   struct InFlight {
     std::vector<ProducerBatch*> batches;
-    TimePoint sent_at;
+    TimePoint sent_at{};
+    client::Produce call{};  // in the order of `batches`
   };
   // What to do next: connect, send, or else wait.
   struct Work {
@@ -42,21 +44,19 @@ class Sender {
   Status SendRequest(std::vector<ProducerBatch*> batches);
   Status Poll(TimePoint wake_at);
   Status ReceiveResponse();
-  void Complete(ProducerBatch& batch,
-                const protocol::ProduceResponse::PartitionProduceResponse& result)
+  void Complete(ProducerBatch& batch, const client::Produce::Produced& result)
       REQUIRES(state_.mutex);
   void Disconnect(const Error& error);
 
   ProducerState& state_;
   const std::int32_t broker_;
-  const int wake_fd_;
+  server::InputWaiter waiter_;
   std::atomic<bool> awaits_batches_ = false;
-  std::optional<BrokerConnection> connection_;
-  std::int16_t version_ = 0;
+  ConnectionPtr connection_;
   std::deque<InFlight> in_flight_;
   std::int64_t failures_ = 0;
   TimePoint paused_until_{};  // by a quota, or before reconnecting
-  std::thread thread_;
+  Worker worker_{"sender"};
 };
 
 }  // namespace gneiss::tools::producer

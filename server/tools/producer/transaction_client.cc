@@ -7,7 +7,6 @@
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/end_txn.h"
 #include "protocol/messages/init_producer_id.h"
-#include "server/tools/coordinators.h"
 
 namespace gneiss::tools::producer {
 namespace {
@@ -28,27 +27,27 @@ void CheckCoordinatorResponse(const protocol::AddPartitionsToTxnResponse& respon
 
 template <class Response, class Request>
 Response TransactionClient::Call(const Request& request, std::int16_t version_max) {
-  const TimePoint deadline = Now() + max_block_;
   // The backoff starts low: each transaction has to wait for the markers of the previous one.
-  for (Backoff backoff(Milliseconds(1), Milliseconds(200));; backoff.Sleep()) {
+  const client::RetryPolicy policy{max_block_, {Milliseconds(1), Milliseconds(200)}};
+  Response response;
+  std::optional<Failure> last;
+  const Status done = client::Retry(policy, [&]() -> Status {
     try {
-      if (!coordinator_) {
-        cluster_.Metadata(std::vector<std::string>());  // reloads the brokers' addresses
-        coordinator_ = CoordinatorOf(cluster_, Coordinated::kTransactionalId, id_);
-      }
-      auto response = cluster_.Ask<Response>(request, *coordinator_, version_max);
+      const auto coordinator = cluster_.CoordinatorOf({id_, client::CoordinatorType::kTransaction});
+      response = cluster_.Call<Response>(request, coordinator, version_max);
       CheckCoordinatorResponse(response);
-      return response;
+      return {};
     } catch (const Failure& failure) {
-      if (!IsRetriable(failure) && failure.ShortClass() != "TimeoutException") throw;
-      if (failure.code() != protocol::ErrorCode::kConcurrentTransactions) coordinator_.reset();
-      if (Now() >= deadline) {
-        throw TimedOut("Timeout expired after " + std::to_string(max_block_.count()) +
-                       "ms while awaiting " + std::string(Request::kName))
-            .CausedBy(failure);
-      }
+      if (!IsRetriable(failure.code()) && failure.ShortClass() != "TimeoutException") throw;
+      if (failure.code() != protocol::ErrorCode::kConcurrentTransactions) cluster_.ForgetLeaders();
+      last = failure;
+      return Fail(Errc::kWouldBlock, failure.message());
     }
-  }
+  });
+  if (done) return response;
+  throw TimedOut("Timeout expired after " + std::to_string(max_block_.count()) +
+                 "ms while awaiting " + std::string(Request::kName))
+      .CausedBy(*last);
 }
 
 TransactionClient::TransactionClient(const ClientConfig& config)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <optional>
 #include <set>
 #include <string>
 
@@ -30,7 +29,6 @@ class TransactionClient {
   Cluster cluster_;
   const std::string id_;
   const Milliseconds max_block_;
-  std::optional<std::int32_t> coordinator_;
   Sequence initial_;
   std::set<std::size_t> partitions_;
 };

@@ -5,8 +5,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_client.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_connection.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/upstream_metrics.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/upstream_topic.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/upstream_metrics.cc)
 
 gneiss_test(upstream_client_test
   SOURCES upstream_brokers_test.cc upstream_client_test.cc upstream_config_test.cc

@@ -4,9 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <pthread.h>
-
-#include "protocol/messages/find_coordinator.h"
 #include "server/base/text.h"
 
 namespace gneiss::server {
@@ -15,12 +12,6 @@ namespace {
 constexpr char kUpstreamClientIdPrefix[] = "gneiss-upstream-";
 constexpr std::size_t kPooledPerBrokerMax = 3;
 constexpr std::size_t kPooledConnectionsMax = 64;
-constexpr std::size_t kCachedUpstreamTopicsMax = 200'000;
-
-bool HasSameRouting(const UpstreamTopic& a, const UpstreamTopic& b) {
-  return a.error == b.error && a.cluster_id == b.cluster_id && a.id == b.id &&
-         a.leaders == b.leaders;
-}
 
 }  // namespace
 
@@ -36,22 +27,16 @@ void UpstreamClient::Subscribe(std::function<void()> listener) {
 }
 
 void UpstreamClient::Start() {
-  thread_ = std::thread([this] { RunMetadataThread(); });
+  worker_.Start([this] { RunMetadataThread(); });
 }
 
 void UpstreamClient::Stop() {
   {
     const MutexLock lock(mutex_);
-    is_stopped_ = true;
+    worker_.RequestStop();
     for (UpstreamConnection* connection : connections_) connection->Interrupt();
-    changed_.NotifyAll();
   }
-  if (thread_.joinable()) thread_.join();
-}
-
-bool UpstreamClient::is_stopped() const {
-  const MutexLock lock(mutex_);
-  return is_stopped_;
+  worker_.Stop();
 }
 
 std::string UpstreamClient::cluster_id() const { return brokers_.cluster_id(); }
@@ -72,7 +57,7 @@ bool UpstreamClient::IsUpstreamsClientId(std::string_view client_id) const {
 void UpstreamClient::Register(UpstreamConnection& connection) {
   const MutexLock lock(mutex_);
   connections_.insert(&connection);
-  if (is_stopped_) connection.Interrupt();
+  if (is_stopped()) connection.Interrupt();
 }
 
 void UpstreamClient::Unregister(UpstreamConnection& connection) {
@@ -94,6 +79,12 @@ std::shared_ptr<UpstreamConnection> UpstreamClient::Borrow(BrokerId broker,
           }};
 }
 
+client::Route UpstreamClient::To(BrokerId broker, std::chrono::milliseconds timeout) {
+  return client::Route([this, broker, timeout](const auto& request, const auto& decode) {
+    return Borrow(broker, timeout)->Exchange(request, decode);
+  });
+}
+
 void UpstreamClient::ReturnToPool(BrokerId broker, std::unique_ptr<UpstreamConnection> connection) {
   if (!connection->is_open() || connection->in_flight() > 0) return;
   const MutexLock lock(mutex_);
@@ -102,14 +93,13 @@ void UpstreamClient::ReturnToPool(BrokerId broker, std::unique_ptr<UpstreamConne
   }
 }
 
-UpstreamTopicPtr UpstreamClient::FindTopic(const std::string& name) {
+client::TopicPtr UpstreamClient::FindTopic(const std::string& name) {
   const std::string current_cluster = cluster_id();
   {
     const MutexLock lock(mutex_);
-    if (const auto found = topics_.find(name); found != topics_.end()) {
-      if (found->second == nullptr || found->second->cluster_id == current_cluster)
-        return found->second;
-    }
+    client::TopicPtr topic = cache_.FindTopic(name);
+    if (topic == nullptr ? cache_.IsTracked(name) : topic->cluster_id == current_cluster)
+      return topic;
   }
   RequestRefresh(name);
   return nullptr;
@@ -117,91 +107,75 @@ UpstreamTopicPtr UpstreamClient::FindTopic(const std::string& name) {
 
 void UpstreamClient::RequestRefresh(const std::string& name) {
   const MutexLock lock(mutex_);
-  if (topics_.try_emplace(name).second) refresh_backoff_.Reset();
+  if (cache_.Track(name)) refresh_backoff_.Reset();
   if (!stale_topics_.insert(name).second) return;
   needs_refresh_ = true;
-  changed_.NotifyAll();
+  worker_.Wake();
 }
 
 void UpstreamClient::RequestBrokerRefresh() {
   const MutexLock lock(mutex_);
   needs_refresh_ = true;
-  changed_.NotifyAll();
+  worker_.Wake();
 }
 
-void UpstreamClient::Cache(const UpstreamTopicPtr& topic) {
-  if (topics_.size() > kCachedUpstreamTopicsMax) topics_.clear();  // those in use are fetched again
-  UpstreamTopicPtr& cached = topics_[topic->name];
-  if (cached != nullptr && cached->requested_at > topic->requested_at) return;
-  if (cached != nullptr && !HasSameRouting(*cached, *topic)) {
-    refresh_backoff_.Reset();
-    refresh_backoff_.Next();  // still limits the rate of refreshes
-    needs_refresh_ = true;    // so that the listeners run, whichever thread saw the change
-    changed_.NotifyAll();
-  }
-  cached = topic;
+void UpstreamClient::Cache(const client::TopicPtr& topic) {
+  if (!cache_.Update(topic)) return;
+  refresh_backoff_.Reset();
+  refresh_backoff_.Next();  // still limits the rate of refreshes
+  needs_refresh_ = true;    // so that the listeners run, whichever thread saw the change
+  worker_.Wake();
 }
 
-Result<std::vector<UpstreamTopicPtr>> UpstreamClient::FetchMetadata(
-    protocol::MetadataRequest request, std::chrono::milliseconds timeout) {
-  request.allow_auto_topic_creation = false;
+Result<std::vector<client::TopicPtr>> UpstreamClient::FetchMetadata(
+    const client::Metadata& call, std::chrono::milliseconds timeout) {
   const auto connection = Borrow(kAnyUpstreamBroker, timeout);
   const TimePoint requested_at = Clock::System().Now();
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          connection->Call<protocol::MetadataResponse>(request));
+  GNEISS_ASSIGN_OR_RETURN(const auto response, connection->Call(call));
   if (const Status updated = brokers_.Update(connection->address(), response); !updated) {
     connection->Close();
     return std::unexpected(updated.error());
   }
-  return ReadUpstreamTopics(response, requested_at);
+  return client::ReadTopics(response, requested_at);
 }
 
-Result<std::vector<UpstreamTopicPtr>> UpstreamClient::DescribeTopics(
+Result<std::vector<client::TopicPtr>> UpstreamClient::DescribeTopics(
     const std::vector<std::string>& names, std::chrono::milliseconds timeout) {
-  protocol::MetadataRequest request;
-  request.topics = decltype(request.topics)::value_type();
-  for (const std::string& name : names) request.topics->emplace_back().name = name;
-  GNEISS_ASSIGN_OR_RETURN(const auto listed, FetchMetadata(std::move(request), timeout));
-  std::map<std::string_view, UpstreamTopicPtr> by_name;
-  for (const UpstreamTopicPtr& topic : listed) by_name[topic->name] = topic;
-  std::vector<UpstreamTopicPtr> topics;
+  GNEISS_ASSIGN_OR_RETURN(const auto listed, FetchMetadata({names}, timeout));
+  std::map<std::string_view, client::TopicPtr> by_name;
+  for (const client::TopicPtr& topic : listed) by_name[topic->name] = topic;
+  std::vector<client::TopicPtr> topics;
   const MutexLock lock(mutex_);
   for (const std::string& name : names) {
-    const UpstreamTopicPtr& topic = topics.emplace_back(by_name[name]);
+    const client::TopicPtr& topic = topics.emplace_back(by_name[name]);
     if (topic == nullptr)
       return Fail(Errc::kMalformed, "the Metadata response lacks topic " + name);
     // Clients may ask for any number of names that do not exist.
-    if (topic->error == protocol::ErrorCode::kNone || topics_.contains(name)) Cache(topic);
+    if (topic->error == protocol::ErrorCode::kNone || cache_.IsTracked(name)) Cache(topic);
   }
   return topics;
 }
 
-Result<std::vector<UpstreamTopicPtr>> UpstreamClient::ListTopics() {
-  protocol::MetadataRequest request;
-  request.topics.reset();
-  GNEISS_ASSIGN_OR_RETURN(auto topics, FetchMetadata(std::move(request), kUpstreamTimeout));
+Result<std::vector<client::TopicPtr>> UpstreamClient::ListTopics() {
+  GNEISS_ASSIGN_OR_RETURN(auto topics, FetchMetadata({.topics = std::nullopt}, kUpstreamTimeout));
   const MutexLock lock(mutex_);
-  for (const UpstreamTopicPtr& topic : topics) {
-    if (topics_.contains(topic->name)) Cache(topic);
+  for (const client::TopicPtr& topic : topics) {
+    if (cache_.IsTracked(topic->name)) Cache(topic);
   }
   return topics;
 }
 
 Result<BrokerId> UpstreamClient::FindCoordinator(const std::string& group,
                                                  std::chrono::milliseconds timeout) {
-  constexpr std::int16_t kLastVersionWithOneKey = 3;
-  protocol::FindCoordinatorRequest request;
-  request.key = group;
   GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          Call<protocol::FindCoordinatorResponse>(kAnyUpstreamBroker, request,
-                                                                  kLastVersionWithOneKey, timeout));
+                          To(kAnyUpstreamBroker, timeout).Call(client::FindCoordinator{group}));
   const auto error = protocol::ErrorCodeFromWire(response.error_code);
   if (error == protocol::ErrorCode::kGroupAuthorizationFailed) {
     problems_.Report("coordinator of group " + group,
                      "cannot read the offsets of group " + Quotable(group) +
                          ": grant Describe on it upstream, or exclude it from upstream.groups");
   }
-  if (error != protocol::ErrorCode::kNone || response.node_id < 0) {
+  if (error != protocol::ErrorCode::kNone) {
     return Fail(Errc::kNotFound, "no group coordinator: " + std::string(ToString(error)));
   }
   const BrokerId coordinator(response.node_id);
@@ -211,7 +185,6 @@ Result<BrokerId> UpstreamClient::FindCoordinator(const std::string& group,
 }
 
 void UpstreamClient::RunMetadataThread() {
-  ::pthread_setname_np(::pthread_self(), "upstream-meta");
   for (TimePoint last; AwaitRefresh(last); last = Clock::System().Now()) {
     Refresh();
     for (const auto& listener : listeners_) listener();
@@ -219,12 +192,10 @@ void UpstreamClient::RunMetadataThread() {
 }
 
 bool UpstreamClient::AwaitRefresh(TimePoint last) {
-  const MutexLock lock(mutex_);
-  while (!is_stopped_) {
-    if (!needs_refresh_) {
-      changed_.Wait(mutex_);
-      continue;
-    }
+  for (TimePoint wake_at; worker_.Wait(wake_at);) {
+    const MutexLock lock(mutex_);
+    wake_at = TimePoint::max();
+    if (!needs_refresh_) continue;
     const TimePoint now = Clock::System().Now();
     const TimePoint due =
         std::max(last + refresh_backoff_.delay(), brokers_.RetryAt(kAnyUpstreamBroker, now));
@@ -234,7 +205,7 @@ bool UpstreamClient::AwaitRefresh(TimePoint last) {
       return true;
     }
     // Another connection's success ends the reconnect back-off early.
-    changed_.WaitFor(mutex_, std::min(due, now + kRefreshBackoffMax) - now);
+    wake_at = std::min(due, now + kRefreshBackoffMax);
   }
   return false;
 }

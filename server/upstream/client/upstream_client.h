@@ -9,17 +9,18 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include "protocol/base/backoff.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
+#include "server/net/client/calls/metadata.h"
+#include "server/net/client/metadata_cache.h"
 #include "server/upstream/client/problem_log.h"
 #include "server/upstream/client/upstream_config.h"
 #include "server/upstream/client/upstream_connection.h"
 #include "server/upstream/client/upstream_metrics.h"
-#include "server/upstream/client/upstream_topic.h"
 
 namespace gneiss::server {
 
@@ -37,7 +38,7 @@ class UpstreamClient {
   void Start();
   // Interrupts every UpstreamConnection. No listener runs afterwards.
   void Stop();
-  bool is_stopped() const;
+  bool is_stopped() const { return worker_.is_stopping(); }
 
   const UpstreamConfig& config() const { return config_; }
   UpstreamMetrics& metrics() { return metrics_; }
@@ -53,28 +54,24 @@ class UpstreamClient {
   bool IsUpstreamsClientId(std::string_view client_id) const;
 
   // Cached metadata. Null if there is none yet; a refresh is then requested.
-  UpstreamTopicPtr FindTopic(const std::string& name);
+  client::TopicPtr FindTopic(const std::string& name);
   // Has the metadata thread fetch the topic, after a leader error or a failed connection. Requests
   // are merged, rate-limited, and retried until upstream responds.
   void RequestRefresh(const std::string& name);
 
   // These block, try once, and never create a topic.
   // One entry for each name, in order. Updates the cache.
-  Result<std::vector<UpstreamTopicPtr>> DescribeTopics(
+  Result<std::vector<client::TopicPtr>> DescribeTopics(
       const std::vector<std::string>& names, std::chrono::milliseconds timeout = kUpstreamTimeout);
-  Result<std::vector<UpstreamTopicPtr>> ListTopics();
+  Result<std::vector<client::TopicPtr>> ListTopics();
+  // Not cached: a client waits too briefly to find out that a former coordinator is gone.
   Result<BrokerId> FindCoordinator(const std::string& group,
                                    std::chrono::milliseconds timeout = kUpstreamTimeout);
   std::vector<BrokerId> brokers() const;  // as of the last Metadata response; does not block
 
-  // One request on a pooled connection, which nobody else uses meanwhile. Blocks.
-  template <class Response, class Request>
-  Result<Response> Call(BrokerId broker, const Request& request,
-                        std::int16_t version_max = Request::kMaxVersion,
-                        std::chrono::milliseconds timeout = kUpstreamTimeout) {
-    return Borrow(broker, timeout)->Call<Response>(request, version_max);
-  }
-  // The connection returns to the pool with the last pointer to it.
+  // Each call borrows a pooled connection, which nobody else uses meanwhile.
+  client::Route To(BrokerId broker, std::chrono::milliseconds timeout = kUpstreamTimeout);
+  // For pipelining. The connection returns to the pool with the last pointer to it.
   std::shared_ptr<UpstreamConnection> Borrow(BrokerId broker,
                                              std::chrono::milliseconds timeout = kUpstreamTimeout);
 
@@ -88,9 +85,9 @@ class UpstreamClient {
 
   void ReturnToPool(BrokerId broker, std::unique_ptr<UpstreamConnection> connection)
       EXCLUDES(mutex_);
-  Result<std::vector<UpstreamTopicPtr>> FetchMetadata(protocol::MetadataRequest request,
+  Result<std::vector<client::TopicPtr>> FetchMetadata(const client::Metadata& call,
                                                       std::chrono::milliseconds timeout);
-  void Cache(const UpstreamTopicPtr& topic) REQUIRES(mutex_);
+  void Cache(const client::TopicPtr& topic) REQUIRES(mutex_);
   void RunMetadataThread() EXCLUDES(mutex_);
   bool AwaitRefresh(TimePoint last) EXCLUDES(mutex_);  // false: stopped
   void Refresh() EXCLUDES(mutex_);
@@ -104,15 +101,13 @@ class UpstreamClient {
   std::vector<std::function<void()>> listeners_;
 
   mutable Mutex mutex_;
-  CondVar changed_;
-  bool is_stopped_ GUARDED_BY(mutex_) = false;
-  std::map<std::string, UpstreamTopicPtr> topics_ GUARDED_BY(mutex_);  // null: only requested
+  client::MetadataCache cache_ GUARDED_BY(mutex_);
   std::set<std::string> stale_topics_ GUARDED_BY(mutex_);
   bool needs_refresh_ GUARDED_BY(mutex_) = true;
   Backoff refresh_backoff_ GUARDED_BY(mutex_){kUpstreamBackoffMin, kRefreshBackoffMax};
   std::set<UpstreamConnection*> connections_ GUARDED_BY(mutex_);  // all, to interrupt them
   std::multimap<BrokerId, std::unique_ptr<UpstreamConnection>> pool_ GUARDED_BY(mutex_);
-  std::thread thread_;
+  Worker worker_{"upstream-meta"};
 };
 
 }  // namespace gneiss::server

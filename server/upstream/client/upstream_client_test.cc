@@ -83,10 +83,10 @@ TEST_F(UpstreamClientTest, InvalidPartitionNumbersFailOnlyTheirTopic) {
 }
 
 TEST_F(UpstreamClientTest, PipelinedResponsesArriveInOrder) {
-  for (const char* topic : {"a", "b"}) EXPECT_EQ(connection_.Send(RequestFor(topic)).value(), 7);
+  for (const char* topic : {"a", "b"}) EXPECT_TRUE(connection_.Send(RequestFor(topic)));
   for (const char* topic : {"a", "b"}) {
     ASSERT_EQ(connection_.Wait(), Event::kResponse);
-    EXPECT_EQ(connection_.Receive<MetadataResponse>(7).value().topics.at(0).name, topic);
+    EXPECT_EQ(connection_.Receive<MetadataResponse>().value().topics.at(0).name, topic);
   }
   EXPECT_EQ(connection_.generation(), 1u);
   EXPECT_GT(client_.bytes().sent, 0u);
@@ -97,7 +97,7 @@ TEST_F(UpstreamClientTest, AShortTimeoutClosesOnlyItsOwnConnection) {
   ASSERT_TRUE(connection_.Send(RequestFor("slow")));
   connection_.set_timeout(std::chrono::milliseconds(20));
   ASSERT_EQ(connection_.Wait(), Event::kResponse);
-  EXPECT_EQ(connection_.Receive<MetadataResponse>(7).error().code, Errc::kTimedOut);
+  EXPECT_EQ(connection_.Receive<MetadataResponse>().error().code, Errc::kTimedOut);
   EXPECT_FALSE(connection_.is_open());
   EXPECT_TRUE(client_.is_connected());
 }

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +12,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "server/net/client/input_waiter.h"
 #include "server/net/client/interrupter.h"
 #include "server/net/client/peer_connection.h"
 #include "server/net/client/stall_timer.h"
@@ -25,15 +24,15 @@ class UpstreamClient;
 
 inline constexpr std::chrono::milliseconds kUpstreamTimeout{30'000};
 
-// UpstreamConnection is a blocking connection to one upstream broker, opened on demand. It logs
-// connection problems and counts bytes. Every error but kUnsupportedVersion closes it, and the
-// responses in flight are lost. It never repeats a request. UpstreamClient::Stop interrupts it.
+// UpstreamConnection keeps a PeerConnection to one upstream broker: it opens one on demand, checks
+// the cluster id, backs off and logs problems. When that connection fails, the responses in flight
+// are lost. UpstreamClient::Stop interrupts it.
 // Threads: one at a time, but for Wake and Interrupt.
-class UpstreamConnection {
+class UpstreamConnection final : public client::PipelinedChannel {
  public:
   // Does not block. `client` outlives the connection.
   UpstreamConnection(UpstreamClient& client, BrokerId broker);
-  ~UpstreamConnection();
+  ~UpstreamConnection() override;
   UpstreamConnection(const UpstreamConnection&) = delete;
   UpstreamConnection& operator=(const UpstreamConnection&) = delete;
 
@@ -58,31 +57,11 @@ class UpstreamConnection {
     return peer_->VersionOf<Request>(version_max);
   }
 
-  template <class Response, class Request>
-  Result<Response> Call(const Request& request, std::int16_t version_max = Request::kMaxVersion) {
-    GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, Send(request, version_max));
-    return Receive<Response>(version);
-  }
-
-  // The halves of Call, for pipelining. Send connects, and returns the version for Receive.
-  // REQUIRES: the request has a response (no acks=0).
-  template <class Request>
-  Result<std::int16_t> Send(const Request& request,
-                            std::int16_t version_max = Request::kMaxVersion) {
-    GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, VersionOf<Request>(version_max));
-    GNEISS_RETURN_IF_ERROR(AfterSend(peer_->client().Send(request, version)));
-    return version;
-  }
-  template <class Response>
-  Result<Response> Receive(std::int16_t version) {
-    GNEISS_RETURN_IF_ERROR(BeforeReceive());
-    Result<Response> response = peer_->client().Receive<Response>(version);
-    GNEISS_RETURN_IF_ERROR(AfterReceive(response ? nullptr : &response.error()));
-    return response;
-  }
-  std::size_t in_flight() const { return in_flight_.size(); }
+  Status SendRequest(const client::Outgoing& request) override;  // connects
+  Status ReceiveResponse(const client::Decoder& decode) override;
+  std::size_t in_flight() const { return is_open() ? peer_->in_flight() : 0; }
   // Whether to receive all responses before the next Send, which then re-authenticates (KIP-368).
-  bool must_drain() const;
+  bool must_drain() const { return is_open() && peer_->must_drain(); }
 
   enum class Event : std::uint8_t {
     kResponse,  // call Receive: a response has begun, or has failed or timed out
@@ -92,23 +71,18 @@ class UpstreamConnection {
   };
   // Also works while the connection is closed or idle.
   Event Wait(TimePoint deadline = TimePoint::max());
-  void Wake();       // ends the current Wait, or else the next one
-  void Interrupt();  // the current operation and all later ones fail
+  void Wake() { waiter_.Wake(); }  // ends the current Wait, or else the next one
+  void Interrupt();                // the current operation and all later ones fail
 
  private:
   bool IsReusable() const;
   Status Open(const HostPort& address);
   bool IsBrokersFault(const Error& error) const;
   Status CloseWith(const Error& error);
-  Status AfterSend(Status sent);
-  Status BeforeReceive();
-  Status AfterReceive(const Error* error);
-  bool PollForResponse(TimePoint until);
 
   UpstreamClient& client_;
   const BrokerId broker_;
-  const int wake_fd_;  // -1 if the process was out of descriptors
-  std::atomic<bool> is_woken_ = false;
+  InputWaiter waiter_;
   Interrupter interrupter_;
   const RemoteOptions remote_;
   std::chrono::milliseconds timeout_ = kUpstreamTimeout;
@@ -117,7 +91,6 @@ class UpstreamConnection {
   std::string cluster_id_;
   TimePoint used_at_;
   std::uint64_t generation_ = 0;
-  std::deque<std::int32_t> in_flight_;        // correlation ids
   std::optional<StallTimer> response_timer_;  // while Wait waits for the next response
   bool has_timed_out_ = false;
 };

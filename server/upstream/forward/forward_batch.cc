@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/records/aborted_filter.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_iterator.h"
 
@@ -35,7 +36,7 @@ class BatchMerger {
     }
     GNEISS_ASSIGN_OR_RETURN(const auto last,
                             records::BatchHeader::Parse(view.batches.back().view()));
-    aborted_ = log.AbortedTransactions(position(), last.next_offset());
+    aborted_ = records::AbortedFilter(log.AbortedTransactions(position(), last.next_offset()));
     for (const SharedBytes& bytes : view.batches) {
       GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
       GNEISS_RETURN_IF_ERROR(Add(batch));
@@ -58,13 +59,7 @@ class BatchMerger {
  private:
   Status Add(const records::RecordBatchView& batch) {
     const records::BatchHeader& header = batch.header();
-    const auto covers = [&header](const engine::AbortedTransaction& aborted) {
-      return aborted.producer_id == header.producer_id &&
-             aborted.first_offset <= header.base_offset;
-    };
-    if (header.is_control()) std::erase_if(aborted_, covers);
-    if (header.is_control() || header.record_count == 0 ||
-        (header.is_transactional() && std::ranges::any_of(aborted_, covers))) {
+    if (aborted_.IsAborted(header) || header.is_control() || header.record_count == 0) {
       skipped_bytes_ += header.size_in_bytes();
       is_full_ = skipped_bytes_ > std::max(kSkippedBytesMax, read_.bytes_max);
     } else {
@@ -141,7 +136,7 @@ class BatchMerger {
   ForwardRange range_;
   bool is_full_ = false;
   std::size_t skipped_bytes_ = 0;
-  std::vector<engine::AbortedTransaction> aborted_;
+  records::AbortedFilter aborted_;
   std::vector<records::HeaderView> headers_;
   std::optional<records::BatchBuilder> builder_;
   std::string bytes_;

@@ -148,7 +148,7 @@ void ForwardScheduler::Watch(Entry& entry, Offset high_watermark) {
 
 std::optional<BrokerId> ForwardScheduler::Route(ForwardedPartition& partition) {
   const TopicPartition& tp = partition.local->tp;
-  const UpstreamTopicPtr topic = client_.FindTopic(tp.topic);
+  const client::TopicPtr topic = client_.FindTopic(tp.topic);
   if (topic == nullptr) return std::nullopt;
   if (topic->error == protocol::ErrorCode::kUnknownTopicOrPartition) return kAnyUpstreamBroker;
   if (!topic->leaders.empty()) {
@@ -236,8 +236,8 @@ void ForwardScheduler::CreateTopics(const ForwardedPartitions& partitions) const
       names.push_back(topic->name);
   }
   std::map<std::string, ForwardStop> refused = CreateForwardTopics(client_, counts);
-  for (const UpstreamTopicPtr& topic :
-       client_.DescribeTopics(names).value_or(std::vector<UpstreamTopicPtr>())) {
+  for (const client::TopicPtr& topic :
+       client_.DescribeTopics(names).value_or(std::vector<client::TopicPtr>())) {
     if (!topic->leaders.empty()) refused.erase(topic->name);  // somebody else has created it
   }
   const TimePoint now = Clock::System().Now();

@@ -3,8 +3,8 @@
 
 #include <atomic>
 #include <functional>
-#include <thread>
 
+#include "protocol/base/worker.h"
 #include "server/upstream/client/upstream_connection.h"
 
 namespace gneiss::server {
@@ -25,13 +25,10 @@ class ForwardSender {
   void Submit(Job job);
 
  private:
-  void Run();
-
   UpstreamConnection connection_;
   const std::function<void()> on_idle_;
-  Job job_;  // belongs to the thread while is_busy_
   std::atomic<bool> is_busy_ = false;
-  std::thread thread_;
+  Worker worker_{"upstream-send"};
 };
 
 }  // namespace gneiss::server

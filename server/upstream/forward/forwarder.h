@@ -3,11 +3,11 @@
 
 #include <memory>
 #include <optional>
-#include <thread>
 #include <vector>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -29,18 +29,18 @@ class Forwarder {
   void Stop();
 
  private:
-  // Shared with the watches of logs, which may still be running when they are removed.
-  struct Signal;
-
   void Run();
-  bool AwaitPoll(TimePoint deadline);  // false: stopped
   std::optional<std::vector<PartitionPtr>> TakePartitions();
 
   UpstreamClient& client_;
   OffsetsClient& offsets_;
   const MetadataSource& metadata_;
-  const std::shared_ptr<Signal> signal_;
-  std::thread thread_;  // started under the signal's mutex
+
+  Mutex mutex_;
+  bool is_started_ GUARDED_BY(mutex_) = false;
+  std::optional<std::vector<PartitionPtr>> partitions_ GUARDED_BY(mutex_);  // not yet taken
+  // Shared with the watches of logs, which may still be running when they are removed.
+  const std::shared_ptr<Worker> worker_ = std::make_shared<Worker>("upstream-fwd");
 };
 
 }  // namespace gneiss::server

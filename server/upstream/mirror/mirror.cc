@@ -91,8 +91,8 @@ void Mirror::Reassign(Entry& entry, const std::vector<BrokerId>& brokers) {
   MirrorAssignment next{.mirrored = entry.assignment.mirrored,
                         .partition = entry.partition,
                         .number = entry.assignment.number};
-  if (const UpstreamTopicPtr topic = FindSource(entry)) {
-    const UpstreamLeader leader = topic->LeaderOf(entry.partition->tp.partition);
+  if (const client::TopicPtr topic = FindSource(entry)) {
+    const client::Leader leader = topic->LeaderOf(entry.partition->tp.partition);
     if (std::ranges::count(brokers, leader.id) > 0) {
       next.leader = leader;
       next.upstream_topic_id = topic->id;
@@ -106,11 +106,11 @@ void Mirror::Reassign(Entry& entry, const std::vector<BrokerId>& brokers) {
 }
 
 // Null unless upstream is known to have the partition that was copied.
-UpstreamTopicPtr Mirror::FindSource(Entry& entry) {
+client::TopicPtr Mirror::FindSource(Entry& entry) {
   // One upstream broker's metadata may be behind, for instance while it starts.
   constexpr std::chrono::seconds kGoneAfter{2}, kLookedForAtMost{60};
   const Partition& partition = *entry.partition;
-  UpstreamTopicPtr topic = client_.FindTopic(partition.tp.topic);
+  client::TopicPtr topic = client_.FindTopic(partition.tp.topic);
   if (topic == nullptr) return nullptr;
   SourceMatch match = MatchSource(*partition.config->link.source, *topic);
   if (match == SourceMatch::kSame && partition.tp.partition.value() >= std::ssize(topic->leaders)) {

@@ -42,7 +42,7 @@ class Mirror {
 
   void Route() REQUIRES(mutex_);
   void Reassign(Entry& entry, const std::vector<BrokerId>& brokers);
-  UpstreamTopicPtr FindSource(Entry& entry);
+  client::TopicPtr FindSource(Entry& entry);
   void Distribute(std::map<BrokerId, std::vector<MirrorAssignment>> by_leader) REQUIRES(mutex_);
 
   UpstreamClient& client_;

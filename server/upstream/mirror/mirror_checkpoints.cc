@@ -7,8 +7,7 @@
 #include <string>
 #include <utility>
 
-#include <pthread.h>
-
+#include "protocol/base/backoff.h"
 #include "server/base/internal_topic_names.h"
 #include "server/metadata/metadata_source.h"
 #include "server/upstream/client/upstream_client.h"
@@ -44,48 +43,37 @@ std::chrono::milliseconds CheckpointIntervalOf(const Partition& partition) {
 
 void MirrorCheckpoints::SetPartitions(Partitions partitions) {
   const MutexLock lock(mutex_);
-  if (is_stopped_ || partitions == partitions_) return;
+  if (worker_.is_stopping() || partitions == partitions_) return;
   partitions_ = std::move(partitions);
-  is_woken_ = true;
-  changed_.NotifyAll();
-  if (!thread_.joinable()) thread_ = std::thread([this] { Run(); });
-}
-
-void MirrorCheckpoints::Wake() {
-  const MutexLock lock(mutex_);
-  is_woken_ = true;
-  changed_.NotifyAll();
+  worker_.Wake();
+  if (!std::exchange(is_started_, true)) worker_.Start([this] { Run(); });
 }
 
 void MirrorCheckpoints::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    is_stopped_ = true;
-    partitions_.clear();
-    changed_.NotifyAll();
-  }
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
+  const MutexLock lock(mutex_);
+  partitions_.clear();
 }
 
 void MirrorCheckpoints::Run() {
   constexpr char kSubject[] = "checkpoints of copies";
-  constexpr std::chrono::milliseconds kBackoffStep{25}, kBackoffMax{1'000};
-  ::pthread_setname_np(::pthread_self(), "upstream-ckpt");
-  std::chrono::milliseconds backoff{0};
-  TimePoint due;
-  while (const auto partitions = Await(due)) {
-    Status status = Restore(*partitions);
-    if (status) status = Store(*partitions);
-    backoff = status ? std::chrono::milliseconds(0) : std::min(backoff + kBackoffStep, kBackoffMax);
+  constexpr Backoff kBackoff(std::chrono::milliseconds(25), std::chrono::seconds(1));
+  constexpr std::int64_t kQuietFailuresMax = 25;  // about 20 s, in which a coordinator may load
+  std::int64_t failures = 0;
+  for (TimePoint due; worker_.Wait(due);) {
+    const Partitions partitions = CurrentPartitions();
+    Status status = Restore(partitions);
+    if (status) status = Store(partitions);
+    failures = status ? 0 : failures + 1;
     const TimePoint now = Clock::System().Now();
-    due = status ? TimePoint::max() : now + backoff;
-    for (const MirrorAssignment& as : *partitions) {
+    due = status ? TimePoint::max() : now + kBackoff.After(failures);
+    for (const MirrorAssignment& as : partitions) {
       if (!as.partition->config->cleanup_compact) continue;
       due = std::min(due, now + CheckpointIntervalOf(*as.partition));
     }
     if (status) {
       client_.problems().Resolve(kSubject);
-    } else if (backoff == kBackoffMax) {
+    } else if (failures > kQuietFailuresMax) {
       client_.problems().Report(kSubject, "caches and mirrors cannot use group gneiss.upstream (" +
                                               status.error().detail +
                                               "); check topic __consumer_offsets");
@@ -93,16 +81,9 @@ void MirrorCheckpoints::Run() {
   }
 }
 
-std::optional<MirrorCheckpoints::Partitions> MirrorCheckpoints::Await(TimePoint due) {
+MirrorCheckpoints::Partitions MirrorCheckpoints::CurrentPartitions() {
   const MutexLock lock(mutex_);
-  while (!is_stopped_ && !std::exchange(is_woken_, false)) {
-    if (due == TimePoint::max()) {
-      changed_.Wait(mutex_);
-    } else if (!changed_.WaitFor(mutex_, due - Clock::System().Now())) {
-      break;
-    }
-  }
-  return is_stopped_ ? std::nullopt : std::optional(partitions_);
+  return partitions_;
 }
 
 Result<std::vector<StoredCursor>> MirrorCheckpoints::Read(const Partitions& partitions) {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <optional>
-#include <thread>
 #include <vector>
 
+#include "protocol/base/worker.h"
 #include "server/upstream/mirror/mirrored_partition.h"
 #include "server/upstream/offsets/offsets_client.h"
 
@@ -17,11 +16,10 @@ class MirrorCheckpoints {
  public:
   MirrorCheckpoints(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata)
       : client_(client), offsets_(offsets), metadata_(metadata) {}
-  ~MirrorCheckpoints() { Stop(); }
 
   // These do not block.
   void SetPartitions(std::vector<MirrorAssignment> partitions) EXCLUDES(mutex_);
-  void Wake() EXCLUDES(mutex_);  // a checkpoint has to be stored now
+  void Wake() { worker_.Wake(); }  // a checkpoint has to be stored now
 
   // REQUIRES: calls to `offsets` no longer block.
   void Stop() EXCLUDES(mutex_);
@@ -30,7 +28,7 @@ class MirrorCheckpoints {
   using Partitions = std::vector<MirrorAssignment>;
 
   void Run();
-  std::optional<Partitions> Await(TimePoint due) EXCLUDES(mutex_);  // none: stopped
+  Partitions CurrentPartitions() EXCLUDES(mutex_);
   Result<std::vector<StoredCursor>> Read(const Partitions& partitions);
   Status Restore(Partitions partitions);
   Status Store(Partitions partitions);
@@ -39,11 +37,9 @@ class MirrorCheckpoints {
   OffsetsClient& offsets_;
   const MetadataSource& metadata_;
   Mutex mutex_;
-  CondVar changed_;
-  bool is_woken_ GUARDED_BY(mutex_) = false;
-  bool is_stopped_ GUARDED_BY(mutex_) = false;
+  bool is_started_ GUARDED_BY(mutex_) = false;
   Partitions partitions_ GUARDED_BY(mutex_);
-  std::thread thread_;  // started under the mutex
+  Worker worker_{"upstream-ckpt"};
 };
 
 }  // namespace gneiss::server

@@ -6,10 +6,7 @@
 #include <future>
 #include <utility>
 
-#include <pthread.h>
-
-#include "protocol/base/topic_entry.h"
-#include "protocol/messages/list_offsets.h"
+#include "server/net/client/calls/list_offsets.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/copy_plan.h"
 
@@ -27,25 +24,14 @@ PartitionKey LocalKeyOf(const MirrorAssignment& as) {
   return {as.partition->topic_id, as.partition->tp.partition};
 }
 
-// The entry for the assignment's topic: the last of `topics`, or a new one.
-template <class Topic>
-Topic& FetchEntryFor(std::vector<Topic>& topics, const MirrorAssignment& as) {
-  if (topics.empty() || topics.back().topic != as.partition->tp.topic) {
-    topics.emplace_back().topic = as.partition->tp.topic;
-    topics.back().topic_id = as.upstream_topic_id;
-  }
-  return topics.back();
-}
-
 }  // namespace
 
 MirrorFetcher::MirrorFetcher(UpstreamClient& client, BrokerId broker)
-    : client_(client), connection_(client, broker), thread_([this] { Run(); }) {}
-
-MirrorFetcher::~MirrorFetcher() {
-  Interrupt();
-  thread_.join();
+    : client_(client), connection_(client, broker) {
+  worker_.Start([this] { Run(); });
 }
+
+MirrorFetcher::~MirrorFetcher() { Interrupt(); }
 
 void MirrorFetcher::Assign(std::vector<MirrorAssignment> assignments) {
   const MutexLock lock(mutex_);
@@ -79,7 +65,6 @@ void MirrorFetcher::TakeAssignments() {
 }
 
 void MirrorFetcher::Run() {
-  ::pthread_setname_np(::pthread_self(), "upstream-fetch");
   for (TimePoint due; connection_.Wait(due) != UpstreamConnection::Event::kInterrupted;) {
     TakeAssignments();
     // The promise is never set: its future is ready when the last write has released it.
@@ -152,12 +137,11 @@ Status MirrorFetcher::CheckSameConnection() const {
 }
 
 Status MirrorFetcher::FindStarts(const Round& round, const MirroredPartition::Writes& writes) {
-  constexpr TimestampMs kLatest = -1, kEarliest = -2;
-  GNEISS_ASSIGN_OR_RETURN(auto starts, ListOffsets(round.need_log_start, kEarliest));
+  GNEISS_ASSIGN_OR_RETURN(auto starts, ListOffsets(round.need_log_start, client::kEarliest));
   if (const auto retention = client_.config().cache_retention) {
     // In this order, so that records which arrive in between are not skipped.
     const auto oldest = std::max<TimestampMs>(Clock::System().WallMs() - retention->count(), 0);
-    GNEISS_ASSIGN_OR_RETURN(auto ends, ListOffsets(round.need_cache_start, kLatest));
+    GNEISS_ASSIGN_OR_RETURN(auto ends, ListOffsets(round.need_cache_start, client::kLatest));
     GNEISS_ASSIGN_OR_RETURN(const auto firsts, ListOffsets(round.need_cache_start, oldest));
     for (const auto& [tp, first] : firsts) {
       if (ends.contains(tp)) starts[tp] = first < Offset(0) ? ends[tp] : first;
@@ -174,35 +158,18 @@ Status MirrorFetcher::FindStarts(const Round& round, const MirroredPartition::Wr
 // The partitions that the result lacks have been given their error.
 Result<std::map<TopicPartition, Offset>> MirrorFetcher::ListOffsets(const Assignments& of,
                                                                     TimestampMs time) {
-  constexpr std::int16_t kVersionMax = 6;
   std::map<TopicPartition, Offset> offsets;
   if (of.empty()) return offsets;
-  protocol::ListOffsetsRequest request;
-  request.replica_id = -1;
-  std::map<TopicPartition, std::pair<ErrorCode, Offset>> results;
-  for (const auto* as : of) {
-    const TopicPartition& tp = as->partition->tp;
-    auto& partition = EntryFor(request.topics, tp.topic).partitions.emplace_back();
-    partition.partition_index = tp.partition.value();
-    partition.current_leader_epoch = as->leader.epoch.value();
-    partition.timestamp = time;
-    results[tp] = {ErrorCode::kOffsetNotAvailable, kNoOffset};
-  }
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          connection_.Call<protocol::ListOffsetsResponse>(request, kVersionMax));
-  for (const auto& topic : response.topics) {
-    for (const auto& one : topic.partitions) {
-      const auto result = results.find({topic.name, PartitionId(one.partition_index)});
-      if (result == results.end() || (one.error_code == 0 && one.offset < 0 && time < 0)) continue;
-      result->second = {protocol::ErrorCodeFromWire(one.error_code), Offset(one.offset)};
-    }
-  }
-  for (const auto* as : of) {
-    const auto [error, offset] = results[as->partition->tp];
-    if (error == ErrorCode::kNone) {
-      offsets[as->partition->tp] = offset;
+  client::ListOffsets call;
+  for (const auto* as : of) call.partitions.push_back({as->partition->tp, time, as->leader.epoch});
+  GNEISS_ASSIGN_OR_RETURN(const auto listed, connection_.Call(call));
+  for (std::size_t i = 0; i < of.size(); ++i) {
+    if (listed[i].error_code != 0) {
+      of[i]->mirrored->OnError(*of[i], protocol::ErrorCodeFromWire(listed[i].error_code));
+    } else if (listed[i].offset < 0 && time < 0) {
+      of[i]->mirrored->OnError(*of[i], ErrorCode::kOffsetNotAvailable);
     } else {
-      as->mirrored->OnError(*as, error);
+      offsets[of[i]->partition->tp] = Offset(listed[i].offset);
     }
   }
   return offsets;
@@ -212,18 +179,15 @@ Result<std::map<TopicPartition, Offset>> MirrorFetcher::ListOffsets(const Assign
 Result<MirrorFetcher::Assignments> MirrorFetcher::WithSameSource(const Assignments& candidates) {
   Assignments same;
   if (candidates.empty()) return same;
-  std::map<std::string, UpstreamTopicPtr> topics;
+  std::map<std::string, client::TopicPtr> topics;
   for (const auto* as : candidates) topics.try_emplace(as->partition->tp.topic);
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.topics = decltype(request.topics)::value_type();
-  for (const auto& [name, topic] : topics) request.topics->emplace_back().name = name;
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          connection_.Call<protocol::MetadataResponse>(request));
+  client::Metadata call;
+  for (const auto& [name, topic] : topics) call.topics->push_back(name);
+  GNEISS_ASSIGN_OR_RETURN(const auto response, connection_.Call(call));
   GNEISS_RETURN_IF_ERROR(CheckSameConnection());
-  for (const auto& topic : ReadUpstreamTopics(response, {})) topics[topic->name] = topic;
+  for (const auto& topic : client::ReadTopics(response, {})) topics[topic->name] = topic;
   for (const auto* as : candidates) {
-    const UpstreamTopicPtr& topic = topics[as->partition->tp.topic];
+    const client::TopicPtr& topic = topics[as->partition->tp.topic];
     if (topic && MatchSource(*as->partition->config->link.source, *topic) == SourceMatch::kSame) {
       same.push_back(as);
     } else {
@@ -236,24 +200,23 @@ Result<MirrorFetcher::Assignments> MirrorFetcher::WithSameSource(const Assignmen
 Result<TimePoint> MirrorFetcher::Fetch(const Round& round,
                                        const MirroredPartition::Writes& writes) {
   constexpr int kFruitlessFetchesMax = 10;
-  GNEISS_ASSIGN_OR_RETURN(const std::int16_t version_max,
+  GNEISS_ASSIGN_OR_RETURN(const std::int16_t version,
                           connection_.VersionOf<protocol::FetchRequest>(
                               has_topic_ids_ ? kFirstFetchById : kLastFetchByName));
-  if (version_max < kFirstFetchById) {
+  if (version < kFirstFetchById) {
     GNEISS_ASSIGN_OR_RETURN(const Assignments same, WithSameSource(round.unverified));
     if (same != round.unverified) return TimePoint();
   }
-  const protocol::FetchRequest request = MakeRequest(round);
+  const client::Fetch request = MakeRequest(round);
   const TimePoint sent_at = Clock::System().Now();
-  GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, connection_.Send(request, version_max));
+  GNEISS_RETURN_IF_ERROR(connection_.Send(request, version));
   GNEISS_RETURN_IF_ERROR(CheckSameConnection());
-  if (!AwaitResponse(request.max_wait_ms)) {
+  if (!AwaitResponse(request.wait_ms)) {
     connection_.Close();
     ++generation_;  // closed by us, so the partitions stay verified
     return TimePoint();
   }
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          connection_.Receive<protocol::FetchResponse>(version));
+  GNEISS_ASSIGN_OR_RETURN(const auto response, connection_.Receive<protocol::FetchResponse>());
   const bool has_progress =
       session_.Answered(protocol::ErrorCodeFromWire(response.error_code), response.session_id) &&
       Apply(round, response, version >= kFirstFetchById, writes);
@@ -265,7 +228,7 @@ Result<TimePoint> MirrorFetcher::Fetch(const Round& round,
   return fruitless_fetches_ < kFruitlessFetchesMax ? TimePoint() : sent_at + kMirrorFetchPause;
 }
 
-protocol::FetchRequest MirrorFetcher::MakeRequest(const Round& round) {
+client::Fetch MirrorFetcher::MakeRequest(const Round& round) {
   LinkSession::Request next = session_.Next();
   // Without a session upstream does not rotate, and the first partitions would starve the others.
   if (next.epoch == 0 && !next.named.empty()) {
@@ -275,22 +238,21 @@ protocol::FetchRequest MirrorFetcher::MakeRequest(const Round& round) {
   const TimePoint now = Clock::System().Now();
   const auto wait = std::chrono::ceil<std::chrono::milliseconds>(
       std::clamp(round.next_retry, now, now + kMirrorFetchWait) - now);
-  protocol::FetchRequest request;
-  request.max_wait_ms = round.unverified.empty() ? static_cast<std::int32_t>(wait.count()) : 0;
-  request.min_bytes = 1;
-  request.max_bytes = bytes_max_;
-  request.session_id = next.id;
-  request.session_epoch = next.epoch;
+  client::Fetch request{
+      .partition_bytes_max = bytes_max_,
+      .bytes_max = bytes_max_,
+      .bytes_min = 1,
+      .wait_ms = round.unverified.empty() ? static_cast<std::int32_t>(wait.count()) : 0,
+      .session_id = next.id,
+      .session_epoch = next.epoch};
   for (const LinkSession::Named& named : next.named) {
-    auto& one = FetchEntryFor(request.topics, assignments_.at(named.key)).partitions.emplace_back();
-    one.partition = named.key.partition.value();
-    one.current_leader_epoch = named.wanted.leader_epoch.value();
-    one.fetch_offset = named.wanted.position.offset.value();
-    one.partition_max_bytes = request.max_bytes;
+    const MirrorAssignment& as = assignments_.at(named.key);
+    request.partitions.push_back({as.partition->tp, named.wanted.position.offset,
+                                  named.wanted.leader_epoch, as.upstream_topic_id});
   }
   for (const PartitionKey& key : next.forgotten) {
-    FetchEntryFor(request.forgotten_topics_data, assignments_.at(key))
-        .partitions.push_back(key.partition.value());
+    const MirrorAssignment& as = assignments_.at(key);
+    request.forgotten.push_back({.tp = as.partition->tp, .topic_id = as.upstream_topic_id});
   }
   return request;
 }

@@ -8,9 +8,10 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include "protocol/base/worker.h"
+#include "server/net/client/calls/fetch.h"
 #include "server/replica/replication/link_session.h"
 #include "server/upstream/client/upstream_connection.h"
 #include "server/upstream/mirror/mirrored_partition.h"
@@ -53,7 +54,7 @@ class MirrorFetcher {
   Result<Assignments> WithSameSource(const Assignments& candidates);
 
   Result<TimePoint> Fetch(const Round& round, const MirroredPartition::Writes& writes);
-  protocol::FetchRequest MakeRequest(const Round& round);
+  client::Fetch MakeRequest(const Round& round);
   bool AwaitResponse(std::int32_t wait_ms);
   News ReadNews(const protocol::FetchResponse& response, bool has_ids) const;
   bool Apply(const Round& round, const protocol::FetchResponse& response, bool has_ids,
@@ -79,7 +80,7 @@ class MirrorFetcher {
   std::uint64_t generation_ = 0;  // of the connection that the verified partitions may use
   std::size_t rotation_ = 0;
   int fruitless_fetches_ = 0;
-  std::thread thread_;
+  Worker worker_{"upstream-fetch"};
 };
 
 }  // namespace gneiss::server

@@ -13,8 +13,8 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/messages/fetch.h"
+#include "server/net/client/metadata_cache.h"
 #include "server/replica/partitions/partition_table.h"
-#include "server/upstream/client/upstream_topic.h"
 #include "server/upstream/mirror/mirror_report.h"
 #include "server/upstream/mirror/mirror_state.h"
 
@@ -28,7 +28,7 @@ using MirroredPartitionPtr = std::shared_ptr<MirroredPartition>;
 struct MirrorAssignment {
   MirroredPartitionPtr mirrored{};
   PartitionPtr partition{};
-  UpstreamLeader leader{};
+  client::Leader leader{};
   Uuid upstream_topic_id{};
   std::uint64_t number = 0;
 

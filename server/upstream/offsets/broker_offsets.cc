@@ -15,6 +15,9 @@
 #include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/runtime/java_string.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/client/calls/offset_commit.h"
+#include "server/net/client/calls/offset_fetch.h"
+#include "server/net/client/retry.h"
 
 namespace gneiss::server {
 namespace {
@@ -31,6 +34,19 @@ boost::asio::awaitable<void> CreateOffsetsTopic(Controller* controller, const Br
                                                 std::move_only_function<void(Status)> done) {
   Status created = co_await EnsureInternalTopic(*controller, *config, kOffsetsTopic);
   done(std::move(created));
+}
+
+Status CoordinatorStatus(ErrorCode error) {
+  if (error == ErrorCode::kNone) return {};
+  if (error == kStaleCursorError) {
+    return Fail(Errc::kFencedProducer, "another broker or an operator has committed the cursor");
+  }
+  std::string detail = "the group coordinator returned " + std::string(ToString(error));
+  if (error == ErrorCode::kGroupAuthorizationFailed ||
+      error == ErrorCode::kTopicAuthorizationFailed) {
+    detail += "; add the brokers' principal to super.users";
+  }
+  return Fail(Errc::kNotLeader, std::move(detail));
 }
 
 StoredCursor ToStoredCursor(const CursorKey& key, const std::optional<CommittedOffset>& stored) {
@@ -82,11 +98,10 @@ Result<T> BrokerOffsets::Await(Start start) {
   return std::move(**slot);
 }
 
-template <class Response, class Request>
-Result<Response> BrokerOffsets::CallPeer(BrokerId broker, Request request) {
-  return Await<Response>([&](auto done) {
-    parts_.peers->Send<Response>(broker, std::move(request), std::move(done));
-  });
+template <class Call>
+Result<typename Call::Reply> BrokerOffsets::CallPeer(BrokerId broker, Call call) {
+  return Await<typename Call::Reply>(
+      [&](auto done) { parts_.peers->Send(broker, std::move(call), std::move(done)); });
 }
 
 Result<BrokerId> BrokerOffsets::FindCoordinator(const std::string& group) {
@@ -118,18 +133,28 @@ Result<std::vector<StoredCursor>> BrokerOffsets::ReadCursors(const std::vector<C
   return cursors;
 }
 
-Result<FoundOffsets> BrokerOffsets::FetchChunk(std::span<const CursorKey> keys) {
+Result<BrokerOffsets::FoundOffsets> BrokerOffsets::FetchChunk(std::span<const CursorKey> keys) {
   GNEISS_ASSIGN_OR_RETURN(const BrokerId coordinator, FindCoordinator(kUpstreamGroup));
+  FoundOffsets found;
   if (coordinator != parts_.config.node_id) {
-    GNEISS_ASSIGN_OR_RETURN(const auto response, CallPeer<protocol::OffsetFetchResponse>(
-                                                     coordinator, MakeCursorFetch(keys)));
-    return ParseCursorFetch(response, keys);
+    std::vector<client::OffsetFetch::Partition> wanted;
+    for (const CursorKey& key : keys) wanted.push_back({key.tp, key.topic_id});
+    GNEISS_ASSIGN_OR_RETURN(const auto reply,
+                            CallPeer(coordinator, client::OffsetFetch{kUpstreamGroup, wanted}));
+    GNEISS_RETURN_IF_ERROR(CoordinatorStatus(client::FirstError(reply)));
+    for (const auto& one : reply.partitions) {
+      const CommittedOffset stored{.offset = one.offset,
+                                   .leader_epoch = one.leader_epoch,
+                                   .metadata = one.metadata,
+                                   .topic_id = keys[found.size()].topic_id};
+      found.push_back(one.offset < Offset(0) ? std::nullopt : std::optional(stored));
+    }
+    return found;
   }
   std::vector<TopicPartition> partitions;
   for (const CursorKey& key : keys) partitions.push_back(key.tp);
   FetchedOffsets fetched = parts_.groups.FetchOffsets(kUpstreamGroup, partitions);
   GNEISS_RETURN_IF_ERROR(CoordinatorStatus(fetched.error));
-  FoundOffsets found;
   for (FetchedOffset& one : fetched.offsets) found.push_back(std::move(one.offset));
   return found;
 }
@@ -185,10 +210,17 @@ Result<std::vector<ErrorCode>> BrokerOffsets::CommitChunk(const std::string& gro
                                                           const CommitRequest& request) {
   GNEISS_ASSIGN_OR_RETURN(const BrokerId coordinator, FindCoordinator(group));
   if (coordinator != parts_.config.node_id) {
-    GNEISS_ASSIGN_OR_RETURN(
-        const auto response,
-        CallPeer<protocol::OffsetCommitResponse>(coordinator, MakeOffsetCommit(group, request)));
-    return ParseOffsetCommit(response, request.items);
+    client::OffsetCommit call{.group = group,
+                              .member_id = request.is_copied ? kCopiedOffsetsMemberId : ""};
+    for (const CommitItem& item : request.items) {
+      call.partitions.push_back(
+          {item.tp, item.offset, item.leader_epoch, item.metadata, item.topic_id});
+    }
+    GNEISS_ASSIGN_OR_RETURN(const auto reply, CallPeer(coordinator, std::move(call)));
+    std::vector<ErrorCode> codes;
+    for (const auto& result : reply)
+      codes.push_back(protocol::ErrorCodeFromWire(result.error_code));
+    return codes;
   }
   // A late commit must not replace the offset of a re-created topic.
   const MetadataImagePtr image = parts_.metadata.image();

@@ -8,7 +8,9 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
-#include "server/upstream/offsets/offset_requests.h"
+#include <optional>
+#include "server/coordinator/group/offsets/offset_store.h"
+#include "server/coordinator/group/protocol/group_api.h"
 #include "server/upstream/offsets/offsets_client.h"
 
 namespace gneiss::server {
@@ -47,12 +49,13 @@ class BrokerOffsets final : public OffsetsClient {
 
  private:
   struct Waits;
+  using FoundOffsets = std::vector<std::optional<CommittedOffset>>;
 
   // Calls `start` with a callback for a Result<T>, and waits for that or for Stop.
   template <class T, class Start>
   Result<T> Await(Start start);
-  template <class Response, class Request>
-  Result<Response> CallPeer(BrokerId broker, Request request);
+  template <class Call>
+  Result<typename Call::Reply> CallPeer(BrokerId broker, Call call);
 
   Result<BrokerId> FindCoordinator(const std::string& group);
   Result<FoundOffsets> FetchChunk(std::span<const CursorKey> keys);

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/upstream/offsets/cursor_retention.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -45,17 +43,6 @@ void CursorRetention::Start() {
   metadata_.Subscribe(std::bind_front(&CursorRetention::OnMetadataChange, this));
 }
 
-void CursorRetention::Stop() {
-  std::thread thread;
-  {
-    const MutexLock lock(mutex_);
-    stopped_ = true;
-    thread = std::move(thread_);
-    changed_.NotifyAll();
-  }
-  if (thread.joinable()) thread.join();
-}
-
 void CursorRetention::OnMetadataChange(const MetadataImage& before, const MetadataImage& after) {
   const MutexLock lock(mutex_);
   const bool was_idle = topics_.empty();
@@ -67,15 +54,14 @@ void CursorRetention::OnMetadataChange(const MetadataImage& before, const Metada
       topics_.erase(name);
     }
   }
-  if (stopped_ || !was_idle || topics_.empty()) return;
-  if (!thread_.joinable()) thread_ = std::thread(&CursorRetention::Run, this);
-  changed_.NotifyAll();
+  if (!was_idle || topics_.empty()) return;
+  if (std::exchange(is_started_, true)) return worker_.Wake();
+  worker_.Start([this] { Run(); });
 }
 
 void CursorRetention::Run() {
-  ::pthread_setname_np(::pthread_self(), "upstream-cursor");
-  for (auto topics = AwaitUpdate(); !topics.empty(); topics = AwaitUpdate()) {
-    const Status updated = Update(topics);
+  while (ForwardedTopics().empty() ? worker_.Wait() : worker_.WaitFor(interval_)) {
+    const Status updated = Update(ForwardedTopics());
     if (updated || updated.error().code == Errc::kShuttingDown) continue;
     LOG_EVERY_T(WARNING, 600)
         << "upstream: retention of forwarded topics waits until their cursors can be read error="
@@ -83,11 +69,9 @@ void CursorRetention::Run() {
   }
 }
 
-std::set<std::string> CursorRetention::AwaitUpdate() {
+std::set<std::string> CursorRetention::ForwardedTopics() {
   const MutexLock lock(mutex_);
-  if (!stopped_) changed_.WaitFor(mutex_, interval_);
-  while (!stopped_ && topics_.empty()) changed_.Wait(mutex_);
-  return stopped_ ? std::set<std::string>() : topics_;
+  return topics_;
 }
 
 Status CursorRetention::Update(const std::set<std::string>& topics) {

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <set>
 #include <string>
-#include <thread>
 
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/upstream/offsets/offsets_client.h"
 
 namespace gneiss::server {
@@ -25,18 +25,16 @@ class CursorRetention {
   // The arguments outlive it.
   CursorRetention(const BrokerConfig& config, MetadataSource& metadata,
                   const PartitionTable& partitions, OffsetsClient& offsets);
-  ~CursorRetention() { Stop(); }
 
   // Before the first change of the metadata.
   void Start();
   // After the calls of the OffsetsClient have been interrupted.
-  void Stop() EXCLUDES(mutex_);
+  void Stop() { worker_.Stop(); }
 
  private:
   void OnMetadataChange(const MetadataImage& before, const MetadataImage& after) EXCLUDES(mutex_);
   void Run() EXCLUDES(mutex_);
-  // The forwarded topics, when the next update is due. Empty after Stop.
-  std::set<std::string> AwaitUpdate() EXCLUDES(mutex_);
+  std::set<std::string> ForwardedTopics() EXCLUDES(mutex_);
   Status Update(const std::set<std::string>& topics);
 
   const std::chrono::milliseconds interval_;
@@ -45,10 +43,9 @@ class CursorRetention {
   OffsetsClient& offsets_;
 
   Mutex mutex_;
-  CondVar changed_;
   std::set<std::string> topics_ GUARDED_BY(mutex_);
-  bool stopped_ GUARDED_BY(mutex_) = false;
-  std::thread thread_ GUARDED_BY(mutex_);
+  bool is_started_ GUARDED_BY(mutex_) = false;
+  Worker worker_{"upstream-cursor"};
 };
 
 }  // namespace gneiss::server

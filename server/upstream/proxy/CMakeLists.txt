@@ -11,5 +11,5 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_positions.cc)
 
 gneiss_test(upstream_proxy_test
-  SOURCES proxy_test.cc sequence_gate_test.cc
+  SOURCES lookups_test.cc proxy_test.cc sequence_gate_test.cc
   DEPS gneiss_server_testing)

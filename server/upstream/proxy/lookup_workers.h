@@ -3,16 +3,14 @@
 
 #include <chrono>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <map>
 #include <set>
-#include <thread>
-#include <vector>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 
 namespace gneiss::server {
 
@@ -31,23 +29,19 @@ class LookupWorkers {
   void Post(BrokerId broker, std::function<void()> lookup) EXCLUDES(mutex_);
 
  private:
-  struct Task {
-    std::function<void()> run;
-    TimePoint deadline;
-  };
+  static constexpr std::size_t kThreadsPerBroker =
+      3;  // as many as UpstreamClient pools connections
+
   struct Queue {
-    std::deque<Task> tasks;
     std::multiset<TimePoint> running_since;
-    std::size_t threads = 0;
-    CondVar changed;
+    Worker worker{"upstream-lookup", {.threads_max = kThreadsPerBroker}};
   };
 
-  void Run(Queue& queue) EXCLUDES(mutex_);
+  void Run(Queue& queue, const std::function<void()>& lookup, TimePoint deadline) EXCLUDES(mutex_);
 
   Mutex mutex_;
   bool is_stopped_ GUARDED_BY(mutex_) = false;
   std::map<BrokerId, Queue> queues_ GUARDED_BY(mutex_);
-  std::vector<std::thread> threads_ GUARDED_BY(mutex_);
 };
 
 }  // namespace gneiss::server

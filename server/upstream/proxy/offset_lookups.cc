@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/upstream/proxy/offset_lookups.h"
 
-#include "protocol/base/topic_entry.h"
-#include "protocol/messages/list_offsets.h"
 #include "server/base/error_mapping.h"
+#include "server/net/client/calls/list_offsets.h"
+#include "server/net/client/retry.h"
 #include "server/upstream/proxy/source_leader.h"
 
 namespace gneiss::server {
@@ -15,21 +15,6 @@ constexpr std::chrono::seconds kLookupConnectionTimeout{10};
 // Calls `done` when the last task that shares it has run or was dropped.
 std::shared_ptr<void> CallWhenReleased(std::function<void()> done) {
   return {nullptr, [call = std::move(done)](void*) { call(); }};
-}
-
-protocol::ListOffsetsRequest MakeOffsetLookup(const std::map<TopicPartition, std::int64_t>& wanted,
-                                              std::int16_t version) {
-  constexpr std::int64_t kOfMaxTimestamp = -3;
-  constexpr std::int16_t kFirstWithMaxTimestamp = 7;
-  protocol::ListOffsetsRequest request;
-  request.replica_id = -1;
-  for (const auto& [tp, timestamp] : wanted) {
-    if (timestamp == kOfMaxTimestamp && version < kFirstWithMaxTimestamp) continue;
-    auto& partition = EntryFor(request.topics, tp.topic).partitions.emplace_back();
-    partition.partition_index = tp.partition.value();
-    partition.timestamp = timestamp;
-  }
-  return request;
 }
 
 }  // namespace
@@ -55,32 +40,17 @@ std::shared_ptr<LookupResults<UpstreamOffsets>> OffsetLookups::ListOffsets(
 
 UpstreamOffsets OffsetLookups::ListAt(BrokerId leader, const Timestamps& wanted,
                                       std::int8_t isolation_level) const {
-  constexpr std::int16_t kLastWithoutTimeout = 9;
-  const auto connection = parts_.client.Borrow(leader, kLookupConnectionTimeout);
-  protocol::ListOffsetsResponse response;
-  if (const auto version =
-          connection->VersionOf<protocol::ListOffsetsRequest>(kLastWithoutTimeout)) {
-    protocol::ListOffsetsRequest request = MakeOffsetLookup(wanted, *version);
-    request.isolation_level = isolation_level;
-    if (auto listed = connection->Call<protocol::ListOffsetsResponse>(request, *version)) {
-      response = std::move(*listed);
-    }
-  }
+  using enum protocol::ErrorCode;
+  client::ListOffsets call{.isolation_level = isolation_level};
+  for (const auto& [tp, timestamp] : wanted) call.partitions.push_back({tp, timestamp});
+  const auto listed = parts_.client.To(leader, kLookupConnectionTimeout).Call(call);
   UpstreamOffsets offsets;
-  for (const auto& topic : response.topics) {
-    for (const auto& partition : topic.partitions) {
-      const TopicPartition tp{topic.name, PartitionId(partition.partition_index)};
-      const ErrorCode error = protocol::ErrorCodeFromWire(partition.error_code);
-      const bool must_retry = error == ErrorCode::kNotLeaderOrFollower ||
-                              error == ErrorCode::kLeaderNotAvailable ||
-                              error == ErrorCode::kOffsetNotAvailable;
-      if (!wanted.contains(tp) || (error != ErrorCode::kNone && !must_retry)) continue;
-      offsets[tp] = {must_retry, Offset(partition.offset), partition.timestamp};
-    }
-  }
-  for (const auto& [tp, timestamp] : wanted) {
-    const auto found = offsets.find(tp);
-    if (found == offsets.end() || found->second.must_retry) parts_.client.RequestRefresh(tp.topic);
+  for (std::size_t i = 0; i < call.partitions.size(); ++i) {
+    const TopicPartition& tp = call.partitions[i].tp;
+    const ErrorCode error = listed ? client::FirstError((*listed)[i]) : kNetworkException;
+    if (error != kNone) parts_.client.RequestRefresh(tp.topic);
+    if (error != kNone && !IsFailingOver(error)) continue;
+    offsets[tp] = {error != kNone, Offset((*listed)[i].offset), (*listed)[i].timestamp};
   }
   return offsets;
 }
@@ -106,24 +76,20 @@ std::shared_ptr<LookupResults<UpstreamGroups>> OffsetLookups::FetchPositions(
 UpstreamPositions OffsetLookups::FetchAt(BrokerId coordinator, const std::string& group,
                                          PositionStability stability,
                                          const MetadataImage& image) const {
-  constexpr std::int16_t kFirstWithRequireStable = 7;
-  const auto connection = parts_.client.Borrow(coordinator, kLookupConnectionTimeout);
-  const auto version =
-      connection->VersionOf<protocol::OffsetFetchRequest>(kLastOffsetFetchWithOneGroup);
-  if (!version) return {};
-  protocol::OffsetFetchRequest request = RequestAllPositions(group);
-  request.require_stable =
-      stability == PositionStability::kStable && *version >= kFirstWithRequireStable;
-  auto response = connection->Call<protocol::OffsetFetchResponse>(request, *version);
+  auto response =
+      parts_.client.To(coordinator, kLookupConnectionTimeout)
+          .Call(client::OffsetFetch{.group = group,
+                                    .require_stable = stability == PositionStability::kStable});
   if (!response) return {};
-  std::erase_if(response->topics, [&](const auto& topic) { return !IsCopied(image, topic.name); });
+  std::erase_if(response->partitions,
+                [&](const auto& one) { return !IsCopied(image, one.tp.topic); });
   return ReadUpstreamPositions(group, std::move(*response), parts_.client.problems());
 }
 
 bool OffsetLookups::IsCopied(const MetadataImage& image, const std::string& topic) const {
   const TopicLink link = ReadTopicLink(image, topic);
   if (!link.IsCopy() || link.source->cluster_id != parts_.client.cluster_id()) return false;
-  const UpstreamTopicPtr cached = parts_.client.FindTopic(topic);
+  const client::TopicPtr cached = parts_.client.FindTopic(topic);
   return cached == nullptr || MatchSource(*link.source, *cached) != SourceMatch::kGone;
 }
 

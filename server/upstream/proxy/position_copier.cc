@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
 #include "protocol/messages/list_groups.h"
 #include "server/base/error_mapping.h"
@@ -22,17 +21,13 @@ constexpr std::size_t kOffsetFetchesInFlightMax = 32;
 }  // namespace
 
 void PositionCopier::Start() {
-  if (!parts_.client.config().groups.empty()) thread_ = std::thread([this] { Run(); });
+  if (!parts_.client.config().groups.empty()) worker_.Start([this] { Run(); });
 }
 
 void PositionCopier::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    is_stopped_ = true;
-    mirrors_.clear();
-    changed_.NotifyAll();
-  }
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
+  const MutexLock lock(mutex_);
+  mirrors_.clear();
 }
 
 void PositionCopier::SetLedPartitions(const std::vector<PartitionPtr>& led) {
@@ -44,7 +39,7 @@ void PositionCopier::SetLedPartitions(const std::vector<PartitionPtr>& led) {
   if (mirrors_.size() <= count_before) return;
   const auto delay = std::min(kFirstPositionCopyDelay, parts_.client.config().refresh_interval);
   due_ = std::min(due_, Clock::System().Now() + delay);
-  changed_.NotifyAll();
+  worker_.Wake();
 }
 
 Status PositionCopier::CopyTopic(const TopicImage& topic, const std::vector<Offset>& ends) {
@@ -58,7 +53,6 @@ Status PositionCopier::CopyTopic(const TopicImage& topic, const std::vector<Offs
 }
 
 void PositionCopier::Run() {
-  ::pthread_setname_np(::pthread_self(), "upstream-groups");
   while (AwaitRound()) {
     {
       const MutexLock round(round_mutex_);
@@ -71,17 +65,12 @@ void PositionCopier::Run() {
 }
 
 bool PositionCopier::AwaitRound() {
-  const MutexLock lock(mutex_);
-  while (!is_stopped_) {
-    const TimePoint now = Clock::System().Now();
-    if (mirrors_.empty()) {
-      changed_.Wait(mutex_);
-    } else if (now < due_) {
-      changed_.WaitFor(mutex_, due_ - now);
-    } else {
-      due_ = TimePoint::max();
-      return true;
-    }
+  for (TimePoint wake_at; worker_.Wait(wake_at);) {
+    const MutexLock lock(mutex_);
+    wake_at = mirrors_.empty() ? TimePoint::max() : due_;
+    if (Clock::System().Now() < wake_at) continue;
+    due_ = TimePoint::max();
+    return true;
   }
   return false;
 }
@@ -119,16 +108,15 @@ Status PositionCopier::CopyFrom(BrokerId coordinator, const Targets& targets) co
   const auto connection = parts_.client.Borrow(coordinator);
   GNEISS_ASSIGN_OR_RETURN(const std::vector<std::string> groups, ListGroups(*connection));
   Status all;
-  std::int16_t version = 0;
   auto unsent = groups.begin();
   for (const std::string& group : groups) {
     while (unsent != groups.end() && connection->in_flight() < kOffsetFetchesInFlightMax &&
            !connection->must_drain()) {
-      GNEISS_ASSIGN_OR_RETURN(
-          version, connection->Send(RequestAllPositions(*unsent++), kLastOffsetFetchWithOneGroup));
+      GNEISS_RETURN_IF_ERROR(connection->Send(client::OffsetFetch{*unsent++}));
     }
-    GNEISS_ASSIGN_OR_RETURN(auto response,
-                            connection->Receive<protocol::OffsetFetchResponse>(version));
+    GNEISS_ASSIGN_OR_RETURN(auto response, connection->Receive(client::OffsetFetch{group}));
+    if (response.error_code == client::kNotInResponse)
+      return Fail(Errc::kMalformed, "the response lacks the group");
     auto positions = ReadUpstreamPositions(group, std::move(response), parts_.client.problems());
     if (Status stored = Store(group, std::move(positions), targets); !stored)
       all = std::move(stored);

@@ -3,11 +3,11 @@
 
 #include <map>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
 #include "server/metadata/metadata_image.h"
 #include "server/upstream/proxy/proxy_parts.h"
 #include "server/upstream/proxy/upstream_positions.h"
@@ -50,11 +50,9 @@ class PositionCopier {
   const ProxyParts& parts_;
   Mutex round_mutex_;  // so that an older round does not overwrite a promotion's
   mutable Mutex mutex_;
-  CondVar changed_;
-  bool is_stopped_ GUARDED_BY(mutex_) = false;
   std::vector<PartitionPtr> mirrors_ GUARDED_BY(mutex_);
   TimePoint due_ GUARDED_BY(mutex_) = TimePoint::max();
-  std::thread thread_;
+  Worker worker_{"upstream-groups"};
 };
 
 }  // namespace gneiss::server

@@ -3,9 +3,7 @@
 
 #include <utility>
 
-#include <pthread.h>
-
-#include "protocol/base/topic_entry.h"
+#include <glog/logging.h>
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
 
@@ -16,7 +14,6 @@ namespace {
 constexpr std::size_t kPassedBytesQueuedMax = 2 * limits::kProduceBytesInFlightMax;
 constexpr std::size_t kPassedRequestBytes = std::size_t{1} << 20;
 constexpr std::size_t kPassedRequestsInFlightMax = 256;
-constexpr std::int16_t kLastProduceWithTopicNames = 12;
 constexpr std::int32_t kPassedTimeoutMs = 25'000;  // below the connection's
 constexpr std::int64_t kPassedOffsetMax = std::int64_t{1} << 62;
 
@@ -28,11 +25,13 @@ std::size_t QueuedBytesOf(const PassedWrite& write) {
 }  // namespace
 
 ProduceSender::ProduceSender(UpstreamClient& client, BrokerId broker)
-    : client_(client), connection_(client, broker), thread_([this] { Run(); }) {}
+    : client_(client), connection_(client, broker) {
+  worker_.Start([this] { Run(); });
+}
 
 ProduceSender::~ProduceSender() {
   connection_.Interrupt();
-  thread_.join();
+  worker_.Stop();
   FailInFlight();
   FailQueued();
 }
@@ -50,7 +49,6 @@ bool ProduceSender::Enqueue(const PassedWritePtr& write) {
 
 // Responses come first: a broker stops reading while its responses are not read.
 void ProduceSender::Run() {
-  ::pthread_setname_np(::pthread_self(), "upstream-pass");
   while (true) {
     const auto event = connection_.Wait(CanSend() ? TimePoint() : TimePoint::max());
     if (event == UpstreamConnection::Event::kInterrupted) return;
@@ -79,13 +77,13 @@ ProduceSender::Writes ProduceSender::TakeQueued() {
     bytes += QueuedBytesOf(*next);
   }
   queued_bytes_ -= bytes;
+  DCHECK_EQ(queue_.empty(), queued_bytes_ == 0);
   return writes;
 }
 
 void ProduceSender::SendNext() {
   if (!connection_.Connect()) return FailQueued();
-  protocol::ProduceRequest request;
-  request.timeout_ms = kPassedTimeoutMs;
+  client::Produce call{.timeout_ms = kPassedTimeoutMs};
   Writes writes;
   for (auto& [tp, write] : TakeQueued()) {
     if (write->batch().partition->config->link.source->cluster_id != connection_.cluster_id()) {
@@ -93,30 +91,25 @@ void ProduceSender::SendNext() {
     }
     const SharedBytes records = write->TakeRecords();
     if (records.empty()) continue;
-    request.acks = write->upstream_acks();
-    auto& entry = EntryFor(request.topic_data, tp.topic).partition_data.emplace_back();
-    entry.index = tp.partition.value();
-    entry.records.emplace(records);
+    call.acks = write->upstream_acks();
+    call.partitions.push_back({tp, records});
     writes.emplace(tp, std::move(write));
   }
   if (writes.empty()) return;
-  const Result<std::int16_t> version = connection_.Send(request, kLastProduceWithTopicNames);
-  in_flight_.push_back({std::move(writes), version.value_or(0)});
-  if (!version) FailInFlight();
+  const Status sent = connection_.Send(call);
+  for (auto& partition : call.partitions) partition.batch = {};  // frees the clients' frames
+  in_flight_.push_back({std::move(writes), std::move(call)});
+  if (!sent) FailInFlight();
 }
 
 void ProduceSender::ReceiveNext() {
-  auto response = connection_.Receive<protocol::ProduceResponse>(in_flight_.front().version);
-  if (!response) return FailInFlight();
-  Writes writes = std::move(in_flight_.front().writes);
+  CHECK_EQ(in_flight_.size(), connection_.in_flight());  // or a write would get another's offset
+  auto reply = connection_.Receive(in_flight_.front().call);
+  if (!reply) return FailInFlight();
+  auto result = reply->partitions.begin();
+  for (const auto& [tp, write] : in_flight_.front().writes)
+    write->Complete(ForClient(tp.topic, std::move(*result++)));
   in_flight_.pop_front();
-  for (auto& topic : response->responses) {
-    for (PassedResult& result : topic.partition_responses) {
-      const auto write = writes.extract({topic.name, PartitionId(result.index)});
-      if (write) write.mapped()->Complete(ForClient(topic.name, std::move(result)));
-    }
-  }
-  if (!writes.empty()) FailAll(writes, NotConfirmed("The upstream response lacks the partition."));
 }
 
 // Errors about the batch reach the client. Those about upstream's brokers would mislead it.
@@ -142,6 +135,7 @@ PassedResult ProduceSender::ForClient(const std::string& topic, PassedResult res
       client_.RequestRefresh(topic);
       return NotPassed(text());
     case ErrorCode::kNotLeaderOrFollower:  // also from a leader that was deposed after the append
+    case ErrorCode::kNetworkException:     // also if the response lacks the partition
     case ErrorCode::kKafkaStorageError:
     case ErrorCode::kFencedLeaderEpoch:
       client_.RequestRefresh(topic);

@@ -5,9 +5,10 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <thread>
 
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
+#include "server/net/client/calls/produce.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/proxy/passed_write.h"
 
@@ -28,7 +29,7 @@ class ProduceSender {
   using Writes = std::map<TopicPartition, PassedWritePtr>;
   struct SentRequest {
     Writes writes;
-    std::int16_t version = 0;
+    client::Produce call;  // in the order of `writes`
   };
 
   void Run();
@@ -48,7 +49,7 @@ class ProduceSender {
   mutable Mutex mutex_;
   std::deque<PassedWritePtr> queue_ GUARDED_BY(mutex_);
   std::size_t queued_bytes_ GUARDED_BY(mutex_) = 0;
-  std::thread thread_;
+  Worker worker_{"upstream-pass"};
 };
 
 }  // namespace gneiss::server

@@ -11,8 +11,11 @@
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/testing/data_test.h"
+#include "server/testing/fake_node.h"
+#include "server/testing/gate.h"
 #include "server/testing/group_calls.h"
 #include "server/testing/transaction_calls.h"
+#include "server/upstream/proxy/produce_sender.h"
 
 namespace gneiss::server {
 namespace {
@@ -124,6 +127,50 @@ TEST_F(ProxyTest, AFetchAheadOfTheCopyIsNeitherOutOfRangeNorAtTheEnd) {
   EXPECT_GT(Fetch("t", 0).high_watermark, 0);
   EXPECT_EQ(Fetch("t", 3).error_code, 0);
   EXPECT_TRUE(ComesTrue([this] { return LocalEnd() == 3; }));
+}
+
+TEST_F(ProxyTest, AClientLearnsWhetherUpstreamMayHaveItsBatch) {
+  using enum ErrorCode;
+  StartEdge();
+  testing::FakeNode node;
+  node.On<protocol::MetadataRequest, protocol::MetadataResponse>([&](const auto&, std::int16_t) {
+    return protocol::MetadataResponse{.brokers = {{1, "127.0.0.1", node.port(), {}}},
+                                      .cluster_id = broker_.broker().cluster_id(),
+                                      .topics = {}};
+  });
+  UpstreamClient upstream({.bootstrap_servers = {node.address()}}, "edge");
+  SequenceGate gate;
+  ProduceSender sender(upstream, kAnyUpstreamBroker);
+  const auto error_after = [&](const std::optional<PassedResult>& result) {
+    node.On<protocol::ProduceRequest, protocol::ProduceResponse>(
+        [result](const auto&, std::int16_t) -> std::optional<protocol::ProduceResponse> {
+          if (!result) return std::nullopt;
+          return protocol::ProduceResponse{.responses = {{"t", {}, {*result}}},
+                                           .node_endpoints = {}};
+        });
+    const testing::Gate done;
+    const SharedBytes batch = SharedBytes::Own(MakeBatch({"v"}));
+    const auto write = std::make_shared<PassedWrite>(
+        PassedBatch{Copy(), records::BatchHeader::Parse(batch.view()).value()}, batch, gate,
+        std::nullopt, [done] { done.Open(); });
+    sender.Enqueue(write);
+    done.Await();
+    return ErrorCode{write->Poll(edge_->broker().partitions()).value().error_code};
+  };
+  const auto result_of = [](ErrorCode error, std::int64_t offset = 0, std::int32_t partition = 0) {
+    PassedResult result;
+    result.index = partition;
+    result.error_code = ToWire(error);
+    result.base_offset = offset;
+    return result;
+  };
+  EXPECT_EQ(error_after(result_of(kNone)), kNone);
+  EXPECT_EQ(error_after(result_of(kMessageTooLarge)), kMessageTooLarge);
+  EXPECT_EQ(error_after(result_of(kLeaderNotAvailable)), kNotEnoughReplicas);
+  EXPECT_EQ(error_after(result_of(kNotLeaderOrFollower)), kRequestTimedOut);
+  EXPECT_EQ(error_after(result_of(kNone, /*offset=*/-1)), kRequestTimedOut);
+  EXPECT_EQ(error_after(result_of(kNone, 0, /*partition=*/1)), kRequestTimedOut);
+  EXPECT_EQ(error_after(std::nullopt), kRequestTimedOut);
 }
 
 TEST_F(ProxyTest, ReadOnlyRejectsWrites) {

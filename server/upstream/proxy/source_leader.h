@@ -10,7 +10,7 @@ namespace gneiss::server {
 // The upstream leader of a copied partition, by the cached metadata. -1 if there is none, or if
 // upstream's topic is not the one that was copied; a refresh is then requested. Does not block.
 inline BrokerId FindSourceLeader(UpstreamClient& client, const Partition& partition) {
-  const UpstreamTopicPtr topic = client.FindTopic(partition.tp.topic);
+  const client::TopicPtr topic = client.FindTopic(partition.tp.topic);
   const bool is_source =
       topic != nullptr && MatchSource(*partition.config->link.source, *topic) == SourceMatch::kSame;
   const BrokerId leader = is_source ? topic->LeaderOf(partition.tp.partition).id : BrokerId(-1);

@@ -5,20 +5,21 @@
 
 #include "server/base/error_mapping.h"
 #include "server/base/text.h"
+#include "server/net/client/retry.h"
 #include "server/upstream/client/problem_log.h"
 
 namespace gneiss::server {
 
-protocol::OffsetFetchRequest RequestAllPositions(const std::string& group) {
-  protocol::OffsetFetchRequest request;
-  request.group_id = group;
-  request.topics.reset();
-  return request;
+bool IsFailingOver(ErrorCode error) {
+  using enum protocol::ErrorCode;
+  // These may last as long as an outage.
+  return IsRetriable(error) &&
+         !client::IsOneOf(error, {kUnknownTopicOrPartition, kKafkaStorageError, kCorruptMessage,
+                                  kReplicaNotAvailable, kRequestTimedOut, kNetworkException});
 }
 
 UpstreamPositions ReadUpstreamPositions(const std::string& group,
-                                        protocol::OffsetFetchResponse response,
-                                        ProblemLog& problems) {
+                                        client::OffsetFetch::Reply response, ProblemLog& problems) {
   const ErrorCode error = protocol::ErrorCodeFromWire(response.error_code);
   if (error == ErrorCode::kGroupAuthorizationFailed) {
     problems.Report("coordinator of group " + group,
@@ -26,20 +27,12 @@ UpstreamPositions ReadUpstreamPositions(const std::string& group,
                         ": grant Describe on it upstream, or exclude it from upstream.groups");
   }
   UpstreamPositions positions;
-  positions.must_retry = error == ErrorCode::kNotCoordinator ||
-                         error == ErrorCode::kCoordinatorNotAvailable ||
-                         error == ErrorCode::kCoordinatorLoadInProgress;
+  positions.must_retry = IsFailingOver(error);
   if (error != ErrorCode::kNone) return positions;
-  constexpr std::size_t kTopicNameLengthMax = 249;
-  for (auto& topic : response.topics) {
-    if (topic.name.size() > kTopicNameLengthMax) continue;
-    for (auto& partition : topic.partitions) {
-      const bool is_unstable = partition.error_code == ToWire(ErrorCode::kUnstableOffsetCommit);
-      if (!is_unstable && (partition.error_code != 0 || partition.committed_offset < 0)) continue;
-      positions.partitions[{topic.name, PartitionId(partition.partition_index)}] = {
-          Offset(partition.committed_offset), std::move(partition.metadata).value_or(""),
-          is_unstable};
-    }
+  for (auto& one : response.partitions) {
+    const bool is_unstable = one.error_code == ToWire(ErrorCode::kUnstableOffsetCommit);
+    if (!is_unstable && (one.error_code != 0 || one.offset < Offset(0))) continue;
+    positions.partitions[one.tp] = {one.offset, std::move(one.metadata), is_unstable};
   }
   return positions;
 }

@@ -6,13 +6,15 @@
 
 #include "protocol/base/ids.h"
 #include "protocol/error_codes.h"
-#include "protocol/messages/offset_fetch.h"
+#include "server/net/client/calls/offset_fetch.h"
 
 namespace gneiss::server {
 
 class ProblemLog;
 
-inline constexpr std::int16_t kLastOffsetFetchWithOneGroup = 7;
+// Whether a client has to retry its lookup because an upstream leader or coordinator is changing.
+// After other errors it is served from local data.
+bool IsFailingOver(protocol::ErrorCode error);
 
 struct UpstreamPosition {
   Offset offset = kNoOffset;
@@ -26,10 +28,8 @@ struct UpstreamPositions {
   std::map<TopicPartition, UpstreamPosition> partitions{};
 };
 
-protocol::OffsetFetchRequest RequestAllPositions(const std::string& group);
 // A group that does not exist or may not be described has none; the latter is logged.
 UpstreamPositions ReadUpstreamPositions(const std::string& group,
-                                        protocol::OffsetFetchResponse response,
-                                        ProblemLog& problems);
+                                        client::OffsetFetch::Reply response, ProblemLog& problems);
 
 }  // namespace gneiss::server

@@ -22,7 +22,8 @@ ConfigMap CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigs
   return copied;
 }
 
-ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const UpstreamTopic& topic, ConfigMap copied) {
+ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const client::TopicMetadata& topic,
+                           ConfigMap copied) {
   copied.try_emplace("retention.ms", "-1");
   copied.try_emplace("retention.bytes", "-1");
   copied.try_emplace("cleanup.policy", "delete");
@@ -32,7 +33,7 @@ ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const UpstreamTopic& topic, Config
   return copied;
 }
 
-SourceMatch MatchSource(const UpstreamSource& source, const UpstreamTopic& topic) {
+SourceMatch MatchSource(const UpstreamSource& source, const client::TopicMetadata& topic) {
   if (topic.error == protocol::ErrorCode::kUnknownTopicOrPartition) return SourceMatch::kGone;
   if (topic.error != protocol::ErrorCode::kNone) return SourceMatch::kUnknown;
   // An upgrade of upstream gives its topics ids.

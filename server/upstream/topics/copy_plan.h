@@ -7,7 +7,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "server/metadata/topic_config.h"
 #include "server/metadata/topic_link.h"
-#include "server/upstream/client/upstream_topic.h"
+#include "server/net/client/metadata_cache.h"
 
 namespace gneiss::server {
 
@@ -19,13 +19,13 @@ inline constexpr std::string_view kCopiedConfigs[] = {
 ConfigMap CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described);
 
 // Retention that upstream does not tell is unlimited, so that it cannot empty a promoted topic.
-ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const UpstreamTopic& topic, ConfigMap copied);
+ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const client::TopicMetadata& topic, ConfigMap copied);
 
 enum class SourceMatch : std::uint8_t {
   kSame,
   kGone,     // deleted, or the name is another topic's
   kUnknown,  // upstream responded with another error
 };
-SourceMatch MatchSource(const UpstreamSource& source, const UpstreamTopic& topic);
+SourceMatch MatchSource(const UpstreamSource& source, const client::TopicMetadata& topic);
 
 }  // namespace gneiss::server

@@ -7,9 +7,7 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <pthread.h>
 
-#include "protocol/messages/metadata.h"
 #include "server/base/text.h"
 #include "server/cluster/controller/refused_answers.h"
 #include "server/metadata/metadata_source.h"
@@ -19,7 +17,6 @@ namespace gneiss::server {
 namespace {
 
 constexpr std::size_t kQueuedLookupNamesMax = 10'000;
-constexpr std::size_t kQueuedCreationsMax = 64;
 
 // One result for each topic of the request, whatever upstream has sent. Topic ids are local.
 protocol::CreateTopicsResponse LocalizeCreated(const protocol::CreateTopicsRequest& request,
@@ -52,19 +49,13 @@ LinkedTopics::LinkedTopics(Parts parts)
 
 LinkedTopics::~LinkedTopics() { Stop(); }
 
-void LinkedTopics::Start() {
-  refresher_.Start();
-  if (HasCopyPattern()) thread_ = std::thread([this] { Run(); });
-}
+void LinkedTopics::Start() { refresher_.Start(); }
 
+// What is queued still runs, and fails at once.
 void LinkedTopics::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    is_stopped_ = true;
-    changed_.NotifyOne();
-  }
+  worker_.RequestStop();
   refresher_.Stop();
-  if (thread_.joinable()) thread_.join();
+  worker_.Stop();
 }
 
 bool LinkedTopics::HasCopyPattern() const {
@@ -80,12 +71,12 @@ void LinkedTopics::LookUp(TopicLookup lookup, std::function<void()> done) {
   {
     const MutexLock lock(mutex_);
     const bool is_slow = busy_since_ && Clock::System().Now() - *busy_since_ > kTopicLookupWaitMax;
-    if (!is_stopped_ && !is_slow && work_.lookup.names.size() < kQueuedLookupNamesMax) {
+    if (!is_slow && work_.lookup.names.size() < kQueuedLookupNamesMax &&
+        (!work_.waiters.empty() || worker_.Post([this] { RunMergedLookups(); }))) {
       work_.lookup.all = work_.lookup.all || lookup.all;
       work_.lookup.names.merge(lookup.names);
       work_.lookup.creatable.merge(lookup.creatable);
       work_.waiters.push_back(std::move(done));
-      changed_.NotifyOne();
       return;
     }
   }
@@ -96,36 +87,33 @@ void LinkedTopics::Create(protocol::CreateTopicsRequest request, Created done) {
   Refusal refusal{ErrorCode::kPolicyViolation,
                   "A topic of this name is created upstream, and upstream.read.only is set."};
   if (!parts_.client.config().read_only) {
-    const MutexLock lock(mutex_);
-    if (!is_stopped_ && work_.creations.size() < kQueuedCreationsMax) {
-      work_.creations.push_back({std::move(request), std::move(done)});
-      changed_.NotifyOne();
-      return;
-    }
+    const Status posted = worker_.Post([this, request, done] {
+      SetBusySince(Clock::System().Now());
+      protocol::CreateTopicsResponse response = RunCreation(request);
+      SetBusySince(std::nullopt);
+      done(std::move(response));
+    });
+    if (posted) return;
     refusal = {ErrorCode::kRequestTimedOut, "The request cannot be sent upstream now."};
   }
   done(server::Refused<protocol::CreateTopicsResponse>(request, refusal));
 }
 
-// What is queued at a stop is still run, and fails at once.
-std::optional<LinkedTopics::Work> LinkedTopics::TakeWork() {
+void LinkedTopics::SetBusySince(std::optional<TimePoint> time) {
   const MutexLock lock(mutex_);
-  busy_since_.reset();
-  while (work_.waiters.empty() && work_.creations.empty()) {
-    if (is_stopped_) return std::nullopt;
-    changed_.Wait(mutex_);
-  }
-  busy_since_ = Clock::System().Now();
-  return std::exchange(work_, {});
+  busy_since_ = time;
 }
 
-void LinkedTopics::Run() {
-  ::pthread_setname_np(::pthread_self(), "upstream-lookup");
-  while (const std::optional<Work> work = TakeWork()) {
-    RunLookup(work->lookup);
-    for (const auto& done : work->waiters) done();
-    for (const Creation& creation : work->creations) creation.done(RunCreation(creation.request));
+void LinkedTopics::RunMergedLookups() {
+  Work work;
+  {
+    const MutexLock lock(mutex_);
+    busy_since_ = Clock::System().Now();
+    std::swap(work, work_);
   }
+  RunLookup(work.lookup);
+  SetBusySince(std::nullopt);
+  for (const auto& done : work.waiters) done();
 }
 
 void LinkedTopics::RunLookup(const TopicLookup& lookup) {
@@ -133,7 +121,7 @@ void LinkedTopics::RunLookup(const TopicLookup& lookup) {
     AutoCreate(lookup.creatable);
     const auto topics = parts_.client.DescribeTopics({lookup.names.begin(), lookup.names.end()});
     if (!topics) return;
-    for (const UpstreamTopicPtr& topic : *topics) {
+    for (const client::TopicPtr& topic : *topics) {
       if (topic->error != ErrorCode::kTopicAuthorizationFailed) continue;
       parts_.client.problems().Count();
       // Clients choose these names, so there is one line for all of them.
@@ -153,11 +141,10 @@ void LinkedTopics::RunLookup(const TopicLookup& lookup) {
 // By Metadata, so that upstream's auto.create.topics.enable and defaults apply.
 void LinkedTopics::AutoCreate(const std::set<std::string>& names) const {
   if (names.empty() || parts_.client.config().read_only) return;
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = true;
-  request.topics.emplace();
-  for (const std::string& name : names) request.topics->emplace_back().name = name;
-  const auto response = parts_.client.Call<protocol::MetadataResponse>(kAnyUpstreamBroker, request);
+  const auto response =
+      parts_.client.To(kAnyUpstreamBroker)
+          .Call(client::Metadata{.topics = std::vector(names.begin(), names.end()),
+                                 .allow_auto_topic_creation = true});
   if (!response) return;
   for (const auto& topic : response->topics) {
     if (topic.error_code != ToWire(ErrorCode::kTopicAuthorizationFailed)) continue;
@@ -177,7 +164,7 @@ protocol::CreateTopicsResponse LinkedTopics::RunCreation(
                   "which cannot be reached."});
   }
   const auto response =
-      parts_.client.Call<protocol::CreateTopicsResponse>(parts_.client.controller(), request);
+      parts_.client.To(parts_.client.controller()).Call<protocol::CreateTopicsResponse>(request);
   if (!response) return UpstreamCreationTimedOut(request);
   for (const auto& topic : response->topics) {
     if (topic.error_code != ToWire(ErrorCode::kTopicAuthorizationFailed)) continue;

@@ -5,11 +5,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "protocol/messages/create_topics.h"
 #include "server/upstream/topics/topic_lookup.h"
 #include "server/upstream/topics/topic_refresher.h"
@@ -51,19 +51,16 @@ class LinkedTopics {
   }
 
  private:
-  struct Creation {
-    protocol::CreateTopicsRequest request;
-    Created done;
-  };
+  static constexpr std::size_t kQueuedMax = 64;
+
   struct Work {
     TopicLookup lookup;
     std::vector<std::function<void()>> waiters;
-    std::vector<Creation> creations;
   };
 
   bool HasCopyPattern() const;
-  void Run() EXCLUDES(mutex_);
-  std::optional<Work> TakeWork() EXCLUDES(mutex_);
+  void RunMergedLookups() EXCLUDES(mutex_);
+  void SetBusySince(std::optional<TimePoint> time) EXCLUDES(mutex_);
   void RunLookup(const TopicLookup& lookup);
   void AutoCreate(const std::set<std::string>& names) const;
   protocol::CreateTopicsResponse RunCreation(const protocol::CreateTopicsRequest& request);
@@ -71,13 +68,11 @@ class LinkedTopics {
   const Parts parts_;
   const TopicSync sync_;
   TopicRefresher refresher_;
-  std::thread thread_;
 
   Mutex mutex_;
-  CondVar changed_;
   Work work_ GUARDED_BY(mutex_);
   std::optional<TimePoint> busy_since_ GUARDED_BY(mutex_);
-  bool is_stopped_ GUARDED_BY(mutex_) = false;
+  Worker worker_{"upstream-lookup", {.queued_max = kQueuedMax}};
 };
 
 protocol::CreateTopicsResponse UpstreamCreationTimedOut(

@@ -8,8 +8,8 @@
 
 #include <glog/logging.h>
 
-#include "protocol/messages/list_offsets.h"
 #include "server/cluster/member/peer_calls.h"
+#include "server/net/client/calls/list_offsets.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/copy_plan.h"
@@ -17,26 +17,18 @@
 namespace gneiss::server {
 namespace {
 
-using protocol::ListOffsetsRequest;
-using protocol::ListOffsetsResponse;
+using ListedOffsets = Result<client::ListOffsets::Reply>;
 
 // A promotion is checked often at first. Once it is slow, its reason is logged.
 constexpr std::chrono::milliseconds kPromotionCheckInterval{100};
 constexpr std::chrono::milliseconds kSlowPromotionCheckInterval{1'000};
 constexpr std::chrono::seconds kPromotionSlowAfter{10};
 
-void AskForLatest(const std::string& topic, std::size_t partition, ListOffsetsRequest& request) {
-  if (request.topics.empty()) request.topics.emplace_back().name = topic;
-  auto& asked = request.topics.front().partitions.emplace_back();
-  asked.partition_index = static_cast<std::int32_t>(partition);
-  asked.timestamp = -1;
-}
-
-void TakeListedOffsets(const Result<ListOffsetsResponse>& response, std::vector<Offset>& offsets) {
-  if (!response || response->topics.size() != 1) return;
-  for (const auto& partition : response->topics.front().partitions) {
+void TakeListedOffsets(const ListedOffsets& response, std::vector<Offset>& offsets) {
+  if (!response) return;
+  for (const auto& partition : *response) {
     const auto index = static_cast<std::size_t>(partition.partition_index);
-    if (partition.error_code == 0 && index < offsets.size() && partition.offset >= 0) {
+    if (partition.error_code == 0 && partition.offset >= 0) {
       offsets[index] = Offset(partition.offset);
     }
   }
@@ -115,21 +107,22 @@ Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,
                                                      const UpstreamSource& source) const {
   const auto described = parts_.client.DescribeTopics({name});
   if (!described) return Fail(Errc::kWouldBlock, "upstream cannot be reached");
-  const UpstreamTopic& topic = *described->front();
+  const client::TopicMetadata& topic = *described->front();
   if (MatchSource(source, topic) != SourceMatch::kSame) {
     return Fail(Errc::kNotFound, "upstream does not show the topic that was mirrored");
   }
   if (!sync_.AddPartitions(*described) || !sync_.CopyConfigs(*described)) {
     return Fail(Errc::kWouldBlock, "upstream's partitions and configs cannot be copied");
   }
-  std::map<BrokerId, ListOffsetsRequest> requests;
+  std::map<BrokerId, client::ListOffsets> requests;
   for (std::size_t i = 0; i < topic.leaders.size(); ++i) {
-    if (topic.leaders[i].id >= BrokerId(0)) AskForLatest(name, i, requests[topic.leaders[i].id]);
+    const TopicPartition tp{name, PartitionId(static_cast<std::int32_t>(i))};
+    if (topic.leaders[i].id >= BrokerId(0))
+      requests[topic.leaders[i].id].partitions.push_back({tp});
   }
   Offsets ends(topic.leaders.size(), kNoOffset);
   for (auto& [leader, request] : requests) {
-    request.replica_id = -1;
-    TakeListedOffsets(parts_.client.Call<ListOffsetsResponse>(leader, request), ends);
+    TakeListedOffsets(parts_.client.To(leader).Call(request), ends);
   }
   if (std::ranges::count(ends, kNoOffset) == 0) return ends;
   return Fail(Errc::kWouldBlock, "upstream does not tell the end offsets of all partitions");
@@ -137,27 +130,26 @@ Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,
 
 Promotions::Offsets Promotions::CopiedEnds(const TopicImage& topic) const {
   Offsets ends(topic.partitions.size(), kNoOffset);
-  std::map<BrokerId, ListOffsetsRequest> requests;
+  std::map<BrokerId, client::ListOffsets> requests;
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     const BrokerId leader = topic.partitions[i].leader;
     const PartitionId id(static_cast<std::int32_t>(i));
     if (const PartitionPtr led = parts_.partitions.Find(topic.name, id)) {
       ends[i] = PromotableOffset(parts_, *led);
     } else if (parts_.peers != nullptr && leader >= BrokerId(0) && leader != parts_.self) {
-      AskForLatest(topic.name, i, requests[leader]);
+      requests[leader].partitions.push_back({{topic.name, id}});
     }
   }
   for (auto& [leader, request] : requests) {
     // To the debugging replica with read_committed, a mirror tells its PromotableOffset.
-    request.replica_id = -2;
-    request.isolation_level = 1;
-    std::promise<Result<ListOffsetsResponse>> promise;
+    request.replica_id = client::kDebuggingReplica;
+    request.isolation_level = kReadCommitted;
+    std::promise<ListedOffsets> promise;
     auto response = promise.get_future();
-    parts_.peers->Send<ListOffsetsResponse>(
-        leader, std::move(request),
-        [done = std::move(promise)](Result<ListOffsetsResponse> listed) mutable {
-          done.set_value(std::move(listed));
-        });
+    parts_.peers->Send(leader, std::move(request),
+                       [done = std::move(promise)](ListedOffsets listed) mutable {
+                         done.set_value(std::move(listed));
+                       });
     TakeListedOffsets(AwaitUnlessStopped(parts_.client, response), ends);
   }
   return ends;

@@ -5,8 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include <pthread.h>
-
 #include "server/metadata/metadata_source.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/copy_plan.h"
@@ -56,35 +54,23 @@ TopicRefresher::TopicRefresher(const LinkedTopicParts& parts, const TopicSync& s
         before.brokers() == after.brokers()) {
       return;
     }
-    const MutexLock lock(mutex_);
-    is_woken_ = true;
-    changed_.NotifyOne();
+    worker_.Wake();
   });
 }
 
 void TopicRefresher::Start() {
-  thread_ = std::thread([this] { Run(); });
-}
-
-void TopicRefresher::Stop() {
-  {
-    const MutexLock lock(mutex_);
-    is_stopped_ = true;
-    changed_.NotifyOne();
-  }
-  if (thread_.joinable()) thread_.join();
+  worker_.Start([this] { Run(); });
 }
 
 void TopicRefresher::ReplaceCache(const std::string& name, const Uuid& local_id) {
   const MutexLock lock(mutex_);
   stale_[local_id] = {.name = name, .due = {}, .is_certain = true};
-  is_woken_ = true;
-  changed_.NotifyOne();
+  worker_.Wake();
 }
 
 void TopicRefresher::CheckCaches(TopicSync::Topics listed) {
-  std::map<std::string_view, const UpstreamTopic*> by_name;
-  for (const UpstreamTopicPtr& topic : listed) by_name[topic->name] = topic.get();
+  std::map<std::string_view, const client::TopicMetadata*> by_name;
+  for (const client::TopicPtr& topic : listed) by_name[topic->name] = topic.get();
   const MetadataImagePtr image = parts_.metadata.image();
   const TimePoint due = Clock::System().Now() + kMissingTopicGrace;
   for (const auto& [name, topic] : image->topics()) {
@@ -96,14 +82,12 @@ void TopicRefresher::CheckCaches(TopicSync::Topics listed) {
     }
     const MutexLock lock(mutex_);
     stale_.try_emplace(topic->id, StaleCache{.name = name, .due = due});
-    is_woken_ = true;
-    changed_.NotifyOne();
+    worker_.Wake();
   }
 }
 
 void TopicRefresher::Run() {
-  ::pthread_setname_np(::pthread_self(), "upstream-topics");
-  for (TimePoint due; WaitUntil(due);) {
+  for (TimePoint due; worker_.Wait(due);) {
     due = TimePoint::max();
     if (parts_.peers == nullptr || IsLowestLiveBroker(*parts_.metadata.image(), parts_.self)) {
       if (!sync_.LinkForwardTopics()) due = Clock::System().Now() + kTopicRetryInterval;
@@ -111,18 +95,6 @@ void TopicRefresher::Run() {
     }
     due = std::min(due, ReplaceDueCaches());
   }
-}
-
-bool TopicRefresher::WaitUntil(TimePoint due) {
-  const MutexLock lock(mutex_);
-  while (!is_stopped_ && !std::exchange(is_woken_, false) && Clock::System().Now() < due) {
-    if (due == TimePoint::max()) {
-      changed_.Wait(mutex_);
-    } else {
-      changed_.WaitFor(mutex_, due - Clock::System().Now());
-    }
-  }
-  return !is_stopped_;
 }
 
 TimePoint TopicRefresher::RefreshIfDue() {
@@ -174,7 +146,7 @@ TimePoint TopicRefresher::ReplaceDueCaches() {
 bool TopicRefresher::Replace(const Uuid& local_id, const StaleCache& cache) const {
   const auto described = parts_.client.DescribeTopics({cache.name});
   if (!described) return false;
-  const UpstreamTopicPtr& topic = described->front();
+  const client::TopicPtr& topic = described->front();
   if (!cache.is_certain) {
     const TopicLink link = ReadTopicLink(*parts_.metadata.image(), cache.name);
     if (!link.source || MatchSource(*link.source, *topic) != SourceMatch::kGone) return true;

@@ -4,11 +4,11 @@
 #include <chrono>
 #include <map>
 #include <string>
-#include <thread>
 
 #include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/upstream/topics/promotions.h"
 #include "server/upstream/topics/topic_sync.h"
 
@@ -23,7 +23,7 @@ class TopicRefresher {
   TopicRefresher(const LinkedTopicParts& parts, const TopicSync& sync);
 
   void Start();
-  void Stop() EXCLUDES(mutex_);
+  void Stop() { worker_.Stop(); }
 
   void ReplaceCache(const std::string& name, const Uuid& local_id) EXCLUDES(mutex_);
   // Has the caches checked whose source is not in this list of all upstream topics.
@@ -37,8 +37,6 @@ class TopicRefresher {
   };
 
   void Run() EXCLUDES(mutex_);
-  // False: the thread is to end.
-  bool WaitUntil(TimePoint due) EXCLUDES(mutex_);
   // Each returns when it is due again.
   TimePoint RefreshIfDue();
   TimePoint ReplaceDueCaches() EXCLUDES(mutex_);
@@ -50,13 +48,10 @@ class TopicRefresher {
   Promotions promotions_;
   TimePoint refresh_due_{};
   Backoff retry_backoff_{std::chrono::milliseconds(100), std::chrono::milliseconds::max()};
-  std::thread thread_;
 
   Mutex mutex_;
-  CondVar changed_;
-  bool is_woken_ GUARDED_BY(mutex_) = false;
-  bool is_stopped_ GUARDED_BY(mutex_) = false;
   std::map<Uuid, StaleCache> stale_ GUARDED_BY(mutex_);  // by local topic id
+  Worker worker_{"upstream-topics"};
 };
 
 }  // namespace gneiss::server

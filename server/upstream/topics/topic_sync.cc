@@ -51,8 +51,8 @@ UpstreamMode TopicSync::ModeFor(const std::string& name) const {
 
 bool TopicSync::CreateCopies(Topics topics, std::optional<UpstreamMode> mode) const {
   const MetadataImagePtr image = parts_.metadata.image();
-  std::vector<UpstreamTopicPtr> missing;
-  for (const UpstreamTopicPtr& topic : topics) {
+  std::vector<client::TopicPtr> missing;
+  for (const client::TopicPtr& topic : topics) {
     if (topic->error != ErrorCode::kNone || topic->is_internal) continue;
     if (!TopicLink{.mode = mode.value_or(ModeFor(topic->name))}.IsCopy()) continue;
     if (image->FindTopic(topic->name) == nullptr) {
@@ -77,7 +77,7 @@ bool TopicSync::CreateCopies(Topics topics, std::optional<UpstreamMode> mode) co
 bool TopicSync::CreateBatch(Topics topics, const ConfigsByTopic& configs,
                             std::optional<UpstreamMode> mode) const {
   protocol::CreateTopicsRequest request;
-  for (const UpstreamTopicPtr& topic : topics) {
+  for (const client::TopicPtr& topic : topics) {
     const auto copied = configs.find(topic->name);
     if (copied == configs.end()) continue;
     auto& copy = request.topics.emplace_back();
@@ -107,7 +107,7 @@ bool TopicSync::CreateBatch(Topics topics, const ConfigsByTopic& configs,
 
 bool TopicSync::AddPartitions(Topics topics) const {
   bool is_complete = true;
-  for (const UpstreamTopicPtr& topic : topics) {
+  for (const client::TopicPtr& topic : topics) {
     const auto copy = FindCopy(*topic);
     if (copy == nullptr || copy->partitions.size() >= topic->leaders.size()) continue;
     if (parts_.client.is_stopped()) return false;
@@ -128,7 +128,7 @@ bool TopicSync::AddPartitions(Topics topics) const {
 }
 
 bool TopicSync::CopyConfigs(Topics topics) const {
-  std::vector<UpstreamTopicPtr> copied;
+  std::vector<client::TopicPtr> copied;
   std::ranges::copy_if(topics, std::back_inserter(copied),
                        [this](const auto& topic) { return FindCopy(*topic) != nullptr; });
   bool is_complete = true;
@@ -143,7 +143,7 @@ bool TopicSync::CopyConfigs(Topics topics) const {
 bool TopicSync::AlterBatch(Topics topics, const ConfigsByTopic& configs) const {
   const MetadataImagePtr image = parts_.metadata.image();
   protocol::IncrementalAlterConfigsRequest request;
-  for (const UpstreamTopicPtr& topic : topics) {
+  for (const client::TopicPtr& topic : topics) {
     const auto wanted = configs.find(topic->name);
     if (wanted == configs.end() || FindCopy(*topic) == nullptr) continue;
     const ConfigMap& current = image->Configs(ConfigResourceType::kTopic, topic->name);
@@ -167,7 +167,7 @@ bool TopicSync::AlterBatch(Topics topics, const ConfigsByTopic& configs) const {
 Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
   protocol::DescribeConfigsRequest request;
   ConfigsByTopic configs;
-  for (const UpstreamTopicPtr& topic : topics) {
+  for (const client::TopicPtr& topic : topics) {
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kTopicResourceType;
     resource.resource_name = topic->name;
@@ -175,7 +175,7 @@ Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
     configs.try_emplace(topic->name);
   }
   const auto response =
-      parts_.client.Call<protocol::DescribeConfigsResponse>(kAnyUpstreamBroker, request);
+      parts_.client.To(kAnyUpstreamBroker).Call<protocol::DescribeConfigsResponse>(request);
   if (!response && response.error().code == Errc::kUnsupportedVersion) return configs;
   if (!response) return std::unexpected(response.error());
   for (const auto& result : response->results) {
@@ -197,7 +197,7 @@ Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
   return configs;
 }
 
-bool TopicSync::ReplaceCache(const Uuid& local_id, const UpstreamTopicPtr& topic) const {
+bool TopicSync::ReplaceCache(const Uuid& local_id, const client::TopicPtr& topic) const {
   const MetadataImagePtr image = parts_.metadata.image();
   if (image->FindTopic(local_id) != nullptr) {
     if (ReadTopicLink(*image, topic->name).mode != UpstreamMode::kCache) return true;
@@ -238,7 +238,7 @@ bool TopicSync::SetMode(const std::string& name, UpstreamMode mode) const {
   return Succeeded("set gneiss.upstream of " + name, ToWire(refusal.code), refusal.message);
 }
 
-std::shared_ptr<const TopicImage> TopicSync::FindCopy(const UpstreamTopic& topic) const {
+std::shared_ptr<const TopicImage> TopicSync::FindCopy(const client::TopicMetadata& topic) const {
   const MetadataImagePtr image = parts_.metadata.image();
   const TopicLink link = ReadTopicLink(*image, topic.name);
   if (!link.IsCopy() || MatchSource(*link.source, topic) != SourceMatch::kSame) return nullptr;

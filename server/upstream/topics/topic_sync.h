@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "server/metadata/metadata_image.h"
-#include "server/upstream/client/upstream_topic.h"
+#include "server/net/client/metadata_cache.h"
 #include "server/upstream/topics/linked_topic_parts.h"
 
 namespace gneiss::server {
@@ -20,7 +20,7 @@ namespace gneiss::server {
 // Threads: any but event loops.
 class TopicSync {
  public:
-  using Topics = std::span<const UpstreamTopicPtr>;
+  using Topics = std::span<const client::TopicPtr>;
 
   explicit TopicSync(LinkedTopicParts parts) : parts_(std::move(parts)) {}
 
@@ -33,7 +33,7 @@ class TopicSync {
   bool CopyConfigs(Topics topics) const;
   // Deletes the cache with this local id, if it still is one, and creates it anew if `topic`
   // exists.
-  bool ReplaceCache(const Uuid& local_id, const UpstreamTopicPtr& topic) const;
+  bool ReplaceCache(const Uuid& local_id, const client::TopicPtr& topic) const;
   // Gives their mode to the local topics that upstream.forward.topics matches.
   bool LinkForwardTopics() const;
   bool SetMode(const std::string& name, UpstreamMode mode) const;
@@ -42,7 +42,7 @@ class TopicSync {
   using ConfigsByTopic = std::map<std::string, ConfigMap>;
 
   // Null unless the local topic is a copy of `topic`.
-  std::shared_ptr<const TopicImage> FindCopy(const UpstreamTopic& topic) const;
+  std::shared_ptr<const TopicImage> FindCopy(const client::TopicMetadata& topic) const;
   // Leaves out the topics that upstream does not know yet.
   Result<ConfigsByTopic> ReadConfigs(Topics topics) const;
   bool CreateBatch(Topics topics, const ConfigsByTopic& configs,

@@ -4,13 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/topic_entry.h"
 #include "protocol/messages/describe_log_dirs.h"
-#include "protocol/messages/fetch.h"
-#include "protocol/messages/list_offsets.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/metrics/group_lag.h"
 #include "server/base/isolation_level.h"
 #include "server/metadata/metadata_source.h"
+#include "server/net/client/calls/fetch.h"
+#include "server/net/client/calls/list_offsets.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server::console {
@@ -24,9 +25,15 @@ constexpr std::size_t kPartitionsPerRequestMax = 500;
 ClusterReader::ClusterReader(const ConsoleRequest& request)
     : request_(request), image_(request.broker.metadata().image()) {}
 
-void ClusterReader::NoteFailure(BrokerId broker, const Error& error) {
-  if (error.code == Errc::kResourceExhausted) status_ = std::unexpected(error);
-  if (error.code != Errc::kUnsupportedVersion) failed_.emplace(broker, error);
+client::Route ClusterReader::To(BrokerId broker) {
+  return client::Route([this, broker](const auto& request, const auto& decode) -> Status {
+    if (failed_.contains(broker)) return std::unexpected(failed_.at(broker));
+    Status sent = request_.kafka.To(broker).Exchange(request, decode);
+    if (sent || sent.error().code == Errc::kUnsupportedVersion) return sent;
+    if (sent.error().code == Errc::kResourceExhausted) status_ = sent;
+    failed_.emplace(broker, sent.error());
+    return sent;
+  });
 }
 
 std::vector<BrokerId> ClusterReader::LiveBrokers() const {
@@ -64,7 +71,7 @@ std::vector<ClusterReader::LeaderRequest> ClusterReader::SplitByLeader(
   for (const auto& [leader, led] : by_leader) {
     for (std::size_t i = 0; i < led.size(); ++i) {
       if (i % kPartitionsPerRequestMax == 0) requests.push_back({.leader = leader});
-      requests.back().topics[led[i]->topic].push_back(led[i]->partition.value());
+      requests.back().partitions.push_back(*led[i]);
     }
   }
   return requests;
@@ -73,36 +80,22 @@ std::vector<ClusterReader::LeaderRequest> ClusterReader::SplitByLeader(
 PartitionNumbers ClusterReader::ListOffsets(const PartitionSet& partitions, TimestampMs timestamp,
                                             std::int8_t isolation_level) {
   PartitionNumbers offsets;
-  for (const auto& [leader, topics] : SplitByLeader(partitions)) {
-    protocol::ListOffsetsRequest message;
-    message.replica_id = -1;
-    message.isolation_level = isolation_level;
-    for (const auto& [name, indexes] : topics) {
-      auto& topic = message.topics.emplace_back();
-      topic.name = name;
-      for (const std::int32_t index : indexes) {
-        topic.partitions.push_back({.partition_index = index, .timestamp = timestamp});
-      }
-    }
-    const auto response = Call<protocol::ListOffsetsResponse>(leader, message);
-    if (!response) continue;
-    for (const auto& topic : response->topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.error_code != 0) continue;
-        offsets[{topic.name, PartitionId(partition.partition_index)}] = partition.offset;
-      }
+  for (const auto& [leader, led] : SplitByLeader(partitions)) {
+    client::ListOffsets call{.isolation_level = isolation_level};
+    for (const TopicPartition& tp : led) call.partitions.push_back({tp, timestamp});
+    const auto listed = To(leader).Call(call);
+    for (std::size_t i = 0; listed && i < led.size(); ++i) {
+      if ((*listed)[i].error_code == 0) offsets[led[i]] = (*listed)[i].offset;
     }
   }
   return offsets;
 }
 
 std::map<TopicPartition, LogBounds> ClusterReader::Bounds(const PartitionSet& partitions) {
-  constexpr TimestampMs kEarliestOffset = -2;
-  constexpr TimestampMs kLatestOffset = -1;
   // In this order, so that an append in between does not look like an open transaction.
-  const PartitionNumbers starts = ListOffsets(partitions, kEarliestOffset, kReadUncommitted);
-  const PartitionNumbers ends = ListOffsets(partitions, kLatestOffset, kReadUncommitted);
-  const PartitionNumbers stables = ListOffsets(partitions, kLatestOffset, kReadCommitted);
+  const PartitionNumbers starts = ListOffsets(partitions, client::kEarliest, kReadUncommitted);
+  const PartitionNumbers ends = ListOffsets(partitions, client::kLatest, kReadUncommitted);
+  const PartitionNumbers stables = ListOffsets(partitions, client::kLatest, kReadCommitted);
   std::map<TopicPartition, LogBounds> bounds;
   for (const auto& [tp, end] : ends) {
     const auto start = ValueAt(starts, tp);
@@ -115,10 +108,14 @@ std::map<TopicPartition, LogBounds> ClusterReader::Bounds(const PartitionSet& pa
 PartitionNumbers ClusterReader::Sizes(const PartitionSet& partitions) {
   PartitionNumbers sizes;
   if (!request_.access.AllowsCluster(AclOperation::kDescribe)) return sizes;
-  for (const auto& [leader, topics] : SplitByLeader(partitions)) {
+  for (const auto& [leader, led] : SplitByLeader(partitions)) {
     protocol::DescribeLogDirsRequest message;
-    for (const auto& [name, indexes] : topics) message.topics->push_back({name, indexes});
-    const auto response = Call<protocol::DescribeLogDirsResponse>(leader, message);
+    for (const TopicPartition& tp : led) {
+      EntryFor(*message.topics, tp.topic,
+               &protocol::DescribeLogDirsRequest::DescribableLogDirTopic::topic)
+          .partitions.push_back(tp.partition.value());
+    }
+    const auto response = To(leader).Call<protocol::DescribeLogDirsResponse>(message);
     if (!response) continue;
     for (const auto& directory : response->results) {
       for (const auto& topic : directory.topics) {
@@ -145,31 +142,19 @@ std::optional<ProbedBatch> ClusterReader::BatchAt(const TopicPartition& tp, cons
 
 std::optional<ProbedBatch> ClusterReader::FetchBatch(const TopicPartition& tp, const LogBounds& log,
                                                      std::int64_t offset) {
-  constexpr std::int16_t kVersionWithNames = 12;
-  protocol::FetchRequest message;
-  message.isolation_level = offset < log.last_stable ? kReadCommitted : kReadUncommitted;
-  auto& topic = message.topics.emplace_back();
-  topic.topic = tp.topic;
-  auto& partition = topic.partitions.emplace_back();
-  partition.partition = tp.partition.value();
-  partition.fetch_offset = offset;
-  partition.partition_max_bytes = 1;  // the first batch is returned regardless
   const PartitionImage* const known = FindPartition(tp);
   if (known == nullptr) return std::nullopt;
-  const auto response = Call<protocol::FetchResponse>(known->leader, message, kVersionWithNames);
-  if (!response || response->responses.empty()) return std::nullopt;
-  const auto& partitions = response->responses.front().partitions;
-  if (partitions.empty() || !partitions.front().records) return std::nullopt;
-  const SharedBytes bytes = partitions.front().records->Contiguous();
-  const auto batch = records::RecordBatchView::Parse(bytes.view());
+  const auto reply =
+      To(known->leader)
+          .Call(client::Fetch{
+              .partitions = {{tp, Offset(offset)}},
+              .isolation_level = offset < log.last_stable ? kReadCommitted : kReadUncommitted,
+              .partition_bytes_max = 1});
+  if (!reply) return std::nullopt;
+  client::FetchedBatches fetched = client::BatchesOf(reply->partitions[0]);
+  const auto batch = records::RecordBatchView::Parse(fetched.bytes.view());
   if (!batch) return std::nullopt;
-  const records::BatchHeader& header = batch->header();
-  const auto& aborted = partitions.front().aborted_transactions;
-  const auto contains_batch = [&header](const auto& transaction) {
-    return transaction.producer_id == header.producer_id.value() &&
-           transaction.first_offset <= header.base_offset.value();
-  };
-  return ProbedBatch{header, aborted && std::ranges::any_of(*aborted, contains_batch)};
+  return ProbedBatch{batch->header(), fetched.aborted.IsAborted(batch->header())};
 }
 
 PartitionSet PartitionsOf(const TopicImage& topic) {

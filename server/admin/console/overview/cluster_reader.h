@@ -35,14 +35,7 @@ class ClusterReader {
   const Status& status() const { return status_; }
 
   // A broker that has failed is not called again, so it costs one timeout at most.
-  template <class Response, class Request>
-  Result<Response> Call(BrokerId to, const Request& message,
-                        std::int16_t version_max = Request::kMaxVersion) {
-    if (failed_.contains(to)) return std::unexpected(failed_.at(to));
-    Result<Response> response = request_.kafka.CallBroker<Response>(to, message, version_max);
-    if (!response) NoteFailure(to, response.error());
-    return response;
-  }
+  client::Route To(BrokerId broker);
 
   std::vector<BrokerId> LiveBrokers() const;
   // Fails unless the topic exists and the caller may describe it.
@@ -61,10 +54,9 @@ class ClusterReader {
  private:
   struct LeaderRequest {
     BrokerId leader;
-    std::map<std::string, std::vector<std::int32_t>> topics{};
+    std::vector<TopicPartition> partitions{};
   };
 
-  void NoteFailure(BrokerId broker, const Error& error);
   std::vector<LeaderRequest> SplitByLeader(const PartitionSet& partitions) const;
   std::optional<ProbedBatch> FetchBatch(const TopicPartition& tp, const LogBounds& log,
                                         std::int64_t offset);

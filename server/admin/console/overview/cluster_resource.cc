@@ -60,7 +60,7 @@ boost::json::array UnhealthyJson(const ClusterReader& reader, const PartitionCou
 std::optional<DiskSpace> FullestDisk(ClusterReader& reader, BrokerId broker) {
   if (!reader.request().access.AllowsCluster(AclOperation::kDescribe)) return std::nullopt;
   const auto response =
-      reader.Call<protocol::DescribeLogDirsResponse>(broker, protocol::DescribeLogDirsRequest());
+      reader.To(broker).Call<protocol::DescribeLogDirsResponse>(protocol::DescribeLogDirsRequest());
   if (!response) return std::nullopt;
   std::optional<DiskSpace> fullest;
   for (const auto& directory : response->results) {
@@ -74,8 +74,9 @@ std::optional<DiskSpace> FullestDisk(ClusterReader& reader, BrokerId broker) {
 Result<boost::json::array> BrokersJson(ClusterReader& reader, const PartitionCounts& counts) {
   protocol::DescribeClusterRequest message;
   message.include_fenced_brokers = true;
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          reader.request().kafka.Call<protocol::DescribeClusterResponse>(message));
+  GNEISS_ASSIGN_OR_RETURN(
+      const auto response,
+      reader.request().kafka.ToSelf().Call<protocol::DescribeClusterResponse>(message));
   boost::json::array rows;
   for (const auto& broker : response.brokers) {
     const BrokerId id(broker.broker_id);

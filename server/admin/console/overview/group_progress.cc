@@ -86,13 +86,13 @@ void DescribeBlocking(ClusterReader& reader, BrokerId broker, const Transactions
   protocol::ListTransactionsRequest list;
   list.state_filters = {"Ongoing", "PrepareCommit", "PrepareAbort"};
   for (const auto& [producer, transaction] : open) list.producer_id_filters.push_back(producer);
-  const auto listed = reader.Call<protocol::ListTransactionsResponse>(broker, list);
+  const auto listed = reader.To(broker).Call<protocol::ListTransactionsResponse>(list);
   if (!listed || listed->transaction_states.empty()) return;
   protocol::DescribeTransactionsRequest describe;
   for (const auto& state : listed->transaction_states) {
     describe.transactional_ids.push_back(state.transactional_id);
   }
-  const auto described = reader.Call<protocol::DescribeTransactionsResponse>(broker, describe);
+  const auto described = reader.To(broker).Call<protocol::DescribeTransactionsResponse>(describe);
   if (!described) return;
   for (const auto& state : described->transaction_states) {
     if (state.error_code != 0) continue;

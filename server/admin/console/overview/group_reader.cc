@@ -9,23 +9,22 @@
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/describe_share_group_offsets.h"
 #include "protocol/messages/list_groups.h"
-#include "protocol/messages/offset_fetch.h"
 #include "protocol/messages/share_group_describe.h"
 #include "protocol/messages/streams_group_describe.h"
 #include "server/admin/console/json_api.h"
 #include "server/coordinator/group/image_topics.h"
 #include "server/coordinator/group/protocol/consumer_protocol.h"
+#include "server/net/client/calls/offset_fetch.h"
 
 namespace gneiss::server::console {
 namespace {
 
 // The only element of the response's `groups`.
 template <class Response, class Request>
-Result<typename decltype(Response::groups)::value_type> CallCoordinator(
-    ClusterReader& reader, const GroupView& group, const Request& message,
-    std::int16_t version_max = Request::kMaxVersion) {
-  GNEISS_ASSIGN_OR_RETURN(Response response,
-                          reader.Call<Response>(group.coordinator, message, version_max));
+Result<typename decltype(Response::groups)::value_type> CallCoordinator(ClusterReader& reader,
+                                                                        const GroupView& group,
+                                                                        const Request& message) {
+  GNEISS_ASSIGN_OR_RETURN(Response response, reader.To(group.coordinator).Call<Response>(message));
   if (response.groups.empty()) return Fail(Errc::kMalformed, "the response has no group");
   GNEISS_RETURN_IF_ERROR(CheckErrorCode(response.groups.front().error_code, "group " + group.name));
   return std::move(response.groups.front());
@@ -154,18 +153,12 @@ Status ReadMembers(ClusterReader& reader, GroupView& group) {
 }
 
 Status ReadCommittedOffsets(ClusterReader& reader, GroupView& group) {
-  protocol::OffsetFetchRequest message;
-  message.groups.emplace_back().group_id = group.name;
-  message.groups.front().topics.reset();
   GNEISS_ASSIGN_OR_RETURN(const auto fetched,
-                          CallCoordinator<protocol::OffsetFetchResponse>(reader, group, message,
-                                                                         kOffsetsVersionWithNames));
-  for (const auto& topic : fetched.topics) {
-    for (const auto& partition : topic.partitions) {
-      if (partition.error_code != 0 || partition.committed_offset < 0) continue;
-      const TopicPartition tp{topic.name, PartitionId(partition.partition_index)};
-      group.partitions[tp].committed = partition.committed_offset;
-    }
+                          reader.To(group.coordinator).Call(client::OffsetFetch{group.name}));
+  GNEISS_RETURN_IF_ERROR(CheckErrorCode(fetched.error_code, "group " + group.name));
+  for (const auto& one : fetched.partitions) {
+    if (one.error_code == 0 && one.offset >= Offset(0))
+      group.partitions[one.tp].committed = one.offset.value();
   }
   return {};
 }
@@ -210,7 +203,7 @@ GroupListing ListClusterGroups(ClusterReader& reader) {
   std::map<std::string, GroupView> by_name;  // a group that is moving may be listed twice
   for (const BrokerId broker : reader.LiveBrokers()) {
     const auto response =
-        reader.Call<protocol::ListGroupsResponse>(broker, protocol::ListGroupsRequest());
+        reader.To(broker).Call<protocol::ListGroupsResponse>(protocol::ListGroupsRequest());
     if (!response || response->error_code != 0) listing.unreachable.push_back(broker);
     if (!response) continue;
     for (const auto& group : response->groups) {

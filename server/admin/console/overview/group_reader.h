@@ -9,9 +9,6 @@
 
 namespace gneiss::server::console {
 
-// The last version of OffsetFetch and OffsetCommit that has topic names.
-inline constexpr std::int16_t kOffsetsVersionWithNames = 9;
-
 struct GroupListing {
   std::vector<GroupView> groups;  // by name; not described
   std::vector<BrokerId> unreachable;

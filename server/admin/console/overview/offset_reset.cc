@@ -3,11 +3,12 @@
 #include <utility>
 
 #include "protocol/messages/alter_share_group_offsets.h"
-#include "protocol/messages/offset_commit.h"
 #include "server/admin/console/overview/group_reader.h"
 #include "server/admin/console/overview/listing.h"
 #include "server/admin/console/overview/resources.h"
 #include "server/base/isolation_level.h"
+#include "server/net/client/calls/offset_commit.h"
+#include "server/net/client/retry.h"
 
 namespace gneiss::server::console {
 namespace {
@@ -76,30 +77,15 @@ Result<PartitionNumbers> PlanReset(ClusterReader& reader, const PartitionSet& pa
   return plan;
 }
 
-template <class Topics>
-Status CheckResetResponse(const Topics& topics) {
-  for (const auto& topic : topics) {
-    for (const auto& partition : topic.partitions) {
-      GNEISS_RETURN_IF_ERROR(CheckErrorCode(partition.error_code, "not all offsets were reset"));
-    }
-  }
-  return {};
+Status CheckResetResponse(const auto& results) {
+  return CheckErrorCode(ToWire(client::FirstError(results)), "not all offsets were reset");
 }
 
 Status CommitPlan(ClusterReader& reader, const GroupView& group, const PartitionNumbers& plan) {
-  protocol::OffsetCommitRequest message;
-  message.group_id = group.name;
-  for (const auto& [tp, offset] : plan) {
-    if (message.topics.empty() || message.topics.back().name != tp.topic) {
-      message.topics.emplace_back().name = tp.topic;
-    }
-    message.topics.back().partitions.push_back(
-        {.partition_index = tp.partition.value(), .committed_offset = offset});
-  }
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          reader.Call<protocol::OffsetCommitResponse>(group.coordinator, message,
-                                                                      kOffsetsVersionWithNames));
-  return CheckResetResponse(response.topics);
+  client::OffsetCommit call{group.name};
+  for (const auto& [tp, offset] : plan) call.partitions.push_back({tp, Offset(offset)});
+  GNEISS_ASSIGN_OR_RETURN(const auto results, reader.To(group.coordinator).Call(call));
+  return CheckResetResponse(results);
 }
 
 Status AlterStartOffsets(ClusterReader& reader, const GroupView& group,
@@ -114,7 +100,7 @@ Status AlterStartOffsets(ClusterReader& reader, const GroupView& group,
   }
   GNEISS_ASSIGN_OR_RETURN(
       const auto response,
-      reader.Call<protocol::AlterShareGroupOffsetsResponse>(group.coordinator, message));
+      reader.To(group.coordinator).Call<protocol::AlterShareGroupOffsetsResponse>(message));
   GNEISS_RETURN_IF_ERROR(CheckErrorCode(response.error_code, "group " + group.name));
   return CheckResetResponse(response.responses);
 }

@@ -18,7 +18,7 @@ boost::json::value QuorumJson(const InternalClient& kafka) {
   auto& topic = message.topics.emplace_back();
   topic.topic_name = kMetadataTopic;
   topic.partitions.emplace_back();
-  const auto response = kafka.Call<protocol::DescribeQuorumResponse>(message);
+  const auto response = kafka.ToSelf().Call<protocol::DescribeQuorumResponse>(message);
   if (!response || response->topics.empty()) return nullptr;
   const auto& partitions = response->topics.front().partitions;
   if (partitions.empty() || partitions.front().error_code != 0) return nullptr;

@@ -4,10 +4,10 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_configs.h"
 #include "server/admin/console/overview/listing.h"
 #include "server/admin/console/overview/resources.h"
+#include "server/net/client/calls/create_topics.h"
 
 namespace gneiss::server::console {
 namespace {
@@ -35,7 +35,7 @@ TopicFigures ReadTopicFigures(ClusterReader& reader, std::span<const TopicImage*
         {std::to_underlying(ConfigResourceType::kTopic), topic->name, names});
   }
   TopicFigures figures{.bounds = reader.Bounds(partitions), .sizes = reader.Sizes(partitions)};
-  auto response = reader.request().kafka.Call<protocol::DescribeConfigsResponse>(message);
+  auto response = reader.request().kafka.ToSelf().Call<protocol::DescribeConfigsResponse>(message);
   if (!response) return figures;
   for (auto& result : response->results) {
     if (result.error_code == 0) figures.configs[result.resource_name] = std::move(result.configs);
@@ -98,7 +98,7 @@ boost::json::value ConfigsJson(std::optional<DescribedConfigs> configs) {
   return out;
 }
 
-Result<protocol::CreateTopicsRequest::CreatableTopic> ParseNewTopic(std::string_view text) {
+Result<client::CreateTopics::Topic> ParseNewTopic(std::string_view text) {
   GNEISS_ASSIGN_OR_RETURN(auto body,
                           ParseBody(text, {"name", "partitions", "replication_factor", "configs"}));
   GNEISS_ASSIGN_OR_RETURN(const auto name, JsonString(body["name"], "name"));
@@ -107,7 +107,7 @@ Result<protocol::CreateTopicsRequest::CreatableTopic> ParseNewTopic(std::string_
   GNEISS_ASSIGN_OR_RETURN(const auto replicas, JsonInteger(body["replication_factor"],
                                                            "replication_factor", {1, INT16_MAX}));
   if (!name) return Fail(Errc::kInvalidArgument, "name is required");
-  protocol::CreateTopicsRequest::CreatableTopic topic;
+  client::CreateTopics::Topic topic;
   topic.name = *name;
   topic.num_partitions = static_cast<std::int32_t>(partitions.value_or(-1));
   topic.replication_factor = static_cast<std::int16_t>(replicas.value_or(-1));
@@ -171,13 +171,10 @@ JsonResult GetTopic(ClusterReader& reader, const History& history) {
 }
 
 JsonResult PostTopic(ClusterReader& reader) {
-  protocol::CreateTopicsRequest message;
-  message.timeout_ms = 10'000;
-  GNEISS_ASSIGN_OR_RETURN(message.topics.emplace_back(), ParseNewTopic(reader.request().http.body));
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          reader.request().kafka.Call<protocol::CreateTopicsResponse>(message));
-  if (response.topics.empty()) return Fail(Errc::kMalformed, "empty CreateTopics response");
-  const auto& created = response.topics.front();
+  client::CreateTopics call{.timeout_ms = 10'000};
+  GNEISS_ASSIGN_OR_RETURN(call.topics.emplace_back(), ParseNewTopic(reader.request().http.body));
+  GNEISS_ASSIGN_OR_RETURN(const auto results, reader.request().kafka.ToSelf().Call(call));
+  const auto& created = results[0];
   GNEISS_RETURN_IF_ERROR(
       CheckErrorCode(created.error_code, created.error_message.value_or(created.name)));
   // Both are -1 without DescribeConfigs on the topic.

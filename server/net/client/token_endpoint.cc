@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/tools/token_endpoint.h"
+#include "server/net/client/token_endpoint.h"
 
 #include <algorithm>
 #include <chrono>
@@ -8,16 +8,17 @@
 
 #include <boost/json/parse.hpp>
 
+#include <glog/logging.h>
+#include <boost/json/value.hpp>
 #include "protocol/base/backoff.h"
 #include "protocol/base/base64.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/net/http/http_client.h"
 #include "server/net/http/http_url.h"
-#include "server/tools/json_file.h"
-#include "server/tools/text.h"
 
-namespace gneiss::tools {
+namespace gneiss::server {
 namespace {
 
 struct AccessToken {
@@ -28,25 +29,34 @@ struct AccessToken {
 Result<AccessToken> ParseTokenResponse(const std::string& body) {
   boost::json::error_code ignored;  // invalid JSON yields null
   const boost::json::value response = boost::json::parse(body, ignored);
-  const boost::json::value* const value = FindField(response, "access_token");
+  const boost::json::object* const fields = response.if_object();
+  const auto* const value = fields == nullptr ? nullptr : fields->if_contains("access_token");
   if (value == nullptr || !value->is_string() || value->get_string().empty()) {
     return Fail(Errc::kInvalidArgument, "the response has no access_token");
   }
-  AccessToken token{.value = JsonString(value, "access_token")};
-  if (const auto* const seconds = FindField(response, "expires_in")) {
+  AccessToken token{.value = std::string(value->get_string())};
+  if (const auto* const seconds = fields->if_contains("expires_in")) {
     token.lifetime = std::chrono::duration<double>(seconds->to_number<double>(ignored));
   }
   return token;
 }
 
+std::chrono::milliseconds MillisOf(const ClientProperties& config, const std::string& key,
+                                   const std::string& fallback) {
+  return std::chrono::milliseconds(
+      std::clamp<std::int64_t>(ConfigInteger(ClientProperty(config, key, fallback)), 0, INT32_MAX));
+}
+
 // Threads: any. Callers wait for a refresh that is under way.
 class TokenEndpoint {
  public:
-  TokenEndpoint(const ClientConfig& config, server::HttpFetch request)
+  TokenEndpoint(const ClientProperties& config, HttpFetch request, LoginWarning warn)
       : request_(std::move(request)),
-        backoff_(config.Millis("sasl.login.retry.backoff.ms")),
-        retry_period_(config.Millis("sasl.login.retry.backoff.max.ms")),
-        refresh_factor_(server::ConfigDouble(config.String("sasl.login.refresh.window.factor"))) {}
+        warn_(std::move(warn)),
+        backoff_(MillisOf(config, "sasl.login.retry.backoff.ms", "100")),
+        retry_period_(MillisOf(config, "sasl.login.retry.backoff.max.ms", "10000")),
+        refresh_factor_(
+            ConfigDouble(ClientProperty(config, "sasl.login.refresh.window.factor", "0.8"))) {}
 
   // After a failed refresh it returns the previous token, which the broker may still accept.
   Result<std::string> CurrentToken() {
@@ -60,8 +70,9 @@ class TokenEndpoint {
     } else if (token_.value.empty()) {
       return std::unexpected(fresh.error());
     } else {
-      Log(LogLevel::kWarn, "Failed to refresh the access token: " + fresh.error().detail,
-          "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule");
+      const std::string warning = "Failed to refresh the access token: " + fresh.error().detail;
+      LOG_IF(WARNING, !warn_) << warning;
+      if (warn_) warn_(warning);
     }
     return token_.value;
   }
@@ -72,7 +83,7 @@ class TokenEndpoint {
     Backoff backoff(std::max(backoff_, std::chrono::milliseconds(1)),
                     std::chrono::milliseconds::max());
     while (true) {
-      const Result<std::string> body = server::FetchBody(request_);
+      const Result<std::string> body = FetchBody(request_);
       if (body) return ParseTokenResponse(*body);
       if (body.error().code == Errc::kInvalidArgument || !backoff.Sleep(deadline)) {
         return std::unexpected(body.error());
@@ -80,7 +91,8 @@ class TokenEndpoint {
     }
   }
 
-  const server::HttpFetch request_;
+  const HttpFetch request_;
+  const LoginWarning warn_;
   const std::chrono::milliseconds backoff_;
   const std::chrono::milliseconds retry_period_;
   const double refresh_factor_;
@@ -90,13 +102,13 @@ class TokenEndpoint {
 };
 
 // A setting takes precedence over the login module's option.
-std::string OAuthSetting(const ClientConfig& config, const std::string& key,
-                         const server::ClientProperties& options, const std::string& option) {
-  return config.Find(key).value_or(std::string(Trim(server::ClientProperty(options, option))));
+std::string OAuthSetting(const ClientProperties& config, const std::string& key,
+                         const ClientProperties& options, const std::string& option) {
+  return ClientProperty(config, key, std::string(Trim(ClientProperty(options, option))));
 }
 
-Result<std::string> BasicAuthorization(const ClientConfig& config,
-                                       const server::ClientProperties& options) {
+Result<std::string> BasicAuthorization(const ClientProperties& config,
+                                       const ClientProperties& options) {
   const std::string prefix = "sasl.oauthbearer.client.credentials.client.";
   std::string id = OAuthSetting(config, prefix + "id", options, "clientId");
   std::string secret = OAuthSetting(config, prefix + "secret", options, "clientSecret");
@@ -105,39 +117,40 @@ Result<std::string> BasicAuthorization(const ClientConfig& config,
                                             "id and .secret, or clientId and clientSecret in "
                                             "sasl.jaas.config; assertions are not supported");
   }
-  if (config.Bool("sasl.oauthbearer.header.urlencode")) {
-    id = server::EncodeForQuery(id);
-    secret = server::EncodeForQuery(secret);
+  if (ConfigBoolean(ClientProperty(config, "sasl.oauthbearer.header.urlencode", "false"))) {
+    id = EncodeForQuery(id);
+    secret = EncodeForQuery(secret);
   }
   return "Basic " + Base64(id + ":" + secret);
 }
 
-std::chrono::milliseconds LoginTimeout(const ClientConfig& config, const std::string& key) {
-  const bool is_set = config.IsGiven(key) && config.Int(key) > 0;
-  return is_set ? config.Millis(key) : std::chrono::seconds(10);
+std::chrono::milliseconds LoginTimeout(const ClientProperties& config, const std::string& key) {
+  const std::chrono::milliseconds timeout = MillisOf(config, key, "0");
+  return timeout.count() > 0 ? timeout : std::chrono::seconds(10);
 }
 
 }  // namespace
 
-Result<server::TokenRetriever> MakeHttpTokenRetriever(const ClientConfig& config,
-                                                      const server::ClientProperties& options) {
-  server::HttpFetch request;
-  request.url = config.String("sasl.oauthbearer.token.endpoint.url");
-  const std::optional<server::HttpUrl> url = server::ParseHttpUrl(request.url);
+Result<TokenRetriever> MakeHttpTokenRetriever(const ClientProperties& config,
+                                              const ClientProperties& options,
+                                              const LoginWarning& warn) {
+  HttpFetch request;
+  request.url = ClientProperty(config, "sasl.oauthbearer.token.endpoint.url");
+  const std::optional<HttpUrl> url = ParseHttpUrl(request.url);
   if (!url) return Fail(Errc::kInvalidArgument, "it must be an http, https or file URL");
   if (url->uses_tls) {
-    const Result<server::ClientTls> tls = server::ReadClientTls(options);
+    const Result<ClientTls> tls = ReadClientTls(options);
     if (!tls) return Fail(Errc::kInvalidArgument, "cannot set up TLS: " + tls.error().detail);
     request.tls = tls->context;
   }
   GNEISS_ASSIGN_OR_RETURN(request.authorization, BasicAuthorization(config, options));
   request.form = "grant_type=client_credentials";
   const std::string scope = OAuthSetting(config, "sasl.oauthbearer.scope", options, "scope");
-  if (!scope.empty()) request.form += "&scope=" + server::EncodeForQuery(scope);
+  if (!scope.empty()) request.form += "&scope=" + EncodeForQuery(scope);
   request.timeout = LoginTimeout(config, "sasl.login.connect.timeout.ms") +
                     LoginTimeout(config, "sasl.login.read.timeout.ms");
-  const auto endpoint = std::make_shared<TokenEndpoint>(config, std::move(request));
-  return server::TokenRetriever([endpoint] { return endpoint->CurrentToken(); });
+  const auto endpoint = std::make_shared<TokenEndpoint>(config, std::move(request), warn);
+  return TokenRetriever([endpoint] { return endpoint->CurrentToken(); });
 }
 
-}  // namespace gneiss::tools
+}  // namespace gneiss::server

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/tools/broker_connection.h"
+#include "server/tools/connector.h"
 
 #include <algorithm>
 #include <functional>
@@ -7,32 +7,16 @@
 
 #include <netdb.h>
 
-#include "protocol/messages/sasl_authenticate.h"
 #include "server/base/text.h"
 #include "server/net/client/client_credentials.h"
 #include "server/net/client/client_properties.h"
+#include "server/net/client/credential_source.h"
 #include "server/tools/client_settings.h"
-#include "server/tools/token_endpoint.h"
+#include "server/tools/text.h"
 
 namespace gneiss::tools {
 
-struct ClientSecurity {
-  std::optional<server::ClientTls> tls;
-  std::optional<server::SaslLogin> login;
-};
-
 namespace {
-
-// CREATE_TOPICS for a CreateTopicsRequest, which is what Java calls the API.
-std::string KeyName(std::string_view request) {
-  request.remove_suffix(std::string_view("Request").size());
-  std::string name;
-  for (const char c : request) {
-    if (c >= 'A' && c <= 'Z' && !name.empty()) name += '_';
-    name += c;
-  }
-  return UpperCase(name);
-}
 
 ServerAddress ParseServerAddress(std::string_view url) {
   std::string_view address = url;
@@ -74,18 +58,26 @@ std::string EffectiveClientId(const ClientConfig& config) {
          config.Find("group.instance.id").value_or("1");
 }
 
-ClientSecurity ReadClientSecurity(const ClientConfig& config) {
+void WarnOfToken(const std::string& warning) {
+  Log(LogLevel::kWarn, warning,
+      "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule");
+}
+
+server::SecureConnection ReadClientSecurity(const ClientConfig& config) {
   Settings settings = config.given();
   // Only the producer and the consumer accept this librdkafka setting.
   if (config.kind() == ClientKind::kAdmin) settings.erase("enable.ssl.certificate.verification");
   const server::SecurityProtocol used = ValueOrThrow(server::ReadClientProtocol(settings));
-  ClientSecurity security;
-  if (UsesTls(used)) security.tls = ValueOrThrow(server::ReadClientTls(settings));
+  server::CredentialSource source{.name = "", .protocol = used, .negotiates_sasl_version = true};
+  source.on_refusal = [](const auto& answer) { Check(ToWire(answer.code), answer.message); };
+  if (UsesTls(used))
+    source.read_tls = [tls = ValueOrThrow(server::ReadClientTls(settings))] { return tls; };
   if (UsesSasl(used)) {
-    const auto http = std::bind_front(MakeHttpTokenRetriever, std::cref(config));
-    security.login = ValueOrThrow(server::ReadClientCredentials(settings, http));
+    const auto login = ValueOrThrow(server::ReadClientCredentials(settings, WarnOfToken));
+    if (login.bearer_message) ValueOrThrow(login.bearer_message());  // as early as Java's clients
+    source.read_login = [login] { return login; };
   }
-  return security;
+  return ValueOrThrow(server::SecureConnectionOf(std::move(source)));
 }
 
 Failure SslHandshakeFailure(const std::string& reason) {
@@ -118,65 +110,10 @@ std::vector<ServerAddress> ParseServers(std::string_view text) {
   return servers;
 }
 
-std::int16_t BrokerConnection::ChooseVersion(std::int16_t api_key, std::int16_t min,
-                                             std::int16_t max, std::string_view name) const {
-  if (const auto version = server::LatestUsableVersion(versions_, api_key, min, max))
-    return *version;
-  std::string refusal = "The node does not support " + KeyName(name);
-  if (const auto* const api = server::FindSupportedApi(versions_, api_key)) {
-    const auto range = [](std::int16_t first, std::int16_t last) {
-      return "[" + std::to_string(first) + "," + std::to_string(last) + "].";
-    };
-    refusal += " with version in range " + range(min, max) + " The supported range is " +
-               range(api->min_version, api->max_version);
+void ThrowIfUnsupported(const Error& error) {
+  if (error.code == Errc::kInvalidArgument || error.code == Errc::kUnsupportedVersion) {
+    throw KafkaError("UnsupportedVersionException", error.detail);
   }
-  throw KafkaError("UnsupportedVersionException", refusal);
-}
-
-Status BrokerConnection::Handshake(const std::string& host) {
-  if (const auto& tls = security_->tls) {
-    const auto begun = server::BeginTls(client_, tls->context, host, tls->host_check);
-    if (!begun && begun.error().code == Errc::kMalformed) {
-      throw SslHandshakeFailure(begun.error().detail);
-    }
-    if (!begun) return std::unexpected(begun.error());
-    tls_session_ = *begun;
-  }
-  // Every broker serves version 0.
-  auto response = client_.Call<protocol::ApiVersionsRequest, protocol::ApiVersionsResponse>({}, 0);
-  if (!response && server::IsTlsAlert(response.error())) {
-    throw SslHandshakeFailure("the broker requires a client certificate that it trusts");
-  }
-  if (!response) return std::unexpected(response.error());
-  Check(response->error_code);
-  versions_ = std::move(response->api_keys);
-  return Authenticate();
-}
-
-bool BrokerConnection::HasBufferedInput() const {
-  return tls_session_ != nullptr && server::HasBufferedInput(*tls_session_);
-}
-
-Status BrokerConnection::Authenticate() {
-  const std::optional<server::SaslLogin>& login = security_->login;
-  if (!login) return {};
-  const auto begin = std::chrono::steady_clock::now();
-  const std::int16_t version = VersionOf<protocol::SaslAuthenticateRequest>(1);
-  GNEISS_ASSIGN_OR_RETURN(const server::LoginAnswer response,
-                          server::LogIn(client_, *login, version));
-  Check(ToWire(response.code), response.message);
-  const std::chrono::milliseconds delay = server::ReauthenticationDelay(response.lifetime);
-  reauthenticate_at_ =
-      delay.count() > 0 ? begin + delay : std::chrono::steady_clock::time_point::max();
-  return {};
-}
-
-bool BrokerConnection::IsReauthenticationDue() const {
-  return std::chrono::steady_clock::now() >= reauthenticate_at_;
-}
-
-Status BrokerConnection::ReauthenticateIfDue() {
-  return IsReauthenticationDue() ? Authenticate() : Status();
 }
 
 Connector::Connector(const ClientConfig& config)
@@ -189,14 +126,14 @@ Connector::Connector(const ClientConfig& config)
         std::ranges::none_of(bootstrap_servers_, IsResolvable)) {
       throw NoResolvableServers();
     }
-    security_ = std::make_shared<const ClientSecurity>(ReadClientSecurity(config));
+    secure_ = ReadClientSecurity(config);
   } catch (const Failure& cause) {
     throw ClientConstructionFailure(config.kind(), cause);
   }
 }
 
-Result<BrokerConnection> Connector::Connect(const std::string& host, std::int32_t port,
-                                            std::chrono::milliseconds wait_max) const {
+Result<ConnectionPtr> Connector::Connect(const std::string& host, std::int32_t port,
+                                         std::chrono::milliseconds wait_max) const {
   const std::string subject = "Connection to " + host + ":" + std::to_string(port);
   Result<server::BlockingClient> client = server::BlockingClient::Connect(
       host, static_cast<std::uint16_t>(port), std::min(setup_timeout_, wait_max));
@@ -204,15 +141,23 @@ Result<BrokerConnection> Connector::Connect(const std::string& host, std::int32_
     return Fail(client.error().code,
                 subject + " could not be established: " + client.error().detail);
   }
-  client->set_client_id(client_id_);
-  client->set_timeout(std::min(request_timeout_, wait_max));
-  BrokerConnection connection(std::move(*client), security_);
-  if (const Status ready = connection.Handshake(host); !ready) {
-    return Fail(ready.error().code,
-                subject + " terminated during the handshake: " + ready.error().detail +
-                    ". Check that security.protocol matches the listener.");
+  const server::PeerOptions options{.client_id = client_id_,
+                                    .timeout = std::min(request_timeout_, wait_max),
+                                    .secure = secure_,
+                                    .handshake_version = 0};
+  auto connection = server::PeerConnection::Handshake(
+      std::move(*client), {host, static_cast<std::uint16_t>(port)}, options);
+  if (connection) {
+    (*connection)->set_timeout(request_timeout_);
+    return connection;
   }
-  connection.client().set_timeout(request_timeout_);
+  Error& error = connection.error();
+  if (server::IsTlsRefusal(error)) throw SslHandshakeFailure(error.detail);
+  if (server::IsTlsAlert(error))
+    throw SslHandshakeFailure("the broker requires a client certificate that it trusts");
+  ThrowIfUnsupported(error);
+  error.detail = subject + " terminated during the handshake: " + error.detail +
+                 ". Check that security.protocol matches the listener.";
   return connection;
 }
 

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/net/client/calls/list_offsets.h"
+
+#include <utility>
+
+namespace gneiss::client {
+
+namespace {
+
+// An older broker would take it for a time, and return the first offset.
+bool IsTooNew(const ListOffsets::Partition& partition, std::int16_t version) {
+  constexpr std::int16_t kFirstWithMaxTimestamp = 7;
+  return partition.timestamp == kMaxTimestamp && version < kFirstWithMaxTimestamp;
+}
+
+}  // namespace
+
+ListOffsets::Request ListOffsets::Build(std::int16_t version) const {
+  Request request;
+  request.replica_id = replica_id;
+  request.isolation_level = isolation_level;
+  request.timeout_ms = timeout_ms;
+  for (const Partition* partition : SortedByTopic(partitions)) {
+    if (IsTooNew(*partition, version)) continue;
+    TopicEntryFor(request.topics, *partition)
+        .partitions.push_back({partition->tp.partition.value(), partition->leader_epoch.value(),
+                               partition->timestamp});
+  }
+  return request;
+}
+
+ListOffsets::Reply ListOffsets::Read(Response response, std::int16_t version) const {
+  Reply reply =
+      InOrderOf(partitions, response.topics, &Response::ListOffsetsTopicResponse::partitions);
+  for (std::size_t i = 0; i < reply.size(); ++i) {
+    if (IsTooNew(partitions[i], version))
+      reply[i].error_code = ToWire(protocol::ErrorCode::kUnsupportedVersion);
+  }
+  return reply;
+}
+
+}  // namespace gneiss::client

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <array>
+#include <atomic>
+#include "protocol/records/record_batch.h"
+#include "server/net/client/calls/metadata.h"
+#include "server/net/client/calls/offset_commit.h"
+#include "server/net/client/calls/produce.h"
+#include "server/testing/fake_node.h"
+#include "server/tools/group_calls.h"
+#include "server/tools/record_calls.h"
+
+namespace gneiss::tools {
+
+namespace {
+
+using protocol::ErrorCode;
+
+// Two brokers. `owner_` leads t-0 and coordinates all groups; it takes batches of up to two
+// records.
+class ToolClusterTest : public ::testing::Test {
+ protected:
+  ToolClusterTest() {
+    On<client::Metadata>([this](int, const auto&, auto& response) {
+      for (const std::size_t id : {0U, 1U})
+        response.brokers.push_back({static_cast<int>(id), "127.0.0.1", nodes_[id].port(), {}});
+      response.topics.emplace_back().name = "t";
+      response.topics[0].partitions.emplace_back().leader_id = owner_;
+    });
+    On<client::FindCoordinator>([this](int, const auto&, auto& response) {
+      response.coordinators.emplace_back().node_id = owner_;
+    });
+    On<client::OffsetCommit>([this](int id, const auto&, auto& response) {
+      response.topics.push_back({"t", {}, {{0, ErrorAt(id, ErrorCode::kNotCoordinator)}}});
+    });
+    On<client::ListOffsets>([this](int id, const auto&, auto& response) {
+      response.topics.push_back(
+          {"t", {{0, ErrorAt(id, ErrorCode::kNotLeaderOrFollower), -1, stored_}}});
+    });
+    On<client::Produce>([this](int id, const auto& request, auto& response) {
+      const SharedBytes batch = request.topic_data[0].partition_data[0].records->Contiguous();
+      const int count = records::BatchHeader::Parse(batch.view())->record_count;
+      const std::int16_t error = count > 2 ? ToWire(ErrorCode::kMessageTooLarge)
+                                           : ErrorAt(id, ErrorCode::kNotLeaderOrFollower);
+      if (error == 0) stored_ += count;
+      response.responses.emplace_back().name = "t";
+      response.responses[0].partition_responses.emplace_back().error_code = error;
+    });
+  }
+
+  template <class Call>
+  void On(std::function<void(int, const typename Call::Request&, typename Call::Response&)> fill) {
+    for (int id = 0; auto& node : nodes_) {
+      node.On<typename Call::Request, typename Call::Response>(
+          [fill, self = id++](const auto& request, std::int16_t) {
+            typename Call::Response response;
+            fill(self, request, response);
+            return response;
+          });
+    }
+  }
+  std::int16_t ErrorAt(int id, ErrorCode elsewhere) {
+    return ToWire(id == owner_ ? next_error_.exchange(ErrorCode::kNone) : elsewhere);
+  }
+  template <class Call>
+  std::size_t CallsAt(std::size_t id) const {
+    return nodes_[id].calls(Call::Request::kApiKey);
+  }
+  void Produce(std::size_t count = 1) {
+    ProduceRecords(cluster_, tp_, std::vector<OwnedRecord>(count));
+  }
+  void Commit() { CommitOffsets(cluster_, "g", {{tp_, 1}}); }
+
+  const TopicPartition tp_{"t", 0};
+  std::atomic<int> owner_ = 1, stored_ = 0;
+  std::atomic<ErrorCode> next_error_ = ErrorCode::kNone;
+  std::array<server::testing::FakeNode, 2> nodes_;
+  Cluster cluster_{"127.0.0.1:" + std::to_string(nodes_[0].port()), {}};
+};
+
+TEST_F(ToolClusterTest, ALeaderIsCachedUntilItMoves) {
+  Produce();
+  Produce();
+  EXPECT_EQ(CallsAt<client::Metadata>(0), 1U);
+  owner_ = 0;
+  Produce();
+  EXPECT_EQ(CallsAt<client::Produce>(0), 1U);
+  EXPECT_EQ(stored_, 3);
+}
+
+TEST_F(ToolClusterTest, ACoordinatorIsFollowedAndAwaitedWhileItLoads) {
+  Commit();
+  Commit();
+  EXPECT_EQ(CallsAt<client::FindCoordinator>(0), 1U);
+  owner_ = 0;
+  next_error_ = ErrorCode::kCoordinatorLoadInProgress;
+  Commit();
+  EXPECT_EQ(CallsAt<client::OffsetCommit>(0), 2U);
+}
+
+TEST_F(ToolClusterTest, ABrokerThatHasStoppedIsNotTakenFromTheCache) {
+  Produce();
+  Commit();
+  nodes_[1].Stop();
+  owner_ = 0;
+  Produce();
+  Commit();
+  EXPECT_EQ(stored_, 2);
+}
+
+TEST_F(ToolClusterTest, AResponseToAnotherRequestIsNotBelieved) {
+  Commit();
+  nodes_[1].MisnumberNextResponse();
+  Commit();
+  EXPECT_EQ(CallsAt<client::OffsetCommit>(1), 3U);
+}
+
+TEST_F(ToolClusterTest, ABatchIsHalvedUntilItFits) {
+  Produce(9);
+  EXPECT_EQ(stored_, 9);
+}
+
+TEST_F(ToolClusterTest, AWriteThatTimedOutIsReportedAndNotRepeated) {
+  next_error_ = ErrorCode::kRequestTimedOut;
+  EXPECT_THROW(Produce(), Failure);
+  EXPECT_EQ(CallsAt<client::Produce>(1), 1U);
+}
+
+TEST_F(ToolClusterTest, AnUnknownPartitionFailsAloneAndHasNoOffset) {
+  Produce(2);
+  const auto ends = ListOffsets(cluster_, {tp_, {"t", 1}}, kLatest);
+  EXPECT_EQ(std::get<std::int64_t>(ends.at(tp_)), 2);
+  EXPECT_EQ(std::get<Failure>(ends.at({"t", 1})).code(), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_THROW(AllOf(ends), Failure);
+}
+
+TEST_F(ToolClusterTest, FailuresHaveJavasWords) {
+  const auto list = [this] { ListGroups(cluster_); };
+  EXPECT_THAT(list, ::testing::ThrowsMessage<Failure>(
+                        ::testing::StrEq("The node does not support LIST_GROUPS")));
+  nodes_[0].Stop();
+  cluster_.set_impatient();
+  EXPECT_THAT([this] { ListTopics(cluster_); },
+              ::testing::ThrowsMessage<Failure>(::testing::EndsWith("Call: listTopics")));
+}
+
+}  // namespace
+
+}  // namespace gneiss::tools
