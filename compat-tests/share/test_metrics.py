@@ -68,6 +68,21 @@ class StandaloneTest(RawMemberCase):
         self.expect(archiving_records=0, dead_letters_total=1, redeliveries_total=1, lag_records=3)
         self.assertEqual(dead_letters(self.bootstrap, LETTERS), {(0, 2): 1})
 
+    def test_schema_validation_applies_to_a_local_dead_letter(self) -> None:
+        validating = {**DEAD_LETTER_TOPIC, "confluent.value.schema.validation": "true"}
+        share.create_topic(self.call, "dlq.validating", 1, validating)
+        settings = {
+            "errors.deadletterqueue.topic.name": "dlq.validating",
+            "errors.deadletterqueue.copy.record.enable": "true",
+        }
+        share.configure_group(self.call, GROUP, settings)
+        checked(self.hold(1).acknowledge((0, 0, [REJECT])))
+        outcomes = ("dead_letters_total", "dead_letter_failures_total")
+        self.wait_until(lambda: any(map(self.expect().get, outcomes)), "an attempt")
+        self.assertEqual(self.expect()["dead_letters_total"], 0)
+        share.configure_group(self.call, GROUP, {"errors.deadletterqueue.topic.name": LETTERS})
+        self.expect(archiving_records=0, dead_letters_total=1)
+
 
 @beyond_kafka
 class ClusterTest(ClusterCase):

@@ -34,6 +34,7 @@
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
+#include "server/internal_client/internal_client.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/topic_link.h"
 #include "server/net/dispatch/api_table.h"
@@ -330,11 +331,16 @@ void BrokerImpl::OpenCoordinators() {
       Clock::System());
   producer_ids_ = std::make_unique<ProducerIdAllocator>(*controller_);
   OpenShareCoordinator();
+  const auto to_self = [this] {
+    return InternalClient(Sender(), {.client_id = "gneiss-dead-letters", .is_broker = true})
+        .ToSelf();
+  };
   dead_letters_ = std::make_unique<DeadLetterQueue>(MakeDeadLetterProducer(
       {.config = config_,
        .metadata = *metadata_,
        .controller = *controller_,
        .partitions = *partitions_,
+       .to_self = to_self,
        .peers = cluster_ != nullptr ? &cluster_->dead_letter_peers() : nullptr,
        .tasks = tasks_,
        .loop = loops_.front()->loop.executor()}));

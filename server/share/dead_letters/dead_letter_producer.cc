@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "protocol/base/worker.h"
 #include "protocol/messages/create_topics.h"
-#include "protocol/messages/produce.h"
 #include "server/base/error_mapping.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/base/text.h"
@@ -14,9 +14,8 @@
 #include "server/cluster/member/peer_calls.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
-#include "server/metadata/validation_rules.h"
+#include "server/net/client/calls/produce.h"
 #include "server/replica/partitions/partition_table.h"
-#include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
 namespace {
@@ -28,6 +27,9 @@ constexpr char kDlqPrefixConfig[] = "errors.deadletterqueue.topic.name.prefix";
 constexpr char kDlqAutoCreateConfig[] = "errors.deadletterqueue.auto.create.topics.enable";
 // A retry after a timeout writes duplicates, so this outlasts the fencing of a dead follower.
 constexpr std::int32_t kDlqProduceTimeoutMs = 20'000;
+// A local Produce blocks a thread while it waits for replicas.
+constexpr Worker::Options kDlqWriterOptions{.threads_max = 32,
+                                            .idle_max = std::chrono::seconds(10)};
 
 std::unexpected<Error> DlqTopicError(std::string_view topic, std::string_view problem) {
   return Fail(Errc::kInvalidArgument, "topic " + Quotable(topic) + ": " + std::string(problem));
@@ -51,23 +53,22 @@ boost::asio::awaitable<void> CreateDlqTopic(Controller* controller, std::string 
   done(DlqTopicError(name, problem));
 }
 
-Status DlqProduceStatus(const std::string& topic,
-                        const Result<protocol::ProduceResponse>& response) {
-  if (!response) return DlqTopicError(topic, response.error().detail);
-  if (response->responses.empty() || response->responses[0].partition_responses.empty())
-    return DlqTopicError(topic, "missing from the Produce response");
-  const ErrorCode code =
-      protocol::ErrorCodeFromWire(response->responses[0].partition_responses[0].error_code);
-  if (code != ErrorCode::kNone) return DlqTopicError(topic, protocol::ToString(code));
-  return {};
+Status DlqProduceStatus(const std::string& topic, const Result<client::Produce::Reply>& reply) {
+  if (!reply) return DlqTopicError(topic, reply.error().detail);
+  const auto& result = reply->partitions[0];
+  if (result.error_code == 0) return {};
+  const std::string code(ToString(protocol::ErrorCodeFromWire(result.error_code)));
+  const auto message = client::ErrorMessageOf(result);
+  return DlqTopicError(topic, message ? code + ": " + *message : code);
 }
 
 // One attempt. A step that returns an error has not consumed done_.
 class DeadLetterAttempt {
  public:
-  DeadLetterAttempt(const DeadLetterParts& parts, std::span<const DeadLetterRange> ranges,
-                    DeadLettersSent done)
+  DeadLetterAttempt(const DeadLetterParts& parts, Worker& writer,
+                    std::span<const DeadLetterRange> ranges, DeadLettersSent done)
       : parts_(parts),
+        writer_(writer),
         ranges_(ranges),
         image_(parts.metadata.image()),
         name_(Trim(GroupSetting(kDlqTopicConfig))),
@@ -101,9 +102,9 @@ class DeadLetterAttempt {
     const std::size_t index =
         static_cast<std::size_t>(ranges_.front().tp.partition.value()) % topic->partitions.size();
     const PartitionId partition(static_cast<std::int32_t>(index));
-    const BrokerId leader = topic->partitions[index].leader;
-    return leader == parts_.config.node_id ? Append(partition)
-                                           : Produce(leader, topic->id, partition);
+    return Produce(topic->partitions[index].leader,
+                   {.partitions = {{{name_, partition}, batch_.bytes, topic->id}},
+                    .timeout_ms = kDlqProduceTimeoutMs});
   }
 
   Status CreateTopic() {
@@ -132,51 +133,35 @@ class DeadLetterAttempt {
                                  .now = Clock::System().WallMs()});
   }
 
-  Status Append(PartitionId index) {
-    const PartitionPtr partition = parts_.partitions.Find(name_, index);
-    if (partition == nullptr) return DlqTopicError(name_, "the partition is offline");
-    if (LacksReplicas(partition->replicas))
-      return DlqTopicError(name_, "not enough in-sync replicas");
-    records::ValidationResult valid = records::ValidateForAppend(
-        batch_.bytes, ValidationRulesOf(*partition->config), Clock::System().WallMs());
-    if (!valid) return DlqTopicError(name_, valid.error().detail);
-    // Without replicas only an fsync keeps the Archived state from reaching a disk first.
-    const engine::AppendTerms terms{.as = partition->leader_epoch,
-                                    .acks = engine::Acks::kInSync,
-                                    .sync = partition->replicas == nullptr};
-    partition->log->Append(std::move(*valid), terms,
-                           [done = std::move(done_), progress = batch_.progress](
-                               const Result<engine::AppendResult>& appended) mutable {
-                             if (!appended) return done(std::unexpected(appended.error()));
-                             done(progress);
-                           });
-    return {};
-  }
-
-  Status Produce(BrokerId leader, const Uuid& topic_id, PartitionId index) {
-    if (parts_.peers == nullptr || leader < BrokerId(0))
+  Status Produce(BrokerId leader, client::Produce call) {
+    const bool is_local = leader == parts_.config.node_id;
+    const PartitionPtr local = parts_.partitions.Find(name_, call.partitions[0].tp.partition);
+    if (is_local && local == nullptr) return DlqTopicError(name_, "the partition is offline");
+    if (!is_local && (parts_.peers == nullptr || leader < BrokerId(0)))
       return DlqTopicError(name_, "the partition has no leader");
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = kDlqProduceTimeoutMs;
-    auto& topic = request.topic_data.emplace_back();
-    topic.name = name_;
-    topic.topic_id = topic_id;
-    auto& data = topic.partition_data.emplace_back();
-    data.index = index.value();
-    data.records = wire::Records(batch_.bytes);
-    parts_.peers->Send<protocol::ProduceResponse>(
-        leader, std::move(request),
-        [done = std::move(done_), progress = batch_.progress,
-         name = name_](const Result<protocol::ProduceResponse>& response) mutable {
-          const Status status = DlqProduceStatus(name, response);
-          if (!status) return done(std::unexpected(status.error()));
-          done(progress);
-        });
+    const auto finish = [done = std::make_shared<DeadLettersSent>(std::move(done_)),
+                         progress = batch_.progress](const Status& status) {
+      if (!status) return (*done)(std::unexpected(status.error()));
+      (*done)(progress);
+    };
+    if (!is_local) {
+      parts_.peers->Send(leader, std::move(call), [finish, name = name_](const auto& reply) {
+        finish(DlqProduceStatus(name, reply));
+      });
+      return {};
+    }
+    const Status posted = writer_.Post([self = parts_.to_self(), call, local, finish]() mutable {
+      const Status produced = DlqProduceStatus(local->tp.topic, self.Call(call));
+      if (!produced || local->replicas != nullptr) return finish(produced);
+      // Without replicas only an fsync keeps the Archived state from reaching a disk first.
+      local->log->Sync(finish);
+    });
+    if (!posted) finish(posted);
     return {};
   }
 
   const DeadLetterParts& parts_;
+  Worker& writer_;
   const std::span<const DeadLetterRange> ranges_;
   const MetadataImagePtr image_;
   const std::string name_;
@@ -187,8 +172,10 @@ class DeadLetterAttempt {
 }  // namespace
 
 SendDeadLetters MakeDeadLetterProducer(DeadLetterParts parts) {
-  return [kept = std::move(parts)](std::span<const DeadLetterRange> ranges, DeadLettersSent done) {
-    return DeadLetterAttempt(kept, ranges, std::move(done)).Run();
+  const auto writer = std::make_shared<Worker>("dead-letter-io", kDlqWriterOptions);
+  return [kept = std::move(parts), writer](std::span<const DeadLetterRange> ranges,
+                                           DeadLettersSent done) {
+    return DeadLetterAttempt(kept, *writer, ranges, std::move(done)).Run();
   };
 }
 

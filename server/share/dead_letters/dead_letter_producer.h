@@ -3,6 +3,8 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
+#include <functional>
+#include "server/net/client/channel.h"
 #include "server/share/dead_letters/dead_letter_queue.h"
 
 namespace gneiss::server {
@@ -20,13 +22,15 @@ struct DeadLetterParts {
   MetadataSource& metadata;
   Controller& controller;
   const PartitionTable& partitions;
-  PeerCalls* peers;  // null on a standalone broker
+  std::function<client::Route()> to_self;  // its calls fail once the broker stops
+  PeerCalls* peers;                        // null on a standalone broker
   LiveTasks& tasks;
   boost::asio::any_io_executor loop;  // on which topics are created
 };
 
-// Produces to a group's dead-letter topic with acks=all: directly where this broker is the leader,
-// else with a Produce request. Settings are read for each attempt, so a fix takes effect at once.
+// Sends a Produce with acks=all to the leader of a group's dead-letter topic, even if that is this
+// broker, so the topic's rules apply as to any producer. Settings are read for each attempt, so a
+// fix takes effect at once.
 SendDeadLetters MakeDeadLetterProducer(DeadLetterParts parts);
 
 }  // namespace gneiss::server

@@ -5,23 +5,22 @@
 #include <chrono>
 #include <deque>
 #include <map>
-#include <thread>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include <pthread.h>
-
+#include <atomic>
 #include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/worker.h"
 #include "server/base/burst_log.h"
 #include "server/base/limits.h"
 #include "server/base/text.h"
 
 namespace gneiss::server {
 
-class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
+class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
  public:
   struct Job {
     DeadLetterRange range;
@@ -29,7 +28,7 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
     Done done;
   };
 
-  explicit Worker(SendDeadLetters send) : send_(std::move(send)) {}
+  explicit State(SendDeadLetters send) : send_(std::move(send)) {}
 
   void Add(Job job) {
     Post([this, added = std::move(job)]() mutable {
@@ -41,17 +40,10 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
     });
   }
 
-  void Stop() EXCLUDES(mutex_) {
-    std::thread thread;
-    std::vector<Task> dropped;
-    {
-      const MutexLock lock(mutex_);
-      stopped_ = true;
-      thread.swap(thread_);
-      dropped.swap(tasks_);
-      wake_.NotifyOne();
-    }
-    if (thread.joinable()) thread.join();
+  void Stop() {
+    worker_.Stop();
+    send_ = nullptr;
+    backlogs_.clear();
   }
 
   std::map<std::string, DeadLetterCounters> counters() EXCLUDES(mutex_) {
@@ -74,37 +66,25 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
   };
   using Key = std::tuple<std::string, Uuid, PartitionId>;
   using Backlogs = std::map<Key, Backlog>;
-  using Task = std::move_only_function<void()>;
 
-  void Post(Task task) EXCLUDES(mutex_) {
-    const MutexLock lock(mutex_);
-    if (stopped_) return;
-    tasks_.push_back(std::move(task));
-    if (!thread_.joinable()) thread_ = std::thread([this] { Run(); });
-    wake_.NotifyOne();
+  // Each task ends with the attempts that are due, and waits for later ones until the next is
+  // posted.
+  void Post(Worker::Task task) {
+    ++posted_;
+    worker_.Start([this, run = std::move(task)]() mutable {
+      --posted_;
+      if (!worker_.is_stopping()) run();
+      AttemptWhileIdle();
+    });
+    worker_.Wake();
   }
 
-  void Run() {
-    ::pthread_setname_np(::pthread_self(), "dead-letters");
-    while (auto tasks = AwaitTasks()) {
-      for (Task& task : *tasks) task();
-      if (UntilNextAttempt().count() <= 0) Attempt(due_.extract(due_.begin()).mapped());
+  void AttemptWhileIdle() {
+    while (posted_ == 0 && !due_.empty() && bytes_in_flight_ < kInFlightBytesMax &&
+           worker_.Wait(due_.begin()->first)) {
+      if (due_.begin()->first <= Clock::System().Now())
+        Attempt(due_.extract(due_.begin()).mapped());
     }
-    backlogs_.clear();
-  }
-
-  // None after Stop.
-  std::optional<std::vector<Task>> AwaitTasks() EXCLUDES(mutex_) {
-    const std::chrono::nanoseconds wait = UntilNextAttempt();
-    const MutexLock lock(mutex_);
-    if (tasks_.empty() && !stopped_ && wait.count() > 0) wake_.WaitFor(mutex_, wait);
-    if (stopped_) return std::nullopt;
-    return std::exchange(tasks_, {});
-  }
-
-  std::chrono::nanoseconds UntilNextAttempt() const {
-    if (due_.empty() || bytes_in_flight_ >= kInFlightBytesMax) return std::chrono::hours(1);
-    return due_.begin()->first - Clock::System().Now();
   }
 
   void Schedule(Backlogs::iterator it) {
@@ -120,11 +100,10 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
     }
     std::vector<DeadLetterRange> ranges(std::min(backlog.jobs.size(), kRangesPerAttempt));
     for (std::size_t i = 0; i < ranges.size(); ++i) ranges[i] = backlog.jobs[i].range;
-    backlog.bytes_in_flight =
-        send_(ranges, [self = shared_from_this(), it](Result<DeadLetterProgress> sent) {
-          self->Post(
-              [worker = self.get(), it, result = std::move(sent)] { worker->Finish(it, result); });
-        });
+    backlog.bytes_in_flight = send_(ranges, [self = shared_from_this(),
+                                             it](Result<DeadLetterProgress> sent) {
+      self->Post([state = self.get(), it, result = std::move(sent)] { state->Finish(it, result); });
+    });
     bytes_in_flight_ += backlog.bytes_in_flight;
   }
 
@@ -170,32 +149,31 @@ class DeadLetterQueue::Worker : public std::enable_shared_from_this<Worker> {
         << " group=" << Quotable(range.group) << " partition=" << range.tp << ": " << error.detail;
   }
 
-  const SendDeadLetters send_;
+  SendDeadLetters send_;
+  std::atomic<std::size_t> posted_ = 0;  // tasks that have not begun
 
   Mutex mutex_;
-  CondVar wake_;
-  std::vector<Task> tasks_ GUARDED_BY(mutex_);
   std::map<std::string, DeadLetterCounters> counters_ GUARDED_BY(mutex_);
-  bool stopped_ GUARDED_BY(mutex_) = false;
-  std::thread thread_ GUARDED_BY(mutex_);
 
   // Of the thread alone.
   Backlogs backlogs_;
   std::multimap<TimePoint, Backlogs::iterator> due_;
   std::size_t bytes_in_flight_ = 0;
+
+  Worker worker_{"dead-letters"};
 };
 
 DeadLetterQueue::DeadLetterQueue(SendDeadLetters send)
-    : worker_(std::make_shared<Worker>(std::move(send))) {}
+    : state_(std::make_shared<State>(std::move(send))) {}
 
 void DeadLetterQueue::Write(DeadLetterRange range, std::weak_ptr<const void> owner, Done done) {
-  worker_->Add({std::move(range), std::move(owner), std::move(done)});
+  state_->Add({std::move(range), std::move(owner), std::move(done)});
 }
 
-void DeadLetterQueue::Stop() { worker_->Stop(); }
+void DeadLetterQueue::Stop() { state_->Stop(); }
 
 std::map<std::string, DeadLetterCounters> DeadLetterQueue::counters() const {
-  return worker_->counters();
+  return state_->counters();
 }
 
 }  // namespace gneiss::server

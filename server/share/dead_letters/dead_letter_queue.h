@@ -35,14 +35,14 @@ class DeadLetterQueue final : public DeadLetterWriter {
   ~DeadLetterQueue() override { Stop(); }
 
   void Write(DeadLetterRange range, std::weak_ptr<const void> owner, Done done) override;
-  // Neither `send` nor a Done is called after this returns.
+  // Destroys `send`. No Done is called after this returns.
   void Stop();
   // By group. Groups beyond the first kMetricGroupsMax are counted under the empty name.
   std::map<std::string, DeadLetterCounters> counters() const;
 
  private:
-  class Worker;
-  const std::shared_ptr<Worker> worker_;  // shared with attempts, which may end after Stop
+  class State;
+  const std::shared_ptr<State> state_;  // shared with attempts, which may end after Stop
 };
 
 }  // namespace gneiss::server
