@@ -9,3 +9,9 @@ add_subdirectory(mirror)
 add_subdirectory(offsets)
 add_subdirectory(proxy)
 add_subdirectory(topics)
+
+gneiss_fuzzer(fuzz_upstream
+  SOURCES fuzz/fuzz_upstream.cc
+  CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus
+  RUNS 50000
+  DEPS gneiss_server)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/upstream/forward/forward_state.h"
 
+#include <glog/logging.h>
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -28,6 +29,7 @@ void ForwardState::Reset(Offset from, Offset to) {
 }
 
 void ForwardState::Route(PartitionId local, const Uuid& topic_id, std::int32_t partition_count) {
+  CHECK_GT(partition_count, 0);
   const std::int32_t chosen = cursor_.upstream_partition.value();
   const bool has_ids = !topic_id.IsZero() && !cursor_.upstream_topic_id.IsZero();
   const bool is_same_topic =
@@ -39,7 +41,17 @@ void ForwardState::Route(PartitionId local, const Uuid& topic_id, std::int32_t p
   cursor_.upstream_partition = PartitionId(local.value() % partition_count);
 }
 
+// ParseForwardCursor has checked a stored cursor.
+void ForwardState::CheckInvariants() const {
+  DCHECK_GE(cursor_.batch.records, 0);
+  DCHECK_LE(cursor_.batch.records, cursor_.pending.records);
+  DCHECK_LE(cursor_.batch.end, cursor_.pending.end);
+  DCHECK(!may_have_arrived_ || !cursor_.pending.empty());
+  DCHECK(cursor_.pending.empty() || cursor_.producer_id != kNoProducerId);
+}
+
 void ForwardState::EndRound() {
+  CheckInvariants();
   if (arrival_ == Arrival::kAbsent) arrival_ = Arrival::kUnchecked;  // a request may arrive late
 }
 
@@ -124,6 +136,8 @@ bool ForwardState::OnRead(const ForwardBatch& batch, TimestampMs wall_time) {
     cursor_.floor = upstream_end_;
   }
   cursor_.batch = range;
+  DCHECK_LT(cursor_.offset, cursor_.batch.end);
+  CheckInvariants();
   batch_bytes_ = batch.plain_bytes;
   records_max_.reset();
   if (is_in_doubt() && batch.max_timestamp < wall_time - kProducerMemoryMs)
@@ -133,6 +147,7 @@ bool ForwardState::OnRead(const ForwardBatch& batch, TimestampMs wall_time) {
 
 bool ForwardState::OnSent(SendOutcome outcome, Offset base_offset, TimePoint sent_at,
                           TimePoint now) {
+  CHECK(!cursor_.batch.empty()) << "OnRead has not returned a batch to send";
   const bool is_slow = now - sent_at >= kSlowSend;
   if (is_slow || outcome == SendOutcome::kUncertain) {
     bytes_max_ = std::min(bytes_max_, std::max(batch_bytes_ / 2, kSlowBatchBytesMin));
@@ -183,6 +198,7 @@ bool ForwardState::HalveBatch() {
 }
 
 void ForwardState::Advance(ForwardRange arrived) {
+  CHECK_LE(arrived.records, cursor_.pending.records);
   cursor_.offset = arrived.end;
   cursor_.sequence += arrived.records;
   cursor_.pending.records -= arrived.records;

@@ -70,6 +70,7 @@ class ForwardState {
   void EndRound();
 
  private:
+  void CheckInvariants() const;
   void Advance(ForwardRange arrived);
   void MoveTo(Offset offset);
   void RetireProducer();

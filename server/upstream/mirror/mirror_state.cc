@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <glog/logging.h>
 #include "protocol/records/batch_builder.h"
 
 namespace gneiss::server {
@@ -71,6 +72,7 @@ void MirrorState::Verify(const Log& log, const Fetched& fetched) {
 
 std::vector<SharedBytes> MirrorState::Copy(const Log& log, const Fetched& fetched,
                                            TimestampMs now) {
+  DCHECK(is_verified());
   const bool is_empty = log.start == log.end;
   const bool refuses_gaps = !is_empty && MayHaveMissedTombstones(log, now);
   std::vector<SharedBytes> appended;
