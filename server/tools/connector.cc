@@ -73,7 +73,7 @@ server::SecureConnection ReadClientSecurity(const ClientConfig& config) {
   if (UsesTls(used))
     source.read_tls = [tls = ValueOrThrow(server::ReadClientTls(settings))] { return tls; };
   if (UsesSasl(used)) {
-    const auto login = ValueOrThrow(server::ReadClientCredentials(settings, WarnOfToken));
+    auto login = ValueOrThrow(server::ReadClientCredentials(settings, WarnOfToken));
     if (login.bearer_message) ValueOrThrow(login.bearer_message());  // as early as Java's clients
     source.read_login = [login] { return login; };
   }
