@@ -4,7 +4,8 @@
 #   make cluster    the same with three nodes, on 127.0.0.1:9092 to 9094
 #   make test       install what the tests need, build, run the tests that follow every change
 #   make test-long  the others: clang-tidy, and the long suites with real clients and with Kafka
-# Others: build, build-raft, package, compat, soak, bench, format, lint, asan, tsan, fuzz, clean.
+#   make build      a fully optimized build, for production
+# Others: build-raft, package, compat, soak, bench, format, lint, asan, tsan, fuzz, clean.
 
 SHELL := /bin/bash
 JOBS ?= $(shell nproc)
@@ -20,8 +21,9 @@ SOAK_SECONDS ?= 3600
 WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debian 12 x86_64" ] \
   && [ $(origin CXX) = default ] && echo ON || echo OFF)
 # To start sooner, libraries off the record path are not optimized, except for what is shipped or
-# measured. For a production build from source: make build, or make run OPTIMIZE_ALL=ON
-OPTIMIZE_ALL ?= $(if $(filter build build-raft package bench,$(MAKECMDGOALS)),ON,OFF)
+# measured. A build directory that is fully optimized stays so.
+OPTIMIZE_ALL ?= $(if $(or $(filter build build-raft package bench,$(MAKECMDGOALS)), \
+  $(shell grep -s '^GNEISS_OPTIMIZE_ALL:BOOL=ON' build/CMakeCache.txt)),ON,OFF)
 CONFIGURE = cmake --preset release -DGNEISS_WERROR=$(WERROR) -DGNEISS_OPTIMIZE_ALL=$(OPTIMIZE_ALL)
 # Huge pages for the compiler, and no run of the preprocessor for ccache: a seventh of a first build.
 BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1 cmake --build
