@@ -26,7 +26,8 @@ endfunction()
 function(gneiss_compile_as target kind)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
   target_compile_options(${target} PRIVATE -fPIC)
-  if(NOT kind STREQUAL "libraries" AND CMAKE_BUILD_TYPE STREQUAL "Release")
+  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND
+     (kind STREQUAL "tests" OR (kind STREQUAL "cold_libraries" AND NOT GNEISS_OPTIMIZE_ALL)))
     target_compile_options(${target} PRIVATE -O0 -g0)
   endif()
 endfunction()
@@ -56,21 +57,22 @@ function(gneiss_compile_headers name kind)
   file(CONFIGURE OUTPUT ${source} CONTENT "")
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
   target_link_libraries(${name} PRIVATE glog::glog $<$<STREQUAL:${kind},tests>:GTest::gmock>)
-  target_compile_definitions(${name} PRIVATE ${GNEISS_ASIO_DEFINITIONS})
   target_precompile_headers(${name} PRIVATE ${packages_stamp} ${ARGN})
   target_compile_options(${name} PRIVATE
     "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # for ccache
   gneiss_compile_as(${name} ${kind})
   if(name MATCHES "_with_server$")
+    target_compile_definitions(${name} PRIVATE ${GNEISS_ASIO_DEFINITIONS})
     target_include_directories(${name} PRIVATE ${PROJECT_BINARY_DIR}/gen)
     add_dependencies(${name} gneiss_message_headers)
   endif()
 endfunction()
 
-# Our own ones are those that about half of the compilations read anyway.
+# Our own ones are those that a quarter or more of the compilations read anyway.
 set(common_headers
   <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <expected>
-  <filesystem> <fstream> <functional> <list> <map> <memory> <optional> <set> <span> <sstream>
+  <filesystem> <fstream> <functional> <list> <map> <memory> <optional> <random>
+  <set> <span> <sstream>
   <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector>
   <glog/logging.h>
   <protocol/base/clock.h> <protocol/base/ids.h> <protocol/base/mutex.h> <protocol/base/result.h>
@@ -83,18 +85,27 @@ set(server_headers
   <engine/api/engine.h> <protocol/frame.h> <protocol/messages/fetch.h>
   <protocol/messages/metadata.h> <server/config/broker_config.h> <server/net/dispatch/request_context.h>
   <server/metadata/metadata_records.h> <server/base/loops/await_callback.h>
-  <server/replica/partitions/partition_table.h>)
+  <server/replica/partitions/partition_table.h> <server/metadata/metadata_image.h>
+  <server/metadata/metadata_fold.h> <server/net/dispatch/broker.h> <protocol/error_codes.h>
+  <protocol/messages/api_versions.h> <protocol/messages/create_topics.h>
+  <protocol/messages/list_offsets.h> <protocol/messages/produce.h>
+  <protocol/records/batch_builder.h> <protocol/records/record_iterator.h>)
+set(server_headers_of_cold_libraries
+  <boost/json/value.hpp> <server/cluster/controller/api_list.h>
+  <server/coordinator/group/group_coordinator.h> <server/replica/replication/replica_set.h>)
+set(server_headers_of_tests ${server_headers_of_cold_libraries})
 set(kinds libraries cold_libraries)
 if(GNEISS_TESTS)
   list(APPEND kinds tests)
 endif()
 foreach(kind ${kinds})
   if(kind STREQUAL "tests")
-    list(APPEND common_headers <future> <random> <gmock/gmock.h> <gtest/gtest.h>)
+    list(APPEND common_headers <future> <gmock/gmock.h> <gtest/gtest.h>)
     list(APPEND engine_headers <engine/rocks_engine.h>)
   endif()
   set(name gneiss_headers_of_${kind})
   gneiss_compile_headers(${name} ${kind} ${common_headers})
   gneiss_compile_headers(${name}_with_engine ${kind} ${common_headers} ${engine_headers})
-  gneiss_compile_headers(${name}_with_server ${kind} ${common_headers} ${server_headers})
+  gneiss_compile_headers(${name}_with_server ${kind} ${common_headers} ${server_headers}
+    ${server_headers_of_${kind}})
 endforeach()

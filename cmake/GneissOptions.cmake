@@ -33,7 +33,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     -Wall -Wextra -Wshadow -Wconversion -Wnon-virtual-dtor -Wthread-safety
     -Werror=unused-result -Werror=switch -Werror=return-type -Werror=thread-safety)
 else()
-  add_compile_options(-Wall -Werror=switch -Wno-subobject-linkage)  # which unity files set off
+  # The others misfire in unity files, and in std::optional and std::string.
+  add_compile_options(-Wall -Werror=switch
+    -Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-array-bounds)
 endif()
 if(GNEISS_WERROR)
   add_compile_options(-Werror)

@@ -182,6 +182,8 @@ add_dependencies(engine_crash_test crash_writer transaction_writer)
 get_target_property(engine_sources gneiss_engine SOURCES)
 get_target_property(engine_deps gneiss_engine LINK_LIBRARIES)
 gneiss_test_library(gneiss_engine_fault_injection SOURCES ${engine_sources} DEPS ${engine_deps})
+set_target_properties(gneiss_engine_fault_injection PROPERTIES
+  UNITY_BUILD_BATCH_SIZE ${GNEISS_LIBRARY_BATCH_SIZE})
 target_compile_definitions(gneiss_engine_fault_injection PUBLIC GNEISS_FAULT_INJECTION)
 target_sources(gneiss_engine_fault_injection
   INTERFACE $<TARGET_OBJECTS:gneiss_rocksdb_crc32c>)
