@@ -35,7 +35,7 @@ PROGRAMS = gneiss gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin 
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
-  cluster build-raft deps-build deps-test deps-long
+  asan-short tsan-short cluster build-raft deps-build deps-test deps-long
 
 run: build
 	exec build/bin/gneiss $(RUN_FLAGS) $(if $(findstring -http_address,$(RUN_FLAGS)),,$(HTTP_FLAG))
@@ -108,6 +108,18 @@ asan tsan: deps-test
 	cmake --preset $@ -DGNEISS_TESTS=ON
 	$(BUILD) build-$@ -j $(JOBS) --target all long_test_programs
 	ctest --test-dir build-$@ --output-on-failure -j $(JOBS) -LE compat
+
+# The part of them for which CI has time: the concurrent code, and the decoders of the protocol.
+SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test upstream_client_test \
+  upstream_proxy_test dead_letters_test compat_cluster_fast_failover compat_cluster_quorum_short \
+  compat_upstream_short compat_share_short compat_exactly_once_librdkafka compat_registry_topic
+SHORT_asan = base_test frame_test wire_test fuzz_frame fuzz_record_batch fuzz_compressed_block
+tsan-short: SUITE_PROGRAMS = gneiss gneiss-tools gneiss_raft
+asan-short tsan-short: %-short: deps-test
+	cmake --preset $* -DGNEISS_TESTS=ON
+	$(BUILD) build-$* -j $(JOBS) --target $(filter-out compat_%,$(SHORT_$*)) $(SUITE_PROGRAMS)
+	cmake/run_tests.py build-$*/short.xml --test-dir build-$* -j $(JOBS) \
+	  -R "^($$(tr ' ' '|' <<<'$(SHORT_$*)'))$$"
 
 fuzz: deps-test
 	cmake --preset fuzz -DGNEISS_TESTS=ON
