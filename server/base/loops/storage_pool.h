@@ -50,7 +50,8 @@ class StoragePool {
   // Runs `work`, which must not throw, on a pool thread; nobody waits for it.
   void Post(Worker::Task work) { threads_.Start(std::move(work)); }
 
-  // Runs everything that is queued and ends the threads; Run may not be called afterwards.
+  // Runs everything that is queued and ends the threads; later work is dropped, and a
+  // coroutine that calls Run is then destroyed.
   void Join() { threads_.Stop(); }
 
  private:
