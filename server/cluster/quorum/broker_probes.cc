@@ -3,9 +3,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <system_error>
-#include <thread>
 
+#include "protocol/base/worker.h"
 #include "server/net/client/blocking_client.h"
 
 namespace gneiss::server {
@@ -30,16 +29,13 @@ ProbeResult ConnectToAny(const std::vector<HostPort>& addresses) {
 
 }  // namespace
 
-// The thread is detached, since name resolution cannot be interrupted. It shares nothing.
+// The worker is never stopped, since name resolution cannot be interrupted. Probes share nothing.
 std::future<ProbeResult> ProbeByTcp(std::vector<HostPort> addresses) {
   std::packaged_task<ProbeResult()> task(
       [all = std::move(addresses)] { return ConnectToAny(all); });
   std::future<ProbeResult> result = task.get_future();
-  try {
-    std::thread(std::move(task)).detach();
-  } catch (const std::system_error&) {
-    return {};  // out of threads: no probe
-  }
+  static auto& worker = *new Worker("broker-probe", {.threads_max = 1024, .idle_max = {}});
+  if (!worker.Post(std::move(task))) return {};  // out of threads: no probe
   return result;
 }
 
