@@ -186,7 +186,8 @@ FOLDERS = {
     "server/replica/fetch":
         "replica/replication replica/partitions net/counters net/dispatch metadata base/loops "
         "<boost/asio>",
-    "server/replica/replication": "replica/partitions net/client quota config metadata",
+    "server/replica/replication":
+        "replica/partitions net/client net/client/calls quota config metadata",
     "server/replica/partitions":
         "net/counters security/authorizer config metadata base/loops <boost/asio>",
     "server/cluster/member":

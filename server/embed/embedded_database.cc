@@ -8,6 +8,7 @@
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/incremental_alter_configs.h"
 #include "server/base/loops/block_on.h"
+#include "server/cluster/controller/internal_topics.h"
 #include "server/embed/embedded_log.h"
 #include "server/embed/storage.h"
 
@@ -47,16 +48,10 @@ class EmbeddedDatabase final : public embed::Database {
 
   embed::Status CreateTopic(const std::string& topic, std::int32_t partitions,
                             const embed::Settings& settings) override {
-    protocol::CreateTopicsRequest request;
-    auto& wanted = request.topics.emplace_back();
-    wanted.name = topic;
-    wanted.num_partitions = partitions;
-    wanted.replication_factor = 1;
+    protocol::CreateTopicsRequest::CreatableTopic wanted{topic, partitions, 1, {}, {}};
     AddConfigs(settings, wanted.configs);
     return UseFor(topic, [&](const Parts& parts) {
-      return StatusOfTopic(
-          BlockOn(parts.controller->Submit<protocol::CreateTopicsResponse>({}, request))
-              .topics.at(0));
+      return StatusOfTopic(BlockOn(SubmitTopic(*parts.controller, wanted)));
     });
   }
 

@@ -63,16 +63,23 @@ std::optional<Topic> InternalTopic(const BrokerConfig& config, std::string_view 
   return topic;
 }
 
+boost::asio::awaitable<protocol::CreateTopicsResponse::CreatableTopicResult> SubmitTopic(
+    Controller& controller, protocol::CreateTopicsRequest::CreatableTopic topic) {
+  protocol::CreateTopicsRequest request;
+  request.topics.push_back(std::move(topic));
+  auto response = co_await controller.Submit<protocol::CreateTopicsResponse>(ControllerRequest{},
+                                                                             std::move(request));
+  if (response.topics.empty()) {
+    response.topics.emplace_back().error_code = ToWire(protocol::ErrorCode::kUnknownServerError);
+  }
+  co_return std::move(response.topics.front());
+}
+
 boost::asio::awaitable<Status> EnsureInternalTopic(Controller& controller,
                                                    const BrokerConfig& config, std::string name) {
   std::optional<protocol::CreateTopicsRequest::CreatableTopic> topic = InternalTopic(config, name);
   if (!topic) co_return Fail(Errc::kInvalidArgument, name + " is not an internal topic");
-  protocol::CreateTopicsRequest request;
-  request.topics.push_back(std::move(*topic));
-  const protocol::CreateTopicsResponse response =
-      co_await controller.Submit<protocol::CreateTopicsResponse>(ControllerRequest{},
-                                                                 std::move(request));
-  const auto& result = response.topics.at(0);
+  const auto result = co_await SubmitTopic(controller, std::move(*topic));
   // Somebody else was faster: as good.
   const bool exists = result.error_code == ToWire(protocol::ErrorCode::kNone) ||
                       result.error_code == ToWire(protocol::ErrorCode::kTopicAlreadyExists);

@@ -19,6 +19,10 @@ namespace gneiss::server {
 std::optional<protocol::CreateTopicsRequest::CreatableTopic> InternalTopic(
     const BrokerConfig& config, std::string_view name);
 
+// Creates one topic on behalf of the broker itself.
+boost::asio::awaitable<protocol::CreateTopicsResponse::CreatableTopicResult> SubmitTopic(
+    Controller& controller, protocol::CreateTopicsRequest::CreatableTopic topic);
+
 // Makes the internal topic unless it is there; when this returns, its partitions are served.
 // Errors: kInvalidArgument for a name without settings, else why it could not be made.
 boost::asio::awaitable<Status> EnsureInternalTopic(Controller& controller,

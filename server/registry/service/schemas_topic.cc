@@ -10,6 +10,7 @@
 #include "protocol/messages/create_topics.h"
 #include "server/base/loops/block_on.h"
 #include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/internal_topics.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/config/effective_config.h"
 #include "server/net/dispatch/broker.h"
@@ -98,26 +99,19 @@ Status SchemasTopic::Create() const {
   const auto brokers = std::ssize(parts_.broker.metadata().image()->brokers());
   const auto replicas = static_cast<std::int16_t>(std::clamp<std::int64_t>(
       parts_.peers != nullptr ? brokers : 1, 1, config().replication_factor));
-  protocol::CreateTopicsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = config().topic;
-  topic.num_partitions = 1;
-  topic.replication_factor = replicas;
+  protocol::CreateTopicsRequest::CreatableTopic topic{config().topic, 1, replicas, {}, {}};
   topic.configs = {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}};
   if (replicas >= 3) topic.configs.push_back({"min.insync.replicas", "2"});
-  const auto response = BlockOn(parts_.broker.controller().Submit<protocol::CreateTopicsResponse>(
-      ControllerRequest{}, std::move(request)));
-  for (const auto& result : response.topics) {
-    const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
-    if (code == ErrorCode::kTopicAlreadyExists) continue;
-    if (code != ErrorCode::kNone) {
-      return Fail(Errc::kStorage, "cannot create topic " + config().topic + ": " +
-                                      result.error_message.value_or(std::string(ToString(code))));
-    }
-    LOG_IF(WARNING, parts_.peers != nullptr && replicas < config().replication_factor)
-        << "schema registry: too few brokers for the configured replication factor topic="
-        << config().topic << " replicas=" << replicas;
+  const auto result = BlockOn(SubmitTopic(parts_.broker.controller(), std::move(topic)));
+  const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
+  if (code == ErrorCode::kTopicAlreadyExists) return {};
+  if (code != ErrorCode::kNone) {
+    return Fail(Errc::kStorage, "cannot create topic " + config().topic + ": " +
+                                    result.error_message.value_or(std::string(ToString(code))));
   }
+  LOG_IF(WARNING, parts_.peers != nullptr && replicas < config().replication_factor)
+      << "schema registry: too few brokers for the configured replication factor topic="
+      << config().topic << " replicas=" << replicas;
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include "server/base/loops/live_tasks.h"
 #include "server/base/text.h"
 #include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/internal_topics.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
@@ -38,18 +39,11 @@ std::unexpected<Error> DlqTopicError(std::string_view topic, std::string_view pr
 // Always fails the attempt: the retry finds the topic.
 boost::asio::awaitable<void> CreateDlqTopic(Controller* controller, std::string name,
                                             DeadLettersSent done) {
-  protocol::CreateTopicsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = name;
-  topic.num_partitions = -1;
-  topic.replication_factor = -1;
+  protocol::CreateTopicsRequest::CreatableTopic topic{name, -1, -1, {}, {}};
   topic.configs = {{kDlqEnableConfig, "true"}, {"message.timestamp.type", "CreateTime"}};
-  const auto response = co_await controller->Submit<protocol::CreateTopicsResponse>(
-      ControllerRequest{}, std::move(request));
+  const auto result = co_await SubmitTopic(*controller, std::move(topic));
   std::string problem = "not created yet";
-  for (const auto& result : response.topics) {
-    if (result.error_message) problem += ": " + *result.error_message;
-  }
+  if (result.error_message) problem += ": " + *result.error_message;
   done(DlqTopicError(name, problem));
 }
 
