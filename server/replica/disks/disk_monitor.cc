@@ -171,7 +171,9 @@ void DiskMonitor::RepairAll(const PartitionTable& partitions) {
   std::map<TopicPartition, Retry> earlier = std::exchange(retries_, {});
   for (const PartitionPtr& partition : damaged) {
     Retry& retry = retries_[partition->tp] = earlier[partition->tp];
-    if (Clock::System().Now() >= retry.at && repair_thread_.Sleep({})) Repair(partition, retry);
+    if (Clock::System().Now() >= retry.at && !repair_thread_.is_stopping()) {
+      Repair(partition, retry);
+    }
   }
 }
 

@@ -234,16 +234,15 @@ void ReplicaFetcher::AskForEnds() {
     mailbox_->EndCall();
     if (!ends) return Lose(ends.error());  // it is asked again
     for (const auto& [key, slot] : slots) {
-      const auto told = ends->find(slot->partition->tp);
-      if (told == ends->end() || told->second.error != ErrorCode::kNone) {
-        slot->state.EndsRefused(
-            told == ends->end() ? ErrorCode::kUnknownServerError : told->second.error, Now());
+      const LogEnds& leader = ends->at(slot->partition->tp);
+      if (leader.error != ErrorCode::kNone) {
+        slot->state.EndsRefused(leader.error, Now());
         GoOn(key, *slot);
         continue;
       }
       Perform(key, *slot,
-              slot->state.OnLeaderOffsets(told->second.log_start, told->second.log_end,
-                                          *slot->partition->log, Now()));
+              slot->state.OnLeaderOffsets(leader.log_start, leader.log_end, *slot->partition->log,
+                                          Now()));
     }
   }
   without_ends_.clear();
