@@ -90,13 +90,18 @@ def reorder(history: History) -> None:
     ]
 
 
-def show_aborted(history: History) -> None:
-    one = history.copy[history.pick()]
+def source_of(history: History, one: Seen) -> Sent:
     (sent,) = [
         sent
         for sent in history.sent
         if (sent.partition, sent.number) == (one.partition, one.number)
     ]
+    return sent
+
+
+def show_aborted(history: History) -> None:
+    one = history.copy[history.pick()]
+    sent = source_of(history, one)
     history.outcomes[sent.transaction] = Outcome.ABORTED
 
 
@@ -119,11 +124,7 @@ def tear_copy(history: History) -> None:
 def tear_input(history: History) -> None:
     """A transaction whose writer does not know its end is there but for a record."""
     one = history.copy[history.pick()]
-    (sent,) = [
-        sent
-        for sent in history.sent
-        if (sent.partition, sent.number) == (one.partition, one.number)
-    ]
+    sent = source_of(history, one)
     history.outcomes[sent.transaction] = Outcome.UNKNOWN
     history.sent.append(Sent(0, 1_000_000, sent.transaction))
 
