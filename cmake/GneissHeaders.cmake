@@ -28,7 +28,7 @@ function(gneiss_compile_as target kind)
   target_compile_options(${target} PRIVATE -fPIC)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND
      (kind STREQUAL "tests" OR (kind STREQUAL "cold_libraries" AND NOT GNEISS_OPTIMIZE_ALL)))
-    target_compile_options(${target} PRIVATE -O0 -g0)
+    target_compile_options(${target} PRIVATE -O0)
   endif()
 endfunction()
 

@@ -18,7 +18,7 @@ if(NOT DEFINED CMAKE_UNITY_BUILD AND CMAKE_BUILD_TYPE STREQUAL "Release")
   set(CMAKE_UNITY_BUILD ON)  # as the release preset
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 10)
 endif()
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+set(CMAKE_CXX_FLAGS_RELEASE -O2)  # stack traces have names; CXXFLAGS=-g1 adds lines
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 
 find_program(GNEISS_CCACHE ccache)

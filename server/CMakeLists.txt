@@ -58,8 +58,11 @@ gneiss_test(deleted_topics_test
   DEPS gneiss_server_testing gneiss_engine_testing)
 
 # gflags belong to the executable alone: what the library needs comes in its Config.
-add_executable(gneiss main.cc commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc)
-target_link_libraries(gneiss PRIVATE gneiss_server gflags)
+gneiss_library(gneiss_command_line COLD
+  SOURCES commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc
+  DEPS gneiss_server gflags)
+add_executable(gneiss main.cc)
+target_link_libraries(gneiss PRIVATE gneiss_command_line)
 gneiss_use_headers(gneiss libraries gneiss_server)
 gneiss_link_optimized_first(gneiss)
 gneiss_link_optimized_first(gneiss-tools)

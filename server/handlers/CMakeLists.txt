@@ -9,7 +9,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/handler_table.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/record_path.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/heartbeat.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/init_producer_id.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_offsets.cc
@@ -29,6 +29,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/txn_offset_commit.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/write_txn_markers.cc)
 target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/handler_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/add_raft_voter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_client_quotas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_configs.cc

@@ -29,18 +29,21 @@ set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 
-gneiss_library(gneiss_consumer_tools
+gneiss_library(gneiss_consumer_tools COLD
   SOURCES
-    consumer/assignors.cc consumer/classic_member.cc consumer/completed_fetch.cc
-    consumer/consumer.cc consumer/consumer_protocol_member.cc consumer/consumer_state.cc
+    consumer/assignors.cc consumer/classic_member.cc consumer/consumer_protocol_member.cc
     consumer/coordinator_client.cc consumer/coordinator_formatters.cc consumer/date_format.cc
-    consumer/deserializer.cc consumer/embedded_protocol.cc consumer/fetcher.cc
-    consumer/formatter.cc consumer/group_member.cc consumer/metadata_updater.cc
-    consumer/record_output.cc consumer/console_consumer.cc consumer/consumer_perf.cc
-    consumer/legacy_message.cc consumer/list_deserializer.cc consumer/mirror_formatters.cc
-    consumer/console_command.cc consumer/console_share_consumer.cc consumer/share_consumer.cc
-    consumer/export.cc consumer/export_decoding.cc
-  DEPS gneiss_kafka_tools gneiss_registry_serde gneiss_seed_format)
+    consumer/embedded_protocol.cc consumer/group_member.cc consumer/metadata_updater.cc
+    consumer/console_consumer.cc consumer/legacy_message.cc consumer/list_deserializer.cc
+    consumer/mirror_formatters.cc consumer/console_command.cc consumer/console_share_consumer.cc
+    consumer/share_consumer.cc consumer/export.cc consumer/export_decoding.cc
+  DEPS gneiss_consumer_fetch gneiss_kafka_tools gneiss_registry_serde gneiss_seed_format)
+gneiss_library(gneiss_consumer_fetch
+  SOURCES
+    consumer/completed_fetch.cc consumer/consumer.cc consumer/consumer_state.cc
+    consumer/deserializer.cc consumer/fetcher.cc consumer/formatter.cc consumer/record_output.cc
+    consumer/consumer_perf.cc
+  DEPS gneiss_consumer_tools)
 
 gneiss_library(gneiss_producer_tools
   SOURCES
