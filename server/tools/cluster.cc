@@ -68,25 +68,35 @@ Cluster::Cluster(const ClientConfig& config)
       call_time_(ApiTimeoutOf(config)),
       request_time_(config.Millis("request.timeout.ms")) {}
 
-void Cluster::RetryThrowing(const std::function<void()>& attempt) {
+void Cluster::RetryThrowing(const client::RetryPolicy& policy,
+                            const std::function<void()>& attempt) {
+  using protocol::ErrorCode;
+  struct Restore {
+    bool& flag;
+    bool value;
+    ~Restore() { flag = value; }
+  };
+  const Restore restore{is_in_retry_, std::exchange(is_in_retry_, true)};
   std::optional<Failure> last;
-  const Status done = client::Retry({call_time_}, [&]() -> Status {
-    if (last) ForgetLeaders();
+  (void)client::Retry(policy, [&]() -> Result<ErrorCode> {
+    // Only the right coordinator reports concurrent transactions.
+    if (last && last->code() != ErrorCode::kConcurrentTransactions) ForgetLeaders();
+    last.reset();
     try {
       attempt();
-      return {};
+      return ErrorCode::kNone;
     } catch (const Failure& failure) {
-      if (!failure.is_retriable()) throw;
       last = failure;
-      return Fail(Errc::kWouldBlock, failure.message());
+      if (failure.is_no_response()) return Fail(Errc::kTimedOut, failure.message());
+      return failure.code();
     }
   });
-  if (!done) throw Failure(*last);
+  if (last) throw Failure(*last);
 }
 
 void Cluster::WithConnection(std::int32_t node, std::string_view request,
                              const std::function<Status(server::PeerConnection&)>& use) {
-  const Status done = client::Retry({call_time_}, [&] {
+  const auto attempt = [&] {
     const auto connection = Connect(node);
     Status status = connection ? use(**connection) : Status(std::unexpected(connection.error()));
     if (status) return status;
@@ -95,8 +105,9 @@ void Cluster::WithConnection(std::int32_t node, std::string_view request,
     if (!std::exchange(complained_, true))
       Log(LogLevel::kWarn, status.error().detail, "org.apache.kafka.clients.NetworkClient");
     return status;
-  });
-  if (!done) throw TimedOut("Timed out waiting for a node assignment. Call: " + CallName(request));
+  };
+  if (is_in_retry_ ? attempt() : client::Retry({call_time_}, attempt)) return;
+  throw Failure::NoResponse("Timed out waiting for a node assignment. Call: " + CallName(request));
 }
 
 client::Route Cluster::To(std::int32_t node) {

@@ -71,17 +71,21 @@ class Cluster {
   // Whether the bootstrap broker serves an API.
   bool Serves(std::int16_t api_key, std::int16_t version = 0);
 
-  // client::Retry for an attempt that throws: it is repeated while its Failure is retriable, with
-  // leaders and coordinators looked up again.
+  // client::Retry for an attempt that throws; the last Failure is thrown on. Each Call within it
+  // tries once, so that leaders and coordinators are looked up again when a broker is down, too.
   template <class Attempt>
-  auto Retry(Attempt attempt) {
+  auto Retry(const client::RetryPolicy& policy, Attempt attempt) {
     if constexpr (std::is_void_v<decltype(attempt())>) {
-      RetryThrowing(attempt);
+      RetryThrowing(policy, attempt);
     } else {
       std::optional<decltype(attempt())> result;
-      RetryThrowing([&] { result.emplace(attempt()); });
+      RetryThrowing(policy, [&] { result.emplace(attempt()); });
       return std::move(*result);
     }
+  }
+  template <class Attempt>
+  auto Retry(Attempt attempt) {
+    return Retry({.timeout = call_time_, .is_retriable = IsRetriableForAdmin}, attempt);
   }
   // Calls `attempt(coordinator)` until the coordinator is found and ready.
   template <class Attempt>
@@ -123,6 +127,7 @@ class Cluster {
   // What a bootstrap broker answers at once; no waiting for one that is not there yet.
   void set_impatient() { call_time_ = std::chrono::milliseconds(0); }
   void set_call_time(std::chrono::milliseconds time) { call_time_ = time; }
+  std::chrono::milliseconds call_time() const { return call_time_; }
   std::int32_t timeout_ms() const { return static_cast<std::int32_t>(request_time_.count()); }
 
   using Versions = server::SupportedApi;
@@ -133,8 +138,8 @@ class Cluster {
 
  private:
   client::Route To(std::int32_t node);  // its calls succeed or throw
-  void RetryThrowing(const std::function<void()>& attempt);
-  // Reconnects and repeats `use` until it succeeds.
+  void RetryThrowing(const client::RetryPolicy& policy, const std::function<void()>& attempt);
+  // Reconnects and repeats `use` until it succeeds, unless Retry does that.
   void WithConnection(std::int32_t node, std::string_view request,
                       const std::function<Status(server::PeerConnection&)>& use);
   Result<server::PeerConnection*> Connect(std::int32_t node);
@@ -149,6 +154,7 @@ class Cluster {
   client::MetadataCache cache_;
   std::vector<Node> nodes_;
   bool is_of_controllers_ = false;
+  bool is_in_retry_ = false;
   bool complained_ = false;
 };
 

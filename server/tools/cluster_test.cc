@@ -22,6 +22,7 @@ using protocol::ErrorCode;
 class ToolClusterTest : public ::testing::Test {
  protected:
   ToolClusterTest() {
+    cluster_.set_call_time(std::chrono::seconds(10));
     On<client::Metadata>([this](int, const auto&, auto& response) {
       for (const std::size_t id : {0U, 1U})
         response.brokers.push_back({static_cast<int>(id), "127.0.0.1", nodes_[id].port(), {}});
@@ -59,6 +60,15 @@ class ToolClusterTest : public ::testing::Test {
             return response;
           });
     }
+  }
+  // Broker 1 fails at this request, and broker 0 takes over.
+  template <class Call>
+  void FailOverAt() {
+    nodes_[1].On<typename Call::Request, typename Call::Response>(
+        [this](const auto&, std::int16_t) {
+          owner_ = 0;
+          return std::nullopt;
+        });
   }
   std::int16_t ErrorAt(int id, ErrorCode elsewhere) {
     return ToWire(id == owner_ ? next_error_.exchange(ErrorCode::kNone) : elsewhere);
@@ -133,6 +143,28 @@ TEST_F(ToolClusterTest, AnUnknownPartitionFailsAloneAndHasNoOffset) {
   EXPECT_EQ(std::get<std::int64_t>(ends.at(tp_)), 2);
   EXPECT_EQ(std::get<Failure>(ends.at({"t", 1})).code(), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_THROW(AllOf(ends), Failure);
+}
+
+TEST_F(ToolClusterTest, ACachedLeaderThatDoesNotRespondIsLookedUpAgain) {
+  Produce();
+  FailOverAt<client::Produce>();
+  Produce();
+  EXPECT_EQ(CallsAt<client::Produce>(1), 2U);
+  EXPECT_EQ(stored_, 2);
+}
+
+TEST_F(ToolClusterTest, ACachedCoordinatorThatDoesNotRespondIsLookedUpAgain) {
+  Commit();
+  FailOverAt<client::OffsetCommit>();
+  Commit();
+  EXPECT_EQ(CallsAt<client::OffsetCommit>(0), 1U);
+}
+
+TEST_F(ToolClusterTest, ACoordinatorThatStaysDownIsATimeout) {
+  nodes_[1].Stop();
+  cluster_.set_call_time(std::chrono::milliseconds(100));
+  EXPECT_THAT([this] { Commit(); },
+              ::testing::ThrowsMessage<Failure>(::testing::EndsWith("Call: offsetCommit")));
 }
 
 TEST_F(ToolClusterTest, FailuresHaveJavasWords) {

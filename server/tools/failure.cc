@@ -139,16 +139,22 @@ Failure Failure::CausedBy(const Failure& cause) const {
   return failure;
 }
 
-bool Failure::is_retriable() const {
+Failure Failure::NoResponse(std::string message) {
+  Failure failure = TimedOut(std::move(message));
+  failure.is_no_response_ = true;
+  return failure;
+}
+
+bool IsRetriableForAdmin(ErrorCode code) {
   using enum ErrorCode;
   // These are the result of a command, or need an operator. After the last two it may have had its
   // effect.
-  return IsRetriable(code_) &&
-         !client::IsOneOf(code_, {kUnknownTopicOrPartition, kUnknownTopicId, kElectionNotNeeded,
-                                  kPreferredLeaderNotAvailable, kEligibleLeadersNotAvailable,
-                                  kReplicaNotAvailable, kListenerNotFound, kKafkaStorageError,
-                                  kCorruptMessage, kThrottlingQuotaExceeded, kNotEnoughReplicas,
-                                  kNotEnoughReplicasAfterAppend, kRequestTimedOut});
+  return IsRetriable(code) &&
+         !client::IsOneOf(code, {kUnknownTopicOrPartition, kUnknownTopicId, kElectionNotNeeded,
+                                 kPreferredLeaderNotAvailable, kEligibleLeadersNotAvailable,
+                                 kReplicaNotAvailable, kListenerNotFound, kKafkaStorageError,
+                                 kCorruptMessage, kThrottlingQuotaExceeded, kNotEnoughReplicas,
+                                 kNotEnoughReplicasAfterAppend, kRequestTimedOut});
 }
 
 void Check(std::int16_t code, const std::optional<std::string>& message) {

@@ -22,11 +22,12 @@ class Failure : public std::exception {
 
   // An error code of a response, with the broker's own message if it sent one.
   static Failure Of(std::int16_t code, const std::optional<std::string>& message = std::nullopt);
+  // The TimeoutException for a broker that could not be reached, or did not respond.
+  static Failure NoResponse(std::string message);
 
   const std::string& message() const { return message_; }
   protocol::ErrorCode code() const { return code_; }  // kNone: not from a response
-  // Whether an admin command repeats its call.
-  bool is_retriable() const;
+  bool is_no_response() const { return is_no_response_; }
   // "org.apache.kafka.common.errors.TimeoutException: The request timed out."
   std::string ToString() const { return java_class_ + ": " + message_; }
   // The lines of a stack trace that are not about places. Where Java has waited for an answer, the
@@ -45,7 +46,11 @@ class Failure : public std::exception {
   std::string message_;
   std::string causes_;  // the last lines of Trace()
   protocol::ErrorCode code_ = protocol::ErrorCode::kNone;
+  bool is_no_response_ = false;
 };
+
+// Whether an admin command repeats its call.
+bool IsRetriableForAdmin(protocol::ErrorCode code);
 
 // Throws unless `code` is that of success.
 void Check(std::int16_t code, const std::optional<std::string>& message = std::nullopt);

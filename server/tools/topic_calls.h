@@ -84,7 +84,7 @@ void Put(PerPartition<T>& results, TopicPartition partition, std::int16_t error_
     return;
   }
   Failure failure = Failure::Of(error_code);
-  if (failure.is_retriable()) throw failure;
+  if (IsRetriableForAdmin(failure.code())) throw failure;
   results.insert_or_assign(std::move(partition), std::move(failure));
 }
 
