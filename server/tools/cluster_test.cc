@@ -167,6 +167,12 @@ TEST_F(ToolClusterTest, ACoordinatorThatStaysDownIsATimeout) {
               ::testing::ThrowsMessage<Failure>(::testing::EndsWith("Call: offsetCommit")));
 }
 
+TEST_F(ToolClusterTest, AWriteIsNotRepeatedAfterANetworkException) {
+  next_error_ = ErrorCode::kNetworkException;
+  EXPECT_THROW(Produce(), Failure);
+  EXPECT_EQ(CallsAt<client::Produce>(1), 1U);
+}
+
 TEST_F(ToolClusterTest, FailuresHaveJavasWords) {
   const auto list = [this] { ListGroups(cluster_); };
   EXPECT_THAT(list, ::testing::ThrowsMessage<Failure>(

@@ -37,6 +37,11 @@ Status CopyBatches(const SharedBytes& bytes, FetchedRecords& fetched) {
   }
 }
 
+// After NETWORK_EXCEPTION the batch may be stored, and it has no producer id to deduplicate by.
+bool IsRetriableWrite(protocol::ErrorCode code) {
+  return code != protocol::ErrorCode::kNetworkException && IsRetriableForAdmin(code);
+}
+
 // False: the batch is too large for the topic.
 bool ProduceOneBatch(Cluster& cluster, const TopicPartition& partition,
                      std::span<const OwnedRecord> owned, records::Codec codec) {
@@ -49,7 +54,7 @@ bool ProduceOneBatch(Cluster& cluster, const TopicPartition& partition,
   const client::Produce call{
       .partitions = {{partition.ForCall(), SharedBytes::Own(ValueOrThrow(builder.Build()))}},
       .timeout_ms = cluster.timeout_ms()};
-  return cluster.Retry([&] {
+  return cluster.Retry({.timeout = cluster.call_time(), .is_retriable = IsRetriableWrite}, [&] {
     const auto result = cluster.Call(call, cluster.LeaderOf(partition.ForCall())).partitions[0];
     if (result.error_code == ToWire(protocol::ErrorCode::kMessageTooLarge)) return false;
     Check(result.error_code, result.error_message);

@@ -36,7 +36,8 @@ struct FetchedRecords {
 // The range is empty if `offset` is outside the log, or the partition does not exist.
 FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition, std::int64_t offset);
 
-// In order, with acks=all and the current time. A retry may write records twice.
+// In order, with acks=all and the current time. A batch is resent if the connection or the
+// leadership is lost, which may write it twice.
 void ProduceRecords(Cluster& cluster, const TopicPartition& partition,
                     std::span<const OwnedRecord> owned);
 
