@@ -17,7 +17,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-// Two brokers. `owner_` leads t-0 and coordinates all groups; it takes batches of up to two
+// Two brokers. `owner_` leads t-0 and u-0 and is the coordinator; it takes batches of up to two
 // records.
 class ToolClusterTest : public ::testing::Test {
  protected:
@@ -27,7 +27,8 @@ class ToolClusterTest : public ::testing::Test {
       for (const std::size_t id : {0U, 1U})
         response.brokers.push_back({static_cast<int>(id), "127.0.0.1", nodes_[id].port(), {}});
       response.topics.emplace_back().name = "t";
-      response.topics[0].partitions.emplace_back().leader_id = owner_;
+      response.topics.emplace_back().name = "u";
+      for (auto& topic : response.topics) topic.partitions.emplace_back().leader_id = owner_;
     });
     On<client::FindCoordinator>([this](int, const auto&, auto& response) {
       response.coordinators.emplace_back().node_id = owner_;
@@ -171,6 +172,25 @@ TEST_F(ToolClusterTest, AWriteIsNotRepeatedAfterANetworkException) {
   next_error_ = ErrorCode::kNetworkException;
   EXPECT_THROW(Produce(), Failure);
   EXPECT_EQ(CallsAt<client::Produce>(1), 1U);
+}
+
+TEST_F(ToolClusterTest, APartitionIsRetriedAloneAndFailsAlone) {
+  On<client::ListOffsets>([this](int, const auto& request, auto& response) {
+    for (const auto& topic : request.topics) {
+      const ErrorCode error =
+          topic.name == "u" ? next_error_.exchange(ErrorCode::kNone) : ErrorCode::kNone;
+      response.topics.push_back({topic.name, {{0, ToWire(error), -1, ++stored_}}});
+    }
+  });
+  const TopicPartition other{"u", 0};
+  next_error_ = ErrorCode::kOffsetNotAvailable;
+  EXPECT_EQ(AllOf(ListOffsets(cluster_, {tp_, other}, kLatest)).at(tp_), 1);
+
+  cluster_.set_impatient();
+  next_error_ = ErrorCode::kOffsetNotAvailable;
+  const auto ends = ListOffsets(cluster_, {tp_, other}, kLatest);
+  EXPECT_EQ(std::get<std::int64_t>(ends.at(tp_)), 4);
+  EXPECT_EQ(std::get<Failure>(ends.at(other)).code(), ErrorCode::kOffsetNotAvailable);
 }
 
 TEST_F(ToolClusterTest, FailuresHaveJavasWords) {

@@ -164,9 +164,9 @@ std::map<std::int32_t, ByTopic> FindLeaders(Cluster& cluster,
 PerPartition<std::int64_t> ListOffsets(Cluster& cluster,
                                        const std::vector<TopicPartition>& partitions,
                                        std::int64_t time) {
-  return cluster.Retry([&] {
-    PerPartition<std::int64_t> results = NotFound<std::int64_t>(partitions);
-    for (const auto& [leader, topics] : FindLeaders(cluster, partitions)) {
+  return RetryPartitions(cluster, partitions, [&](const std::vector<TopicPartition>& pending) {
+    PerPartition<std::int64_t> results = NotFound<std::int64_t>(pending);
+    for (const auto& [leader, topics] : FindLeaders(cluster, pending)) {
       client::ListOffsets call{.timeout_ms = cluster.timeout_ms()};
       for (const auto& [name, indexes] : topics) {
         for (const std::int32_t index : std::set(indexes.begin(), indexes.end()))
@@ -185,9 +185,9 @@ PerPartition<std::int64_t> DeleteRecords(Cluster& cluster,
                                          const std::map<TopicPartition, std::int64_t>& offsets) {
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
-  return cluster.Retry([&] {
-    PerPartition<std::int64_t> results = NotFound<std::int64_t>(partitions);
-    for (const auto& [leader, topics] : FindLeaders(cluster, partitions)) {
+  return RetryPartitions(cluster, partitions, [&](const std::vector<TopicPartition>& pending) {
+    PerPartition<std::int64_t> results = NotFound<std::int64_t>(pending);
+    for (const auto& [leader, topics] : FindLeaders(cluster, pending)) {
       DeleteRecordsRequest request;
       request.timeout_ms = cluster.timeout_ms();
       for (const auto& [name, indexes] : topics) {

@@ -76,7 +76,7 @@ PerPartition<T> NotFound(const std::vector<TopicPartition>& partitions) {
   return results;
 }
 
-// Notes what a broker answered for a partition; throws what is retriable.
+// Notes what a broker answered for a partition; throws if it is not the leader, like FindLeaders.
 template <class T>
 void Put(PerPartition<T>& results, TopicPartition partition, std::int16_t error_code, T value) {
   if (error_code == ToWire(protocol::ErrorCode::kNone)) {
@@ -84,8 +84,33 @@ void Put(PerPartition<T>& results, TopicPartition partition, std::int16_t error_
     return;
   }
   Failure failure = Failure::Of(error_code);
-  if (IsRetriableForAdmin(failure.code())) throw failure;
+  using enum protocol::ErrorCode;
+  if (client::IsOneOf(failure.code(), {kLeaderNotAvailable, kNotLeaderOrFollower})) throw failure;
   results.insert_or_assign(std::move(partition), std::move(failure));
+}
+
+// Repeats `attempt(pending)` for the partitions whose results are retriable failures. When the time
+// is up they keep those, and the others their values. What `attempt` throws concerns them all.
+template <class Attempt>
+auto RetryPartitions(Cluster& cluster, std::vector<TopicPartition> pending, Attempt attempt) {
+  decltype(attempt(pending)) results;
+  bool is_complete = false;
+  try {
+    cluster.Retry([&] {
+      is_complete = false;
+      for (auto& [partition, result] : attempt(pending))
+        results.insert_or_assign(partition, std::move(result));
+      is_complete = true;
+      std::erase_if(pending, [&](const TopicPartition& partition) {
+        const Failure* failure = std::get_if<Failure>(&results.at(partition));
+        return failure == nullptr || !IsRetriableForAdmin(failure->code());
+      });
+      if (!pending.empty()) throw Failure(std::get<Failure>(results.at(pending.front())));
+    });
+  } catch (const Failure&) {
+    if (!is_complete) throw;
+  }
+  return results;
 }
 
 using ByTopic = std::map<std::string, std::vector<std::int32_t>>;  // partitions

@@ -106,13 +106,13 @@ TransactionDescription DescribeTransaction(Cluster& cluster, const std::string& 
 PerPartition<Producers> DescribeProducers(Cluster& cluster,
                                           const std::vector<TopicPartition>& partitions,
                                           std::optional<std::int32_t> broker) {
-  const auto attempt = [&] {
-    PerPartition<Producers> results = NotFound<Producers>(partitions);
+  const auto attempt = [&](const std::vector<TopicPartition>& pending) {
+    PerPartition<Producers> results = NotFound<Producers>(pending);
     std::map<std::int32_t, ByTopic> by_broker;
     if (broker) {
-      by_broker[*broker] = GroupByTopic(partitions);
+      by_broker[*broker] = GroupByTopic(pending);
     } else {
-      by_broker = FindLeaders(cluster, partitions);
+      by_broker = FindLeaders(cluster, pending);
     }
     for (const auto& [node, topics] : by_broker) {
       DescribeProducersRequest request;
@@ -128,7 +128,7 @@ PerPartition<Producers> DescribeProducers(Cluster& cluster,
     return results;
   };
   // A leader may be another one a moment later; a replica that was asked for by its id may not.
-  return broker ? attempt() : cluster.Retry(attempt);
+  return broker ? attempt(partitions) : RetryPartitions(cluster, partitions, attempt);
 }
 
 std::string OpenTransaction::ToString() const {
