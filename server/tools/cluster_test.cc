@@ -3,11 +3,13 @@
 #include <gtest/gtest.h>
 #include <array>
 #include <atomic>
+#include "protocol/messages/share_group_heartbeat.h"
 #include "protocol/records/record_batch.h"
 #include "server/net/client/calls/metadata.h"
 #include "server/net/client/calls/offset_commit.h"
 #include "server/net/client/calls/produce.h"
 #include "server/testing/fake_node.h"
+#include "server/tools/consumer/share_consumer.h"
 #include "server/tools/group_calls.h"
 #include "server/tools/record_calls.h"
 
@@ -16,6 +18,12 @@ namespace gneiss::tools {
 namespace {
 
 using protocol::ErrorCode;
+
+template <class RequestType, class ResponseType>
+struct PlainCall {
+  using Request = RequestType;
+  using Response = ResponseType;
+};
 
 // Two brokers. `owner_` leads t-0 and u-0 and is the coordinator; it takes batches of up to two
 // records.
@@ -87,7 +95,8 @@ class ToolClusterTest : public ::testing::Test {
   std::atomic<int> owner_ = 1, stored_ = 0;
   std::atomic<ErrorCode> next_error_ = ErrorCode::kNone;
   std::array<server::testing::FakeNode, 2> nodes_;
-  Cluster cluster_{"127.0.0.1:" + std::to_string(nodes_[0].port()), {}};
+  const std::string bootstrap_ = "127.0.0.1:" + std::to_string(nodes_[0].port());
+  Cluster cluster_{bootstrap_, {}};
 };
 
 TEST_F(ToolClusterTest, ALeaderIsCachedUntilItMoves) {
@@ -191,6 +200,22 @@ TEST_F(ToolClusterTest, APartitionIsRetriedAloneAndFailsAlone) {
   const auto ends = ListOffsets(cluster_, {tp_, other}, kLatest);
   EXPECT_EQ(std::get<std::int64_t>(ends.at(tp_)), 4);
   EXPECT_EQ(std::get<Failure>(ends.at(other)).code(), ErrorCode::kOffsetNotAvailable);
+}
+
+TEST_F(ToolClusterTest, AShareConsumerLeavesAtTheNewCoordinator) {
+  using Heartbeat =
+      PlainCall<protocol::ShareGroupHeartbeatRequest, protocol::ShareGroupHeartbeatResponse>;
+  On<Heartbeat>([this](int id, const auto&, auto& response) {
+    response.error_code = ErrorAt(id, ErrorCode::kNotCoordinator);
+    response.member_epoch = 1;
+  });
+  const ClientConfig config(ClientKind::kConsumer,
+                            {{"bootstrap.servers", bootstrap_}, {"group.id", "g"}});
+  auto member = consumer::MakeShareConsumer(config, "t", consumer::AcknowledgeType::kAccept);
+  member->Poll(std::chrono::milliseconds(0));
+  owner_ = 0;
+  member = nullptr;
+  EXPECT_EQ(CallsAt<Heartbeat>(0), 1U);
 }
 
 TEST_F(ToolClusterTest, FailuresHaveJavasWords) {

@@ -101,8 +101,7 @@ class ShareConsumer final : public RecordSource {
       WarnIfFails("Closing a share session",
                   [&] { CallAcknowledge(node, server::kFinalFetchEpoch, {}); });
     }
-    if (member_epoch_ > 0)
-      WarnIfFails("Leaving the group", [this] { CallHeartbeat(kShareLeaveEpoch); });
+    if (member_epoch_ > 0) WarnIfFails("Leaving the group", [this] { Leave(); });
   }
 
   std::span<const ConsumerRecord> Poll(milliseconds wait) override {
@@ -158,6 +157,15 @@ class ShareConsumer final : public RecordSource {
     request.subscribed_topic_names = std::vector{topic_};
     return cluster_.Call<protocol::ShareGroupHeartbeatResponse>(request,
                                                                 cluster_.CoordinatorOf({group_}));
+  }
+
+  // The timeout is short because the tool is exiting, and the session expires anyway.
+  void Leave() {
+    cluster_.Retry({.timeout = std::chrono::seconds(1)}, [this] {
+      const auto response = CallHeartbeat(kShareLeaveEpoch);
+      if (IsRetriable(client::FirstError(response)))
+        Check(response.error_code, response.error_message);
+    });
   }
 
   // Also refreshes the leaders.
