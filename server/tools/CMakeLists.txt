@@ -62,5 +62,5 @@ gneiss_test(tools_test
   SOURCES admin_input_test.cc client_config_test.cc
           options_test.cc reassignment_test.cc storage_test.cc streams_groups_test.cc
           text_forms_test.cc cluster_test.cc ../testing/fake_node.cc
-  DEPS gneiss_consumer_tools)
+  DEPS gneiss_consumer_tools gneiss_producer_tools)
 gneiss_test(tools_consumer_test SOURCES consumer/consumer_test.cc DEPS gneiss_consumer_tools)

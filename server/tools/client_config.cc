@@ -180,6 +180,12 @@ std::chrono::milliseconds ClientConfig::Millis(const std::string& key) const {
       std::clamp<std::int64_t>(Long(key), 0, std::numeric_limits<std::int32_t>::max()));
 }
 
+Backoff ClientConfig::RetryBackoff() const {
+  constexpr std::chrono::milliseconds kMin{1};
+  return {std::max(kMin, Millis("retry.backoff.ms")),
+          std::max(kMin, Millis("retry.backoff.max.ms")), /*jitter=*/0.2};
+}
+
 std::optional<std::chrono::milliseconds> ResetDurationOf(const std::string& auto_offset_reset) {
   constexpr std::string_view kByDuration = "by_duration:";
   if (!auto_offset_reset.starts_with(kByDuration)) return std::nullopt;

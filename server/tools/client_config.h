@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "protocol/base/backoff.h"
+
 namespace gneiss::tools {
 
 using Settings = std::map<std::string, std::string>;  // clients' properties, by Kafka's names
@@ -39,6 +41,7 @@ class ClientConfig {
   std::vector<std::string> List(const std::string& key) const;
   // Clamped to 0 .. 2^31-1 ms, so that it can be added to a time point.
   std::chrono::milliseconds Millis(const std::string& key) const;
+  Backoff RetryBackoff() const;  // from retry.backoff.ms to retry.backoff.max.ms
 
  private:
   void ApplyCommonRules();

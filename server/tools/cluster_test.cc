@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <array>
 #include <atomic>
+#include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/share_group_heartbeat.h"
 #include "protocol/records/record_batch.h"
 #include "server/net/client/calls/metadata.h"
@@ -11,6 +12,7 @@
 #include "server/testing/fake_node.h"
 #include "server/tools/consumer/share_consumer.h"
 #include "server/tools/group_calls.h"
+#include "server/tools/producer/transaction_client.h"
 #include "server/tools/record_calls.h"
 
 namespace gneiss::tools {
@@ -216,6 +218,26 @@ TEST_F(ToolClusterTest, AShareConsumerLeavesAtTheNewCoordinator) {
   owner_ = 0;
   member = nullptr;
   EXPECT_EQ(CallsAt<Heartbeat>(0), 1U);
+}
+
+TEST_F(ToolClusterTest, ATransactionalProducerFollowsItsCoordinatorForMaxBlockMs) {
+  using Init = PlainCall<protocol::InitProducerIdRequest, protocol::InitProducerIdResponse>;
+  On<Init>([this](int id, const auto&, auto& response) {
+    response.error_code = ErrorAt(id, ErrorCode::kNotCoordinator);
+  });
+  const auto init = [this](const std::string& ms) {
+    const Settings settings{
+        {"bootstrap.servers", bootstrap_}, {"transactional.id", "x"}, {"max.block.ms", ms}};
+    const producer::TransactionClient transactions(ClientConfig(ClientKind::kProducer, settings));
+  };
+  FailOverAt<Init>();
+  next_error_ = ErrorCode::kConcurrentTransactions;
+  init("10000");
+  EXPECT_EQ(CallsAt<Init>(0), 2U);
+  EXPECT_EQ(CallsAt<client::FindCoordinator>(0), 2U);
+  next_error_ = ErrorCode::kConcurrentTransactions;
+  EXPECT_THAT([&] { init("0"); }, ::testing::ThrowsMessage<Failure>(
+                                      ::testing::StartsWith("Timeout expired after 0ms")));
 }
 
 TEST_F(ToolClusterTest, FailuresHaveJavasWords) {

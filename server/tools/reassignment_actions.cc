@@ -5,7 +5,6 @@
 #include <chrono>
 #include <iostream>
 #include <random>
-#include <thread>
 
 #include "server/metadata/striped_placement.h"
 #include "server/tools/files.h"
@@ -36,7 +35,8 @@ ReassignmentFile ReassignmentFileOf(const Options& options) {
 }
 
 std::chrono::milliseconds LogDirMoveTimeout(const Options& options) {
-  return std::chrono::milliseconds(options.FindLong("timeout").value_or(kLogDirMoveTimeoutMs));
+  const std::int64_t ms = options.FindLong("timeout").value_or(kLogDirMoveTimeoutMs);
+  return std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, INT32_MAX));  // no overflow
 }
 
 Failure UnknownPartition(const std::string& message) {
@@ -131,22 +131,19 @@ void CheckBrokersAreLive(Cluster& cluster, const ReplicaAssignment& targets) {
 // A broker accepts a move only after it has learned that it has the replica.
 void StartLogDirMoves(Cluster& cluster, LogDirAssignment pending,
                       std::chrono::milliseconds timeout) {
-  const auto start = std::chrono::steady_clock::now();
-  while (true) {
+  const Backoff backoff(kLogDirMoveBackoff, kLogDirMoveBackoff);
+  const Status started = client::Retry({timeout, backoff}, [&]() -> Status {
     for (const ReplicaOnBroker& replica : AlterReplicaLogDirs(cluster, pending)) {
       std::cout << "Successfully started moving log directory to " << pending.at(replica)
                 << " for replica " << replica.partition.ToString() << " with broker "
                 << replica.broker << " \n";
       pending.erase(replica);
     }
-    if (pending.empty()) return;
-    const auto waited = std::chrono::steady_clock::now() - start;
-    if (std::chrono::duration_cast<std::chrono::milliseconds>(waited) >= timeout) {
-      FailAction("Timed out before log directory move" + PluralSuffix(pending) +
-                 " could be started for: " + JoinNames(KeysIn(pending), ","));
-    }
-    std::this_thread::sleep_for(kLogDirMoveBackoff);
-  }
+    if (pending.empty()) return {};
+    return Fail(Errc::kTimedOut, "Timed out before log directory move" + PluralSuffix(pending) +
+                                     " could be started for: " + JoinNames(KeysIn(pending), ","));
+  });
+  if (!started) FailAction(started.error().detail);
 }
 
 // Returns whether any reassignment is in progress, also one that is not in the file.

@@ -33,8 +33,7 @@ ConsumerState::ConsumerState(const ClientConfig& client_config, Subscription wha
       group_id(config.Find("group.id")),
       auto_commit(group_id && config.Bool("enable.auto.commit")),
       request_timeout(config.Millis("request.timeout.ms")),
-      retry_backoff(std::max(milliseconds(1), std::min(config.Millis("retry.backoff.ms"),
-                                                       config.Millis("retry.backoff.max.ms")))) {}
+      retry_backoff(config.RetryBackoff().After(1)) {}
 
 void ConsumerState::Spawn(std::function<void(ConsumerState&)> work) {
   workers.Start([self = shared_from_this(), run = std::move(work)] {

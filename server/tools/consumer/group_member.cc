@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/consumer/group_member.h"
 
-#include <thread>
-
 #include "server/net/client/calls/offset_commit.h"
 #include "server/net/client/calls/offset_fetch.h"
+#include "server/net/client/retry.h"
 
 namespace gneiss::tools::consumer {
 
@@ -43,12 +42,12 @@ Status GroupMember::Step() {
 
 void GroupMember::Close() {
   try {
-    const steady_clock::time_point end = steady_clock::now() + state.request_timeout;
-    while (!Commit() && steady_clock::now() < end) {
-      std::this_thread::sleep_for(state.retry_backoff);
+    // ~Consumer warns of offsets that are left uncommitted.
+    (void)client::Retry({state.request_timeout, state.config.RetryBackoff()}, [this] {
+      const Status committed = Commit();
       const MutexLock lock(state.mutex);
-      if (!state.HasUncommittedOffsets()) break;
-    }
+      return state.HasUncommittedOffsets() ? committed : Status();
+    });
     (void)Leave();  // otherwise the session expires
   } catch (const Failure& failure) {
     state.Warn("Failed to leave the group: " + failure.message());

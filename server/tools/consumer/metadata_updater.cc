@@ -18,9 +18,7 @@ class MetadataUpdater {
   explicit MetadataUpdater(ConsumerState& state) : state_(state), client_(state.connector) {}
 
   void Run() {
-    const milliseconds backoff_max =
-        std::max(state_.retry_backoff, state_.config.Millis("retry.backoff.max.ms"));
-    Backoff backoff(state_.retry_backoff, backoff_max, /*jitter=*/0.2);
+    Backoff backoff = state_.config.RetryBackoff();
     do {
       if (AwaitNeed()) backoff.Reset();
       if (const Status updated = Update(); !updated) WarnOnce(updated.error().detail);

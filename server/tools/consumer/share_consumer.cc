@@ -26,7 +26,7 @@ bool IsRetriableForShare(const Failure& failure) {
   using enum ErrorCode;
   if (failure.code() == kCorruptMessage) return false;  // the same records would be fetched again
   // The next heartbeat joins the group again.
-  return IsRetriable(failure.code()) || failure.ShortClass() == "TimeoutException" ||
+  return IsRetriable(failure.code()) || failure.is_no_response() ||
          client::IsOneOf(failure.code(),
                          {kUnknownMemberId, kFencedMemberEpoch, kUnknownServerError});
 }
@@ -107,14 +107,20 @@ class ShareConsumer final : public RecordSource {
   std::span<const ConsumerRecord> Poll(milliseconds wait) override {
     if (ReadFetched()) return records_;
     SendAcknowledgements();
+    if (const auto now = steady_clock::now(); now < retry_at_) {
+      std::this_thread::sleep_until(std::min(retry_at_, now + wait));
+      return {};
+    }
     try {
       if (steady_clock::now() >= heartbeat_at_) Heartbeat();
       Fetch(wait);
+      backoff_.Reset();
     } catch (const Failure& failure) {
       if (!IsRetriableForShare(failure)) throw;
       cluster_.ForgetLeaders();
       heartbeat_at_ = std::min(heartbeat_at_, steady_clock::now() + 2 * wait);
-      std::this_thread::sleep_for(wait);
+      if (!fetches_.empty()) backoff_.Reset();  // other partitions are served
+      retry_at_ = steady_clock::now() + backoff_.Next();
     }
     ReadFetched();
     return records_;
@@ -297,6 +303,8 @@ class ShareConsumer final : public RecordSource {
   const std::string member_id_ = Uuid::Random().ToString();
   const AcknowledgeType type_;
   Cluster cluster_;
+  Backoff backoff_ = config_.RetryBackoff();  // not Retry: Poll has to return in time
+  steady_clock::time_point retry_at_;
 
   std::int32_t member_epoch_ = 0;
   steady_clock::time_point heartbeat_at_;

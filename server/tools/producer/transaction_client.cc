@@ -28,33 +28,24 @@ void CheckCoordinatorResponse(const protocol::AddPartitionsToTxnResponse& respon
 template <class Response, class Request>
 Response TransactionClient::Call(const Request& request, std::int16_t version_max) {
   // The backoff starts low: each transaction has to wait for the markers of the previous one.
-  const client::RetryPolicy policy{max_block_, {Milliseconds(1), Milliseconds(200)}};
-  Response response;
-  std::optional<Failure> last;
-  const Status done = client::Retry(policy, [&]() -> Status {
-    try {
+  const client::RetryPolicy policy{cluster_.call_time(), {Milliseconds(1), Milliseconds(200)}};
+  try {
+    return cluster_.Retry(policy, [&] {
       const auto coordinator = cluster_.CoordinatorOf({id_, client::CoordinatorType::kTransaction});
-      response = cluster_.Call<Response>(request, coordinator, version_max);
+      auto response = cluster_.Call<Response>(request, coordinator, version_max);
       CheckCoordinatorResponse(response);
-      return {};
-    } catch (const Failure& failure) {
-      if (!IsRetriable(failure.code()) && failure.ShortClass() != "TimeoutException") throw;
-      if (failure.code() != protocol::ErrorCode::kConcurrentTransactions) cluster_.ForgetLeaders();
-      last = failure;
-      return Fail(Errc::kWouldBlock, failure.message());
-    }
-  });
-  if (done) return response;
-  throw TimedOut("Timeout expired after " + std::to_string(max_block_.count()) +
-                 "ms while awaiting " + std::string(Request::kName))
-      .CausedBy(*last);
+      return response;
+    });
+  } catch (const Failure& failure) {
+    if (!IsRetriable(failure.code()) && !failure.is_no_response()) throw;
+    throw TimedOut("Timeout expired after " + std::to_string(policy.timeout.count()) +
+                   "ms while awaiting " + std::string(Request::kName))
+        .CausedBy(failure);
+  }
 }
 
 TransactionClient::TransactionClient(const ClientConfig& config)
-    : cluster_(config),
-      id_(config.String("transactional.id")),
-      max_block_(config.Millis("max.block.ms")) {
-  cluster_.set_impatient();  // Call retries, and looks the coordinator up again
+    : cluster_(config), id_(config.String("transactional.id")) {
   protocol::InitProducerIdRequest request;
   request.transactional_id = id_;
   request.transaction_timeout_ms = config.Int("transaction.timeout.ms");

@@ -28,7 +28,6 @@ class TransactionClient {
 
   Cluster cluster_;
   const std::string id_;
-  const Milliseconds max_block_;
   Sequence initial_;
   std::set<std::size_t> partitions_;
 };
