@@ -71,17 +71,14 @@ class ClassicMember final : public GroupMember {
     return {};
   }
 
-  static std::int32_t CountOf(const ClusterMetadata& metadata, const std::string& topic) {
-    const auto found = metadata.partition_counts.find(topic);
-    return found == metadata.partition_counts.end() ? 0 : found->second;
-  }
-
   bool NeedsRejoin() {
     const auto metadata = state.Metadata();
     return rejoin_ || epoch < 0 || metadata->subscribed != subscribed_ ||
            std::ranges::any_of(
                assigned_counts_,
-               [&](const auto& entry) { return CountOf(*metadata, entry.first) != entry.second; });
+               [&](const auto& entry) {
+                 return metadata->PartitionCount(entry.first) != entry.second;
+               });
   }
 
   template <class Request>
@@ -190,7 +187,7 @@ class ClassicMember final : public GroupMember {
     while (!state.is_closing() && state.metadata->request < request)
       state.wake_workers.Wait(state.mutex);
     for (const std::string& topic : state.group_topics)
-      assigned_counts_[topic] = CountOf(*state.metadata, topic);
+      assigned_counts_[topic] = state.metadata->PartitionCount(topic);
   }
 
   const milliseconds heartbeat_interval_ = state.config.Millis("heartbeat.interval.ms");

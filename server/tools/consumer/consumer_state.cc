@@ -25,6 +25,16 @@ void ReportFailure(ConsumerState& state, const Failure& failure) {
 
 }  // namespace
 
+client::Leader ClusterMetadata::LeaderOf(const TopicPartition& partition) const {
+  const client::TopicPtr found = cache.FindTopic(partition.topic);
+  return found == nullptr ? client::Leader() : found->LeaderOf(partition.partition);
+}
+
+std::int32_t ClusterMetadata::PartitionCount(const std::string& topic) const {
+  const client::TopicPtr found = cache.FindTopic(topic);
+  return found == nullptr ? 0 : static_cast<std::int32_t>(found->leaders.size());
+}
+
 ConsumerState::ConsumerState(const ClientConfig& client_config, Subscription what)
     : config(client_config),
       connector(config),

@@ -33,13 +33,16 @@ struct Subscription {
   std::int64_t offset = client::kLatest;    // from here
 };
 
+// Immutable once it is published, so that all threads may read it.
 struct ClusterMetadata {
   std::uint64_t request = 0;  // the last RequestMetadata that it answers; 0: not loaded yet
   std::map<std::int32_t, ServerAddress> brokers;
-  std::map<TopicPartition, client::Leader> leaders;
+  client::MetadataCache cache;  // the topics of this consumer and its group that have no error
   std::map<Uuid, std::string> topic_names;
-  PartitionCounts partition_counts;
   std::vector<std::string> subscribed;  // sorted
+
+  client::Leader LeaderOf(const TopicPartition& partition) const;
+  std::int32_t PartitionCount(const std::string& topic) const;  // 0: not known
 };
 
 // What a fetcher keeps of a partition.

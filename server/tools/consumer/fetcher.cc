@@ -70,16 +70,20 @@ class Fetcher {
     if (broker == metadata.brokers.end()) return;
     if (std::exchange(address_, broker->second) != broker->second) connection_.reset();
     const steady_clock::time_point now = steady_clock::now();
+    client::TopicPtr topic;
     for (const auto& [partition, assigned] : state_.partitions) {
       if (!assigned.initialized || assigned.revoking || now < assigned.fetch.retry_at) continue;
-      const auto leader = metadata.leaders.find(partition);
-      if (leader == metadata.leaders.end()) continue;
+      if (topic == nullptr || topic->name != partition.topic)
+        topic = metadata.cache.FindTopic(partition.topic);
+      const auto index = static_cast<std::size_t>(partition.partition.value());
+      if (topic == nullptr || index >= topic->leaders.size()) continue;
+      const client::Leader leader = topic->leaders[index];
       FetchTask task{assigned.fetch, assigned.assignment_id, assigned.revision,
-                     leader->second.epoch.value()};
+                     leader.epoch.value()};
       if (task.NeedsValidation() || now >= task.read_replica_expires ||
           !metadata.brokers.contains(task.read_replica))
         task.read_replica = -1;
-      if ((task.read_replica >= 0 ? task.read_replica : leader->second.id.value()) == node_) {
+      if ((task.read_replica >= 0 ? task.read_replica : leader.id.value()) == node_) {
         tasks_.emplace(partition, std::move(task));
       }
     }

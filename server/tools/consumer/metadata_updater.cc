@@ -41,12 +41,9 @@ class MetadataUpdater {
   bool IsIncomplete() const REQUIRES(state_.mutex) {
     const ClusterMetadata& metadata = *state_.metadata;
     if (metadata.request < state_.metadata_requests) return true;
-    if (!state_.pattern && !metadata.partition_counts.contains(state_.subscription.topic))
-      return true;
+    if (!state_.pattern && metadata.PartitionCount(state_.subscription.topic) == 0) return true;
     return std::ranges::any_of(state_.partitions, [&](const auto& entry) {
-      const auto leader = metadata.leaders.find(entry.first);
-      return leader == metadata.leaders.end() ||
-             !metadata.brokers.contains(leader->second.id.value());
+      return !metadata.brokers.contains(metadata.LeaderOf(entry.first).id.value());
     });
   }
 
@@ -77,7 +74,7 @@ class MetadataUpdater {
         state_.Spawn([node](ConsumerState& state) { RunFetcher(state, node); });
       }
     }
-    for (const auto& topic : client::ReadTopics(response)) AddTopic(*topic, *metadata);
+    for (const auto& topic : client::ReadTopics(response)) AddTopic(topic, wanted, *metadata);
     std::ranges::sort(metadata->subscribed);
     expires_ = steady_clock::now() + state_.config.Millis("metadata.max.age.ms");
     const MutexLock lock(state_.mutex);
@@ -87,9 +84,10 @@ class MetadataUpdater {
     return {};
   }
 
-  void AddTopic(const client::TopicMetadata& topic, ClusterMetadata& metadata) {
-    const std::string& name = topic.name;
-    const ErrorCode error = topic.error;
+  void AddTopic(const client::TopicPtr& topic, const std::set<std::string>& wanted,
+                ClusterMetadata& metadata) {
+    const std::string& name = topic->name;
+    const ErrorCode error = topic->error;
     if (error == ErrorCode::kTopicAuthorizationFailed) throw TopicAuthorizationFailure(name);
     if (error == ErrorCode::kInvalidTopicException) {
       throw KafkaError("InvalidTopicException", "Invalid topics: [" + name + "]");
@@ -100,15 +98,11 @@ class MetadataUpdater {
     }
     // A topic that is deleted under the consumer stays deleted.
     if (name == state_.subscription.topic) may_create_ = false;
-    if (state_.pattern && state_.pattern->Matches(name) &&
-        !(topic.is_internal && state_.config.Bool("exclude.internal.topics"))) {
-      metadata.subscribed.push_back(name);
-    }
-    metadata.topic_names[topic.id] = name;
-    metadata.partition_counts[name] = static_cast<std::int32_t>(topic.leaders.size());
-    for (std::int32_t i = 0; i < std::ssize(topic.leaders); ++i) {
-      metadata.leaders[{name, PartitionId(i)}] = topic.LeaderOf(PartitionId(i));
-    }
+    const bool matches = state_.pattern && state_.pattern->Matches(name) &&
+                         !(topic->is_internal && state_.config.Bool("exclude.internal.topics"));
+    if (matches) metadata.subscribed.push_back(name);
+    if (matches || wanted.contains(name)) metadata.cache.Update(topic);
+    metadata.topic_names[topic->id] = name;
   }
 
   // Partitions that the metadata lacks keep their positions: the broker may only be behind.
@@ -119,11 +113,11 @@ class MetadataUpdater {
         assignment.insert(partition);
     }
     PartitionSet added;
-    for (const auto& [partition, leader] : metadata.leaders) {
-      if (!std::ranges::binary_search(metadata.subscribed, partition.topic)) continue;
-      if (assignment.insert(partition).second &&
-          state_.metadata->partition_counts.contains(partition.topic)) {
-        added.insert(partition);
+    for (const std::string& topic : metadata.subscribed) {
+      const bool was_known = state_.metadata->PartitionCount(topic) > 0;
+      for (std::int32_t i = 0, count = metadata.PartitionCount(topic); i < count; ++i) {
+        const TopicPartition partition{topic, PartitionId(i)};
+        if (assignment.insert(partition).second && was_known) added.insert(partition);
       }
     }
     state_.Assign(assignment);

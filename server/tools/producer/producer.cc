@@ -230,31 +230,33 @@ Status Producer::UpdateMetadata(MetadataClient& client) {
     if (broker.node_id >= 0) state_.brokers[broker.node_id] = {broker.host, broker.port};
   }
   for (const auto& topic : client::ReadTopics(response)) {
-    if (topic->name == state_.topic) UpdateLeaders(*topic);
+    if (topic->name == state_.topic) UpdateLeaders(topic);
   }
   state_.progress.NotifyAll();
   return {};
 }
 
-void Producer::UpdateLeaders(const client::TopicMetadata& topic) {
-  if (topic.error != protocol::ErrorCode::kNone) {
-    metadata_error_ = TopicFailure(state_.topic, ToWire(topic.error), std::nullopt);
+void Producer::UpdateLeaders(const client::TopicPtr& topic) {
+  if (topic->error != protocol::ErrorCode::kNone) {
+    metadata_error_ = TopicFailure(state_.topic, ToWire(topic->error), std::nullopt);
     state_.config.Warn("Error while fetching metadata: {" + state_.topic + "=" +
                        std::string(protocol::ToString(metadata_error_->code())) + "}");
-    if (!FailsSendAtOnce(*metadata_error_)) state_.accumulator.SetLeaders({});
+    if (!FailsSendAtOnce(*metadata_error_)) state_.accumulator.SetMetadata(topic);
     return;
   }
-  std::vector<std::int32_t> leaders(topic.leaders.size(), kNoLeader);
-  for (std::size_t index = 0; index < leaders.size(); ++index) {
-    const std::int32_t leader = topic.leaders[index].id.value();
+  for (const auto& [id, epoch] : topic->leaders) {
+    const std::int32_t leader = id.value();
     if (!state_.brokers.contains(leader)) continue;
     if (senders_.size() == kLeadersMax && !senders_.contains(leader)) {
       throw IllegalArgument("The topic has more than " + std::to_string(kLeadersMax) + " leaders");
     }
     senders_.try_emplace(leader, state_, leader);
-    leaders[index] = leader;
   }
-  state_.accumulator.SetLeaders(leaders);
+  state_.accumulator.SetMetadata(topic);
+  for (std::size_t index = 0; index < topic->leaders.size(); ++index) {
+    const std::int32_t leader = state_.accumulator.LeaderOf(index);
+    if (!state_.brokers.contains(leader)) state_.accumulator.OnNotLeader(index, leader);
+  }
 }
 
 Status Producer::UpdateProducerId(MetadataClient& client) {

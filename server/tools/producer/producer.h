@@ -52,7 +52,7 @@ class Producer {
   bool NeedsProducerId() const REQUIRES(state_.mutex);
   Status UpdateMetadata(MetadataClient& client);
   Status UpdateProducerId(MetadataClient& client);
-  void UpdateLeaders(const client::TopicMetadata& topic) REQUIRES(state_.mutex);
+  void UpdateLeaders(const client::TopicPtr& topic) REQUIRES(state_.mutex);
 
   Partitioner partitioner_;
   ProducerState state_;

@@ -24,8 +24,14 @@ class ProducerTest : public ::testing::Test {
     topic.emplace(config.emplace(client), "t", [this](auto sent, const Failure* failure) {
       outcomes.insert(outcomes.end(), sent.size(), failure ? failure->ShortClass() : "ok");
     });
-    topic->SetLeaders(leaders);
+    SetLeaders(leaders);
     topic->SetProducerId({ProducerId(7), 0, 0});
+  }
+
+  void SetLeaders(const std::vector<std::int32_t>& leaders) {
+    const auto metadata = std::make_shared<client::TopicMetadata>();
+    for (const std::int32_t id : leaders) metadata->leaders.push_back({BrokerId(id)});
+    topic->SetMetadata(metadata);
   }
 
   // Sequence 0 is acknowledged; returns 1 and 2, which are in flight.
@@ -90,10 +96,21 @@ TEST_F(ProducerTest, TheFirstBatchOfAnEpochIsSentAlone) {
 TEST_F(ProducerTest, ANewLeaderGetsTheSameSequencesAfterTheOldOneHasResponded) {
   const auto [first, second] = StartPipeline();
   Refuse(*first, ErrorCode::kNotLeaderOrFollower);
-  topic->SetLeaders({2});
+  SetLeaders({2});
   EXPECT_THAT(Drain(2), IsEmpty());
   Refuse(*second, ErrorCode::kOutOfOrderSequenceNumber);
   EXPECT_THAT(AcknowledgeAll(2), ElementsAre("0/1", "0/2"));
+}
+
+TEST_F(ProducerTest, BatchesWaitForMetadataAfterNotLeaderAndWhileTheTopicIsGone) {
+  Start({});
+  Send();
+  topic->OnNotLeader(0, 1);
+  EXPECT_THAT(Drain(), IsEmpty());
+  SetLeaders({});
+  EXPECT_TRUE(topic->HasBatchesFor(kNoLeader));
+  SetLeaders({1});
+  EXPECT_THAT(AcknowledgeAll(), ElementsAre("0/0"));
 }
 
 TEST_F(ProducerTest, BatchesBehindARejectedOneGetANewEpoch) {

@@ -6,16 +6,16 @@
 
 namespace gneiss::tools::producer {
 
-void RecordAccumulator::SetLeaders(const std::vector<std::int32_t>& leaders) {
-  partition_count_ = leaders.size();
-  while (partitions_.size() < leaders.size()) partitions_.emplace_back();
-  for (std::size_t i = 0; i < partitions_.size(); ++i) {
-    partitions_[i].leader = i < leaders.size() ? leaders[i] : kNoLeader;
-  }
+void RecordAccumulator::SetMetadata(client::TopicPtr metadata) {
+  metadata_ = std::move(metadata);
+  for (std::size_t i = partitions_.size(); i < partition_count(); ++i)
+    partitions_.emplace_back().index = i;
+  for (Partition& partition : partitions_)
+    partition.awaits_metadata = partition.index >= partition_count();
 }
 
 void RecordAccumulator::OnNotLeader(std::size_t partition, std::int32_t broker) {
-  if (LeaderOf(partition) == broker) partitions_[partition].leader = kNoLeader;
+  if (LeaderOf(partition) == broker) partitions_[partition].awaits_metadata = true;
 }
 
 bool RecordAccumulator::HasOpenBatch(std::size_t partition) const {
@@ -24,8 +24,8 @@ bool RecordAccumulator::HasOpenBatch(std::size_t partition) const {
 }
 
 bool RecordAccumulator::HasBatchesFor(std::int32_t leader) const {
-  return std::ranges::any_of(partitions_, [leader](const Partition& partition) {
-    return partition.leader == leader && !partition.queue.empty();
+  return std::ranges::any_of(partitions_, [&](const Partition& partition) {
+    return LeaderOf(partition) == leader && !partition.queue.empty();
   });
 }
 
@@ -67,8 +67,8 @@ void RecordAccumulator::Reject(const SentRecord& sent, const Failure& failure) {
 
 ProducerBatch* RecordAccumulator::NextToSend(const Partition& partition,
                                              std::int32_t broker) const {
-  if (partition.leader != broker || partition.in_flight == partition.queue.size() || fatal_error_ ||
-      NeedsProducerId()) {
+  if (LeaderOf(partition) != broker || partition.in_flight == partition.queue.size() ||
+      fatal_error_ || NeedsProducerId()) {
     return nullptr;
   }
   ProducerBatch* const batch = partition.queue[partition.in_flight].get();

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/net/client/metadata_cache.h"
 #include "server/tools/producer/produce_errors.h"
 #include "server/tools/producer/producer_batch.h"
 #include "server/tools/producer/producer_config.h"
@@ -40,12 +41,12 @@ class RecordAccumulator {
   RecordAccumulator(const ProducerConfig& config, std::string topic, Callback callback)
       : config_(config), topic_(std::move(topic)), callback_(std::move(callback)) {}
 
-  // One per partition; none while the topic does not exist.
-  void SetLeaders(const std::vector<std::int32_t>& leaders);
+  // A topic with an error has no partitions.
+  void SetMetadata(client::TopicPtr metadata);
   // Keeps retries away from this broker until metadata names a leader again.
   void OnNotLeader(std::size_t partition, std::int32_t broker);
-  std::size_t partition_count() const { return partition_count_; }
-  std::int32_t LeaderOf(std::size_t partition) const { return partitions_[partition].leader; }
+  std::size_t partition_count() const { return metadata_->leaders.size(); }
+  std::int32_t LeaderOf(std::size_t partition) const { return LeaderOf(partitions_[partition]); }
   std::size_t QueueSize(std::size_t partition) const { return partitions_[partition].queue.size(); }
   bool HasOpenBatch(std::size_t partition) const;
   bool HasBatchesFor(std::int32_t leader) const;
@@ -89,7 +90,8 @@ class RecordAccumulator {
   // Brokers keep producer state per partition, so each partition bumps the epoch on its own.
   struct Partition {
     Queue queue;  // oldest first, including the batches in flight
-    std::int32_t leader = kNoLeader;
+    std::size_t index = 0;
+    bool awaits_metadata = false;  // the current one lacks it, or names the wrong leader
     std::int32_t in_flight_to = kNoLeader;
     std::size_t in_flight = 0;
     std::optional<Sequence> next;
@@ -98,6 +100,9 @@ class RecordAccumulator {
     bool resequence = false;    // the leader has none of the queued batches, and rejects them
   };
 
+  std::int32_t LeaderOf(const Partition& partition) const {
+    return partition.awaits_metadata ? kNoLeader : metadata_->leaders[partition.index].id.value();
+  }
   ProducerBatch* NextToSend(const Partition& partition, std::int32_t broker) const;
   bool AssignSequence(Partition& partition, ProducerBatch& batch);
   bool SplitInPlace(ProducerBatch& batch);
@@ -111,7 +116,8 @@ class RecordAccumulator {
   const std::string topic_;
   const Callback callback_;
   std::deque<Partition> partitions_;  // never shrinks: a recreated topic may have fewer
-  std::size_t partition_count_ = 0;
+  // What a MetadataCache has for a topic. There is only one, so no record pays for a lookup.
+  client::TopicPtr metadata_ = std::make_shared<client::TopicMetadata>();
   std::map<std::int32_t, std::size_t> drain_start_;  // by broker, so that no partition starves
   std::size_t memory_ = 0;
   double compression_ratio_ = 1;
