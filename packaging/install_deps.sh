@@ -13,7 +13,10 @@ build=(
   libisal-dev liblz4-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
 )
-[ -n "${CXX:-}" ] || build+=('clang-19|clang-20|clang-21|clang-22' 'lld-19|lld-20|lld-21|lld-22')
+case ${CXX:-} in
+  '') build+=('clang-19|clang-20|clang-21|clang-22' 'lld-19|lld-20|lld-21|lld-22') ;;
+  g++ | g++-?? | clang++ | clang++-??) command -v "$CXX" >/dev/null || build+=("${CXX/clang++/clang}") ;;
+esac
 # etcd's Raft library, for the controller quorum.
 raft=(golang-go golang-etcd-server-dev)
 # CPack finds out by them which packages a .deb depends on.
