@@ -210,7 +210,7 @@ Status BrokerImpl::OpenData() {
       SetAsideService::Parts{.engine = *engine_,
                              .metadata = *metadata_,
                              .self = config_.node_id,
-                             .sender = std::bind_front(&BrokerImpl::Sender, this)});
+                             .sender = std::bind_front(&LazySender::Get, &sender_)});
   key_indexer_ =
       std::make_unique<KeyIndexer>(config_.metadata_log_dir.value_or(config_.log_dirs.front()),
                                    *engine_, *metadata_, *partitions_);
@@ -332,7 +332,8 @@ void BrokerImpl::OpenCoordinators() {
   producer_ids_ = std::make_unique<ProducerIdAllocator>(*controller_);
   OpenShareCoordinator();
   const auto to_self = [this] {
-    return InternalClient(Sender(), {.client_id = "gneiss-dead-letters", .is_broker = true})
+    return InternalClient(dead_letter_sender_.Get(),
+                          {.client_id = "gneiss-dead-letters", .is_broker = true})
         .ToSelf();
   };
   dead_letters_ = std::make_unique<DeadLetterQueue>(MakeDeadLetterProducer(
@@ -621,7 +622,7 @@ Status BrokerImpl::Serve() {
     LOG(WARNING) << "still writing markers of transactions that were decided before startup";
   }
   if (seeder_ != nullptr) {
-    GNEISS_RETURN_IF_ERROR(seeder_->Apply(*this, Sender()));
+    GNEISS_RETURN_IF_ERROR(seeder_->Apply(*this, sender_.Get()));
     seeder_.reset();
   }
   if (registry_ != nullptr) {
@@ -648,31 +649,20 @@ Status BrokerImpl::Serve() {
   return {};
 }
 
-RequestSender& BrokerImpl::Sender() {
-  const MutexLock lock(sender_mutex_);
-  if (sender_ == nullptr) {
-    HostPort address;
-    if (const ListenerSet::Listeners open = listeners(); !open.empty()) {
-      address = {.host = open.front()->config().host, .port = open.front()->port()};
-    }
-    sender_ = std::make_unique<RequestSender>(
-        *this, tasks_, cluster_ != nullptr ? &cluster_->console_peers() : nullptr,
-        std::move(address));
-    if (is_sender_stopped_) sender_->Stop();
+std::unique_ptr<RequestSender> BrokerImpl::MakeSender(bool reaches_peers) {
+  HostPort address;
+  if (const ListenerSet::Listeners open = listeners(); !open.empty()) {
+    address = {.host = open.front()->config().host, .port = open.front()->port()};
   }
-  return *sender_;
-}
-
-void BrokerImpl::StopSender() {
-  const MutexLock lock(sender_mutex_);
-  is_sender_stopped_ = true;
-  if (sender_ != nullptr) sender_->Stop();
+  PeerCalls* const peers =
+      reaches_peers && cluster_ != nullptr ? &cluster_->console_peers() : nullptr;
+  return std::make_unique<RequestSender>(*this, tasks_, peers, std::move(address));
 }
 
 void BrokerImpl::StartConsole() {
   std::vector<const LoopMetrics*> metrics = work_loops_.metrics();
   for (const auto& loop : loops_) metrics.push_back(&loop->metrics);
-  admin_.StartConsole(Sender(), std::move(metrics));
+  admin_.StartConsole(sender_.Get(), std::move(metrics));
 }
 
 void BrokerImpl::CloseConnections() {
@@ -685,7 +675,7 @@ void BrokerImpl::CloseConnections() {
 
 Status BrokerImpl::Stop() {
   if (registry_ != nullptr) registry_->Stop();
-  StopSender();
+  sender_.Stop();
   if (engine_ != nullptr) engine_->EndSnapshots();  // or the next line waits for one
   admin_.Stop();                                    // it asks the engine
   Status stopped;
@@ -693,6 +683,7 @@ Status BrokerImpl::Stop() {
     if (cluster_ != nullptr) cluster_->Leave(limits::kLeaveMax);
     CloseConnections();
     share_partitions_->Stop();
+    dead_letter_sender_.Stop();
     dead_letters_->Stop();
     offsets_->Stop();
     cursor_retention_->Stop();

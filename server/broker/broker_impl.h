@@ -32,7 +32,7 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/share/routing_share_persister.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
-#include "server/internal_client/request_sender.h"
+#include "server/internal_client/lazy_sender.h"
 #include "server/net/complaint_log.h"
 #include "server/net/connection.h"
 #include "server/net/connection_counts.h"
@@ -151,8 +151,7 @@ class BrokerImpl final : public Broker {
   void FollowDynamicConfig();
   void OpenMetrics();
   Status Serve();
-  RequestSender& Sender() EXCLUDES(sender_mutex_);  // created on first use
-  void StopSender() EXCLUDES(sender_mutex_);
+  std::unique_ptr<RequestSender> MakeSender(bool reaches_peers);
   void StartConsole();
   // What HTTP asks for, on its threads, from before the data is open until Stop.
   PageSources Sources();
@@ -186,9 +185,9 @@ class BrokerImpl final : public Broker {
   std::vector<std::unique_ptr<LoopWithConnections>> loops_;
   WorkLoops work_loops_;
   std::unique_ptr<SetAsideService> set_aside_;
-  Mutex sender_mutex_;
-  bool is_sender_stopped_ GUARDED_BY(sender_mutex_) = false;
-  std::unique_ptr<RequestSender> sender_ GUARDED_BY(sender_mutex_);  // has a loop too
+  LazySender sender_{[this] { return MakeSender(/*reaches_peers=*/true); }};  // has a loop too
+  // Serves on during a controlled shutdown, as the share partitions do.
+  LazySender dead_letter_sender_{[this] { return MakeSender(/*reaches_peers=*/false); }};
   StoragePool handshakes_{1};  // of TLS: thousands at once only delay each other
   std::unique_ptr<StoragePool> storage_;
   std::unique_ptr<engine::Engine> engine_;
