@@ -4,9 +4,10 @@
 import contextlib
 import functools
 import re
+import signal
 import urllib.request
 
-from harness import records, share
+from harness import committed, records, share
 from harness.cluster_case import ClusterCase
 from harness.control import page
 from harness.share import ACCEPT, REJECT, RELEASE, ShareMember, checked
@@ -29,6 +30,7 @@ def share_metrics(text: str) -> dict[str, float]:
 class StandaloneTest(RawMemberCase):
     flags = (
         "--http_address=127.0.0.1:0",
+        "--set=schema.registry.listeners=http://127.0.0.1:0",
         "--set=errors.deadletterqueue.auto.create.topics.enable=true",
     )
 
@@ -68,7 +70,7 @@ class StandaloneTest(RawMemberCase):
         self.expect(archiving_records=0, dead_letters_total=1, redeliveries_total=1, lag_records=3)
         self.assertEqual(dead_letters(self.bootstrap, LETTERS), {(0, 2): 1})
 
-    def test_schema_validation_applies_to_a_local_dead_letter(self) -> None:
+    def test_record_that_validation_refuses_gets_a_letter_with_headers_only(self) -> None:
         validating = {**DEAD_LETTER_TOPIC, "confluent.value.schema.validation": "true"}
         share.create_topic(self.call, "dlq.validating", 1, validating)
         settings = {
@@ -77,11 +79,9 @@ class StandaloneTest(RawMemberCase):
         }
         share.configure_group(self.call, GROUP, settings)
         checked(self.hold(1).acknowledge((0, 0, [REJECT])))
-        outcomes = ("dead_letters_total", "dead_letter_failures_total")
-        self.wait_until(lambda: any(map(self.expect().get, outcomes)), "an attempt")
-        self.assertEqual(self.expect()["dead_letters_total"], 0)
-        share.configure_group(self.call, GROUP, {"errors.deadletterqueue.topic.name": LETTERS})
         self.expect(archiving_records=0, dead_letters_total=1)
+        (letter,) = committed.read_all(self.bootstrap, "dlq.validating", 1)
+        self.assertIsNone(letter.value())
 
 
 @beyond_kafka
@@ -91,7 +91,7 @@ class ClusterTest(ClusterCase):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        cls.start_own_cluster({}, kinds=3 * ["gneiss"])
+        cls.start_own_cluster({}, controller_kind="gneiss", kinds=3 * ["gneiss"])
 
     def expect(self, node: int, **wanted: int) -> None:
         def read() -> dict[str, float]:
@@ -130,3 +130,25 @@ class ClusterTest(ClusterCase):
         self.expect(2, dead_letters_total=2, archiving_records=0)
         self.expect(1, lag_records=2)
         self.assertEqual(dead_letters(self.bootstrap, LETTERS), {(0, 0): 1, (0, 2): 1})
+        self.reject_during_controlled_shutdown(leader, worker)
+
+    def reject_during_controlled_shutdown(self, leader: share.Call, worker: ShareMember) -> None:
+        """Broker 2 leads both topics, and waits for a controller that hangs."""
+        cluster = self.cluster
+        cluster.move_leader(LETTERS, [2, 3, 1])
+        end = [{"Name": LETTERS, "Partitions": [{"Timestamp": -1}]}]
+
+        def has_letters(count: int) -> bool:
+            (topic,) = leader("ListOffsets", 7, ReplicaId=-1, Topics=end)["Topics"]
+            return bool(topic["Partitions"][0]["Offset"] == count)
+
+        cluster.wait_for(lambda: has_letters(2), "the new leader")
+        checked(share.produce(leader, TOPIC, records.batch([b"job"])))
+        cluster.wait_for(lambda: 5 in share.delivery_counts(worker.fetch()), "the record")
+        for controller in cluster.controllers.values():
+            controller.sleep()
+            self.addCleanup(controller.wake)
+        cluster.brokers[2].send_signal(signal.SIGTERM)
+        self.await_log(cluster.brokers[2], "stopping signal=")
+        checked(worker.acknowledge((5, 5, [REJECT])))
+        cluster.wait_for(lambda: has_letters(3), "a dead letter")

@@ -16,6 +16,7 @@
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/net/client/calls/produce.h"
+#include "server/net/client/retry.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -32,8 +33,9 @@ constexpr std::int32_t kDlqProduceTimeoutMs = 20'000;
 constexpr Worker::Options kDlqWriterOptions{.threads_max = 32,
                                             .idle_max = std::chrono::seconds(10)};
 
-std::unexpected<Error> DlqTopicError(std::string_view topic, std::string_view problem) {
-  return Fail(Errc::kInvalidArgument, "topic " + Quotable(topic) + ": " + std::string(problem));
+std::unexpected<Error> DlqTopicError(std::string_view topic, std::string_view problem,
+                                     Errc code = Errc::kInvalidArgument) {
+  return Fail(code, "topic " + Quotable(topic) + ": " + std::string(problem));
 }
 
 // Always fails the attempt: the retry finds the topic.
@@ -51,9 +53,14 @@ Status DlqProduceStatus(const std::string& topic, const Result<client::Produce::
   if (!reply) return DlqTopicError(topic, reply.error().detail);
   const auto& result = reply->partitions[0];
   if (result.error_code == 0) return {};
-  const std::string code(ToString(protocol::ErrorCodeFromWire(result.error_code)));
+  using enum protocol::ErrorCode;
+  const auto error = protocol::ErrorCodeFromWire(result.error_code);
+  const bool is_of_records =
+      client::IsOneOf(error, {kInvalidRecord, kMessageTooLarge, kRecordListTooLarge});
+  const std::string code(ToString(error));
   const auto message = client::ErrorMessageOf(result);
-  return DlqTopicError(topic, message ? code + ": " + *message : code);
+  return DlqTopicError(topic, message ? code + ": " + *message : code,
+                       is_of_records ? Errc::kInvalidRecord : Errc::kInvalidArgument);
 }
 
 // One attempt. A step that returns an error has not consumed done_.
@@ -121,10 +128,11 @@ class DeadLetterAttempt {
     if (source == nullptr || source->topic_id != first.topic_id)
       return Fail(Errc::kNotLeader, "this broker does not lead the source partition");
     const std::int32_t bytes_max = std::min(config.max_message_bytes, config.segment_bytes);
-    return BuildDeadLetterBatch(*source->log, ranges_,
-                                {.copy_record = ConfigBoolean(GroupSetting(kDlqCopyConfig)),
-                                 .batch_bytes_max = static_cast<std::size_t>(bytes_max),
-                                 .now = Clock::System().WallMs()});
+    return BuildDeadLetterBatch(
+        *source->log, ranges_,
+        {.copy_record = !first.is_copy_refused && ConfigBoolean(GroupSetting(kDlqCopyConfig)),
+         .batch_bytes_max = static_cast<std::size_t>(bytes_max),
+         .now = Clock::System().WallMs()});
   }
 
   Status Produce(BrokerId leader, client::Produce call) {

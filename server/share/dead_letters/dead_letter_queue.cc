@@ -53,6 +53,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
 
  private:
   static constexpr std::size_t kRangesPerAttempt = 500;
+  static constexpr std::int64_t kOffsetsPerAttempt = 1 << 20;
   static constexpr std::size_t kInFlightBytesMax = std::size_t{8} << 20;
   static constexpr std::chrono::milliseconds kFirstBackoff{20};
   static constexpr std::chrono::milliseconds kLongestBackoff{2'000};
@@ -63,6 +64,9 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
     std::size_t bytes_in_flight = 0;
     Backoff backoff{kFirstBackoff, kLongestBackoff};
     std::string logged_error;
+    // A refused batch is split: this drops to 1, and doubles with each success.
+    std::int64_t offsets_max = kOffsetsPerAttempt;
+    bool is_copy_refused = false;  // of the first offset
   };
   using Key = std::tuple<std::string, Uuid, PartitionId>;
   using Backlogs = std::map<Key, Backlog>;
@@ -91,6 +95,25 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
     due_.emplace(Clock::System().Now() + it->second.backoff.delay(), it);
   }
 
+  // Splits a job that exceeds offsets_max. Its first part has no `done`.
+  static std::vector<DeadLetterRange> NextRanges(Backlog& backlog) {
+    std::vector<DeadLetterRange> ranges;
+    std::int64_t left = backlog.offsets_max;
+    for (auto job = backlog.jobs.begin();
+         job != backlog.jobs.end() && left > 0 && ranges.size() < kRangesPerAttempt; ++job) {
+      const Offset first = job->range.first;
+      if (job->range.last.value() - first.value() >= left) {
+        Job part{job->range, job->owner, nullptr};
+        part.range.last = Offset(first.value() + left - 1);
+        job->range.first = Offset(first.value() + left);
+        job = backlog.jobs.insert(job, std::move(part));
+      }
+      left -= job->range.last.value() - first.value() + 1;
+      ranges.emplace_back(job->range).is_copy_refused = backlog.is_copy_refused;
+    }
+    return ranges;
+  }
+
   void Attempt(Backlogs::iterator it) {
     Backlog& backlog = it->second;
     std::erase_if(backlog.jobs, [](const Job& job) { return job.owner.expired(); });
@@ -98,8 +121,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
       backlogs_.erase(it);
       return;
     }
-    std::vector<DeadLetterRange> ranges(std::min(backlog.jobs.size(), kRangesPerAttempt));
-    for (std::size_t i = 0; i < ranges.size(); ++i) ranges[i] = backlog.jobs[i].range;
+    const std::vector<DeadLetterRange> ranges = NextRanges(backlog);
     backlog.bytes_in_flight = send_(ranges, [self = shared_from_this(),
                                              it](Result<DeadLetterProgress> sent) {
       self->Post([state = self.get(), it, result = std::move(sent)] { state->Finish(it, result); });
@@ -112,6 +134,8 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
     Count(std::get<std::string>(it->first), result);
     if (result) {
       Advance(it->second, *result);
+    } else if (result.error().code == Errc::kInvalidRecord && !it->second.is_copy_refused) {
+      it->second.is_copy_refused = std::exchange(it->second.offsets_max, 1) == 1;
     } else {
       BackOff(it->second, result.error());
     }
@@ -132,8 +156,15 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
   static void Advance(Backlog& backlog, const DeadLetterProgress& progress) {
     backlog.backoff.Reset();
     backlog.logged_error.clear();
+    backlog.offsets_max = std::min(2 * backlog.offsets_max, kOffsetsPerAttempt);
+    if (std::exchange(backlog.is_copy_refused, false)) {
+      const DeadLetterRange& range = backlog.jobs.front().range;
+      LOG_BURST(WARNING, "the dead-letter topic refuses a record; only its headers are written")
+          << " group=" << Quotable(range.group) << " partition=" << range.tp
+          << " offset=" << range.first;
+    }
     for (std::size_t i = 0; i < progress.ranges; ++i) {
-      if (!backlog.jobs.front().owner.expired()) backlog.jobs.front().done();
+      if (Job& job = backlog.jobs.front(); job.done && !job.owner.expired()) job.done();
       backlog.jobs.pop_front();
     }
     if (progress.next != kNoOffset) backlog.jobs.front().range.first = progress.next;
@@ -141,6 +172,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
 
   static void BackOff(Backlog& backlog, const Error& error) {
     backlog.backoff.Next();
+    backlog.is_copy_refused = false;  // the topic may change meanwhile
     // A leader change or a topic creation is over before the backoff has grown.
     if (!backlog.backoff.is_at_max() || backlog.logged_error == error.detail) return;
     backlog.logged_error = error.detail;

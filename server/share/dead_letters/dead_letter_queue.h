@@ -21,7 +21,8 @@ struct DeadLetterCounters {
 
 using DeadLettersSent = std::move_only_function<void(Result<DeadLetterProgress>)>;
 // Makes one attempt for ranges of one share partition. Returns the bytes that are in flight until
-// the callback runs, which it does once, on any thread.
+// the callback runs, which it does once, on any thread. kInvalidRecord: the topic refuses one of
+// the records.
 using SendDeadLetters =
     std::function<std::size_t(std::span<const DeadLetterRange>, DeadLettersSent)>;
 

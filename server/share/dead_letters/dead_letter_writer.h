@@ -22,6 +22,7 @@ struct DeadLetterRange {
   Offset last;
   std::int16_t delivery_count = 0;
   DeadLetterCause cause = DeadLetterCause::kRejected;
+  bool is_copy_refused = false;  // by the dead-letter topic: write only the headers
 };
 
 // DeadLetterWriter produces records to the dead-letter topics of share groups (KIP-1191).

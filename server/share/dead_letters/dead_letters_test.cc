@@ -100,6 +100,26 @@ TEST(DeadLetterQueueTest, RetriesFromTheFirstUnwrittenOffset) {
   EXPECT_EQ(queue.counters().at("g").failures, 1U);
 }
 
+TEST(DeadLetterQueueTest, OnlyARefusedRecordLosesItsCopy) {
+  std::string written;
+  DeadLetterQueue queue([&](std::span<const DeadLetterRange> ranges, DeadLettersSent sent) {
+    std::string batch;
+    for (const DeadLetterRange& range : ranges) {
+      for (auto offset = range.first.value(); offset <= range.last.value(); ++offset)
+        batch += range.is_copy_refused ? "-" : std::to_string(offset);
+    }
+    if (batch.contains('4')) {
+      sent(Fail(Errc::kInvalidRecord, "no schema id"));
+    } else {
+      written += batch;
+      sent(DeadLetterProgress{.ranges = ranges.size()});
+    }
+    return std::size_t{1};
+  });
+  WriteLettersAndWait(queue, LetterRange(0, 9));
+  EXPECT_EQ(written, "0123-56789");
+}
+
 TEST(DeadLetterQueueTest, StuckAndUnloadedPartitionsDelayNoOtherAndAreNotArchived) {
   DeadLettersSent stuck;
   DeadLetterQueue queue([&](std::span<const DeadLetterRange> ranges, DeadLettersSent sent) {
