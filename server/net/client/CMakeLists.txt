@@ -20,5 +20,5 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(peers_test
   SOURCES api_versions_test.cc blocking_client_test.cc client_properties_test.cc peers_test.cc
-          peer_security_test.cc calls_test.cc
+          peer_security_test.cc calls_test.cc token_endpoint_test.cc
   DEPS gneiss_server_testing)

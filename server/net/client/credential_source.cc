@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/client/credential_source.h"
 
-#include <glog/logging.h>
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <utility>
+
+#include <glog/logging.h>
+
 #include "protocol/base/mutex.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "server/net/client/api_versions.h"
@@ -55,6 +58,7 @@ class PeerEntrance {
     GNEISS_ASSIGN_OR_RETURN(const SaslLogin login, ReadLogin());
     GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, login, version));
     if (answer.code == protocol::ErrorCode::kNone) return ReauthenticationDelay(answer.lifetime);
+    is_login_stale_ = true;
     if (source_.on_refusal) source_.on_refusal(answer);
     const std::string as = login.user.empty() ? "" : " as " + login.user;
     return Fail(Errc::kInvalidArgument,
@@ -63,9 +67,9 @@ class PeerEntrance {
   }
 
  private:
-  // An OAUTHBEARER login is kept, because it has the token and refreshes it.
+  // An OAUTHBEARER login is kept until it is refused, because it has the token and refreshes it.
   Result<SaslLogin> ReadLogin() const {
-    {
+    if (!is_login_stale_.exchange(false)) {
       const MutexLock lock(mutex_);
       if (last_login_ && last_login_->bearer_message) return *last_login_;
     }
@@ -84,6 +88,7 @@ class PeerEntrance {
   }
 
   const CredentialSource source_;
+  mutable std::atomic<bool> is_login_stale_ = false;
   mutable Mutex mutex_;  // for the two below
   mutable std::optional<ClientTls> last_tls_;
   mutable std::optional<SaslLogin> last_login_;

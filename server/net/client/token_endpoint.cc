@@ -15,6 +15,7 @@
 #include "protocol/base/mutex.h"
 #include "protocol/base/text.h"
 #include "server/config/config_schema.h"
+#include "server/net/client/retry.h"
 #include "server/net/http/http_client.h"
 #include "server/net/http/http_url.h"
 
@@ -47,7 +48,7 @@ std::chrono::milliseconds MillisOf(const ClientProperties& config, const std::st
       std::clamp<std::int64_t>(ConfigInteger(ClientProperty(config, key, fallback)), 0, INT32_MAX));
 }
 
-// Threads: any. Callers wait for a refresh that is under way.
+// Threads: any. One caller refreshes the token; the others wait only if it has expired.
 class TokenEndpoint {
  public:
   TokenEndpoint(const ClientProperties& config, HttpFetch request, LoginWarning warn)
@@ -60,35 +61,56 @@ class TokenEndpoint {
 
   // After a failed refresh it returns the previous token, which the broker may still accept.
   Result<std::string> CurrentToken() {
-    const MutexLock lock(mutex_);
-    const auto now = std::chrono::steady_clock::now();
-    if (now - requested_at_ < token_.lifetime * refresh_factor_) return token_.value;
-    Result<AccessToken> fresh = Request();
-    if (fresh) {
-      token_ = std::move(*fresh);
-      requested_at_ = now;
-    } else if (token_.value.empty()) {
-      return std::unexpected(fresh.error());
-    } else {
-      const std::string warning = "Failed to refresh the access token: " + fresh.error().detail;
-      LOG_IF(WARNING, !warn_) << warning;
-      if (warn_) warn_(warning);
+    const TimePoint now = Clock::System().Now();
+    bool is_valid = false;
+    {
+      const MutexLock lock(mutex_);
+      const auto age = now - requested_at_;
+      is_valid = token_ && age < token_->lifetime;
+      if (is_valid &&
+          (is_requesting_ || now < retry_at_ || age < token_->lifetime * refresh_factor_))
+        return token_->value;
+      if (std::exchange(is_requesting_, true)) {
+        for (const auto before = requests_; requests_ == before;) requested_.Wait(mutex_);
+        return Value();
+      }
     }
-    return token_.value;
+    return Keep(Request(is_valid ? std::chrono::milliseconds(0) : retry_period_), now);
   }
 
  private:
-  Result<AccessToken> Request() const {
-    const auto deadline = std::chrono::steady_clock::now() + retry_period_;
-    Backoff backoff(std::max(backoff_, std::chrono::milliseconds(1)),
-                    std::chrono::milliseconds::max());
-    while (true) {
-      const Result<std::string> body = FetchBody(request_);
-      if (body) return ParseTokenResponse(*body);
-      if (body.error().code == Errc::kInvalidArgument || !backoff.Sleep(deadline)) {
-        return std::unexpected(body.error());
-      }
+  Result<AccessToken> Request(std::chrono::milliseconds retry_period) const {
+    const Backoff backoff(std::max(backoff_, std::chrono::milliseconds(1)),
+                          std::chrono::milliseconds::max());
+    std::string body;
+    const auto fetch = [&]() -> Status {
+      GNEISS_ASSIGN_OR_RETURN(body, FetchBody(request_));
+      return {};
+    };
+    GNEISS_RETURN_IF_ERROR(client::Retry({retry_period, backoff}, fetch));
+    return ParseTokenResponse(body);
+  }
+
+  Result<std::string> Keep(Result<AccessToken> fresh, TimePoint requested_at) {
+    const MutexLock lock(mutex_);
+    is_requesting_ = false;
+    ++requests_;
+    requested_.NotifyAll();
+    if (fresh || !token_) {
+      token_ = std::move(fresh);
+      requested_at_ = requested_at;
+      return Value();
     }
+    retry_at_ = Clock::System().Now() + retry_period_;
+    const std::string warning = "Failed to refresh the access token: " + fresh.error().detail;
+    LOG_IF(WARNING, !warn_) << warning;
+    if (warn_) warn_(warning);
+    return Value();
+  }
+
+  Result<std::string> Value() const REQUIRES(mutex_) {
+    if (!token_) return std::unexpected(token_.error());
+    return token_->value;
   }
 
   const HttpFetch request_;
@@ -97,8 +119,12 @@ class TokenEndpoint {
   const std::chrono::milliseconds retry_period_;
   const double refresh_factor_;
   Mutex mutex_;
-  AccessToken token_ GUARDED_BY(mutex_);
-  std::chrono::steady_clock::time_point requested_at_ GUARDED_BY(mutex_);
+  CondVar requested_;
+  Result<AccessToken> token_ GUARDED_BY(mutex_) = Fail(Errc::kNotFound, "no token yet");
+  TimePoint requested_at_ GUARDED_BY(mutex_);
+  TimePoint retry_at_ GUARDED_BY(mutex_);
+  bool is_requesting_ GUARDED_BY(mutex_) = false;
+  std::uint64_t requests_ GUARDED_BY(mutex_) = 0;  // that have ended
 };
 
 // A setting takes precedence over the login module's option.
