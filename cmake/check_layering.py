@@ -126,7 +126,7 @@ FOLDERS = {
         "upstream/client cluster/member cluster/controller replica/partitions config metadata "
         "base/loops net/client net/client/calls",
     "server/upstream/forward":
-        "upstream/offsets upstream/client replica/partitions metadata net/client/calls",
+        "upstream/offsets upstream/client replica/partitions metadata net/client net/client/calls",
     "server/upstream/offsets":
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "

@@ -12,6 +12,7 @@
 #include "server/net/client/calls/fetch.h"
 #include "server/net/client/calls/list_offsets.h"
 #include "server/net/client/calls/produce.h"
+#include "server/net/client/retry.h"
 
 namespace gneiss::server {
 namespace {
@@ -172,7 +173,10 @@ std::map<std::string, ForwardStop> CreateForwardTopics(
   std::map<std::string, ForwardStop> refused;
   for (const auto& topic : ReplyTo(call, *client.Borrow(client.controller()))) {
     const ErrorCode error = ErrorCodeFromWire(topic.error_code);
-    if (error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists || IsRetriable(error))
+    // Other retriable errors can last, as THROTTLING_QUOTA_EXCEEDED does, and are reported.
+    using enum ErrorCode;
+    if (client::IsOneOf(error, {kNone, kTopicAlreadyExists, kNotController, kRequestTimedOut,
+                                kNetworkException}))
       continue;
     refused[topic.name] = {"topic_missing",
                            "cannot create the topic upstream: " + std::string(ToString(error)) +
