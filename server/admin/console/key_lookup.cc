@@ -5,11 +5,11 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <thread>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/messages/gneiss/find_key.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/record_read.h"
@@ -113,13 +113,11 @@ Result<boost::json::object> LookUpKey(const ConsoleRequest& request, const Topic
   GNEISS_ASSIGN_OR_RETURN(const auto render,
                           ParseRenderOptions(query, {.field_bytes_max = 1 << 20}));
   const KeyLookup lookup{request, topic, request.http.path_parameters.at("key"), partition, render};
-  const Clock& clock = request.broker.clock();
-  const TimePoint deadline = clock.Now() + kKeyLookupRetryMax;
-  while (true) {
+  const TimePoint deadline = Clock::System().Now() + kKeyLookupRetryMax;
+  for (Backoff backoff(kKeyLookupBackoff, kKeyLookupBackoff);;) {
     auto record = lookup.Run();
-    if (record || record.error().code != Errc::kWouldBlock || clock.Now() >= deadline)
+    if (record || record.error().code != Errc::kWouldBlock || !backoff.Sleep(deadline))
       return record;
-    std::this_thread::sleep_for(kKeyLookupBackoff);
   }
 }
 

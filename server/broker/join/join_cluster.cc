@@ -17,7 +17,6 @@
 #include "engine/rebind/rebind.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/allocate_producer_ids.h"
-#include "protocol/messages/create_topics.h"
 #include "server/base/limits.h"
 #include "server/base/text.h"
 #include "server/broker/join/group_move.h"
@@ -33,6 +32,7 @@
 #include "server/config/config_change.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/client/active_controller.h"
+#include "server/net/client/calls/create_topics.h"
 #include "server/net/client/controller_channel.h"
 
 // A controller chooses the ids of topics, and lets only brokers that serve have partitions. So:
@@ -49,8 +49,6 @@
 namespace gneiss::server {
 namespace {
 
-using protocol::CreateTopicsRequest;
-using protocol::CreateTopicsResponse;
 using protocol::ErrorCode;
 using std::chrono::milliseconds;
 using Step = JoinState::Step;
@@ -99,9 +97,8 @@ class Joining {
   Status MapTopics(const MetadataImage& cluster);
   Status CopyLink(const std::string& topic, const MetadataImage& cluster);
   Status CopyGroupConfigs(const MetadataImage& cluster);
-  Status Create(const CreateTopicsRequest& request);
-  CreateTopicsRequest::CreatableTopic RequestFor(const TopicImage& topic,
-                                                 const ConfigMap& retention) const;
+  Status Create(const client::CreateTopics& request);
+  client::CreateTopics::Topic RequestFor(const TopicImage& topic, const ConfigMap& retention) const;
   Status TakeProducerIds(std::int64_t broker_epoch);
   void TellWhatStays() const;
   Status MoveData() const;
@@ -263,19 +260,18 @@ Status Joining::CheckGroupTopic(const MetadataImage& cluster, const char* name, 
 // The controllers know best which settings they know.
 Status Joining::CheckSettings(const MetadataImage& cluster) {
   const ConfigMap retention = OwnRetention(options_.config, *local_, cluster);
-  CreateTopicsRequest request;
+  client::CreateTopics request;
   request.validate_only = true;
   for (const auto& topic : TopicsToMove(*local_)) {
-    CreateTopicsRequest::CreatableTopic one = RequestFor(*topic, retention);
+    client::CreateTopics::Topic one = RequestFor(*topic, retention);
     one.assignments.clear();  // to a broker that they do not know
     one.num_partitions = 1;
     one.replication_factor = 1;
     request.topics.push_back(std::move(one));
   }
   if (request.topics.empty()) return {};
-  GNEISS_ASSIGN_OR_RETURN(const auto response,
-                          channel_.Call<CreateTopicsResponse>(request, kJoinCallMax));
-  for (const auto& topic : response.topics) {
+  GNEISS_ASSIGN_OR_RETURN(const auto response, channel_.Call(request, kJoinCallMax));
+  for (const auto& topic : response) {
     const ErrorCode code = protocol::ErrorCodeFromWire(topic.error_code);
     // There may be no broker that could have a partition.
     if (code == ErrorCode::kNone || code == ErrorCode::kInvalidReplicationFactor) continue;
@@ -287,12 +283,9 @@ Status Joining::CheckSettings(const MetadataImage& cluster) {
 
 // ---- In the cluster ----
 
-CreateTopicsRequest::CreatableTopic Joining::RequestFor(const TopicImage& topic,
-                                                        const ConfigMap& retention) const {
-  CreateTopicsRequest::CreatableTopic request;
-  request.name = topic.name;
-  request.num_partitions = -1;
-  request.replication_factor = -1;
+client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic,
+                                                const ConfigMap& retention) const {
+  client::CreateTopics::Topic request{topic.name};
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     request.assignments.push_back({static_cast<std::int32_t>(i), {self_.value()}});
   }
@@ -310,7 +303,7 @@ CreateTopicsRequest::CreatableTopic Joining::RequestFor(const TopicImage& topic,
 // Makes the topics that are not there yet, and notes their ids.
 Status Joining::MapTopics(const MetadataImage& cluster) {
   const ConfigMap retention = OwnRetention(options_.config, *local_, cluster);
-  CreateTopicsRequest request;
+  client::CreateTopics request;
   std::size_t partitions = 0;
   for (const auto& topic : TopicsToMove(*local_)) {
     const auto made = cluster.FindTopic(topic->name);
@@ -376,11 +369,10 @@ Status Joining::CopyGroupConfigs(const MetadataImage& cluster) {
   return {};
 }
 
-Status Joining::Create(const CreateTopicsRequest& request) {
-  GNEISS_ASSIGN_OR_RETURN(
-      const auto response,
-      channel_.Call<CreateTopicsResponse>(request, kJoinCallMax, ControllerChannel::Repeat::kNo));
-  for (const auto& made : response.topics) {
+Status Joining::Create(const client::CreateTopics& request) {
+  GNEISS_ASSIGN_OR_RETURN(const auto response,
+                          channel_.Call(request, kJoinCallMax, ControllerChannel::Repeat::kNo));
+  for (const auto& made : response) {
     if (made.error_code != 0) {
       const ErrorCode code = protocol::ErrorCodeFromWire(made.error_code);
       return CannotJoin("topic " + made.name + " cannot be created in the cluster: " +
@@ -392,7 +384,7 @@ Status Joining::Create(const CreateTopicsRequest& request) {
     }
     state_.topics[topic->id] = made.topic_id;
   }
-  LOG(INFO) << "joining: topics created in the cluster count=" << response.topics.size();
+  LOG(INFO) << "joining: topics created in the cluster count=" << response.size();
   return {};
 }
 

@@ -8,7 +8,6 @@
 
 #include <set>
 #include "engine/api/membership.h"
-#include "protocol/messages/metadata.h"
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/member/last_run.h"
 #include "server/cluster/member/node_identity.h"
@@ -18,6 +17,7 @@
 #include "server/config/effective_config.h"
 #include "server/config/log_dirs.h"
 #include "server/metadata/broker_address.h"
+#include "server/net/client/calls/metadata.h"
 
 // A broker's way into a cluster:
 //
@@ -62,14 +62,12 @@ bool IsAnyShuttingDown(const MetadataImage& image) {
 std::optional<std::string> ClusterIdOfBrokers(const MetadataImage& image,
                                               const std::string& listener, PeerOptions options) {
   options.timeout = kPollMax;
-  protocol::MetadataRequest request;
-  request.topics.emplace();  // none
   for (const auto& [id, broker] : image.brokers()) {
     const auto address = FindBrokerAddress(image, id, listener);
     if (broker.fenced || !address) continue;
     const auto connection = PeerConnection::Open(*address, options);
     if (!connection) continue;
-    const auto response = (*connection)->Call<protocol::MetadataResponse>(request);
+    const auto response = (*connection)->Call(client::Metadata());
     if (response && response->cluster_id) return response->cluster_id;
   }
   return std::nullopt;

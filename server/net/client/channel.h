@@ -87,7 +87,7 @@ class Channel {
 
   virtual Status Exchange(const Outgoing& request, const Decoder& decode) = 0;
 
- protected:
+  // A Decoder that keeps the response.
   template <class Response>
   struct Decoded {
     Result<std::chrono::milliseconds> operator()(wire::Reader& in, std::int16_t sent_version) {

@@ -11,6 +11,21 @@ constexpr std::chrono::milliseconds kControllerConnectMax{3000};
 
 }  // namespace
 
+Status ControllerChannel::Exchange(const client::Outgoing& request, const client::Decoder& decode,
+                                   const std::function<bool()>& is_of_another, TimePoint deadline,
+                                   Repeat repeat) {
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(PeerConnection* const connection, Connect(deadline));
+    Status received = connection->Exchange(request, decode);
+    if (received ? !is_of_another() : received.error().code == Errc::kUnsupportedVersion)
+      return received;
+    Disconnect();
+    const bool is_late = Clock::System().Now() >= deadline;
+    if (!received && (is_late || repeat == Repeat::kNo)) return received;
+    if (is_late) return Fail(Errc::kTimedOut, "no active controller has answered in time");
+  }
+}
+
 Result<PeerConnection*> ControllerChannel::Connect(TimePoint deadline) {
   while (true) {
     const bool is_stale = IsStale();

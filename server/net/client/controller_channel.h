@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -33,20 +34,14 @@ class ControllerChannel {
   template <class Response, class Request>
   Result<Response> Call(const Request& request, std::chrono::milliseconds time_max,
                         Repeat repeat = Repeat::kYes) {
-    const TimePoint deadline = Clock::System().Now() + time_max;
-    while (true) {
-      GNEISS_ASSIGN_OR_RETURN(PeerConnection* const connection, Connect(deadline));
-      Result<Response> response = connection->Call<Response>(request);
-      if (response && !IsOfAnother(*response)) return response;
-      const bool never = !response && response.error().code == Errc::kUnsupportedVersion;
-      if (never) return response;
-      Disconnect();
-      if (!response && repeat == Repeat::kNo) return response;
-      if (Clock::System().Now() >= deadline) {
-        if (!response) return response;
-        return Fail(Errc::kTimedOut, "no active controller has answered in time");
-      }
-    }
+    GNEISS_ASSIGN_OR_RETURN(auto decoded, Deliver<Response>(request, time_max, repeat));
+    return std::move(decoded.response);
+  }
+  template <client::TypedCall C>
+  Result<typename C::Reply> Call(const C& call, std::chrono::milliseconds time_max,
+                                 Repeat repeat = Repeat::kYes) {
+    GNEISS_ASSIGN_OR_RETURN(auto decoded, Deliver<typename C::Response>(call, time_max, repeat));
+    return call.Read(std::move(decoded.response), decoded.version);
   }
 
   // Ends the call under way and refuses later ones. Any thread.
@@ -76,6 +71,19 @@ class ControllerChannel {
     });
     return is_of_another;
   }
+  template <class Response, class Request>
+  Result<client::Channel::Decoded<Response>> Deliver(const Request& request,
+                                                     std::chrono::milliseconds time_max,
+                                                     Repeat repeat) {
+    client::Channel::Decoded<Response> decoded;
+    const auto is_of_another = [&decoded] { return IsOfAnother(decoded.response); };
+    GNEISS_RETURN_IF_ERROR(Exchange(client::Outgoing::Of(request, client::kAnyVersion),
+                                    std::ref(decoded), is_of_another,
+                                    Clock::System().Now() + time_max, repeat));
+    return decoded;
+  }
+  Status Exchange(const client::Outgoing& request, const client::Decoder& decode,
+                  const std::function<bool()>& is_of_another, TimePoint deadline, Repeat repeat);
   Result<PeerConnection*> Connect(TimePoint deadline) EXCLUDES(mutex_);
 
   ActiveController& quorum_;

@@ -9,6 +9,7 @@ CreateTopics::Request CreateTopics::Build(std::int16_t version) const {
   constexpr std::int16_t kFirstWithDefaults = 4;
   Request request;
   request.timeout_ms = timeout_ms;
+  request.validate_only = validate_only;
   for (const Topic& topic : topics) {
     const bool falls_back = topic.replication_factor == -1 && version < kFirstWithDefaults;
     request.topics.push_back({topic.name, topic.num_partitions,

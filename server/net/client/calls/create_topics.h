@@ -24,6 +24,7 @@ struct CreateTopics {
   std::vector<Topic> topics{};
   std::int32_t timeout_ms = 60'000;
   std::int16_t fallback_replication_factor = -1;  // before Kafka 2.4, which has no default
+  bool validate_only = false;
 
   std::int16_t version_max() const { return kAnyVersion; }
   Request Build(std::int16_t version) const;
