@@ -22,7 +22,7 @@ void UnmapInBackgroundForThisThread() { unmaps_in_background = true; }
 
 void Unmap(std::span<const std::byte> mapping) try {
   // Its thread may outlive main. Linux allows 65530 mappings by default.
-  static auto& worker = *new Worker("unmap", {.queued_max = 65530, .idle_max = {}});
+  static auto& worker = *new Worker("unmap", {.queued_max = 65530});
   if (!unmaps_in_background || !worker.Post([mapping] { UnmapNow(mapping); })) UnmapNow(mapping);
 } catch (const std::bad_alloc&) {
   UnmapNow(mapping);

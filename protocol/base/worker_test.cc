@@ -69,16 +69,23 @@ TEST(WorkerTest, StopEndsTheWaitsOfAllThreads) {
   worker.Stop();
 }
 
+// ThreadSanitizer does not see how set_value_at_thread_exit synchronizes.
+struct ReportAtExit {
+  ~ReportAtExit() {
+    std::array<char, 16> name{};
+    ::pthread_getname_np(::pthread_self(), name.data(), name.size());
+    thread_name.set_value(name.data());
+  }
+  std::promise<std::string> thread_name;
+};
+
 TEST(WorkerTest, IdleThreadEndsAndAnotherStarts) {
   Worker worker("a-name-that-is-too-long", {.idle_max = {}});
   for (int i = 0; i < 100; ++i) {
     std::promise<std::string> exited;
-    ASSERT_TRUE(worker.Post([&] {
-      std::array<char, 16> name{};
-      ::pthread_getname_np(::pthread_self(), name.data(), name.size());
-      exited.set_value_at_thread_exit(name.data());
-    }));
-    EXPECT_EQ(exited.get_future().get(), "a-name-that-is-");
+    std::future<std::string> name = exited.get_future();
+    ASSERT_TRUE(worker.Post([&] { thread_local ReportAtExit report{std::move(exited)}; }));
+    EXPECT_EQ(name.get(), "a-name-that-is-");
   }
 }
 

@@ -34,7 +34,7 @@ std::future<ProbeResult> ProbeByTcp(std::vector<HostPort> addresses) {
   std::packaged_task<ProbeResult()> task(
       [all = std::move(addresses)] { return ConnectToAny(all); });
   std::future<ProbeResult> result = task.get_future();
-  static auto& worker = *new Worker("broker-probe", {.threads_max = 1024, .idle_max = {}});
+  static auto& worker = *new Worker("broker-probe", {.threads_max = 1024});
   if (!worker.Post(std::move(task))) return {};  // out of threads: no probe
   return result;
 }
