@@ -123,6 +123,7 @@ Result<server::PeerConnection*> Cluster::Connect(std::int32_t node) {
     return known->second.get();
   }
   std::vector<ServerAddress> addresses = bootstrap_;
+  addresses.insert(addresses.end(), last_brokers_.begin(), last_brokers_.end());
   if (node != kAny) {
     const Node& broker = NodeOf(node);
     addresses = {{broker.host, broker.port}};
@@ -177,8 +178,10 @@ bool Cluster::Serves(std::int16_t api_key, std::int16_t version) {
 MetadataResponse Cluster::Metadata(const std::optional<std::vector<std::string>>& topics) {
   MetadataResponse response = Call(client::Metadata{topics});
   nodes_.clear();
+  last_brokers_.clear();
   for (const MetadataResponse::MetadataResponseBroker& broker : response.brokers) {
     nodes_.push_back({broker.node_id, broker.host, broker.port, broker.rack});
+    last_brokers_.emplace_back(broker.host, broker.port);
   }
   return response;
 }

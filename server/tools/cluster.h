@@ -153,6 +153,7 @@ class Cluster {
   std::map<std::int32_t, ConnectionPtr> connections_;
   client::MetadataCache cache_;
   std::vector<Node> nodes_;
+  std::vector<ServerAddress> last_brokers_;  // for when no bootstrap server is left
   bool is_of_controllers_ = false;
   bool is_in_retry_ = false;
   bool complained_ = false;

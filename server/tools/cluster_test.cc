@@ -172,6 +172,14 @@ TEST_F(ToolClusterTest, ACachedCoordinatorThatDoesNotRespondIsLookedUpAgain) {
   EXPECT_EQ(CallsAt<client::OffsetCommit>(0), 1U);
 }
 
+TEST_F(ToolClusterTest, AnotherBrokerReplacesADeadBootstrapServer) {
+  Produce();
+  nodes_[0].Stop();
+  nodes_[1].CloseConnections();
+  Produce();
+  EXPECT_EQ(stored_, 2);
+}
+
 TEST_F(ToolClusterTest, ACoordinatorThatStaysDownIsATimeout) {
   nodes_[1].Stop();
   cluster_.set_call_time(std::chrono::milliseconds(100));

@@ -90,17 +90,14 @@ void Put(PerPartition<T>& results, TopicPartition partition, std::int16_t error_
 }
 
 // Repeats `attempt(pending)` for the partitions whose results are retriable failures. When the time
-// is up they keep those, and the others their values. What `attempt` throws concerns them all.
+// is up they keep those, and the others their values. Throws if no attempt has returned.
 template <class Attempt>
 auto RetryPartitions(Cluster& cluster, std::vector<TopicPartition> pending, Attempt attempt) {
   decltype(attempt(pending)) results;
-  bool is_complete = false;
   try {
     cluster.Retry([&] {
-      is_complete = false;
       for (auto& [partition, result] : attempt(pending))
         results.insert_or_assign(partition, std::move(result));
-      is_complete = true;
       std::erase_if(pending, [&](const TopicPartition& partition) {
         const Failure* failure = std::get_if<Failure>(&results.at(partition));
         return failure == nullptr || !IsRetriableForAdmin(failure->code());
@@ -108,7 +105,7 @@ auto RetryPartitions(Cluster& cluster, std::vector<TopicPartition> pending, Atte
       if (!pending.empty()) throw Failure(std::get<Failure>(results.at(pending.front())));
     });
   } catch (const Failure&) {
-    if (!is_complete) throw;
+    if (results.empty()) throw;
   }
   return results;
 }
