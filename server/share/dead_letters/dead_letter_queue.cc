@@ -116,7 +116,8 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
 
   void Attempt(Backlogs::iterator it) {
     Backlog& backlog = it->second;
-    std::erase_if(backlog.jobs, [](const Job& job) { return job.owner.expired(); });
+    if (std::erase_if(backlog.jobs, [](const Job& job) { return job.owner.expired(); }) > 0)
+      backlog.is_copy_refused = false;
     if (backlog.jobs.empty()) {
       backlogs_.erase(it);
       return;
