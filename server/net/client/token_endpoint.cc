@@ -70,6 +70,7 @@ class TokenEndpoint {
       if (is_valid &&
           (is_requesting_ || now < retry_at_ || age < token_->lifetime * refresh_factor_))
         return token_->value;
+      if (token_ && token_->lifetime.count() == 0 && now < retry_at_) return token_->value;
       if (std::exchange(is_requesting_, true)) {
         for (const auto before = requests_; requests_ == before;) requested_.Wait(mutex_);
         return Value();
