@@ -8,7 +8,6 @@ import os
 import pathlib
 import shlex
 import sys
-import time
 from collections.abc import Mapping
 from typing import Any
 
@@ -86,12 +85,11 @@ class ThreeBrokers:
             if answer["Topics"][0]["ErrorCode"]:
                 sys.exit(f"{topic} is not created: {answer}")
         client.close()
-        deadline = time.monotonic() + START_SECONDS
-        for node in self.nodes:
-            while set(topics) - {one["Name"] for one in self._metadata(None, node)["Topics"]}:
-                if time.monotonic() > deadline:
-                    sys.exit(f"broker {node.id} does not learn of {topics[-1]}")
-                time.sleep(0.1)
+
+        def knows_all(node: nodes.Node) -> bool:
+            return set(topics) <= {one["Name"] for one in self._metadata(None, node)["Topics"]}
+
+        wait_until(lambda: all(map(knows_all, self.nodes)), topics[-1], START_SECONDS, 0.1)
 
     def leaders(self, topic: str) -> dict[int, int]:
         """By partition."""
@@ -129,16 +127,18 @@ class ThreeBrokers:
         client.call(
             "AlterPartitionReassignments", 0, Topics=[{"Name": topic, "Partitions": wanted}]
         )
-        deadline = time.monotonic() + CATCH_UP_SECONDS
-        found: list[tuple[list[int], set[int]]] = []
-        while time.monotonic() < deadline:
+
+        def found() -> list[tuple[list[int], set[int]]]:
             answer: Any = client.call("Metadata", 12, Topics=[{"Name": topic}])
             (told,) = answer["Topics"]
-            found = [(one["ReplicaNodes"], set(one["IsrNodes"])) for one in told["Partitions"]]
-            if found == [(replicas, set(replicas))] * partitions:
-                return client.close()
-            time.sleep(0.05)
-        sys.exit(f"{topic} does not get to {replicas}: {found}")
+            return [(one["ReplicaNodes"], set(one["IsrNodes"])) for one in told["Partitions"]]
+
+        wait_until(
+            lambda: found() == [(replicas, set(replicas))] * partitions,
+            lambda: f"{topic} to get to {replicas}: {found()}",
+            CATCH_UP_SECONDS,
+        )
+        client.close()
 
     def kill(self) -> None:
         for node in self.nodes:

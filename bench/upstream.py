@@ -20,6 +20,7 @@ import machine
 from brokers import ROOT, Broker, Figures, PeakMemory
 from harness.ports import free_port
 from harness.relay import DelayedRelay
+from harness.waiting import wait_until
 from links import GneissLink, Link, MirrorMakerLink
 from raw_client import GIVE_UP, Client, list_offsets, one_record_batch, produce_all, text
 from warm_up import Window, compiler_seconds, is_warm
@@ -67,11 +68,12 @@ def delete_records(broker: Broker, topic: str) -> None:
 
 
 def wait_for(link: Link, what: str, is_done: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + GIVE_UP
-    while not is_done():
-        if link.process.poll() is not None or time.monotonic() > deadline:
-            sys.exit(f"gave up waiting for {what}:\n{link.log_tail()}")
-        time.sleep(0.02)
+    def failure() -> str:
+        return f"{what}:\n{link.log_tail()}"
+
+    wait_until(lambda: is_done() or link.process.poll() is not None, failure, GIVE_UP, 0.02)
+    if link.process.poll() is not None:
+        sys.exit(f"the link ended before {failure()}")
 
 
 class Comparison:
