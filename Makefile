@@ -109,7 +109,7 @@ asan tsan: deps-test
 	$(BUILD) build-$@ -j $(JOBS) --target all long_test_programs
 	ctest --test-dir build-$@ --output-on-failure -j $(JOBS) -LE compat
 
-# A short part of them: the concurrent code, and the decoders of the protocol.
+# The part of them for which CI has time: the concurrent code, and the decoders of the protocol.
 SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test upstream_client_test \
   upstream_proxy_test dead_letters_test compat_cluster_fast_failover compat_cluster_quorum_short \
   compat_upstream_short compat_share_short compat_exactly_once_librdkafka compat_registry_topic

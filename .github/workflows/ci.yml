@@ -22,6 +22,7 @@ jobs:
           - {debian: 12, command: make asan}
           - {debian: 12, command: make tsan}
           - {debian: 13, command: make test}
+          - {debian: 13, command: CC=gcc CXX=g++ make build}
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
