@@ -3,6 +3,7 @@
 // the first byte of the file COMPAT_DISK_STATE. It also notes with each file how much of it was
 // fsynced, which is what a power cut has to leave. It needs no rights, as a device would.
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstdio>
@@ -24,6 +25,7 @@ enum class DiskState : char {
   kSound = '.',
   kSlow = 's',
   kHung = 'h',
+  kLow = 'l',
   kFull = 'f',
   kFullUntilFreed = 'u',
   kBroken = 'b'
@@ -76,7 +78,7 @@ bool TakeSpace(off_t bytes) {
 // Takes the disk's time. The errno for whoever needs room on it, or 0.
 int Refusal(int fd, off_t bytes) {
   const DiskState state = CurrentState();
-  if (state == DiskState::kSound || SizeOnDisk(fd) < 0) return 0;
+  if (state == DiskState::kSound || state == DiskState::kLow || SizeOnDisk(fd) < 0) return 0;
   if (state == DiskState::kFull) return ENOSPC;
   if (state == DiskState::kFullUntilFreed) return TakeSpace(bytes) ? 0 : ENOSPC;
   if (state == DiskState::kBroken) return EIO;
@@ -170,6 +172,10 @@ int fdatasync(int fd) {
 int statvfs(const char* path, struct statvfs* volume) noexcept {
   static auto* const original = Original<int(const char*, struct statvfs*)>("statvfs");
   const int result = original(path, volume);
+  if (result == 0 && CurrentState() == DiskState::kLow) {
+    const auto limit = std::min<fsblkcnt_t>((512UL << 20) / volume->f_frsize, volume->f_blocks / 8);
+    volume->f_bfree = volume->f_bavail = limit * 3 / 4;
+  }
   if (result == 0 && CurrentState() == DiskState::kFull) volume->f_bfree = volume->f_bavail = 0;
   if (result == 0 && CurrentState() == DiskState::kFullUntilFreed) {
     volume->f_bfree = volume->f_bavail = static_cast<fsblkcnt_t>(FreeBytes()) / volume->f_frsize;

@@ -15,6 +15,7 @@ class State(enum.Enum):
     SOUND = b"."
     SLOW = b"s"
     HUNG = b"h"
+    LOW = b"l"  # below the free space at which a broker refuses records
     FULL = b"f"
     FULL_UNTIL_FREED = b"u"  # what the program deletes or truncates can be written again
     BROKEN = b"b"

@@ -9,6 +9,7 @@
 #include <glog/logging.h>
 
 #include "engine/api/commit_burst.h"
+#include "engine/log/headroom.h"
 #include "engine/log/log_invariants.h"
 #include "engine/log/rocks_partition_log.h"
 #include "protocol/records/control_record.h"
@@ -69,7 +70,8 @@ std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::Valida
   }
   // First of all: while the store refuses writes, what is in memory may be ahead of the disk, and a
   // retry of what was lost would pass for a duplicate.
-  Result<Admission> admission = committer().Admit(batch.size_in_bytes());
+  Result<Admission> admission =
+      committer().Admit(batch.size_in_bytes(), HeadroomOfLeader(options_.tp, terms));
   if (!admission) return std::unexpected(std::move(admission.error()));
   if (batch.header.has_producer_id()) {
     const auto verdict = CheckProducer(batch.header, *marker, terms);

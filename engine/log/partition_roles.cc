@@ -10,6 +10,7 @@
 
 #include "engine/api/commit_burst.h"
 #include "engine/format/lost_records.h"
+#include "engine/log/headroom.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/log/truncation.h"
 #include "protocol/records/control_record.h"
@@ -300,7 +301,8 @@ Status RocksPartitionLog::WriteFetched(const records::BatchHeader& header, const
                                        const records::StampedHeader& stamped, SharedBytes records,
                                        const std::shared_ptr<FetchedWrite>& write) {
   const std::size_t bytes = records::kHeaderBytes + records.size();
-  GNEISS_ASSIGN_OR_RETURN(const Admission admission, committer().Admit(bytes));
+  GNEISS_ASSIGN_OR_RETURN(const Admission admission,
+                          committer().Admit(bytes, HeadroomOfFollower(options_.tp)));
   const TimestampMs now = options_.clock->WallMs();
   Commit commit;
   commit.facts = state_.Take(header, marker, ProducerTimeOf(header, now));

@@ -74,7 +74,7 @@ class Committer final : private CommitBurst::Sleeper {
   // Asks for room for `bytes` of records; facts alone are 0 and are let in on a disk that is low on
   // space, for they are what makes room. Errors: kStorage, kDiskFull, kResourceExhausted (the queue
   // is full), kShuttingDown. Every admission is either enqueued or withdrawn.
-  Result<Admission> Admit(std::size_t bytes) EXCLUDES(mutex_);
+  Result<Admission> Admit(std::size_t bytes, Headroom headroom = Headroom::kNone) EXCLUDES(mutex_);
   void Withdraw(const Admission& admission) EXCLUDES(mutex_);
   // For a commit of nothing, whose completion has to run whatever is wrong with the store.
   Admission AdmitAlways() EXCLUDES(mutex_);

@@ -97,6 +97,7 @@ void DiskGuard::Look(bool found_full) {
   const std::uint64_t enough = Enough(options_.free_bytes_min);
   // Without a reserve there is no way to find out but to write.
   if (found_full) found_by_write_ = options_.reserve_bytes != 0;
+  below_half_ = found_full || found_by_write_ || free_bytes < options_.free_bytes_min / 2;
   if (found_full || free_bytes < options_.free_bytes_min || LacksInodes()) {
     SetLow(true, free_bytes);
   } else if (free_bytes >= enough && !found_by_write_) {

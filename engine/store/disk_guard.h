@@ -27,6 +27,9 @@ struct DiskGuardOptions {
   std::shared_ptr<rocksdb::FileSystem> file_system;  // knows the free space
 };
 
+// How much of the space below DiskGuardOptions::free_bytes_min an append may use.
+enum class Headroom : std::uint8_t { kNone, kHalf, kAll };
+
 // DiskGuard keeps the stores of one data directory from running into a full disk. While the volume
 // is low on space or inodes appends are refused, so that what is accepted already can be flushed
 // and what makes room can be written: log starts, removals, metadata. A reserve file stands for the
@@ -48,6 +51,9 @@ class DiskGuard {
 
   // Whether appends are refused at present.
   bool low() const { return low_.load(std::memory_order_relaxed); }
+  bool Refuses(Headroom headroom) const {
+    return low() && (headroom == Headroom::kNone || (headroom == Headroom::kHalf && below_half_));
+  }
 
   // Whether so much more would leave it above that limit. Asks the volume.
   bool HasRoomFor(std::uint64_t bytes) const;
@@ -76,6 +82,7 @@ class DiskGuard {
   bool found_by_write_ = false;  // that the disk is full; the reserve was not made since
   int looks_until_attempt_ = 0;  // to make it
   std::atomic<bool> low_ = false;
+  std::atomic<bool> below_half_ = false;
   std::atomic<std::size_t> written_ = 0;  // since the last look
 
   Mutex mutex_;
