@@ -248,7 +248,10 @@ std::string_view ListenerKeyBase(std::string_view name) {
 
 std::optional<ConfigKey> FindUpstreamKey(std::string_view name) {
   if (const ConfigKey* own = Find(UpstreamKeys(), name)) return *own;
-  if (!name.starts_with("upstream.ssl.")) return std::nullopt;
+  if (!name.starts_with("upstream.ssl.") && !name.starts_with("upstream.sasl.oauthbearer.") &&
+      !name.starts_with("upstream.sasl.login.")) {
+    return std::nullopt;
+  }
   const ConfigKey* const base = FindBrokerKey(name.substr(kUpstreamPrefix.size()));
   if (base == nullptr) return std::nullopt;
   return ConfigKey{.name = name, .type = base->type, .allowed = base->allowed, .dynamic = false};

@@ -10,11 +10,15 @@
 namespace gneiss::server {
 
 bool ProblemLog::Report(const std::string& subject, const std::string& advice) {
+  Count();
+  return Warn(subject, advice);
+}
+
+bool ProblemLog::Warn(const std::string& subject, const std::string& advice) {
   constexpr std::size_t kProblemsMax = 10'000;  // subjects may contain names that clients choose
   constexpr std::size_t kTextBytesMax = 1000;
   const std::string text = PrintableText(Utf8Prefix(advice, kTextBytesMax));
   const std::hash<std::string> hash;
-  Count();
   {
     const MutexLock lock(mutex_);
     if (open_.size() >= kProblemsMax && !open_.contains(hash(subject))) open_.erase(open_.begin());

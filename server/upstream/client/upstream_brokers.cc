@@ -28,6 +28,9 @@ std::map<BrokerId, HostPort> ValidBrokersOf(const protocol::MetadataResponse& re
 // Empty if the address is the likely cause.
 std::string_view ConnectAdvice(const Error& error) {
   if (IsTlsAlert(error)) return "check the client certificate in upstream.ssl.keystore.*";
+  if (error.detail.contains("sasl.oauthbearer.")) {
+    return "check the token endpoint, and the client id and secret in upstream.sasl.*";
+  }
   if (error.code == Errc::kInvalidArgument) {
     return "check the user name and password in upstream.sasl.jaas.config, and "
            "upstream.sasl.mechanism";

@@ -31,6 +31,9 @@ class NamePattern {
   std::shared_ptr<const re2::RE2> expression_;
 };
 
+// What a batch adds to a Produce request besides its own bytes, at most.
+inline constexpr std::size_t kProduceOverheadMax = 1024;
+
 // The upstream.* settings.
 struct UpstreamConfig {
   std::vector<HostPort> bootstrap_servers{};
@@ -43,6 +46,7 @@ struct UpstreamConfig {
   std::optional<std::chrono::milliseconds> cache_retention{};  // none: as much as upstream has
   bool read_only = false;
   std::chrono::milliseconds refresh_interval{30'000};
+  std::int32_t request_bytes_max = 1'000'000;
 
   // The mode of the first pattern that matches; kLocal if none does, and for internal topics.
   UpstreamMode ModeFor(std::string_view topic) const;

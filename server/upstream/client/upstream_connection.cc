@@ -2,6 +2,7 @@
 #include "server/upstream/client/upstream_connection.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <glog/logging.h>
 
@@ -83,7 +84,8 @@ bool UpstreamConnection::IsBrokersFault(const Error& error) const {
 
 Status UpstreamConnection::CloseWith(const Error& error) {
   Close();
-  if (IsBrokersFault(error)) {
+  const bool is_refusal = std::exchange(expects_refusal_, false) && error.code != Errc::kTimedOut;
+  if (IsBrokersFault(error) && !is_refusal) {
     LOG_EVERY_T(INFO, 60) << "upstream: lost a connection to "
                           << Quotable(HostAndPort(address_.host, address_.port)) << ": "
                           << error.detail;
@@ -112,6 +114,7 @@ Status UpstreamConnection::ReceiveResponse(const client::Decoder& decode) {
   if (in_flight() == 0) return Fail(Errc::kShuttingDown, "the connection was closed");
   if (has_timed_out_) return CloseWith({Errc::kTimedOut, "timed out waiting for a response"});
   if (const Status read = peer_->ReceiveResponse(decode); !read) return CloseWith(read.error());
+  if (in_flight() == 0) expects_refusal_ = false;
   response_timer_.reset();
   used_at_ = Clock::System().Now();
   return {};

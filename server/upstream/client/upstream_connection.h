@@ -57,6 +57,9 @@ class UpstreamConnection final : public client::PipelinedChannel {
     return peer_->VersionOf<Request>(version_max);
   }
 
+  // Upstream may close the connection because of the next request's size. The other connections
+  // then do not back off.
+  void ExpectRefusal() { expects_refusal_ = true; }
   Status SendRequest(const client::Outgoing& request) override;  // connects
   Status ReceiveResponse(const client::Decoder& decode) override;
   std::size_t in_flight() const { return is_open() ? peer_->in_flight() : 0; }
@@ -93,6 +96,7 @@ class UpstreamConnection final : public client::PipelinedChannel {
   std::uint64_t generation_ = 0;
   std::optional<StallTimer> response_timer_;  // while Wait waits for the next response
   bool has_timed_out_ = false;
+  bool expects_refusal_ = false;  // until nothing is in flight
 };
 
 }  // namespace gneiss::server
