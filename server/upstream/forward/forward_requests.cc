@@ -151,16 +151,49 @@ std::vector<ForwardResponse> ForwardRequests::ListEndOffsets(
 std::vector<ForwardResponse> ForwardRequests::Produce(const ForwardedPartitions& partitions,
                                                       const std::vector<SharedBytes>& batches) {
   CHECK_EQ(partitions.size(), batches.size());
-  client::Produce call{.timeout_ms = kForwardTimeoutMs};
-  for (std::size_t i = 0; i < partitions.size(); ++i)
-    call.partitions.push_back({TargetOf(*partitions[i]), batches[i]});
-  std::vector<ForwardResponse> results;
-  for (const auto& produced : ReplyTo(call, connection_).partitions) {
-    const ErrorCode error = ErrorCodeFromWire(produced.error_code);
-    OnError(*partitions[results.size()], "Produce", error);
-    results.push_back({error, Offset(produced.base_offset), produced.error_message.value_or("")});
+  const auto bytes_max = static_cast<std::size_t>(client_.config().request_bytes_max);
+  // What may make upstream close the connection goes last and alone, so that it fails no others.
+  std::vector<ProduceCall> shared, alone;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    const std::size_t bytes = batches[i].size() + kProduceOverheadMax;
+    const bool is_alone = bytes > bytes_max || partitions[i]->lost_sends > 1;
+    std::vector<ProduceCall>& calls = is_alone ? alone : shared;
+    if (is_alone || calls.empty() || calls.back().bytes + bytes > bytes_max)
+      calls.push_back({.call = {.timeout_ms = kForwardTimeoutMs}});
+    calls.back().call.partitions.push_back({TargetOf(*partitions[i]), batches[i]});
+    calls.back().positions.push_back(i);
+    calls.back().bytes += bytes;
   }
+  std::vector<ForwardResponse> results(partitions.size());
+  Pipeline(shared, results);
+  for (const ProduceCall& call : alone) {
+    if (!connection_.Connect()) break;
+    connection_.ExpectRefusal();
+    Pipeline({&call, 1}, results);
+  }
+  for (std::size_t i = 0; i < partitions.size(); ++i)
+    OnError(*partitions[i], "Produce", results[i].error);
   return results;
+}
+
+void ForwardRequests::Pipeline(std::span<const ProduceCall> calls,
+                               std::vector<ForwardResponse>& results) {
+  constexpr std::size_t kInFlightMax = 16;
+  auto unsent = calls.begin();
+  for (const ProduceCall& next : calls) {
+    while (unsent != calls.end() && connection_.in_flight() < kInFlightMax &&
+           !connection_.must_drain()) {
+      if (!connection_.Send((unsent++)->call)) return connection_.Close();
+    }
+    const auto reply = connection_.Receive(next.call);
+    if (!reply) return;
+    for (std::size_t i = 0; i < next.positions.size(); ++i) {
+      const auto& produced = reply->partitions[i];
+      results[next.positions[i]] = {ErrorCodeFromWire(produced.error_code),
+                                    Offset(produced.base_offset),
+                                    produced.error_message.value_or("")};
+    }
+  }
 }
 
 std::map<std::string, ForwardStop> CreateForwardTopics(

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "server/net/client/calls/produce.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/forward/forward_round.h"
 
@@ -24,6 +26,15 @@ class ForwardRequests final : public ForwardTransport {
                                        const std::vector<SharedBytes>& batches) override;
 
  private:
+  // Some batches of a round.
+  struct ProduceCall {
+    client::Produce call;
+    std::vector<std::size_t> positions{};  // in the round
+    std::size_t bytes = 0;
+  };
+  // Leaves the results of the batches without a response as they are.
+  void Pipeline(std::span<const ProduceCall> calls, std::vector<ForwardResponse>& results);
+
   // The last sequence that upstream knows of each partition's producer id, or -1.
   Result<std::vector<std::int32_t>> DescribeSequences(const ForwardedPartitions& partitions);
   std::vector<ArrivalCheck> SearchFromFloors(const ForwardedPartitions& partitions);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/upstream/forward/forward_round.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <glog/logging.h>
@@ -12,7 +13,7 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr std::size_t kForwardRequestBytes = 4'000'000;
+constexpr std::size_t kForwardRoundBytes = 4'000'000;
 
 SendOutcome SendOutcomeOf(ErrorCode error) {
   switch (error) {
@@ -130,8 +131,10 @@ SharedBytes PrepareBatch(const ForwardRoundParts& parts, ForwardedPartition& par
   partition.served_at = now;
   if (partition.state->needs_floor(now)) return {};
   const Offset last_stable = partition.local->log->offsets().last_stable;
-  const auto read = partition.state->NextRead(last_stable, parts.new_producer_id);
+  auto read = partition.state->NextRead(last_stable, parts.new_producer_id);
   if (!read) return {};
+  if (partition.cursor().batch.empty())
+    read->bytes_max = std::min(read->bytes_max, parts.batch_bytes_max);
   const Result<ForwardBatch> batch = ReadForwardBatch(*partition.local->log, *read);
   if (!batch) {
     OnLocalReadError(partition, batch.error(), now);
@@ -162,6 +165,23 @@ void OnForwardResponse(ForwardedPartition& partition, const ForwardResponse& res
   }
 }
 
+// A broker has no error code for a request that is too large: it closes the connection.
+void CountLostSend(ForwardedPartition& partition, ErrorCode error, std::size_t bytes,
+                   TimePoint now) {
+  constexpr int kLostSendsOfRecordMax = 4, kLostSendsMax = 12;  // enough to halve any batch
+  const ForwardCursor& cursor = partition.cursor();
+  if (std::exchange(partition.lost_at, cursor.offset) != cursor.offset) partition.lost_sends = 0;
+  if (error != ErrorCode::kNetworkException || bytes <= kForwardBatchBytesInitial) return;
+  if (++partition.lost_sends < (cursor.batch.records == 1 ? kLostSendsOfRecordMax : kLostSendsMax))
+    return;
+  partition.Stop({"record_too_large",
+                  "the connection is lost whenever the " + std::to_string(bytes) +
+                      " bytes at offset " + std::to_string(cursor.offset.value()) +
+                      " are sent; raise socket.request.max.bytes upstream, or " +
+                      SkipAdvice(partition.local->tp, std::to_string(cursor.batch.end.value()))},
+                 now);
+}
+
 // Also a repeated batch needs a commit first: it fences a former leader, and notices a reset.
 void CommitAndSend(const ForwardRoundParts& parts, const ForwardedPartitions& prepared,
                    const std::vector<SharedBytes>& prepared_batches) {
@@ -177,8 +197,10 @@ void CommitAndSend(const ForwardRoundParts& parts, const ForwardedPartitions& pr
   const TimePoint sent_at = parts.clock.Now();
   const std::vector<ForwardResponse> responses = parts.transport.Produce(partitions, batches);
   const TimePoint now = parts.clock.Now();
-  for (std::size_t i = 0; i < partitions.size(); ++i)
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
     OnForwardResponse(*partitions[i], responses[i], sent_at, now);
+    CountLostSend(*partitions[i], responses[i].error, batches[i].size(), now);
+  }
 }
 
 }  // namespace
@@ -195,7 +217,7 @@ void RunForwardRound(const ForwardRoundParts& parts, const ForwardedPartitions& 
   std::vector<SharedBytes> batches;
   std::size_t bytes = 0;
   for (ForwardedPartition* partition : partitions) {
-    if (bytes >= kForwardRequestBytes) {
+    if (bytes >= kForwardRoundBytes) {
       partition->has_more = true;
     } else if (SharedBytes batch = PrepareBatch(parts, *partition, now); !batch.empty()) {
       bytes += batch.size();

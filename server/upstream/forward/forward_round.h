@@ -32,9 +32,10 @@ struct ForwardRoundParts {
   OffsetsClient& offsets;
   const Clock& clock;
   std::function<ProducerId()> new_producer_id;
+  std::size_t batch_bytes_max = kForwardBatchBytesMax;
 };
 
-// Sends at most one batch of each partition, in one request of about 4 MB at most. Those that do
+// Sends at most one batch of each partition, and about 4 MB in all. Those that do
 // not fit keep their `served_at`.
 // REQUIRES: the partitions are loaded and routed, each to a different upstream partition.
 void RunForwardRound(const ForwardRoundParts& parts, const ForwardedPartitions& partitions);

@@ -152,6 +152,7 @@ std::optional<BrokerId> ForwardScheduler::Route(ForwardedPartition& partition) {
   if (topic == nullptr) return std::nullopt;
   if (topic->error == protocol::ErrorCode::kUnknownTopicOrPartition) return kAnyUpstreamBroker;
   if (!topic->leaders.empty()) {
+    ComparePartitionCounts(partition, *topic);
     partition.state->Route(tp.partition, topic->id,
                            static_cast<std::int32_t>(topic->leaders.size()));
     const BrokerId leader = topic->LeaderOf(partition.cursor().upstream_partition).id;
@@ -167,6 +168,22 @@ std::optional<BrokerId> ForwardScheduler::Route(ForwardedPartition& partition) {
     client_.RequestRefresh(tp.topic);
   }
   return std::nullopt;
+}
+
+void ForwardScheduler::ComparePartitionCounts(ForwardedPartition& partition,
+                                              const client::TopicMetadata& upstream) {
+  if (now_ - upstream.requested_at > client_.config().refresh_interval)
+    client_.RequestRefresh(upstream.name);
+  const std::size_t count = upstream.leaders.size();
+  if (std::exchange(partition.upstream_partition_count, count) == count) return;
+  const auto local = metadata_.image()->FindTopic(partition.local->topic_id);
+  if (local == nullptr || local->partitions.size() == count) return;
+  client_.problems().Warn("partitions of topic " + upstream.name,
+                          "topic " + upstream.name + " has " +
+                              std::to_string(local->partitions.size()) + " partitions here and " +
+                              std::to_string(count) +
+                              " upstream, so a forwarded key may not be where direct producers put "
+                              "it: add partitions to the smaller one");
 }
 
 void ForwardScheduler::StartRound(BrokerId broker, Destination& destination) {
@@ -216,7 +233,10 @@ void ForwardScheduler::Send(const ForwardedPartitions& partitions,
                             UpstreamConnection& connection) const {
   if (connection.Connect()) {
     ForwardRequests requests(client_, connection);
-    return RunForwardRound({requests, offsets_, Clock::System(), RandomProducerId}, partitions);
+    const std::size_t batch_bytes_max =
+        static_cast<std::size_t>(client_.config().request_bytes_max) - kProduceOverheadMax;
+    return RunForwardRound({requests, offsets_, Clock::System(), RandomProducerId, batch_bytes_max},
+                           partitions);
   }
   const TimePoint now = Clock::System().Now();
   for (ForwardedPartition* partition : partitions) {

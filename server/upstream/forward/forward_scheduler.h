@@ -56,6 +56,7 @@ class ForwardScheduler {
   void Watch(Entry& entry, Offset high_watermark);
   // kAnyUpstreamBroker: the topic has to be created. Nothing: the partition has to wait.
   std::optional<BrokerId> Route(ForwardedPartition& partition);
+  void ComparePartitionCounts(ForwardedPartition& partition, const client::TopicMetadata& upstream);
   void StartRound(BrokerId broker, Destination& destination);
   void CommitIdleCursors();
   // If it is not, Poll is called again then.

@@ -42,6 +42,9 @@ struct ForwardedPartition {
   Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(2)};
   bool has_more = false;  // its next round need not wait for records to accumulate
   std::optional<ForwardStop> stop{};
+  int lost_sends = 0;  // of large batches in a row, at the cursor offset `lost_at`
+  Offset lost_at = kNoOffset;
+  std::size_t upstream_partition_count = 0;  // as last compared with the local one
 };
 using ForwardedPartitions = std::vector<ForwardedPartition*>;
 
