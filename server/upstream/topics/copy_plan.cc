@@ -3,23 +3,59 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <span>
+#include <utility>
 
 #include "server/config/config_schema.h"
+#include "server/config/effective_config.h"
 
 namespace gneiss::server {
+namespace {
 
-ConfigMap CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described) {
+constexpr std::string_view kAlwaysCopiedConfigs[] = {
+    "cleanup.policy",        "delete.retention.ms", "max.message.bytes", "message.timestamp.type",
+    "min.compaction.lag.ms", "retention.bytes",     "retention.ms"};
+// These decide what consumers read, so upstream's broker settings for them count too.
+constexpr std::string_view kInheritedConfigPrefixes[] = {"compression.", "max.", "message.",
+                                                         "min.cleanable."};
+// These refer to upstream's brokers, tiered storage, schema registry or own link.
+constexpr std::string_view kForeignConfigPrefixes[] = {
+    "confluent.", "follower.", "gneiss.clone.", "gneiss.upstream", "leader.", "local.", "remote."};
+
+bool HasConfigPrefix(std::string_view name, std::span<const std::string_view> prefixes) {
+  return std::ranges::any_of(prefixes, [name](auto prefix) { return name.starts_with(prefix); });
+}
+
+bool IsValidForCopy(const std::string& name, const std::string& value, std::size_t replicas) {
   constexpr std::size_t kValueBytesMax = 64;
-  ConfigMap copied;
-  if (described.error_code != 0) return copied;
+  const ConfigKey* const key = FindTopicKey(name);
+  if (key == nullptr || HasConfigPrefix(name, kForeignConfigPrefixes)) return false;
+  if (value.size() > kValueBytesMax || !CheckConfigValue(*key, value)) return false;
+  return name != "min.insync.replicas" || std::cmp_less_equal(ConfigInteger(value), replicas);
+}
+
+}  // namespace
+
+bool IsAlwaysCopied(std::string_view config) {
+  return std::ranges::count(kAlwaysCopiedConfigs, config) > 0;
+}
+
+ConfigCopy CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described,
+                         std::size_t replicas) {
+  ConfigCopy copy;
+  if (described.error_code != 0) return copy;
   for (const auto& config : described.configs) {
-    if (std::ranges::count(kCopiedConfigs, config.name) == 0) continue;
-    if (!config.value || config.value->size() > kValueBytesMax) continue;
-    if (CheckConfigValue(*FindTopicKey(config.name), *config.value)) {
-      copied[config.name] = *config.value;
+    const auto source = static_cast<ConfigSource>(config.config_source);
+    const bool is_inherited =
+        source != ConfigSource::kDefault && HasConfigPrefix(config.name, kInheritedConfigPrefixes);
+    if (source != ConfigSource::kTopic && !is_inherited && !IsAlwaysCopied(config.name)) continue;
+    if (config.value && IsValidForCopy(config.name, *config.value, replicas)) {
+      copy.copied[config.name] = *config.value;
+    } else if (source == ConfigSource::kTopic && !config.name.starts_with("gneiss.")) {
+      copy.skipped.insert(config.name);
     }
   }
-  return copied;
+  return copy;
 }
 
 ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const client::TopicMetadata& topic,

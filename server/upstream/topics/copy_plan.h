@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "protocol/messages/describe_configs.h"
@@ -11,12 +13,17 @@
 
 namespace gneiss::server {
 
-inline constexpr std::string_view kCopiedConfigs[] = {
-    "cleanup.policy",        "delete.retention.ms", "max.message.bytes", "message.timestamp.type",
-    "min.compaction.lag.ms", "retention.bytes",     "retention.ms"};
+// Whether the config is copied even if it is a default upstream.
+bool IsAlwaysCopied(std::string_view config);
 
-// Those of kCopiedConfigs that upstream has described with a value that is valid here.
-ConfigMap CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described);
+struct ConfigCopy {
+  ConfigMap copied;
+  std::set<std::string> skipped;  // set on upstream's topic, but not valid here
+};
+
+// The configs of a copy that has so many replicas.
+ConfigCopy CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described,
+                         std::size_t replicas);
 
 // Retention that upstream does not tell is unlimited, so that it cannot empty a promoted topic.
 ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const client::TopicMetadata& topic, ConfigMap copied);

@@ -3,19 +3,35 @@
 
 #include <gtest/gtest.h>
 
+#include "server/config/effective_config.h"
+
 namespace gneiss::server {
 namespace {
 
-TEST(CopyPlanTest, CopiesOnlyListedConfigsWithValidValues) {
+TEST(CopyPlanTest, CopiesTheConfigsThatApplyHereAndNamesTheOthers) {
   protocol::DescribeConfigsResponse::DescribeConfigsResult described;
-  for (const auto& [name, value] : ConfigMap{{"cleanup.policy", "compact"},
-                                             {"retention.ms", "soon"},
-                                             {"min.insync.replicas", "2"},
-                                             {kUpstreamModeConfig, "forward"}}) {
-    described.configs.emplace_back().name = name;
-    described.configs.back().value = value;
-  }
-  EXPECT_EQ(CopiedConfigs(described), (ConfigMap{{"cleanup.policy", "compact"}}));
+  const auto add = [&described](ConfigSource source, const ConfigMap& configs) {
+    for (const auto& [name, value] : configs) {
+      described.configs.emplace_back().name = name;
+      described.configs.back().value = value;
+      described.configs.back().config_source = static_cast<std::int8_t>(source);
+    }
+  };
+  add(ConfigSource::kDefault, {{"cleanup.policy", "delete"}, {"compression.type", "producer"}});
+  add(ConfigSource::kStaticBroker, {{"max.compaction.lag.ms", "9"}, {"flush.ms", "9"}});
+  add(ConfigSource::kTopic, {{"flush.messages", "1"},
+                             {"retention.ms", "soon"},
+                             {"min.insync.replicas", "2"},
+                             {"remote.storage.enable", "true"},
+                             {"unknown", "1"},
+                             {kUpstreamModeConfig, "forward"}});
+  const ConfigCopy copy = CopiedConfigs(described, /*replicas=*/1);
+  EXPECT_EQ(copy.copied, (ConfigMap{{"cleanup.policy", "delete"},
+                                    {"flush.messages", "1"},
+                                    {"max.compaction.lag.ms", "9"}}));
+  EXPECT_EQ(copy.skipped, (std::set<std::string>{"min.insync.replicas", "remote.storage.enable",
+                                                 "retention.ms", "unknown"}));
+  EXPECT_EQ(CopiedConfigs(described, /*replicas=*/3).copied.at("min.insync.replicas"), "2");
 }
 
 TEST(CopyPlanTest, NewCopyRecordsItsSourceAndKeepsAllIfRetentionIsUnknown) {

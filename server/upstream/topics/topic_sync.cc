@@ -22,7 +22,7 @@ namespace gneiss::server {
 namespace {
 
 // Together they keep a request below kRecordsPerRequestMax.
-constexpr std::size_t kTopicsPerBatch = 200;
+constexpr std::size_t kTopicsPerBatch = 100;
 constexpr std::size_t kPartitionsPerBatch = 5'000;
 
 constexpr std::int32_t kTopicChangeTimeoutMs = 30'000;
@@ -147,10 +147,14 @@ bool TopicSync::AlterBatch(Topics topics, const ConfigsByTopic& configs) const {
     const auto wanted = configs.find(topic->name);
     if (wanted == configs.end() || FindCopy(*topic) == nullptr) continue;
     const ConfigMap& current = image->Configs(ConfigResourceType::kTopic, topic->name);
-    if (std::ranges::includes(current, wanted->second)) continue;
+    const std::vector<std::string> removed = RemovedConfigs(topic->name, current, wanted->second);
+    if (removed.empty() && std::ranges::includes(current, wanted->second)) continue;
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kTopicResourceType;
     resource.resource_name = topic->name;
+    for (const std::string& name : removed) {
+      resource.configs.push_back({name, static_cast<std::int8_t>(ConfigOp::kDelete), std::nullopt});
+    }
     for (const auto& [name, value] : wanted->second) {
       resource.configs.push_back({name, static_cast<std::int8_t>(ConfigOp::kSet), value});
     }
@@ -164,6 +168,45 @@ bool TopicSync::AlterBatch(Topics topics, const ConfigsByTopic& configs) const {
          }) == 0;
 }
 
+std::vector<std::string> TopicSync::RemovedConfigs(const std::string& topic,
+                                                   const ConfigMap& current,
+                                                   const ConfigMap& wanted) const {
+  std::vector<std::string> removed;
+  if (wanted.empty()) return removed;  // upstream has not told
+  const MutexLock lock(mutex_);
+  ConfigMap& copied = copied_configs_[topic];
+  std::erase_if(copied, [&](const auto& config) {
+    return !wanted.contains(config.first) && std::ranges::count(current, config) == 0;
+  });
+  for (const auto& [name, value] : copied) {
+    if (!wanted.contains(name)) removed.push_back(name);
+  }
+  return removed;
+}
+
+ConfigMap TopicSync::ConfigsToCopy(
+    const protocol::DescribeConfigsResponse::DescribeConfigsResult& described) const {
+  const std::string& name = described.resource_name;
+  const MetadataImagePtr image = parts_.metadata.image();
+  const auto local = image->FindTopic(name);
+  ConfigCopy configs =
+      CopiedConfigs(described, local == nullptr ? 1 : local->partitions.front().replicas.size());
+  if (local != nullptr && !configs.skipped.empty()) {
+    std::string text = "configs of topic " + name + " are not copied, as they do not apply here:";
+    for (const std::string& config : configs.skipped) text.append(" ").append(config);
+    parts_.client.problems().Warn("skipped configs of topic " + name, text);
+  }
+  const MutexLock lock(mutex_);
+  if (copied_configs_.size() > 2 * (image->topics().size() + kTopicsPerBatch)) {
+    std::erase_if(copied_configs_,
+                  [&](const auto& entry) { return image->FindTopic(entry.first) == nullptr; });
+  }
+  for (const auto& [config, value] : configs.copied) {
+    if (!IsAlwaysCopied(config)) copied_configs_[name][config] = value;
+  }
+  return std::move(configs.copied);
+}
+
 Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
   protocol::DescribeConfigsRequest request;
   ConfigsByTopic configs;
@@ -171,7 +214,7 @@ Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kTopicResourceType;
     resource.resource_name = topic->name;
-    resource.configuration_keys.emplace(std::begin(kCopiedConfigs), std::end(kCopiedConfigs));
+    resource.configuration_keys.reset();
     configs.try_emplace(topic->name);
   }
   const auto response =
@@ -184,7 +227,7 @@ Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
     const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
     const std::string subject = "configs of topic " + result.resource_name;
     if (code == ErrorCode::kNone) {
-      asked->second = CopiedConfigs(result);
+      asked->second = ConfigsToCopy(result);
       parts_.client.problems().Resolve(subject);
     } else if (code == ErrorCode::kUnknownTopicOrPartition) {
       configs.erase(asked);

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/mutex.h"
+#include "protocol/messages/describe_configs.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/client/metadata_cache.h"
 #include "server/upstream/topics/linked_topic_parts.h"
@@ -45,14 +47,21 @@ class TopicSync {
   std::shared_ptr<const TopicImage> FindCopy(const client::TopicMetadata& topic) const;
   // Leaves out the topics that upstream does not know yet.
   Result<ConfigsByTopic> ReadConfigs(Topics topics) const;
+  ConfigMap ConfigsToCopy(
+      const protocol::DescribeConfigsResponse::DescribeConfigsResult& described) const;
   bool CreateBatch(Topics topics, const ConfigsByTopic& configs,
                    std::optional<UpstreamMode> mode) const;
   bool AlterBatch(Topics topics, const ConfigsByTopic& configs) const;
+  // The configs in `current` that were copied earlier, and that upstream no longer sets.
+  std::vector<std::string> RemovedConfigs(const std::string& topic, const ConfigMap& current,
+                                          const ConfigMap& wanted) const EXCLUDES(mutex_);
   // Reports or resolves a problem by the controller's response.
   bool Succeeded(const std::string& action, std::int16_t error_code,
                  const std::optional<std::string>& message) const;
 
   const LinkedTopicParts parts_;
+  mutable Mutex mutex_;
+  mutable ConfigsByTopic copied_configs_ GUARDED_BY(mutex_);
 };
 
 }  // namespace gneiss::server
