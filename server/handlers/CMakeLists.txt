@@ -42,6 +42,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/linked_creation.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/serve_envelope.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/stays_local.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/upstream_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_describe.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_acls.cc

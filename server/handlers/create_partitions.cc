@@ -8,6 +8,7 @@
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/link_changes.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
@@ -33,6 +34,7 @@ boost::asio::awaitable<CreatePartitionsHandler::Response> CreatePartitionsHandle
   const auto copies = TakeRefused(request.topics, [&](const auto& topic) {
     return !ReadTopicLink(*image, topic.name).IsCopy() || IsFromBrokerToController(ctx);
   });
+  for (const auto& topic : request.topics) WarnOfLocalTopicChange(ctx, topic.name);
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithPartitionQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
   Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
@@ -41,7 +43,9 @@ boost::asio::awaitable<CreatePartitionsHandler::Response> CreatePartitionsHandle
     auto& result = response.results.emplace_back();
     result.name = topic.name;
     result.error_code = ToWire(ErrorCode::kPolicyViolation);
-    result.error_message = "The topic is a copy: add the partitions in the upstream cluster.";
+    result.error_message =
+        "The topic is a copy: add the partitions in the upstream cluster, or through gneiss "
+        "--proxy.";
   }
   for (const auto& topic : hidden) {
     auto& answer = response.results.emplace_back();

@@ -15,6 +15,7 @@
 
 #include "server/base/error_mapping.h"
 #include "server/base/loops/completions.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -129,6 +130,10 @@ asio::awaitable<DeleteRecordsHandler::Response> DeleteRecordsHandler::Handle(Req
                                broker.config().node_id, access, AclOperation::kDelete);
   Response response;
   const std::vector<Move> moves = PlanMoves(finder, request, response);
+  for (const auto& topic : request.topics) {
+    if (HasUpstream(ctx) && access.AllowsTopic(AclOperation::kDelete, topic.name))
+      WarnOfLocalTopicChange(ctx, topic.name);
+  }
   auto starts = Completions<Result<Offset>>::Create(moves.size());
   for (std::size_t i = 0; i < moves.size(); ++i) {
     engine::PartitionLog& log = *moves[i].partition->log;

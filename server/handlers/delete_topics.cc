@@ -9,6 +9,7 @@
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/delete_topics_plan.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
@@ -81,12 +82,22 @@ protocol::DeleteTopicsResponse TakeUndeletable(const RequestContext& ctx,
   return response;
 }
 
+void WarnOfLocalDeletions(const RequestContext& ctx, const MetadataImage& image,
+                          const protocol::DeleteTopicsRequest& request) {
+  for (const std::string& name : request.topic_names) WarnOfLocalTopicChange(ctx, name);
+  for (const auto& topic : request.topics) {
+    const auto found = topic.name ? image.FindTopic(*topic.name) : image.FindTopic(topic.topic_id);
+    if (found != nullptr) WarnOfLocalTopicChange(ctx, found->name);
+  }
+}
+
 }  // namespace
 
 boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handle(
     RequestContext& ctx, Request request) {
   const MetadataImagePtr image = ctx.server().metadata().image();
   Response hidden = TakeUndeletable(ctx, *image, request);
+  if (HasUpstream(ctx)) WarnOfLocalDeletions(ctx, *image, request);
   Response response;
   // Everybody who changes metadata waits for the controller: it need not go through a long list of
   // what does not exist.

@@ -10,6 +10,7 @@
 
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/transactional_answer.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -71,6 +72,7 @@ asio::awaitable<InitProducerIdHandler::Response> InitProducerIdHandler::Handle(R
   ProducerAnswer answer{.error = CheckAccess(AccessOf(ctx), request)};
   if (answer.error == ErrorCode::kNone) answer.error = Check(request, broker.config());
   if (answer.error == ErrorCode::kNone && request.transactional_id) {
+    WarnOfLocalRequest(ctx, Request::kName);
     answer = co_await InitTransactional(broker.transactions(), std::move(request));
   } else if (answer.error == ErrorCode::kNone) {
     answer = co_await InitIdempotent(broker.producer_ids());

@@ -13,6 +13,7 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/group_access.h"
 #include "server/handlers/common/split_commit.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 
@@ -57,6 +58,7 @@ asio::awaitable<OffsetCommitHandler::Response> OffsetCommitHandler::Handle(Reque
   auto split =
       SplitOffsetCommit<Response>(*image, access, std::move(request.topics), naming, refusal);
   if (split.slots.empty()) co_return std::move(split.response);
+  if (group != kUpstreamGroup) WarnOfLocalRequest(ctx, Request::kName);
   CommitRequest commit = ToCommit(std::move(request), ctx.version());
   commit.items = std::move(split.items);
   auto start = [&groups = ctx.broker().groups(), group = std::move(group),

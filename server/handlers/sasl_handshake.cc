@@ -5,6 +5,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/security/sasl_session.h"
 
@@ -14,6 +15,7 @@ boost::asio::awaitable<SaslHandshakeHandler::Response> SaslHandshakeHandler::Han
     RequestContext& ctx, Request request) {
   Response response;
   if (ctx.sasl() == nullptr) {
+    WarnOfLocalRequest(ctx, Request::kName);
     response.error_code = ToWire(protocol::ErrorCode::kIllegalSaslState);
     co_return response;
   }
@@ -29,6 +31,7 @@ boost::asio::awaitable<SaslHandshakeHandler::Response> SaslHandshakeHandler::Han
   response.error_code = ToWire(choice.error);
   response.mechanisms = std::move(choice.mechanisms);
   if (choice.error == protocol::ErrorCode::kUnsupportedSaslMechanism) {
+    WarnOfLocalRequest(ctx, Request::kName);
     ctx.CloseAfterResponse("it asked for a mechanism that is not in sasl.enabled.mechanisms");
   }
   co_return response;

@@ -14,6 +14,7 @@
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/split_commit.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/transaction_entry.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -67,6 +68,7 @@ asio::awaitable<TxnOffsetCommitHandler::Response> TxnOffsetCommitHandler::Handle
   auto split = SplitOffsetCommit<Response>(*image, access, std::move(request.topics), naming,
                                            CheckAccess(access, request));
   if (split.slots.empty()) co_return std::move(split.response);
+  WarnOfLocalRequest(ctx, Request::kName);
   TransactionEntry entry;
   entry.partition = PartitionOf(broker, request.group_id);
   if (request.group_id.empty() || entry.partition == nullptr) {

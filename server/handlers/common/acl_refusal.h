@@ -5,6 +5,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/cluster/controller/plan.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/api_server.h"
@@ -18,8 +19,9 @@ inline std::optional<Refusal> WhyNoAcls(const RequestContext& ctx, AclOperation 
     return Refusal{kCode, UnauthorizedText(kCode)};
   }
   if (ctx.server().config().authorizer.enabled) return std::nullopt;
-  return Refusal{protocol::ErrorCode::kSecurityDisabled,
-                 "No Authorizer is configured on the broker"};
+  std::string message = "No Authorizer is configured on the broker";
+  if (HasUpstream(ctx)) message += ". For the upstream cluster's ACLs, use gneiss --proxy.";
+  return Refusal{protocol::ErrorCode::kSecurityDisabled, message};
 }
 
 }  // namespace gneiss::server

@@ -8,6 +8,7 @@
 #include "server/cluster/controller/link_configs.h"
 #include "server/config/config_change.h"
 #include "server/handlers/common/audit_log.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/api_server.h"
 
@@ -56,6 +57,11 @@ ModeChanges TakeAllModeChanges(const RequestContext& ctx, Request& request, Resp
   for (auto& resource : std::exchange(request.resources, {})) {
     const Checked<void> taken = TakeModeChange(ctx, *image, resource, changes);
     if (taken) {
+      if (resource.resource_type != static_cast<std::int8_t>(ConfigResourceType::kTopic)) {
+        WarnOfLocalRequest(ctx, Request::kName);
+      } else if (!changes.contains(resource.resource_name) && !resource.configs.empty()) {
+        WarnOfLocalTopicChange(ctx, resource.resource_name);
+      }
       request.resources.push_back(std::move(resource));
       continue;
     }
