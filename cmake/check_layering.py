@@ -128,6 +128,7 @@ FOLDERS = {
     "server/upstream/forward":
         "upstream/offsets upstream/client replica/partitions metadata net/client net/client/calls",
     "server/upstream/offsets":
+        "coordinator/share/state "
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
         "coordinator/runtime replica/partitions cluster/member cluster/controller config metadata "
         "base/loops <boost/asio> net/client net/client/calls",

@@ -403,6 +403,7 @@ void BrokerImpl::PrepareLinkedTopics() {
                            .metadata = *metadata_,
                            .controller = *controller_,
                            .groups = *groups_,
+                           .share_persister = *share_persister_,
                            .peers = peer_calls(),
                            .tasks = tasks_,
                            .loop = loops_.front()->loop.executor()});

@@ -231,6 +231,13 @@ class ForwardSimulation final : ForwardTransport, OffsetsClient {
     return {OneIn(15) ? failure : Status()};
   }
 
+  Result<std::vector<Offset>> ReadShareStarts(const std::string&,
+                                              const std::vector<CursorKey>&) override {
+    return {};
+  }
+  Status SetShareStarts(const std::string&, const std::vector<CopiedPosition>&) override {
+    return {};
+  }
   Status CommitCopiedPositions(const std::string&, const std::vector<CopiedPosition>&) override {
     return {};
   }

@@ -8,12 +8,14 @@
 #include <utility>
 
 #include "protocol/base/mutex.h"
+#include "protocol/messages/alter_share_group_offsets.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/cluster/controller/internal_topics.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/runtime/java_string.h"
+#include "server/coordinator/share/state/share_persister.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/client/calls/offset_commit.h"
 #include "server/net/client/calls/offset_fetch.h"
@@ -189,6 +191,74 @@ Status BrokerOffsets::CommitCopiedPositions(const std::string& group,
   }
   for (const Status& status : Commit(group, std::move(request))) GNEISS_RETURN_IF_ERROR(status);
   return {};
+}
+
+Result<std::vector<Offset>> BrokerOffsets::ReadShareStarts(const std::string& group,
+                                                           const std::vector<CursorKey>& keys) {
+  std::vector<ShareStateRequest> requests;
+  for (const CursorKey& key : keys) {
+    requests.push_back(
+        {ShareStateOperation::kReadSummary, {group, key.topic_id, key.tp.partition}});
+  }
+  const auto submit = [&](auto done) {
+    parts_.share_persister.SubmitAll(std::move(requests), std::move(done));
+  };
+  GNEISS_ASSIGN_OR_RETURN(const auto results, Await<std::vector<ShareStateResult>>(submit));
+  std::vector<Offset> starts;
+  for (const ShareStateResult& result : results) {
+    if (result.error != ErrorCode::kNone) {
+      return Fail(Errc::kNotLeader,
+                  "the share coordinator returned " + std::string(ToString(result.error)));
+    }
+    starts.emplace_back(result.state.start_offset);
+  }
+  return starts;
+}
+
+Status BrokerOffsets::SetShareStarts(const std::string& group,
+                                     const std::vector<CopiedPosition>& starts) {
+  using enum protocol::ErrorCode;
+  GNEISS_ASSIGN_OR_RETURN(const ErrorCode error, AlterShareOffsets(group, starts));
+  if (client::IsOneOf(error,
+                      {kNonEmptyGroup, kGroupIdNotFound, kInvalidGroupId, kUnsupportedVersion})) {
+    return Fail(Errc::kAlreadyExists, std::string(ToString(error)));
+  }
+  return CoordinatorStatus(error);
+}
+
+// Returns the first error.
+Result<ErrorCode> BrokerOffsets::AlterShareOffsets(const std::string& group,
+                                                   const std::vector<CopiedPosition>& starts) {
+  GNEISS_ASSIGN_OR_RETURN(const BrokerId coordinator, FindCoordinator(group));
+  if (coordinator == parts_.config.node_id) {
+    ShareStartOffsets offsets;
+    for (const CopiedPosition& start : starts)
+      offsets[{start.key.topic_id, start.key.tp.partition.value()}] = start.offset.value();
+    const auto alter = [&](auto done) {
+      parts_.groups.AlterShareOffsets(group, offsets, std::move(done));
+    };
+    GNEISS_ASSIGN_OR_RETURN(const auto result, Await<ShareOffsetsResult>(alter));
+    return result.failed.empty() ? result.error : result.failed.begin()->second.error;
+  }
+  using Response = protocol::AlterShareGroupOffsetsResponse;
+  protocol::AlterShareGroupOffsetsRequest request;
+  request.group_id = group;
+  for (const CopiedPosition& start : starts) {
+    const TopicPartition& tp = start.key.tp;
+    if (request.topics.empty() || request.topics.back().topic_name != tp.topic)
+      request.topics.push_back({tp.topic, {}});
+    request.topics.back().partitions.push_back({tp.partition.value(), start.offset.value()});
+  }
+  const auto send = [&](auto done) {
+    parts_.peers->Send<Response>(coordinator, std::move(request), std::move(done));
+  };
+  GNEISS_ASSIGN_OR_RETURN(const Response response, Await<Response>(send));
+  for (const auto& topic : response.responses) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != 0) return protocol::ErrorCodeFromWire(partition.error_code);
+    }
+  }
+  return protocol::ErrorCodeFromWire(response.error_code);
 }
 
 std::vector<Status> BrokerOffsets::Commit(const std::string& group, CommitRequest request) {

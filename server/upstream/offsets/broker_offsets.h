@@ -21,6 +21,7 @@ class GroupCoordinator;
 class LiveTasks;
 class MetadataSource;
 class PeerCalls;
+class SharePersister;
 
 // BrokerOffsets is the OffsetsClient of a broker. It calls its own group coordinator directly, and
 // those of other brokers with OffsetFetch and OffsetCommit requests.
@@ -33,6 +34,7 @@ class BrokerOffsets final : public OffsetsClient {
     MetadataSource& metadata;
     Controller& controller;
     GroupCoordinator& groups;
+    SharePersister& share_persister;
     PeerCalls* peers;  // null on a standalone broker
     LiveTasks& tasks;
     boost::asio::any_io_executor loop;  // on which the offsets topic is created
@@ -46,6 +48,10 @@ class BrokerOffsets final : public OffsetsClient {
   std::vector<Status> CommitCursors(const std::vector<CursorCommit>& commits) override;
   Status CommitCopiedPositions(const std::string& group,
                                const std::vector<CopiedPosition>& positions) override;
+  Result<std::vector<Offset>> ReadShareStarts(const std::string& group,
+                                              const std::vector<CursorKey>& keys) override;
+  Status SetShareStarts(const std::string& group,
+                        const std::vector<CopiedPosition>& starts) override;
 
  private:
   struct Waits;
@@ -58,6 +64,8 @@ class BrokerOffsets final : public OffsetsClient {
   Result<typename Call::Reply> CallPeer(BrokerId broker, Call call);
 
   Result<BrokerId> FindCoordinator(const std::string& group);
+  Result<protocol::ErrorCode> AlterShareOffsets(const std::string& group,
+                                                const std::vector<CopiedPosition>& starts);
   Result<FoundOffsets> FetchChunk(std::span<const CursorKey> keys);
   std::vector<Status> Commit(const std::string& group, CommitRequest request);
   Result<std::vector<protocol::ErrorCode>> CommitChunk(const std::string& group,

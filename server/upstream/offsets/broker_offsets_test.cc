@@ -81,7 +81,7 @@ class BrokerOffsetsTest : public ::testing::TestWithParam<bool> {
   LiveTasks tasks_;
   EventLoop loop_{"test"};
   BrokerOffsets offsets_{{config_, broker_.metadata(), broker_.controller(), broker_.groups(),
-                          &peers_, tasks_, loop_.executor()}};
+                          broker_.share_persister(), &peers_, tasks_, loop_.executor()}};
   Uuid topic_id_;
 };
 

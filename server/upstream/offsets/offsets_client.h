@@ -60,6 +60,13 @@ class OffsetsClient {
   // as cursors. Skips those that are unchanged, and partitions that the group has committed here.
   virtual Status CommitCopiedPositions(const std::string& group,
                                        const std::vector<CopiedPosition>& positions) = 0;
+
+  // A share group's start offset for each key, in order; kNoOffset where it has none.
+  virtual Result<std::vector<Offset>> ReadShareStarts(const std::string& group,
+                                                      const std::vector<CursorKey>& keys) = 0;
+  // kAlreadyExists: the group has members, or cannot be a share group here.
+  virtual Status SetShareStarts(const std::string& group,
+                                const std::vector<CopiedPosition>& starts) = 0;
 };
 
 }  // namespace gneiss::server

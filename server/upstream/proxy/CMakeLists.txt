@@ -8,6 +8,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_sender.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/proxy.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sequence_gate.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_offset_copier.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_positions.cc)
 
 gneiss_test(upstream_proxy_test

@@ -7,8 +7,10 @@
 
 #include <glog/logging.h>
 
+#include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/list_groups.h"
 #include "server/base/error_mapping.h"
+#include "server/base/internal_topic_names.h"
 #include "server/upstream/offsets/offsets_client.h"
 #include "server/upstream/proxy/source_leader.h"
 
@@ -17,6 +19,24 @@ namespace {
 
 constexpr std::chrono::milliseconds kFirstPositionCopyDelay{1000};  // lets a small mirror catch up
 constexpr std::size_t kOffsetFetchesInFlightMax = 32;
+
+// No broker lists the groups of an offline partition.
+Status CheckCoordinators(UpstreamClient& client) {
+  GNEISS_ASSIGN_OR_RETURN(const auto topics, client.DescribeTopics({kOffsetsTopic}));
+  const auto is_offline = [](const auto& leader) { return leader.id < BrokerId(0); };
+  if (std::ranges::none_of(topics.front()->leaders, is_offline)) return {};
+  return Fail(Errc::kWouldBlock, "a group coordinator is offline");
+}
+
+// Without Describe on the cluster, ListGroups omits the groups that the user may not describe.
+bool ListsAllGroups(UpstreamClient& client) {
+  constexpr std::int32_t kDescribeBit = 1 << 8;
+  protocol::DescribeClusterRequest request;
+  request.include_cluster_authorized_operations = true;
+  const auto response =
+      client.To(kAnyUpstreamBroker).Call<protocol::DescribeClusterResponse>(request);
+  return response && (response->cluster_authorized_operations & kDescribeBit) != 0;
+}
 
 }  // namespace
 
@@ -48,15 +68,37 @@ Status PositionCopier::CopyTopic(const TopicImage& topic, const std::vector<Offs
     const TopicPartition tp{topic.name, PartitionId(static_cast<std::int32_t>(i))};
     if (ends[i] != kNoOffset) targets[tp] = {topic.id, ends[i]};
   }
+  if (parts_.client.config().groups.empty()) {
+    LOG(INFO) << "upstream: no group offsets are copied, as upstream.groups is empty topic="
+              << topic.name;
+    return {};
+  }
   const MutexLock round(round_mutex_);
-  return Copy(targets);
+  GNEISS_RETURN_IF_ERROR(CheckCoordinators(parts_.client));
+  GNEISS_ASSIGN_OR_RETURN(const Counts counts, Copy(targets));
+  LOG(INFO) << "upstream: group offsets copied for a promotion topic=" << topic.name
+            << " groups=" << counts.consumer << " share_groups=" << counts.share;
+  WarnOfHiddenGroups("topic " + topic.name);
+  return {};
+}
+
+void PositionCopier::WarnOfHiddenGroups(const std::string& subject) const {
+  if (ListsAllGroups(parts_.client) || parts_.client.is_stopped()) return;
+  parts_.client.problems().Warn(
+      "groups of " + subject,
+      "groups of " + subject +
+          " may be missing: only those that the upstream user may describe are copied. With "
+          "Describe on the cluster upstream, the log names the others");
 }
 
 void PositionCopier::Run() {
-  while (AwaitRound()) {
+  for (bool has_checked = false; AwaitRound();) {
     {
       const MutexLock round(round_mutex_);
-      const Status copied = Copy(LedTargets());
+      const Targets targets = LedTargets();
+      const Result<Counts> copied = Copy(targets);
+      if (copied && !targets.empty() && !std::exchange(has_checked, true))
+        WarnOfHiddenGroups("the mirrors");
       VLOG_IF(1, !copied) << "upstream: group offsets were not copied: " << copied.error().detail;
     }
     const MutexLock lock(mutex_);
@@ -95,19 +137,26 @@ PositionCopier::Targets PositionCopier::LedTargets() const {
   return targets;
 }
 
-Status PositionCopier::Copy(const Targets& targets) const {
+Result<PositionCopier::Counts> PositionCopier::Copy(const Targets& targets) {
+  Counts counts;
+  if (targets.empty()) return counts;
   Status all;
-  if (targets.empty() || parts_.client.config().groups.empty()) return all;
   for (const BrokerId broker : parts_.client.brokers()) {
-    if (Status copied = CopyFrom(broker, targets); !copied) all = std::move(copied);
+    if (Status copied = CopyFrom(broker, targets, counts); !copied) all = std::move(copied);
   }
-  return all;
+  GNEISS_RETURN_IF_ERROR(all);
+  return counts;
 }
 
-Status PositionCopier::CopyFrom(BrokerId coordinator, const Targets& targets) const {
+Status PositionCopier::CopyFrom(BrokerId coordinator, const Targets& targets, Counts& counts) {
   const auto connection = parts_.client.Borrow(coordinator);
-  GNEISS_ASSIGN_OR_RETURN(const std::vector<std::string> groups, ListGroups(*connection));
+  GNEISS_ASSIGN_OR_RETURN(const Groups listed, ListGroups(*connection));
+  const std::vector<std::string>& groups = listed.consumer;
   Status all;
+  const auto count = [&all](const Result<bool>& stored, std::size_t& counter) {
+    if (!stored) all = std::unexpected(stored.error());
+    if (stored.value_or(false)) ++counter;
+  };
   auto unsent = groups.begin();
   for (const std::string& group : groups) {
     while (unsent != groups.end() && connection->in_flight() < kOffsetFetchesInFlightMax &&
@@ -118,29 +167,31 @@ Status PositionCopier::CopyFrom(BrokerId coordinator, const Targets& targets) co
     if (response.error_code == client::kNotInResponse)
       return Fail(Errc::kMalformed, "the response lacks the group");
     auto positions = ReadUpstreamPositions(group, std::move(response), parts_.client.problems());
-    if (Status stored = Store(group, std::move(positions), targets); !stored)
-      all = std::move(stored);
+    count(Store(group, std::move(positions), targets), counts.consumer);
   }
+  for (const std::string& group : listed.share)
+    count(share_offsets_.Copy(*connection, group, targets), counts.share);
   return all;
 }
 
-Result<std::vector<std::string>> PositionCopier::ListGroups(UpstreamConnection& connection) const {
+Result<PositionCopier::Groups> PositionCopier::ListGroups(UpstreamConnection& connection) const {
   GNEISS_ASSIGN_OR_RETURN(
       auto response, connection.Call<protocol::ListGroupsResponse>(protocol::ListGroupsRequest()));
   if (const auto error = protocol::ErrorCodeFromWire(response.error_code);
       error != ErrorCode::kNone) {
     return Fail(Errc::kWouldBlock, "ListGroups failed with " + std::string(ToString(error)));
   }
-  std::vector<std::string> groups;
+  Groups groups;
   for (auto& group : response.groups) {
     if (group.group_id.empty() || !parts_.client.config().groups.Matches(group.group_id)) continue;
-    groups.push_back(std::move(group.group_id));
+    (group.protocol_type == "share" ? groups.share : groups.consumer)
+        .push_back(std::move(group.group_id));
   }
   return groups;
 }
 
-Status PositionCopier::Store(const std::string& group, UpstreamPositions positions,
-                             const Targets& targets) const {
+Result<bool> PositionCopier::Store(const std::string& group, UpstreamPositions positions,
+                                   const Targets& targets) const {
   if (positions.must_retry) return Fail(Errc::kWouldBlock, "a group's coordinator is changing");
   std::vector<CopiedPosition> copies;
   for (auto& [tp, position] : positions.partitions) {
@@ -150,7 +201,9 @@ Status PositionCopier::Store(const std::string& group, UpstreamPositions positio
                       .offset = std::min(position.offset, target->second.end),
                       .metadata = std::move(position.metadata)});
   }
-  return copies.empty() ? Status() : parts_.offsets.CommitCopiedPositions(group, copies);
+  if (copies.empty()) return false;
+  GNEISS_RETURN_IF_ERROR(parts_.offsets.CommitCopiedPositions(group, copies));
+  return true;
 }
 
 }  // namespace gneiss::server

@@ -10,6 +10,7 @@
 #include "protocol/base/worker.h"
 #include "server/metadata/metadata_image.h"
 #include "server/upstream/proxy/proxy_parts.h"
+#include "server/upstream/proxy/share_offset_copier.h"
 #include "server/upstream/proxy/upstream_positions.h"
 
 namespace gneiss::server {
@@ -33,22 +34,32 @@ class PositionCopier {
   Status CopyTopic(const TopicImage& topic, const std::vector<Offset>& ends) EXCLUDES(round_mutex_);
 
  private:
-  struct Target {
-    Uuid topic_id;
-    Offset end;
+  using Targets = PositionTargets;
+  struct Groups {
+    std::vector<std::string> consumer;  // of every type that commits offsets
+    std::vector<std::string> share;
   };
-  using Targets = std::map<TopicPartition, Target>;
+  // The groups that have offsets in the targets.
+  struct Counts {
+    std::size_t consumer = 0;
+    std::size_t share = 0;
+  };
 
   void Run() EXCLUDES(round_mutex_);
   bool AwaitRound() EXCLUDES(mutex_);  // false: stopped
   Targets LedTargets() const EXCLUDES(mutex_);
-  Status Copy(const Targets& targets) const REQUIRES(round_mutex_);
-  Status CopyFrom(BrokerId coordinator, const Targets& targets) const;
-  Result<std::vector<std::string>> ListGroups(UpstreamConnection& connection) const;
-  Status Store(const std::string& group, UpstreamPositions positions, const Targets& targets) const;
+  Result<Counts> Copy(const Targets& targets) REQUIRES(round_mutex_);
+  Status CopyFrom(BrokerId coordinator, const Targets& targets, Counts& counts)
+      REQUIRES(round_mutex_);
+  void WarnOfHiddenGroups(const std::string& subject) const;
+  Result<Groups> ListGroups(UpstreamConnection& connection) const;
+  // False: the group has no offsets in the targets.
+  Result<bool> Store(const std::string& group, UpstreamPositions positions,
+                     const Targets& targets) const;
 
   const ProxyParts& parts_;
   Mutex round_mutex_;  // so that an older round does not overwrite a promotion's
+  ShareOffsetCopier share_offsets_ GUARDED_BY(round_mutex_){parts_};
   mutable Mutex mutex_;
   std::vector<PartitionPtr> mirrors_ GUARDED_BY(mutex_);
   TimePoint due_ GUARDED_BY(mutex_) = TimePoint::max();
