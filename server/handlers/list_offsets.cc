@@ -172,7 +172,10 @@ class PartitionQuery {
           return std::nullopt;
         }
         if (IsPromotionCheck(*partition)) {
-          answer.offset = ctx_.broker().upstream()->topics().PromotableOffset(*partition).value();
+          const bool is_broker = AccessOf(ctx_).AllowsCluster(AclOperation::kClusterAction);
+          const std::chrono::milliseconds hold(is_broker ? request_.timeout_ms : 0);
+          answer.offset =
+              ctx_.broker().upstream()->topics().PromotableOffset(*partition, hold).value();
           return std::nullopt;
         }
         AnswerMark(upper_bound, EpochOfLatest(*partition, upper_bound), answer);

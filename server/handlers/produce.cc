@@ -433,6 +433,10 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
   if (request.transactional_id) {
     co_await EnterTransaction(ctx, *request.transactional_id, batches);
   }
+  std::optional<PassedWrites> passed;
+  if (std::ranges::any_of(batches, IsPassedThrough)) {
+    co_await passed.emplace(ctx, request).Admit(batches);
+  }
   if (request.acks == kAllReplicas) DropUnsafe(batches);
   const std::int16_t version = ctx.version();
   const TimestampMs now = ctx.broker().clock().WallMs();
@@ -448,10 +452,9 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
     co_await ValidateSchemaIds(ctx, batches);
   }
 
-  std::optional<PassedWrites> passed;
-  if (std::ranges::any_of(batches, IsPassedThrough)) {
+  if (passed) {
     DropRefused(batches);
-    co_await passed.emplace(ctx, request).Send(batches);
+    co_await passed->Send(batches);
   }
   std::optional<ReplicaWait> wait;
   const auto appends = BeginAppends(ctx, request, batches, wait);

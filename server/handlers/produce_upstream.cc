@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/handlers/produce_answer.h"
 #include "server/metadata/metadata_source.h"
@@ -66,9 +67,10 @@ bool CheckLinkedWrite(const RequestContext& ctx, const ProduceBatch& batch) {
   const auto header = records::BatchHeader::Parse(batch.records.view());
   if (!header) return true;  // validation rejects it
   if (link.IsCopy() && header->is_transactional()) {
+    WarnOfRefusedTransaction(ctx, batch.partition->tp.topic);
     return RejectLinkedWrite(batch, ErrorCode::kInvalidRecord,
                              "Transactions cannot write to a cache or a mirror. Produce to the "
-                             "upstream cluster, or promote the topic.");
+                             "upstream cluster, use gneiss --proxy, or promote the topic.");
   }
   if (header->has_producer_id() &&
       header->producer_id.value() < ctx.broker().metadata().image()->next_producer_id()) {
@@ -94,12 +96,47 @@ void DropOvertaking(const RequestContext& ctx, std::vector<ProduceBatch>& batche
 }
 
 PassedWrites::PassedWrites(RequestContext& ctx, const protocol::ProduceRequest& request)
-    : ctx_(ctx),
-      acks_(request.acks),
-      deadline_(Clock::System().Now() + PassThroughTimeout(request)) {}
+    : ctx_(ctx), acks_(request.acks), timeout_(PassThroughTimeout(request)) {}
 
 PassedWrites::~PassedWrites() {
   for (const Pending& pending : pending_) pending.write->GiveUp({});  // the handler has thrown
+}
+
+boost::asio::awaitable<void> PassedWrites::Admit(std::vector<ProduceBatch>& batches) {
+  constexpr std::chrono::milliseconds kCheckInterval{250};  // a hold may expire
+  if (TryToAdmit(batches)) co_return;
+  const Clock& clock = Clock::System();
+  const TimePoint deadline = clock.Now() + timeout_;
+  const auto watch = ctx_.broker().upstream()->proxy().WatchChanges(wakeup_->Notifier());
+  while (!ctx_.closed() && clock.Now() < deadline) {
+    co_await wakeup_->Wait(ctx_, clock.Now() + kCheckInterval);
+    if (TryToAdmit(batches)) co_return;
+  }
+  std::erase_if(batches, [](const ProduceBatch& batch) {
+    return batch.partition->config->link.IsMirror() &&
+           !RejectLinkedWrite(batch, ErrorCode::kNotEnoughReplicas, "A mirror is being promoted.");
+  });
+}
+
+// All or none: a pass that waited for another would keep its promotion from completing.
+bool PassedWrites::TryToAdmit(std::vector<ProduceBatch>& batches) {
+  PromotionGate& gate = ctx_.broker().upstream()->proxy().writes().promotions();
+  for (ProduceBatch& batch : batches) {
+    if (!batch.partition->config->link.IsMirror()) continue;
+    // In this order: the gate opens once the partition is local.
+    auto pass = gate.Enter(*batch.partition, Clock::System().Now());
+    const TopicPartition& tp = batch.partition->tp;
+    PartitionPtr current = ctx_.broker().partitions().Find(tp.topic, tp.partition);
+    if (current != nullptr && current->log == batch.partition->log)
+      batch.partition = std::move(current);
+    if (!IsPassedThrough(batch)) continue;
+    if (pass == nullptr) {
+      passes_.clear();
+      return false;
+    }
+    passes_[batch.answer] = std::move(pass);
+  }
+  return true;
 }
 
 boost::asio::awaitable<void> PassedWrites::Send(std::vector<ProduceBatch>& batches) {
@@ -114,28 +151,44 @@ boost::asio::awaitable<void> PassedWrites::Send(std::vector<ProduceBatch>& batch
     if (!IsPassedThrough(batch)) continue;
     PassedBatch passed = AsPassedBatch(ctx_, batch);
     passed.acks = acks_;
+    if (const auto pass = passes_.extract(batch.answer)) passed.pass = std::move(pass.mapped());
+    WarnOfStreamsState(ctx_, batch.partition->tp.topic);
     SharedBytes records = batch.records.Slice(0, passed.header.size_in_bytes());
     pending_.push_back(
         {writes.Send(std::move(passed), std::move(records), wakeup_->Notifier()), batch.answer});
   }
   std::erase_if(batches, IsPassedThrough);
+  passes_.clear();
+  // Under a quota the client's next request is not read yet, as upstream would not read it.
+  const auto is_throttled = [](const Pending& pending) { return pending.write->is_throttled(); };
+  if (std::ranges::any_of(pending_, is_throttled)) co_await AwaitResults();
 }
 
 boost::asio::awaitable<void> PassedWrites::AwaitResults() {
   const auto watch = ctx_.broker().upstream()->proxy().WatchChanges(wakeup_->Notifier());
-  do {
+  while (true) {
     std::erase_if(pending_, [this](const Pending& pending) { return TakeResult(pending); });
     if (pending_.empty()) co_return;
-  } while (co_await wakeup_->Wait(ctx_, deadline_));
+    const TimePoint deadline = Deadline();
+    if (ctx_.closed() || Clock::System().Now() >= deadline) break;
+    co_await wakeup_->Wait(ctx_, deadline);
+  }
   for (const Pending& pending : std::exchange(pending_, {})) {
     *pending.answer =
         pending.write->GiveUp("The upstream cluster did not confirm the write in time.");
   }
 }
 
+TimePoint PassedWrites::Deadline() const {
+  TimePoint latest;
+  for (const Pending& pending : pending_) latest = std::max(latest, pending.write->waits_since());
+  return latest + timeout_;
+}
+
 bool PassedWrites::TakeResult(const Pending& pending) const {
   std::optional<PassedResult> result = pending.write->Poll(ctx_.broker().partitions());
   if (!result) return false;
+  ctx_.Pause(pending.write->throttle());
   const PassedBatch& batch = pending.write->batch();
   if (result->error_code == 0) {
     CountProduced(*batch.partition, batch.header.size_in_bytes(),

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -34,6 +35,9 @@ class PassedWrites {
   PassedWrites(const PassedWrites&) = delete;
   PassedWrites& operator=(const PassedWrites&) = delete;
 
+  // Waits while a promotion holds writes back; their partitions may be local afterwards. Rejects
+  // the batches that are held for too long.
+  boost::asio::awaitable<void> Admit(std::vector<ProduceBatch>& batches);
   // Takes the validated batches of caches and mirrors out of `batches`, and fixes their order.
   boost::asio::awaitable<void> Send(std::vector<ProduceBatch>& batches);
   // Fills in their responses.
@@ -44,12 +48,15 @@ class PassedWrites {
     PassedWritePtr write;
     ProduceAnswer* answer = nullptr;
   };
+  bool TryToAdmit(std::vector<ProduceBatch>& batches);
+  TimePoint Deadline() const;
   bool TakeResult(const Pending& pending) const;
 
   RequestContext& ctx_;
   const std::int16_t acks_;
-  const TimePoint deadline_;
+  const std::chrono::milliseconds timeout_;
   const std::shared_ptr<RequestWakeup> wakeup_ = std::make_shared<RequestWakeup>();
+  std::map<const ProduceAnswer*, std::shared_ptr<PromotionGate::Pass>> passes_;
   std::vector<Pending> pending_;
 };
 

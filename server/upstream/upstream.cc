@@ -33,6 +33,9 @@ Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets
                  .partitions = broker.partitions(),
                  .progress_of = progress_of,
                  .start_cache = std::bind_front(&Mirror::StartCache, mirror_.get())});
+  const auto hold_writes = [this](const Partition& partition, std::chrono::milliseconds time) {
+    return proxy_->writes().promotions().Hold(partition, Clock::System().Now() + time);
+  };
   topics_ = std::make_unique<LinkedTopics>(LinkedTopicParts{
       .client = *client_,
       .controller = broker.controller(),
@@ -41,7 +44,8 @@ Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets
       .self = broker.config().node_id,
       .peers = peers,
       .copy_positions = std::bind_front(&PositionCopier::CopyTopic, &proxy_->positions()),
-      .matches_upstream = matches_upstream});
+      .matches_upstream = matches_upstream,
+      .hold_writes = hold_writes});
   forwarder_ = std::make_unique<Forwarder>(*client_, offsets, broker.metadata());
   led_ = std::make_unique<LedLinks>(broker.metadata(), broker.partitions());
 }

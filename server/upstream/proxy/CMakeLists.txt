@@ -6,7 +6,9 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/passed_write.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/position_copier.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_sender.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/promotion_gate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/proxy.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/sender_pool.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sequence_gate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_offset_copier.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_positions.cc)

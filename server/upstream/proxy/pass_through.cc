@@ -4,15 +4,11 @@
 #include <chrono>
 #include <system_error>
 
-#include "server/upstream/proxy/produce_sender.h"
 #include "server/upstream/proxy/source_leader.h"
 
 namespace gneiss::server {
 namespace {
 
-// Kafka serves one request of a connection at a time.
-constexpr std::size_t kSendersPerBroker = 4;
-constexpr std::size_t kProduceSendersMax = 4000;
 constexpr std::chrono::seconds kWritableMirrorLagMax{10};
 
 ProducerStream StreamOf(const PassedBatch& batch) {
@@ -24,21 +20,7 @@ ProducerStream StreamOf(const PassedBatch& batch) {
           .leader_epoch = batch.partition->leader_epoch};
 }
 
-std::size_t SenderIndexOf(const PassedBatch& batch) {
-  const auto producer = static_cast<std::size_t>(batch.header.producer_id.value());
-  return (batch.header.has_producer_id() ? producer : batch.connection) % kSendersPerBroker;
-}
-
 }  // namespace
-
-PassThrough::PassThrough(const ProxyParts& parts) : parts_(parts) {}
-PassThrough::~PassThrough() = default;
-
-void PassThrough::Stop() {
-  const MutexLock lock(mutex_);
-  is_stopped_ = true;
-  senders_.clear();
-}
 
 PassedWritePtr PassThrough::Send(PassedBatch batch, SharedBytes records,
                                  std::function<void()> wake) {
@@ -53,7 +35,7 @@ PassedWritePtr PassThrough::Send(PassedBatch batch, SharedBytes records,
   }
   auto write = std::make_shared<PassedWrite>(std::move(batch), std::move(records), gate_, ticket,
                                              std::move(wake));
-  if (reason == nullptr && !Enqueue(leader, write))
+  if (reason == nullptr && !senders_.Enqueue(leader, write))
     reason = "Too many writes are waiting for upstream.";
   if (reason != nullptr) write->Complete(NotPassed(reason));
   return write;
@@ -74,21 +56,6 @@ const char* PassThrough::ReasonNotToSend(const Partition& partition, BrokerId le
     return "The mirror is more than 10 seconds behind upstream.";
   }
   return nullptr;
-}
-
-bool PassThrough::Enqueue(BrokerId leader, const PassedWritePtr& write) {
-  const std::pair key(leader, SenderIndexOf(write->batch()));
-  const MutexLock lock(mutex_);
-  auto sender = senders_.find(key);
-  if (sender == senders_.end()) {
-    if (is_stopped_ || senders_.size() >= kProduceSendersMax) return false;
-    try {
-      sender = senders_.emplace(key, std::make_unique<ProduceSender>(parts_.client, leader)).first;
-    } catch (const std::system_error&) {
-      return false;  // out of threads
-    }
-  }
-  return sender->second->Enqueue(write);
 }
 
 }  // namespace gneiss::server

@@ -63,14 +63,40 @@ SharedBytes PassedWrite::TakeRecords() {
   return std::exchange(records_, {});
 }
 
-void PassedWrite::Complete(PassedResult result) {
+void PassedWrite::Complete(PassedResult result, std::chrono::milliseconds throttle) {
+  if (result.error_code == 0 && batch_.pass != nullptr) {
+    batch_.pass->OnStored(Offset(result.base_offset) + batch_.header.last_offset_delta + 1);
+  }
   if (result.error_code != 0) TellGate(result);  // before the next batch is sent
   {
     const MutexLock lock(mutex_);
     records_ = {};
     if (!upstream_result_) upstream_result_ = std::move(result);
+    sender_ = nullptr;
+    changed_at_ = Clock::System().Now();
+    throttle_ = throttle;
   }
   wake_();
+}
+
+void PassedWrite::WaitFor(std::shared_ptr<const SenderProgress> sender) {
+  const MutexLock lock(mutex_);
+  sender_ = std::move(sender);
+}
+
+TimePoint PassedWrite::waits_since() const {
+  const MutexLock lock(mutex_);
+  return sender_ == nullptr ? changed_at_ : std::max(changed_at_, sender_->resumed_at.load());
+}
+
+bool PassedWrite::is_throttled() const {
+  const MutexLock lock(mutex_);
+  return sender_ == nullptr ? throttle_.count() > 0 : sender_->is_throttled.load();
+}
+
+std::chrono::milliseconds PassedWrite::throttle() const {
+  const MutexLock lock(mutex_);
+  return throttle_;
 }
 
 std::optional<PassedResult> PassedWrite::upstream_result() const {

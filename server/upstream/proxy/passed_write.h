@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,6 +16,7 @@
 #include "protocol/messages/produce.h"
 #include "protocol/records/record_batch.h"
 #include "server/replica/partitions/partition_table.h"
+#include "server/upstream/proxy/promotion_gate.h"
 #include "server/upstream/proxy/sequence_gate.h"
 
 namespace gneiss::server {
@@ -29,7 +32,14 @@ struct PassedBatch {
   PartitionPtr partition;
   records::BatchHeader header;
   std::int16_t acks = -1;
-  std::size_t connection = 0;  // identifies the client's
+  std::size_t connection = 0;                   // identifies the client's
+  std::shared_ptr<PromotionGate::Pass> pass{};  // for a mirror
+};
+
+// What a sender tells the writes that wait for it.
+struct SenderProgress {
+  std::atomic<TimePoint> resumed_at{};  // its last response, plus the throttle time in that
+  std::atomic<bool> is_throttled = false;
 };
 
 // PassedWrite is one batch on its way to upstream and, for a mirror, back into the local log.
@@ -46,7 +56,14 @@ class PassedWrite {
   // Empty if the batch must not be sent any more; it is then complete.
   SharedBytes TakeRecords() EXCLUDES(mutex_);
   // With upstream's response, or the reason that there is none. Only the first call counts.
-  void Complete(PassedResult result) EXCLUDES(mutex_);
+  void Complete(PassedResult result, std::chrono::milliseconds throttle = {}) EXCLUDES(mutex_);
+  void WaitFor(std::shared_ptr<const SenderProgress> sender) EXCLUDES(mutex_);
+
+  // A request's timeout counts from here. As on a direct connection, it excludes the time behind
+  // earlier requests and under a quota.
+  TimePoint waits_since() const EXCLUDES(mutex_);
+  bool is_throttled() const EXCLUDES(mutex_);
+  std::chrono::milliseconds throttle() const EXCLUDES(mutex_);  // of upstream's response
 
   // The result for the client, once there is one. Also to be called when the partition has changed.
   std::optional<PassedResult> Poll(const PartitionTable& partitions) EXCLUDES(mutex_);
@@ -71,6 +88,9 @@ class PassedWrite {
   mutable Mutex mutex_;
   SharedBytes records_ GUARDED_BY(mutex_);
   std::optional<PassedResult> upstream_result_ GUARDED_BY(mutex_);
+  std::shared_ptr<const SenderProgress> sender_ GUARDED_BY(mutex_);  // until it is complete
+  TimePoint changed_at_ GUARDED_BY(mutex_) = Clock::System().Now();
+  std::chrono::milliseconds throttle_ GUARDED_BY(mutex_){0};
 };
 using PassedWritePtr = std::shared_ptr<PassedWrite>;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/upstream/proxy/produce_sender.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <glog/logging.h>
@@ -12,22 +13,23 @@ namespace {
 
 // More than one client connection can have in flight. The batches stay in their request frames.
 constexpr std::size_t kPassedBytesQueuedMax = 2 * limits::kProduceBytesInFlightMax;
-constexpr std::size_t kPassedRequestBytes = std::size_t{1} << 20;
+// The bytes in flight start here and double with each round trip. A throttled broker stops reading,
+// and a send that blocked on it would keep the throttle time from being seen.
+constexpr std::size_t kPassedWindowBytesMin = std::size_t{1} << 20;
+constexpr std::chrono::milliseconds kPassedThrottleMax = std::chrono::minutes(10);
+constexpr std::chrono::minutes kSenderIdleMax{3};
 constexpr std::size_t kPassedRequestsInFlightMax = 256;
 constexpr std::int32_t kPassedTimeoutMs = 25'000;  // below the connection's
 constexpr std::int64_t kPassedOffsetMax = std::int64_t{1} << 62;
 
 std::size_t QueuedBytesOf(const PassedWrite& write) {
-  constexpr std::size_t kOverhead = 1024;
-  return write.batch().header.size_in_bytes() + kOverhead;
+  return write.batch().header.size_in_bytes() + kProduceOverheadMax;
 }
 
 }  // namespace
 
 ProduceSender::ProduceSender(UpstreamClient& client, BrokerId broker)
-    : client_(client), connection_(client, broker) {
-  worker_.Start([this] { Run(); });
-}
+    : client_(client), connection_(client, broker), window_bytes_(kPassedWindowBytesMin) {}
 
 ProduceSender::~ProduceSender() {
   connection_.Interrupt();
@@ -40,6 +42,10 @@ bool ProduceSender::Enqueue(const PassedWritePtr& write) {
   {
     const MutexLock lock(mutex_);
     if (queued_bytes_ >= kPassedBytesQueuedMax) return false;
+    if (!is_running_ && !worker_.Post([this] { Run(); })) return false;
+    is_running_ = true;
+    is_idle_ = false;
+    write->WaitFor(progress_);
     queued_bytes_ += QueuedBytesOf(*write);
     queue_.push_back(write);
   }
@@ -49,8 +55,8 @@ bool ProduceSender::Enqueue(const PassedWritePtr& write) {
 
 // Responses come first: a broker stops reading while its responses are not read.
 void ProduceSender::Run() {
-  while (true) {
-    const auto event = connection_.Wait(CanSend() ? TimePoint() : TimePoint::max());
+  while (const std::optional<TimePoint> turn = NextTurn()) {
+    const auto event = connection_.Wait(*turn);
     if (event == UpstreamConnection::Event::kInterrupted) return;
     if (event == UpstreamConnection::Event::kResponse) {
       ReceiveNext();
@@ -58,10 +64,26 @@ void ProduceSender::Run() {
       SendNext();
     }
   }
+  connection_.Close();
+}
+
+std::optional<TimePoint> ProduceSender::NextTurn() {
+  const TimePoint now = Clock::System().Now();
+  const TimePoint resumed_at = progress_->resumed_at;
+  if (now < resumed_at) return resumed_at;
+  if (CanSend()) return now;
+  if (!in_flight_.empty()) return TimePoint::max();
+  const MutexLock lock(mutex_);
+  if (!queue_.empty()) return now;
+  is_idle_ = true;
+  is_running_ = now < resumed_at + kSenderIdleMax;
+  return is_running_ ? std::optional(resumed_at + kSenderIdleMax) : std::nullopt;
 }
 
 bool ProduceSender::CanSend() const {
   if (in_flight_.size() >= kPassedRequestsInFlightMax || connection_.must_drain()) return false;
+  if (in_flight_bytes_ > window_bytes_ || Clock::System().Now() < progress_->resumed_at.load())
+    return false;
   const MutexLock lock(mutex_);
   return !queue_.empty();
 }
@@ -70,8 +92,11 @@ ProduceSender::Writes ProduceSender::TakeQueued() {
   Writes writes;
   std::size_t bytes = 0;
   const MutexLock lock(mutex_);
-  for (; !queue_.empty() && bytes < kPassedRequestBytes; queue_.pop_front()) {
+  for (; !queue_.empty(); queue_.pop_front()) {
     const PassedWritePtr& next = queue_.front();
+    if (!writes.empty() &&
+        std::cmp_greater(bytes + QueuedBytesOf(*next), client_.config().request_bytes_max))
+      break;
     if (!writes.empty() && writes.begin()->second->upstream_acks() != next->upstream_acks()) break;
     if (!writes.try_emplace(next->batch().partition->tp, next).second) break;
     bytes += QueuedBytesOf(*next);
@@ -85,20 +110,24 @@ void ProduceSender::SendNext() {
   if (!connection_.Connect()) return FailQueued();
   client::Produce call{.timeout_ms = kPassedTimeoutMs};
   Writes writes;
+  std::size_t bytes = 0;
   for (auto& [tp, write] : TakeQueued()) {
     if (write->batch().partition->config->link.source->cluster_id != connection_.cluster_id()) {
       write->Complete(NotPassed("Upstream is not the cluster that this topic was copied from."));
     }
     const SharedBytes records = write->TakeRecords();
     if (records.empty()) continue;
+    bytes += QueuedBytesOf(*write);
     call.acks = write->upstream_acks();
     call.partitions.push_back({tp, records});
     writes.emplace(tp, std::move(write));
   }
   if (writes.empty()) return;
+  if (std::cmp_greater(bytes, client_.config().request_bytes_max)) connection_.ExpectRefusal();
   const Status sent = connection_.Send(call);
   for (auto& partition : call.partitions) partition.batch = {};  // frees the clients' frames
-  in_flight_.push_back({std::move(writes), std::move(call)});
+  in_flight_.push_back({std::move(writes), std::move(call), bytes});
+  in_flight_bytes_ += bytes;
   if (!sent) FailInFlight();
 }
 
@@ -106,10 +135,23 @@ void ProduceSender::ReceiveNext() {
   CHECK_EQ(in_flight_.size(), connection_.in_flight());  // or a write would get another's offset
   auto reply = connection_.Receive(in_flight_.front().call);
   if (!reply) return FailInFlight();
+  const auto throttle =
+      std::clamp(std::chrono::milliseconds(reply->throttle_time_ms), {}, kPassedThrottleMax);
+  OnResponse(in_flight_.front().bytes, throttle);
   auto result = reply->partitions.begin();
   for (const auto& [tp, write] : in_flight_.front().writes)
-    write->Complete(ForClient(tp.topic, std::move(*result++)));
+    write->Complete(ForClient(tp.topic, std::move(*result++)), throttle);
   in_flight_.pop_front();
+}
+
+void ProduceSender::OnResponse(std::size_t request_bytes, std::chrono::milliseconds throttle) {
+  const bool is_throttled = throttle.count() > 0;
+  in_flight_bytes_ -= request_bytes;
+  window_bytes_ = is_throttled ? 0 : std::min(window_bytes_ + request_bytes, kPassedBytesQueuedMax);
+  progress_->resumed_at = Clock::System().Now() + throttle;
+  if (progress_->is_throttled.exchange(is_throttled) || is_throttled) {
+    connection_.set_timeout(kUpstreamTimeout + throttle);
+  }
 }
 
 // Errors about the batch reach the client. Those about upstream's brokers would mislead it.
@@ -157,7 +199,14 @@ void ProduceSender::FailAll(const Writes& writes, const PassedResult& result) {
 
 void ProduceSender::FailInFlight() {
   connection_.Close();
+  in_flight_bytes_ = 0;
   for (const SentRequest& sent : std::exchange(in_flight_, {})) {
+    if (std::cmp_greater(sent.bytes, client_.config().request_bytes_max) && !client_.is_stopped()) {
+      LOG_EVERY_T(WARNING, 60)
+          << "upstream: lost a connection during a write above upstream.max.request.size; check "
+             "upstream's socket.request.max.bytes partition="
+          << sent.writes.begin()->first << " bytes=" << sent.bytes;
+    }
     FailAll(sent.writes, NotConfirmed("The connection to the upstream broker was lost."));
   }
 }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
+#include <optional>
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/worker.h"
@@ -15,28 +18,35 @@
 namespace gneiss::server {
 
 // ProduceSender pipelines pass-through writes to one upstream broker, in order, on a connection and
-// a thread of its own. Queued batches of different partitions share a request. It never retries.
+// a thread of its own, which end when it is idle. Queued batches of different partitions share a
+// request. It obeys throttle times, and never retries.
 // Threads: any.
 class ProduceSender {
  public:
   ProduceSender(UpstreamClient& client, BrokerId broker);
   ~ProduceSender();  // completes all writes
 
-  // False: the queue is full.
+  // False: the queue is full, or no thread can start.
   bool Enqueue(const PassedWritePtr& write) EXCLUDES(mutex_);
+  // Whether a write would wait for nothing. Only Enqueue makes it false.
+  bool is_idle() const { return is_idle_; }
 
  private:
   using Writes = std::map<TopicPartition, PassedWritePtr>;
   struct SentRequest {
     Writes writes;
     client::Produce call;  // in the order of `writes`
+    std::size_t bytes = 0;
   };
 
   void Run();
+  // When to send next, or to look again. Nothing: the thread ends.
+  std::optional<TimePoint> NextTurn() EXCLUDES(mutex_);
   bool CanSend() const EXCLUDES(mutex_);
   Writes TakeQueued() EXCLUDES(mutex_);
   void SendNext();
   void ReceiveNext();
+  void OnResponse(std::size_t request_bytes, std::chrono::milliseconds throttle);
   PassedResult ForClient(const std::string& topic, PassedResult result);
   void FailAll(const Writes& writes, const PassedResult& result);
   void FailInFlight();
@@ -45,11 +55,16 @@ class ProduceSender {
   UpstreamClient& client_;
   UpstreamConnection connection_;
   std::deque<SentRequest> in_flight_;
+  std::size_t in_flight_bytes_ = 0;
+  std::size_t window_bytes_;
+  const std::shared_ptr<SenderProgress> progress_ = std::make_shared<SenderProgress>();
+  std::atomic<bool> is_idle_ = true;
 
   mutable Mutex mutex_;
   std::deque<PassedWritePtr> queue_ GUARDED_BY(mutex_);
   std::size_t queued_bytes_ GUARDED_BY(mutex_) = 0;
-  Worker worker_{"upstream-pass"};
+  bool is_running_ GUARDED_BY(mutex_) = false;
+  Worker worker_{"upstream-pass", {.idle_max = std::chrono::seconds(1)}};
 };
 
 }  // namespace gneiss::server

@@ -19,6 +19,7 @@ void Proxy::Stop() {
 
 void Proxy::SetLedPartitions(const std::vector<PartitionPtr>& led) {
   positions_.SetLedPartitions(led);
+  writes_.promotions().SetLedPartitions(led);
   WakeWatchers();
 }
 

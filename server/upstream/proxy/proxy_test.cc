@@ -173,6 +173,22 @@ TEST_F(ProxyTest, AClientLearnsWhetherUpstreamMayHaveItsBatch) {
   EXPECT_EQ(error_after(std::nullopt), kRequestTimedOut);
 }
 
+TEST_F(ProxyTest, APromotionHoldsWritesUntilThoseInFlightAreCopied) {
+  StartMirror();
+  PromotionGate gate;
+  const TimePoint now = Clock::System().Now();
+  const TimePoint until = now + std::chrono::seconds(1);
+  auto pass = gate.Enter(*Copy(), now);
+  EXPECT_FALSE(gate.Hold(*Copy(), until));
+  EXPECT_EQ(gate.Enter(*Copy(), now), nullptr);
+  pass->OnStored(Offset(1));
+  pass.reset();
+  EXPECT_FALSE(gate.Hold(*Copy(), until));
+  Append("t", {"a"});
+  EXPECT_TRUE(gate.Hold(*Copy(), until));
+  EXPECT_NE(gate.Enter(*Copy(), until), nullptr);
+}
+
 TEST_F(ProxyTest, ReadOnlyRejectsWrites) {
   StartEdge({{"upstream.read.only", "true"}});
   EXPECT_EQ(ErrorOf(Sequenced(0)), ErrorCode::kPolicyViolation);

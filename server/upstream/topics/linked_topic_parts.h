@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <vector>
 
@@ -29,6 +30,8 @@ struct LinkedTopicParts {
   std::function<Status(const TopicImage&, const std::vector<Offset>& local_ends)> copy_positions{};
   // Whether a mirror partition that is led here is known to be a prefix of upstream's.
   std::function<bool(const Partition&)> matches_upstream{};
+  // Holds new writes to such a partition back for a while. True once those in flight are copied.
+  std::function<bool(const Partition&, std::chrono::milliseconds)> hold_writes{};
 };
 
 }  // namespace gneiss::server

@@ -30,6 +30,8 @@ protocol::CreateTopicsResponse LocalizeCreated(const protocol::CreateTopicsReque
     const auto found = results.find(result.name);
     if (found == results.end()) continue;
     result = *found->second;
+    if (result.error_code == ToWire(ErrorCode::kTopicAlreadyExists))
+      result.error_message = result.error_message.value_or("") + kExistsUpstreamHint;
     const auto copy = image.FindTopic(result.name);
     result.topic_id = copy != nullptr && result.error_code == 0 ? copy->id : Uuid();
   }

@@ -17,6 +17,10 @@
 
 namespace gneiss::server {
 
+// Follows the message of TOPIC_ALREADY_EXISTS.
+inline constexpr char kExistsUpstreamHint[] =
+    " DeleteTopics here deletes only the copy: delete it upstream, or through gneiss --proxy.";
+
 // LinkedTopics keeps the linked topics in step with the upstream cluster: in the background
 // (TopicRefresher), and on a second thread for the clients that wait. Lookups that arrive while one
 // is under way are merged into the next. Threads: any; only Stop blocks.
@@ -46,8 +50,8 @@ class LinkedTopics {
   void ReplaceCache(const std::string& topic, const Uuid& local_id) {
     refresher_.ReplaceCache(topic, local_id);
   }
-  Offset PromotableOffset(const Partition& partition) const {
-    return server::PromotableOffset(parts_, partition);
+  Offset PromotableOffset(const Partition& partition, std::chrono::milliseconds hold) const {
+    return server::PromotableOffset(parts_, partition, hold);
   }
 
  private:

@@ -23,6 +23,8 @@ using ListedOffsets = Result<client::ListOffsets::Reply>;
 constexpr std::chrono::milliseconds kPromotionCheckInterval{100};
 constexpr std::chrono::milliseconds kSlowPromotionCheckInterval{1'000};
 constexpr std::chrono::seconds kPromotionSlowAfter{10};
+// Each check renews it. It expires if the promotion gets stuck, or its broker dies.
+constexpr std::chrono::milliseconds kPromotionWriteHold{10'000};
 
 void TakeListedOffsets(const ListedOffsets& response, std::vector<Offset>& offsets) {
   if (!response) return;
@@ -45,8 +47,13 @@ Result<T> AwaitUnlessStopped(const UpstreamClient& client, std::future<Result<T>
 
 }  // namespace
 
-Offset PromotableOffset(const LinkedTopicParts& parts, const Partition& partition) {
+Offset PromotableOffset(const LinkedTopicParts& parts, const Partition& partition,
+                        std::chrono::milliseconds hold) {
   if (!partition.leads || !parts.matches_upstream(partition)) return kNoOffset;
+  if (hold.count() > 0 && (partition.config->link.mode != UpstreamMode::kPromote ||
+                           !parts.hold_writes(partition, std::min(hold, kPromotionWriteHold)))) {
+    return kNoOffset;
+  }
   return partition.log->offsets().last_stable;
 }
 
@@ -74,8 +81,9 @@ TimePoint Promotions::Advance() {
             subject, "the " + subject + " is waiting: " + completed.error().detail +
                          ". To cut over without what is missing, set gneiss.upstream=none");
       }
-      promotion.due =
-          clock.Now() + (is_slow ? kSlowPromotionCheckInterval : kPromotionCheckInterval);
+      promotion.due = clock.Now() + (is_slow && clock.Now() >= promotion.drains_until
+                                         ? kSlowPromotionCheckInterval
+                                         : kPromotionCheckInterval);
     }
     next = std::min(next, promotion.due);
     pending_.emplace(topic->id, std::move(promotion));
@@ -94,13 +102,32 @@ Status Promotions::TryToComplete(const TopicImage& topic, const UpstreamSource& 
     return Fail(Errc::kTimedOut,
                 "partition " + std::to_string(i) + " is stopped, behind or in an open transaction");
   }
-  if (!parts_.copy_positions(topic, copied)) {
-    return Fail(Errc::kWouldBlock, "the offsets of upstream's groups cannot be copied");
-  }
+  GNEISS_RETURN_IF_ERROR(CopyGroupsAndDrain(topic, copied, promotion));
   GNEISS_RETURN_IF_ERROR(SyncLogs(topic));
   const bool still_exists = parts_.metadata.image()->FindTopic(topic.id) != nullptr;
   if (still_exists && sync_.SetMode(topic.name, UpstreamMode::kNone)) return {};
   return Fail(Errc::kWouldBlock, "the controller has not changed the mode");
+}
+
+// A promotion that does not get past this lets writes through for half of the time.
+Status Promotions::CopyGroupsAndDrain(const TopicImage& topic, const Offsets& copied,
+                                      Promotion& promotion) const {
+  constexpr int kDrainsInARow = 3;
+  const TimePoint now = Clock::System().Now();
+  if (now >= std::max(promotion.drains_until, promotion.rests_until)) {
+    if (const Status stored = parts_.copy_positions(topic, copied); !stored) {
+      return Fail(Errc::kWouldBlock, "the offsets of upstream's groups cannot be copied (" +
+                                         stored.error().detail + ")");
+    }
+    promotion.drains_until = Clock::System().Now() + kPromotionWriteHold;
+    if (++promotion.drains % kDrainsInARow == 0) {
+      promotion.rests_until = promotion.drains_until + (kDrainsInARow + 2) * kPromotionWriteHold;
+    }
+  }
+  if (now < promotion.drains_until &&
+      std::ranges::count(CopiedEnds(topic, kPromotionWriteHold), kNoOffset) == 0)
+    return {};
+  return Fail(Errc::kWouldBlock, "writes that were passed through are not copied yet");
 }
 
 Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,
@@ -128,14 +155,15 @@ Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,
   return Fail(Errc::kWouldBlock, "upstream does not tell the end offsets of all partitions");
 }
 
-Promotions::Offsets Promotions::CopiedEnds(const TopicImage& topic) const {
+Promotions::Offsets Promotions::CopiedEnds(const TopicImage& topic,
+                                           std::chrono::milliseconds hold) const {
   Offsets ends(topic.partitions.size(), kNoOffset);
   std::map<BrokerId, client::ListOffsets> requests;
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     const BrokerId leader = topic.partitions[i].leader;
     const PartitionId id(static_cast<std::int32_t>(i));
     if (const PartitionPtr led = parts_.partitions.Find(topic.name, id)) {
-      ends[i] = PromotableOffset(parts_, *led);
+      ends[i] = PromotableOffset(parts_, *led, hold);
     } else if (parts_.peers != nullptr && leader >= BrokerId(0) && leader != parts_.self) {
       requests[leader].partitions.push_back({{topic.name, id}});
     }
@@ -144,6 +172,7 @@ Promotions::Offsets Promotions::CopiedEnds(const TopicImage& topic) const {
     // To the debugging replica with read_committed, a mirror tells its PromotableOffset.
     request.replica_id = client::kDebuggingReplica;
     request.isolation_level = kReadCommitted;
+    request.timeout_ms = static_cast<std::int32_t>(hold.count());
     std::promise<ListedOffsets> promise;
     auto response = promise.get_future();
     parts_.peers->Send(leader, std::move(request),

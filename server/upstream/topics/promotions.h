@@ -10,13 +10,15 @@
 namespace gneiss::server {
 
 // How far a mirror partition that is led here counts as copied: its last stable offset, or
-// kNoOffset if it may differ from upstream's.
-Offset PromotableOffset(const LinkedTopicParts& parts, const Partition& partition);
+// kNoOffset if it may differ from upstream's. With a `hold`, new writes wait for so long, and it is
+// also kNoOffset until those in flight are copied.
+Offset PromotableOffset(const LinkedTopicParts& parts, const Partition& partition,
+                        std::chrono::milliseconds hold);
 
 // Promotions takes mirrors from gneiss.upstream=promote to none. It notes upstream's end offsets,
-// waits until the last stable offsets here have reached them, and copies the groups' offsets once
-// more. Nothing is stored: after a restart or failover, later end offsets are noted.
-// Threads: one, which may block.
+// waits until the last stable offsets here have reached them, copies the groups' offsets once
+// more, and drains the pass-through writes. Nothing is stored: after a restart or failover, later
+// end offsets are noted. Threads: one, which may block.
 class Promotions {
  public:
   Promotions(const LinkedTopicParts& parts, const TopicSync& sync) : parts_(parts), sync_(sync) {}
@@ -29,14 +31,19 @@ class Promotions {
   struct Promotion {
     TimePoint began{};
     TimePoint due{};
-    Offsets upstream_ends{};  // empty: not noted yet
+    Offsets upstream_ends{};   // empty: not noted yet
+    TimePoint drains_until{};  // then the groups' offsets are copied again
+    int drains = 0;
+    TimePoint rests_until{};
   };
 
   // An error says what the promotion waits for.
   Status TryToComplete(const TopicImage& topic, const UpstreamSource& source,
                        Promotion& promotion) const;
+  Status CopyGroupsAndDrain(const TopicImage& topic, const Offsets& copied,
+                            Promotion& promotion) const;
   Result<Offsets> UpstreamEnds(const std::string& name, const UpstreamSource& source) const;
-  Offsets CopiedEnds(const TopicImage& topic) const;
+  Offsets CopiedEnds(const TopicImage& topic, std::chrono::milliseconds hold = {}) const;
   Status SyncLogs(const TopicImage& topic) const;
 
   const LinkedTopicParts& parts_;
