@@ -13,6 +13,7 @@
 #include "server/handlers/common/request_wakeup.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/linked_topics.h"
 #include "server/upstream/upstream.h"
 
@@ -60,7 +61,9 @@ Checked<CreateTopicsRequest*> ChooseRoute(const RequestContext& ctx,
   if (opts_out) return &routes.opted_out;
   if (!IsNameOfCopy(ctx, topic.name)) return &routes.local;
   if (ctx.server().metadata().image()->FindTopic(topic.name) != nullptr) {
-    return Reject(ErrorCode::kTopicAlreadyExists, "Topic '" + topic.name + "' already exists.");
+    const bool is_copy = ReadTopicLink(*ctx.server().metadata().image(), topic.name).IsCopy();
+    return Reject(ErrorCode::kTopicAlreadyExists, "Topic '" + topic.name + "' already exists." +
+                                                      (is_copy ? kExistsUpstreamHint : ""));
   }
   if (is_clone || !topic.assignments.empty()) {
     return Reject(ErrorCode::kPolicyViolation,
@@ -84,6 +87,33 @@ boost::asio::awaitable<CreateTopicsResponse> CreateInUpstream(RequestContext& ct
   if (co_await wait->Wait(ctx, Clock::System().Now() + kUpstreamCreationWaitMax))
     co_return std::move(*response);
   co_return UpstreamCreationTimedOut(request);
+}
+
+// Gives forwarded topics without a partition count upstream's, so that a key lands where direct
+// producers put it. During an outage they get the local default.
+boost::asio::awaitable<void> AdoptPartitionCounts(RequestContext& ctx,
+                                                  CreateTopicsRequest& request) {
+  constexpr std::chrono::seconds kWaitMax{5};
+  const auto lacks_count = [&ctx](const CreateTopicsRequest::CreatableTopic& topic) {
+    return topic.num_partitions == -1 && topic.assignments.empty() &&
+           ModeOfNewTopic(ctx, topic.name) == UpstreamMode::kForward &&
+           std::ranges::none_of(
+               topic.configs, [](const auto& config) { return config.name == kCloneSourceConfig; });
+  };
+  TopicLookup lookup;
+  for (const auto& topic : request.topics) {
+    if (lacks_count(topic)) lookup.names.insert(topic.name);
+  }
+  if (lookup.names.empty() || request.validate_only) co_return;
+  const auto wait = std::make_shared<RequestWakeup>();
+  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), wait->Notifier());
+  co_await wait->Wait(ctx, Clock::System().Now() + kWaitMax);
+  for (auto& topic : request.topics) {
+    if (!lacks_count(topic)) continue;
+    const client::TopicPtr found = ctx.broker().upstream()->client().FindTopic(topic.name);
+    if (found != nullptr && !found->leaders.empty())
+      topic.num_partitions = static_cast<std::int32_t>(found->leaders.size());
+  }
 }
 
 void AppendCreated(CreateTopicsResponse part, CreateTopicsResponse& response) {
@@ -140,6 +170,7 @@ boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext&
       server::Refuse(refused.topics.back(), route.error());
     }
   }
+  co_await AdoptPartitionCounts(ctx, routes.local);
   CreateTopicsResponse response = co_await controller.Submit<protocol::CreateTopicsResponse>(
       std::move(who), std::move(routes.local));
   for (const auto& created : response.topics) {
