@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a promoted topic keeps: the order of writes, groups and configs."""
+
+import itertools
+from collections.abc import Callable
+from typing import Any
+
+from endpoint import TOPIC, Endpoint
+from harness import share
+from harness.case import DEADLINE_SECONDS
+from harness.cluster import Cluster
+from test_security import TO_COPY, SecuredCase
+from upstream_case import MODE
+
+PARTITIONS = 3
+DELETE = 1  # an operation on a config
+
+
+class PromotionTest(SecuredCase):
+    def promote(self, local: Endpoint) -> None:
+        self.await_mode(local, "mirror")
+        local.alter(self.topic, MODE, "promote")
+        self.await_mode(local, "none")
+
+    def set_share_start(self, side: Endpoint, group: str, offset: int) -> None:
+        topics = [{"TopicName": self.topic, "Partitions": [{"StartOffset": offset}]}]
+
+        def is_set() -> bool:
+            side.call("FindCoordinator", 3, Key=group)
+            response = side.call("AlterShareGroupOffsets", 0, GroupId=group, Topics=topics)
+            return not share.errors(response)
+
+        self.wait_until(is_set, "the start offset")
+
+    def share_start(self, call: Callable[..., Any], group: str) -> int:
+        response = call("DescribeShareGroupOffsets", 0, Groups=[{"GroupId": group, "Topics": None}])
+        topics = response["Groups"][0]["Topics"]
+        return topics[0]["Partitions"][0]["StartOffset"] if topics else -1
+
+    def promote_under_load(self, local: Endpoint, acks: int, first: int = 0) -> None:
+        """By a producer without idempotence. Partition 0 has `first` records already."""
+        self.relay.delay_seconds = 0.005
+        producer = local.producer({"enable.idempotence": False, "acks": acks, "linger.ms": 20})
+        producer.list_topics(self.topic, DEADLINE_SECONDS)
+        numbers = itertools.count()
+
+        def write_until(is_done: Callable[[], bool]) -> None:
+            def write() -> bool:
+                for number in itertools.islice(numbers, 20):
+                    for partition in range(PARTITIONS):
+                        producer.produce(self.topic, b"%d" % number, partition=partition)
+                    producer.poll(0.005)
+                return is_done()
+
+            self.wait_until(write, "progress under load")
+
+        write_until(lambda: self.upstream.offset(self.topic) > 50)
+        local.alter(self.topic, MODE, "promote")
+        write_until(lambda: local.config(self.topic, MODE) == "none")
+        self.assertEqual(producer.flush(DEADLINE_SECONDS), 0)
+        sent = [b"%d" % number for number in range(next(numbers))]
+        for partition in range(PARTITIONS):
+            skipped = 0 if partition else first
+            self.await_equal(lambda p=partition, n=skipped: local.values(self.topic, p)[n:], sent)
+
+    def test_writes_without_acknowledgement_are_kept_in_order(self) -> None:
+        self.create_upstream(PARTITIONS)
+        local = self.start("mirror")
+        self.await_mode(local, "mirror")
+        self.promote_under_load(local, acks=0)
+
+    def test_a_cluster_keeps_the_order_of_writes_and_the_share_groups(self) -> None:
+        self.create_upstream(PARTITIONS)
+        self.upstream.write(self.topic, [b"old"] * 5)
+        groups = [self.topic + suffix for suffix in "abc"]  # with different coordinators
+        for group in groups:
+            self.set_share_start(self.upstream, group, 3)
+        link = {
+            "upstream.bootstrap.servers": self.relay.address,
+            "upstream.mirror.topics": self.topic,
+        }
+        cluster = self.enterContext(
+            Cluster(
+                self.folder, ["gneiss"] * 3, 3, link, cluster_id=None, controller_kind="combined"
+            )
+        )
+        nodes = [Endpoint(node.place.address) for node in cluster.brokers.values()]
+        for node in nodes:
+            self.await_mode(node, "mirror")
+        self.promote_under_load(Endpoint(cluster.bootstrap), acks=-1, first=5)
+        for group in groups:
+            self.assertEqual(max(self.share_start(node.call, group) for node in nodes), 3)
+
+    def test_share_groups_follow_upstream_but_keep_local_progress(self) -> None:
+        self.create_upstream()
+        self.upstream.write(self.topic, [b"value"] * 10)
+        waiting, moved = self.unique("waiting"), self.unique("moved")
+        for group in (waiting, moved):
+            self.set_share_start(self.upstream, group, 5)
+        self.upstream.commit(self.unique("group"), self.topic, 1)
+        local = self.start("mirror")
+        self.await_equal(lambda: self.share_start(local.call, moved), 5)
+        self.set_share_start(local, moved, 8)
+        self.set_share_start(self.upstream, waiting, 4)
+        self.promote(local)
+        self.assertEqual([self.share_start(local.call, one) for one in (waiting, moved)], [4, 8])
+        self.assertTrue(local.log_lines("groups=1 share_groups=2"))
+        self.assertEqual(local.log_lines("may be missing"), [])
+
+    def test_it_warns_if_upstream_may_hide_groups(self) -> None:
+        self.create_upstream()
+        self.grant(self.upstream, *TO_COPY)
+        local = self.start("mirror", self.link())
+        self.promote(local)
+        self.await_advice(local, f"groups of topic {self.topic} may be missing")
+
+    def test_configs_follow_upstream(self) -> None:
+        kept = {"flush.messages": "1", "max.compaction.lag.ms": "86400000", "segment.ms": "3600000"}
+        foreign = "leader.replication.throttled.replicas"
+        self.create_upstream(configs=kept | {"compression.type": "zstd", foreign: "*"})
+        local = self.start("mirror")
+        self.await_equal(lambda: local.config(self.topic, "compression.type"), "zstd")
+        local.alter(self.topic, "flush.ms", "5")
+        removal = [{"Name": "compression.type", "ConfigOperation": DELETE, "Value": None}]
+        asked = [{"ResourceType": TOPIC, "ResourceName": self.topic, "Configs": removal}]
+        self.upstream.call("IncrementalAlterConfigs", 1, Resources=asked)
+        self.await_equal(lambda: local.config(self.topic, "compression.type"), "producer")
+        self.promote(local)
+        for name, value in (kept | {"flush.ms": "5", foreign: ""}).items():
+            self.assertEqual(local.config(self.topic, name), value)
+        self.await_advice(local, f"do not apply here: {foreign}")
