@@ -42,6 +42,7 @@ def names_with_effect(settings: list[Setting]) -> set[str]:
             names.update(re.findall(r'"\.?([a-z0-9.]+)"', path.read_text()))
     # The code composes these names from "key" or "value".
     names |= {setting.name for setting in settings if setting.name.startswith("confluent.")}
+    names |= {f"upstream.{name}" for name in names if name.startswith("sasl.")}
     names |= {setting.broker_name for setting in settings if setting.name in names}
     return {name for name in names if not ONLY_CHECKED.match(name)}
 
