@@ -174,7 +174,7 @@ int statvfs(const char* path, struct statvfs* volume) noexcept {
   const int result = original(path, volume);
   if (result == 0 && CurrentState() == DiskState::kLow) {
     const auto limit = std::min<fsblkcnt_t>((512UL << 20) / volume->f_frsize, volume->f_blocks / 8);
-    volume->f_bfree = volume->f_bavail = limit * 3 / 4;
+    volume->f_bfree = volume->f_bavail = limit / 4;
   }
   if (result == 0 && CurrentState() == DiskState::kFull) volume->f_bfree = volume->f_bavail = 0;
   if (result == 0 && CurrentState() == DiskState::kFullUntilFreed) {

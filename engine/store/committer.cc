@@ -81,7 +81,8 @@ Result<Admission> Committer::Admit(std::size_t bytes, Headroom headroom) {
   MutexLock lock(mutex_);
   if (stopping_) return Fail(Errc::kShuttingDown, "the store is closing");
   GNEISS_RETURN_IF_ERROR(HealthLocked());
-  if (bytes != 0 && options_.disk != nullptr && options_.disk->Refuses(headroom)) {
+  if (bytes != 0 && options_.disk != nullptr && options_.disk->low() &&
+      !options_.disk->TakeHeadroom(headroom, bytes)) {
     return Fail(Errc::kDiskFull, "the disk is low on space");
   }
   // A single batch larger than the whole queue is still let in when nothing else is there.

@@ -97,7 +97,8 @@ void DiskGuard::Look(bool found_full) {
   const std::uint64_t enough = Enough(options_.free_bytes_min);
   // Without a reserve there is no way to find out but to write.
   if (found_full) found_by_write_ = options_.reserve_bytes != 0;
-  below_half_ = found_full || found_by_write_ || free_bytes < options_.free_bytes_min / 2;
+  free_bytes_ = found_by_write_ ? std::min(free_bytes, options_.reserve_bytes) : free_bytes;
+  if (!low()) taken_below_half_ = 0;
   if (found_full || free_bytes < options_.free_bytes_min || LacksInodes()) {
     SetLow(true, free_bytes);
   } else if (free_bytes >= enough && !found_by_write_) {
@@ -116,6 +117,14 @@ bool DiskGuard::LacksInodes() const {
   const std::uint64_t least =
       std::min<std::uint64_t>(options_.free_inodes_min, volume.f_files / kFreeShareOfVolume);
   return volume.f_favail < (low() ? Enough(least) : least);
+}
+
+bool DiskGuard::TakeHeadroom(Headroom headroom, std::size_t bytes) {
+  if (headroom != Headroom::kHalf) return headroom == Headroom::kAll;
+  if (free_bytes_ > options_.free_bytes_min / 2) return true;
+  if (free_bytes_ < bytes || taken_below_half_ + bytes > options_.reserve_bytes / 4) return false;
+  taken_below_half_ += bytes;
+  return true;
 }
 
 bool DiskGuard::HasRoomFor(std::uint64_t bytes) const {

@@ -51,9 +51,9 @@ class DiskGuard {
 
   // Whether appends are refused at present.
   bool low() const { return low_.load(std::memory_order_relaxed); }
-  bool Refuses(Headroom headroom) const {
-    return low() && (headroom == Headroom::kNone || (headroom == Headroom::kHalf && below_half_));
-  }
+  // Whether an append is let in although low(). As the limit can be overshot, kHalf gets a quarter
+  // of the reserve's size even if less than half is left.
+  bool TakeHeadroom(Headroom headroom, std::size_t bytes);
 
   // Whether so much more would leave it above that limit. Asks the volume.
   bool HasRoomFor(std::uint64_t bytes) const;
@@ -82,7 +82,8 @@ class DiskGuard {
   bool found_by_write_ = false;  // that the disk is full; the reserve was not made since
   int looks_until_attempt_ = 0;  // to make it
   std::atomic<bool> low_ = false;
-  std::atomic<bool> below_half_ = false;
+  std::atomic<std::uint64_t> free_bytes_ = 0;  // at the last look
+  std::atomic<std::uint64_t> taken_below_half_ = 0;
   std::atomic<std::size_t> written_ = 0;  // since the last look
 
   Mutex mutex_;
