@@ -39,7 +39,7 @@ class PromotionTest(SecuredCase):
 
     def promote_under_load(self, local: Endpoint, acks: int, first: int = 0) -> None:
         """By a producer without idempotence. Partition 0 has `first` records already."""
-        self.relay.delay_seconds = 0.005
+        self.relay.delay_seconds = 0.03  # so that writes queue up
         producer = local.producer({"enable.idempotence": False, "acks": acks, "linger.ms": 20})
         producer.list_topics(self.topic, DEADLINE_SECONDS)
         numbers = itertools.count()
