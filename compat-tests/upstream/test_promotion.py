@@ -9,6 +9,7 @@ from endpoint import TOPIC, Endpoint
 from harness import share
 from harness.case import DEADLINE_SECONDS
 from harness.cluster import Cluster
+from harness.nodes import new_uuid
 from test_security import TO_COPY, SecuredCase
 from upstream_case import MODE
 
@@ -106,6 +107,21 @@ class PromotionTest(SecuredCase):
         self.assertEqual([self.share_start(local.call, one) for one in (waiting, moved)], [4, 8])
         self.assertTrue(local.log_lines("groups=1 share_groups=2"))
         self.assertEqual(local.log_lines("may be missing"), [])
+
+    def test_a_share_group_without_lag_gets_nothing_again(self) -> None:
+        self.create_upstream()
+        self.upstream.write(self.topic, [b"value"] * 10)
+        group = self.unique("group")
+        self.set_share_start(self.upstream, group, 0)
+        (topic,) = self.upstream.call("Metadata", 12, Topics=[{"Name": self.topic}])["Topics"]
+        with self.upstream.connect() as client:
+            member = share.ShareMember(client.call, group, new_uuid(), topic["TopicId"])
+            self.wait_until(lambda: member.poll_assignment(self.topic), "an assignment")
+            self.wait_until(lambda: 9 in share.delivery_counts(member.fetch()), "the records")
+            share.checked(member.acknowledge((0, 9, [share.ACCEPT])))
+        local = self.start("mirror")
+        self.promote(local)
+        self.assertEqual(self.share_start(local.call, group), 10)
 
     def test_it_warns_if_upstream_may_hide_groups(self) -> None:
         self.create_upstream()

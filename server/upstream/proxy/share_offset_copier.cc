@@ -76,8 +76,11 @@ Result<ShareOffsetCopier::Starts> ShareOffsetCopier::Describe(
       if (target == targets.end()) continue;
       GNEISS_RETURN_IF_ERROR(DescribedShareStatus(partition.error_code));
       if (partition.start_offset < 0) continue;
+      // Kafka's start offset trails the last acknowledgements, and it does not tell which they are.
+      const Offset end = target->second.end;
+      const Offset start = partition.lag == 0 ? end : Offset(partition.start_offset);
       starts.push_back({.key = {target->first, target->second.topic_id},
-                        .offset = std::min(Offset(partition.start_offset), target->second.end),
+                        .offset = std::min(start, end),
                         .metadata = {}});
     }
   }
