@@ -213,6 +213,7 @@ Status Truncation::SetAsideFrom(Offset begin) {
     if (begin >= log_->log_end_) return {};  // the leader's retention or a client has deleted all
     if (begins_anew_) {
       begin = log_->state_.log_start();
+      if (log_->config_.is_mirrored && begin == log_->log_end_) return {};  // an emptied cache
     } else if (log_->state_.hole()) {
       reason = SetAsideReason::kAfterGap;
     } else if (begin >= log_->high_watermark_ &&
