@@ -65,6 +65,9 @@ class DeadLetterBatcher {
         next = batch.header().next_offset();
       }
     }
+    // A cache also delivers records that its log has not reached.
+    for (next = std::max(next, offsets.log_end); next < end && !is_full(); next = next + 1)
+      Add(range, {.offset = next});
     return {};
   }
 

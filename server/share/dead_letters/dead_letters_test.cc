@@ -71,6 +71,11 @@ TEST_F(DeadLetterBatchTest, DeletedAndOversizedRecordsStillGetOne) {
   EXPECT_EQ(Build({LetterRange(0, 2)}), (LetterTexts{"null", "null", "c"}));
 }
 
+TEST_F(DeadLetterBatchTest, RecordsBeyondTheEndOfACacheStillGetOne) {
+  Put({"a"});
+  EXPECT_EQ(Build({LetterRange(0, 1)}), (LetterTexts{"a", "null"}));
+}
+
 TEST_F(DeadLetterBatchTest, ReportsWhereAFullBatchEnds) {
   Put(LetterTexts(4, std::string(600, 'x')));
   EXPECT_EQ(Build({LetterRange(0, 0), LetterRange(1, 3)}).size(), 2U);
