@@ -71,6 +71,8 @@ ConfigResult<void> CheckCreationKeys(const ConfigMap& before, const ConfigMap& a
   for (const ConfigKey& key : GneissTopicKeys()) {
     const auto wanted = after.find(std::string(key.name));
     if (key.dynamic || wanted == after.end()) continue;
+    if (key.name == kUpstreamSourceConfig && ReadTopicLink(before).mode == UpstreamMode::kCache)
+      continue;  // see CheckTopicLink
     const auto present = before.find(wanted->first);
     if (present != before.end() && present->second == wanted->second) continue;
     return RefuseConfig(ErrorCode::kInvalidConfig,
@@ -80,6 +82,9 @@ ConfigResult<void> CheckCreationKeys(const ConfigMap& before, const ConfigMap& a
 }
 
 ConfigResult<void> CheckTopicLink(const TopicLink& before, const TopicLink& after) {
+  // A cache follows upstream to another cluster.
+  const bool stays_cache = before.mode == UpstreamMode::kCache && after.mode == before.mode;
+  if (stays_cache && after.source) return {};
   if (CanChangeUpstreamMode(before.mode, after.mode) && before.source == after.source) return {};
   return RefuseConfig(ErrorCode::kInvalidConfig,
                       "The topic's link to the upstream cluster cannot be changed in this way");

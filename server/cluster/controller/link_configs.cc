@@ -118,6 +118,20 @@ boost::asio::awaitable<Checked<void>> LinkConfigs::SetMode(std::string topic,
   co_return co_await Alter(LinkAliasRequest(topic, configs));
 }
 
+boost::asio::awaitable<Checked<void>> LinkConfigs::SetSource(const std::string& cache,
+                                                             const UpstreamSource& source) const {
+  const bool is_aliased = HasLinkAliases(*metadata_.image(), cache);
+  protocol::IncrementalAlterConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = static_cast<std::int8_t>(is_aliased ? ConfigResourceType::kBroker
+                                                               : ConfigResourceType::kTopic);
+  if (!is_aliased) resource.resource_name = cache;
+  resource.configs.push_back(
+      {is_aliased ? LinkAlias(cache, kUpstreamSourceConfig) : kUpstreamSourceConfig,
+       static_cast<std::int8_t>(ConfigOp::kSet), FormatUpstreamSource(source)});
+  return Alter(std::move(request));
+}
+
 bool LinkConfigs::HasStaleAliases(const std::string& topic) const {
   const MetadataImagePtr image = metadata_.image();
   return image->FindTopic(topic) == nullptr && HasLinkAliases(*image, topic);

@@ -34,6 +34,8 @@ class LinkConfigs {
       protocol::CreateTopicsRequest request) const;
 
   boost::asio::awaitable<Checked<void>> SetMode(std::string topic, UpstreamMode mode) const;
+  boost::asio::awaitable<Checked<void>> SetSource(const std::string& cache,
+                                                  const UpstreamSource& source) const;
 
   // Aliases outlive their topic. They must be deleted before a local topic takes the name.
   bool HasStaleAliases(const std::string& topic) const;
