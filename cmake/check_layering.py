@@ -115,7 +115,7 @@ FOLDERS = {
         "coordinator/group/protocol upstream/client <boost/asio>",
     "server/upstream":
         "upstream/topics upstream/proxy upstream/mirror upstream/forward upstream/offsets "
-        "upstream/client replica/partitions net/dispatch metadata",
+        "upstream/client replica/partitions net/dispatch metadata net/client/calls",
     "server/upstream/proxy":
         "upstream/topics upstream/offsets upstream/client replica/partitions metadata "
         "net/client net/client/calls",

@@ -386,6 +386,11 @@ void BrokerImpl::OpenCoordinators() {
 }
 
 void BrokerImpl::OpenSharePartitions() {
+  const auto source_of = [this](const Partition& copy) -> CopySource* {
+    const PartitionPtr now = partitions_->Find(copy.tp.topic, copy.tp.partition);
+    const bool is_local = now != nullptr && !now->config->link.IsCopy();
+    return upstream_ == nullptr || is_local ? nullptr : &upstream_->copies();
+  };
   share_partitions_ = std::make_unique<SharePartitionManager>(
       SharePartitionManager::Parts{.config = config_,
                                    .metadata = *metadata_,
@@ -394,7 +399,8 @@ void BrokerImpl::OpenSharePartitions() {
                                                 .persister = *share_persister_,
                                                 .dead_letters = *dead_letters_,
                                                 .storage = *storage_,
-                                                .loop = loops_.front()->loop.executor()}});
+                                                .loop = loops_.front()->loop.executor(),
+                                                .source_of = source_of}});
 }
 
 void BrokerImpl::PrepareLinkedTopics() {
@@ -429,6 +435,12 @@ void BrokerImpl::OpenUpstream(UpstreamConfig config) {
            "credentials; require authentication or bind to loopback listener="
         << listener->Uri();
   }
+  const bool has_users = std::ranges::any_of(
+      listeners(), [](const auto& one) { return one->security().demands_login(); });
+  const bool allows_all = !config_.authorizer.enabled || config_.authorizer.allow_without_acl;
+  LOG_IF(WARNING, config.has_credentials && has_users && allows_all)
+      << "upstream: every authenticated user can use this broker's upstream credentials; set "
+         "authorizer.class.name without allow.everyone.if.no.acl.found, and add ACLs";
   upstream_ = std::make_unique<Upstream>(std::move(config), *this, *offsets_, peer_calls());
 }
 

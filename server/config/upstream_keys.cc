@@ -7,6 +7,8 @@ namespace {
 constexpr ConfigKey kUpstreamKeys[] = {
     {"upstream.bootstrap.servers", ConfigType::kList, std::nullopt, "", !kDynamic, "",
      "Brokers of the upstream cluster, as host:port"},
+    {"upstream.cache.max.bytes", ConfigType::kLong, "-1", "-1..", !kDynamic, "",
+     "Size of all caches on a broker; -1: a quarter of the smallest data volume"},
     {"upstream.cache.retention.ms", ConfigType::kLong, "-1", "-1..", !kDynamic, "",
      "Age of the oldest records in a cache that is not compacted; -1: as upstream"},
     {"upstream.cache.topics", ConfigType::kString, std::nullopt, "", !kDynamic, "",

@@ -12,7 +12,9 @@
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/share_offsets.h"
 #include "server/handlers/common/unauthorized.h"
+#include "server/handlers/common/upstream_lookup.h"
 #include "server/share/lag/share_lag.h"
+#include "server/upstream/upstream.h"
 
 namespace gneiss::server {
 namespace {
@@ -112,10 +114,12 @@ DescribeShareGroupOffsetsHandler::Handle(RequestContext& ctx, Request request) {
     if (!describer.AddGroup(group)) co_return Response();
   }
   const Broker& broker = ctx.broker();
-  const ShareLagSources sources{.metadata = broker.metadata(),
-                                .partitions = broker.partitions(),
-                                .persister = broker.share_persister(),
-                                .peers = broker.peer_calls()};
+  const ShareLagSources sources{
+      .metadata = broker.metadata(),
+      .partitions = broker.partitions(),
+      .persister = broker.share_persister(),
+      .peers = broker.peer_calls(),
+      .copies = MayAskUpstream(ctx) ? &broker.upstream()->copies() : nullptr};
   auto start = [&](auto done) { ReadShareLags(sources, describer.TakeKeys(), std::move(done)); };
   const std::vector<ShareLag> lags = co_await AwaitCallback<std::vector<ShareLag>>(start);
   co_return describer.Finish(lags);

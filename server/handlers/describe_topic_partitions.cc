@@ -159,10 +159,11 @@ DescribeTopicPartitionsResponse DescribePage(const MetadataImage& image,
 
 boost::asio::awaitable<DescribeTopicPartitionsHandler::Response>
 DescribeTopicPartitionsHandler::Handle(RequestContext& ctx, Request request) {
+  TopicErrors missing;
   if (LooksUpstream(ctx) && !request.cursor) {
     TopicLookup lookup{.all = request.topics.empty()};
     for (const auto& topic : request.topics) AddIfMissingCopy(ctx, topic.name, lookup);
-    co_await LookUpUpstream(ctx, std::move(lookup));
+    missing = co_await LookUpUpstream(ctx, std::move(lookup));
   }
   const MetadataImagePtr image = ctx.broker().metadata().image();
   LoopShare share(ctx);
@@ -184,6 +185,7 @@ DescribeTopicPartitionsHandler::Handle(RequestContext& ctx, Request request) {
   Response response =
       DescribePage(*image, KnownBrokers(ctx, *image), access, request, names, partitions_max);
   std::ranges::move(hidden, std::back_inserter(response.topics));  // behind the others, as in Kafka
+  ExplainMissingCopies(missing, response.topics);
   co_return response;
 }
 

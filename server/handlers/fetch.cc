@@ -202,11 +202,12 @@ bool WatchAll(const Look& look, FetchBound bound, FetchWaiter& waiter) {
   bool any = false;
   for (std::size_t i = 0; i < look.items.size(); ++i) {
     if (look.items[i].partition == nullptr) continue;
+    any = true;
+    if (look.items[i].error != ErrorCode::kNone) continue;  // a cache whose log was not read
     const FetchedPartition& answer = look.answers[i];
     const bool is_committed = bound == FetchBound::kLastStableOffset;
     waiter.Watch(look.items[i].partition->log, answer.high_watermark,
                  is_committed ? std::optional(answer.last_stable_offset) : std::nullopt);
-    any = true;
   }
   return any;
 }
@@ -229,10 +230,8 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
   std::optional<CopyFetch> copies;
   while (true) {
     Look look = LookUp(ctx.broker(), *access, scope, terms);
-    if (look.has_copies) {
-      if (!copies) co_await copies.emplace().Begin(ctx, look.items);
-      copies->AllowOffsetsAhead(look.items);
-    }
+    if (look.has_copies && !copies) copies.emplace(ctx, terms.limits);
+    if (copies) co_await copies->Prepare(look.items);
     FetchPass pass(look.items, terms.limits);
     if (pass.Run(engine::ReadTier::kMemory) == FetchPass::Progress::kNeedsThread) {
       // The pass lives in this frame, which stays until the work is done.
@@ -243,9 +242,10 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
       co_await ctx.broker().storage().Run(std::move(work));
     }
     look.answers = pass.TakeAnswers();
+    if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);
     last = last || pass.must_answer() || pass.readable_bytes() >= terms.bytes_min;
     if (last || ctx.broker().clock().Now() >= terms.deadline || ctx.closed()) {
-      if (copies) copies->HideLocalEnds(look.items, look.answers);
+      if (copies) copies->Finish(look.items, look.answers);
       co_return look;
     }
 
@@ -253,8 +253,9 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     for (FetchedPartition& answer : look.answers) answer.view = {};  // parked, nothing is pinned
     if (!WatchAll(look, terms.limits.bound, waiter)) co_return look;
     if (!IsOfNow(ctx.broker().partitions(), look)) continue;
+    const TimePoint until = copies ? std::min(terms.deadline, copies->NextPoll()) : terms.deadline;
     const FetchWaiter::Wake wake =
-        co_await waiter.Wait(terms.bytes_min - pass.readable_bytes(), terms.deadline);
+        co_await waiter.Wait(terms.bytes_min - pass.readable_bytes(), until);
     last = wake == FetchWaiter::Wake::kLost;
     if (!access->has_all()) access.emplace(AccessOf(ctx));
   }

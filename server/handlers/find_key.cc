@@ -8,6 +8,7 @@
 
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/handlers/common/upstream_lookup.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/key_indexer.h"
@@ -20,6 +21,7 @@ namespace {
 constexpr std::int64_t kFindKeyScanBytesMax = 16 << 20;
 
 struct KeySearch {
+  const RequestContext& ctx;
   const protocol::FindKeyRequest& request;
   const PartitionFinder& finder;
   engine::KeyIndex& index;
@@ -36,10 +38,21 @@ struct KeySearch {
         partition->log->offsets().high_watermark < partition->replicas->epoch_start()) {
       return ErrorCode::kLeaderNotAvailable;
     }
+    const TopicLink& link = partition->config->link;
+    const bool is_copy = link.IsCopy() && MayAskUpstream(ctx);
+    if (is_copy) {
+      const CopyStatus status = RequestWholeCopy(ctx, *partition);
+      if (status.is_denied && !link.IsMirror()) return ErrorCode::kTopicAuthorizationFailed;
+      if (status.is_behind) return ErrorCode::kLeaderNotAvailable;
+    }
     const auto found = index.Find(*partition->log, request.key.text(), budget);
     if (!found) {
       const Errc code = found.error().code;
       return code == Errc::kResourceExhausted ? ErrorCode::kOffsetNotAvailable : ToKafka(code);
+    }
+    if (is_copy && !*found) {
+      const CopyStatus status = RequestWholeCopy(ctx, *partition);
+      if (status.is_partial || status.is_behind) return ErrorCode::kLeaderNotAvailable;
     }
     if (*found) response.matches.push_back({id, (*found)->offset.value(), (*found)->timestamp});
     return ErrorCode::kNone;
@@ -64,7 +77,7 @@ boost::asio::awaitable<FindKeyHandler::Response> FindKeyHandler::Handle(RequestC
   const Access access = AccessOf(ctx);
   const PartitionFinder finder(broker.partitions(), broker.metadata().image(),
                                broker.config().node_id, access, AclOperation::kRead);
-  KeySearch search{request, finder, broker.key_indexer()->index()};
+  KeySearch search{ctx, request, finder, broker.key_indexer()->index()};
   for (bool is_complete = false; !is_complete;) {
     auto work = [&search] { return search.Continue(); };
     is_complete = co_await broker.storage().Run(std::move(work));

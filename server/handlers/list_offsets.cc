@@ -248,29 +248,57 @@ std::vector<Search> Answers(const PartitionQuery& query, const ListOffsetsReques
   return searches;
 }
 
-// Upstream's offset replaces the local one, but is never below the local log start.
-void TakeUpstreamOffset(const UpstreamOffsetQuery& query, const UpstreamOffset& upstream,
-                        OffsetAnswer& answer) {
-  if (upstream.must_retry) {
+// Whether the local result is what upstream would have returned at the last contact.
+bool IsKnownLocally(const UpstreamOffsetQuery& query, const CopyStatus& status, Offset local) {
+  const engine::LogOffsets log = query.partition->log->offsets();
+  if (query.timestamp == kLatest) return !status.is_behind;
+  if (query.timestamp == kMaxTimestamp) return !status.is_behind && !status.is_partial;
+  if (local < Offset(0) || log.log_start == log.log_end) {
+    return !status.is_behind && (!status.is_partial || log.log_start < log.log_end);
+  }
+  return !status.is_partial || (query.timestamp != kEarliest && local > log.log_start);
+}
+
+struct LocalOffset {
+  OffsetAnswer* answer = nullptr;
+  bool is_known = false;
+};
+
+// `upstream` is null if it has not answered.
+void TakeUpstreamOffset(const UpstreamOffsetQuery& query, const UpstreamOffset* upstream,
+                        const LocalOffset& local) {
+  OffsetAnswer& answer = *local.answer;
+  const bool is_mirror = query.partition->config->link.IsMirror();
+  const bool is_denied = upstream != nullptr && upstream->is_denied;
+  if (local.is_known && (upstream == nullptr || (is_denied && is_mirror))) return;
+  if (upstream == nullptr || is_denied || upstream->must_retry) {
     answer = {.partition_index = answer.partition_index,
-              .error_code = ToWire(ErrorCode::kLeaderNotAvailable)};
+              .error_code = ToWire(is_denied ? ErrorCode::kTopicAuthorizationFailed
+                                             : ErrorCode::kLeaderNotAvailable)};
     return;
   }
-  const Offset log_start = query.partition->log->offsets().log_start;
-  const Offset floor = query.timestamp == kLatest ? Offset(answer.offset) : log_start;
-  if (upstream.offset < Offset(0) || (upstream.offset < floor && answer.offset >= 0)) return;
-  answer.timestamp = upstream.timestamp;
-  AnswerMark(std::max(upstream.offset, log_start), kNoLeaderEpoch, answer);
+  Offset offset = upstream->offset;
+  if (is_mirror) {  // it serves only its own log, and all of it
+    const Offset log_start = query.partition->log->offsets().log_start;
+    const Offset floor = query.timestamp == kLatest ? Offset(answer.offset) : log_start;
+    if (offset < Offset(0) || (offset < floor && answer.offset >= 0)) return;
+    offset = std::max(offset, log_start);
+  }
+  answer.timestamp = upstream->timestamp;
+  AnswerMark(offset, kNoLeaderEpoch, answer);
 }
 
 // For the caches and mirrors that were served without an error.
 asio::awaitable<void> AskUpstream(RequestContext& ctx, const ListOffsetsRequest& request,
                                   ListOffsetsResponse& response) {
   std::vector<UpstreamOffsetQuery> queries;
-  std::map<TopicPartition, OffsetAnswer*> answers;
+  std::map<TopicPartition, LocalOffset> answers;
+  std::chrono::seconds wait = kUpstreamLookupWait;
   for (std::size_t i = 0; i < request.topics.size(); ++i) {
     std::unordered_map<std::int32_t, std::int64_t> timestamps;
+    bool names_epoch = false;
     for (const auto& asked : request.topics[i].partitions) {
+      names_epoch = asked.current_leader_epoch >= 0;
       timestamps[asked.partition_index] =
           asked.timestamp == kEarliestLocal ? kEarliest : asked.timestamp;
     }
@@ -280,16 +308,28 @@ asio::awaitable<void> AskUpstream(RequestContext& ctx, const ListOffsetsRequest&
       PartitionPtr partition = ctx.broker().partitions().Find(request.topics[i].name,
                                                               PartitionId(answer.partition_index));
       if (partition == nullptr || !partition->config->link.IsCopy()) continue;
-      if (answers.emplace(partition->tp, &answer).second)
-        queries.push_back({std::move(partition), timestamp});
+      // A follower needs the local log's offsets. Some clients send a replica id too, but no epoch.
+      if (request.replica_id >= 0 && names_epoch && partition->replicas != nullptr) continue;
+      const CopyStatus status = ctx.broker().upstream()->copies().StatusOf(*partition);
+      if (status.is_detached) continue;
+      UpstreamOffsetQuery query{std::move(partition), timestamp};
+      const LocalOffset local{&answer, IsKnownLocally(query, status, Offset(answer.offset))};
+      if (!answers.emplace(query.partition->tp, local).second) {
+        answer = {.partition_index = answer.partition_index,
+                  .error_code = ToWire(ErrorCode::kInvalidRequest)};
+        continue;
+      }
+      if (!local.is_known) wait = kUpstreamLookupWaitMax;
+      queries.push_back(std::move(query));
     }
   }
   if (queries.empty()) co_return;
   const UpstreamOffsets offsets =
-      co_await ListUpstreamOffsets(ctx, queries, request.isolation_level);
+      co_await ListUpstreamOffsets(ctx, queries, request.isolation_level, wait);
   for (const UpstreamOffsetQuery& query : queries) {
     const auto found = offsets.find(query.partition->tp);
-    if (found != offsets.end()) TakeUpstreamOffset(query, found->second, *answers[found->first]);
+    TakeUpstreamOffset(query, found == offsets.end() ? nullptr : &found->second,
+                       answers[query.partition->tp]);
   }
 }
 

@@ -365,9 +365,10 @@ boost::asio::awaitable<MetadataHandler::Response> MetadataHandler::Handle(Reques
 
   const bool wants_all =
       !request.topics || (request.topics->empty() && ctx.version() < kFirstVersionWithNullForAll);
+  TopicErrors missing;
   if (LooksUpstream(ctx)) {
     TopicLookup lookup = wants_all ? TopicLookup{.all = true} : MissingCopies(ctx, request);
-    co_await LookUpUpstream(ctx, std::move(lookup));
+    missing = co_await LookUpUpstream(ctx, std::move(lookup));
   }
 
   const MetadataImagePtr image = ctx.broker().metadata().image();
@@ -399,6 +400,7 @@ boost::asio::awaitable<MetadataHandler::Response> MetadataHandler::Handle(Reques
     // kafka-go would go on without partitions.
     answer.DescribeCreated(*ctx.broker().metadata().image(), deleted);
   }
+  ExplainMissingCopies(missing, response.topics);
   co_return response;
 }
 

@@ -14,6 +14,7 @@
 #include "server/base/limits.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/offset_fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
@@ -251,13 +252,24 @@ OffsetFetchResponse FetchGroups(RequestContext& ctx, const OffsetFetchRequest& r
   return response;
 }
 
+TopicLookup MissingCopiesOf(const RequestContext& ctx, const OffsetFetchRequest& request) {
+  TopicLookup lookup;
+  for (const AskedGroup& group : request.groups) {
+    if (!group.topics) continue;
+    for (const AskedTopic& topic : *group.topics) AddIfMissingCopy(ctx, topic.name, lookup);
+  }
+  return lookup;
+}
+
 }  // namespace
 
 asio::awaitable<OffsetFetchHandler::Response> OffsetFetchHandler::Handle(RequestContext& ctx,
                                                                          Request request) {
   if (ctx.version() < 8) request.groups.push_back(TakeOnlyGroup(request));
+  TopicErrors missing;
+  if (LooksUpstream(ctx)) missing = co_await LookUpUpstream(ctx, MissingCopiesOf(ctx, request));
   const MetadataImagePtr image = ctx.broker().metadata().image();
-  UpstreamOverlay upstream(ctx, *image);
+  UpstreamOverlay upstream(ctx, *image, std::move(missing));
   Response response = FetchGroups(ctx, request, *image, upstream);
   if (!upstream.is_needed() || ctx.has_left_loop()) co_return response;
   response = {};

@@ -9,6 +9,7 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/net/dispatch/request_context.h"
 #include "server/upstream/proxy/offset_lookups.h"
+#include "server/upstream/topics/topic_lookup.h"
 
 namespace gneiss::server {
 
@@ -16,10 +17,11 @@ struct UpstreamConfig;
 
 // UpstreamOverlay gives a group its upstream positions in the caches and mirrors that it has not
 // committed here. Before Fetch, the Apply functions only note the groups that need them.
+// An offset that neither side can tell is an error, or auto.offset.reset would skip records.
 // Threads: the request's loop.
 class UpstreamOverlay {
  public:
-  UpstreamOverlay(RequestContext& ctx, const MetadataImage& image);
+  UpstreamOverlay(RequestContext& ctx, const MetadataImage& image, TopicErrors missing_copies);
 
   void ApplyToTopic(const std::string& group, FetchedOffsets& fetched);  // partitions of one topic
   void ApplyToAll(const std::string& group, FetchedOffsets& fetched);    // adds partitions, too
@@ -30,11 +32,17 @@ class UpstreamOverlay {
  private:
   bool Covers(const std::string& group, const FetchedOffsets& fetched) const;
   bool IsCommittedHere(const FetchedOffset& fetched) const;
-  void Apply(const std::string& group, FetchedOffsets& fetched);
+  bool HasAllStored(const FetchedOffsets& fetched) const;
+  std::optional<UpstreamPositions> LastPositions(const std::string& group) const;
+  // Null: `fetched` is final. `is_stored`: it may stand if upstream does not answer.
+  const UpstreamPositions* Find(const std::string& group, bool is_stored, FetchedOffsets& fetched);
+  void Apply(const UpstreamPositions& positions, FetchedOffsets& fetched) const;
 
   RequestContext& ctx_;
   const MetadataImage& image_;
   const UpstreamConfig* const config_;  // null: upstream is not asked
+  const TopicErrors missing_copies_;
+  std::chrono::seconds wait_ = kUpstreamLookupWait;
   std::set<std::string> needed_;
   UpstreamGroups groups_;
 };

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/offset_for_leader_epoch.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "engine/api/log_gaps.h"
 #include "server/base/error_mapping.h"
+#include "server/base/isolation_level.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/partition_lookup.h"
+#include "server/upstream/upstream.h"
 
 namespace gneiss::server {
 
@@ -50,6 +55,38 @@ boost::asio::awaitable<OffsetForLeaderEpochResponse::EpochEndOffset> EndOf(
   co_return answer;
 }
 
+// The offsets of a copy are upstream's, whichever local epoch has fetched them. A consumer that is
+// ahead of the local log must not take that for a truncation.
+boost::asio::awaitable<void> ExtendToUpstreamEnds(RequestContext& ctx,
+                                                  OffsetForLeaderEpochResponse& response) {
+  std::vector<UpstreamOffsetQuery> queries;
+  std::vector<OffsetForLeaderEpochResponse::EpochEndOffset*> answers;
+  for (auto& topic : response.topics) {
+    for (auto& answer : topic.partitions) {
+      if (answer.error_code != 0 || answer.end_offset < 0) continue;
+      PartitionPtr copy =
+          ctx.broker().partitions().Find(topic.topic, PartitionId(answer.partition));
+      if (copy == nullptr || !copy->config->link.IsCopy()) continue;
+      const CopyStatus status = ctx.broker().upstream()->copies().StatusOf(*copy);
+      if (status.is_detached) continue;
+      answer.end_offset = std::max(copy->log->offsets().log_end, status.upstream_end).value();
+      if (status.is_verified && !status.is_behind) continue;
+      queries.push_back({.partition = std::move(copy)});
+      answers.push_back(&answer);
+    }
+  }
+  if (queries.empty()) co_return;
+  UpstreamOffsets ends = co_await ListUpstreamOffsets(ctx, queries, kReadUncommitted);
+  for (std::size_t i = 0; i < queries.size(); ++i) {
+    const Offset end = ends[queries[i].partition->tp].offset;
+    const engine::LogOffsets log = queries[i].partition->log->offsets();
+    answers[i]->end_offset = std::max(answers[i]->end_offset, end.value());
+    if (end >= Offset(0) || log.log_start < log.log_end) continue;
+    *answers[i] = {.error_code = ToWire(ErrorCode::kLeaderNotAvailable),
+                   .partition = answers[i]->partition};
+  }
+}
+
 }  // namespace
 
 boost::asio::awaitable<OffsetForLeaderEpochHandler::Response> OffsetForLeaderEpochHandler::Handle(
@@ -72,6 +109,7 @@ boost::asio::awaitable<OffsetForLeaderEpochHandler::Response> OffsetForLeaderEpo
     }
     topic_answer.topic = std::move(topic.topic);
   }
+  if (request.replica_id < 0 && MayAskUpstream(ctx)) co_await ExtendToUpstreamEnds(ctx, response);
   co_return response;
 }
 

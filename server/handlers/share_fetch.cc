@@ -16,15 +16,12 @@
 #include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/common/share_request.h"
-#include "server/handlers/common/upstream_lookup.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/share/share_fetch_pass.h"
 #include "server/share/share_partition_manager.h"
-#include "server/upstream/proxy/proxy.h"
-#include "server/upstream/upstream.h"
 
 namespace gneiss::server {
 namespace {
@@ -90,9 +87,6 @@ ShareFetchItems LookUpShareItems(RequestContext& ctx, const ShareRequest& share,
     const PartitionLookup found = share.Find(item.id);
     item.result.error = found.error;
     if (found.partition == nullptr) continue;
-    if (found.partition->config->link.mode == UpstreamMode::kCache && MayAskUpstream(ctx)) {
-      ctx.broker().upstream()->proxy().StartCache(*found.partition);
-    }
     item.leader = ctx.broker().share_partitions().FindOrLoad(share.key().group, found.partition);
     if (item.leader == nullptr) item.result.error = ErrorCode::kNotLeaderOrFollower;
   }
@@ -103,7 +97,7 @@ ShareFetchItems LookUpShareItems(RequestContext& ctx, const ShareRequest& share,
 bool EndsShareWait(const ShareFetchItem& item) {
   const ErrorCode error = item.result.error;
   return !item.result.acquired.empty() || error == ErrorCode::kNotLeaderOrFollower ||
-         (error != ErrorCode::kNone && item.leader != nullptr);
+         (error != ErrorCode::kNone && item.leader != nullptr && !item.result.is_denied_upstream);
 }
 
 boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareRequest& share,

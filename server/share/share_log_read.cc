@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/records/aborted_filter.h"
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::server {
@@ -32,6 +33,24 @@ Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const Sh
   const engine::LogOffsets after = log.offsets();
   if (after.log_start > range.from || after.clean_end != clean_end) {
     return Fail(Errc::kOutOfRange, "aborted transactions were removed during the read");
+  }
+  return read;
+}
+
+ShareLogRead ReadForShareFetch(const UpstreamRecords& upstream, const ShareReadRange& range,
+                               std::size_t bytes_max) {
+  ShareLogRead read;
+  records::AbortedFilter aborted(upstream.aborted);
+  for (const auto& [header, bytes] : upstream.batches) {
+    const bool is_aborted = aborted.IsAborted(header) && !header.is_control();
+    if (header.last_offset() < range.from) continue;
+    const bool fits =
+        header.base_offset < range.wanted_end && read.view.bytes + bytes.size() <= bytes_max;
+    if (!fits && !read.batches.empty()) break;
+    read.view.batches.push_back(bytes);
+    read.view.bytes += bytes.size();
+    read.batches.push_back({header.base_offset.value(), header.last_offset().value(),
+                            is_aborted || header.record_count == 0});
   }
   return read;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/api/partition_log.h"
+#include "server/replica/partitions/copy_source.h"
 #include "server/share/partition/acquisition.h"
 
 namespace gneiss::server {
@@ -15,6 +16,7 @@ struct ShareReadRange {
   Offset wanted_end;    // the fetch cannot acquire batches that begin here or later
   Offset readable_end;  // the high watermark, or the last stable offset
   bool read_committed = false;
+  std::int64_t rewind_id = 0;  // of the log that has this readable end
 };
 
 struct ShareLogRead {
@@ -26,6 +28,10 @@ struct ShareLogRead {
 // Errors: those of PartitionLog::Read; kOutOfRange means that the read should be planned again.
 Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const ShareReadRange& range,
                                        std::size_t bytes_max, engine::ReadTier tier);
+
+// The same for what a cache has read from upstream.
+ShareLogRead ReadForShareFetch(const UpstreamRecords& upstream, const ShareReadRange& range,
+                               std::size_t bytes_max);
 
 // The batches that contain acquired offsets, without a copy.
 engine::BatchList AcquiredBatches(const ShareLogRead& read,

@@ -7,6 +7,7 @@
 #include <glog/logging.h>
 #include <boost/asio/post.hpp>
 
+#include "server/base/isolation_level.h"
 #include "server/share/dead_letters/dead_letter_writer.h"
 
 namespace gneiss::server {
@@ -21,6 +22,10 @@ bool MeetsByteLimits(const ShareLogRead& read, const ShareReadRange& range,
   if (read.view.bytes > limits.bytes_max) return limits.at_least_one_batch;
   const bool has_more = read.batches.back().last + 1 < range.readable_end.value();
   return has_more || read.view.bytes >= limits.bytes_min;
+}
+
+std::int8_t IsolationOf(const ShareReadRange& range) {
+  return range.read_committed ? kReadCommitted : kReadUncommitted;
 }
 
 }  // namespace
@@ -100,6 +105,8 @@ void SharePartitionLeader::CloseWith(ErrorCode error) {
 bool SharePartitionLeader::Serves(const Partition& current) const {
   const MutexLock lock(mutex_);
   return close_error_ == ErrorCode::kNone && current.log == partition_->log &&
+         (current.config == partition_->config ||
+          current.config->link.source == partition_->config->link.source) &&
          current.leader_epoch <= partition_->leader_epoch;
 }
 
@@ -135,45 +142,105 @@ std::optional<ShareReadRange> SharePartitionLeader::PlanRead(std::int32_t max_re
   error = close_error_;
   if (state_ == nullptr) return std::nullopt;
   const std::optional<std::int64_t> next = state_->NextFetchOffset();
-  const Offset end = ReadableEnd(partition_->log->offsets());
-  if (!next || *next >= end.value()) return std::nullopt;
+  const engine::LogOffsets offsets = partition_->log->offsets();
+  if (!next) return std::nullopt;
   // Records inside the window may be held or finished, and then do not count.
   const std::int64_t window = config_.max_record_locks;
   const std::int64_t in_flight = max_records == 1 ? 0 : state_->end_offset() - *next;
   const Offset wanted_end(*next + std::min(window, in_flight + max_records));
-  return ShareReadRange{Offset(*next), std::min(wanted_end, end), end, config_.read_committed};
+  return ShareReadRange{Offset(*next), wanted_end, ReadableEnd(offsets), config_.read_committed,
+                        offsets.rewind_id};
+}
+
+CopySource* SharePartitionLeader::Source() const {
+  const bool is_copy = services_.source_of && partition_->config->link.IsCopy();
+  return is_copy ? services_.source_of(*partition_) : nullptr;
 }
 
 std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimits& limits,
                                                             engine::ReadTier tier) {
   const engine::PartitionLog& log = *partition_->log;
+  const bool was_cache =
+      services_.source_of && partition_->config->link.mode == UpstreamMode::kCache;
+  CopySource* const cache = was_cache ? Source() : nullptr;
   ShareFetchResult result;
   for (int attempt = 0; attempt < kShareReadAttempts && result.acquired.empty(); ++attempt) {
     const auto planned = PlanRead(limits.acquire.max_records, result.error);
     if (!planned) break;
-    const ShareReadRange& range = *planned;
+    ShareReadRange range = *planned;
+    if (cache != nullptr && (cache->StatusOf(*partition_).is_denied ||
+                             !cache->NoteRead(*partition_, range.from, IsolationOf(range)))) {
+      const auto read = ReadMiss(*cache, range, limits.bytes_max, result);
+      if (!read || (read->view.bytes > limits.bytes_max && !limits.at_least_one_batch)) break;
+      Acquire(limits, range, *read, result);
+      continue;
+    }
+    if (was_cache) SetMiss(Miss::kNone);
+    if (range.from >= range.readable_end) break;
+    range.wanted_end = std::min(range.wanted_end, range.readable_end);
     Result<ShareLogRead> read = ReadForShareFetch(log, range, limits.bytes_max, tier);
     if (!read) {
       const Errc code = read.error().code;
       if (code == Errc::kWouldBlock) return std::nullopt;
       if (code != Errc::kOutOfRange) return ShareFetchResult{.error = ToKafka(code)};
-      const std::int64_t log_start = log.offsets().log_start.value();
-      Update([&](SharePartition& state, TimePoint now) { state.Skip(0, log_start - 1, now); });
+      if (cache == nullptr) SkipBelow(log.offsets().log_start);
       continue;
     }
+    // An empty read skips offsets, but those of a cache that has restarted meanwhile still exist.
+    if (cache != nullptr && log.offsets().rewind_id != range.rewind_id) continue;
     if (!MeetsByteLimits(*read, range, limits)) break;
-    Update([&](SharePartition& state, TimePoint now) {
-      if (read->batches.empty()) {
-        state.Skip(range.from.value(), range.readable_end.value() - 1, now);
-      } else {
-        result.acquired = state.Acquire(limits.acquire, range.from.value(), read->batches, now);
-      }
-    });
-    engine::BatchList batches = AcquiredBatches(*read, result.acquired);
-    result.batch_count = batches.size();
-    for (Fragment& run : std::move(batches).ToFragments()) result.records.Append(std::move(run));
+    Acquire(limits, range, *read, result);
   }
   return result;
+}
+
+void SharePartitionLeader::Acquire(const ShareFetchLimits& limits, const ShareReadRange& range,
+                                   const ShareLogRead& read, ShareFetchResult& result) {
+  Update([&](SharePartition& state, TimePoint now) {
+    if (read.batches.empty()) {
+      state.Skip(range.from.value(), range.readable_end.value() - 1, now);
+    } else {
+      result.acquired = state.Acquire(limits.acquire, range.from.value(), read.batches, now);
+    }
+  });
+  engine::BatchList batches = AcquiredBatches(read, result.acquired);
+  result.batch_count = batches.size();
+  for (Fragment& run : std::move(batches).ToFragments()) result.records.Append(std::move(run));
+}
+
+void SharePartitionLeader::SkipBelow(Offset log_start) {
+  Update([&](SharePartition& state, TimePoint now) { state.Skip(0, log_start.value() - 1, now); });
+}
+
+// At least one batch, or nothing.
+std::optional<ShareLogRead> SharePartitionLeader::ReadMiss(CopySource& source,
+                                                           const ShareReadRange& range,
+                                                           std::size_t bytes_max,
+                                                           ShareFetchResult& result) {
+  SetMiss(Miss::kWaiting);
+  const CacheMiss miss{partition_, range.from};
+  const auto wake = [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->SetMiss(Miss::kReady);
+  };
+  const UpstreamRecordsPtr read = source.Read({&miss, 1}, IsolationOf(range), wake).front();
+  if (read == nullptr) return std::nullopt;
+  if (read->error == ErrorCode::kTopicAuthorizationFailed) {
+    result = {.error = read->error, .is_denied_upstream = true};
+  } else if (read->error == ErrorCode::kOffsetOutOfRange && range.from < read->log_start) {
+    SkipBelow(read->log_start);
+    SetMiss(Miss::kReady);
+  }
+  if (read->batches.empty()) return std::nullopt;
+  SetMiss(Miss::kReady);
+  return ReadForShareFetch(*read, range, bytes_max);
+}
+
+void SharePartitionLeader::SetMiss(Miss miss) {
+  const MutexLock lock(mutex_);
+  miss_ = miss;
+  if (miss != Miss::kReady) return;
+  waiters_.NoteChange();
+  WakeOrWatch();
 }
 
 void SharePartitionLeader::Acknowledge(std::string_view member,
@@ -294,7 +361,8 @@ void SharePartitionLeader::WakeOrWatch() {
     offsets = log.offsets();
     if (offsets.high_watermark == seen) break;  // the log is closed
   }
-  if (*next < ReadableEnd(offsets).value()) waiters_.WakeFirst();
+  const bool is_in_log = miss_ == Miss::kNone && *next < ReadableEnd(offsets).value();
+  if (is_in_log || miss_ == Miss::kReady) waiters_.WakeFirst();
 }
 
 void SharePartitionLeader::OnHighWatermark() {

@@ -50,6 +50,7 @@ struct ShareFetchResult {
   std::vector<AcquiredRange> acquired{};
   wire::Records records{};
   std::size_t batch_count = 0;
+  bool is_denied_upstream = false;
 };
 
 // SharePartitionLeader runs one SharePartition during one leader epoch: it loads and writes the
@@ -65,6 +66,8 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
     DeadLetterWriter& dead_letters;
     StoragePool& storage;
     boost::asio::any_io_executor loop;
+    // Null if the partition is no longer a cache or mirror, or there is no upstream.
+    std::function<CopySource*(const Partition&)> source_of{};
   };
   // Runs once, on any thread and under locks: it may only post. The message is a literal.
   using AcknowledgeDone = std::move_only_function<void(ErrorCode, std::string_view)>;
@@ -97,16 +100,31 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   void Unpark(const ShareWaiter& waiter) EXCLUDES(mutex_);
 
  private:
+  // Whether the next records of a cache come from upstream.
+  enum class Miss : std::uint8_t { kNone, kWaiting, kReady };
   using StateHandler = std::move_only_function<void(SharePartitionLeader&, ShareStateResult)>;
 
   void Submit(ShareStateOperation operation, ShareState state, StateHandler handler)
       EXCLUDES(mutex_);
   void OnStateRead(ShareStateResult result) EXCLUDES(mutex_);
-  void StoreStartOffset(ShareState stored, const SharePartitionConfig& config) EXCLUDES(mutex_);
+  void FindStartOffset(const ShareState& stored, const SharePartitionConfig& config)
+      EXCLUDES(mutex_);
+  void FindStartUpstream(const ShareState& stored, TimestampMs timestamp, CopySource& source)
+      EXCLUDES(mutex_);
+  void FindStartInLog(const ShareState& stored, TimestampMs timestamp) EXCLUDES(mutex_);
+  void StoreStartOffset(ShareState stored, Offset start) EXCLUDES(mutex_);
   void FinishLoad(ErrorCode error, const ShareState& stored) EXCLUDES(mutex_);
 
   std::optional<ShareReadRange> PlanRead(std::int32_t max_records, ErrorCode& error)
       EXCLUDES(mutex_);
+  CopySource* Source() const;
+  std::optional<ShareLogRead> ReadMiss(CopySource& source, const ShareReadRange& range,
+                                       std::size_t bytes_max, ShareFetchResult& result)
+      EXCLUDES(mutex_);
+  void SetMiss(Miss miss) EXCLUDES(mutex_);
+  void SkipBelow(Offset log_start) EXCLUDES(mutex_);
+  void Acquire(const ShareFetchLimits& limits, const ShareReadRange& range,
+               const ShareLogRead& read, ShareFetchResult& result) EXCLUDES(mutex_);
   Offset ReadableEnd(const engine::LogOffsets& offsets) const REQUIRES(mutex_);
 
   // Applies `change` if the state is loaded, and starts what is due afterwards.
@@ -131,6 +149,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   ErrorCode close_error_ GUARDED_BY(mutex_) = ErrorCode::kNone;
   std::vector<AcknowledgeDone> in_current_write_ GUARDED_BY(mutex_);
   std::vector<AcknowledgeDone> in_next_write_ GUARDED_BY(mutex_);
+  Miss miss_ GUARDED_BY(mutex_) = Miss::kNone;
   ShareWaitQueue waiters_ GUARDED_BY(mutex_);
   engine::PartitionLog::WatchId watch_ GUARDED_BY(mutex_) = 0;
   std::unique_ptr<LoopAlarm> alarm_ GUARDED_BY(mutex_);  // made on first use

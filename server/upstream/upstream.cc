@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/cache_limit.h"
 #include "server/upstream/client/upstream_client.h"
+#include "server/upstream/copy_reads.h"
 #include "server/upstream/forward/forwarder.h"
 #include "server/upstream/led_links.h"
 #include "server/upstream/mirror/mirror.h"
@@ -17,22 +19,22 @@ namespace gneiss::server {
 Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets, PeerCalls* peers)
     : client_(std::make_unique<UpstreamClient>(std::move(config), broker.cluster_id())) {
   mirror_ = std::make_unique<Mirror>(
-      *client_, offsets, broker.metadata(),
+      *client_, offsets, broker.metadata(), broker.engine(),
+      CacheBytesMax(broker.config(), broker.engine()),
       [this](const std::string& topic, const Uuid& id) { topics_->ReplaceCache(topic, id); });
   const auto progress_of = [this](const Partition& partition) {
-    const MirrorStatus status = mirror_->StatusOf(partition);
+    const CopyStatus status = mirror_->StatusOf(partition);
     return CopyProgress{status.is_stopped, status.upstream_end, status.behind_since};
   };
   const auto matches_upstream = [this](const Partition& partition) {
-    const MirrorStatus status = mirror_->StatusOf(partition);
+    const CopyStatus status = mirror_->StatusOf(partition);
     return status.is_verified && !status.is_stopped;
   };
-  proxy_ = std::make_unique<Proxy>(
-      ProxyParts{.client = *client_,
-                 .offsets = offsets,
-                 .partitions = broker.partitions(),
-                 .progress_of = progress_of,
-                 .start_cache = std::bind_front(&Mirror::StartCache, mirror_.get())});
+  proxy_ = std::make_unique<Proxy>(ProxyParts{.client = *client_,
+                                              .offsets = offsets,
+                                              .partitions = broker.partitions(),
+                                              .progress_of = progress_of});
+  copies_ = std::make_unique<CopyReads>(*client_, *mirror_, proxy_->lookups());
   const auto hold_writes = [this](const Partition& partition, std::chrono::milliseconds time) {
     return proxy_->writes().promotions().Hold(partition, Clock::System().Now() + time);
   };
@@ -52,6 +54,8 @@ Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets
 
 Upstream::~Upstream() { Stop(); }
 
+CopySource& Upstream::copies() const { return *copies_; }
+
 void Upstream::Start() {
   is_running_ = true;
   client_->Start();
@@ -70,6 +74,7 @@ void Upstream::Stop() {
   client_->Stop();
   forwarder_->Stop();
   mirror_->Stop();
+  copies_->Stop();
   proxy_->Stop();
   topics_->Stop();
 }

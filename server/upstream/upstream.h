@@ -6,6 +6,8 @@
 namespace gneiss::server {
 
 class Broker;
+class CopyReads;
+class CopySource;
 class Forwarder;
 class LedLinks;
 class LinkedTopics;
@@ -34,12 +36,14 @@ class Upstream {
   UpstreamClient& client() const { return *client_; }
   LinkedTopics& topics() const { return *topics_; }
   Proxy& proxy() const { return *proxy_; }
+  CopySource& copies() const;
 
  private:
   // In order of construction.
   std::unique_ptr<UpstreamClient> client_;
   std::unique_ptr<Mirror> mirror_;
   std::unique_ptr<Proxy> proxy_;
+  std::unique_ptr<CopyReads> copies_;
   std::unique_ptr<LinkedTopics> topics_;
   std::unique_ptr<Forwarder> forwarder_;
   std::unique_ptr<LedLinks> led_;

@@ -11,6 +11,7 @@
 #include "server/cluster/controller/link_configs.h"
 #include "server/handlers/common/link_changes.h"
 #include "server/handlers/common/request_wakeup.h"
+#include "server/handlers/common/upstream_lookup.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/upstream/client/upstream_client.h"
@@ -45,6 +46,19 @@ struct CreationRoutes {
   CreateTopicsRequest upstream;
 };
 
+// A clone is made of the local logs.
+bool IsIncompleteCopy(const RequestContext& ctx, const std::string& topic) {
+  if (LinkedTopicsOf(ctx) == nullptr) return false;
+  bool is_incomplete = false;
+  for (std::int32_t index = 0;; ++index) {
+    const PartitionPtr copy = ctx.broker().partitions().Find(topic, PartitionId(index));
+    if (copy == nullptr || !copy->config->link.IsCopy()) return is_incomplete;
+    const CopyStatus status = RequestWholeCopy(ctx, *copy);
+    is_incomplete = is_incomplete || status.is_behind || status.is_partial ||
+                    (status.is_denied && !copy->config->link.IsMirror());
+  }
+}
+
 Checked<CreateTopicsRequest*> ChooseRoute(const RequestContext& ctx,
                                           const CreateTopicsRequest::CreatableTopic& topic,
                                           CreationRoutes& routes) {
@@ -52,6 +66,11 @@ Checked<CreateTopicsRequest*> ChooseRoute(const RequestContext& ctx,
   bool is_clone = false;
   for (const auto& config : topic.configs) {
     is_clone = is_clone || config.name == kCloneSourceConfig;
+    if (config.name == kCloneSourceConfig && IsIncompleteCopy(ctx, config.value.value_or(""))) {
+      return Reject(ErrorCode::kReplicaNotAvailable,
+                    "The source does not have all of upstream's records. Try again when it has "
+                    "caught up, or mirror it if it is too large for a cache.");
+    }
     if (!IsTopicLinkConfig(config.name)) continue;
     const auto mode =
         CheckLinkChange(ctx, UpstreamMode::kLocal, config.name, config.value.value_or(""));
@@ -106,7 +125,7 @@ boost::asio::awaitable<void> AdoptPartitionCounts(RequestContext& ctx,
   }
   if (lookup.names.empty() || request.validate_only) co_return;
   const auto wait = std::make_shared<RequestWakeup>();
-  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), wait->Notifier());
+  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), [wait](const TopicErrors&) { wait->Notify(); });
   co_await wait->Wait(ctx, Clock::System().Now() + kWaitMax);
   for (auto& topic : request.topics) {
     if (!lacks_count(topic)) continue;
@@ -138,11 +157,20 @@ bool AddIfMissingCopy(const RequestContext& ctx, const std::string& name, TopicL
          lookup.names.insert(name).second;
 }
 
-boost::asio::awaitable<void> LookUpUpstream(RequestContext& ctx, TopicLookup lookup) {
-  if (!lookup.all && lookup.names.empty()) co_return;
+boost::asio::awaitable<TopicErrors> LookUpUpstream(RequestContext& ctx, TopicLookup lookup) {
+  TopicErrors errors;
+  if (!lookup.all && lookup.names.empty()) co_return errors;
+  for (const std::string& name : lookup.names) errors[name] = ErrorCode::kLeaderNotAvailable;
   const auto wait = std::make_shared<RequestWakeup>();
-  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), wait->Notifier());
-  co_await wait->Wait(ctx, Clock::System().Now() + kTopicLookupWaitMax);
+  const auto answered = std::make_shared<TopicErrors>(errors);
+  LinkedTopicsOf(ctx)->LookUp(std::move(lookup), [wait, answered](const TopicErrors& upstream) {
+    for (auto& [name, error] : *answered) {
+      if (const auto found = upstream.find(name); found != upstream.end()) error = found->second;
+    }
+    wait->Notify();
+  });
+  if (co_await wait->Wait(ctx, Clock::System().Now() + kTopicLookupWaitMax)) co_return *answered;
+  co_return errors;
 }
 
 boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext& ctx,

@@ -25,7 +25,7 @@ bool AddIfMissingCopy(const RequestContext& ctx, const std::string& name, TopicL
 
 // Creates the copies of the topics that upstream has. Waits for 2 seconds at most.
 // REQUIRES: LooksUpstream.
-boost::asio::awaitable<void> LookUpUpstream(RequestContext& ctx, TopicLookup lookup);
+boost::asio::awaitable<TopicErrors> LookUpUpstream(RequestContext& ctx, TopicLookup lookup);
 
 // CreateTopics for a client that is authorized: creates copies upstream, and the other topics here
 // with their mode.

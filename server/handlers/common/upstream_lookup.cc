@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "server/base/isolation_level.h"
 #include "server/handlers/common/request_wakeup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -37,8 +38,9 @@ boost::asio::awaitable<void> AwaitUpstreamMetadata(RequestContext& ctx,
 }
 
 boost::asio::awaitable<UpstreamOffsets> ListUpstreamOffsets(
-    RequestContext& ctx, std::vector<UpstreamOffsetQuery> queries, std::int8_t isolation_level) {
-  const TimePoint deadline = Clock::System().Now() + kUpstreamLookupWait;
+    RequestContext& ctx, std::vector<UpstreamOffsetQuery> queries, std::int8_t isolation_level,
+    std::chrono::seconds wait) {
+  const TimePoint deadline = Clock::System().Now() + wait;
   std::vector<PartitionPtr> copies;
   for (const UpstreamOffsetQuery& query : queries) copies.push_back(query.partition);
   co_await AwaitUpstreamMetadata(ctx, std::move(copies));
@@ -51,12 +53,22 @@ boost::asio::awaitable<UpstreamOffsets> ListUpstreamOffsets(
 
 boost::asio::awaitable<UpstreamGroups> FetchUpstreamPositions(RequestContext& ctx,
                                                               std::set<std::string> groups,
-                                                              PositionStability stability) {
+                                                              PositionStability stability,
+                                                              std::chrono::seconds wait) {
   const auto wakeup = std::make_shared<RequestWakeup>();
   const auto results = ctx.broker().upstream()->proxy().lookups().FetchPositions(
       groups, stability, ctx.broker().metadata().image(), wakeup->Notifier());
-  co_await wakeup->Wait(ctx, Clock::System().Now() + kUpstreamLookupWait);
+  co_await wakeup->Wait(ctx, Clock::System().Now() + wait);
   co_return results->Take();
+}
+
+CopyStatus RequestWholeCopy(const RequestContext& ctx, const Partition& copy) {
+  CopySource& copies = ctx.broker().upstream()->copies();
+  const CopyStatus status = copies.StatusOf(copy);
+  if (copy.config->link.IsMirror()) return status;
+  if (status.is_partial) copies.NoteRead(copy, Offset(0), kReadUncommitted);
+  copies.NoteRead(copy, copy.log->offsets().log_end, kReadUncommitted);
+  return status;
 }
 
 }  // namespace gneiss::server

@@ -20,6 +20,7 @@
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/metadata_source.h"
+#include "server/replica/partitions/cache_limit.h"
 #include "server/replica/partitions/copied_transactions.h"
 #include "server/replica/partitions/replica_roles.h"
 
@@ -247,7 +248,7 @@ class OwnPartitions {
       if (!IsHere(topic.partitions[i]) || draft.KnownLog(i) != nullptr) continue;
       missing.push_back({.tp = {topic.name, PartitionId(static_cast<std::int32_t>(i))},
                          .topic_id = topic.id,
-                         .config = LogConfigOf(topic.name, *draft.config, topic.partitions[i]),
+                         .config = LimitedLogConfig(topic.name, *draft.config, topic.partitions[i]),
                          .replication = CopiesOf(topic.partitions[i]),
                          .can_refetch = CanRefetch(topic.partitions[i])});
     }
@@ -323,7 +324,7 @@ class OwnPartitions {
     partition->traffic = draft.traffic;
     partition->log = draft.KnownLog(index);
     if (partition->log != nullptr) {
-      partition->log->SetConfig(LogConfigOf(draft.topic->name, *draft.config, image));
+      partition->log->SetConfig(LimitedLogConfig(draft.topic->name, *draft.config, image));
     } else {
       const auto& opened = *next++;
       if (!opened) return nullptr;
@@ -431,6 +432,16 @@ class OwnPartitions {
     const MutexLock lock(mutex_);
     const auto found = topics_.find(topic);
     return found == topics_.end() ? Partitions() : found->second;
+  }
+
+  // Eviction frees only whole files, so those of a cache are small against its limit.
+  engine::LogConfig LimitedLogConfig(const std::string& name, const TopicConfig& topic,
+                                     const PartitionImage& partition) const {
+    engine::LogConfig config = LogConfigOf(name, topic, partition);
+    if (topic.link.mode != UpstreamMode::kCache) return config;
+    const auto bytes_max = std::max<std::int64_t>(CacheBytesMax(config_, engine_) / 8, 1 << 20);
+    config.segment_bytes = std::min(config.segment_bytes, bytes_max);
+    return config;
   }
 
   engine::Engine& engine_;

@@ -12,6 +12,7 @@
 #include "server/cluster/member/peer_calls.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/client/calls/list_offsets.h"
+#include "server/replica/partitions/copy_source.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -34,7 +35,15 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
 
   void Start(const std::vector<LeaderOffsetQuery>& queries) {
     for (const LeaderOffsetQuery& query : queries) results_.push_back(ReadOrDefer(query));
-    remaining_ = remote_.size() + 1;
+    remaining_ = remote_.size() + copies_.size() + 1;
+    for (const auto& [index, copy] : copies_) {
+      sources_.copies->ListOffset(
+          copy, queries[index].timestamp,
+          [self = shared_from_this(), i = index](std::optional<Offset> found) {
+            if (found) self->results_[i] = found->value();
+            self->FinishOne();
+          });
+    }
     for (const auto& [key, indexes] : remote_) AskLeader(key.first, key.second, indexes);
     FinishOne();
   }
@@ -46,12 +55,22 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
     const auto index = static_cast<std::size_t>(query.partition.value());
     const auto topic = sources_.metadata.image()->FindTopic(query.topic_id);
     if (topic == nullptr || index >= topic->partitions.size()) return -1;
-    if (const PartitionPtr local = sources_.partitions.Find(topic->name, query.partition))
-      return LocalLeaderOffset(*local->log, query.timestamp);
+    if (const PartitionPtr local = sources_.partitions.Find(topic->name, query.partition)) {
+      if (!NeedsUpstream(*local, query.timestamp))
+        return LocalLeaderOffset(*local->log, query.timestamp);
+      copies_[results_.size()] = local;
+      return std::unexpected(ErrorCode::kLeaderNotAvailable);
+    }
     const BrokerId leader = topic->partitions[index].leader;
     if (sources_.peers != nullptr && leader.value() >= 0)
       remote_[{leader, query.timestamp}][{topic->name, query.partition}].push_back(results_.size());
     return std::unexpected(ErrorCode::kLeaderNotAvailable);  // until the leader responds
+  }
+
+  bool NeedsUpstream(const Partition& partition, TimestampMs timestamp) const {
+    if (sources_.copies == nullptr || !partition.config->link.IsCopy()) return false;
+    const CopyStatus status = sources_.copies->StatusOf(partition);
+    return status.is_behind || (status.is_partial && timestamp != LeaderOffsetQuery::kLatest);
   }
 
   void AskLeader(BrokerId leader, TimestampMs timestamp, const Indexes& indexes) {
@@ -84,6 +103,7 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
   std::vector<LeaderOffset> results_;
   // One request for each timestamp, since a request may name a partition only once.
   std::map<std::pair<BrokerId, TimestampMs>, Indexes> remote_;
+  std::map<std::size_t, PartitionPtr> copies_;  // by index into results_
   std::atomic<std::size_t> remaining_ = 0;
 };
 

@@ -10,6 +10,7 @@
 
 namespace gneiss::server {
 
+class CopySource;
 class MetadataSource;
 class PartitionTable;
 class PeerCalls;
@@ -18,7 +19,8 @@ struct ShareLagSources {
   MetadataSource& metadata;
   PartitionTable& partitions;
   SharePersister& persister;
-  PeerCalls* peers;  // null on a standalone broker
+  PeerCalls* peers;              // null on a standalone broker
+  CopySource* copies = nullptr;  // null: caches and mirrors are measured by their local logs
 };
 
 // The start offset and the lag are -1 until the partition's leader has stored them.

@@ -11,10 +11,12 @@
 namespace gneiss::server {
 
 Mirror::Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata,
+               const engine::Engine& engine, std::int64_t cache_bytes_max,
                ReplaceCacheFn replace_cache)
     : client_(client),
       replace_cache_(std::move(replace_cache)),
-      checkpoints_(client, offsets, metadata) {
+      checkpoints_(client, offsets, metadata),
+      space_(client, engine, metadata, cache_bytes_max) {
   client_.Subscribe([this] {
     const MutexLock lock(mutex_);
     Route();
@@ -35,7 +37,7 @@ void Mirror::SetLedPartitions(const std::vector<PartitionPtr>& led) {
     entry.partition = partition;
     if (entry.assignment.mirrored != nullptr) continue;
     entry.assignment.mirrored = std::make_shared<MirroredPartition>(
-        client_, *partition, replace_cache_, [this] { checkpoints_.Wake(); });
+        client_, space_, *partition, replace_cache_, [this] { checkpoints_.Wake(); });
     entry.is_started =
         partition->config->link.IsMirror() || partition->log->offsets().log_end > Offset(0);
   }
@@ -46,14 +48,25 @@ void Mirror::SetLedPartitions(const std::vector<PartitionPtr>& led) {
   Route();
 }
 
-void Mirror::StartCache(const Partition& partition) {
+bool Mirror::NoteRead(const Partition& cache, Offset from, std::int8_t isolation_level) {
+  const engine::LogOffsets log = cache.log->offsets();
+  const Offset end = isolation_level == kReadCommitted ? log.last_stable : log.high_watermark;
   const MutexLock lock(mutex_);
-  const auto found = entries_.find({partition.topic_id, partition.tp.partition});
-  if (found == entries_.end() || std::exchange(found->second.is_started, true)) return;
-  client_.RequestRefresh(partition.tp.topic);  // routes off the event loop, and once for many
+  const auto found = entries_.find({cache.topic_id, cache.tp.partition});
+  if (found == entries_.end()) return from >= log.log_start;
+  Entry& entry = found->second;
+  MirroredPartition& mirrored = *entry.assignment.mirrored;
+  const bool is_hit = mirrored.demand().OnRead(from, end, log, Clock::System().Now());
+  const bool may_rewind = from < log.log_start && !std::exchange(entry.was_read_below_start, true);
+  if (!std::exchange(entry.is_started, true) || may_rewind) {
+    entry.assignment.leader = {};            // a new assignment ends the fetcher's long poll
+    client_.RequestRefresh(cache.tp.topic);  // routes off the event loop, and once for many
+  }
+  if (!is_hit || from < end) return is_hit;
+  return !mirrored.report().status().is_stopped && !space_.IsDiskLow(cache);
 }
 
-MirrorStatus Mirror::StatusOf(const Partition& partition) const {
+CopyStatus Mirror::StatusOf(const Partition& partition) const {
   const MutexLock lock(mutex_);
   const auto found = entries_.find({partition.topic_id, partition.tp.partition});
   if (found == entries_.end()) return {};
@@ -71,6 +84,7 @@ void Mirror::Stop() {
   }
   ending.clear();
   checkpoints_.Stop();
+  space_.Stop();
 }
 
 void Mirror::Route() {
@@ -83,6 +97,7 @@ void Mirror::Route() {
     const MirrorAssignment& as = started.emplace_back(entry.assignment);
     if (as.leader.id >= BrokerId(0)) by_leader[as.leader.id].push_back(as);
   }
+  space_.SetPartitions(started);
   checkpoints_.SetPartitions(std::move(started));
   Distribute(std::move(by_leader));
 }
@@ -123,7 +138,7 @@ client::TopicPtr Mirror::FindSource(Entry& entry) {
     if (!entry.gone_since) entry.gone_since = Clock::System().Now();
     const auto gone_for = topic->requested_at - *entry.gone_since;
     const TopicLink& link = partition.config->link;
-    const bool is_other_cluster = link.IsMirror() && link.source->cluster_id != topic->cluster_id;
+    const bool is_other_cluster = link.source->cluster_id != topic->cluster_id;
     if (gone_for >= kGoneAfter) {
       report.Stop(is_other_cluster ? MirrorStop::kOtherCluster : MirrorStop::kTopicGone);
     }
@@ -148,7 +163,10 @@ void Mirror::Distribute(std::map<BrokerId, std::vector<MirrorAssignment>> by_lea
   for (auto& [broker, assignments] : by_leader) {
     std::unique_ptr<MirrorFetcher>& fetcher = fetchers_[broker];
     if (fetcher == nullptr) fetcher = std::make_unique<MirrorFetcher>(client_, broker);
-    fetcher->set_bytes_max(std::min(kAllResponsesBytes / count, kResponseBytesMax));
+    const bool has_only_mirrors = std::ranges::all_of(
+        assignments, [](const auto& as) { return as.partition->config->link.IsMirror(); });
+    fetcher->set_bytes_max(std::min(kAllResponsesBytes / count,
+                                    has_only_mirrors ? kResponseBytesMax : space_.step_bytes()));
     fetcher->Assign(std::move(assignments));
   }
 }

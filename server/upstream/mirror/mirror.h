@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/upstream/mirror/cache_space.h"
 #include "server/upstream/mirror/mirror_checkpoints.h"
 #include "server/upstream/mirror/mirrored_partition.h"
 
@@ -20,14 +21,14 @@ class Mirror {
  public:
   // REQUIRES: `client` is not started yet.
   Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata,
-         ReplaceCacheFn replace_cache);
+         const engine::Engine& engine, std::int64_t cache_bytes_max, ReplaceCacheFn replace_cache);
   ~Mirror();
 
   // Ignores partitions in other modes.
   void SetLedPartitions(const std::vector<PartitionPtr>& led) EXCLUDES(mutex_);
-  // A cache partition that has never had records is not copied until this is called.
-  void StartCache(const Partition& partition) EXCLUDES(mutex_);
-  MirrorStatus StatusOf(const Partition& partition) const EXCLUDES(mutex_);
+  // As CopySource::NoteRead. A cache that has never had records is not copied before this.
+  bool NoteRead(const Partition& cache, Offset from, std::int8_t isolation_level) EXCLUDES(mutex_);
+  CopyStatus StatusOf(const Partition& partition) const EXCLUDES(mutex_);
   // REQUIRES: calls to `offsets` no longer block.
   void Stop() EXCLUDES(mutex_);
 
@@ -37,6 +38,7 @@ class Mirror {
     PartitionPtr partition;
     MirrorAssignment assignment;
     bool is_started = false;
+    bool was_read_below_start = false;
     std::optional<TimePoint> gone_since;
   };
 
@@ -48,6 +50,7 @@ class Mirror {
   UpstreamClient& client_;
   const ReplaceCacheFn replace_cache_;
   MirrorCheckpoints checkpoints_;
+  CacheSpace space_;
   mutable Mutex mutex_;
   bool is_stopped_ GUARDED_BY(mutex_) = false;
   std::map<Key, Entry> entries_ GUARDED_BY(mutex_);

@@ -6,13 +6,9 @@
 #include "protocol/base/result.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/records/record_batch.h"
+#include "server/replica/partitions/copy_source.h"
 
 namespace gneiss::server {
-
-struct MirrorBatch {
-  records::BatchHeader header;
-  SharedBytes bytes;
-};
 
 // The complete batches of a Fetch response, with valid CRCs and ascending offsets, up to the first
 // invalid one. An error if that is the first: kUnsupportedVersion for a message format before 2.

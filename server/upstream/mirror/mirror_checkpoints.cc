@@ -15,10 +15,12 @@
 namespace gneiss::server {
 namespace {
 
-// ON DISK: "copy <caught_up_at> <divergence, or -1>".
+// ON DISK: "copy <caught_up_at> <divergence, or -1> <is_partial> <is_behind>". 0.3.0 has
+// neither of the last two.
 std::string FormatCheckpoint(const MirrorCheckpoint& checkpoint) {
   return "copy " + std::to_string(checkpoint.caught_up_at) + " " +
-         std::to_string(checkpoint.divergence ? static_cast<int>(*checkpoint.divergence) : -1);
+         std::to_string(checkpoint.divergence ? static_cast<int>(*checkpoint.divergence) : -1) +
+         (checkpoint.gaps.is_partial ? " 1" : " 0") + (checkpoint.gaps.is_behind ? " 1" : " 0");
 }
 
 MirrorCheckpoint ParseCheckpoint(const std::string& text) {
@@ -31,6 +33,7 @@ MirrorCheckpoint ParseCheckpoint(const std::string& text) {
   if (divergence >= 0 && divergence <= static_cast<int>(Divergence::kMissedTombstones)) {
     checkpoint.divergence = static_cast<Divergence>(divergence);
   }
+  in >> checkpoint.gaps.is_partial >> checkpoint.gaps.is_behind;
   return checkpoint;
 }
 
@@ -39,14 +42,23 @@ std::chrono::milliseconds CheckpointIntervalOf(const Partition& partition) {
       std::clamp<std::int64_t>(partition.config->delete_retention_ms / 10, 1'000, 60'000));
 }
 
+bool HasNewGaps(const MirrorAssignment& as) {
+  return as.mirrored->checkpoint().gaps != as.mirrored->stored_gaps();
+}
+
 }  // namespace
 
 void MirrorCheckpoints::SetPartitions(Partitions partitions) {
   const MutexLock lock(mutex_);
   if (worker_.is_stopping() || partitions == partitions_) return;
   partitions_ = std::move(partitions);
-  worker_.Wake();
+  Wake();
   if (!std::exchange(is_started_, true)) worker_.Start([this] { Run(); });
+}
+
+void MirrorCheckpoints::Wake() {
+  is_woken_ = true;
+  worker_.Wake();
 }
 
 void MirrorCheckpoints::Stop() {
@@ -60,7 +72,7 @@ void MirrorCheckpoints::Run() {
   constexpr Backoff kBackoff(std::chrono::milliseconds(25), std::chrono::seconds(1));
   constexpr std::int64_t kQuietFailuresMax = 25;  // about 20 s, in which a coordinator may load
   std::int64_t failures = 0;
-  for (TimePoint due; worker_.Wait(due);) {
+  for (TimePoint due; AwaitWork(due);) {
     const Partitions partitions = CurrentPartitions();
     Status status = Restore(partitions);
     if (status) status = Store(partitions);
@@ -78,6 +90,18 @@ void MirrorCheckpoints::Run() {
                                               status.error().detail +
                                               "); check topic __consumer_offsets");
     }
+  }
+}
+
+// Gaps are polled, so that a copy that is often behind for a moment causes few commits.
+bool MirrorCheckpoints::AwaitWork(TimePoint due) {
+  constexpr std::chrono::seconds kGapsInterval{1};
+  while (true) {
+    const TimePoint poll_at = Clock::System().Now() + kGapsInterval;
+    if (!worker_.Wait(std::min(due, poll_at))) return false;
+    if (is_woken_.exchange(false) || Clock::System().Now() >= due ||
+        std::ranges::any_of(CurrentPartitions(), HasNewGaps))
+      return true;
   }
 }
 
@@ -106,24 +130,27 @@ Status MirrorCheckpoints::Restore(Partitions partitions) {
 
 Status MirrorCheckpoints::Store(Partitions partitions) {
   std::erase_if(partitions, [](const auto& as) {
-    const TopicConfig& config = *as.partition->config;
-    return as.mirrored->checkpoint().divergence ? !config.link.IsMirror() : !config.cleanup_compact;
+    return !as.mirrored->checkpoint().divergence && !as.partition->config->cleanup_compact &&
+           !HasNewGaps(as);
   });
   GNEISS_ASSIGN_OR_RETURN(const auto cursors, Read(partitions));
   std::vector<CursorCommit> commits;
+  std::vector<CopyGaps> gaps;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     const Partition& partition = *partitions[i].partition;
     const MirrorCheckpoint stored = ParseCheckpoint(cursors[i].state);
     const MirrorCheckpoint next = partitions[i].mirrored->checkpoint();
     const bool is_newer =
         next.caught_up_at - CheckpointIntervalOf(partition).count() / 2 > stored.caught_up_at;
-    if (stored.divergence || (!next.divergence && !is_newer)) continue;
+    gaps.push_back(next.gaps);
+    if (stored.divergence || (!next.divergence && !is_newer && next.gaps == stored.gaps)) continue;
     commits.push_back({{partition.tp, partition.topic_id},
                        {.offset = partition.log->offsets().log_end,
                         .serial = cursors[i].serial + 1,
                         .state = FormatCheckpoint(next)}});
   }
   for (const Status& status : offsets_.CommitCursors(commits)) GNEISS_RETURN_IF_ERROR(status);
+  for (std::size_t i = 0; i < gaps.size(); ++i) partitions[i].mirrored->set_stored_gaps(gaps[i]);
   return {};
 }
 

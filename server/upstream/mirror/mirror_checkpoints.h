@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <vector>
 
 #include "protocol/base/worker.h"
@@ -10,8 +11,9 @@
 namespace gneiss::server {
 
 // MirrorCheckpoints carries each partition's MirrorCheckpoint over restarts and leader changes, as
-// the metadata of an offset of the group gneiss.upstream. Only compacted partitions and diverged
-// mirrors have one. It has no thread until there is a partition. Threads: any.
+// the metadata of an offset of the group gneiss.upstream. Only diverged mirrors, and copies that
+// are compacted or were incomplete, have one. It has no thread until there is a partition. Threads:
+// any.
 class MirrorCheckpoints {
  public:
   MirrorCheckpoints(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata)
@@ -19,7 +21,7 @@ class MirrorCheckpoints {
 
   // These do not block.
   void SetPartitions(std::vector<MirrorAssignment> partitions) EXCLUDES(mutex_);
-  void Wake() { worker_.Wake(); }  // a checkpoint has to be stored now
+  void Wake();  // a checkpoint has to be stored now
 
   // REQUIRES: calls to `offsets` no longer block.
   void Stop() EXCLUDES(mutex_);
@@ -28,6 +30,7 @@ class MirrorCheckpoints {
   using Partitions = std::vector<MirrorAssignment>;
 
   void Run();
+  bool AwaitWork(TimePoint due);  // false: stopped
   Partitions CurrentPartitions() EXCLUDES(mutex_);
   Result<std::vector<StoredCursor>> Read(const Partitions& partitions);
   Status Restore(Partitions partitions);
@@ -36,6 +39,7 @@ class MirrorCheckpoints {
   UpstreamClient& client_;
   OffsetsClient& offsets_;
   const MetadataSource& metadata_;
+  std::atomic<bool> is_woken_ = false;
   Mutex mutex_;
   bool is_started_ GUARDED_BY(mutex_) = false;
   Partitions partitions_ GUARDED_BY(mutex_);

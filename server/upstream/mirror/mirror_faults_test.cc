@@ -11,6 +11,7 @@
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/offset_fetch.h"
 #include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/testing/data_test.h"
 #include "server/testing/fake_node.h"
 #include "server/testing/forward_models.h"
@@ -336,7 +337,7 @@ TEST_F(MirrorFaultsTest, AMirrorResumesWhenReadIsGrantedAgain) {
   EXPECT_TRUE(ComesTrue([&] { return Metrics().stopped_partitions.empty(); }));
 }
 
-TEST_F(MirrorFaultsTest, ACacheStartsAtTheFirstFetchAndIsReplacedWhenItDiverges) {
+TEST_F(MirrorFaultsTest, ACacheStartsAtTheFirstFetchAndIsEmptiedWhenItDiverges) {
   Start({});
   ASSERT_TRUE(ComesTrue([&] { return HasTopic(); }));
   edge_->Restart();
@@ -353,7 +354,15 @@ TEST_F(MirrorFaultsTest, ACacheStartsAtItsRetentionAndDropsOlderRecords) {
   log_.first_recent = 2;                     // "c" has expired since
   log_.Add({"d"}, {.timestamp = Clock::System().WallMs()});
   Start({{"upstream.cache.retention.ms", "3600000"}, {"upstream.refresh.ms", "100"}});
-  EXPECT_TRUE(Serves(3, {"d"}));
+  ASSERT_TRUE(ComesTrue([&] { return HasTopic(); }));
+  EXPECT_TRUE(ComesTrue([&] {
+    Fetch(2);
+    const PartitionPtr cache = edge_->broker().partitions().Find("t", PartitionId(0));
+    return cache != nullptr && cache->log->offsets().log_start == Offset(3) &&
+           cache->log->offsets().log_end == Offset(4);
+  }));
+  EXPECT_EQ(Fetch(3).log_start_offset, 0);
+  EXPECT_TRUE(ComesTrue([&] { return !Fetch(2).records->empty(); }));
   EXPECT_EQ(Metrics().dropped_records, 0);
 }
 

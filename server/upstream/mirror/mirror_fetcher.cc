@@ -100,7 +100,8 @@ Result<TimePoint> MirrorFetcher::RunRound(const MirroredPartition::Writes& write
   }
   Round round = Plan();
   if (!round.need_log_start.empty() || !round.need_cache_start.empty()) {
-    GNEISS_RETURN_IF_ERROR(FindStarts(round, writes));
+    GNEISS_RETURN_IF_ERROR(FindLogStarts(round.need_log_start, writes));
+    GNEISS_RETURN_IF_ERROR(FindCacheBounds(round.need_cache_start, writes));
     round.next_retry = {};
   }
   if (session_.wanted() == 0) return round.next_retry;
@@ -136,22 +137,30 @@ Status MirrorFetcher::CheckSameConnection() const {
   return Fail(Errc::kShuttingDown, "the connection was replaced");
 }
 
-Status MirrorFetcher::FindStarts(const Round& round, const MirroredPartition::Writes& writes) {
-  GNEISS_ASSIGN_OR_RETURN(auto starts, ListOffsets(round.need_log_start, client::kEarliest));
+Status MirrorFetcher::FindLogStarts(Assignments copies, const MirroredPartition::Writes& writes) {
+  GNEISS_ASSIGN_OR_RETURN(auto starts, ListOffsets(copies, client::kEarliest));
+  std::erase_if(copies, [&starts](const auto* as) { return !starts.contains(as->partition->tp); });
+  GNEISS_ASSIGN_OR_RETURN(copies, WithSameSource(copies));
+  for (const auto* as : copies) as->mirrored->OnStartOffset(*as, starts[as->partition->tp], writes);
+  return {};
+}
+
+Status MirrorFetcher::FindCacheBounds(Assignments caches, const MirroredPartition::Writes& writes) {
+  // In this order, so that records which arrive in between are not skipped.
+  GNEISS_ASSIGN_OR_RETURN(auto starts, ListOffsets(caches, client::kEarliest));
+  GNEISS_ASSIGN_OR_RETURN(auto ends, ListOffsets(caches, client::kLatest));
+  auto recent = starts;
   if (const auto retention = client_.config().cache_retention) {
-    // In this order, so that records which arrive in between are not skipped.
     const auto oldest = std::max<TimestampMs>(Clock::System().WallMs() - retention->count(), 0);
-    GNEISS_ASSIGN_OR_RETURN(auto ends, ListOffsets(round.need_cache_start, client::kLatest));
-    GNEISS_ASSIGN_OR_RETURN(const auto firsts, ListOffsets(round.need_cache_start, oldest));
-    for (const auto& [tp, first] : firsts) {
-      if (ends.contains(tp)) starts[tp] = first < Offset(0) ? ends[tp] : first;
-    }
+    GNEISS_ASSIGN_OR_RETURN(recent, ListOffsets(caches, oldest));
   }
-  Assignments found = round.need_log_start;
-  found.insert(found.end(), round.need_cache_start.begin(), round.need_cache_start.end());
-  std::erase_if(found, [&starts](const auto* as) { return !starts.contains(as->partition->tp); });
-  GNEISS_ASSIGN_OR_RETURN(found, WithSameSource(found));
-  for (const auto* as : found) as->mirrored->OnStartOffset(*as, starts[as->partition->tp], writes);
+  GNEISS_ASSIGN_OR_RETURN(caches, WithSameSource(caches));
+  for (const auto* as : caches) {
+    const TopicPartition& tp = as->partition->tp;
+    if (!starts.contains(tp) || !ends.contains(tp) || !recent.contains(tp)) continue;
+    const Offset first_recent = recent[tp] < Offset(0) ? ends[tp] : recent[tp];
+    as->mirrored->OnCacheBounds(*as, {starts[tp], first_recent, ends[tp]}, writes);
+  }
   return {};
 }
 
@@ -160,7 +169,7 @@ Result<std::map<TopicPartition, Offset>> MirrorFetcher::ListOffsets(const Assign
                                                                     TimestampMs time) {
   std::map<TopicPartition, Offset> offsets;
   if (of.empty()) return offsets;
-  client::ListOffsets call;
+  client::ListOffsets call{.isolation_level = kReadCommitted};
   for (const auto* as : of) call.partitions.push_back({as->partition->tp, time, as->leader.epoch});
   GNEISS_ASSIGN_OR_RETURN(const auto listed, connection_.Call(call));
   for (std::size_t i = 0; i < of.size(); ++i) {

@@ -49,7 +49,8 @@ class MirrorFetcher {
   Round Plan();
   Status CheckSameConnection() const;
 
-  Status FindStarts(const Round& round, const MirroredPartition::Writes& writes);
+  Status FindCacheBounds(Assignments caches, const MirroredPartition::Writes& writes);
+  Status FindLogStarts(Assignments copies, const MirroredPartition::Writes& writes);
   Result<std::map<TopicPartition, Offset>> ListOffsets(const Assignments& of, TimestampMs time);
   Result<Assignments> WithSameSource(const Assignments& candidates);
 

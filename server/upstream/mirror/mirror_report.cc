@@ -29,7 +29,7 @@ MirrorStopText TextOf(MirrorStop stop) {
     case MirrorStop::kTopicGone:
       return {"topic_gone", "the upstream topic was deleted or replaced"};
     case MirrorStop::kOtherCluster:
-      return {"other_cluster", "upstream is not the cluster that the mirror was copied from",
+      return {"other_cluster", "upstream is not the cluster that the topic was copied from",
               "check upstream.bootstrap.servers"};
     case MirrorStop::kNotAuthorized:
       return {"not_authorized", "upstream denies access", "grant Read on the topic upstream"};
@@ -51,24 +51,52 @@ MirrorReport::MirrorReport(UpstreamMetrics& metrics, const Partition& partition,
     : metrics_(metrics),
       tp_(partition.tp),
       topic_id_(partition.topic_id),
+      log_(partition.log),
       replace_(partition.config->link.IsMirror() ? ReplaceCacheFn() : std::move(replace)),
       local_end_(partition.log->offsets().log_end) {}
 
-MirrorStatus MirrorReport::status() const {
+CopyStatus MirrorReport::status() const {
+  const auto log = replace_ ? log_.lock() : nullptr;
+  const Offset cache_start = log != nullptr ? log->offsets().log_start : Offset(0);
   const MutexLock lock(mutex_);
-  MirrorStatus status = status_;
+  CopyStatus status = status_;
   status.is_stopped = stop_.has_value();
+  status.is_detached = !replace_ && stop_ &&
+                       (TextOf(*stop_).remedy == nullptr || stop_ == MirrorStop::kOtherCluster);
+  status.is_behind =
+      !status.is_detached && (status.is_behind || stop_ == MirrorStop::kStorageError);
+  status.is_partial = cache_start > std::max(status.upstream_start, Offset(0));
   return status;
 }
 
 void MirrorReport::SetVerified(bool is_verified) {
   const MutexLock lock(mutex_);
   status_.is_verified = is_verified;
+  if (is_verified) status_.is_denied = false;
 }
 
-void MirrorReport::SetUpstreamEnd(Offset end) {
+void MirrorReport::SetUpstreamStart(Offset start) {
   const MutexLock lock(mutex_);
+  status_.upstream_start = start;
+}
+
+void MirrorReport::SetUpstreamEnd(Offset last_stable, Offset end) {
+  const MutexLock lock(mutex_);
+  status_.upstream_stable = last_stable < Offset(0) ? end : std::min(last_stable, end);
   status_.upstream_end = end;
+}
+
+void MirrorReport::SetBehind(bool is_behind) {
+  const MutexLock lock(mutex_);
+  status_.is_behind = is_behind;
+}
+
+void MirrorReport::SetPaused() {
+  const MutexLock lock(mutex_);
+  status_.is_behind = true;
+  status_.behind_since.reset();
+  lag_target_ = kNoOffset;
+  if (!is_closed_ && std::exchange(lag_, 0) != 0) metrics_.SetLag(tp_, 0, std::nullopt);
 }
 
 void MirrorReport::SetProgress(Offset local_end, Offset upstream_end, TimePoint now) {
@@ -76,6 +104,7 @@ void MirrorReport::SetProgress(Offset local_end, Offset upstream_end, TimePoint 
   if (is_closed_ || !status_.is_verified) return;
   status_.upstream_end = std::max(upstream_end, local_end);
   const std::int64_t lag = status_.upstream_end - local_end;
+  status_.is_behind = lag > 0;
   const bool has_grown = std::exchange(local_end_, local_end) < local_end;
   if (stop_ && (has_grown || lag == 0)) {
     stop_.reset();
@@ -101,14 +130,17 @@ void MirrorReport::AddDropped(Offset from, Offset to) {
 
 void MirrorReport::Stop(MirrorStop stop, const std::string& detail) {
   const MutexLock lock(mutex_);
+  if (stop == MirrorStop::kNotAuthorized) status_.is_denied = true;
   if (is_closed_ || std::exchange(stop_, stop) == stop) return;
+  if (replace_ && (stop == MirrorStop::kTopicGone || stop == MirrorStop::kOtherCluster)) {
+    replace_(tp_.topic, topic_id_);
+  }
   const MirrorStopText text = TextOf(stop);
   std::string advice = text.problem + (detail.empty() ? "" : " (" + detail + ")") + "; ";
   if (text.remedy != nullptr) {
     advice += text.remedy;
   } else if (replace_) {
     advice += "the cache is discarded";
-    replace_(tp_.topic, topic_id_);
   } else {
     advice += "set gneiss.upstream=none to keep the mirror, or delete it to copy the topic again";
   }

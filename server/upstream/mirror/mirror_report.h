@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
+#include "server/replica/partitions/copy_source.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -15,7 +17,7 @@ namespace gneiss::server {
 class UpstreamClient;
 class UpstreamMetrics;
 
-// Has a cache topic deleted, and created again if upstream has it. Must not block.
+// Reports a cache whose upstream topic is gone, or is another one. Must not block.
 using ReplaceCacheFn = std::function<void(const std::string& topic, const Uuid& local_id)>;
 
 enum class MirrorStop : std::uint8_t {
@@ -30,26 +32,22 @@ enum class MirrorStop : std::uint8_t {
   kStorageError,
 };
 
-struct MirrorStatus {
-  bool is_stopped = false;
-  bool is_verified = false;         // the local log is a prefix of upstream's
-  Offset upstream_end = kNoOffset;  // its high watermark, as last seen
-  std::optional<TimePoint> behind_since{};
-};
-
 // MirrorReport holds the status of one partition, and writes its metrics and log lines.
 // Threads: any; nothing blocks.
 class MirrorReport {
  public:
   MirrorReport(UpstreamMetrics& metrics, const Partition& partition, ReplaceCacheFn replace);
 
-  MirrorStatus status() const EXCLUDES(mutex_);
+  CopyStatus status() const EXCLUDES(mutex_);
   void SetVerified(bool is_verified) EXCLUDES(mutex_);
-  void SetUpstreamEnd(Offset end) EXCLUDES(mutex_);
+  void SetUpstreamStart(Offset start) EXCLUDES(mutex_);
+  void SetUpstreamEnd(Offset last_stable, Offset end) EXCLUDES(mutex_);
+  void SetBehind(bool is_behind) EXCLUDES(mutex_);
+  void SetPaused() EXCLUDES(mutex_);  // behind on purpose, which is no lag
   // Ends a stop if the log has grown or is complete.
   void SetProgress(Offset local_end, Offset upstream_end, TimePoint now) EXCLUDES(mutex_);
   void AddDropped(Offset from, Offset to) EXCLUDES(mutex_);
-  // Has a cache replaced if retrying cannot help.
+  // Has a cache replaced if its topic is gone.
   void Stop(MirrorStop stop, const std::string& detail = "") EXCLUDES(mutex_);
   // Removes the metrics. Later calls report nothing.
   void Close() EXCLUDES(mutex_);
@@ -58,11 +56,12 @@ class MirrorReport {
   UpstreamMetrics& metrics_;
   const TopicPartition tp_;
   const Uuid topic_id_;
+  const std::weak_ptr<const engine::PartitionLog> log_;
   const ReplaceCacheFn replace_;  // empty for a mirror
 
   mutable Mutex mutex_;
   bool is_closed_ GUARDED_BY(mutex_) = false;
-  MirrorStatus status_ GUARDED_BY(mutex_);
+  CopyStatus status_ GUARDED_BY(mutex_);
   std::optional<MirrorStop> stop_ GUARDED_BY(mutex_);
   Offset local_end_ GUARDED_BY(mutex_);
   Offset lag_target_ GUARDED_BY(mutex_) = kNoOffset;  // upstream's end at behind_since

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/upstream/client/upstream_client.h"
+#include "server/upstream/mirror/cache_space.h"
 
 namespace gneiss::server {
 namespace {
@@ -29,17 +30,6 @@ Result<std::optional<MirrorBatch>> ReadLastBatch(const engine::PartitionLog& log
   return std::nullopt;
 }
 
-std::optional<std::chrono::milliseconds> CacheRetentionOf(const UpstreamConfig& config,
-                                                          const Partition& partition) {
-  if (partition.config->link.IsMirror() || partition.config->cleanup_compact) return std::nullopt;
-  return config.cache_retention;
-}
-
-bool MayHaveCheckpoint(const Partition& partition) {
-  return partition.log->offsets().log_end > Offset(0) &&
-         (partition.config->link.IsMirror() || partition.config->cleanup_compact);
-}
-
 MirrorStop StopFor(Divergence divergence) {
   if (divergence == Divergence::kMissedTombstones) return MirrorStop::kMissedTombstones;
   return divergence == Divergence::kTruncated ? MirrorStop::kTruncated : MirrorStop::kDiverged;
@@ -47,12 +37,17 @@ MirrorStop StopFor(Divergence divergence) {
 
 }  // namespace
 
-MirroredPartition::MirroredPartition(UpstreamClient& client, const Partition& partition,
-                                     ReplaceCacheFn replace, std::function<void()> store_checkpoint)
+MirroredPartition::MirroredPartition(UpstreamClient& client, CacheSpace& space,
+                                     const Partition& partition, ReplaceCacheFn replace,
+                                     std::function<void()> store_checkpoint)
     : client_(client),
+      space_(space),
+      is_cache_(!partition.config->link.IsMirror()),
+      opened_with_(partition.log->offsets()),
       report_(client.metrics(), partition, std::move(replace)),
       store_checkpoint_(std::move(store_checkpoint)),
-      is_restored_(!MayHaveCheckpoint(partition)) {}
+      is_restored_(opened_with_.log_end == Offset(0)),
+      source_(partition.config->link.source) {}
 
 std::uint64_t MirroredPartition::Reassign() {
   const std::uint64_t number = ++assignment_;
@@ -62,13 +57,20 @@ std::uint64_t MirroredPartition::Reassign() {
 
 MirrorCheckpoint MirroredPartition::checkpoint() const {
   const MutexLock lock(mutex_);
-  return {state_.caught_up_at(), state_.divergence()};
+  const CopyStatus status = report_.status();
+  const bool was_filled = opened_with_.log_end > Offset(0) || status.upstream_end > Offset(0);
+  return {state_.caught_up_at(),
+          is_cache_ ? std::nullopt : state_.divergence(),
+          {.is_partial = status.is_partial, .is_behind = status.is_behind && was_filled}};
 }
 
 void MirroredPartition::Restore(const MirrorCheckpoint& checkpoint) {
   const MutexLock lock(mutex_);
   state_.RestoreCaughtUpAt(checkpoint.caught_up_at);
   if (checkpoint.divergence) state_.RestoreDivergence(*checkpoint.divergence);
+  if (!checkpoint.gaps.is_partial) report_.SetUpstreamStart(opened_with_.log_start);
+  report_.SetBehind(checkpoint.gaps.is_behind);
+  stored_gaps_ = checkpoint.gaps;
   is_restored_ = true;
   Publish();
 }
@@ -84,17 +86,18 @@ bool MirroredPartition::Admit(const MirrorAssignment& as) {
 
 MirrorNeed MirroredPartition::Next(const MirrorAssignment& as, TimePoint now) {
   const MutexLock lock(mutex_);
+  if (is_cache_ && !DiscardCache(as)) return {.until = now + kLocalWorkPoll};
   if (!Admit(as)) return {};
   // Writes in flight are those of an earlier fetcher.
   if (!is_restored_ || writes_in_flight_ > 0) return {.until = now + kLocalWorkPoll};
   if (const auto error = TakeWriteError()) HandleFailure(*error);
   if (now < retry_at_) return {.until = retry_at_};
-  if (NeedsCacheStart(*as.partition)) return {.kind = MirrorNeed::Kind::kCacheStart};
   if (is_out_of_range_) return {.kind = MirrorNeed::Kind::kLogStart};
+  if (const auto need = is_cache_ ? NextOfCache(*as.partition, now) : std::nullopt) return *need;
   const auto log = ReadLog(*as.partition);
   if (!log) return {.until = retry_at_};
   // Only here is it known that the last response was written, too.
-  if (state_.is_verified()) {
+  if (state_.is_verified() && !is_paused_) {
     backoff_.Reset();
     report_.SetProgress(log->end, state_.upstream_end(), now);
   }
@@ -120,9 +123,10 @@ std::optional<MirrorState::Log> MirroredPartition::ReadLog(const Partition& part
   return log;
 }
 
-bool MirroredPartition::NeedsCacheStart(const Partition& partition) const {
-  return !has_cache_start_ && CacheRetentionOf(client_.config(), partition) &&
-         partition.log->offsets().log_end == Offset(0);
+void MirroredPartition::ReportNews(const Fetched& fetched, Offset copied_end) {
+  const Offset end = std::max(Offset(fetched.high_watermark), kNoOffset);
+  report_.SetUpstreamEnd(Offset(fetched.last_stable_offset), end);
+  if (copied_end < end) report_.SetBehind(true);
 }
 
 bool MirroredPartition::OnFetched(const MirrorAssignment& as, const Fetched* fetched,
@@ -137,6 +141,7 @@ bool MirroredPartition::OnFetched(const MirrorAssignment& as, const Fetched* fet
   const auto batches =
       SplitUpstreamBatches(has_records ? fetched->records->Contiguous() : SharedBytes());
   if (!batches) {
+    if (fetched != nullptr) ReportNews(*fetched, fetch_offset_);
     HandleFailure(batches.error());
     return false;
   }
@@ -149,6 +154,12 @@ bool MirroredPartition::OnFetched(const MirrorAssignment& as, const Fetched* fet
   }
   const bool was_verified = state_.is_verified();
   std::vector<SharedBytes> appended = state_.OnFetched(*log, news, Clock::System().WallMs());
+  if (fetched != nullptr && state_.is_verified()) {  // before a consumer can reach the new end
+    ReportNews(*fetched, appended.empty() ? log->end : batches->back().header.next_offset());
+    report_.SetUpstreamStart(state_.upstream_start());
+  }
+  is_paused_ = false;
+  fetched_at_ = Clock::System().Now();
   if (!was_verified || !state_.is_verified()) Publish();
   if (!state_.is_verified()) {
     if (news.high_watermark < log->end) BackOff();
@@ -157,7 +168,12 @@ bool MirroredPartition::OnFetched(const MirrorAssignment& as, const Fetched* fet
   if (!was_verified && log->delete_retention_ms) store_checkpoint_();
   FollowLogStart(as, writes);
   if (appended.empty()) return !was_verified;
-  report_.SetUpstreamEnd(state_.upstream_end());  // before a consumer can reach the new local end
+  if (is_cache_) {
+    std::int64_t bytes = 0;
+    for (const SharedBytes& batch : appended) bytes += std::ssize(batch);
+    demand_.OnAppend(bytes);
+    space_.OnAppend(bytes);
+  }
   as.partition->log->AppendMirrored(as.partition->leader_epoch, std::move(appended),
                                     BeginWrite(as, writes));
   return true;
@@ -167,7 +183,7 @@ void MirroredPartition::FollowLogStart(const MirrorAssignment& as, const Writes&
   engine::PartitionLog& log = *as.partition->log;
   const engine::LogOffsets offsets = log.offsets();
   Offset start = std::min(state_.upstream_start(), offsets.high_watermark);
-  const auto retention = CacheRetentionOf(client_.config(), *as.partition);
+  const auto retention = CacheRetentionOf(*as.partition);
   const Clock& clock = Clock::System();
   if (retention && clock.Now() >= retention_due_) {
     retention_due_ = clock.Now() + client_.config().refresh_interval;
@@ -189,14 +205,14 @@ void MirroredPartition::OnStartOffset(const MirrorAssignment& as, Offset start,
   if (!Admit(as)) return;
   const auto log = ReadLog(*as.partition);
   if (!log) return;
-  if (!std::exchange(is_out_of_range_, false)) {
-    has_cache_start_ = start <= log->end;
-    if (has_cache_start_) return;
-  } else if (!state_.OnOutOfRange(*log, start)) {
+  is_out_of_range_ = false;
+  if (!state_.OnOutOfRange(*log, start)) {
     BackOff();
     return Publish();
   }
-  auto done = [this, end = log->end, start, write = BeginWrite(as, writes)](Status status) mutable {
+  report_.SetBehind(true);
+  auto done = [this, end = is_paused_ ? Offset(0) : log->end, start,
+               write = BeginWrite(as, writes)](Status status) mutable {
     if (status && end > Offset(0)) report_.AddDropped(end, start);
     write(std::move(status));
   };
@@ -216,7 +232,7 @@ void MirroredPartition::OnNewConnection(const MirrorAssignment& as) {
 }
 
 void MirroredPartition::HandleError(const Partition& partition, ErrorCode error) {
-  if (error == ErrorCode::kOffsetOutOfRange && !is_out_of_range_ && !NeedsCacheStart(partition)) {
+  if (error == ErrorCode::kOffsetOutOfRange && !is_out_of_range_) {
     is_out_of_range_ = true;
     report_.SetVerified(false);
   } else if (error == ErrorCode::kTopicAuthorizationFailed) {

@@ -15,11 +15,13 @@
 #include "protocol/messages/fetch.h"
 #include "server/net/client/metadata_cache.h"
 #include "server/replica/partitions/partition_table.h"
+#include "server/upstream/mirror/cache_demand.h"
 #include "server/upstream/mirror/mirror_report.h"
 #include "server/upstream/mirror/mirror_state.h"
 
 namespace gneiss::server {
 
+class CacheSpace;
 class MirroredPartition;
 using MirroredPartitionPtr = std::shared_ptr<MirroredPartition>;
 
@@ -35,10 +37,19 @@ struct MirrorAssignment {
   bool operator==(const MirrorAssignment&) const = default;
 };
 
+// As in CopyStatus.
+struct CopyGaps {
+  bool is_partial = false;
+  bool is_behind = false;
+
+  bool operator==(const CopyGaps&) const = default;
+};
+
 // What the next leader cannot learn from the two logs.
 struct MirrorCheckpoint {
   TimestampMs caught_up_at = kNoTimestamp;
   std::optional<Divergence> divergence{};
+  CopyGaps gaps{};
 };
 
 // What a partition needs next.
@@ -58,22 +69,33 @@ class MirroredPartition {
   using Fetched = protocol::FetchResponse::PartitionData;
   using Writes = std::shared_ptr<void>;
 
-  MirroredPartition(UpstreamClient& client, const Partition& partition, ReplaceCacheFn replace,
-                    std::function<void()> store_checkpoint);
+  MirroredPartition(UpstreamClient& client, CacheSpace& space, const Partition& partition,
+                    ReplaceCacheFn replace, std::function<void()> store_checkpoint);
 
   MirrorReport& report() { return report_; }
+  CacheDemand& demand() { return demand_; }
   std::uint64_t Reassign();  // the number of the next assignment
 
   // A partition that may have a stored checkpoint fetches nothing until it is restored.
   bool is_restored() const { return is_restored_; }
   void Restore(const MirrorCheckpoint& checkpoint) EXCLUDES(mutex_);
   MirrorCheckpoint checkpoint() const EXCLUDES(mutex_);
+  CopyGaps stored_gaps() const { return stored_gaps_; }
+  void set_stored_gaps(CopyGaps gaps) { stored_gaps_ = gaps; }
 
   MirrorNeed Next(const MirrorAssignment& as, TimePoint now) EXCLUDES(mutex_);
   // `fetched` is null if the fetch session has no news of the partition. True on progress.
   bool OnFetched(const MirrorAssignment& as, const Fetched* fetched, const Writes& writes)
       EXCLUDES(mutex_);
-  // The result of kLogStart or kCacheStart.
+  // The result of kCacheStart: upstream's offsets.
+  struct CacheBounds {
+    Offset log_start;
+    Offset first_recent;  // by upstream.cache.retention.ms
+    Offset last_stable;
+  };
+  void OnCacheBounds(const MirrorAssignment& as, const CacheBounds& bounds, const Writes& writes)
+      EXCLUDES(mutex_);
+  // The result of kLogStart.
   void OnStartOffset(const MirrorAssignment& as, Offset start, const Writes& writes)
       EXCLUDES(mutex_);
   void OnError(const MirrorAssignment& as, protocol::ErrorCode error) EXCLUDES(mutex_);
@@ -82,7 +104,11 @@ class MirroredPartition {
  private:
   bool Admit(const MirrorAssignment& as) REQUIRES(mutex_);
   std::optional<MirrorState::Log> ReadLog(const Partition& partition) REQUIRES(mutex_);
-  bool NeedsCacheStart(const Partition& partition) const REQUIRES(mutex_);
+  void ReportNews(const Fetched& fetched, Offset copied_end) REQUIRES(mutex_);
+  std::optional<std::chrono::milliseconds> CacheRetentionOf(const Partition& partition) const;
+  bool DiscardCache(const MirrorAssignment& as) REQUIRES(mutex_);
+  std::optional<MirrorNeed> NextOfCache(const Partition& cache, TimePoint now) REQUIRES(mutex_);
+  CacheDemand::Options RestartOptions(const Partition& cache) const;
   void FollowLogStart(const MirrorAssignment& as, const Writes& writes) REQUIRES(mutex_);
   engine::PartitionLog::FetchedDone BeginWrite(const MirrorAssignment& as, const Writes& writes);
   std::optional<Error> TakeWriteError() EXCLUDES(write_mutex_);
@@ -94,16 +120,24 @@ class MirroredPartition {
   void Publish() REQUIRES(mutex_);
 
   UpstreamClient& client_;
+  CacheSpace& space_;
+  const bool is_cache_;
+  const engine::LogOffsets opened_with_;
   MirrorReport report_;
+  CacheDemand demand_;
   const std::function<void()> store_checkpoint_;
   std::atomic<bool> is_restored_;
+  std::atomic<CopyGaps> stored_gaps_;
   std::atomic<std::uint64_t> assignment_ = 0;
 
   mutable Mutex mutex_;
   MirrorState state_ GUARDED_BY(mutex_);
   std::uint64_t admitted_ GUARDED_BY(mutex_) = 0;
   bool is_out_of_range_ GUARDED_BY(mutex_) = false;
-  bool has_cache_start_ GUARDED_BY(mutex_) = false;
+  std::optional<UpstreamSource> source_ GUARDED_BY(mutex_);
+  std::optional<Offset> restart_at_ GUARDED_BY(mutex_);  // of a cache
+  bool is_paused_ GUARDED_BY(mutex_) = false;            // until the next response
+  TimePoint fetched_at_ GUARDED_BY(mutex_);
   Offset fetch_offset_ GUARDED_BY(mutex_) = kNoOffset;
   TimePoint retry_at_ GUARDED_BY(mutex_);
   TimePoint retention_due_ GUARDED_BY(mutex_);

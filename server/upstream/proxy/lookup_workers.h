@@ -16,6 +16,8 @@ namespace gneiss::server {
 
 // How long a client's request waits for upstream before it is served from local data.
 inline constexpr std::chrono::seconds kUpstreamLookupWait{2};
+// The same where local data cannot answer, before the client is told to retry.
+inline constexpr std::chrono::seconds kUpstreamLookupWaitMax{10};
 
 // LookupWorkers runs blocking lookups on a few threads for each upstream broker, which start on
 // demand. Threads: any; only Stop blocks.

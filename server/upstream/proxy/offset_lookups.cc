@@ -17,18 +17,30 @@ std::shared_ptr<void> CallWhenReleased(std::function<void()> done) {
   return {nullptr, [call = std::move(done)](void*) { call(); }};
 }
 
+std::size_t RememberedBytesOf(const std::string& group, const UpstreamPositions& positions) {
+  constexpr std::size_t kEntryBytes = 128;
+  std::size_t bytes = kEntryBytes + group.size();
+  for (const auto& [tp, position] : positions.partitions) {
+    bytes += kEntryBytes + tp.topic.size() + position.metadata.size();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 std::shared_ptr<LookupResults<UpstreamOffsets>> OffsetLookups::ListOffsets(
     const std::vector<UpstreamOffsetQuery>& queries, std::int8_t isolation_level,
     std::function<void()> done) {
+  auto results = std::make_shared<LookupResults<UpstreamOffsets>>();
   std::map<BrokerId, Timestamps> by_leader;
   for (const auto& [partition, timestamp] : queries) {
-    if (parts_.progress_of(*partition).is_stopped) continue;
+    const client::TopicPtr topic = parts_.client.FindTopic(partition->tp.topic);
+    if (topic != nullptr && topic->error == ErrorCode::kTopicAuthorizationFailed) {
+      results->Add({{partition->tp, {.is_denied = true}}});
+    }
     const BrokerId leader = FindSourceLeader(parts_.client, *partition);
     if (leader >= BrokerId(0)) by_leader[leader].emplace(partition->tp, timestamp);
   }
-  auto results = std::make_shared<LookupResults<UpstreamOffsets>>();
   const auto completion = CallWhenReleased(std::move(done));
   for (auto& [leader, timestamps] : by_leader) {
     workers_.Post(leader,
@@ -36,6 +48,20 @@ std::shared_ptr<LookupResults<UpstreamOffsets>> OffsetLookups::ListOffsets(
                    completion] { results->Add(ListAt(broker, wanted, isolation_level)); });
   }
   return results;
+}
+
+void OffsetLookups::ListOffset(const UpstreamOffsetQuery& query,
+                               std::function<void(std::optional<Offset>)> done) {
+  const auto result = std::make_shared<std::optional<Offset>>();
+  const auto completion = CallWhenReleased([result, call = std::move(done)] { call(*result); });
+  const BrokerId leader = FindSourceLeader(parts_.client, *query.partition);
+  if (leader < BrokerId(0)) return;
+  workers_.Post(leader, [this, leader, query, result, completion] {
+    for (const auto& [tp, found] :
+         ListAt(leader, {{query.partition->tp, query.timestamp}}, kReadUncommitted)) {
+      if (!found.must_retry && !found.is_denied) *result = found.offset;
+    }
+  });
 }
 
 UpstreamOffsets OffsetLookups::ListAt(BrokerId leader, const Timestamps& wanted,
@@ -49,6 +75,7 @@ UpstreamOffsets OffsetLookups::ListAt(BrokerId leader, const Timestamps& wanted,
     const TopicPartition& tp = call.partitions[i].tp;
     const ErrorCode error = listed ? client::FirstError((*listed)[i]) : kNetworkException;
     if (error != kNone) parts_.client.RequestRefresh(tp.topic);
+    if (error == kTopicAuthorizationFailed) offsets[tp].is_denied = true;
     if (error != kNone && !IsFailingOver(error)) continue;
     offsets[tp] = {error != kNone, Offset((*listed)[i].offset), (*listed)[i].timestamp};
   }
@@ -63,27 +90,64 @@ std::shared_ptr<LookupResults<UpstreamGroups>> OffsetLookups::FetchPositions(
   for (const std::string& group : groups) {
     workers_.Post(kAnyUpstreamBroker, [this, group, stability, image, results, completion] {
       const auto found = parts_.client.FindCoordinator(group, kLookupConnectionTimeout);
-      if (!found) return;
+      if (!found) {
+        if (found.error().detail.ends_with(ToString(ErrorCode::kGroupAuthorizationFailed)))
+          results->Add({{group, {.is_denied = true}}});
+        return;
+      }
       workers_.Post(*found,
                     [this, coordinator = *found, group, stability, image, results, completion] {
-                      results->Add({{group, FetchAt(coordinator, group, stability, *image)}});
+                      results->Add(FetchAt(coordinator, group, stability, *image));
                     });
     });
   }
   return results;
 }
 
-UpstreamPositions OffsetLookups::FetchAt(BrokerId coordinator, const std::string& group,
-                                         PositionStability stability,
-                                         const MetadataImage& image) const {
+UpstreamGroups OffsetLookups::FetchAt(BrokerId coordinator, const std::string& group,
+                                      PositionStability stability, const MetadataImage& image) {
   auto response =
       parts_.client.To(coordinator, kLookupConnectionTimeout)
           .Call(client::OffsetFetch{.group = group,
                                     .require_stable = stability == PositionStability::kStable});
   if (!response) return {};
-  std::erase_if(response->partitions,
-                [&](const auto& one) { return !IsCopied(image, one.tp.topic); });
-  return ReadUpstreamPositions(group, std::move(*response), parts_.client.problems());
+  const ErrorCode error = protocol::ErrorCodeFromWire(response->error_code);
+  auto positions = ReadUpstreamPositions(group, std::move(*response), parts_.client.problems());
+  if (error == ErrorCode::kGroupAuthorizationFailed) return {{group, {.is_denied = true}}};
+  if (error == ErrorCode::kNone || error == ErrorCode::kGroupIdNotFound) {
+    Remember(group, positions);
+  } else if (!positions.must_retry) {
+    return {};
+  }
+  return {{group, {.positions = InCopies(std::move(positions), image)}}};
+}
+
+void OffsetLookups::Remember(const std::string& group, const UpstreamPositions& positions) {
+  constexpr std::size_t kRememberedBytesMax = 8 << 20;
+  const MutexLock lock(mutex_);
+  if (const auto old = remembered_.extract(group))
+    remembered_bytes_ -= RememberedBytesOf(group, old.mapped());
+  if (remembered_bytes_ > kRememberedBytesMax) {
+    remembered_.clear();
+    remembered_bytes_ = 0;
+  }
+  remembered_bytes_ += RememberedBytesOf(group, positions);
+  remembered_[group] = positions;
+}
+
+std::optional<UpstreamPositions> OffsetLookups::LastPositions(const std::string& group,
+                                                              const MetadataImage& image) const {
+  const MutexLock lock(mutex_);
+  const auto found = remembered_.find(group);
+  if (found == remembered_.end()) return std::nullopt;
+  return InCopies(found->second, image);
+}
+
+UpstreamPositions OffsetLookups::InCopies(UpstreamPositions positions,
+                                          const MetadataImage& image) const {
+  std::erase_if(positions.partitions,
+                [&](const auto& one) { return !IsCopied(image, one.first.topic); });
+  return positions;
 }
 
 bool OffsetLookups::IsCopied(const MetadataImage& image, const std::string& topic) const {

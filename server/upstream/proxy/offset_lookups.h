@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -44,9 +45,14 @@ struct UpstreamOffset {
   bool must_retry = false;  // upstream's leader is changing
   Offset offset = kNoOffset;
   TimestampMs timestamp = kNoTimestamp;
+  bool is_denied = false;
 };
 using UpstreamOffsets = std::map<TopicPartition, UpstreamOffset>;
-using UpstreamGroups = std::map<std::string, UpstreamPositions>;
+struct UpstreamGroup {
+  bool is_denied = false;
+  UpstreamPositions positions{};
+};
+using UpstreamGroups = std::map<std::string, UpstreamGroup>;
 
 enum class PositionStability : std::uint8_t { kAny, kStable };
 
@@ -61,21 +67,31 @@ class OffsetLookups {
   std::shared_ptr<LookupResults<UpstreamOffsets>> ListOffsets(
       const std::vector<UpstreamOffsetQuery>& queries, std::int8_t isolation_level,
       std::function<void()> done);
+  void ListOffset(const UpstreamOffsetQuery& query,
+                  std::function<void(std::optional<Offset>)> done);
   // The groups' positions in the caches and mirrors of `image`.
   std::shared_ptr<LookupResults<UpstreamGroups>> FetchPositions(const std::set<std::string>& groups,
                                                                 PositionStability stability,
                                                                 const MetadataImagePtr& image,
                                                                 std::function<void()> done);
+  // What FetchPositions last found for the group, if it is remembered.
+  std::optional<UpstreamPositions> LastPositions(const std::string& group,
+                                                 const MetadataImage& image) const EXCLUDES(mutex_);
 
  private:
   using Timestamps = std::map<TopicPartition, std::int64_t>;
   UpstreamOffsets ListAt(BrokerId leader, const Timestamps& wanted,
                          std::int8_t isolation_level) const;
-  UpstreamPositions FetchAt(BrokerId coordinator, const std::string& group,
-                            PositionStability stability, const MetadataImage& image) const;
+  UpstreamGroups FetchAt(BrokerId coordinator, const std::string& group,
+                         PositionStability stability, const MetadataImage& image);
+  void Remember(const std::string& group, const UpstreamPositions& positions) EXCLUDES(mutex_);
+  UpstreamPositions InCopies(UpstreamPositions positions, const MetadataImage& image) const;
   bool IsCopied(const MetadataImage& image, const std::string& topic) const;
 
   const ProxyParts& parts_;
+  mutable Mutex mutex_;
+  std::map<std::string, UpstreamPositions> remembered_ GUARDED_BY(mutex_);
+  std::size_t remembered_bytes_ GUARDED_BY(mutex_) = 0;
   LookupWorkers workers_;
 };
 

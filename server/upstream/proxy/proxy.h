@@ -29,7 +29,6 @@ class Proxy {
   OffsetLookups& lookups() { return lookups_; }
   PositionCopier& positions() { return positions_; }
   CopyProgress ProgressOf(const Partition& copy) const { return parts_.progress_of(copy); }
-  void StartCache(const Partition& cache) const { parts_.start_cache(cache); }
 
   // While the result lives, `wake` runs whenever a linked partition or upstream's metadata may have
   // changed. It must not block.

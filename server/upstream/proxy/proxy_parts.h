@@ -26,7 +26,6 @@ struct ProxyParts {
   OffsetsClient& offsets;
   const PartitionTable& partitions;
   std::function<CopyProgress(const Partition&)> progress_of;
-  std::function<void(const Partition&)> start_cache;
 };
 
 }  // namespace gneiss::server

@@ -69,7 +69,7 @@ bool LinkedTopics::LooksUpFor(std::string_view client_id) const {
   return HasCopyPattern() && !parts_.client.IsUpstreamsClientId(client_id);
 }
 
-void LinkedTopics::LookUp(TopicLookup lookup, std::function<void()> done) {
+void LinkedTopics::LookUp(TopicLookup lookup, LookedUp done) {
   {
     const MutexLock lock(mutex_);
     const bool is_slow = busy_since_ && Clock::System().Now() - *busy_since_ > kTopicLookupWaitMax;
@@ -82,7 +82,7 @@ void LinkedTopics::LookUp(TopicLookup lookup, std::function<void()> done) {
       return;
     }
   }
-  done();
+  done({});
 }
 
 void LinkedTopics::Create(protocol::CreateTopicsRequest request, Created done) {
@@ -113,18 +113,23 @@ void LinkedTopics::RunMergedLookups() {
     busy_since_ = Clock::System().Now();
     std::swap(work, work_);
   }
-  RunLookup(work.lookup);
+  const TopicErrors errors = RunLookup(work.lookup);
   SetBusySince(std::nullopt);
-  for (const auto& done : work.waiters) done();
+  for (const auto& done : work.waiters) done(errors);
 }
 
-void LinkedTopics::RunLookup(const TopicLookup& lookup) {
+TopicErrors LinkedTopics::RunLookup(const TopicLookup& lookup) {
+  TopicErrors errors;
   if (!lookup.names.empty()) {
     AutoCreate(lookup.creatable);
     const auto topics = parts_.client.DescribeTopics({lookup.names.begin(), lookup.names.end()});
-    if (!topics) return;
+    if (!topics) return errors;
     for (const client::TopicPtr& topic : *topics) {
+      if (topic->is_internal || topic->error == ErrorCode::kUnknownTopicOrPartition) {
+        errors[topic->name] = ErrorCode::kUnknownTopicOrPartition;
+      }
       if (topic->error != ErrorCode::kTopicAuthorizationFailed) continue;
+      errors[topic->name] = topic->error;
       parts_.client.problems().Count();
       // Clients choose these names, so there is one line for all of them.
       LOG_EVERY_T(WARNING, 600) << "upstream denies access topic=" << topic->name
@@ -132,12 +137,13 @@ void LinkedTopics::RunLookup(const TopicLookup& lookup) {
     }
     sync_.CreateCopies(*topics);
   }
-  if (!lookup.all) return;
+  if (!lookup.all) return errors;
   const auto listed = parts_.client.ListTopics();
-  if (!listed) return;
+  if (!listed) return errors;
   refresher_.CheckCaches(*listed);
   sync_.AddPartitions(*listed);
   sync_.CreateCopies(*listed);
+  return errors;
 }
 
 // By Metadata, so that upstream's auto.create.topics.enable and defaults apply.

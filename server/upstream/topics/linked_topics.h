@@ -27,6 +27,7 @@ inline constexpr char kExistsUpstreamHint[] =
 class LinkedTopics {
  public:
   using Parts = LinkedTopicParts;
+  using LookedUp = std::function<void(const TopicErrors&)>;  // only what upstream has said
   using Created = std::function<void(protocol::CreateTopicsResponse)>;
 
   // Subscribes to the metadata, which must stop changing before this is destroyed.
@@ -42,11 +43,11 @@ class LinkedTopics {
   bool LooksUpFor(std::string_view client_id) const;
 
   // `done` runs once the copies exist or that has failed, and at once if upstream is too slow.
-  void LookUp(TopicLookup lookup, std::function<void()> done) EXCLUDES(mutex_);
+  void LookUp(TopicLookup lookup, LookedUp done) EXCLUDES(mutex_);
   // Creates the topics upstream, and then their copies.
   void Create(protocol::CreateTopicsRequest request, Created done) EXCLUDES(mutex_);
 
-  // Deletes a cache that differs from upstream's topic, and creates it anew if that exists.
+  // See TopicSync::ReplaceCache.
   void ReplaceCache(const std::string& topic, const Uuid& local_id) {
     refresher_.ReplaceCache(topic, local_id);
   }
@@ -59,13 +60,13 @@ class LinkedTopics {
 
   struct Work {
     TopicLookup lookup;
-    std::vector<std::function<void()>> waiters;
+    std::vector<LookedUp> waiters;
   };
 
   bool HasCopyPattern() const;
   void RunMergedLookups() EXCLUDES(mutex_);
   void SetBusySince(std::optional<TimePoint> time) EXCLUDES(mutex_);
-  void RunLookup(const TopicLookup& lookup);
+  TopicErrors RunLookup(const TopicLookup& lookup);
   void AutoCreate(const std::set<std::string>& names) const;
   protocol::CreateTopicsResponse RunCreation(const protocol::CreateTopicsRequest& request);
 

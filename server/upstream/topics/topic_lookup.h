@@ -3,8 +3,12 @@
 
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <set>
 #include <string>
+#include <utility>
+
+#include "protocol/error_codes.h"
 
 namespace gneiss::server {
 
@@ -19,5 +23,25 @@ struct TopicLookup {
   std::set<std::string> names = {};
   std::set<std::string> creatable = {};  // those of `names` that upstream may auto-create
 };
+
+// Why the names of a lookup may have no copy. LEADER_NOT_AVAILABLE unless upstream has said that
+// the topic does not exist, or has denied access.
+using TopicErrors = std::map<std::string, protocol::ErrorCode>;
+
+inline protocol::ErrorCode ErrorOfMissingCopy(const TopicErrors& errors, const std::string& name) {
+  const auto found = errors.find(name);
+  return found == errors.end() ? protocol::ErrorCode::kUnknownTopicOrPartition : found->second;
+}
+
+// For the topics of a Metadata or DescribeTopicPartitions response.
+template <class Topics>
+void ExplainMissingCopies(const TopicErrors& errors, Topics& topics) {
+  for (auto& topic : topics) {
+    if (!topic.name ||
+        protocol::ErrorCode{topic.error_code} != protocol::ErrorCode::kUnknownTopicOrPartition)
+      continue;
+    topic.error_code = std::to_underlying(ErrorOfMissingCopy(errors, *topic.name));
+  }
+}
 
 }  // namespace gneiss::server

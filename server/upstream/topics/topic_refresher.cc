@@ -64,7 +64,7 @@ void TopicRefresher::Start() {
 
 void TopicRefresher::ReplaceCache(const std::string& name, const Uuid& local_id) {
   const MutexLock lock(mutex_);
-  stale_[local_id] = {.name = name, .due = {}, .is_certain = true};
+  stale_[local_id] = {.name = name, .due = {}};
   worker_.Wake();
 }
 
@@ -137,7 +137,7 @@ TimePoint TopicRefresher::ReplaceDueCaches() {
     }
     next = std::min(next, cache.due);
     const MutexLock lock(mutex_);
-    if (StaleCache& entry = stale_[id]; !entry.is_certain) entry = std::move(cache);
+    stale_.try_emplace(id, std::move(cache));
   }
   return next;
 }
@@ -145,13 +145,7 @@ TimePoint TopicRefresher::ReplaceDueCaches() {
 // A list also lacks the topics that we may not describe; only a request by name tells them apart.
 bool TopicRefresher::Replace(const Uuid& local_id, const StaleCache& cache) const {
   const auto described = parts_.client.DescribeTopics({cache.name});
-  if (!described) return false;
-  const client::TopicPtr& topic = described->front();
-  if (!cache.is_certain) {
-    const TopicLink link = ReadTopicLink(*parts_.metadata.image(), cache.name);
-    if (!link.source || MatchSource(*link.source, *topic) != SourceMatch::kGone) return true;
-  }
-  return sync_.ReplaceCache(local_id, topic);
+  return described && sync_.ReplaceCache(local_id, described->front());
 }
 
 }  // namespace gneiss::server

@@ -33,7 +33,6 @@ class TopicRefresher {
   struct StaleCache {
     std::string name;
     TimePoint due;
-    bool is_certain = false;  // else upstream is asked once more
   };
 
   void Run() EXCLUDES(mutex_);

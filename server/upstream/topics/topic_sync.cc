@@ -243,7 +243,14 @@ Result<TopicSync::ConfigsByTopic> TopicSync::ReadConfigs(Topics topics) const {
 bool TopicSync::ReplaceCache(const Uuid& local_id, const client::TopicPtr& topic) const {
   const MetadataImagePtr image = parts_.metadata.image();
   if (image->FindTopic(local_id) != nullptr) {
-    if (ReadTopicLink(*image, topic->name).mode != UpstreamMode::kCache) return true;
+    const TopicLink link = ReadTopicLink(*image, topic->name);
+    if (link.mode != UpstreamMode::kCache) return true;
+    const bool exists = topic->error == ErrorCode::kNone;
+    if (link.source->cluster_id != topic->cluster_id) return !exists || SetSource(*topic);
+    // Without topic ids, only this shows that a topic was re-created.
+    const bool has_shrunk = exists && link.source->topic_id.IsZero() &&
+                            topic->leaders.size() < image->FindTopic(local_id)->partitions.size();
+    if (!has_shrunk && MatchSource(*link.source, *topic) != SourceMatch::kGone) return true;
     protocol::DeleteTopicsRequest request;
     request.timeout_ms = kTopicChangeTimeoutMs;
     request.topics.emplace_back().topic_id = local_id;
@@ -260,6 +267,19 @@ bool TopicSync::ReplaceCache(const Uuid& local_id, const client::TopicPtr& topic
     }
   }
   return CreateCopies({&topic, 1}, UpstreamMode::kCache);
+}
+
+bool TopicSync::SetSource(const client::TopicMetadata& topic) const {
+  const LinkConfigs links(parts_.controller, parts_.metadata);
+  const Checked<void> set = BlockOn(links.SetSource(topic.name, {topic.cluster_id, topic.id}));
+  if (set) {
+    LOG_BURST(WARNING, "upstream is another cluster")
+        << " topic=" << topic.name
+        << ": the cache is discarded; its groups keep their offsets, so reset them if the records "
+           "differ";
+  }
+  const Refusal refusal = set ? Refusal() : set.error();
+  return Succeeded("set the source of " + topic.name, ToWire(refusal.code), refusal.message);
 }
 
 bool TopicSync::LinkForwardTopics() const {

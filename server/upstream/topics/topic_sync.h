@@ -33,8 +33,9 @@ class TopicSync {
   bool CreateCopies(Topics topics, std::optional<UpstreamMode> mode = std::nullopt) const;
   bool AddPartitions(Topics topics) const;
   bool CopyConfigs(Topics topics) const;
-  // Deletes the cache with this local id, if it still is one, and creates it anew if `topic`
-  // exists.
+  // If upstream has deleted the source of the cache with this local id: deletes the cache with its
+  // groups' offsets, and creates it anew if `topic` exists. If upstream is another cluster, nothing
+  // was deleted: the cache stays, and gets `topic` as its source.
   bool ReplaceCache(const Uuid& local_id, const client::TopicPtr& topic) const;
   // Gives their mode to the local topics that upstream.forward.topics matches.
   bool LinkForwardTopics() const;
@@ -45,6 +46,7 @@ class TopicSync {
 
   // Null unless the local topic is a copy of `topic`.
   std::shared_ptr<const TopicImage> FindCopy(const client::TopicMetadata& topic) const;
+  bool SetSource(const client::TopicMetadata& topic) const;
   // Leaves out the topics that upstream does not know yet.
   Result<ConfigsByTopic> ReadConfigs(Topics topics) const;
   ConfigMap ConfigsToCopy(
