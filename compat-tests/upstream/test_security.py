@@ -223,6 +223,15 @@ class LocalAclTest(SecuredCase):
         local.start()
         return local, AuthenticatedEndpoint(f"{HOST}:{local.ports['SASL_PLAINTEXT']}")
 
+    def test_lent_credentials_are_logged_unless_acls_guard_them(self) -> None:
+        local, _ = self.start_secured("cache")
+        local.settings |= self.link()
+        for warnings, allows_all in enumerate(("false", "true")):
+            local.stop()
+            local.settings["allow.everyone.if.no.acl.found"] = allows_all
+            local.start()
+            self.assertEqual(len(local.log_lines("every authenticated user")), warnings)
+
     def fetch(self, user: Endpoint) -> Any:
         asked = [{"Topic": self.topic, "Partitions": [{"PartitionMaxBytes": 1 << 20}]}]
         return user.call("Fetch", 12, Topics=asked)["Responses"][0]["Partitions"][0]
