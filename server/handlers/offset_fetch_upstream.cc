@@ -9,6 +9,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/proxy/proxy.h"
+#include "server/upstream/topics/copy_plan.h"
 #include "server/upstream/upstream.h"
 
 namespace gneiss::server {
@@ -20,6 +21,14 @@ bool HasCopiedOffset(const FetchedOffsets& fetched) {
   return std::ranges::any_of(fetched.offsets, [](const FetchedOffset& one) {
     return one.offset && one.offset->is_copied;
   });
+}
+
+// Until such a cache is replaced, upstream's offsets are those of another log.
+bool IsOutdatedCache(UpstreamClient& client, const std::string& name, const TopicLink& link) {
+  if (link.IsMirror()) return false;
+  const client::TopicPtr topic = client.FindTopic(name);
+  return link.source->cluster_id != client.cluster_id() ||
+         (topic != nullptr && MatchSource(*link.source, *topic) == SourceMatch::kGone);
 }
 
 }  // namespace
@@ -45,8 +54,17 @@ void UpstreamOverlay::ApplyToTopic(const std::string& group, FetchedOffsets& fet
         all.push_back({topic, PartitionId(i)});
       stored = ctx_.broker().groups().FetchOffsets(group, all, {});
     }
-    if (const auto* positions = Find(group, HasCopiedOffset(stored), fetched))
-      Apply(*positions, fetched);
+    const auto is_known = [this](const FetchedOffset& one) {
+      return IsCommittedHere(one) || IsKnownEmpty(one.tp);
+    };
+    const bool may_stand = !IsConnected() && (HasCopiedOffset(stored) ||
+                                              std::ranges::all_of(fetched.offsets, is_known));
+    const auto* positions = Find(group, may_stand, fetched);
+    if (positions == nullptr) return;
+    Apply(*positions, fetched);
+    if (IsOutdatedCache(ctx_.broker().upstream()->client(), topic, link)) {
+      fetched = {ErrorCode::kCoordinatorLoadInProgress, {}};
+    }
   } else if (ErrorOfMissingCopy(missing_copies_, topic) == ErrorCode::kLeaderNotAvailable) {
     fetched = {ErrorCode::kCoordinatorLoadInProgress, {}};
   }
@@ -55,9 +73,8 @@ void UpstreamOverlay::ApplyToTopic(const std::string& group, FetchedOffsets& fet
 void UpstreamOverlay::ApplyToAll(const std::string& group, FetchedOffsets& fetched) {
   if (!Covers(group, fetched)) return;
   if (config_->cache_topics.empty() && config_->mirror_topics.empty()) return;
-  // The link need not have rights in a group that uses only local topics.
-  if (groups_.contains(group) && groups_[group].is_denied && !fetched.offsets.empty()) return;
-  if (const auto* positions = Find(group, HasAllStored(fetched), fetched)) {
+  const bool may_stand = HasCopiedOffset(fetched) ? !IsConnected() : !fetched.offsets.empty();
+  if (const auto* positions = Find(group, may_stand, fetched)) {
     std::set<TopicPartition> listed;
     for (const FetchedOffset& one : fetched.offsets) listed.insert(one.tp);
     for (const auto& [tp, position] : positions->partitions) {
@@ -84,16 +101,14 @@ std::optional<UpstreamPositions> UpstreamOverlay::LastPositions(const std::strin
   return ctx_.broker().upstream()->proxy().lookups().LastPositions(group, image_);
 }
 
-// Whether the list has offsets, and lacks none in any copy.
-bool UpstreamOverlay::HasAllStored(const FetchedOffsets& fetched) const {
-  std::map<std::string, std::size_t> counts;
-  for (const FetchedOffset& one : fetched.offsets) ++counts[one.tp.topic];
-  const bool has_copied = HasCopiedOffset(fetched);
-  return !counts.empty() && std::ranges::all_of(image_.topics(), [&](const auto& topic) {
-    const TopicLink link = ReadTopicLink(image_, topic.first);
-    return !link.IsCopy() || (link.IsMirror() && has_copied) ||
-           counts[topic.first] >= topic.second->partitions.size();
-  });
+bool UpstreamOverlay::IsKnownEmpty(const TopicPartition& tp) const {
+  const PartitionPtr copy = ctx_.broker().partitions().Find(tp.topic, tp.partition);
+  return copy != nullptr && copy->log != nullptr && copy->log->offsets().log_end == Offset(0) &&
+         !ctx_.broker().upstream()->copies().StatusOf(*copy).is_behind;
+}
+
+bool UpstreamOverlay::IsConnected() const {
+  return ctx_.broker().upstream()->client().is_connected();
 }
 
 bool UpstreamOverlay::Covers(const std::string& group, const FetchedOffsets& fetched) const {
@@ -116,8 +131,7 @@ const UpstreamPositions* UpstreamOverlay::Find(const std::string& group, bool is
     if (is_stored) return nullptr;
     wait_ = kUpstreamLookupWaitMax;
   } else if (upstream->second.is_denied) {
-    if (!is_stored) fetched = {ErrorCode::kGroupAuthorizationFailed, {}};
-    return nullptr;
+    return nullptr;  // the group is local; the lookup has logged a warning
   } else if (!upstream->second.positions.must_retry) {
     return &upstream->second.positions;
   }

@@ -32,7 +32,8 @@ class UpstreamOverlay {
  private:
   bool Covers(const std::string& group, const FetchedOffsets& fetched) const;
   bool IsCommittedHere(const FetchedOffset& fetched) const;
-  bool HasAllStored(const FetchedOffsets& fetched) const;
+  bool IsKnownEmpty(const TopicPartition& tp) const;
+  bool IsConnected() const;
   std::optional<UpstreamPositions> LastPositions(const std::string& group) const;
   // Null: `fetched` is final. `is_stored`: it may stand if upstream does not answer.
   const UpstreamPositions* Find(const std::string& group, bool is_stored, FetchedOffsets& fetched);

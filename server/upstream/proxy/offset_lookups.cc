@@ -91,8 +91,10 @@ std::shared_ptr<LookupResults<UpstreamGroups>> OffsetLookups::FetchPositions(
     workers_.Post(kAnyUpstreamBroker, [this, group, stability, image, results, completion] {
       const auto found = parts_.client.FindCoordinator(group, kLookupConnectionTimeout);
       if (!found) {
-        if (found.error().detail.ends_with(ToString(ErrorCode::kGroupAuthorizationFailed)))
+        if (found.error().detail.ends_with(ToString(ErrorCode::kGroupAuthorizationFailed))) {
+          Remember(group, {});
           results->Add({{group, {.is_denied = true}}});
+        }
         return;
       }
       workers_.Post(*found,
@@ -113,7 +115,10 @@ UpstreamGroups OffsetLookups::FetchAt(BrokerId coordinator, const std::string& g
   if (!response) return {};
   const ErrorCode error = protocol::ErrorCodeFromWire(response->error_code);
   auto positions = ReadUpstreamPositions(group, std::move(*response), parts_.client.problems());
-  if (error == ErrorCode::kGroupAuthorizationFailed) return {{group, {.is_denied = true}}};
+  if (error == ErrorCode::kGroupAuthorizationFailed) {
+    Remember(group, {});
+    return {{group, {.is_denied = true}}};
+  }
   if (error == ErrorCode::kNone || error == ErrorCode::kGroupIdNotFound) {
     Remember(group, positions);
   } else if (!positions.must_retry) {
