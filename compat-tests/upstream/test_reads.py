@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """An incomplete copy answers as upstream does, or not at all."""
 
+import contextlib
 from typing import Any
 
 from confluent_kafka import KafkaError
@@ -12,10 +13,13 @@ from harness import records, share
 from harness.case import DEADLINE_SECONDS
 from harness.cluster import Cluster
 from harness.disks import Disk, State
+from harness.wire import WireClient
 from test_security import DENIED, SecuredCase
+from upstream_case import CURSORS, MODE
 
 LIMIT = "upstream.cache.max.bytes"
 SHARES = {"share.coordinator.state.topic.num.partitions": 1}
+METADATA = 3  # the API key
 RETRY = KafkaError.LEADER_NOT_AVAILABLE
 LOADING = KafkaError.COORDINATOR_LOAD_IN_PROGRESS
 UNAVAILABLE = KafkaError.REPLICA_NOT_AVAILABLE
@@ -39,7 +43,7 @@ class ReadCase(SecuredCase):
         self.await_mode(local, "cache")
         return local
 
-    def fetch(self, side: Endpoint, offset: int, **fields: Any) -> Any:
+    def fetch(self, side: Endpoint | WireClient, offset: int, **fields: Any) -> Any:
         partition = {"FetchOffset": offset, "PartitionMaxBytes": 1 << 20}
         asked = [{"Topic": self.topic, "Partitions": [partition]}]
         return side.call("Fetch", 12, Topics=asked, **fields)["Responses"][0]["Partitions"][0]
@@ -123,12 +127,90 @@ class CachedRangeTest(ReadCase):
 
     def test_older_records_are_cached_if_all_fit(self) -> None:
         self.fill(10)
-        local = self.cache()
+        local = self.cache({LIMIT: 1_000_000})
         self.await_record(local, 8)
         self.await_equal(lambda: self.held(local), (8, 10))
         self.await_record(local, 3)
         self.await_equal(lambda: self.held(local), (0, 10))
         self.assertEqual(local.log_lines("set aside"), [])
+
+    def test_whole_partition_is_cached_by_default(self) -> None:
+        self.fill(10)
+        local = self.cache()
+        self.await_record(local, 8)
+        self.await_equal(lambda: self.held(local)[1], 10)
+        self.assertEqual(self.held(local), (0, 10))
+
+    def test_older_records_are_not_skipped_without_an_upstream(self) -> None:
+        self.fill(20, 100_000)
+        local = self.cache({LIMIT: 1_000_000})
+        self.await_record(local, 18)
+        self.await_equal(lambda: self.held(local), (18, 20))
+        member = self.join(local, "earliest")
+        self.wait_until(lambda: share.acquired(member.fetch()), "records")
+        local.stop()
+        local.settings = dict(SHARES)
+        local.start()
+        self.await_record(local, 18)
+        self.assertEqual(self.fetch(local, 3)["ErrorCode"], UNAVAILABLE)
+        member = self.join(local, "earliest")
+        for _ in range(3):
+            self.assertFalse(share.acquired(member.fetch()))
+        local.alter(self.topic, MODE, "none")
+        self.wait_until(lambda: share.acquired(member.fetch()), "the local records")
+
+    def test_cache_without_a_checkpoint_is_partial(self) -> None:
+        self.fill(10)
+        self.upstream.delete_records(self.topic, 1)
+        local = self.cache({LIMIT: 1_000_000})
+        self.await_record(local, 8)
+        self.await_equal(lambda: self.held(local), (8, 10))
+        self.wait_until(lambda: local.committed(CURSORS, self.topic) > 0, "a checkpoint")
+        with self.relay.outage():
+            local.stop()
+            local.start()
+            self.await_equal(lambda: self.listed(local, 9), (0, 9))
+            asked = [{"Name": self.topic, "Partitions": [{"PartitionIndex": 0}]}]
+            self.await_equal(
+                lambda: share.errors(local.call("OffsetDelete", 0, GroupId=CURSORS, Topics=asked)),
+                set(),
+            )
+            local.stop()
+            local.start()
+            self.await_equal(lambda: self.listed(local, LATEST), (0, 10))
+            self.assertEqual(self.listed(local, EARLIEST)[0], RETRY)
+
+    def test_large_miss_is_served_beside_a_hit(self) -> None:
+        self.fill(20, 100_000)
+        self.upstream.produce(self.topic, records.batch([b"hit"]), 1)
+        local = self.cache({LIMIT: 1_000_000})
+        self.await_record(local, 18)
+        self.await_equal(lambda: self.held(local), (18, 20))
+        local.read(self.topic, 1)
+        both = [{"Partition": p, "PartitionMaxBytes": 1000} for p in (0, 1)]
+
+        def has_records() -> list[bool]:
+            found = local.call("Fetch", 12, Topics=[{"Topic": self.topic, "Partitions": both}])
+            return [bool(one["Records"]) for one in found["Responses"][0]["Partitions"]]
+
+        self.await_equal(has_records, [True, True])
+
+    def test_paused_cache_asks_upstream_and_reports_no_truncation(self) -> None:
+        self.fill(30, 100_000)
+        local = self.cache({LIMIT: 1_000_000})
+        self.await_record(local, 0)
+        self.wait_until(lambda: local.committed(CURSORS, self.topic) > 0, "a checkpoint")
+        self.upstream.delete_records(self.topic, 2)
+        for _ in range(8):  # several refreshes
+            self.await_progress(lambda: self.relay.responses[METADATA])
+        self.assertFalse(self.fetch(local, 0)["Records"])
+        with self.relay.outage():
+            local.stop()
+            local.start()
+            self.await_record(local, 5)
+            asked = [{"Topic": self.topic, "Partitions": [{"LeaderEpoch": 0}]}]
+            found = local.call("OffsetForLeaderEpoch", 3, ReplicaId=-1, Topics=asked)
+            self.assertGreaterEqual(found["Topics"][0]["Partitions"][0]["EndOffset"], 30)
 
     def test_transactions_larger_than_the_limit(self) -> None:
         producer = self.upstream.producer({"transactional.id": self.group, "batch.size": 100_000})
@@ -178,6 +260,31 @@ class UnknownStateTest(ReadCase):
         with self.relay.outage():
             self.assertEqual(self.positions(local), [6, -1])
 
+    def test_empty_partitions_and_local_groups_after_a_restart_in_an_outage(self) -> None:
+        for mode in ("cache", "mirror"):
+            local = self.start(mode)
+            self.await_mode(local, mode)
+            local.commit(self.group, self.topic, 0)
+            for index in (0, 1):
+                local.read(self.topic, index)
+                self.await_equal(lambda at=local, p=index: at.committed(CURSORS, self.topic, p), 0)
+            with self.relay.outage():
+                local.stop()
+                local.start()
+                self.await_equal(lambda at=local: self.listed(at, LATEST), (0, 0))
+                self.await_equal(lambda at=local: self.positions(at, False), [0])
+                self.await_equal(lambda at=local: self.positions(at), [0, -1])
+
+    def test_mirror_waits_for_the_offsets_of_a_slow_upstream(self) -> None:
+        self.fill(10)
+        self.upstream.commit(self.group, self.topic, 2)
+        local = self.start("mirror", {"upstream.refresh.ms": 600_000})
+        self.wait_until(lambda: self.group in str(local.call("ListGroups", 0)), "copied offsets")
+        self.upstream.commit(self.group, self.topic, 9)
+        self.await_equal(lambda: self.positions(local), [9, -1])
+        self.relay.delay_seconds = 1.1
+        self.assertIn(self.positions(local), ([9, -1], LOADING))
+
     def test_cold_cache_is_neither_truncated_nor_cloned_empty(self) -> None:
         self.fill(10)
         local = self.cache()
@@ -204,7 +311,10 @@ class UnknownStateTest(ReadCase):
         self.grant(self.upstream, "READ", "DESCRIBE")
         local = self.cache(self.link())
         self.assertEqual(len(local.read(self.topic)), 3)
-        self.await_equal(lambda: self.positions(local), KafkaError.GROUP_AUTHORIZATION_FAILED)
+        self.await_equal(lambda: self.positions(local), [-1, -1])
+        local.commit(self.group, self.topic, 2)
+        self.assertEqual([self.positions(local), self.positions(local, False)], [[2, -1], [2]])
+        self.assertEqual(len(local.log_lines("cannot read the offsets of group")), 1)
         self.assertEqual(self.describe(local, f"{self.topic}.hidden")["ErrorCode"], DENIED)
         read = AclBindingFilter(
             "TOPIC", self.topic, "LITERAL", f"User:{USER}", "*", "READ", "ALLOW"
@@ -212,6 +322,9 @@ class UnknownStateTest(ReadCase):
         self.upstream.admin.delete_acls([read])[read].result(DEADLINE_SECONDS)
         self.fill(1)  # ends the long poll
         self.await_equal(lambda: self.fetch(local, 0)["ErrorCode"], DENIED)
+        name = "gneiss-upstream-" + self.upstream.call("Metadata", 12, Topics=[])["ClusterId"]
+        with contextlib.closing(WireClient(local.bootstrap, name)) as link:
+            self.assertEqual(self.fetch(link, 0)["ErrorCode"], DENIED)
         member = self.join(local, "earliest")
         self.await_equal(lambda: share.errors(member.fetch()), {DENIED})
 
@@ -247,11 +360,27 @@ class DiscardTest(ReadCase):
         self.assertEqual(local.committed(self.group, self.topic), 1)
         self.await_equal(lambda: self.share_start(local, "earliest"), 2)
 
+    def test_cache_of_another_cluster_answers_nothing(self) -> None:
+        self.fill(3)
+        local = self.cache()
+        self.assertEqual(len(local.read(self.topic)), 3)
+        other = self.start_upstream("other", [])
+        other.delete(self.topic)
+        local.stop()
+        local.settings["upstream.bootstrap.servers"] = other.bootstrap
+        local.start()
+        local.commit("loads the coordinator", self.topic, 0)
+        self.await_equal(lambda: self.fetch(local, 0)["ErrorCode"], UNAVAILABLE)
+        self.assertEqual((self.listed(local, LATEST)[0], self.positions(local)), (RETRY, LOADING))
+
     def test_replicas_only_move_forward(self) -> None:
         upstream = self.start_upstream("upstream", [b"a"])
         upstream.back_up()
-        upstream.write(self.topic, [b"lost"] * 2)
-        settings = {"upstream.bootstrap.servers": upstream.bootstrap}
+        producer = upstream.producer({"transactional.id": self.group})
+        producer.init_transactions(DEADLINE_SECONDS)
+        producer.begin_transaction()
+        send(producer, self.topic, [b"lost while open"] * 2)
+        settings = {"upstream.bootstrap.servers": upstream.bootstrap, LIMIT: "1000000"}
         cluster = self.enterContext(
             Cluster(
                 self.folder,
@@ -271,12 +400,12 @@ class DiscardTest(ReadCase):
         self.await_equal(lambda: set(map(self.held, nodes.values())), {(1, 3)})
         local.commit(self.group, self.topic, 1)
         upstream.restore()
-        self.await_equal(lambda: set(map(self.held, nodes.values())), {(3, 3)})
+        self.await_equal(lambda: set(map(self.held, nodes.values())), {(4, 4)})
         self.assertEqual(local.values(self.topic), [b"a"])
         cluster.brokers[leader].kill()
         del nodes[leader]
         local = next(iter(nodes.values()))  # its clients do not know the dead node
-        upstream.write(self.topic, [b"b", b"c", b"d"])
-        self.await_equal(lambda: set(map(self.held, nodes.values())), {(3, 4)})
-        self.assertEqual(local.values(self.topic), [b"a", b"b", b"c", b"d"])
+        upstream.write(self.topic, [b"b", b"c", b"d", b"e", b"f"])
+        self.await_equal(lambda: {self.held(node)[1] for node in nodes.values()}, {6})
+        self.assertEqual(local.values(self.topic), [b"a", b"b", b"c", b"d", b"e", b"f"])
         self.assertEqual(local.committed(self.group, self.topic), 1)

@@ -25,6 +25,18 @@ FetchedPartition FailedCopyFetch(ErrorCode error) {
   return answer;
 }
 
+// For a fetch that cannot ask upstream, which may still have what the cache has evicted.
+ErrorCode ErrorOfUnlinkedCache(const RequestContext& ctx, const FetchItem& item) {
+  const Partition& cache = *item.partition;
+  if (Upstream* const upstream = ctx.broker().upstream()) {
+    if (!cache.leads) return ErrorCode::kNotLeaderOrFollower;
+    if (upstream->copies().StatusOf(cache).is_denied) return ErrorCode::kTopicAuthorizationFailed;
+  }
+  if (item.target->fetch_offset >= cache.log->offsets().log_start) return item.error;
+  return ctx.version() < kFirstFetchThatRetriesUnavailable ? ErrorCode::kNotLeaderOrFollower
+                                                           : UpstreamRecords::kUnavailable;
+}
+
 }  // namespace
 
 CopyFetch::CopyFetch(RequestContext& ctx, const FetchLimits& limits)
@@ -49,13 +61,17 @@ boost::asio::awaitable<void> CopyFetch::Prepare(std::span<FetchItem> items) {
 
 void CopyFetch::Route(FetchItem& item, State& state) const {
   state.is_linked = state.is_miss = false;
-  if (copies_ == nullptr || !IsCopy(item)) return;
+  if (!IsCopy(item)) return;
   const Partition& copy = *item.partition;
   const LeaderEpoch epoch = std::max(item.target->current_leader_epoch, kNoLeaderEpoch);
   const Offset from = item.target->fetch_offset;
   if (from < Offset(0) || CheckLeaderEpoch(copy, epoch) != ErrorCode::kNone) return;
   const bool is_cache = !copy.config->link.IsMirror();
   const bool is_consumer = limits_.bound != FetchBound::kLogEnd;
+  if (copies_ == nullptr) {
+    if (is_cache && is_consumer) item.error = ErrorOfUnlinkedCache(ctx_, item);
+    return;
+  }
   if (!copy.leads) {
     if (is_cache && is_consumer) item.error = ErrorCode::kNotLeaderOrFollower;
     return;
@@ -115,7 +131,10 @@ boost::asio::awaitable<bool> CopyFetch::ReadMisses(std::span<const FetchItem> it
     if (states_[i].is_miss) pending.push_back(i);
   }
   if (pending.empty()) co_return false;
-  const TimePoint deadline = Clock::System().Now() + kUpstreamLookupWait;
+  // Records that are ready wait briefly, or a busy partition would starve the misses.
+  constexpr std::chrono::milliseconds kWaitBesideRecords{200};
+  const std::size_t local_bytes = bytes;
+  const TimePoint start = Clock::System().Now();
   const auto wakeup = std::make_shared<RequestWakeup>();
   while (true) {
     const std::vector<std::size_t> asked = std::exchange(pending, {});
@@ -134,8 +153,10 @@ boost::asio::awaitable<bool> CopyFetch::ReadMisses(std::span<const FetchItem> it
       bytes += answer.view.bytes;
       has_news = has_news || answer.error == ErrorCode::kOffsetOutOfRange;
     }
-    if (has_news || bytes > 0) co_return true;
-    if (pending.empty()) co_return false;
+    if (has_news || pending.empty()) co_return has_news || bytes > 0;
+    if (bytes > local_bytes || (bytes > 0 && !ctx_.broker().upstream()->client().is_connected()))
+      co_return true;
+    const TimePoint deadline = bytes > 0 ? start + kWaitBesideRecords : start + kUpstreamLookupWait;
     if (!co_await wakeup->Wait(ctx_, deadline)) co_return true;
   }
 }
@@ -162,7 +183,10 @@ FetchedPartition CopyFetch::AnswerFrom(const UpstreamRecords& read, const FetchT
       if (header.is_control()) skipped_markers[header.producer_id] = header.base_offset;
       continue;
     }
-    const bool is_first = response_bytes + answer.view.bytes == 0;
+    // Misses are answered last, so their first batch may exceed the partition's limit.
+    const bool is_first =
+        answer.view.bytes == 0 &&
+        (response_bytes == 0 || response_bytes + bytes.size() <= limits_.bytes_max);
     if (!is_first && answer.view.bytes + bytes.size() > bytes_max) break;
     answer.view.batches.push_back(bytes);
     answer.view.bytes += bytes.size();

@@ -39,7 +39,7 @@ struct KeySearch {
       return ErrorCode::kLeaderNotAvailable;
     }
     const TopicLink& link = partition->config->link;
-    const bool is_copy = link.IsCopy() && MayAskUpstream(ctx);
+    const bool is_copy = link.IsCopy() && ctx.broker().upstream() != nullptr;
     if (is_copy) {
       const CopyStatus status = RequestWholeCopy(ctx, *partition);
       if (status.is_denied && !link.IsMirror()) return ErrorCode::kTopicAuthorizationFailed;

@@ -2,6 +2,8 @@
 #include "server/handlers/offset_for_leader_epoch.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
 #include <utility>
@@ -81,7 +83,13 @@ boost::asio::awaitable<void> ExtendToUpstreamEnds(RequestContext& ctx,
     const Offset end = ends[queries[i].partition->tp].offset;
     const engine::LogOffsets log = queries[i].partition->log->offsets();
     answers[i]->end_offset = std::max(answers[i]->end_offset, end.value());
-    if (end >= Offset(0) || log.log_start < log.log_end) continue;
+    if (end >= Offset(0)) continue;
+    const bool is_behind =
+        ctx.broker().upstream()->copies().StatusOf(*queries[i].partition).is_behind;
+    if (!is_behind) continue;
+    // Unknown. An error would keep consumers from the records that the copy holds.
+    answers[i]->end_offset = std::numeric_limits<std::int64_t>::max();
+    if (log.log_start < log.log_end) continue;
     *answers[i] = {.error_code = ToWire(ErrorCode::kLeaderNotAvailable),
                    .partition = answers[i]->partition};
   }

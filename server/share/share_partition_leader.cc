@@ -7,7 +7,9 @@
 #include <glog/logging.h>
 #include <boost/asio/post.hpp>
 
+#include "server/base/burst_log.h"
 #include "server/base/isolation_level.h"
+#include "server/base/text.h"
 #include "server/share/dead_letters/dead_letter_writer.h"
 
 namespace gneiss::server {
@@ -107,6 +109,7 @@ bool SharePartitionLeader::Serves(const Partition& current) const {
   return close_error_ == ErrorCode::kNone && current.log == partition_->log &&
          (current.config == partition_->config ||
           current.config->link.source == partition_->config->link.source) &&
+         (miss_ != Miss::kWaiting || current.config->link.IsCopy()) &&
          current.leader_epoch <= partition_->leader_epoch;
 }
 
@@ -175,6 +178,10 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
       Acquire(limits, range, *read, result);
       continue;
     }
+    if (was_cache && cache == nullptr && range.from < log.offsets().log_start) {
+      SetMiss(Miss::kWaiting);  // for an upstream, or for a reload as a local topic
+      break;
+    }
     if (was_cache) SetMiss(Miss::kNone);
     if (range.from >= range.readable_end) break;
     range.wanted_end = std::min(range.wanted_end, range.readable_end);
@@ -183,7 +190,7 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
       const Errc code = read.error().code;
       if (code == Errc::kWouldBlock) return std::nullopt;
       if (code != Errc::kOutOfRange) return ShareFetchResult{.error = ToKafka(code)};
-      if (cache == nullptr) SkipBelow(log.offsets().log_start);
+      if (!was_cache) SkipBelow(log.offsets().log_start);
       continue;
     }
     // An empty read skips offsets, but those of a cache that has restarted meanwhile still exist.
@@ -229,6 +236,11 @@ std::optional<ShareLogRead> SharePartitionLeader::ReadMiss(CopySource& source,
   } else if (read->error == ErrorCode::kOffsetOutOfRange && range.from < read->log_start) {
     SkipBelow(read->log_start);
     SetMiss(Miss::kReady);
+  } else if (read->error == ErrorCode::kOffsetOutOfRange) {
+    LOG_BURST(WARNING, "a share group is beyond upstream's log end")
+        << " group=" << Quotable(group_) << " partition=" << partition_->tp
+        << " offset=" << range.from
+        << ": reset its offsets, or it skips the new records below this offset";
   }
   if (read->batches.empty()) return std::nullopt;
   SetMiss(Miss::kReady);

@@ -21,6 +21,7 @@ constexpr std::int32_t kReadThroughResponseBytes = 4 << 20;
 constexpr std::size_t kReadThroughKeptBytes = 16 << 20;
 constexpr std::size_t kReadThroughWaitersMax = 1024;  // of one read; others wait out their request
 constexpr std::chrono::milliseconds kRecordsKeptFor{3'000}, kNoRecordsKeptFor{100};
+constexpr std::chrono::milliseconds kUnreadRecordsKeptFor{30'000};
 
 // A consumer would compare upstream's leader epoch with the local one.
 void RemoveLeaderEpoch(MirrorBatch& batch) {
@@ -77,14 +78,16 @@ std::vector<UpstreamRecordsPtr> ReadThrough::Read(std::span<const CacheMiss> mis
   return results;
 }
 
-UpstreamRecordsPtr ReadThrough::Find(const Key& key, TimePoint now) const {
+UpstreamRecordsPtr ReadThrough::Find(const Key& key, TimePoint now) {
   const auto above = kept_.upper_bound(key);
   if (above == kept_.begin()) return nullptr;
-  const auto& [first, kept] = *std::prev(above);
+  auto& [first, kept] = *std::prev(above);
   if (first.first != key.first || now >= kept.expires_at) return nullptr;
   const std::vector<MirrorBatch>& batches = kept.records->batches;
   const Offset last = batches.empty() ? first.second : batches.back().header.last_offset();
-  return key.second <= last ? kept.records : nullptr;
+  if (key.second > last) return nullptr;
+  kept.expires_at = std::min(kept.expires_at, now + kRecordsKeptFor);
+  return kept.records;
 }
 
 void ReadThrough::Post(BrokerId leader, Request request) {
@@ -103,8 +106,10 @@ Status ReadThrough::Fetch(BrokerId leader, Request& request) const {
   client::Fetch call{.isolation_level = request.isolation_level,
                      .bytes_max = kReadThroughResponseBytes};
   for (const auto& [cache, offset] : request.misses) {
-    call.partitions.push_back(
-        {cache->tp, offset, kNoLeaderEpoch, cache->config->link.source->topic_id});
+    // A former leader would answer as a follower, whose log may lag.
+    const client::TopicPtr topic = client_.FindTopic(cache->tp.topic);
+    const LeaderEpoch epoch = topic ? topic->LeaderOf(cache->tp.partition).epoch : kNoLeaderEpoch;
+    call.partitions.push_back({cache->tp, offset, epoch, cache->config->link.source->topic_id});
   }
   const auto connection = client_.Borrow(leader);
   GNEISS_ASSIGN_OR_RETURN(const auto reply, connection->Call(call));
@@ -132,7 +137,10 @@ Status ReadThrough::Fetch(BrokerId leader, Request& request) const {
   if (out_of_range.empty()) return {};
   GNEISS_ASSIGN_OR_RETURN(const auto listed, connection->Call(log_starts));
   for (std::size_t i = 0; i < out_of_range.size(); ++i) {
-    if (listed[i].error_code != 0) continue;
+    if (listed[i].error_code != 0) {
+      client_.RequestRefresh(log_starts.partitions[i].tp.topic);
+      continue;
+    }
     *out_of_range[i] = {ErrorCode::kOffsetOutOfRange, Offset(listed[i].offset)};
   }
   return {};
@@ -154,7 +162,7 @@ void ReadThrough::Complete(Request& request) {
       for (const MirrorBatch& batch : read.batches) bytes += sizeof(batch) + batch.bytes.size();
       if (bytes == 0 && has_records && key.second < read.high_watermark) continue;  // did not fit
       kept_[key] = {std::make_shared<UpstreamRecords>(std::move(read)),
-                    now + (bytes > 0 ? kRecordsKeptFor : kNoRecordsKeptFor), bytes};
+                    now + (bytes > 0 ? kUnreadRecordsKeptFor : kNoRecordsKeptFor), bytes};
     }
   }
   for (const auto& wake : woken) wake();

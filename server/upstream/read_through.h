@@ -39,7 +39,7 @@ class ReadThrough {
   };
 
   static Key KeyOf(const CacheMiss& miss, std::int8_t isolation_level);
-  UpstreamRecordsPtr Find(const Key& key, TimePoint now) const REQUIRES(mutex_);
+  UpstreamRecordsPtr Find(const Key& key, TimePoint now) REQUIRES(mutex_);
   void Post(BrokerId leader, Request request) EXCLUDES(mutex_);
   Status Fetch(BrokerId leader, Request& request) const;
   void Complete(Request& request) EXCLUDES(mutex_);

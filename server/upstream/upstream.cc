@@ -20,7 +20,8 @@ Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets
     : client_(std::make_unique<UpstreamClient>(std::move(config), broker.cluster_id())) {
   mirror_ = std::make_unique<Mirror>(
       *client_, offsets, broker.metadata(), broker.engine(),
-      CacheBytesMax(broker.config(), broker.engine()),
+      CacheLimit{.bytes_max = CacheBytesMax(broker.config(), broker.engine()),
+                 .is_default = ConfiguredCacheBytesMax(broker.config()) < 0},
       [this](const std::string& topic, const Uuid& id) { topics_->ReplaceCache(topic, id); });
   const auto progress_of = [this](const Partition& partition) {
     const CopyStatus status = mirror_->StatusOf(partition);

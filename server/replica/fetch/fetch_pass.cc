@@ -94,7 +94,10 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
   }
   // Taken before the read: what the answer says of the ends is never more than it could read.
   engine::LogOffsets offsets = OffsetsOf(item);
-  if (const LeaderEpoch last = item.target->last_fetched_epoch; last >= LeaderEpoch(0)) {
+  // The leader epochs of a copy say nothing about upstream's log.
+  const bool has_epochs = !item.may_be_ahead || limits_.bound == FetchBound::kLogEnd;
+  const LeaderEpoch last = item.target->last_fetched_epoch;
+  if (has_epochs && last >= LeaderEpoch(0)) {
     const engine::PartitionLog& log = *item.partition->log;
     const std::optional<engine::EpochEnd> end =
         limits_.bound == FetchBound::kLogEnd ? log.EndOffsetForEpoch(last)

@@ -25,8 +25,12 @@ std::int64_t ShortfallOf(const engine::LogDirUsage& dir) {
 }  // namespace
 
 CacheSpace::CacheSpace(UpstreamClient& client, const engine::Engine& engine,
-                       const MetadataSource& metadata, std::int64_t bytes_max)
-    : client_(client), engine_(engine), metadata_(metadata), bytes_max_(bytes_max) {}
+                       const MetadataSource& metadata, CacheLimit limit)
+    : client_(client),
+      engine_(engine),
+      metadata_(metadata),
+      bytes_max_(limit.bytes_max),
+      has_default_limit_(limit.is_default) {}
 
 void CacheSpace::SetPartitions(std::vector<MirrorAssignment> partitions) {
   std::erase_if(partitions, [](const auto& as) { return as.partition->config->link.IsMirror(); });
@@ -62,6 +66,10 @@ bool CacheSpace::IsDiskLow(const Partition& cache) const {
   return dir < shortfalls_.size() && shortfalls_[dir] > 0;
 }
 
+bool CacheSpace::IsStillCache(const Partition& cache) const {
+  return ReadTopicLink(*metadata_.image(), cache.tp.topic).mode == UpstreamMode::kCache;
+}
+
 std::vector<CacheSpace::Usage> CacheSpace::Measure(TimePoint in_use_since) {
   std::vector<MirrorAssignment> caches;
   {
@@ -80,7 +88,11 @@ std::vector<CacheSpace::Usage> CacheSpace::Measure(TimePoint in_use_since) {
     const std::int64_t bytes =
         as.partition->log->size_bytes() * std::ssize(topic->partitions[index].replicas);
     if (bytes <= 0) continue;
-    usages.push_back({as, std::min(as.mirrored->demand().read_at(), in_use_since), bytes});
+    // What cannot be fetched again now is evicted last.
+    const CopyStatus status = as.mirrored->report().status();
+    const TimePoint read_at = std::min(as.mirrored->demand().read_at(), in_use_since);
+    usages.push_back(
+        {as, status.is_verified || status.is_stopped ? read_at : TimePoint::max(), bytes});
     total += bytes;
   }
   measured_ = total;
@@ -117,8 +129,7 @@ void CacheSpace::EvictExcess() {
 void CacheSpace::Evict(const Usage& usage, std::int64_t bytes) const {
   const Partition& cache = *usage.cache.partition;
   const engine::LogOffsets offsets = cache.log->offsets();
-  // After the offsets were read: a topic that has become local may have the only copy of a record.
-  if (ReadTopicLink(*metadata_.image(), cache.tp.topic).mode != UpstreamMode::kCache) return;
+  if (!IsStillCache(cache)) return;
   const double share = static_cast<double>(bytes) / static_cast<double>(usage.bytes);
   const std::int64_t held = offsets.high_watermark - offsets.log_start;
   const auto count = static_cast<std::int64_t>(std::ceil(share * static_cast<double>(held)));

@@ -9,14 +9,24 @@
 #include "server/upstream/topics/copy_plan.h"
 
 namespace gneiss::server {
+namespace {
+
+// Whether upstream is known to be another cluster, or to have another topic of that name.
+bool HasOtherSource(UpstreamClient& client, const Partition& cache) {
+  const client::TopicPtr topic = client.FindTopic(cache.tp.topic);
+  const UpstreamSource& source = *cache.config->link.source;
+  return topic != nullptr && MatchSource(source, *topic) == SourceMatch::kGone &&
+         (topic->error == protocol::ErrorCode::kNone || topic->cluster_id != source.cluster_id);
+}
+
+}  // namespace
 
 Mirror::Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata,
-               const engine::Engine& engine, std::int64_t cache_bytes_max,
-               ReplaceCacheFn replace_cache)
+               const engine::Engine& engine, CacheLimit cache_limit, ReplaceCacheFn replace_cache)
     : client_(client),
       replace_cache_(std::move(replace_cache)),
       checkpoints_(client, offsets, metadata),
-      space_(client, engine, metadata, cache_bytes_max) {
+      space_(client, engine, metadata, cache_limit) {
   client_.Subscribe([this] {
     const MutexLock lock(mutex_);
     Route();
@@ -56,12 +66,15 @@ bool Mirror::NoteRead(const Partition& cache, Offset from, std::int8_t isolation
   if (found == entries_.end()) return from >= log.log_start;
   Entry& entry = found->second;
   MirroredPartition& mirrored = *entry.assignment.mirrored;
-  const bool is_hit = mirrored.demand().OnRead(from, end, log, Clock::System().Now());
+  const TimePoint now = Clock::System().Now();
+  const bool is_hit = mirrored.demand().OnRead(from, end, log, now);
   const bool may_rewind = from < log.log_start && !std::exchange(entry.was_read_below_start, true);
   if (!std::exchange(entry.is_started, true) || may_rewind) {
     entry.assignment.leader = {};            // a new assignment ends the fetcher's long poll
     client_.RequestRefresh(cache.tp.topic);  // routes off the event loop, and once for many
   }
+  if (HasOtherSource(client_, cache) || (mirrored.IsStale(now) && client_.is_connected()))
+    return false;
   if (!is_hit || from < end) return is_hit;
   return !mirrored.report().status().is_stopped && !space_.IsDiskLow(cache);
 }
@@ -70,7 +83,13 @@ CopyStatus Mirror::StatusOf(const Partition& partition) const {
   const MutexLock lock(mutex_);
   const auto found = entries_.find({partition.topic_id, partition.tp.partition});
   if (found == entries_.end()) return {};
-  return found->second.assignment.mirrored->report().status();
+  CopyStatus status = found->second.assignment.mirrored->report().status();
+  if (partition.config->link.mode != UpstreamMode::kCache || status.is_verified) return status;
+  if (HasOtherSource(client_, partition))
+    return {.is_stopped = status.is_stopped, .is_denied = status.is_denied};
+  // Its checkpoint may say that upstream was empty, but nothing has followed upstream since.
+  if (!found->second.is_started && client_.is_connected()) status.is_behind = true;
+  return status;
 }
 
 void Mirror::Stop() {
@@ -89,16 +108,18 @@ void Mirror::Stop() {
 
 void Mirror::Route() {
   const std::vector<BrokerId> brokers = client_.brokers();
-  std::vector<MirrorAssignment> started;
+  std::vector<MirrorAssignment> started, all;
   std::map<BrokerId, std::vector<MirrorAssignment>> by_leader;
   for (auto& [key, entry] : entries_) {
+    all.push_back({.mirrored = entry.assignment.mirrored, .partition = entry.partition});
+    entry.is_started = entry.is_started || !entry.assignment.mirrored->report().status().is_behind;
     if (!entry.is_started) continue;
     Reassign(entry, brokers);
     const MirrorAssignment& as = started.emplace_back(entry.assignment);
     if (as.leader.id >= BrokerId(0)) by_leader[as.leader.id].push_back(as);
   }
-  space_.SetPartitions(started);
-  checkpoints_.SetPartitions(std::move(started));
+  space_.SetPartitions(std::move(started));
+  checkpoints_.SetPartitions(std::move(all));
   Distribute(std::move(by_leader));
 }
 

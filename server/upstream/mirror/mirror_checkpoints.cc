@@ -15,12 +15,14 @@
 namespace gneiss::server {
 namespace {
 
-// ON DISK: "copy <caught_up_at> <divergence, or -1> <is_partial> <is_behind>". 0.3.0 has
-// neither of the last two.
+// ON DISK: "copy <caught_up_at> <divergence, or -1> <upstream_start> <is_behind>
+// <is_upstream_empty>". 0.3.0 lacks the last three.
 std::string FormatCheckpoint(const MirrorCheckpoint& checkpoint) {
   return "copy " + std::to_string(checkpoint.caught_up_at) + " " +
          std::to_string(checkpoint.divergence ? static_cast<int>(*checkpoint.divergence) : -1) +
-         (checkpoint.gaps.is_partial ? " 1" : " 0") + (checkpoint.gaps.is_behind ? " 1" : " 0");
+         " " + std::to_string(checkpoint.gaps.upstream_start.value()) +
+         (checkpoint.gaps.is_behind ? " 1" : " 0") +
+         (checkpoint.gaps.is_upstream_empty ? " 1" : " 0");
 }
 
 MirrorCheckpoint ParseCheckpoint(const std::string& text) {
@@ -33,7 +35,9 @@ MirrorCheckpoint ParseCheckpoint(const std::string& text) {
   if (divergence >= 0 && divergence <= static_cast<int>(Divergence::kMissedTombstones)) {
     checkpoint.divergence = static_cast<Divergence>(divergence);
   }
-  in >> checkpoint.gaps.is_partial >> checkpoint.gaps.is_behind;
+  std::int64_t start = 0;
+  in >> start >> checkpoint.gaps.is_behind >> checkpoint.gaps.is_upstream_empty;
+  checkpoint.gaps.upstream_start = Offset(start);
   return checkpoint;
 }
 

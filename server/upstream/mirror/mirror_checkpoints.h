@@ -12,8 +12,8 @@ namespace gneiss::server {
 
 // MirrorCheckpoints carries each partition's MirrorCheckpoint over restarts and leader changes, as
 // the metadata of an offset of the group gneiss.upstream. Only diverged mirrors, and copies that
-// are compacted or were incomplete, have one. It has no thread until there is a partition. Threads:
-// any.
+// are compacted or have had CopyGaps, have one. It has no thread until there is a partition.
+// Threads: any.
 class MirrorCheckpoints {
  public:
   MirrorCheckpoints(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata)

@@ -46,7 +46,6 @@ MirroredPartition::MirroredPartition(UpstreamClient& client, CacheSpace& space,
       opened_with_(partition.log->offsets()),
       report_(client.metrics(), partition, std::move(replace)),
       store_checkpoint_(std::move(store_checkpoint)),
-      is_restored_(opened_with_.log_end == Offset(0)),
       source_(partition.config->link.source) {}
 
 std::uint64_t MirroredPartition::Reassign() {
@@ -61,17 +60,33 @@ MirrorCheckpoint MirroredPartition::checkpoint() const {
   const bool was_filled = opened_with_.log_end > Offset(0) || status.upstream_end > Offset(0);
   return {state_.caught_up_at(),
           is_cache_ ? std::nullopt : state_.divergence(),
-          {.is_partial = status.is_partial, .is_behind = status.is_behind && was_filled}};
+          {.upstream_start = is_cache_ ? std::max(status.upstream_start, Offset(0)) : Offset(0),
+           .is_behind = status.is_behind && was_filled,
+           .is_upstream_empty = !status.is_behind && !was_filled}};
+}
+
+CopyGaps MirroredPartition::stored_gaps() const {
+  const MutexLock lock(mutex_);
+  return stored_gaps_;
+}
+
+void MirroredPartition::set_stored_gaps(CopyGaps gaps) {
+  const MutexLock lock(mutex_);
+  stored_gaps_ = gaps;
 }
 
 void MirroredPartition::Restore(const MirrorCheckpoint& checkpoint) {
   const MutexLock lock(mutex_);
-  state_.RestoreCaughtUpAt(checkpoint.caught_up_at);
-  if (checkpoint.divergence) state_.RestoreDivergence(*checkpoint.divergence);
-  if (!checkpoint.gaps.is_partial) report_.SetUpstreamStart(opened_with_.log_start);
-  report_.SetBehind(checkpoint.gaps.is_behind);
   stored_gaps_ = checkpoint.gaps;
   is_restored_ = true;
+  if (opened_with_.log_end == Offset(0)) {  // it has not waited, and may know better by now
+    if (stored_gaps_.is_upstream_empty && admitted_ == 0) report_.SetBehind(false);
+    return;
+  }
+  state_.RestoreCaughtUpAt(checkpoint.caught_up_at);
+  if (checkpoint.divergence) state_.RestoreDivergence(*checkpoint.divergence);
+  report_.SetUpstreamStart(is_cache_ ? stored_gaps_.upstream_start : opened_with_.log_start);
+  report_.SetBehind(stored_gaps_.is_behind);
   Publish();
 }
 
@@ -89,10 +104,11 @@ MirrorNeed MirroredPartition::Next(const MirrorAssignment& as, TimePoint now) {
   if (is_cache_ && !DiscardCache(as)) return {.until = now + kLocalWorkPoll};
   if (!Admit(as)) return {};
   // Writes in flight are those of an earlier fetcher.
-  if (!is_restored_ || writes_in_flight_ > 0) return {.until = now + kLocalWorkPoll};
+  if (AwaitsCheckpoint() || writes_in_flight_ > 0) return {.until = now + kLocalWorkPoll};
   if (const auto error = TakeWriteError()) HandleFailure(*error);
   if (now < retry_at_) return {.until = retry_at_};
   if (is_out_of_range_) return {.kind = MirrorNeed::Kind::kLogStart};
+  if (state_.is_verified() && !is_paused_) stale_at_ = TimePoint::max();
   if (const auto need = is_cache_ ? NextOfCache(*as.partition, now) : std::nullopt) return *need;
   const auto log = ReadLog(*as.partition);
   if (!log) return {.until = retry_at_};

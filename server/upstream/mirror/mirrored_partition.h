@@ -37,10 +37,11 @@ struct MirrorAssignment {
   bool operator==(const MirrorAssignment&) const = default;
 };
 
-// As in CopyStatus.
+// What a copy lacks of upstream's log.
 struct CopyGaps {
-  bool is_partial = false;
+  Offset upstream_start{0};  // of a cache; if it is outdated, the cache counts as partial
   bool is_behind = false;
+  bool is_upstream_empty = false;  // tells an empty partition from one that was never fetched
 
   bool operator==(const CopyGaps&) const = default;
 };
@@ -76,12 +77,14 @@ class MirroredPartition {
   CacheDemand& demand() { return demand_; }
   std::uint64_t Reassign();  // the number of the next assignment
 
-  // A partition that may have a stored checkpoint fetches nothing until it is restored.
+  // A partition that has had records fetches nothing until it is restored.
   bool is_restored() const { return is_restored_; }
   void Restore(const MirrorCheckpoint& checkpoint) EXCLUDES(mutex_);
   MirrorCheckpoint checkpoint() const EXCLUDES(mutex_);
-  CopyGaps stored_gaps() const { return stored_gaps_; }
-  void set_stored_gaps(CopyGaps gaps) { stored_gaps_ = gaps; }
+  CopyGaps stored_gaps() const EXCLUDES(mutex_);
+  void set_stored_gaps(CopyGaps gaps) EXCLUDES(mutex_);
+  // A paused cache that has not heard from upstream for upstream.refresh.ms.
+  bool IsStale(TimePoint now) const { return now > stale_at_.load(); }
 
   MirrorNeed Next(const MirrorAssignment& as, TimePoint now) EXCLUDES(mutex_);
   // `fetched` is null if the fetch session has no news of the partition. True on progress.
@@ -102,6 +105,7 @@ class MirroredPartition {
   void OnNewConnection(const MirrorAssignment& as) EXCLUDES(mutex_);
 
  private:
+  bool AwaitsCheckpoint() const { return !is_restored_ && opened_with_.log_end > Offset(0); }
   bool Admit(const MirrorAssignment& as) REQUIRES(mutex_);
   std::optional<MirrorState::Log> ReadLog(const Partition& partition) REQUIRES(mutex_);
   void ReportNews(const Fetched& fetched, Offset copied_end) REQUIRES(mutex_);
@@ -126,8 +130,8 @@ class MirroredPartition {
   MirrorReport report_;
   CacheDemand demand_;
   const std::function<void()> store_checkpoint_;
-  std::atomic<bool> is_restored_;
-  std::atomic<CopyGaps> stored_gaps_;
+  std::atomic<bool> is_restored_ = false;
+  std::atomic<TimePoint> stale_at_ = TimePoint::max();
   std::atomic<std::uint64_t> assignment_ = 0;
 
   mutable Mutex mutex_;
@@ -137,6 +141,8 @@ class MirroredPartition {
   std::optional<UpstreamSource> source_ GUARDED_BY(mutex_);
   std::optional<Offset> restart_at_ GUARDED_BY(mutex_);  // of a cache
   bool is_paused_ GUARDED_BY(mutex_) = false;            // until the next response
+  Offset discarded_to_ GUARDED_BY(mutex_) = kNoOffset;
+  CopyGaps stored_gaps_ GUARDED_BY(mutex_);
   TimePoint fetched_at_ GUARDED_BY(mutex_);
   Offset fetch_offset_ GUARDED_BY(mutex_) = kNoOffset;
   TimePoint retry_at_ GUARDED_BY(mutex_);

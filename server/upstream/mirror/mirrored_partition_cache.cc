@@ -31,7 +31,7 @@ bool MirroredPartition::DiscardCache(const MirrorAssignment& as) {
   if (!state_.divergence() && source_ == cache.config->link.source) return true;
   const engine::LogOffsets offsets = cache.log->offsets();
   if (as.number != assignment_) return true;
-  if (!is_restored_ || writes_in_flight_ > 0) return false;
+  if (AwaitsCheckpoint() || writes_in_flight_ > 0) return false;
   report_.SetBehind(true);
   report_.SetUpstreamStart(kNoOffset);
   report_.SetUpstreamEnd(kNoOffset, kNoOffset);
@@ -41,10 +41,11 @@ bool MirroredPartition::DiscardCache(const MirrorAssignment& as) {
     if (!CanRewind(cache) && offsets.log_start == offsets.log_end)
       retry_at_ = Clock::System().Now() + kTruncatedCacheRetry;
   }
-  if (offsets.log_start < offsets.log_end) {
-    cache.log->AdvanceLogStart(
-        offsets.high_watermark,
-        [done = BeginWrite(as, nullptr)](const Result<Offset>&) mutable { done({}); });
+  // This also forgets open transactions. Followers do the same only for a start above their end.
+  if (offsets.log_start < offsets.log_end ||
+      (offsets.log_end > Offset(0) && offsets.log_end != discarded_to_)) {
+    discarded_to_ = offsets.log_end + 1;
+    cache.log->TruncateFullyAndStartAt(cache.leader_epoch, discarded_to_, BeginWrite(as, nullptr));
     return false;
   }
   source_ = cache.config->link.source;
@@ -73,16 +74,27 @@ std::optional<MirrorNeed> MirroredPartition::NextOfCache(const Partition& cache,
   const engine::LogOffsets offsets = cache.log->offsets();
   if (!restart_at_ && (offsets.log_end == Offset(0) || state_.is_verified())) {
     restart_at_ = demand_.TakeRestart(offsets, RestartOptions(cache), now);
+    if (restart_at_ && offsets.log_end == Offset(0) && space_.StartsWhole())
+      restart_at_ = Offset(0);
     if (is_disk_low && offsets.log_end > Offset(0)) restart_at_.reset();
   }
   if (restart_at_) return MirrorNeed{.kind = MirrorNeed::Kind::kCacheStart};
-  if (!state_.is_verified()) return std::nullopt;
   const TimePoint read_at = demand_.read_at();
   // A cache that is being read has to learn of a denial, a truncation or a new log start.
   const bool is_wanted = demand_.unread_bytes() <= space_.step_bytes() ||
                          read_at > fetched_at_ + client_.config().refresh_interval;
-  if (!is_disk_low && (is_wanted || space_.room() > 0)) return std::nullopt;
+  if (!state_.is_verified() || (!is_disk_low && (is_wanted || space_.room() > 0))) {
+    if (!is_paused_ || !IsStale(now) || !cache.config->cleanup_compact) return std::nullopt;
+    const auto pause = std::chrono::floor<std::chrono::milliseconds>(now - fetched_at_);
+    if (pause.count() <= cache.config->delete_retention_ms) return std::nullopt;
+    // At the next gap it would be too late: consumers would have read the deleted keys.
+    is_paused_ = false;
+    state_.RestoreDivergence(Divergence::kMissedTombstones);
+    Publish();
+    return MirrorNeed{.until = now};
+  }
   is_paused_ = true;
+  stale_at_ = fetched_at_ + client_.config().refresh_interval;
   report_.SetPaused();
   const bool is_idle = is_disk_low || now > read_at + CacheDemand::kIdleAfter;
   return MirrorNeed{.until = now + (is_idle ? kIdleCachePoll : kPausedCachePoll)};
@@ -93,7 +105,7 @@ void MirroredPartition::OnCacheBounds(const MirrorAssignment& as, const CacheBou
   const MutexLock lock(mutex_);
   const Partition& cache = *as.partition;
   const engine::LogOffsets offsets = cache.log->offsets();
-  if (!Admit(as) || !restart_at_) return;
+  if (!Admit(as) || !restart_at_ || !space_.IsStillCache(cache)) return;
   const Offset wanted = *restart_at_;
   restart_at_.reset();
   const Offset first = CacheRetentionOf(cache) ? bounds.first_recent : bounds.log_start;
