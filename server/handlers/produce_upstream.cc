@@ -106,9 +106,8 @@ boost::asio::awaitable<void> PassedWrites::Admit(std::vector<ProduceBatch>& batc
   constexpr std::chrono::milliseconds kCheckInterval{250};  // a hold may expire
   if (TryToAdmit(batches)) co_return;
   const Clock& clock = Clock::System();
-  const TimePoint deadline = clock.Now() + timeout_;
   const auto watch = ctx_.broker().upstream()->proxy().WatchChanges(wakeup_->Notifier());
-  while (!ctx_.closed() && clock.Now() < deadline) {
+  while (!ctx_.closed()) {
     co_await wakeup_->Wait(ctx_, clock.Now() + kCheckInterval);
     if (TryToAdmit(batches)) co_return;
   }
@@ -152,14 +151,15 @@ boost::asio::awaitable<void> PassedWrites::Send(std::vector<ProduceBatch>& batch
     PassedBatch passed = AsPassedBatch(ctx_, batch);
     passed.acks = acks_;
     if (const auto pass = passes_.extract(batch.answer)) passed.pass = std::move(pass.mapped());
-    WarnOfStreamsState(ctx_, batch.partition->tp.topic);
+    WarnOfStreamsState(ctx_, batch.partition->tp.topic, batch.partition->topic_id);
     SharedBytes records = batch.records.Slice(0, passed.header.size_in_bytes());
     pending_.push_back(
         {writes.Send(std::move(passed), std::move(records), wakeup_->Notifier()), batch.answer});
   }
   std::erase_if(batches, IsPassedThrough);
   passes_.clear();
-  // Under a quota the client's next request is not read yet, as upstream would not read it.
+  // Under a quota or a backlog the client's next request is not read yet, as on a direct
+  // connection.
   const auto is_throttled = [](const Pending& pending) { return pending.write->is_throttled(); };
   if (std::ranges::any_of(pending_, is_throttled)) co_await AwaitResults();
 }

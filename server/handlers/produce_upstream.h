@@ -35,8 +35,8 @@ class PassedWrites {
   PassedWrites(const PassedWrites&) = delete;
   PassedWrites& operator=(const PassedWrites&) = delete;
 
-  // Waits while a promotion holds writes back; their partitions may be local afterwards. Rejects
-  // the batches that are held for too long.
+  // Waits while a promotion holds writes back; their partitions may be local afterwards. The
+  // request's timeout does not apply, or the next request would overtake it.
   boost::asio::awaitable<void> Admit(std::vector<ProduceBatch>& batches);
   // Takes the validated batches of caches and mirrors out of `batches`, and fixes their order.
   boost::asio::awaitable<void> Send(std::vector<ProduceBatch>& batches);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/common/stays_local.h"
 
+#include <set>
+
 #include <glog/logging.h>
 
 #include "server/base/text.h"
@@ -25,7 +27,9 @@ std::string_view LocalEffectOf(ApiKey api) {
   }
   if (api == kInitProducerId)
     return "a producer with the same transactional id upstream is not fenced";
-  if (api == kSaslHandshake) return "a client's credentials for upstream are not valid here";
+  if (api == kDescribeConfigs) return "configs that are not copied show local values and defaults";
+  if (api == kSaslHandshake || api == kSaslAuthenticate)
+    return "a client's credentials for upstream are not valid here";
   return "it neither shows nor changes upstream's state";
 }
 
@@ -36,7 +40,8 @@ std::string TopicEffectOf(ApiKey api, const TopicLink& link) {
     return link.IsCopy() ? "DeleteRecords is refused on a cache or mirror"
                          : "DeleteRecords deletes only local records";
   }
-  return link.IsCopy() ? "AlterConfigs changes only the copy, until upstream's value replaces it"
+  return link.IsCopy() ? "AlterConfigs changes only the copy, and upstream's retention, cleanup "
+                         "policy, size limit and timestamp type replace local ones"
                        : "AlterConfigs changes only the local topic";
 }
 
@@ -68,12 +73,18 @@ void WarnOfLocalTopicChange(const RequestContext& ctx, const std::string& topic)
   if (link.IsLinked()) WarnOfTopic(ctx, topic, TopicEffectOf(ctx.api_key(), link));
 }
 
-void WarnOfStreamsState(const RequestContext& ctx, const std::string& topic) {
-  if (topic.ends_with("-changelog")) {
+void WarnOfStreamsState(const RequestContext& ctx, const std::string& topic, const Uuid& topic_id) {
+  constexpr std::size_t kRememberedMax = 10'000;
+  const bool is_changelog = topic.ends_with("-changelog");
+  if (!is_changelog && !topic.ends_with("-repartition")) return;
+  thread_local std::set<Uuid> warned;  // saves each batch the text and the lock
+  if (warned.size() > kRememberedMax) warned.clear();
+  if (!warned.insert(topic_id).second) return;
+  if (is_changelog) {
     WarnOfTopic(ctx, topic,
                 "Kafka Streams keeps its state upstream and its offsets here, so it counts records "
                 "twice if it moves to upstream or this data directory is replaced");
-  } else if (topic.ends_with("-repartition")) {
+  } else {
     WarnOfTopic(ctx, topic,
                 "Kafka Streams cannot purge its repartition topic, which grows upstream");
   }

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "protocol/base/uuid.h"
 #include "server/net/dispatch/request_context.h"
 
 // Warnings about requests that a client may expect to reach the upstream cluster. Each is logged
@@ -18,7 +19,7 @@ void WarnOfLocalRequest(const RequestContext& ctx, std::string_view request_name
 // Once for each API and linked topic.
 void WarnOfLocalTopicChange(const RequestContext& ctx, const std::string& topic);
 // For a write that passes through, if the topic is one of Kafka Streams' own.
-void WarnOfStreamsState(const RequestContext& ctx, const std::string& topic);
+void WarnOfStreamsState(const RequestContext& ctx, const std::string& topic, const Uuid& topic_id);
 void WarnOfRefusedTransaction(const RequestContext& ctx, const std::string& topic);
 
 // The handler H, for an API that never reaches upstream.

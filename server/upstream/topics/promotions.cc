@@ -4,10 +4,12 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <thread>
 #include <utility>
 
 #include <glog/logging.h>
 
+#include "protocol/base/worker.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/net/client/calls/list_offsets.h"
 #include "server/replica/partitions/partition_table.h"
@@ -23,8 +25,9 @@ using ListedOffsets = Result<client::ListOffsets::Reply>;
 constexpr std::chrono::milliseconds kPromotionCheckInterval{100};
 constexpr std::chrono::milliseconds kSlowPromotionCheckInterval{1'000};
 constexpr std::chrono::seconds kPromotionSlowAfter{10};
-// Each check renews it. It expires if the promotion gets stuck, or its broker dies.
+// It is renewed, and expires if the promoting broker dies.
 constexpr std::chrono::milliseconds kPromotionWriteHold{10'000};
+constexpr std::chrono::seconds kPromotionDrainMax{20};
 
 void TakeListedOffsets(const ListedOffsets& response, std::vector<Offset>& offsets) {
   if (!response) return;
@@ -49,11 +52,12 @@ Result<T> AwaitUnlessStopped(const UpstreamClient& client, std::future<Result<T>
 
 Offset PromotableOffset(const LinkedTopicParts& parts, const Partition& partition,
                         std::chrono::milliseconds hold) {
-  if (!partition.leads || !parts.matches_upstream(partition)) return kNoOffset;
+  if (!partition.leads) return kNoOffset;
   if (hold.count() > 0 && (partition.config->link.mode != UpstreamMode::kPromote ||
                            !parts.hold_writes(partition, std::min(hold, kPromotionWriteHold)))) {
     return kNoOffset;
   }
+  if (!parts.matches_upstream(partition)) return kNoOffset;
   return partition.log->offsets().last_stable;
 }
 
@@ -81,9 +85,8 @@ TimePoint Promotions::Advance() {
             subject, "the " + subject + " is waiting: " + completed.error().detail +
                          ". To cut over without what is missing, set gneiss.upstream=none");
       }
-      promotion.due = clock.Now() + (is_slow && clock.Now() >= promotion.drains_until
-                                         ? kSlowPromotionCheckInterval
-                                         : kPromotionCheckInterval);
+      const auto interval = is_slow ? kSlowPromotionCheckInterval : kPromotionCheckInterval;
+      promotion.due = std::max(promotion.due, clock.Now() + interval);
     }
     next = std::min(next, promotion.due);
     pending_.emplace(topic->id, std::move(promotion));
@@ -102,32 +105,49 @@ Status Promotions::TryToComplete(const TopicImage& topic, const UpstreamSource& 
     return Fail(Errc::kTimedOut,
                 "partition " + std::to_string(i) + " is stopped, behind or in an open transaction");
   }
-  GNEISS_RETURN_IF_ERROR(CopyGroupsAndDrain(topic, copied, promotion));
+  if (const Status stored = parts_.copy_positions(topic, copied); !stored) {
+    return Fail(Errc::kWouldBlock, "the offsets of upstream's groups cannot be copied (" +
+                                       stored.error().detail + ")");
+  }
+  // After a failure, writes pass for at least as long as they were held.
+  const Clock& clock = Clock::System();
+  const TimePoint held_since = clock.Now();
+  const Status drained = Drain(topic);
+  Status completed = drained ? CutOver(topic) : drained;
+  promotion.due = clock.Now() + (clock.Now() - held_since);
+  // That hold is left to expire, as the controller may still change the mode.
+  if (drained) promotion.due += 2 * kPromotionWriteHold;
+  return completed;
+}
+
+// Waits here: the other topics' turns could outlast the hold.
+Status Promotions::Drain(const TopicImage& topic) const {
+  const TimePoint deadline = Clock::System().Now() + kPromotionDrainMax;
+  for (std::chrono::milliseconds pause{2};; pause = std::min(2 * pause, kPromotionCheckInterval)) {
+    if (std::ranges::count(CopiedEnds(topic, kPromotionWriteHold), kNoOffset) == 0) return {};
+    const MetadataImagePtr image = parts_.metadata.image();
+    const auto current = image->FindTopic(topic.id);
+    if (current == nullptr || ReadTopicLink(*image, topic.name).mode != UpstreamMode::kPromote ||
+        !std::ranges::equal(current->partitions, topic.partitions, {}, &PartitionImage::leader,
+                            &PartitionImage::leader))
+      break;
+    if (parts_.client.is_stopped() || Clock::System().Now() >= deadline) break;
+    std::this_thread::sleep_for(pause);
+  }
+  CopiedEnds(topic, std::chrono::milliseconds(1));  // ends the hold
+  return Fail(Errc::kWouldBlock, "writes that were passed through are not copied yet");
+}
+
+Status Promotions::CutOver(const TopicImage& topic) const {
+  Worker renewer("upstream-hold");
+  renewer.Start([&] {
+    while (renewer.Wait(Clock::System().Now() + kSlowPromotionCheckInterval))
+      CopiedEnds(topic, kPromotionWriteHold);
+  });
   GNEISS_RETURN_IF_ERROR(SyncLogs(topic));
   const bool still_exists = parts_.metadata.image()->FindTopic(topic.id) != nullptr;
   if (still_exists && sync_.SetMode(topic.name, UpstreamMode::kNone)) return {};
   return Fail(Errc::kWouldBlock, "the controller has not changed the mode");
-}
-
-// A promotion that does not get past this lets writes through for half of the time.
-Status Promotions::CopyGroupsAndDrain(const TopicImage& topic, const Offsets& copied,
-                                      Promotion& promotion) const {
-  constexpr int kDrainsInARow = 3;
-  const TimePoint now = Clock::System().Now();
-  if (now >= std::max(promotion.drains_until, promotion.rests_until)) {
-    if (const Status stored = parts_.copy_positions(topic, copied); !stored) {
-      return Fail(Errc::kWouldBlock, "the offsets of upstream's groups cannot be copied (" +
-                                         stored.error().detail + ")");
-    }
-    promotion.drains_until = Clock::System().Now() + kPromotionWriteHold;
-    if (++promotion.drains % kDrainsInARow == 0) {
-      promotion.rests_until = promotion.drains_until + (kDrainsInARow + 2) * kPromotionWriteHold;
-    }
-  }
-  if (now < promotion.drains_until &&
-      std::ranges::count(CopiedEnds(topic, kPromotionWriteHold), kNoOffset) == 0)
-    return {};
-  return Fail(Errc::kWouldBlock, "writes that were passed through are not copied yet");
 }
 
 Result<Promotions::Offsets> Promotions::UpstreamEnds(const std::string& name,

@@ -31,17 +31,14 @@ class Promotions {
   struct Promotion {
     TimePoint began{};
     TimePoint due{};
-    Offsets upstream_ends{};   // empty: not noted yet
-    TimePoint drains_until{};  // then the groups' offsets are copied again
-    int drains = 0;
-    TimePoint rests_until{};
+    Offsets upstream_ends{};  // empty: not noted yet
   };
 
   // An error says what the promotion waits for.
   Status TryToComplete(const TopicImage& topic, const UpstreamSource& source,
                        Promotion& promotion) const;
-  Status CopyGroupsAndDrain(const TopicImage& topic, const Offsets& copied,
-                            Promotion& promotion) const;
+  Status Drain(const TopicImage& topic) const;
+  Status CutOver(const TopicImage& topic) const;
   Result<Offsets> UpstreamEnds(const std::string& name, const UpstreamSource& source) const;
   Offsets CopiedEnds(const TopicImage& topic, std::chrono::milliseconds hold = {}) const;
   Status SyncLogs(const TopicImage& topic) const;
