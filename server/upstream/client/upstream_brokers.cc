@@ -135,7 +135,7 @@ bool UpstreamBrokers::IsCurrent(BrokerId broker, const HostPort& address, TimePo
   const MutexLock lock(mutex_);
   const auto known = brokers_.find(broker);
   if (known != brokers_.end() && known->second != address) return false;
-  return HealthOf(address).failed_at <= used_at;
+  return HealthOf(address).stale_before <= used_at;
 }
 
 void UpstreamBrokers::Health::BackOff(TimePoint now) {
@@ -157,7 +157,9 @@ void UpstreamBrokers::OnSuccess(const HostPort& address) {
 
 void UpstreamBrokers::OnRequestFailed(const HostPort& address, TimePoint now) {
   const MutexLock lock(mutex_);
-  health_[address].BackOff(now);
+  Health& health = health_[address];
+  health.BackOff(now);
+  health.stale_before = health.failed_at;
 }
 
 void UpstreamBrokers::OnConnectFailed(const HostPort& address, const Error& error, TimePoint now) {
@@ -172,6 +174,9 @@ void UpstreamBrokers::OnConnectFailed(const HostPort& address, const Error& erro
   const MutexLock lock(mutex_);
   Health& health = health_[address];
   health.BackOff(now);
+  // A broker at its connection limit closes or ignores new connections, and serves the others.
+  if (error.code != Errc::kShuttingDown)
+    health.stale_before = std::max(health.stale_before, now - std::chrono::seconds(1));
   if (Contains(health.logged_advice, advice)) return;
   health.logged_advice.push_back(advice);
   LOG(WARNING) << "upstream: cannot connect to "

@@ -53,6 +53,7 @@ class UpstreamBrokers {
  private:
   struct Health {
     TimePoint failed_at{};
+    TimePoint stale_before{};  // connections that were last used earlier are replaced
     Backoff backoff{kUpstreamBackoffMin, kUpstreamBackoffMax};  // reset by each success
     std::vector<std::string_view> logged_advice{};
 

@@ -27,7 +27,7 @@ UpstreamConnection::UpstreamConnection(UpstreamClient& client, BrokerId broker)
 
 UpstreamConnection::~UpstreamConnection() { client_.Unregister(*this); }
 
-Status UpstreamConnection::Connect() {
+Status UpstreamConnection::Connect(bool is_optional) {
   if (in_flight() > 0 || (IsReusable() && peer_->RenewLogin())) return {};
   Close();
   Status opened = Fail(Errc::kNotFound, "the upstream broker is not available");
@@ -35,6 +35,7 @@ Status UpstreamConnection::Connect() {
     if (interrupter_.is_interrupted()) break;
     opened = Open(address);
     if (opened) return {};
+    if (is_optional && opened.error().code != Errc::kTimedOut) continue;
     if (IsBrokersFault(opened.error())) {
       client_.brokers_.OnConnectFailed(address, opened.error(), Clock::System().Now());
     }

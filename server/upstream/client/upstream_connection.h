@@ -38,7 +38,9 @@ class UpstreamConnection final : public client::PipelinedChannel {
 
   // Connects unless it is open; replaces an idle connection that upstream has closed. Fails at once
   // before retry_at(). After an error here, no request was sent.
-  Status Connect();
+  Status Connect() { return Connect(/*is_optional=*/false); }
+  // For a caller that can use another connection: a refusal makes no others back off.
+  Status TryConnect() { return Connect(/*is_optional=*/true); }
   void Close();
   bool is_open() const { return peer_ != nullptr; }
   TimePoint retry_at() const;  // the end of the broker's reconnect back-off
@@ -78,6 +80,7 @@ class UpstreamConnection final : public client::PipelinedChannel {
   void Interrupt();                // the current operation and all later ones fail
 
  private:
+  Status Connect(bool is_optional);
   bool IsReusable() const;
   Status Open(const HostPort& address);
   bool IsBrokersFault(const Error& error) const;

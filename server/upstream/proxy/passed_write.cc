@@ -91,7 +91,8 @@ TimePoint PassedWrite::waits_since() const {
 
 bool PassedWrite::is_throttled() const {
   const MutexLock lock(mutex_);
-  return sender_ == nullptr ? throttle_.count() > 0 : sender_->is_throttled.load();
+  return sender_ == nullptr ? throttle_.count() > 0
+                            : sender_->is_throttled || sender_->is_backlogged;
 }
 
 std::chrono::milliseconds PassedWrite::throttle() const {

@@ -40,6 +40,7 @@ struct PassedBatch {
 struct SenderProgress {
   std::atomic<TimePoint> resumed_at{};  // its last response, plus the throttle time in that
   std::atomic<bool> is_throttled = false;
+  std::atomic<bool> is_backlogged = false;  // the pool's queues were long at its last write
 };
 
 // PassedWrite is one batch on its way to upstream and, for a mirror, back into the local log.
@@ -62,7 +63,7 @@ class PassedWrite {
   // A request's timeout counts from here. As on a direct connection, it excludes the time behind
   // earlier requests and under a quota.
   TimePoint waits_since() const EXCLUDES(mutex_);
-  bool is_throttled() const EXCLUDES(mutex_);
+  bool is_throttled() const EXCLUDES(mutex_);                   // by a quota or a backlog
   std::chrono::milliseconds throttle() const EXCLUDES(mutex_);  // of upstream's response
 
   // The result for the client, once there is one. Also to be called when the partition has changed.

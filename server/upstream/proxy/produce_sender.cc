@@ -11,7 +11,7 @@
 namespace gneiss::server {
 namespace {
 
-// More than one client connection can have in flight. The batches stay in their request frames.
+// Of all senders. Beyond it, a client connection has one request in flight.
 constexpr std::size_t kPassedBytesQueuedMax = 2 * limits::kProduceBytesInFlightMax;
 // The bytes in flight start here and double with each round trip. A throttled broker stops reading,
 // and a send that blocked on it would keep the throttle time from being seen.
@@ -28,8 +28,14 @@ std::size_t QueuedBytesOf(const PassedWrite& write) {
 
 }  // namespace
 
-ProduceSender::ProduceSender(UpstreamClient& client, BrokerId broker)
-    : client_(client), connection_(client, broker), window_bytes_(kPassedWindowBytesMin) {}
+ProduceSender::ProduceSender(UpstreamClient& client, BrokerId broker,
+                             std::atomic<std::size_t>& queued_bytes,
+                             std::function<bool()> hand_over)
+    : client_(client),
+      queued_bytes_(queued_bytes),
+      hand_over_(std::move(hand_over)),
+      connection_(client, broker),
+      window_bytes_(kPassedWindowBytesMin) {}
 
 ProduceSender::~ProduceSender() {
   connection_.Interrupt();
@@ -41,16 +47,30 @@ ProduceSender::~ProduceSender() {
 bool ProduceSender::Enqueue(const PassedWritePtr& write) {
   {
     const MutexLock lock(mutex_);
-    if (queued_bytes_ >= kPassedBytesQueuedMax) return false;
     if (!is_running_ && !worker_.Post([this] { Run(); })) return false;
     is_running_ = true;
     is_idle_ = false;
+    if (state_ == State::kClosed) state_ = State::kConnecting;
+    progress_->is_backlogged = queued_bytes_ >= kPassedBytesQueuedMax;
     write->WaitFor(progress_);
     queued_bytes_ += QueuedBytesOf(*write);
     queue_.push_back(write);
   }
   connection_.Wake();
   return true;
+}
+
+void ProduceSender::MoveQueueTo(ProduceSender& other) {
+  state_ = State::kClosed;
+  for (Writes writes = TakeQueued(); !writes.empty(); writes = TakeQueued()) {
+    for (const auto& [tp, write] : writes) {
+      if (!other.Enqueue(write)) write->Complete(NotPassed("The broker cannot start a thread."));
+    }
+  }
+}
+
+void ProduceSender::SetSurplus(bool is_surplus) {
+  if (is_surplus_.exchange(is_surplus) != is_surplus) connection_.Wake();
 }
 
 // Responses come first: a broker stops reading while its responses are not read.
@@ -76,7 +96,8 @@ std::optional<TimePoint> ProduceSender::NextTurn() {
   const MutexLock lock(mutex_);
   if (!queue_.empty()) return now;
   is_idle_ = true;
-  is_running_ = now < resumed_at + kSenderIdleMax;
+  is_running_ = !is_surplus_ && now < resumed_at + kSenderIdleMax;
+  if (!is_running_) state_ = State::kClosed;
   return is_running_ ? std::optional(resumed_at + kSenderIdleMax) : std::nullopt;
 }
 
@@ -102,12 +123,24 @@ ProduceSender::Writes ProduceSender::TakeQueued() {
     bytes += QueuedBytesOf(*next);
   }
   queued_bytes_ -= bytes;
-  DCHECK_EQ(queue_.empty(), queued_bytes_ == 0);
   return writes;
 }
 
+bool ProduceSender::Connect() {
+  if (!connection_.TryConnect()) {
+    state_ = State::kClosed;
+    if (hand_over_()) return false;
+    if (!connection_.Connect()) {
+      FailQueued();
+      return false;
+    }
+  }
+  state_ = State::kOpen;
+  return true;
+}
+
 void ProduceSender::SendNext() {
-  if (!connection_.Connect()) return FailQueued();
+  if (!Connect()) return;
   client::Produce call{.timeout_ms = kPassedTimeoutMs};
   Writes writes;
   std::size_t bytes = 0;
@@ -199,6 +232,7 @@ void ProduceSender::FailAll(const Writes& writes, const PassedResult& result) {
 
 void ProduceSender::FailInFlight() {
   connection_.Close();
+  state_ = State::kClosed;
   in_flight_bytes_ = 0;
   for (const SentRequest& sent : std::exchange(in_flight_, {})) {
     if (std::cmp_greater(sent.bytes, client_.config().request_bytes_max) && !client_.is_stopped()) {

@@ -140,7 +140,8 @@ TEST_F(ProxyTest, AClientLearnsWhetherUpstreamMayHaveItsBatch) {
   });
   UpstreamClient upstream({.bootstrap_servers = {node.address()}}, "edge");
   SequenceGate gate;
-  ProduceSender sender(upstream, kAnyUpstreamBroker);
+  std::atomic<std::size_t> queued_bytes = 0;
+  ProduceSender sender(upstream, kAnyUpstreamBroker, queued_bytes, [] { return false; });
   const auto error_after = [&](const std::optional<PassedResult>& result) {
     node.On<protocol::ProduceRequest, protocol::ProduceResponse>(
         [result](const auto&, std::int16_t) -> std::optional<protocol::ProduceResponse> {
