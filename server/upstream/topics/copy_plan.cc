@@ -22,6 +22,10 @@ constexpr std::string_view kInheritedConfigPrefixes[] = {"compression.", "max.",
 constexpr std::string_view kForeignConfigPrefixes[] = {
     "confluent.", "follower.", "gneiss.clone.", "gneiss.upstream", "leader.", "local.", "remote."};
 
+bool IsAlwaysCopied(std::string_view config) {
+  return std::ranges::count(kAlwaysCopiedConfigs, config) > 0;
+}
+
 bool HasConfigPrefix(std::string_view name, std::span<const std::string_view> prefixes) {
   return std::ranges::any_of(prefixes, [name](auto prefix) { return name.starts_with(prefix); });
 }
@@ -31,13 +35,31 @@ bool IsValidForCopy(const std::string& name, const std::string& value, std::size
   const ConfigKey* const key = FindTopicKey(name);
   if (key == nullptr || HasConfigPrefix(name, kForeignConfigPrefixes)) return false;
   if (value.size() > kValueBytesMax || !CheckConfigValue(*key, value)) return false;
-  return name != "min.insync.replicas" || std::cmp_less_equal(ConfigInteger(value), replicas);
+  // The copy must still take writes with one replica down.
+  return name != "min.insync.replicas" || ConfigInteger(value) == 1 ||
+         std::cmp_less(ConfigInteger(value), replicas);
 }
 
 }  // namespace
 
-bool IsAlwaysCopied(std::string_view config) {
-  return std::ranges::count(kAlwaysCopiedConfigs, config) > 0;
+std::set<std::string> KeepLocalConfigs(const ConfigMap& current, ConfigMap& wanted,
+                                       CopiedValues& copied) {
+  std::erase_if(copied, [&current](const auto& config) {
+    const auto found = current.find(config.first);
+    return found == current.end() || found->second != config.second;
+  });
+  std::set<std::string> kept;
+  for (const auto& [name, value] : wanted) {
+    if (IsAlwaysCopied(name)) continue;
+    const auto found = current.find(name);
+    if (found == current.end() || found->second == value || copied.contains(*found)) {
+      copied.emplace(name, value);
+    } else {
+      kept.insert(name);
+    }
+  }
+  for (const std::string& name : kept) wanted.erase(name);
+  return kept;
 }
 
 ConfigCopy CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described,

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
-#include <string_view>
+#include <utility>
 
 #include "protocol/messages/describe_configs.h"
 #include "server/metadata/topic_config.h"
@@ -13,8 +13,13 @@
 
 namespace gneiss::server {
 
-// Whether the config is copied even if it is a default upstream.
-bool IsAlwaysCopied(std::string_view config);
+// The names and values that a copy has from upstream, or is about to get.
+using CopiedValues = std::set<std::pair<std::string, std::string>>;
+
+// Takes the configs that were set locally out of `wanted`, except those that are always copied,
+// and returns their names. Updates `copied`.
+std::set<std::string> KeepLocalConfigs(const ConfigMap& current, ConfigMap& wanted,
+                                       CopiedValues& copied);
 
 struct ConfigCopy {
   ConfigMap copied;

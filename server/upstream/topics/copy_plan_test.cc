@@ -32,6 +32,17 @@ TEST(CopyPlanTest, CopiesTheConfigsThatApplyHereAndNamesTheOthers) {
   EXPECT_EQ(copy.skipped, (std::set<std::string>{"min.insync.replicas", "remote.storage.enable",
                                                  "retention.ms", "unknown"}));
   EXPECT_EQ(CopiedConfigs(described, /*replicas=*/3).copied.at("min.insync.replicas"), "2");
+  EXPECT_TRUE(CopiedConfigs(described, /*replicas=*/2).skipped.contains("min.insync.replicas"));
+}
+
+TEST(CopyPlanTest, OnlyCopiedValuesFollowUpstream) {
+  CopiedValues copied{{"segment.ms", "1"}, {"flush.ms", "5"}};
+  const ConfigMap current{{"segment.ms", "1"}, {"flush.ms", "1"}, {"retention.ms", "1"}};
+  for (int attempt = 0; attempt < 2; ++attempt) {  // the first change has failed
+    ConfigMap wanted{{"segment.ms", "2"}, {"flush.ms", "2"}, {"retention.ms", "2"}};
+    EXPECT_EQ(KeepLocalConfigs(current, wanted, copied), std::set<std::string>{"flush.ms"});
+    EXPECT_EQ(wanted, (ConfigMap{{"segment.ms", "2"}, {"retention.ms", "2"}}));
+  }
 }
 
 TEST(CopyPlanTest, NewCopyRecordsItsSourceAndKeepsAllIfRetentionIsUnknown) {

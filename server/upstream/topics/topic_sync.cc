@@ -174,12 +174,9 @@ std::vector<std::string> TopicSync::RemovedConfigs(const std::string& topic,
   std::vector<std::string> removed;
   if (wanted.empty()) return removed;  // upstream has not told
   const MutexLock lock(mutex_);
-  ConfigMap& copied = copied_configs_[topic];
-  std::erase_if(copied, [&](const auto& config) {
-    return !wanted.contains(config.first) && std::ranges::count(current, config) == 0;
-  });
-  for (const auto& [name, value] : copied) {
-    if (!wanted.contains(name)) removed.push_back(name);
+  const CopiedValues& copied = copied_configs_[topic];
+  for (const auto& config : current) {
+    if (copied.contains(config) && !wanted.contains(config.first)) removed.push_back(config.first);
   }
   return removed;
 }
@@ -201,8 +198,13 @@ ConfigMap TopicSync::ConfigsToCopy(
     std::erase_if(copied_configs_,
                   [&](const auto& entry) { return image->FindTopic(entry.first) == nullptr; });
   }
-  for (const auto& [config, value] : configs.copied) {
-    if (!IsAlwaysCopied(config)) copied_configs_[name][config] = value;
+  const std::set<std::string> kept = KeepLocalConfigs(
+      image->Configs(ConfigResourceType::kTopic, name), configs.copied, copied_configs_[name]);
+  if (!kept.empty()) {
+    std::string text =
+        "configs of topic " + name + " differ from upstream's; to follow it, delete them here:";
+    for (const std::string& config : kept) text.append(" ").append(config);
+    parts_.client.problems().Warn("local configs of topic " + name, text);
   }
   return std::move(configs.copied);
 }

@@ -13,6 +13,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/client/metadata_cache.h"
+#include "server/upstream/topics/copy_plan.h"
 #include "server/upstream/topics/linked_topic_parts.h"
 
 namespace gneiss::server {
@@ -63,7 +64,7 @@ class TopicSync {
 
   const LinkedTopicParts parts_;
   mutable Mutex mutex_;
-  mutable ConfigsByTopic copied_configs_ GUARDED_BY(mutex_);
+  mutable std::map<std::string, CopiedValues> copied_configs_ GUARDED_BY(mutex_);
 };
 
 }  // namespace gneiss::server
