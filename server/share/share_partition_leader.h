@@ -107,6 +107,8 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   void Submit(ShareStateOperation operation, ShareState state, StateHandler handler)
       EXCLUDES(mutex_);
   void OnStateRead(ShareStateResult result) EXCLUDES(mutex_);
+  void InheritStartOffset(const ShareState& stored, const SharePartitionConfig& config)
+      EXCLUDES(mutex_);
   void FindStartOffset(const ShareState& stored, const SharePartitionConfig& config)
       EXCLUDES(mutex_);
   void FindStartUpstream(const ShareState& stored, TimestampMs timestamp, CopySource& source)

@@ -46,7 +46,28 @@ void SharePartitionLeader::OnStateRead(ShareStateResult result) {
   const MutexLock lock(mutex_);
   if (close_error_ != ErrorCode::kNone) return;
   services_.storage.Post([self = shared_from_this(), stored = std::move(result.state),
-                          config = config_] { self->FindStartOffset(stored, config); });
+                          config = config_] { self->InheritStartOffset(stored, config); });
+}
+
+// A group that joins a mirror before its offsets are copied goes on where it is upstream. During an
+// outage only `latest` waits for that.
+void SharePartitionLeader::InheritStartOffset(const ShareState& stored,
+                                              const SharePartitionConfig& config) {
+  CopySource* const source = Source();
+  if (source == nullptr || !partition_->config->link.IsMirror() ||
+      source->StatusOf(*partition_).is_detached)
+    return FindStartOffset(stored, config);
+  const auto finish = [weak = weak_from_this(), stored, config](std::optional<Offset> start) {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    if (start && *start >= Offset(0)) return self->StoreStartOffset(stored, *start);
+    if (!start && config.offset_reset == ShareOffsetReset::kLatest)
+      return self->FinishLoad(ErrorCode::kLeaderNotAvailable, stored);
+    const MutexLock lock(self->mutex_);
+    if (self->close_error_ != ErrorCode::kNone) return;
+    self->services_.storage.Post([self, stored, config] { self->FindStartOffset(stored, config); });
+  };
+  source->FindShareStart(partition_, group_, finish);
 }
 
 void SharePartitionLeader::FindStartOffset(const ShareState& stored,

@@ -29,6 +29,10 @@ class CopyReads final : public CopySource {
                   std::function<void(std::optional<Offset>)> done) override {
     lookups_.ListOffset({copy, timestamp}, std::move(done));
   }
+  void FindShareStart(const PartitionPtr& mirror, const std::string& group,
+                      std::function<void(std::optional<Offset>)> done) override {
+    lookups_.FindShareStart(mirror, group, std::move(done));
+  }
 
  private:
   Mirror& mirror_;

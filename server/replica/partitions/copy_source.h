@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "protocol/base/clock.h"
@@ -70,6 +71,9 @@ class CopySource {
   // As ListOffsets. Nothing: upstream has not answered.
   virtual void ListOffset(const PartitionPtr& copy, TimestampMs timestamp,
                           std::function<void(std::optional<Offset>)> done) = 0;
+  // Likewise for a share group's start offset upstream. kNoOffset: it has none that applies here.
+  virtual void FindShareStart(const PartitionPtr& mirror, const std::string& group,
+                              std::function<void(std::optional<Offset>)> done) = 0;
 };
 
 }  // namespace gneiss::server

@@ -4,6 +4,7 @@
 #include "server/base/error_mapping.h"
 #include "server/net/client/calls/list_offsets.h"
 #include "server/net/client/retry.h"
+#include "server/upstream/proxy/share_offset_copier.h"
 #include "server/upstream/proxy/source_leader.h"
 
 namespace gneiss::server {
@@ -15,6 +16,10 @@ constexpr std::chrono::seconds kLookupConnectionTimeout{10};
 // Calls `done` when the last task that shares it has run or was dropped.
 std::shared_ptr<void> CallWhenReleased(std::function<void()> done) {
   return {nullptr, [call = std::move(done)](void*) { call(); }};
+}
+
+bool IsGroupDenied(const Error& error) {
+  return error.detail.ends_with(ToString(ErrorCode::kGroupAuthorizationFailed));
 }
 
 std::size_t RememberedBytesOf(const std::string& group, const UpstreamPositions& positions) {
@@ -64,6 +69,27 @@ void OffsetLookups::ListOffset(const UpstreamOffsetQuery& query,
   });
 }
 
+void OffsetLookups::FindShareStart(const PartitionPtr& mirror, const std::string& group,
+                                   std::function<void(std::optional<Offset>)> done) {
+  if (!parts_.client.config().groups.Matches(group)) return done(kNoOffset);
+  const auto result = std::make_shared<std::optional<Offset>>();
+  const auto completion = CallWhenReleased([result, call = std::move(done)] { call(*result); });
+  if (FindSourceLeader(parts_.client, *mirror) < BrokerId(0)) return;
+  workers_.Post(kAnyUpstreamBroker, [this, mirror, group, result, completion] {
+    const auto found = parts_.client.FindCoordinator(group, kLookupConnectionTimeout);
+    if (!found && !IsGroupDenied(found.error())) return;
+    const BrokerId broker =
+        found.value_or(kAnyUpstreamBroker);  // any repeats a denial, for the log
+    workers_.Post(broker, [this, broker, mirror, group, result, completion] {
+      auto coordinator = parts_.client.To(broker, kLookupConnectionTimeout);
+      const PositionTarget target{mirror->topic_id, mirror->log->offsets().high_watermark};
+      const auto starts =
+          ShareOffsetCopier(parts_).Describe(coordinator, group, {{mirror->tp, target}});
+      if (starts) *result = starts->empty() ? kNoOffset : starts->front().offset;
+    });
+  });
+}
+
 UpstreamOffsets OffsetLookups::ListAt(BrokerId leader, const Timestamps& wanted,
                                       std::int8_t isolation_level) const {
   using enum protocol::ErrorCode;
@@ -91,7 +117,7 @@ std::shared_ptr<LookupResults<UpstreamGroups>> OffsetLookups::FetchPositions(
     workers_.Post(kAnyUpstreamBroker, [this, group, stability, image, results, completion] {
       const auto found = parts_.client.FindCoordinator(group, kLookupConnectionTimeout);
       if (!found) {
-        if (found.error().detail.ends_with(ToString(ErrorCode::kGroupAuthorizationFailed))) {
+        if (IsGroupDenied(found.error())) {
           Remember(group, {});
           results->Add({{group, {.is_denied = true}}});
         }

@@ -69,6 +69,8 @@ class OffsetLookups {
       std::function<void()> done);
   void ListOffset(const UpstreamOffsetQuery& query,
                   std::function<void(std::optional<Offset>)> done);
+  void FindShareStart(const PartitionPtr& mirror, const std::string& group,
+                      std::function<void(std::optional<Offset>)> done);
   // The groups' positions in the caches and mirrors of `image`.
   std::shared_ptr<LookupResults<UpstreamGroups>> FetchPositions(const std::set<std::string>& groups,
                                                                 PositionStability stability,

@@ -29,7 +29,9 @@ Result<bool> ShareOffsetCopier::Copy(client::Channel& coordinator, const std::st
   std::vector<CursorKey> keys;
   for (const CopiedPosition& start : starts) keys.push_back(start.key);
   GNEISS_ASSIGN_OR_RETURN(const auto local, parts_.offsets.ReadShareStarts(group, keys));
+  if (last_copied_.size() > kRememberedShareStartsMax) last_copied_.clear();
   Starts changed;
+  bool may_skip = false;
   for (std::size_t i = 0; i < starts.size(); ++i) {
     const auto found = last_copied_.find({group, keys[i].topic_id, keys[i].tp.partition});
     const Offset last = found == last_copied_.end() ? kNoOffset : found->second;
@@ -37,18 +39,28 @@ Result<bool> ShareOffsetCopier::Copy(client::Channel& coordinator, const std::st
     const bool is_untouched = local[i] == kNoOffset || local[i] == last;
     if (is_untouched ? wanted != local[i] : wanted > std::max(local[i], last))
       changed.push_back(starts[i]);
+    if (wanted == local[i]) last_copied_[{group, keys[i].topic_id, keys[i].tp.partition}] = wanted;
+    // Nothing tells whether the group has consumed the records in between, or started after them.
+    may_skip = may_skip || (!is_untouched && (last == kNoOffset || wanted < last) &&
+                            wanted < std::min(local[i], targets.at(keys[i].tp).end));
   }
-  if (changed.empty()) return true;
+  if (may_skip) {
+    parts_.client.problems().Warn(
+        "start of share group " + group,
+        "share group " + Quotable(group) +
+            " is ahead of its start offsets upstream, and stays there. Unless it has consumed the "
+            "records in between here, reset it with kafka-share-groups.sh");
+  }
+  if (changed.empty()) return !may_skip;
   if (const Status set = parts_.offsets.SetShareStarts(group, changed); !set) {
     if (set.error().code != Errc::kAlreadyExists) return std::unexpected(set.error());
     ReportSkipped(group,
                   "it has members here, or is not a share group (" + set.error().detail + ")");
     return false;
   }
-  if (last_copied_.size() > kRememberedShareStartsMax) last_copied_.clear();
   for (const CopiedPosition& start : changed)
     last_copied_[{group, start.key.topic_id, start.key.tp.partition}] = start.offset;
-  return true;
+  return !may_skip;
 }
 
 Result<ShareOffsetCopier::Starts> ShareOffsetCopier::Describe(

@@ -29,11 +29,13 @@ class ShareOffsetCopier {
   Result<bool> Copy(client::Channel& coordinator, const std::string& group,
                     const PositionTargets& targets);
 
- private:
   using Starts = std::vector<CopiedPosition>;
 
+  // What Copy would store for a group that is new here.
   Result<Starts> Describe(client::Channel& coordinator, const std::string& group,
                           const PositionTargets& targets) const;
+
+ private:
   void ReportSkipped(const std::string& group, const std::string& reason) const;
 
   const ProxyParts& parts_;
