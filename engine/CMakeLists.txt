@@ -8,7 +8,7 @@ target_link_libraries(gneiss_rocksdb_crc32c PUBLIC gneiss_base)
 gneiss_library(gneiss_engine
   SOURCES
     rocks_engine.cc
-    api/batch_list.cc
+    api/batch_list.cc api/headroom_policy.cc
     api/commit_burst.cc api/log_gaps.cc api/partition_log.cc api/shipped_batches.cc
     base/rocks_status.cc base/sync_directory.cc
     cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/cleaning_judge.cc cleaner/key_hash.cc

@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <string_view>
+#include <cstddef>
 
-#include "engine/api/partition_log.h"
-#include "engine/store/disk_guard.h"
+#include "engine/api/headroom_policy.h"
+#include "engine/store/committer.h"
 
-// Which appends go on while the disk is low on space. Retention of a forwarded topic waits for its
-// cursor, a committed offset, so refusing that would keep the disk full for good.
 namespace gneiss::engine {
 
-inline constexpr std::string_view kCursorTopic = "__consumer_offsets";
-
-// Only the broker's own commits ask for an fsync.
-inline Headroom HeadroomOfLeader(const TopicPartition& tp, const AppendTerms& terms) {
-  return terms.sync && tp.topic == kCursorTopic ? Headroom::kAll : Headroom::kNone;
-}
-
-// To reach a cursor, a follower has to take all commits before it.
-inline Headroom HeadroomOfFollower(const TopicPartition& tp) {
-  return tp.topic == kCursorTopic ? Headroom::kHalf : Headroom::kNone;
+// As Committer::Admit, but on a disk that is low on space it asks the HeadroomPolicy.
+inline Result<Admission> AdmitAppend(Committer& committer, std::size_t bytes,
+                                     const HeadroomRequest& request) {
+  Result<Admission> admission = committer.Admit(bytes);
+  if (!admission && admission.error().code == Errc::kDiskFull && HeadroomPolicy::AnyAdmits(request))
+    admission = committer.Admit(bytes, request.sync ? Headroom::kAll : Headroom::kHalf);
+  return admission;
 }
 
 }  // namespace gneiss::engine

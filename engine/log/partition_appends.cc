@@ -70,8 +70,12 @@ std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::Valida
   }
   // First of all: while the store refuses writes, what is in memory may be ahead of the disk, and a
   // retry of what was lost would pass for a duplicate.
-  Result<Admission> admission =
-      committer().Admit(batch.size_in_bytes(), HeadroomOfLeader(options_.tp, terms));
+  Result<Admission> admission = AdmitAppend(committer(), batch.size_in_bytes(),
+                                            {.topic_id = options_.topic_id,
+                                             .partition = options_.tp.partition,
+                                             .is_marker = marker->has_value(),
+                                             .sync = terms.sync,
+                                             .records = batch.records.text()});
   if (!admission) return std::unexpected(std::move(admission.error()));
   if (batch.header.has_producer_id()) {
     const auto verdict = CheckProducer(batch.header, *marker, terms);

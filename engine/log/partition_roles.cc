@@ -301,8 +301,11 @@ Status RocksPartitionLog::WriteFetched(const records::BatchHeader& header, const
                                        const records::StampedHeader& stamped, SharedBytes records,
                                        const std::shared_ptr<FetchedWrite>& write) {
   const std::size_t bytes = records::kHeaderBytes + records.size();
-  GNEISS_ASSIGN_OR_RETURN(const Admission admission,
-                          committer().Admit(bytes, HeadroomOfFollower(options_.tp)));
+  const HeadroomRequest request{.topic_id = options_.topic_id,
+                                .partition = options_.tp.partition,
+                                .is_fetched = true,
+                                .is_marker = marker.has_value()};
+  GNEISS_ASSIGN_OR_RETURN(const Admission admission, AdmitAppend(committer(), bytes, request));
   const TimestampMs now = options_.clock->WallMs();
   Commit commit;
   commit.facts = state_.Take(header, marker, ProducerTimeOf(header, now));

@@ -10,7 +10,10 @@
 
 #include <glog/logging.h>
 
+#include "server/base/internal_topic_names.h"
 #include "server/config/broker_config.h"
+#include "server/coordinator/group/offsets/upstream_group.h"
+#include "server/coordinator/runtime/java_string.h"
 #include "server/metadata/metadata_source.h"
 #include "server/metadata/topic_link.h"
 #include "server/replica/partitions/partition_table.h"
@@ -96,6 +99,22 @@ Status CursorRetention::Update(const std::set<std::string>& topics) {
     log.KeepFrom(FirstUnsentOffset(log, cursors[i]));
   }
   return {};
+}
+
+bool CursorRetention::NeedsHeadroom(const engine::HeadroomRequest& append) {
+  if (const MutexLock lock(mutex_); topics_.empty()) return false;
+  const auto topic = metadata_.image()->FindTopic(append.topic_id);
+  if (topic == nullptr) return false;
+  // An open transaction holds back all records after its start.
+  if (append.is_marker || topic->name == kTransactionTopic) return true;
+  const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
+  if (topic->name != kOffsetsTopic ||
+      append.partition.value() != CoordinatorPartition(kUpstreamGroup, partitions))
+    return false;
+  if (append.is_fetched) return true;  // to reach a cursor, a follower takes all commits before it
+  // Only cursors and copied offsets are fsynced. A key has the group's length and name.
+  const std::string group = std::string{'\0', sizeof(kUpstreamGroup) - 1} + kUpstreamGroup;
+  return append.sync && append.records.contains(group);
 }
 
 }  // namespace gneiss::server

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "engine/api/headroom_policy.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/worker.h"
 #include "server/upstream/offsets/offsets_client.h"
@@ -18,7 +19,8 @@ class PartitionTable;
 
 // CursorRetention lets retention.ms and log compaction of forwarded partitions advance to their
 // cursors (PartitionLog::KeepFrom), on leaders and followers, with or without an upstream cluster.
-// It reads the cursors as often as retention or the log cleaner run.
+// It reads the cursors as often as retention or the log cleaner run. On a full disk it admits
+// the appends without which they could not advance.
 // Threads: any. Its own starts with the first forwarded topic.
 class CursorRetention {
  public:
@@ -36,6 +38,7 @@ class CursorRetention {
   void Run() EXCLUDES(mutex_);
   std::set<std::string> ForwardedTopics() EXCLUDES(mutex_);
   Status Update(const std::set<std::string>& topics);
+  bool NeedsHeadroom(const engine::HeadroomRequest& append) EXCLUDES(mutex_);
 
   const std::chrono::milliseconds interval_;
   MetadataSource& metadata_;
@@ -45,6 +48,8 @@ class CursorRetention {
   Mutex mutex_;
   std::set<std::string> topics_ GUARDED_BY(mutex_);
   bool is_started_ GUARDED_BY(mutex_) = false;
+  const engine::HeadroomPolicy headroom_{
+      [this](const engine::HeadroomRequest& append) { return NeedsHeadroom(append); }};
   Worker worker_{"upstream-cursor"};
 };
 
