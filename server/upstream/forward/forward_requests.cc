@@ -179,14 +179,24 @@ std::vector<ForwardResponse> ForwardRequests::Produce(const ForwardedPartitions&
 void ForwardRequests::Pipeline(std::span<const ProduceCall> calls,
                                std::vector<ForwardResponse>& results) {
   constexpr std::size_t kInFlightMax = 16;
+  const auto fail = [&](const ProduceCall& call, const Error& error) {
+    for (const std::size_t position : call.positions)
+      results[position].is_cut_off = error.code != Errc::kTimedOut;
+    connection_.Close();
+  };
   auto unsent = calls.begin();
   for (const ProduceCall& next : calls) {
     while (unsent != calls.end() && connection_.in_flight() < kInFlightMax &&
            !connection_.must_drain()) {
-      if (!connection_.Send((unsent++)->call)) return connection_.Close();
+      if (!connection_.Connect()) return;
+      if (const Status sent = connection_.Send(unsent->call); !sent) {
+        for (const ProduceCall& call : std::span(&next, &*unsent + 1)) fail(call, sent.error());
+        return;
+      }
+      ++unsent;
     }
     const auto reply = connection_.Receive(next.call);
-    if (!reply) return;
+    if (!reply) return fail(next, reply.error());
     for (std::size_t i = 0; i < next.positions.size(); ++i) {
       const auto& produced = reply->partitions[i];
       results[next.positions[i]] = {ErrorCodeFromWire(produced.error_code),

@@ -166,14 +166,19 @@ void OnForwardResponse(ForwardedPartition& partition, const ForwardResponse& res
 }
 
 // A broker has no error code for a request that is too large: it closes the connection.
-void CountLostSend(ForwardedPartition& partition, ErrorCode error, std::size_t bytes,
-                   TimePoint now) {
-  constexpr int kLostSendsOfRecordMax = 4, kLostSendsMax = 12;  // enough to halve any batch
+void CountLostSend(ForwardedPartition& partition, const ForwardResponse& response,
+                   std::size_t bytes, TimePoint now) {
+  constexpr int kLostSendsMax = 4, kLostSendsOfBadLink = 26;
   const ForwardCursor& cursor = partition.cursor();
   if (std::exchange(partition.lost_at, cursor.offset) != cursor.offset) partition.lost_sends = 0;
-  if (error != ErrorCode::kNetworkException || bytes <= kForwardBatchBytesInitial) return;
-  if (++partition.lost_sends < (cursor.batch.records == 1 ? kLostSendsOfRecordMax : kLostSendsMax))
-    return;
+  if (response.error == ErrorCode::kNone)
+    partition.accepted_bytes_max = std::max(partition.accepted_bytes_max, bytes);
+  if (!response.is_cut_off || bytes <= kForwardBatchBytesInitial) return;
+  // If this size has passed before, the link is a likelier cause than a lowered limit.
+  const int lost =
+      ++partition.lost_sends - (bytes <= partition.accepted_bytes_max ? kLostSendsOfBadLink : 0);
+  if (lost < kLostSendsMax) return;
+  if (cursor.batch.records > 1) return partition.state->SuspectSize();
   partition.Stop({"record_too_large",
                   "the connection is lost whenever the " + std::to_string(bytes) +
                       " bytes at offset " + std::to_string(cursor.offset.value()) +
@@ -199,7 +204,7 @@ void CommitAndSend(const ForwardRoundParts& parts, const ForwardedPartitions& pr
   const TimePoint now = parts.clock.Now();
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     OnForwardResponse(*partitions[i], responses[i], sent_at, now);
-    CountLostSend(*partitions[i], responses[i].error, batches[i].size(), now);
+    CountLostSend(*partitions[i], responses[i], batches[i].size(), now);
   }
 }
 

@@ -14,6 +14,8 @@ struct ForwardResponse {
   protocol::ErrorCode error = protocol::ErrorCode::kNetworkException;
   Offset offset = kNoOffset;
   std::string message{};
+  bool is_cut_off =
+      false;  // the connection was closed after the request began, maybe because of it
 };
 
 // The requests of a round to one upstream broker. Each blocks, tries once, and returns one result

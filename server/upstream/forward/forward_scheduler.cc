@@ -178,12 +178,18 @@ void ForwardScheduler::ComparePartitionCounts(ForwardedPartition& partition,
   if (std::exchange(partition.upstream_partition_count, count) == count) return;
   const auto local = metadata_.image()->FindTopic(partition.local->topic_id);
   if (local == nullptr || local->partitions.size() == count) return;
+  // A partition keeps its target, so more partitions upstream would not help.
+  const char* const advice =
+      local->partitions.size() < count
+          ? "add partitions here"
+          : "once it is forwarded, create the local topic again with upstream's count";
   client_.problems().Warn("partitions of topic " + upstream.name,
                           "topic " + upstream.name + " has " +
                               std::to_string(local->partitions.size()) + " partitions here and " +
                               std::to_string(count) +
                               " upstream, so a forwarded key may not be where direct producers put "
-                              "it: add partitions to the smaller one");
+                              "it: " +
+                              advice);
 }
 
 void ForwardScheduler::StartRound(BrokerId broker, Destination& destination) {

@@ -61,11 +61,16 @@ void ForwardState::OnChecked(const ArrivalCheck& check, Offset found_end) {
   if (check.arrival == Arrival::kUnchecked && searched_bytes_ < kSearchedBytesMax) return;
   searched_bytes_ = 0;
   const bool shrinks = std::exchange(shrinks_if_absent_, false);
+  const bool is_size_suspect = std::exchange(shrinks_if_unknown_, false);
   if (check.arrival == Arrival::kAbsent) {
     arrival_ = Arrival::kAbsent;
     if (shrinks) cursor_.batch = {};
   } else if (check.arrival != Arrival::kFound) {
     arrival_ = Arrival::kUnknown;
+    if (is_size_suspect && cursor_.batch.records > 1) {
+      halved_in_doubt_.push_back(cursor_.batch);
+      HalveBatch();
+    }
   } else if (found_end != kNoOffset) {
     Advance({found_end, check.records});
   } else {
@@ -170,6 +175,12 @@ bool ForwardState::OnSent(SendOutcome outcome, Offset base_offset, TimePoint sen
       floor_expiry_ = {};
       break;
     case SendOutcome::kOutOfSequence:
+      if (!halved_in_doubt_.empty()) {  // a larger one has arrived, and upstream knows its repeat
+        cursor_.batch = halved_in_doubt_.back();
+        halved_in_doubt_.pop_back();
+        break;
+      }
+      [[fallthrough]];
     case SendOutcome::kUnknownProducer:
       sequence_error_ = outcome;
       arrival_ = Arrival::kUnchecked;
@@ -204,6 +215,7 @@ void ForwardState::Advance(ForwardRange arrived) {
   cursor_.pending.records -= arrived.records;
   cursor_.pending_doubtful = std::max(cursor_.pending_doubtful - arrived.records, 0);
   cursor_.batch = {};
+  halved_in_doubt_.clear();
   sequence_error_.reset();
   if (!cursor_.pending.empty()) return;
   cursor_.pending = {};
@@ -221,6 +233,7 @@ void ForwardState::MoveTo(Offset offset) {
 void ForwardState::RetireProducer() {
   cursor_.pending = cursor_.batch = {};
   cursor_.pending_doubtful = 0;
+  halved_in_doubt_.clear();
   owns_producer_id_ = may_have_arrived_ = false;
   sequence_error_.reset();
   arrival_ = Arrival::kUnchecked;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "protocol/base/clock.h"
 #include "server/upstream/forward/arrival_check.h"
@@ -67,6 +68,8 @@ class ForwardState {
   bool OnRead(const ForwardBatch& batch, TimestampMs wall_time);
   // False if upstream refuses the batch and a smaller one would not help.
   bool OnSent(SendOutcome outcome, Offset base_offset, TimePoint sent_at, TimePoint now);
+  // The batch is lost again and again: halves it even if the next check cannot tell its fate.
+  void SuspectSize() { shrinks_if_unknown_ = true; }
   void EndRound();
 
  private:
@@ -85,6 +88,8 @@ class ForwardState {
   bool owns_producer_id_ = false;
   bool may_have_arrived_;  // some pending record was sent without a clear outcome
   bool shrinks_if_absent_ = false;
+  bool shrinks_if_unknown_ = false;
+  std::vector<ForwardRange> halved_in_doubt_;  // earlier forms of the batch, largest first
   std::optional<SendOutcome> sequence_error_;
   Arrival arrival_ = Arrival::kUnchecked;
   std::size_t searched_bytes_ = 0;

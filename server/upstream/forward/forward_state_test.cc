@@ -65,6 +65,17 @@ TEST(ForwardStateTest, AnUncheckedRepeatIsDoubtfulOnceAndOnlyIfItIsOld) {
   }
 }
 
+TEST(ForwardStateTest, ALostBatchIsHalvedUncheckedAndRestoredIfItHadArrived) {
+  ForwardState state(kPendingCursor, Offset(20));
+  state.SuspectSize();
+  state.OnChecked({.arrival = Arrival::kUnknown}, kNoOffset);
+  EXPECT_EQ(state.NextRead(Offset(20), {}).value().records_max, 2);
+  EXPECT_TRUE(state.OnRead({.range = {Offset(12), 2}, .max_timestamp = 0}, 0));
+  state.OnSent(SendOutcome::kOutOfSequence, kNoOffset, {}, {});
+  state.Reconcile(Offset(0));
+  EXPECT_EQ(state.cursor(), kPendingCursor);
+}
+
 TEST(ArrivalCheckTest, GapsAndGarbageDoNotProveAbsence) {
   testing::ForwardSourceLog log;
   log.Add({"a"});

@@ -44,6 +44,7 @@ struct ForwardedPartition {
   std::optional<ForwardStop> stop{};
   int lost_sends = 0;  // of large batches in a row, at the cursor offset `lost_at`
   Offset lost_at = kNoOffset;
+  std::size_t accepted_bytes_max = 0;        // of the batches that upstream has acknowledged
   std::size_t upstream_partition_count = 0;  // as last compared with the local one
 };
 using ForwardedPartitions = std::vector<ForwardedPartition*>;
