@@ -20,6 +20,7 @@
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
 
@@ -191,6 +192,9 @@ boost::asio::awaitable<DescribeConfigsHandler::Response> DescribeConfigsHandler:
       response.results.push_back(Refused(AnswerTo(asked), refusal, UnauthorizedText(refusal)));
       continue;
     }
+    if (type == ConfigResourceType::kTopic && HasUpstream(ctx) &&
+        ReadTopicLink(*image, asked.resource_name).IsCopy())
+      WarnOfLocalRequest(ctx, Request::kName);
     response.results.push_back(too_many ? TooMany(asked)
                                         : Describe(asked, request, ctx.server(), *image));
     if (!share.Take(1 + response.results.back().configs.size())) co_return response;

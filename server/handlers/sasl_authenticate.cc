@@ -9,6 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/error_codes.h"
+#include "server/handlers/common/stays_local.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/security/sasl_session.h"
 
@@ -39,6 +40,7 @@ boost::asio::awaitable<SaslAuthenticateHandler::Response> SaslAuthenticateHandle
   SaslSession::Progress progress = ctx.sasl()->Authenticate(request.auth_bytes.text());
   response.error_code = ToWire(progress.error);
   if (progress.error == ErrorCode::kSaslAuthenticationFailed) {
+    WarnOfLocalRequest(ctx, Request::kName);
     co_await AwaitDelay(ctx);
     ctx.CloseAfterResponse("SASL authentication failed: " + progress.message);
   }

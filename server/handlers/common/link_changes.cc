@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <type_traits>
 #include <vector>
 
 #include "server/cluster/controller/link_configs.h"
@@ -52,6 +53,7 @@ Checked<void> TakeModeChange(const RequestContext& ctx, const MetadataImage& ima
 
 template <class Request, class Response>
 ModeChanges TakeAllModeChanges(const RequestContext& ctx, Request& request, Response& refused) {
+  constexpr bool kReplacesAll = std::is_same_v<Request, protocol::AlterConfigsRequest>;
   const MetadataImagePtr image = ctx.server().metadata().image();
   ModeChanges changes;
   for (auto& resource : std::exchange(request.resources, {})) {
@@ -59,7 +61,8 @@ ModeChanges TakeAllModeChanges(const RequestContext& ctx, Request& request, Resp
     if (taken) {
       if (resource.resource_type != static_cast<std::int8_t>(ConfigResourceType::kTopic)) {
         WarnOfLocalRequest(ctx, Request::kName);
-      } else if (!changes.contains(resource.resource_name) && !resource.configs.empty()) {
+      } else if (!changes.contains(resource.resource_name) &&
+                 (kReplacesAll || !resource.configs.empty())) {
         WarnOfLocalTopicChange(ctx, resource.resource_name);
       }
       request.resources.push_back(std::move(resource));

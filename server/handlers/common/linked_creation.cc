@@ -120,6 +120,7 @@ boost::asio::awaitable<void> AdoptPartitionCounts(RequestContext& ctx,
                topic.configs, [](const auto& config) { return config.name == kCloneSourceConfig; });
   };
   TopicLookup lookup;
+  lookup.always_waits = true;
   for (const auto& topic : request.topics) {
     if (lacks_count(topic)) lookup.names.insert(topic.name);
   }

@@ -73,7 +73,7 @@ void LinkedTopics::LookUp(TopicLookup lookup, LookedUp done) {
   {
     const MutexLock lock(mutex_);
     const bool is_slow = busy_since_ && Clock::System().Now() - *busy_since_ > kTopicLookupWaitMax;
-    if (!is_slow && work_.lookup.names.size() < kQueuedLookupNamesMax &&
+    if ((!is_slow || lookup.always_waits) && work_.lookup.names.size() < kQueuedLookupNamesMax &&
         (!work_.waiters.empty() || worker_.Post([this] { RunMergedLookups(); }))) {
       work_.lookup.all = work_.lookup.all || lookup.all;
       work_.lookup.names.merge(lookup.names);

@@ -22,6 +22,7 @@ struct TopicLookup {
   bool all = false;
   std::set<std::string> names = {};
   std::set<std::string> creatable = {};  // those of `names` that upstream may auto-create
+  bool always_waits = false;             // even behind a slow lookup
 };
 
 // Why the names of a lookup may have no copy. LEADER_NOT_AVAILABLE unless upstream has said that
