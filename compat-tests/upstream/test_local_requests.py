@@ -3,8 +3,10 @@
 
 from confluent_kafka import KafkaException
 
-from endpoint import send
+from brokers import AUTHORIZATION, HOST
+from endpoint import TOPIC, Endpoint, send
 from harness.case import DEADLINE_SECONDS
+from harness.ports import reserve_port
 from harness.wire import versions
 from upstream_case import UpstreamCase
 
@@ -47,11 +49,26 @@ class LocalRequestsTest(UpstreamCase):
             self.local.delete(self.topic)
             with self.assertRaisesRegex(KafkaException, "--proxy"):
                 self.local.create(self.topic)
-        for api in ("AlterConfigs", "DeleteRecords", "DeleteTopics"):
+        for api in ("AlterConfigs", "DescribeConfigs", "DeleteRecords", "DeleteTopics"):
             self.assert_warned(f"upstream: {api}")
         self.assertEqual(self.upstream.values(self.topic), [b"kept"])
         self.assertEqual(self.upstream.config(self.topic, "retention.ms"), retention)
         self.assertEqual(self.local.metric("errors_total"), 0)
+
+    def test_removal_of_all_configs(self) -> None:
+        asked = [{"ResourceType": TOPIC, "ResourceName": self.topic, "Configs": []}]
+        self.local.call("AlterConfigs", 2, Resources=asked)
+        self.assert_warned("upstream: AlterConfigs")
+
+    def test_credentials_that_are_unknown_here(self) -> None:
+        self.local.stop()
+        self.local.settings |= AUTHORIZATION
+        port = self.local.ports["SASL_PLAINTEXT"] = reserve_port(HOST)
+        self.local.start()
+        with Endpoint(f"{HOST}:{port}").connect() as client:
+            client.call("SaslHandshake", 1, Mechanism="PLAIN")
+            client.call("SaslAuthenticate", 1, AuthBytes=b"\0central\0password")
+        self.assert_warned("credentials for upstream")
 
     def test_transactions_and_streams(self) -> None:
         producer = self.local.producer({"transactional.id": self.unique("id")})

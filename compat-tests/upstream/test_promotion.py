@@ -5,12 +5,14 @@ import itertools
 from collections.abc import Callable
 from typing import Any
 
-from endpoint import TOPIC, Endpoint
-from harness import share
+from endpoint import LATEST, TOPIC, Endpoint, send
+from harness import replicas, share
 from harness.case import DEADLINE_SECONDS
 from harness.cluster import Cluster
 from harness.nodes import new_uuid
+from harness.records import batch
 from test_security import TO_COPY, SecuredCase
+from test_writes import errors, pipelined_response, request
 from upstream_case import MODE
 
 PARTITIONS = 3
@@ -69,6 +71,79 @@ class PromotionTest(SecuredCase):
         local = self.start("mirror")
         self.await_mode(local, "mirror")
         self.promote_under_load(local, acks=0)
+
+    def test_a_busy_topic_is_not_held_while_others_copy_their_groups(self) -> None:
+        topics = [self.topic + suffix for suffix in "abc"]
+        for topic in topics:
+            self.create_upstream(topic=topic)
+        local = self.start("mirror")
+        self.relay.delay_seconds = 0.03
+        writers = [self.start_writer(local, topic, topic=topic) for topic in topics]
+        self.wait_until(lambda: min(map(local.offset, topics)) > 0, "writes")
+        for topic in topics:
+            local.alter(topic, MODE, "promote")
+        self.await_equal(lambda: len(local.log_lines("mirror promoted")), len(topics))
+        self.stop_writers(writers)
+        steps = [line for line in local.log_lines("promot") if "mode=" not in line]
+        self.assertEqual(["mirror promoted" in line for line in steps], [False, True] * 3)
+
+    def test_a_held_write_outlasts_its_timeout_and_is_not_overtaken(self) -> None:
+        self.create_upstream()
+        blocker = self.upstream.producer({"transactional.id": self.unique("id")})
+        blocker.init_transactions(DEADLINE_SECONDS)
+        blocker.begin_transaction()
+        send(blocker, self.topic, [b"keeps the promotion waiting"])
+        local = self.start("mirror")
+        local.write(self.topic, [b"0"])
+        local.alter(self.topic, MODE, "promote")
+        asked = [{"Name": self.topic, "Partitions": [{"Timestamp": LATEST}]}]
+        hold = {"ReplicaId": replicas.DEBUGGING_CONSUMER, "IsolationLevel": 1, "TimeoutMs": 3000}
+
+        def is_held() -> bool:  # as a promoting broker asks
+            (topic,) = local.call("ListOffsets", 10, Topics=asked, **hold)["Topics"]
+            return topic["Partitions"][0]["Offset"] >= 0
+
+        self.wait_until(is_held, "the hold")
+        with local.connect() as client:
+            for value in (b"1", b"2"):
+                client.send("Produce", 9, request(self.topic, [batch([value])], 2000))
+            self.assertEqual([errors(pipelined_response(client)) for _ in range(2)], [{0}] * 2)
+        blocker.abort_transaction(DEADLINE_SECONDS)
+        self.await_equal(lambda: local.values(self.topic), [b"0", b"1", b"2"])
+
+    def test_a_share_group_that_joins_before_its_first_copy_skips_nothing(self) -> None:
+        self.create_upstream()
+        self.upstream.write(self.topic, [b"value"] * 10)
+        first, group = self.unique("first"), self.unique("group")
+        self.set_share_start(self.upstream, first, 1)
+        local = self.start("mirror", {"upstream.refresh.ms": 600_000})
+        self.await_equal(lambda: self.share_start(local.call, first), 1)
+        self.set_share_start(self.upstream, group, 5)
+        (topic,) = local.call("Metadata", 12, Topics=[{"Name": self.topic}])["Topics"]
+        with local.connect() as client:
+            member = share.ShareMember(client.call, group, new_uuid(), topic["TopicId"])
+            self.wait_until(lambda: member.poll_assignment(self.topic), "an assignment")
+            self.wait_until(
+                lambda: member.fetch() and self.share_start(local.call, group) >= 0, "a start"
+            )
+        self.assertEqual(self.share_start(local.call, group), 5)
+
+    def test_after_a_restart_share_groups_follow_a_rewind_or_warn(self) -> None:
+        self.create_upstream()
+        self.upstream.write(self.topic, [b"value"] * 10)
+        early, late = self.unique("early"), self.unique("late")
+        for group in (early, late):
+            self.set_share_start(self.upstream, group, 5)
+        local = self.start("mirror")
+        self.await_equal(lambda: {self.share_start(local.call, g) for g in (early, late)}, {5})
+        local.stop()
+        self.set_share_start(self.upstream, early, 2)
+        local.start()
+        self.await_advice(local, f"{early} is ahead")
+        self.set_share_start(self.upstream, early, 6)  # shows that the first round is over
+        self.await_equal(lambda: self.share_start(local.call, early), 6)
+        self.set_share_start(self.upstream, late, 2)
+        self.await_equal(lambda: self.share_start(local.call, late), 2)
 
     def test_a_cluster_keeps_the_order_of_writes_and_the_share_groups(self) -> None:
         self.create_upstream(PARTITIONS)
@@ -137,6 +212,9 @@ class PromotionTest(SecuredCase):
         local = self.start("mirror")
         self.await_equal(lambda: local.config(self.topic, "compression.type"), "zstd")
         local.alter(self.topic, "flush.ms", "5")
+        local.alter(self.topic, "flush.messages", "7")
+        self.upstream.alter(self.topic, "segment.ms", "7200000")
+        kept |= {"flush.messages": "7", "segment.ms": "7200000"}
         removal = [{"Name": "compression.type", "ConfigOperation": DELETE, "Value": None}]
         asked = [{"ResourceType": TOPIC, "ResourceName": self.topic, "Configs": removal}]
         self.upstream.call("IncrementalAlterConfigs", 1, Resources=asked)
@@ -145,3 +223,4 @@ class PromotionTest(SecuredCase):
         for name, value in (kept | {"flush.ms": "5", foreign: ""}).items():
             self.assertEqual(local.config(self.topic, name), value)
         self.await_advice(local, f"do not apply here: {foreign}")
+        self.await_advice(local, "delete them here: flush.messages")

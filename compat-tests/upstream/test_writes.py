@@ -10,6 +10,7 @@ from confluent_kafka import KafkaError
 
 from brokers import Broker, gneiss_command
 from endpoint import Endpoint, send
+from harness.case import DEADLINE_SECONDS
 from harness.cluster import Cluster
 from harness.disks import Disk, State
 from harness.records import batch
@@ -35,14 +36,45 @@ def pipelined_response(client: WireClient) -> Any:
 
 
 class FullDiskTest(UpstreamCase):
-    def test_forwarding_drains_also_after_a_restart(self) -> None:
-        self.create_upstream()
-        self.relay.down()
-        local = self.start("forward")
+    def start_on_disk(self, mode: str | None) -> tuple[Broker, Disk]:
+        local = self.start(mode, {"offsets.topic.num.partitions": 1})
         local.stop()
         disk = Disk(local.folder)
         local.command[:0] = ["env", *map("=".join, disk.environment.items())]
         local.start()
+        return local, disk
+
+    def test_a_transaction_can_end_but_groups_cannot_commit(self) -> None:
+        self.create_upstream()
+        local, disk = self.start_on_disk("forward")
+        local.create(self.topic)
+        local.commit("group", self.topic, 0)
+        producer = local.producer({"transactional.id": "id"})
+        producer.init_transactions(DEADLINE_SECONDS)
+        producer.begin_transaction()
+        send(producer, self.topic, [b"open"])
+        local.write(self.topic, [b"behind"])
+        with disk.being(State.LOW):
+            self.wait_until(lambda: local.log_lines("disk is low"), "a full disk")
+            topics = [{"Name": self.topic, "Partitions": [{"CommittedOffset": 1}]}]
+            for group, member in (("group", ""), ("copied", "gneiss.upstream")):
+                done = local.call("OffsetCommit", 8, GroupId=group, MemberId=member, Topics=topics)
+                self.assertNotEqual(done["Topics"][0]["Partitions"][0]["ErrorCode"], 0)
+            producer.commit_transaction(DEADLINE_SECONDS)
+            self.await_equal(lambda: self.upstream.values(self.topic), [b"open", b"behind"])
+
+    def test_without_forwarded_topics_nothing_is_admitted(self) -> None:
+        local, disk = self.start_on_disk(None)
+        local.producer({"transactional.id": "id"}).init_transactions(DEADLINE_SECONDS)
+        with disk.being(State.LOW):
+            self.wait_until(lambda: local.log_lines("disk is low"), "a full disk")
+            done = local.call("InitProducerId", 2, TransactionalId="id", TransactionTimeoutMs=1000)
+            self.assertNotEqual(done["ErrorCode"], 0)
+
+    def test_forwarding_drains_also_after_a_restart(self) -> None:
+        self.create_upstream()
+        self.relay.down()
+        local, disk = self.start_on_disk("forward")
         local.create(self.topic)
         local.write(self.topic, [os.urandom(10_000) for _ in range(100)])
         with disk.being(State.LOW):
@@ -103,6 +135,31 @@ class UpstreamLimitsTest(UpstreamCase):
             self.assertEqual(errors(local.call("Produce", 9, **fields)), {0})
         self.await_equal(lambda: [central.offset(self.topic, p) for p in range(8)], [0] + [10] * 7)
         self.await_equal(lambda: local.metric("stopped_partitions", reason="record_too_large"), 1)
+
+    def test_producers_share_connections_if_upstream_refuses_more(self) -> None:
+        central = Broker(self.folder, gneiss_command(), {"max.connections.per.ip": 12})
+        central.start()
+        self.addCleanup(central.stop)
+        central.create(self.topic)
+        local = self.start("mirror", {"upstream.bootstrap.servers": central.bootstrap})
+        local.write(self.topic, [b"first"])
+        clients = [self.enterContext(local.connect()) for _ in range(30)]
+        fields = request(self.topic, [batch([b"value"])])
+        for _ in range(3):
+            central.process.sleep()  # so that all are busy at once
+            try:
+                for client in clients * 10:
+                    client.send("Produce", 9, fields)
+            finally:
+                central.process.wake()
+            for client in clients:
+                responses = [pipelined_response(client) for _ in range(10)]
+                self.assertEqual([errors(one) for one in responses], [{0}] * 10)
+                results = [one["Responses"][0]["PartitionResponses"][0] for one in responses]
+                offsets = [one["BaseOffset"] for one in results]
+                self.assertEqual(offsets, sorted(offsets))
+        self.assertEqual(local.offset(self.topic), 901)
+        self.assertTrue(local.log_lines("connection limits"))
 
     def test_a_quota_throttles_the_client_and_times_nothing_out(self) -> None:
         self.create_upstream()
@@ -166,3 +223,10 @@ class PartitionCountTest(UpstreamCase):
         self.upstream.call("CreatePartitions", 3, TimeoutMs=30_000, Topics=grown)
         self.start_writer(local, "writer")
         self.wait_until(lambda: local.log_lines("6 partitions here and 7 upstream"), "a warning")
+
+    def test_more_partitions_upstream_are_not_advised(self) -> None:
+        self.create_upstream()
+        local = self.start("forward")
+        local.create(self.topic, 2)
+        local.write(self.topic, [b"value"])
+        self.wait_until(lambda: local.log_lines("create the local topic again"), "advice")
