@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/net/client/secure_client.h"
 
