@@ -4,7 +4,7 @@
 set(schema_dir ${PROJECT_SOURCE_DIR}/protocol/schema)
 
 set(generator_modules
-  cpp.py error_codes.py functions.py generate.py headers.py layout.py schema.py)
+  cpp.py error_codes.py functions.py generate.py headers.py layout.py scan_plans.py schema.py)
 
 # gneiss_generate(SCRIPT OUT_DIR): runs a generator when it or the schema has changed. Only the
 # script knows what it reads and writes, so it is asked; sets generated_files and, of these,
@@ -44,7 +44,7 @@ if(GNEISS_TESTS)
     DEPS gneiss_messages)
 
   gneiss_test(messages_test
-    SOURCES messages_test.cc
+    SOURCES messages_test.cc scan_plans_test.cc
     DEPS gneiss_message_cases)
   add_test(NAME generator_test
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/generator_test.py)

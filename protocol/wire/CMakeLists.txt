@@ -2,7 +2,7 @@
 # Kafka's primitive types.
 
 gneiss_library(gneiss_wire
-  SOURCES dump.cc reader.cc records.cc writer.cc
+  SOURCES dump.cc reader.cc records.cc scanner.cc writer.cc
   DEPS gneiss_base)
 
 gneiss_test(wire_test
