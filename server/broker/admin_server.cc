@@ -132,7 +132,7 @@ ListenerSecurity AdminServer::SecurityOf(Listener& listener) const {
 
 TlsByListener AdminServer::Tls() const {
   TlsByListener tls;
-  for (const auto& listener : parts_.listeners.open())
+  for (const auto& listener : parts_.listeners())
     tls[listener->config().name] = SecurityOf(*listener).tls;
   if (security_ != nullptr) tls.try_emplace(kHttpListener, security_->tls());
   for (const auto& rest : RegistryServers()) {
@@ -143,7 +143,7 @@ TlsByListener AdminServer::Tls() const {
 }
 
 bool AdminServer::ListenersAuthenticate() const {
-  return std::ranges::any_of(parts_.listeners.open(), [this](const auto& listener) {
+  return std::ranges::any_of(parts_.listeners(), [this](const auto& listener) {
     const ListenerSecurity security = SecurityOf(*listener);
     return security.demands_login() || security.refuses_clients;
   });

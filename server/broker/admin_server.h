@@ -32,7 +32,7 @@ class AdminServer {
   struct Parts {
     const BrokerConfig& config;
     const NodeSecurity& security;
-    const ListenerSet& listeners;
+    std::function<ListenerSet::Listeners()> listeners;
     std::function<MetadataImagePtr()> image;  // gives null until the metadata is loaded
     std::string address;                      // host:port; empty: no HTTP over TCP
     Broker* broker = nullptr;                 // for the console; null on a controller

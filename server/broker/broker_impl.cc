@@ -47,11 +47,6 @@
 namespace gneiss::server {
 namespace {
 
-std::size_t EventLoops(int wanted) {
-  const int cores = std::max(1, static_cast<int>(std::thread::hardware_concurrency()));
-  return static_cast<std::size_t>(wanted > 0 ? wanted : std::min(cores, limits::kEventLoopsMax));
-}
-
 std::vector<std::unique_ptr<LoopWithConnections>> MakeLoops(int wanted) {
   std::vector<std::unique_ptr<LoopWithConnections>> loops;
   for (std::size_t i = 0; i < EventLoops(wanted); ++i) {
@@ -147,7 +142,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
                   .binds_only_at_first = config_.quorum.has_value()}),
       admin_({.config = config_,
               .security = security_,
-              .listeners = listeners_,
+              .listeners = [this] { return listeners_.open(); },
               .image = [this] { return data_is_open_ ? metadata_->image() : nullptr; },
               .address = std::move(options.http_address),
               .broker = this}) {}

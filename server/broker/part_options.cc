@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "engine/stores/descriptors.h"
@@ -61,6 +62,11 @@ ConnectionLimits LimitsOf(const BrokerConfig& config) {
   limits.request_bytes_max = static_cast<std::size_t>(config.socket_request_max_bytes);
   limits.idle_max = std::min(config.connections_max_idle, kIdleMax);
   return limits;
+}
+
+std::size_t EventLoops(int wanted) {
+  const int cores = std::max(1, static_cast<int>(std::thread::hardware_concurrency()));
+  return static_cast<std::size_t>(wanted > 0 ? wanted : std::min(cores, limits::kEventLoopsMax));
 }
 
 ConnectionQuotas QuotasOf(const BrokerConfig& config) {

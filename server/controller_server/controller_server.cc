@@ -133,7 +133,7 @@ ControllerServer::ControllerServer(BrokerConfig config, std::string http_address
                   .binds_only_at_first = true}),
       admin_({.config = config_,
               .security = security_,
-              .listeners = listeners_,
+              .listeners = [this] { return listeners_.open(); },
               .image = [this] { return HasLoadedMetadata() ? controller_->image() : nullptr; },
               .address = std::move(http_address)}) {}
 

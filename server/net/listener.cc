@@ -40,20 +40,20 @@ asio::awaitable<void> Pause(std::chrono::milliseconds time) {
 Result<std::shared_ptr<Listener>> Listener::Open(ListenerOptions options,
                                                  std::vector<LoopWithConnections*> loops,
                                                  ConnectionCounts& counts,
-                                                 const ConnectionServices& services) {
+                                                 ListenerServices services) {
   std::shared_ptr<Listener> listener(
-      new Listener(std::move(options), std::move(loops), counts, services));
+      new Listener(std::move(options), std::move(loops), counts, std::move(services)));
   GNEISS_RETURN_IF_ERROR(listener->Bind());
   return listener;
 }
 
 Listener::Listener(ListenerOptions options, std::vector<LoopWithConnections*> loops,
-                   ConnectionCounts& counts, const ConnectionServices& services)
+                   ConnectionCounts& counts, ListenerServices services)
     : number_(NextNumber()),
       options_(std::move(options)),
       loops_(std::move(loops)),
       counts_(counts),
-      services_(services),
+      services_(std::move(services)),
       port_(options_.listen.port),
       security_(options_.security) {}
 
@@ -72,6 +72,15 @@ bool Listener::Is(const ListenerConfig& config) const {
   const ListenerConfig& own = options_.listen;
   return own.name == config.name && own.protocol == config.protocol && own.host == config.host &&
          (config.port == own.port || config.port == port_);
+}
+
+bool Listener::ListensOn(const tcp::endpoint& address) const {
+  return address.port() == port_ && std::ranges::any_of(acceptors_, [&](const auto& acceptor) {
+           error_code error;
+           const tcp::endpoint own = acceptor->local_endpoint(error);
+           return !error && (own == address || (own.address().is_unspecified() &&
+                                                own.protocol() == address.protocol()));
+         });
 }
 
 void Listener::LetSharePort(bool may) {
@@ -111,7 +120,7 @@ bool Listener::IsOpenToAnyone() const {
 }
 
 void Listener::Start() {
-  if (IsOpenToAnyone()) {
+  if (options_.warns_if_open && IsOpenToAnyone()) {
     LOG(WARNING) << "other machines can connect without authentication listener=" << Uri();
   }
   for (const std::unique_ptr<Acceptor>& acceptor : acceptors_) {
@@ -189,7 +198,7 @@ asio::awaitable<void> Listener::RenewSecurity() {
     RefreshSecurity();
     return true;
   };
-  co_await services_.server.storage().Run(std::move(work));
+  co_await services_.storage().Run(std::move(work));
 }
 
 void Listener::RefreshSecurity() {
@@ -242,27 +251,23 @@ void Listener::Welcome(tcp::socket socket, LoopWithConnections& target) {
 
 void Listener::LetIn(tcp::socket socket, LoopWithConnections& target, const tcp::endpoint& peer,
                      const tcp::endpoint& local, const std::string& ip) {
-  ClientQuotas& quotas = services_.server.quotas();
-  const auto pause = quotas.Charge(QuotaKind::kConnection, {.user = ip}, 1);
+  const auto pause = services_.quotas
+                         ? services_.quotas().Charge(QuotaKind::kConnection, {.user = ip}, 1)
+                         : std::chrono::milliseconds(0);
   if (pause.count() > 0) {
-    quotas.TakeBack(QuotaKind::kConnection, {.user = ip}, 1);  // it was not let in
+    services_.quotas().TakeBack(QuotaKind::kConnection, {.user = ip}, 1);  // it was not let in
     loops_.front()->metrics.connections_refused.Add();
     Supervise(services_.tasks, loops_.front()->loop.executor(), "refused connection",
               CloseLater(shared_from_this(), std::move(socket), ip, pause));
     return;
   }
   SetOptions(socket);
-  std::string peer_text = HostAndPort(ip, peer.port());
-  auto connection =
-      std::make_shared<Connection>(std::move(socket), Describe(peer, local), std::move(peer_text),
-                                   security(), services_, target.metrics);
   auto on_closed = [&counts = counts_, listener = options_.listen.name, ip] {
     counts.Remove(listener, ip);
   };
-  asio::post(target.loop.context(), [&target, number = number_, connection = std::move(connection),
-                                     on_closed = std::move(on_closed)]() mutable {
-    target.connections.Start(std::move(connection), number, std::move(on_closed));
-  });
+  services_.serve({std::move(socket), Describe(peer, local), HostAndPort(ip, peer.port()),
+                   security(), number_, std::move(on_closed)},
+                  target);
 }
 
 // Those that try again at once are slowed down by it.

@@ -48,8 +48,29 @@ struct ListenerOptions {
   ListenerSecurity security{};
   // Reads it again, when its files or settings have changed. May block. None: it does not change.
   std::function<ListenerSecurity(ListenerSecurity old)> renew_security{};
-  bool shares_port = false;  // with listeners that let it (Listener::LetSharePort)
-  bool binds_only = false;   // who connects is refused until Listen
+  bool shares_port = false;   // with listeners that let it (Listener::LetSharePort)
+  bool binds_only = false;    // who connects is refused until Listen
+  bool warns_if_open = true;  // to anyone
+};
+
+// A connection that is within the limits, and counted until `on_closed` is called.
+struct AcceptedConnection {
+  asio::ip::tcp::socket socket;
+  ConnectionInfo info;
+  std::string peer;  // host:port
+  ListenerSecurity security;
+  std::uint64_t listener;  // its number
+  std::function<void()> on_closed;
+};
+
+// What a listener needs of its server. The functions run on the first loop.
+struct ListenerServices {
+  Clock& clock;
+  LiveTasks& tasks;
+  ComplaintLog& complaints;
+  std::function<StoragePool&()> storage;
+  std::function<ClientQuotas&()> quotas{};  // may be none
+  std::function<void(AcceptedConnection, LoopWithConnections&)> serve;
 };
 
 // Listener accepts the connections of one configured listener and spreads them over the loops.
@@ -64,7 +85,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   static Result<std::shared_ptr<Listener>> Open(ListenerOptions options,
                                                 std::vector<LoopWithConnections*> loops,
                                                 ConnectionCounts& counts,
-                                                const ConnectionServices& services);
+                                                ListenerServices services);
 
   // For one that was bound only. An error is a sentence that names the address.
   Status Listen();
@@ -89,6 +110,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
 
   // Whether this is what `config` asks for. A port counts as configured and as it came out.
   bool Is(const ListenerConfig& config) const;
+  // REQUIRES: it is an address of this machine; not during Close.
+  bool ListensOn(const asio::ip::tcp::endpoint& address) const;
   ListenerConfig config() const;                    // with the real port
   std::uint64_t number() const { return number_; }  // no other listener of the process has it
   std::uint16_t port() const { return port_; }      // the real one, if 0 was configured
@@ -98,7 +121,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   using Acceptor = asio::ip::tcp::acceptor;
 
   Listener(ListenerOptions options, std::vector<LoopWithConnections*> loops,
-           ConnectionCounts& counts, const ConnectionServices& services);
+           ConnectionCounts& counts, ListenerServices services);
 
   Status Bind();
   std::unexpected<Error> Refusal(const Error& error) const;
@@ -125,7 +148,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   const ListenerOptions options_;
   const std::vector<LoopWithConnections*> loops_;
   ConnectionCounts& counts_;
-  const ConnectionServices& services_;
+  const ListenerServices services_;
   ListeningSockets acceptors_;
   std::uint16_t port_ = 0;
   std::size_t next_loop_ = 0;

@@ -6,8 +6,31 @@
 
 #include <glog/logging.h>
 #include <boost/asio/post.hpp>
+#include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
+namespace {
+
+ListenerServices ServicesOfListener(const ConnectionServices& services) {
+  const auto serve = [&services](AcceptedConnection accepted, LoopWithConnections& target) {
+    auto connection = std::make_shared<Connection>(
+        std::move(accepted.socket), std::move(accepted.info), std::move(accepted.peer),
+        accepted.security, services, target.metrics);
+    asio::post(target.loop.context(),
+               [&target, number = accepted.listener, connection = std::move(connection),
+                on_closed = std::move(accepted.on_closed)]() mutable {
+                 target.connections.Start(std::move(connection), number, std::move(on_closed));
+               });
+  };
+  return {.clock = services.clock,
+          .tasks = services.tasks,
+          .complaints = services.complaints,
+          .storage = std::bind_front(&ApiServer::storage, &services.server),
+          .quotas = std::bind_front(&ApiServer::quotas, &services.server),
+          .serve = serve};
+}
+
+}  // namespace
 
 std::shared_ptr<Listener> ListenerSet::Find(const ListenerConfig& config) const {
   for (const std::shared_ptr<Listener>& listener : open_) {
@@ -36,8 +59,8 @@ Result<std::shared_ptr<Listener>> ListenerSet::Open(const ListenerConfig& config
   options.shares_port = !leaving.empty();
   options.binds_only = binds_only_;
   for (const std::shared_ptr<Listener>& listener : leaving) listener->LetSharePort(true);
-  Result<std::shared_ptr<Listener>> opened =
-      Listener::Open(std::move(options), parts_.loops, parts_.counts, parts_.services);
+  Result<std::shared_ptr<Listener>> opened = Listener::Open(
+      std::move(options), parts_.loops, parts_.counts, ServicesOfListener(parts_.services));
   for (const std::shared_ptr<Listener>& listener : leaving) listener->LetSharePort(false);
   if (opened && !leaving.empty()) (*opened)->LetSharePort(false);
   return opened;
