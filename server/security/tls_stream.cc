@@ -122,6 +122,11 @@ std::optional<std::string> TlsStream::PeerName() const {
   return DistinguishedName(X509_get_subject_name(certificate));
 }
 
+std::string TlsStream::ServerName() const {
+  const char* const name = SSL_get_servername(ssl_.get(), TLSEXT_NAMETYPE_host_name);
+  return name == nullptr ? "" : name;
+}
+
 Result<std::size_t> TlsStream::Read(std::span<std::byte> into) {
   std::size_t filled = 0;
   while (filled < into.size()) {

@@ -32,6 +32,9 @@ class TlsStream {
   // with the reason for the log.
   Status Handshake();
   bool wants_write() const { return !unsent_.empty(); }
+  std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
+  // The host that the client has asked for by SNI, or "".
+  std::string ServerName() const;
   // Whom the client's certificate is for, once the handshake is done; nullopt: it has shown none.
   std::optional<std::string> PeerName() const;
   // The same unverified, for the log: also after a failed handshake. "": it has shown none.

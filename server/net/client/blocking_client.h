@@ -67,6 +67,7 @@ class BlockingClient {
   std::chrono::milliseconds timeout() const { return timeout_; }
   void set_client_id(std::string client_id) { client_id_ = std::move(client_id); }
   void set_channel(std::unique_ptr<Channel> channel) { channel_ = std::move(channel); }
+  Channel* channel() const { return channel_.get(); }
 
   // One request and its answer.
   template <class Request, class Response>

@@ -29,7 +29,7 @@ void Interrupter::SetSocket(int fd) {
 Status Interrupter::Run(std::function<void()> call, std::chrono::milliseconds timeout) {
   const auto is_done = std::make_shared<bool>(false);
   // Never destroyed: the process does not wait for an abandoned call when it exits.
-  static Worker& worker = *new Worker("client-lookup", {.threads_max = 64, .queued_max = 64});
+  static Worker& worker = *new Worker("client-lookup", {.threads_max = 64, .queued_max = 1024});
   GNEISS_RETURN_IF_ERROR(worker.Post([state = state_, is_done, owned = std::move(call)] {
     owned();
     const MutexLock lock(state->mutex);

@@ -8,6 +8,7 @@
 
 #include <glog/logging.h>
 
+#include "protocol/base/mutex.h"
 #include "server/config/listener_settings.h"
 #include "server/net/client/client_credentials.h"
 #include "server/net/client/credential_source.h"
@@ -37,6 +38,34 @@ Result<SaslLogin> ReadPeerBearerLogin(const ListenerSettings& settings) {
       settings.OwnName(kUrlKey) + ": this broker needs it to authenticate with OAUTHBEARER");
 }
 
+// Connections share a TLS context until one of its files changes. With the system's authorities,
+// one takes a megabyte.
+class SharedClientTls {
+ public:
+  explicit SharedClientTls(ClientProperties properties) : properties_(std::move(properties)) {}
+
+  Result<ClientTls> Current() {
+    const MutexLock lock(mutex_);
+    const TimePoint now = Clock::System().Now();
+    if (now < reread_at_ && !files_.HaveChanged()) return tls_;
+    WatchedFiles files;
+    for (const auto& [name, value] : properties_) {
+      if (name.ends_with(".location")) files.Watch(value);
+    }
+    GNEISS_ASSIGN_OR_RETURN(tls_, ReadClientTls(properties_));
+    files_ = std::move(files);
+    reread_at_ = now + std::chrono::hours(1);  // for the system's authorities
+    return tls_;
+  }
+
+ private:
+  const ClientProperties properties_;
+  Mutex mutex_;
+  ClientTls tls_ GUARDED_BY(mutex_);
+  WatchedFiles files_ GUARDED_BY(mutex_);
+  TimePoint reread_at_ GUARDED_BY(mutex_){};
+};
+
 }  // namespace
 
 Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
@@ -64,7 +93,8 @@ Result<SecureConnection> ReadRemoteSecurity(const std::string& name,
   return SecureConnectionOf(
       {.name = "cluster=" + name,
        .protocol = security,
-       .read_tls = [properties] { return ReadClientTls(properties); },
+       .read_tls =
+           [shared = std::make_shared<SharedClientTls>(properties)] { return shared->Current(); },
        .read_login = [properties] { return ReadClientCredentials(properties); },
        .negotiates_sasl_version = true});
 }

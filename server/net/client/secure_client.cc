@@ -49,9 +49,11 @@ class TlsChannel final : public BlockingClient::Channel {
       : context_(std::move(context)), connection_(std::move(connection)) {}
 
   ssize_t Send(std::span<const std::byte> bytes) override {
+    ERR_clear_error();
     return Outcome(SSL_write(connection_.get(), bytes.data(), Bounded(bytes.size())));
   }
   ssize_t Receive(std::span<std::byte> into) override {
+    ERR_clear_error();
     return Outcome(SSL_read(connection_.get(), into.data(), Bounded(into.size())));
   }
   bool HasBufferedInput() const override { return SSL_pending(connection_.get()) > 0; }
@@ -233,8 +235,8 @@ Status BeginTls(BlockingClient& client, std::shared_ptr<ssl_ctx_st> context,
   }
   ExpectHost(connection.get(), host, check);
   // A write may go on with other bytes of the same content.
-  SSL_set_mode(connection.get(),
-               SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_set_mode(connection.get(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
+                                     SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   GNEISS_RETURN_IF_ERROR(Shake(connection.get(), client.fd(), client.timeout()));
   client.set_channel(std::make_unique<TlsChannel>(std::move(context), std::move(connection)));
   return {};
