@@ -25,7 +25,7 @@ FOLDERS = {
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
         "net/http engine/format net/client/calls",
-    "server": "commands commands/container controller_server broker net/dispatch config",
+    "server": "commands commands/container controller_server proxy_server broker net/dispatch config",
     "server/commands":
         "commands/container seed set_aside cluster/controller net/client/calls "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
@@ -40,6 +40,9 @@ FOLDERS = {
         "broker handlers handlers/common admin/metrics cluster/quorum cluster/raft "
         "cluster/controller/replication cluster/controller net/client net net/dispatch quota "
         "cluster/migration security config metadata base/loops engine/stores <boost/asio>",
+    "server/proxy_server":
+        "broker admin/metrics upstream/client net net/client net/client/calls net/counters "
+        "net/dispatch security config base/loops <boost/asio>",
     "server/broker":
         "registry/rest registry/service "
         "seed set_aside cluster/migration "

@@ -48,6 +48,7 @@
 #include "server/controller_server/controller_server.h"
 #include "server/controller_server/join_listener.h"
 #include "server/net/dispatch/api_table_text.h"
+#include "server/proxy_server/proxy_server.h"
 
 namespace gneiss::server {
 namespace {
@@ -283,6 +284,32 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const Comman
   return has_controller_failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
+// REQUIRES: as Run.
+int RunProxy(BrokerConfig config, const CommandLine& line) {
+  if (!line.from.empty() || !line.seed.empty() || line.found || line.join || line.standalone) {
+    return Refuse({Errc::kInvalidArgument,
+                   "--proxy stores nothing, so it takes none of --from, --seed, --found, --join "
+                   "and --standalone"});
+  }
+  RaiseFileLimit();
+  auto started =
+      proxy::ProxyServer::Start({std::move(config), line.event_loops, line.http_address});
+  if (!started) return Refuse(started.error());
+  const std::string uris =
+      Join((*started)->listeners(), ",", [](const auto& one) { return one->Uri(); });
+  const std::string http = (*started)->http_address();
+  LOG(INFO) << "started as a proxy version=" << kVersion << " listeners=" << uris;
+  std::cout << "ready listeners=" << uris << (http.empty() ? "" : " http=") << http << " mode=proxy"
+            << std::endl;
+  const sigset_t signals = StopSignals();
+  const int signal = AwaitSignal(signals, nullptr);
+  LOG(INFO) << "stopping signal=" << signal;
+  ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  started->reset();
+  LOG(INFO) << "stopped";
+  return EXIT_SUCCESS;
+}
+
 JoinMode JoinModeOf(const CommandLine& line) {
   if (line.join) return JoinMode::kIntoCluster;
   return line.standalone ? JoinMode::kOutOfCluster : JoinMode::kNone;
@@ -370,6 +397,7 @@ int Main(int argc, char** argv) {
   if (line->command == CommandLine::Command::kContainer) {
     parsed->config.host_gateway = HostGateway();
   }
+  if (proxy::IsProxy(parsed->config)) return RunProxy(std::move(parsed->config), *line);
   std::unique_ptr<ThrowAwayCopy> copy;
   if (!line->from.empty()) {
     const SlowWork slow(DoingWith("starting: the data is being copied", {line->from}));

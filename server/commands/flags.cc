@@ -39,6 +39,7 @@ DEFINE_string(config, "", "a server.properties file with Kafka's names");
 DEFINE_string(
     upstream, "",
     "host:port of a Kafka cluster to cache, mirror or forward to, as upstream.bootstrap.servers");
+DEFINE_string(proxy, "", "host:port of a Kafka cluster to relay all requests to; stores nothing");
 DEFINE_int32(event_loops, 0, "network threads; 0: one for each core, up to 4");
 DEFINE_string(address, "", "host:port of the broker to ask; default: its first listener");
 DEFINE_string(http_address, "",
@@ -99,14 +100,15 @@ const std::vector<CommandInfo>& Commands() {
       {"run",
        kRun,
        "[run] [FILE.properties]  start a broker",
-       {"data_dir", "listeners", "config", "set", "add_scram", "add_scram_file", "http_address",
-        "event_loops", "seed", "from", "scratch_dir", "cluster_id", "join", "standalone", "found",
-        "found_from", "upstream", "as_kafka", "print_api_table"}},
+       {"data_dir",       "listeners",    "config",      "set",        "add_scram",
+        "add_scram_file", "http_address", "event_loops", "seed",       "from",
+        "scratch_dir",    "cluster_id",   "join",        "standalone", "found",
+        "found_from",     "upstream",     "proxy",       "as_kafka",   "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
        {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "seed", "from",
-        "scratch_dir", "found", "found_from", "upstream"}},
+        "scratch_dir", "found", "found_from", "upstream", "proxy"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker responds",
@@ -271,6 +273,10 @@ void TellWhereDataIs(const ConfigMap& properties) {
 // silent.
 void AddFlags(ConfigMap& properties) {
   if (WasGiven("upstream")) properties["upstream.bootstrap.servers"] = FLAGS_upstream;
+  if (WasGiven("proxy")) {
+    properties["upstream.bootstrap.servers"] = FLAGS_proxy;
+    properties["upstream.proxy.enable"] = "true";
+  }
   if (WasGiven("data_dir")) {
     properties.erase("log.dir");
     properties["log.dirs"] = FLAGS_data_dir;
@@ -443,6 +449,8 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
   OverrideListeners(settings, line);
   for (const auto& [name, value] : settings) line.properties[name] = value;
   if (line.command == CommandLine::Command::kRun) TellWhereDataIs(line.properties);
+  if (WasGiven("proxy") && WasGiven("upstream"))
+    return Fail(Errc::kInvalidArgument, "--proxy and --upstream are mutually exclusive");
   AddFlags(line.properties);
   if (FLAGS_event_loops < 0 || FLAGS_event_loops > kEventLoopsMax) {
     return Fail(Errc::kInvalidArgument, "--event_loops=" + std::to_string(FLAGS_event_loops) +

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/proxy_server/relay_session.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "protocol/frame.h"
+#include "server/net/foreign_protocol.h"
+
+namespace gneiss::server::proxy {
+namespace {
+
+using Outcome = wire::Scanner::Outcome;
+using protocol::kFrameSizeBytes;
+using wire::FieldRole;
+
+// Offsets in a frame.
+constexpr std::size_t kApiKeyAt = 4, kVersionAt = 6, kCorrelationIdAt = 8, kClientIdAt = 12,
+                      kClientIdBytesAt = 14;
+constexpr std::size_t kResponseBodyAt = 8;
+constexpr std::size_t kAcksWithinBytes = std::size_t{64} << 10;
+constexpr std::uint8_t kTopicResource = 2, kBrokerResource = 4;
+
+template <class Int>
+Int At(std::span<const std::byte> bytes, std::size_t offset) {
+  return LoadBigEndian<Int>(bytes.data() + offset);
+}
+
+std::unexpected<Error> InvalidSize(Input frame, const char* what) {
+  const std::string_view guess = GuessProtocol(frame.first<kFrameSizeBytes>());
+  if (!guess.empty())
+    return Fail(Errc::kMalformed, std::string(what) + " looks like " + std::string(guess));
+  return Fail(Errc::kMalformed, std::string(what) + " has the invalid size " +
+                                    std::to_string(At<std::int32_t>(frame, 0)));
+}
+
+// None if `body` ends before it. Versions 0 to 2 are not in the schema, but older brokers serve
+// them.
+std::optional<std::int16_t> AcksOf(std::span<const std::byte> body, const RelayedApi& produce,
+                                   std::int16_t version) {
+  const wire::Form form = wire::FormOf(version, produce.plans.first_flexible);
+  wire::Reader in(body);
+  if (form == wire::Form::kCompact) in.SkipTags();
+  if (version >= 3) in.ReadNullableString(form);  // TransactionalId
+  const std::int16_t acks = in.ReadInt16();
+  return in.ok() ? std::optional(acks) : std::nullopt;
+}
+
+void ChangeSize(std::byte* prefix, std::size_t removed, std::size_t added) {
+  StoreBigEndian(
+      prefix, static_cast<std::uint32_t>(LoadBigEndian<std::uint32_t>(prefix) - removed + added));
+}
+
+}  // namespace
+
+Result<Need> RelaySession::OnRequests(Input& in, Output& out, TimePoint now) {
+  while (true) {
+    if (!requests_.is_open()) {
+      GNEISS_ASSIGN_OR_RETURN(const std::optional<Need> need, OpenRequest(in, out, now));
+      if (need) return *need;
+    }
+    if (!ScanRequest(in, out) || !requests_.Finish(in, out)) return Need::kInput;
+    if (passing_.api == nullptr) continue;
+    if (passing_.has_response) {
+      in_flight_.push_back(std::move(passing_));
+    } else {
+      Complete(passing_, std::nullopt, now);
+    }
+  }
+}
+
+Result<std::optional<Need>> RelaySession::OpenRequest(Input& in, Output& out, TimePoint now) {
+  if (in.size() < kFrameSizeBytes) return Need::kInput;
+  if (in_flight_.size() >= (parts_.log != nullptr ? kLoggedInFlightMax : kInFlightMax) ||
+      (!in_flight_.empty() && in_flight_.back().api->key == ApiKey::kSaslHandshake)) {
+    return Need::kResponse;
+  }
+  const std::size_t bytes = kFrameSizeBytes + At<std::uint32_t>(in, 0);
+  if (bytes - kFrameSizeBytes > parts_.request_bytes_max)
+    return InvalidSize(in, "its request (see socket.request.max.bytes)");
+  if (bytes < kClientIdBytesAt && tokens_ == Tokens::kNone) return InvalidSize(in, "its request");
+  if (in.size() < std::min(bytes, kClientIdBytesAt)) return Need::kInput;
+  const Input frame = in.first(std::min(bytes, in.size()));
+  if (IsBareToken(frame)) {
+    tokens_ = Tokens::kMore;
+    awaits_token_ = true;
+    passing_ = {};
+    requests_.Open(bytes, nullptr);
+    return std::nullopt;
+  }
+  const auto key = At<std::int16_t>(frame, kApiKeyAt);
+  const auto version = At<std::int16_t>(frame, kVersionAt);
+  GNEISS_RETURN_IF_ERROR(CheckApi(key, version));
+  passing_ = {.api = FindRelayedApi(key),
+              .version = version,
+              .correlation_id = At<std::int32_t>(frame, kCorrelationIdAt),
+              .began = now};
+  const std::size_t body = kClientIdBytesAt + static_cast<std::size_t>(std::max<int>(
+                                                  At<std::int16_t>(frame, kClientIdAt), 0));
+  if (body > bytes) return Fail(Errc::kMalformed, "its client id is longer than its request");
+  if (body > frame.size()) return Need::kInput;
+  if (passing_.api->key == ApiKey::kProduce) {
+    const std::size_t end = std::min(bytes, body + kAcksWithinBytes);
+    const auto acks =
+        AcksOf(frame.first(std::min(end, frame.size())).subspan(body), *passing_.api, version);
+    if (!acks && frame.size() < end) return Need::kInput;
+    if (!acks) return Fail(Errc::kMalformed, "its Produce request is malformed");
+    passing_.has_response = *acks != 0;
+  }
+  GNEISS_ASSIGN_OR_RETURN(const bool is_admitted, parts_.admit(passing_.api->key, version, bytes));
+  if (!is_admitted) return Need::kOwner;
+  tokens_ = Tokens::kNone;
+  requests_.Open(bytes, BeginCall(frame.first(body).subspan(kClientIdBytesAt), bytes));
+  requests_.Pass(in, body, out);
+  return std::nullopt;
+}
+
+// How many tokens there are depends on the mechanism. After the first, a token is what no broker
+// could take for a request, so none gets past CheckApi in disguise.
+bool RelaySession::IsBareToken(Input frame) const {
+  constexpr std::uint16_t kPlausibleVersionMax = 127;
+  if (tokens_ != Tokens::kMore) return tokens_ == Tokens::kFirst;
+  return frame.size() < kClientIdBytesAt ||
+         At<std::uint16_t>(frame, kVersionAt) > kPlausibleVersionMax;
+}
+
+Status RelaySession::CheckApi(std::int16_t key, std::int16_t version) const {
+  const RelayedApi* const api = FindRelayedApi(key);
+  if (api == nullptr)
+    return Fail(Errc::kMalformed, "API key " + std::to_string(key) + " is not relayed");
+  if (api->key != ApiKey::kApiVersions && (version < 0 || version > api->version_max())) {
+    return Fail(Errc::kMalformed, std::string(api->plans.name) + " version " +
+                                      std::to_string(version) + " is not relayed");
+  }
+  if (!parts_.is_read_only || api->is_read) return {};
+  return Fail(Errc::kMalformed, "upstream.read.only forbids " + std::string(api->plans.name));
+}
+
+// Returns the plan of the request, if it has to be scanned.
+const wire::ScanStep* RelaySession::BeginCall(std::span<const std::byte> client_id,
+                                              std::size_t bytes) {
+  const RelayedApi& api = *passing_.api;
+  ApiMetrics& metrics = parts_.metrics.of(api.counted);
+  metrics.requests.Add();
+  metrics.request_bytes.Add(bytes);
+  if (parts_.log != nullptr) {
+    passing_.logged = std::make_unique<LoggedRequest>();
+    passing_.logged->client_id = AsText(client_id).substr(0, LoggedRequest::kNameBytesMax);
+    passing_.logged->request_bytes = bytes;
+  }
+  passing_.rewrite = api.rewrite;
+  const wire::VersionPlans* const plans = api.plans.Of(passing_.version);
+  if (plans == nullptr) return nullptr;
+  if (api.rewrite == Rewrite::kConfigs) {
+    passing_.rewrite = Rewrite::kNothing;  // until it names a broker: those of topics can be huge
+    return plans->request;
+  }
+  return parts_.log != nullptr || (parts_.is_read_only && api.key == ApiKey::kMetadata)
+             ? plans->request
+             : nullptr;
+}
+
+bool RelaySession::ScanRequest(Input& in, Output& out) {
+  while (true) {
+    const Outcome outcome = requests_.Scan(in, out);
+    if (outcome == Outcome::kMalformed)
+      passing_.rewrite = passing_.api->rewrite;  // upstream judges it
+    if (outcome != Outcome::kField) return outcome != Outcome::kNeedsInput;
+    const wire::Scanner::Field& field = requests_.field();
+    Note(field, passing_);
+    if (passing_.resource_type == kBrokerResource) passing_.rewrite = passing_.api->rewrite;
+    if (field.role == FieldRole::kAllowAutoCreation && parts_.is_read_only)
+      *(in.data() - 1) = std::byte{0};
+  }
+}
+
+Result<Need> RelaySession::OnResponses(Input& in, Output& out, TimePoint now) {
+  while (true) {
+    std::byte* const unsent_size = responses_.is_open() ? nullptr : in.data();
+    Result<bool> goes_on = responses_.is_open() ? Result<bool>(true) : OpenResponse(in, out);
+    if (goes_on.value_or(false) && !is_token_response_)
+      goes_on = ScanResponse(in, out, unsent_size);
+    if (!goes_on)
+      return Fail(Errc::kCorrupt,
+                  "invalid response from upstream " + upstream_ + ": " + goes_on.error().detail);
+    if (!*goes_on || !responses_.Finish(in, out)) return Need::kInput;
+    if (is_token_response_) continue;
+    Complete(in_flight_.front(), responses_.size(), now);
+    in_flight_.pop_front();
+  }
+}
+
+Result<bool> RelaySession::OpenResponse(Input& in, Output& out) {
+  if (in.size() < kFrameSizeBytes) return false;
+  const std::size_t bytes = kFrameSizeBytes + At<std::uint32_t>(in, 0);
+  if (bytes > INT32_MAX - kWholeResponseBytesMax) return InvalidSize(in, "it");
+  if (in.size() < std::min(bytes, kResponseBodyAt)) return false;
+  const bool matches = bytes >= kResponseBodyAt && !in_flight_.empty() &&
+                       At<std::int32_t>(in, kFrameSizeBytes) == in_flight_.front().correlation_id;
+  is_token_response_ = !matches;
+  if (matches) {
+    awaits_token_ = false;
+    return OpenResponseTo(in_flight_.front(), bytes, in, out);
+  }
+  if (!awaits_token_)
+    return Fail(Errc::kMalformed, "it matches no request; check upstream.security.protocol");
+  responses_.Open(bytes, nullptr);
+  return true;
+}
+
+Result<bool> RelaySession::OpenResponseTo(Call& call, std::size_t bytes, Input& in, Output& out) {
+  const bool has_new_head =
+      call.rewrite != Rewrite::kNothing && call.rewrite != Rewrite::kEndpoints;
+  std::size_t needed = has_new_head || bytes <= kSmallResponseBytes ? bytes : kResponseBodyAt;
+  if (call.api->key == ApiKey::kMetadata) needed = std::min(bytes, kAddressBytesMax);
+  if (needed > kWholeResponseBytesMax) return InvalidSize(in, "it");
+  if (in.size() < needed) return false;
+  const Input body = in.first(needed).subspan(kResponseBodyAt);
+  if (call.api->key == ApiKey::kSaslHandshake && body.size() >= 2 &&
+      At<std::int16_t>(body, 0) == 0) {
+    // Re-authentication needs version 1.
+    if (!std::exchange(has_begun_sasl_, true) && call.version == 0) tokens_ = Tokens::kFirst;
+  }
+  NewHead head;
+  if (has_new_head) {
+    GNEISS_ASSIGN_OR_RETURN(head, RewriteHead(*call.api, call.version, body, parts_.advertise));
+    ChangeSize(in.data(), head.replaced, head.bytes.size());
+  }
+  const wire::VersionPlans* const plans = call.api->plans.Of(call.version);
+  responses_.Open(bytes, plans == nullptr ? nullptr : plans->response);
+  responses_.Pass(in, kResponseBodyAt, out);
+  responses_.Omit(head.replaced);
+  if (has_new_head) out.Add(std::move(head.bytes));
+  return true;
+}
+
+Result<bool> RelaySession::ScanResponse(Input& in, Output& out, std::byte* unsent_size) {
+  Call& call = in_flight_.front();
+  while (tail_ == FieldRole::kNone) {
+    const Outcome outcome = responses_.Scan(in, out);
+    if (outcome == Outcome::kMalformed && call.rewrite == Rewrite::kEndpoints)
+      return Fail(Errc::kMalformed, "it ends inside a field");
+    if (outcome != Outcome::kField) return outcome != Outcome::kNeedsInput;
+    const wire::Scanner::Field& field = responses_.field();
+    if (field.role == FieldRole::kEndpoints || field.role == FieldRole::kTaggedEndpoints)
+      tail_ = field.role;
+    Note(field, call);
+  }
+  const std::size_t bytes = responses_.left();
+  if (bytes > kAddressBytesMax) return Fail(Errc::kMalformed, "its endpoints are too long");
+  if (in.size() < bytes) return false;
+  const FieldRole at = std::exchange(tail_, FieldRole::kNone);
+  if (bytes <= 4) return true;  // too short for an address
+  GNEISS_ASSIGN_OR_RETURN(
+      std::string tail, RewriteTail(at, in.first(bytes),
+                                    unsent_size != nullptr ? TailSize::kAny : TailSize::kUnchanged,
+                                    parts_.advertise));
+  if (unsent_size != nullptr) ChangeSize(unsent_size, bytes, tail.size());
+  responses_.Omit(bytes);
+  out.Add(std::move(tail));
+  return true;
+}
+
+void RelaySession::Note(const wire::Scanner::Field& field, Call& call) {
+  if (field.role == FieldRole::kResourceType) call.resource_type = At<std::uint8_t>(field.value, 0);
+  const bool is_response = &call != &passing_;
+  if (field.role == FieldRole::kErrorCode && is_response) {
+    const auto code = At<std::int16_t>(field.value, 0);
+    if (code == 0) return;
+    parts_.metrics.of(call.api->counted).CountError(code);
+    if (call.logged) call.logged->AddError(code);
+  }
+  if (!call.logged) return;
+  if (field.role == FieldRole::kTopicName ||
+      (field.role == FieldRole::kResourceName && call.resource_type == kTopicResource)) {
+    call.logged->AddTopic(AsText(field.value));
+    if (is_response) last_topic_ = AsText(field.value).substr(0, LoggedRequest::kNameBytesMax);
+  } else if (field.role == FieldRole::kTopicId) {
+    const Uuid id = wire::Reader(field.value).ReadUuid();
+    const ApiKey key = call.api->key;
+    const bool follows_name = is_response && !last_topic_.empty() &&
+                              (key == ApiKey::kMetadata || key == ApiKey::kCreateTopics);
+    if (id.IsZero()) return;
+    if (follows_name) parts_.log->NoteTopic(id, last_topic_);
+    call.logged->AddTopic(parts_.log->NameOf(id));
+  }
+}
+
+void RelaySession::Complete(Call& call, std::optional<std::size_t> response_bytes, TimePoint now) {
+  ApiMetrics& metrics = parts_.metrics.of(call.api->counted);
+  metrics.answered.Add();
+  if (response_bytes) {
+    metrics.response_bytes.Add(*response_bytes);
+    metrics.handling.Observe(now - call.began);
+    metrics.total.Observe(now - call.began);
+  }
+  if (!call.logged) return;
+  LoggedRequest& logged = *call.logged;
+  logged.api = call.api->plans.name;
+  logged.version = call.version;
+  logged.correlation_id = call.correlation_id;
+  logged.response_bytes = response_bytes;
+  logged.latency = now - call.began;
+  parts_.log->Add(parts_.client, upstream_, logged);
+}
+
+void RelaySession::End(TimePoint now) {
+  for (Call& call : in_flight_) Complete(call, std::nullopt, now);
+  if (requests_.is_open() && passing_.api != nullptr) Complete(passing_, std::nullopt, now);
+}
+
+}  // namespace gneiss::server::proxy
