@@ -50,6 +50,7 @@ compat_suite(cluster 20 SANITIZED PART quorum_short ARGUMENTS test_quorum.Bootst
 compat_suite(upstream 15 SANITIZED PART short ENVIRONMENT COMPAT_TOOLS=native ARGUMENTS test_manual test_cache
   test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
   test_mirror.PromotionTest.test_under_load)
+compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_security test_proxy_cluster)
 compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions
   test_metrics.StandaloneTest
   test_kills.KillsTest.test_librdkafka)
@@ -90,6 +91,9 @@ compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
 compat_suite(controller 60 LONG)
 compat_suite(upstream 180 LONG ENVIRONMENT COMPAT_UPSTREAM=kafka)
+set(through_proxy COMPAT_PROXY=$<TARGET_FILE:gneiss>)
+compat_suite(librdkafka 60 LONG PART proxy ENVIRONMENT ${through_proxy})
+compat_suite(java 60 LONG PART proxy ARGUMENTS 4.4.0 ENVIRONMENT ${through_proxy})
 compat_suite(migrate 330 LONG)
 compat_suite(security 450 LONG)
 compat_suite(test-packages 60 LONG)

@@ -7,6 +7,7 @@
     run_compat.py --build_dir=build java -- 4.4.0        a part of one: arguments of its run.sh
     run_compat.py --build_dir=build --broker=kafka       against the pinned Apache Kafka
     BOOTSTRAP=host:port run_compat.py --build_dir=build  against any running broker
+    COMPAT_PROXY=/path/gneiss run_compat.py ...          through gneiss --proxy
 
 A suite is a folder with a run.sh, which finds in its environment:
     BOOTSTRAP             the broker's host:port (not for those that start their own)

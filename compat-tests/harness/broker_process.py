@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A broker under test as a child process: started on a port of its own choosing, stopped by pid."""
 
+import atexit
 import contextlib
 import functools
 import os
 import re
 import selectors
 import subprocess
+import tempfile
 import time
 from collections.abc import Iterable
 
@@ -57,7 +59,9 @@ class BrokerProcess(Process):
 
     @property
     def bootstrap(self) -> str:
-        return f"127.0.0.1:{self.port}"
+        """With COMPAT_PROXY, the path of a gneiss, that of a proxy in front of it."""
+        program = os.environ.get("COMPAT_PROXY")
+        return f"127.0.0.1:{_proxy_port(program, self.port) if program else self.port}"
 
     def start(self) -> None:
         """Returns when the broker has said that everything is served; raises if it does not."""
@@ -91,6 +95,18 @@ class BrokerProcess(Process):
         super().kill()
         for port in filter(None, self.ports.values()):
             _keep_for_restart(port)
+
+
+@functools.cache
+def _proxy_port(program: str, upstream_port: int) -> int:
+    """It stays through the broker's restarts."""
+    folder = tempfile.TemporaryDirectory()
+    atexit.register(folder.cleanup)
+    command = [program, f"--proxy=127.0.0.1:{upstream_port}"]
+    proxy = BrokerProcess(command, folder.name, f"{folder.name}/log")
+    proxy.start()
+    atexit.register(proxy.stop)
+    return proxy.port
 
 
 def _read_line(process: subprocess.Popen[bytes]) -> str:

@@ -39,9 +39,9 @@ class Record(NamedTuple):
 class Endpoint:
     """Raw requests go to the first bootstrap server."""
 
-    def __init__(self, bootstrap: str) -> None:
+    def __init__(self, bootstrap: str, security: Mapping[str, object] | None = None) -> None:
         self.bootstrap = bootstrap
-        self._settings = {"bootstrap.servers": bootstrap, **RECONNECT}
+        self._settings = {"bootstrap.servers": bootstrap, **RECONNECT, **(security or {})}
 
     @functools.cached_property
     def admin(self) -> AdminClient:
