@@ -4,6 +4,7 @@
 import contextlib
 import pathlib
 import re
+import ssl
 import tempfile
 import urllib.error
 import urllib.request
@@ -53,5 +54,5 @@ class ProxyCase(UpstreamCase):
         return self.enterContext(contextlib.closing(WireClient(address, client_id)))
 
     def assert_closes(self, client: WireClient) -> None:
-        with self.assertRaises((EOFError, ConnectionError)):
+        with self.assertRaises((EOFError, ConnectionError, ssl.SSLError)):
             nodes_of(client)

@@ -186,6 +186,23 @@ class OperationTest(ProxyCase):
         self.assertGreater(time.monotonic() - began, 1)
         self.assertRaises(EOFError, client.read_frame)
 
+    def test_stop_waits_for_the_response_in_flight(self) -> None:
+        proxy = self.start_proxy(self.upstream.bootstrap)
+        self.create_upstream()
+        idle, waiting = self.connect(proxy.bootstrap), self.connect(proxy.bootstrap)
+        nodes_of(idle)
+        self.upstream.produce(self.topic, batch([b"first"]))
+        topics = [
+            {"Topic": self.topic, "Partitions": [{"FetchOffset": 1, "PartitionMaxBytes": 100}]}
+        ]
+        waiting.send("Fetch", 12, {"MaxWaitMs": 60_000, "MinBytes": 1, "Topics": topics})
+        self.await_equal(lambda: proxy.series('requests_in_flight{api="Fetch"}'), 1)
+        proxy.process.process.terminate()
+        self.assertRaises(EOFError, idle.read_frame)
+        self.upstream.produce(self.topic, batch([b"second"]))
+        self.assertIn(b"second", waiting.read_frame())
+        self.assertEqual(proxy.process.process.wait(DEADLINE_SECONDS), 0)
+
     def test_readiness_follows_upstream(self) -> None:
         with self.relay.outage():
             proxy = self.start_proxy(self.relay.address)

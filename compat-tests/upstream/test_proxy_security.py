@@ -90,6 +90,30 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         self.assertIn("SaslAuthenticate", log.read_text())
         self.assertNotIn(PASSWORD, log.read_text() + proxy.log.read_text())
 
+    def test_node_port_serves_before_any_client_has_bootstrapped(self) -> None:
+        proxy = self.start_proxy(self.upstream.addresses["SASL_PLAINTEXT"])
+        self.await_equal(lambda: proxy.page("/readyz"), "ready\n")
+        (node,) = AuthenticatedEndpoint(self.upstream.addresses["SASL_PLAINTEXT"]).call(
+            "Metadata", 12
+        )["Brokers"]
+        address = proxy.log_lines(f"listening for node={node['NodeId']} ")[-1].split("://")[1]
+        with AuthenticatedEndpoint(address).connect() as client:
+            self.assertEqual(nodes_of(client), {node["NodeId"]: address})
+
+    def test_client_certificate_has_to_match_a_rule(self) -> None:
+        proxy = self.start_linked(self.link() | self.tls() | {"ssl.client.auth": "required"}, "SSL")
+
+        def connect(subject: str) -> WireClient:
+            context = ssl.create_default_context(cafile=self.upstream.authority.certificate)
+            context.check_hostname = False
+            context.load_cert_chain(self.upstream.authority.issue("app", subject))
+            client = self.connect(proxy.bootstrap)
+            client.start_tls(context)
+            return client
+
+        self.assertTrue(nodes_of(connect("/CN=app")))
+        self.assert_closes(connect("/O=other"))
+
     def test_scram_passes_with_tls_on_both_sides(self) -> None:
         scram = ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096)
         user = UserScramCredentialUpsertion(USER, scram, PASSWORD.encode())
@@ -158,7 +182,7 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         issuer = TokenIssuer(self.folder)
         token = self.folder / "token"
         token.write_text(
-            issuer.token(sub=USER, aud="kafka", iss="home", exp=int(time.time()) + 3600)
+            issuer.token(sub=USER, iat=0, aud="kafka", iss="home", exp=int(time.time()) + 3600)
         )
         broker = self.start_sasl_broker(
             {

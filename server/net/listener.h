@@ -151,7 +151,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   const ListenerServices services_;
   ListeningSockets acceptors_;
   std::uint16_t port_ = 0;
-  std::size_t next_loop_ = 0;
+  std::size_t next_loop_ = number_ - 1;  // so that listeners begin at different loops
   std::atomic<bool> stopped_ = false;
   // At first too: settings and providers' files may have changed since it was bound.
   std::atomic<std::uint64_t> rereads_requested_ = 1;

@@ -90,7 +90,10 @@ class FrameStream {
   std::size_t left() const { return left_; }
 
   // So many bytes may go from socket to socket without being read. Skip reports those that did.
-  std::size_t skippable() const { return scanner_ ? scanner_->skippable() : left_; }
+  std::size_t skippable() const {
+    if (omitted_ > 0) return 0;
+    return scanner_ ? scanner_->skippable() : left_;
+  }
   void Skip(std::size_t bytes) {
     if (scanner_) scanner_->Skip(bytes);
     left_ -= bytes;

@@ -51,6 +51,8 @@ Status NodeListeners::BindAnyPort(BrokerId node) {
   if (!Bind(node, static_cast<int>(kFirstPort +
                                    (bootstrap_->port() * kSpread + node.value()) % kPorts))) {
     GNEISS_RETURN_IF_ERROR(Bind(node, 0));
+    LOG(WARNING) << "proxy: the usual port of node " << node
+                 << " is taken, so its port will change at a restart; see " << kNodeIdsKey;
   }
   by_node_[node]->Start();
   LOG(INFO) << "proxy: listening for node=" << node << " listener=" << by_node_[node]->Uri();

@@ -19,6 +19,8 @@
 namespace gneiss::server::proxy {
 namespace {
 
+constexpr std::chrono::seconds kDrainMax{2};
+
 // Each client takes two descriptors.
 ConnectionQuotas ProxyQuotasOf(const BrokerConfig& settings) {
   constexpr rlim_t kReservedMax = 1024;
@@ -94,12 +96,18 @@ ProxyServer::~ProxyServer() {
   asio::post(loops_.front()->base.loop.context(), [this] {
     for (const auto& listeners : listeners_) listeners->Close();
   });
-  for (const auto& loop : loops_) {
-    asio::post(loop->base.loop.context(), [&loop] {
-      loop->is_closing = true;
-      while (!loop->connections.empty()) (*loop->connections.begin())->Close(CloseReason::kStop);
-    });
-  }
+  const auto for_each_connection = [this](void (*end)(RelayConnection&)) {
+    for (const auto& loop : loops_) {
+      asio::post(loop->base.loop.context(), [&loop, end] {
+        loop->is_closing = true;
+        for (RelayConnection* const connection : std::unordered_set(loop->connections))
+          end(*connection);
+      });
+    }
+  };
+  for_each_connection([](RelayConnection& connection) { connection.Drain(); });
+  tasks_.WaitForNone(kDrainMax);
+  for_each_connection([](RelayConnection& connection) { connection.Close(CloseReason::kStop); });
   while (!tasks_.WaitForNone(limits::kStopTimeout))
     LOG(WARNING) << "proxy: waiting for connections to end";
   for (const auto& loop : loops_) loop->base.loop.Stop();

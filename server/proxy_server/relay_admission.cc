@@ -18,11 +18,12 @@
 #include "server/base/loops/await_callback.h"
 #include "server/proxy_server/own_responses.h"
 #include "server/proxy_server/relay_connection.h"
+#include "server/security/authentication_log.h"
 
 namespace gneiss::server::proxy {
 namespace {
 
-constexpr std::size_t kOwnRequestBytesMax = std::size_t{512}
+constexpr std::size_t kOwnRequestBytesMax = std::size_t{64}
                                             << 10;  // without sasl.server.max.receive.size
 // A client that has waited this long for a thread has given up.
 constexpr std::chrono::seconds kQueueTimeMax{30};
@@ -47,7 +48,7 @@ asio::awaitable<Status> RunOn(Worker& worker, std::function<Status()> work) {
 }  // namespace
 
 asio::awaitable<Status> RelayConnection::HandshakeTls() {
-  using Wait = asio::posix::stream_descriptor;
+  using Wait = RelaySocket::Descriptor;
   TlsStream& tls = *client_.accepted_tls();
   Status done = Fail(Errc::kWouldBlock, "");
   while (!done && done.error().code == Errc::kWouldBlock && !is_closed_) {
@@ -56,8 +57,24 @@ asio::awaitable<Status> RelayConnection::HandshakeTls() {
     auto step = [&tls] { return tls.Handshake(); };
     done = co_await services_.handshakes.Run(step);
   }
+  if (done) done = CheckCertificate(tls);
+  if (!done && done.error().code == Errc::kMalformed) {
+    LogFailedAuthentication({listener_name_, session_.client(), "SSL", tls.ClaimedName()},
+                            done.error().detail);
+    done.error().code = Errc::kInvalidArgument;
+  }
   if (done && listeners_.routes_by_sni()) node_ = services_.config.sni->NodeOf(tls.ServerName());
   co_return done;
+}
+
+Status RelayConnection::CheckCertificate(const TlsStream& tls) const {
+  const std::optional<std::string> name = tls.PeerName();
+  if (!name || sasl_ != nullptr || listeners_.requires_upstream_sasl()) return {};
+  const std::optional<std::string> user = tls.context().UserOf(*name);
+  if (!user)
+    return Fail(Errc::kMalformed, "no rule of ssl.principal.mapping.rules matches its certificate");
+  LogAuthentication({listener_name_, session_.client(), "SSL", *user});
+  return {};
 }
 
 Result<bool> RelayConnection::Admit(ApiKey key, std::int16_t version, std::size_t bytes) {
@@ -75,8 +92,11 @@ Result<bool> RelayConnection::Admit(ApiKey key, std::int16_t version, std::size_
   if (link_.has_moved()) return Fail(Errc::kNotFound, "its broker has a new address");
   const bool passes_sasl =
       sasl_ == nullptr && services_.config.authentication != Authentication::kProxy;
-  if ((is_sasl && !passes_sasl) ||
-      (is_versions && (version < 0 || version > protocol::ApiVersionsRequest::kMaxVersion))) {
+  if (is_draining_) {
+    interlude_ = Interlude::kDrain;
+  } else if ((is_sasl && !passes_sasl) ||
+             (is_versions &&
+              (version < 0 || version > protocol::ApiVersionsRequest::kMaxVersion))) {
     interlude_ = Interlude::kRespond;
   } else if (!upstream_.is_open()) {
     interlude_ = Interlude::kConnect;
@@ -85,6 +105,9 @@ Result<bool> RelayConnection::Admit(ApiKey key, std::int16_t version, std::size_
   } else if (link_.is_substitute && !is_sasl && !is_versions) {
     interlude_ = Interlude::kConfirm;
   } else {
+    // The second follows a version that upstream has refused.
+    if (sasl_ != nullptr && sasl_->is_unknown() && ++early_requests_ == 2)
+      sasl_->NoteVersionsTold();
     return true;
   }
   return false;
@@ -106,7 +129,7 @@ Result<Need> RelayConnection::OnRequests(Input& in) {
 
 // An interlude waits for all responses, so that they stay in order.
 asio::awaitable<Status> RelayConnection::Await(Need need) {
-  while (!session_.is_idle() && !ending_ && !is_closed_) {
+  while ((is_draining_ || !session_.is_idle()) && !ending_ && !is_closed_) {
     co_await responded_.Wait();
     if (need == Need::kResponse) break;
   }
@@ -133,7 +156,11 @@ asio::awaitable<Status> RelayConnection::RespondItself() {
   out.Add(std::move(response.frame));
   out.ends_frame = true;
   GNEISS_CO_RETURN_IF_ERROR(client_.Write(out));
-  GNEISS_CO_RETURN_IF_ERROR(co_await Flush(client_));
+  while (client_.unsent_bytes() > 0 && !is_closed_) {
+    co_await client_.descriptor().async_wait(RelaySocket::Descriptor::wait_write,
+                                             asio::as_tuple(asio::use_awaitable));
+    GNEISS_CO_RETURN_IF_ERROR(client_.Flush());
+  }
   if (!response.refusal.empty()) co_return Fail(Errc::kInvalidArgument, response.refusal);
   co_return Status();
 }
@@ -148,13 +175,13 @@ asio::awaitable<Status> RelayConnection::UseUpstream() {
   is_link_in_use_ = true;
   Status outcome = co_await RunOn(nodes.WorkerFor(node_), std::move(work));
   is_link_in_use_ = false;
-  link_returned_.Notify();
   is_freshly_authenticated_ = true;  // however short the session is, one request passes
   if (outcome && !is_closed_ && !upstream_.is_open()) {
     upstream_.Borrow(*link_.client);
     session_.set_upstream(HostAndPort(link_.address.host, link_.address.port));
-    Start(responses_);
+    responses_.is_running = are_responses_parked_ = true;
   }
+  if (std::exchange(are_responses_parked_, false)) Continue(responses_, Need::kInput);
   co_return outcome;
 }
 

@@ -4,9 +4,7 @@
 #include <algorithm>
 #include <span>
 
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include "server/base/loops/live_tasks.h"
 #include "server/net/complaint_log.h"
@@ -14,8 +12,7 @@
 namespace gneiss::server::proxy {
 namespace {
 
-constexpr auto kAnyOutcome = asio::as_tuple(asio::use_awaitable);
-using Descriptor = asio::posix::stream_descriptor;
+using Descriptor = RelaySocket::Descriptor;
 
 constexpr std::size_t kSpliceBytesMin = std::size_t{24} << 10;  // fewer are cheaper to copy
 constexpr std::size_t kHeaderReadBytes = std::size_t{1} << 10;
@@ -23,13 +20,12 @@ constexpr int kReadsPerTurn = 8;
 // While a loop buffers more than this for slow peers, a read is limited to what can be written.
 constexpr std::size_t kLoopBytesRelaxed = std::size_t{2} << 20;
 constexpr std::size_t kReadBytesMin = std::size_t{8} << 10;
-// Only a response that is rewritten whole exceeds the first. It fails beyond the second.
-constexpr std::size_t kConnectionBytesUsual = std::size_t{1} << 20,
-                      kLoopBytesMax = std::size_t{64} << 20;
+// Beyond this, a connection that needs more than the usual for incomplete frames is closed.
+// Requests get half, so that clients cannot crowd out responses.
+constexpr std::size_t kLoopBytesMax = std::size_t{64} << 20;
+constexpr std::size_t kUsualRequestBytes = 2 * kReadBytesMin;
 // How long the second direction may be silent after the first has ended.
-constexpr std::chrono::milliseconds kLingerMax{2000};
-
-std::unexpected<Error> Closed() { return Fail(Errc::kShuttingDown, "closed"); }
+constexpr std::chrono::milliseconds kLingerMax{2000}, kLastResponseMax{30'000};
 
 CloseReason ReasonOf(Errc code) {
   switch (code) {
@@ -56,8 +52,8 @@ RelayConnection::RelayConnection(AcceptedConnection accepted, NodeListeners& lis
       advertised_host_(accepted.info.advertised.host),
       on_closed_(std::move(accepted.on_closed)),
       node_(node),
-      client_(loop.base.loop.executor()),
-      upstream_(loop.base.loop.executor()),
+      client_(loop.base.loop.context()),
+      upstream_(loop.base.loop.context()),
       session_({.admit = std::bind_front(&RelayConnection::Admit, this),
                 .advertise = std::bind_front(&RelayConnection::Advertise, this),
                 .metrics = loop.base.metrics,
@@ -73,64 +69,86 @@ RelayConnection::RelayConnection(AcceptedConnection accepted, NodeListeners& lis
   sasl_->set_current_settings(std::move(accepted.security.current_sasl));
 }
 
+// A completion handler. Coroutines would double the memory of an idle connection.
+template <class Step>
+auto RelayConnection::Guarded(Step step) {
+  return [self = shared_from_this(), step = std::move(step)](const auto&...) mutable {
+    if (self->is_closed_) return;
+    self->active_at_ = Clock::System().Now();
+    try {
+      step();
+    } catch (const std::bad_alloc&) {
+      self->Close(CloseReason::kMemory);
+    }
+  };
+}
+
 void RelayConnection::Start() {
   loop_.base.metrics.connections_opened.Add();
   if (loop_.is_closing) return Close(CloseReason::kStop);
-  Start(requests_);
+  Guarded([this] {
+    loop_.connections.insert(this);
+    requests_.is_running = true;
+    WatchIdleTime();
+    if (!client_.is_plain()) return HoldRequests(HandshakeTls());
+    Continue(requests_, Need::kInput);
+  })();
 }
 
-void RelayConnection::Start(Direction& direction) {
-  direction.is_running = true;
+void RelayConnection::Continue(Direction& direction, Result<Need> need) {
+  if (is_closed_) return;
+  CountBuffers();
+  const std::size_t of_loop = loop_.buffered_bytes.value();
+  if ((of_loop > kLoopBytesMax && responses_.carried.size() > RelaySession::kAddressBytesMax) ||
+      (of_loop > kLoopBytesMax / 2 && requests_.carried.size() > kUsualRequestBytes)) {
+    services_.complaints.Closing(session_.client(), listener_name_,
+                                 "too many incomplete frames are buffered");
+    return Close(CloseReason::kMemory);
+  }
+  if (direction.to.unsent_bytes() > 0) {
+    return direction.to.descriptor().async_wait(Descriptor::wait_write,
+                                                Guarded([this, &direction, need] {
+                                                  const Status flushed = direction.to.Flush();
+                                                  if (!flushed)
+                                                    return End(direction, flushed.error());
+                                                  Continue(direction, need);
+                                                }));
+  }
+  if (&direction == &responses_) responded_.Notify();
+  if (is_draining_) Drain();
+  if (!need) return End(direction, need.error());
+  if (*need != Need::kInput) return HoldRequests(Await(*need));
+  auto read = Guarded([this, &direction] { OnReadable(direction); });
+  if (direction.from.may_have_input())
+    return asio::post(loop_.base.loop.context(), std::move(read));
+  direction.from.descriptor().async_wait(Descriptor::wait_read, std::move(read));
+}
+
+void RelayConnection::OnReadable(Direction& direction) {
+  are_responses_parked_ = is_link_in_use_;  // requests are held then
+  if (!is_link_in_use_) Continue(direction, Move(direction));
+}
+
+void RelayConnection::HoldRequests(asio::awaitable<Status> until) {
+  are_requests_held_ = true;
   Supervise(services_.tasks, idle_timer_.get_executor(), "relay",
-            Run(shared_from_this(), direction),
+            ResumeRequests(shared_from_this(), std::move(until)),
             [self = shared_from_this()] { self->Close(CloseReason::kMemory); });
 }
 
-asio::awaitable<void> RelayConnection::Run(std::shared_ptr<RelayConnection> self,
-                                           Direction& direction) {
-  Status status;
-  if (&direction == &self->requests_) {
-    self->loop_.connections.insert(self.get());
-    self->WatchIdleTime();
-    if (!self->client_.is_plain()) status = co_await self->HandshakeTls();
-  }
-  if (status) status = co_await self->Pump(direction);
-  self->End(direction, status.error());
+asio::awaitable<void> RelayConnection::ResumeRequests(std::shared_ptr<RelayConnection> self,
+                                                      asio::awaitable<Status> until) {
+  const Status status = co_await std::move(until);
+  self->are_requests_held_ = false;
+  self->active_at_ = Clock::System().Now();
+  if (!status) self->End(self->requests_, status.error());
+  if (status && !self->is_closed_)
+    self->Continue(self->requests_, self->Relay(self->requests_, {}));
 }
 
-// Returns only with an error.
-asio::awaitable<Status> RelayConnection::Pump(Direction& direction) {
-  Result<Need> need = Need::kInput;
-  while (need && !is_closed_) {
-    if (*need != Need::kInput) {
-      GNEISS_CO_RETURN_IF_ERROR(co_await Await(*need));
-    } else if (direction.from.may_have_input()) {
-      co_await asio::post(idle_timer_.get_executor(), asio::use_awaitable);
-    } else {
-      co_await direction.from.descriptor().async_wait(Descriptor::wait_read, kAnyOutcome);
-    }
-    while (is_link_in_use_ && !is_closed_) co_await link_returned_.Wait();
-    if (is_closed_) break;
-    active_at_ = Clock::System().Now();
-    need = *need == Need::kInput ? Move(direction) : Relay(direction, {});
-    CountBuffers();
-    if (buffered_bytes_ > kConnectionBytesUsual && loop_.buffered_bytes.value() > kLoopBytesMax)
-      co_return Fail(Errc::kResourceExhausted, "too many large responses are buffered");
-    if (direction.to.unsent_bytes() > 0) GNEISS_CO_RETURN_IF_ERROR(co_await Flush(direction.to));
-    if (&direction == &responses_) responded_.Notify();
-  }
-  co_return need ? Closed() : std::unexpected(need.error());
-}
-
-asio::awaitable<Status> RelayConnection::Flush(RelaySocket& socket) {
-  while (socket.unsent_bytes() > 0) {
-    co_await socket.descriptor().async_wait(Descriptor::wait_write, kAnyOutcome);
-    if (is_closed_) co_return Closed();
-    active_at_ = Clock::System().Now();
-    GNEISS_CO_RETURN_IF_ERROR(socket.Flush());
-  }
-  CountBuffers();
-  co_return Status();
+// Before upstream is open, another thread may be in the TLS handshake.
+bool RelayConnection::is_blocked() const {
+  return upstream_.is_open() && (client_.unsent_bytes() > 0 || upstream_.unsent_bytes() > 0);
 }
 
 Result<Need> RelayConnection::Move(Direction& direction) {
@@ -193,22 +211,29 @@ void RelayConnection::End(Direction& direction, const Error& error) {
   WatchIdleTime();
 }
 
-// A request in flight is for the client and the broker to time out.
+// A request in flight is for the client to time out, as long as we would notice that.
 void RelayConnection::WatchIdleTime() {
-  // Before upstream is open, another thread may be in the TLS handshake.
-  const bool is_blocked =
-      upstream_.is_open() && (client_.unsent_bytes() > 0 || upstream_.unsent_bytes() > 0);
-  const auto limit = ending_ && !is_blocked ? kLingerMax : services_.limits.idle_max;
+  const bool awaits_response = responses_.is_running && !session_.is_idle();
+  auto limit = services_.limits.idle_max;
+  if (ending_)
+    limit = is_blocked() || (awaits_response && ending_ == CloseReason::kPeer) ? kLastResponseMax
+                                                                               : kLingerMax;
   if (limit.count() < 0) return;
   const TimePoint now = Clock::System().Now();
-  if (!ending_ && !is_blocked && !session_.is_idle()) active_at_ = now;
+  if (!ending_ && !is_blocked() && !are_requests_held_ && awaits_response) active_at_ = now;
   if (now - active_at_ > limit)
-    return Close(ending_.value_or(is_blocked ? CloseReason::kSlowReader : CloseReason::kIdle));
+    return Close(ending_.value_or(is_blocked() ? CloseReason::kSlowReader : CloseReason::kIdle));
   idle_timer_.expires_at(
       std::max<TimePoint>(active_at_ + limit, now + std::chrono::milliseconds(100)));
   idle_timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
     if (!error && !self->is_closed_) self->WatchIdleTime();
   });
+}
+
+void RelayConnection::Drain() {
+  is_draining_ = true;
+  if (session_.is_idle() && !session_.requests().is_open() && !is_blocked())
+    Close(CloseReason::kStop);
 }
 
 void RelayConnection::Close(CloseReason reason) {
@@ -221,7 +246,6 @@ void RelayConnection::Close(CloseReason reason) {
   client_.Shutdown();
   upstream_.Shutdown();
   responded_.Notify();
-  link_returned_.Notify();
   on_closed_();
   session_.End(Clock::System().Now());
 }

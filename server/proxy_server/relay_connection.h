@@ -14,6 +14,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include "server/base/loops/live_tasks.h"
 #include "server/base/loops/loop_event.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/net/listener.h"
@@ -54,7 +55,7 @@ struct RelayServices {
 };
 
 // RelayConnection joins one client connection to one upstream connection, which it opens at the
-// first valid request. Each direction has a coroutine that reads only when all that it has read
+// first valid request. Each direction reads only when all that it has read
 // before is written. It neither retries nor times out a request. Threads: its loop.
 class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
  public:
@@ -63,6 +64,8 @@ class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
                   std::optional<BrokerId> node, RelayLoop& loop, const RelayServices& services);
 
   void Start();
+  // Takes no further request, and closes after the last response.
+  void Drain();
   void Close(CloseReason reason);
 
  private:
@@ -75,13 +78,17 @@ class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
     bool is_running = false;
   };
   // What has to happen before the next request.
-  enum class Interlude : std::uint8_t { kRespond, kConnect, kReauthenticate, kConfirm };
+  enum class Interlude : std::uint8_t { kRespond, kConnect, kReauthenticate, kConfirm, kDrain };
 
   // relay_connection.cc: moving bytes.
-  void Start(Direction& direction);
-  static asio::awaitable<void> Run(std::shared_ptr<RelayConnection> self, Direction& direction);
-  asio::awaitable<Status> Pump(Direction& direction);
-  asio::awaitable<Status> Flush(RelaySocket& socket);
+  template <class Step>
+  auto Guarded(Step step);
+  void Continue(Direction& direction, Result<Need> need);
+  void OnReadable(Direction& direction);
+  void HoldRequests(asio::awaitable<Status> until);
+  static asio::awaitable<void> ResumeRequests(std::shared_ptr<RelayConnection> self,
+                                              asio::awaitable<Status> until);
+  bool is_blocked() const;
   Result<Need> Move(Direction& direction);
   Result<Need> Relay(Direction& direction, Input arrived);
   void CountBuffers();
@@ -90,6 +97,7 @@ class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
 
   // relay_admission.cc: authentication on both sides, and connecting.
   asio::awaitable<Status> HandshakeTls();
+  Status CheckCertificate(const TlsStream& tls) const;
   Result<bool> Admit(ApiKey key, std::int16_t version, std::size_t bytes);
   Result<Need> OnRequests(Input& in);
   asio::awaitable<Status> Await(Need need);
@@ -98,6 +106,7 @@ class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
   HostPort Advertise(BrokerId node, const HostPort& address);
 
   const RelayServices& services_;
+  const LiveTasks::Scope alive_{services_.tasks};
   RelayLoop& loop_;
   NodeListeners& listeners_;
   const std::string listener_name_;
@@ -116,7 +125,10 @@ class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
   Interlude interlude_ = Interlude::kConnect;
   bool is_link_in_use_ = false;  // by another thread
   bool is_freshly_authenticated_ = false;
-  LoopEvent link_returned_;
+  bool are_responses_parked_ = false;  // until the link is back
+  bool are_requests_held_ = false;
+  bool is_draining_ = false;
+  int early_requests_ = 0;  // before the client has authenticated
   LoopEvent responded_;
   std::size_t buffered_bytes_ = 0;
   TimePoint active_at_ = Clock::System().Now();

@@ -106,12 +106,23 @@ Result<std::optional<Need>> RelaySession::OpenRequest(Input& in, Output& out, Ti
     if (!acks && frame.size() < end) return Need::kInput;
     if (!acks) return Fail(Errc::kMalformed, "its Produce request is malformed");
     passing_.has_response = *acks != 0;
+    has_sent_without_acks_ |= *acks == 0;
   }
+  // Before version 4, Metadata may create the topics that it names. So it asks for all instead.
+  const bool may_create = parts_.is_read_only && passing_.api->key == ApiKey::kMetadata &&
+                          version < 4 && bytes > body + sizeof(std::int32_t);
+  if (may_create && bytes > kAddressBytesMax) return InvalidSize(in, "its Metadata request");
+  if (may_create && frame.size() < bytes) return Need::kInput;
   GNEISS_ASSIGN_OR_RETURN(const bool is_admitted, parts_.admit(passing_.api->key, version, bytes));
   if (!is_admitted) return Need::kOwner;
   tokens_ = Tokens::kNone;
   requests_.Open(bytes, BeginCall(frame.first(body).subspan(kClientIdBytesAt), bytes));
   requests_.Pass(in, body, out);
+  if (may_create) {
+    ChangeSize(frame.data(), bytes - body, sizeof(std::int32_t));
+    requests_.Omit(bytes - body);
+    out.Add(std::string(sizeof(std::int32_t), version == 0 ? '\0' : '\xff'));
+  }
   return std::nullopt;
 }
 
@@ -178,13 +189,13 @@ Result<Need> RelaySession::OnResponses(Input& in, Output& out, TimePoint now) {
   while (true) {
     std::byte* const unsent_size = responses_.is_open() ? nullptr : in.data();
     Result<bool> goes_on = responses_.is_open() ? Result<bool>(true) : OpenResponse(in, out);
-    if (goes_on.value_or(false) && !is_token_response_)
+    if (goes_on.value_or(false) && !is_unpaired_response_)
       goes_on = ScanResponse(in, out, unsent_size);
     if (!goes_on)
       return Fail(Errc::kCorrupt,
                   "invalid response from upstream " + upstream_ + ": " + goes_on.error().detail);
     if (!*goes_on || !responses_.Finish(in, out)) return Need::kInput;
-    if (is_token_response_) continue;
+    if (is_unpaired_response_) continue;
     Complete(in_flight_.front(), responses_.size(), now);
     in_flight_.pop_front();
   }
@@ -197,14 +208,15 @@ Result<bool> RelaySession::OpenResponse(Input& in, Output& out) {
   if (in.size() < std::min(bytes, kResponseBodyAt)) return false;
   const bool matches = bytes >= kResponseBodyAt && !in_flight_.empty() &&
                        At<std::int32_t>(in, kFrameSizeBytes) == in_flight_.front().correlation_id;
-  is_token_response_ = !matches;
+  is_unpaired_response_ = !matches;
   if (matches) {
     awaits_token_ = false;
     return OpenResponseTo(in_flight_.front(), bytes, in, out);
   }
-  if (!awaits_token_)
+  if (!awaits_token_ && !has_sent_without_acks_)
     return Fail(Errc::kMalformed, "it matches no request; check upstream.security.protocol");
   responses_.Open(bytes, nullptr);
+  if (!awaits_token_) responses_.Omit(bytes);  // Event Hubs responds to acks=0
   return true;
 }
 

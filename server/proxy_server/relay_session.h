@@ -105,7 +105,8 @@ class RelaySession {
   // After SaslHandshake v0, both sides send tokens without headers.
   enum class Tokens : std::uint8_t { kNone, kFirst, kMore } tokens_ = Tokens::kNone;
   bool awaits_token_ = false;
-  bool is_token_response_ = false;
+  bool is_unpaired_response_ = false;
+  bool has_sent_without_acks_ = false;
 };
 
 }  // namespace gneiss::server::proxy

@@ -206,7 +206,8 @@ TEST(RelaySessionTest, AcksZeroHasNoResponseAlsoInVersionsBeforeTheSchema) {
   ASSERT_TRUE(
       relay.Request(RequestFrame(ProduceRequest(), 13) + Framed("\0\0\0\2\0\0\0\7\0\0\0\0rest"s)));
   EXPECT_TRUE(relay.session.is_idle());
-  EXPECT_FALSE(relay.Respond(ResponseFrame(ProduceResponse(), 13)));
+  EXPECT_EQ(relay.Respond(ResponseFrame(ProduceResponse(), 13)).value(), "");
+  EXPECT_FALSE(DrivenSession().Respond(ResponseFrame(ProduceResponse(), 13)));
 }
 
 TEST(RelaySessionTest, PipeliningIsBounded) {
@@ -235,6 +236,11 @@ TEST(RelaySessionTest, ReadOnlyCreatesNoTopic) {
   request.topics.emplace().emplace_back().name = "new";
   const std::string sent =
       DrivenSession(/*is_read_only=*/true).Request(RequestFrame(request, 12)).value();
+  const std::string old =
+      DrivenSession(/*is_read_only=*/true).Request(RequestFrame(request, 1)).value();
+  MetadataRequest all;
+  all.topics.reset();
+  EXPECT_EQ(old, RequestFrame(all, 1));
   request.allow_auto_topic_creation = false;
   EXPECT_EQ(sent, RequestFrame(request, 12));
 }

@@ -7,7 +7,7 @@
 #include <span>
 #include <string>
 
-#include <boost/asio/awaitable.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 
 #include "protocol/base/result.h"
@@ -41,7 +41,10 @@ class SplicePipe {
 // connection has ended; those of TlsStream. Threads: its loop.
 class RelaySocket {
  public:
-  explicit RelaySocket(const boost::asio::any_io_executor& loop) : descriptor_(loop) {}
+  using Descriptor =
+      boost::asio::posix::basic_stream_descriptor<boost::asio::io_context::executor_type>;
+
+  explicit RelaySocket(boost::asio::io_context& loop) : descriptor_(loop) {}
   ~RelaySocket();
 
   // Takes over a client's socket. With `tls`, the caller drives the handshake.
@@ -52,7 +55,7 @@ class RelaySocket {
   bool is_open() const { return descriptor_.is_open(); }
   bool is_plain() const { return accepted_tls_ == nullptr && upstream_tls_ == nullptr; }
   TlsStream* accepted_tls() const { return accepted_tls_.get(); }
-  boost::asio::posix::stream_descriptor& descriptor() { return descriptor_; }
+  Descriptor& descriptor() { return descriptor_; }
 
   // 0: nothing has arrived.
   Result<std::size_t> Read(std::span<std::byte> into);
@@ -81,7 +84,7 @@ class RelaySocket {
   // Returns how many bytes were taken.
   Result<std::size_t> Send(std::span<const std::byte> bytes, bool has_more);
 
-  boost::asio::posix::stream_descriptor descriptor_;
+  Descriptor descriptor_;
   std::unique_ptr<TlsStream> accepted_tls_;
   BlockingClient::Channel* upstream_tls_ = nullptr;
   bool is_borrowed_ = false;

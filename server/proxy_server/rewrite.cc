@@ -250,7 +250,7 @@ Result<std::string> RewriteTail(wire::FieldRole at, Bytes tail, TailSize size,
   }
   GNEISS_RETURN_IF_ERROR(in.status());
   if (size == TailSize::kAny) return rewritten.Encode();
-  for (;; rewritten.endpoints.resize(rewritten.endpoints.size() / 2)) {
+  for (;; rewritten.endpoints.clear()) {  // franz-go needs all or none
     if (auto padded = Padded(rewritten, tail.size())) return std::move(*padded);
     if (rewritten.endpoints.empty()) return Fail(Errc::kMalformed, "bytes are left after it");
   }

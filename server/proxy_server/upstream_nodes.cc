@@ -21,6 +21,7 @@ constexpr std::chrono::seconds kAvoidFailedServer{30};
 constexpr std::chrono::seconds kSubstituteInterval{5};
 constexpr std::chrono::minutes kRefusedListingInterval{5};  // upstream logs each refusal
 constexpr std::chrono::milliseconds kCheckGapMin{200};
+constexpr std::int32_t kUsualNodeIds = 10;
 constexpr std::int16_t kListingVersion = 4;  // served since Kafka 0.11
 
 std::string TextOf(const HostPort& address) { return HostAndPort(address.host, address.port); }
@@ -217,6 +218,10 @@ Status UpstreamNodes::Probe() {
       next_listing_ = Clock::System().Now() + kRefusedListingInterval;
   }
   probe_.client.reset();
+  // Clients from before a restart may know only the nodes' ports. Other ids need
+  // upstream.proxy.node.ids for that.
+  for (std::int32_t id = 0; id < kUsualNodeIds && parts_.config.node_ids.empty(); ++id)
+    parts_.on_listed(BrokerId(id));
   return {};
 }
 

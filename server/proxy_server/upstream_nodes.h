@@ -43,7 +43,7 @@ class UpstreamNodes {
  public:
   struct Parts {
     const ProxyConfig& config;
-    std::function<void(BrokerId)> on_listed;  // by a Metadata request of its own
+    std::function<void(BrokerId)> on_listed;  // by a Metadata request of its own, or likely
     std::function<bool(const BlockingClient&)> leads_to_self;
     std::chrono::milliseconds check_interval;
   };

@@ -35,6 +35,7 @@ class TlsStream {
   std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
   // The host that the client has asked for by SNI, or "".
   std::string ServerName() const;
+  const TlsContext& context() const { return *context_; }
   // Whom the client's certificate is for, once the handshake is done; nullopt: it has shown none.
   std::optional<std::string> PeerName() const;
   // The same unverified, for the log: also after a failed handshake. "": it has shown none.

@@ -23,7 +23,7 @@ void Relay(std::string_view input) {
     GNEISS_ASSIGN_OR_RETURN(const std::string sent, relay.Request(Framed(request)));
     CHECK(sent == Framed(request));
     GNEISS_ASSIGN_OR_RETURN(std::string returned, relay.Respond(Framed(response)));
-    CHECK(returned == Framed(returned.substr(4))) << "it is one whole frame";
+    CHECK(returned.empty() || returned == Framed(returned.substr(4))) << "it is one whole frame";
     return returned;
   };
   CHECK(in_pieces(3).value_or("") == in_pieces(SIZE_MAX).value_or(""));
