@@ -11,6 +11,11 @@
 #   on this machine              localhost:19093 to 19095, or GNEISS_PORT_1 to GNEISS_PORT_3
 #   the consoles                 localhost:19645 to 19647, or GNEISS_HTTP_PORT_1 to GNEISS_HTTP_PORT_3
 #   the Schema Registry          port 8081 of each node; localhost:18081 to 18083, or GNEISS_REGISTRY_PORT_1 to _3
+
+# Or a proxy for another cluster (docs/proxy.md): GNEISS_PROXY=HOST:PORT docker compose --profile proxy up
+#   inside the compose network   gneiss-proxy:9092
+#   on this machine              localhost:19192, and 19193 to 19202 for up to ten GNEISS_PROXY_NODE_IDS
+#   metrics                      http://localhost:19648/metrics
 x-node: &node
   profiles: [cluster]
   image: ${GNEISS_IMAGE:-gneiss}
@@ -99,6 +104,22 @@ services:
       - "127.0.0.1:${GNEISS_REGISTRY_PORT_3:-18083}:8081"
     volumes:
       - gneiss-data-3:/var/lib/gneiss
+
+  gneiss-proxy:
+    profiles: [proxy]
+    build: .
+    image: ${GNEISS_IMAGE:-gneiss}
+    command:
+      - --proxy=${GNEISS_PROXY:-gneiss:9092}  # by default the broker of --profile standalone
+      - --listeners=PLAINTEXT://0.0.0.0:9092,HOST://0.0.0.0:19192
+      - --set=listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT
+      - --set=advertised.listeners=PLAINTEXT://gneiss-proxy:9092,HOST://localhost:19192
+      - --set=upstream.proxy.node.ids=${GNEISS_PROXY_NODE_IDS:-0-9}
+      - --http_address=0.0.0.0:19648
+    ports:
+      - "127.0.0.1:19192-19202:19192-19202"
+      - "127.0.0.1:19648:19648"
+    restart: unless-stopped
 
 volumes:
   gneiss-data:
