@@ -11,9 +11,11 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterable
+from typing import Any
 
 from harness.ports import reserve_port
 from harness.process import Process
+from harness.wire import WireClient
 
 READY = re.compile(r"^ready listeners=(\S+)")
 LISTENER = re.compile(r"([A-Z_]+)://[^,]+:(\d+)")
@@ -99,14 +101,16 @@ class BrokerProcess(Process):
 
 @functools.cache
 def _proxy_port(program: str, upstream_port: int) -> int:
-    """It stays through the broker's restarts."""
+    """The node's own port, since suites look for their bootstrap server in the metadata."""
     folder = tempfile.TemporaryDirectory()
     atexit.register(folder.cleanup)
     command = [program, f"--proxy=127.0.0.1:{upstream_port}"]
     proxy = BrokerProcess(command, folder.name, f"{folder.name}/log")
     proxy.start()
     atexit.register(proxy.stop)
-    return proxy.port
+    with contextlib.closing(WireClient(f"127.0.0.1:{proxy.port}", "harness")) as client:
+        response: Any = client.call("Metadata", 4, Topics=[])
+    return int(response["Brokers"][0]["Port"])
 
 
 def _read_line(process: subprocess.Popen[bytes]) -> str:
