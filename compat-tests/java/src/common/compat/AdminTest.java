@@ -207,9 +207,11 @@ class AdminTest {
   }
 
   private static long logSize(String topic) {
-    Integer broker = get(ADMIN.describeCluster().nodes()).iterator().next().id();
-    return get(ADMIN.describeLogDirs(List.of(broker)).allDescriptions()).get(broker).values()
-        .stream().map(directory -> directory.replicaInfos().get(new TopicPartition(topic, 0)))
+    List<Integer> brokers =
+        get(ADMIN.describeCluster().nodes()).stream().map(Node::id).collect(Collectors.toList());
+    return get(ADMIN.describeLogDirs(brokers).allDescriptions()).values().stream()
+        .flatMap(directories -> directories.values().stream())
+        .map(directory -> directory.replicaInfos().get(new TopicPartition(topic, 0)))
         .filter(info -> info != null).mapToLong(info -> info.size()).sum();
   }
 }
