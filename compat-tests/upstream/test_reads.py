@@ -134,12 +134,12 @@ class CachedRangeTest(ReadCase):
         self.await_equal(lambda: self.held(local), (0, 10))
         self.assertEqual(local.log_lines("set aside"), [])
 
-    def test_whole_partition_is_cached_by_default(self) -> None:
+    def test_default_cache_starts_at_the_requested_offset(self) -> None:
         self.fill(10)
         local = self.cache()
         self.await_record(local, 8)
         self.await_equal(lambda: self.held(local)[1], 10)
-        self.assertEqual(self.held(local), (0, 10))
+        self.assertEqual(self.held(local), (8, 10))
 
     def test_older_records_are_not_skipped_without_an_upstream(self) -> None:
         self.fill(20, 100_000)

@@ -20,8 +20,7 @@ Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets
     : client_(std::make_unique<UpstreamClient>(std::move(config), broker.cluster_id())) {
   mirror_ = std::make_unique<Mirror>(
       *client_, offsets, broker.metadata(), broker.engine(),
-      CacheLimit{.bytes_max = CacheBytesMax(broker.config(), broker.engine()),
-                 .is_default = ConfiguredCacheBytesMax(broker.config()) < 0},
+      CacheBytesMax(broker.config(), broker.engine()),
       [this](const std::string& topic, const Uuid& id) { topics_->ReplaceCache(topic, id); });
   const auto progress_of = [this](const Partition& partition) {
     const CopyStatus status = mirror_->StatusOf(partition);

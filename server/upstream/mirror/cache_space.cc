@@ -25,12 +25,8 @@ std::int64_t ShortfallOf(const engine::LogDirUsage& dir) {
 }  // namespace
 
 CacheSpace::CacheSpace(UpstreamClient& client, const engine::Engine& engine,
-                       const MetadataSource& metadata, CacheLimit limit)
-    : client_(client),
-      engine_(engine),
-      metadata_(metadata),
-      bytes_max_(limit.bytes_max),
-      has_default_limit_(limit.is_default) {}
+                       const MetadataSource& metadata, std::int64_t bytes_max)
+    : client_(client), engine_(engine), metadata_(metadata), bytes_max_(bytes_max) {}
 
 void CacheSpace::SetPartitions(std::vector<MirrorAssignment> partitions) {
   std::erase_if(partitions, [](const auto& as) { return as.partition->config->link.IsMirror(); });

@@ -10,18 +10,13 @@
 
 namespace gneiss::server {
 
-struct CacheLimit {
-  std::int64_t bytes_max = 0;
-  bool is_default = false;
-};
-
 // CacheSpace keeps the caches that this broker leads within upstream.cache.max.bytes, and empties
 // them before their disk is full. It evicts by advancing log start offsets, which followers copy.
 // It has no thread until there is a cache. Threads: any; only Stop blocks.
 class CacheSpace {
  public:
   CacheSpace(UpstreamClient& client, const engine::Engine& engine, const MetadataSource& metadata,
-             CacheLimit limit);
+             std::int64_t bytes_max);
 
   void SetPartitions(std::vector<MirrorAssignment> partitions) EXCLUDES(mutex_);  // ignores mirrors
   void Stop() EXCLUDES(mutex_);
@@ -32,8 +27,6 @@ class CacheSpace {
   // How much a cache fetches at once, and how far it reads ahead when there is no room.
   std::int32_t step_bytes() const;
   bool IsDiskLow(const Partition& cache) const EXCLUDES(mutex_);
-  // Whether a new cache starts at upstream's log start, and not at its first reader's offset.
-  bool StartsWhole() const { return has_default_limit_ && room() > 0; }
   // To be asked after reading the offsets to delete: a topic that has become local may have the
   // only copy of a record.
   bool IsStillCache(const Partition& cache) const;
@@ -53,7 +46,6 @@ class CacheSpace {
   const engine::Engine& engine_;
   const MetadataSource& metadata_;
   const std::int64_t bytes_max_;
-  const bool has_default_limit_;
   std::atomic<std::int64_t> measured_ = 0;
   std::atomic<std::int64_t> appended_ = 0;  // since the measurement
   mutable Mutex mutex_;

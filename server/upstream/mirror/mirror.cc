@@ -22,11 +22,12 @@ bool HasOtherSource(UpstreamClient& client, const Partition& cache) {
 }  // namespace
 
 Mirror::Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata,
-               const engine::Engine& engine, CacheLimit cache_limit, ReplaceCacheFn replace_cache)
+               const engine::Engine& engine, std::int64_t cache_bytes_max,
+               ReplaceCacheFn replace_cache)
     : client_(client),
       replace_cache_(std::move(replace_cache)),
       checkpoints_(client, offsets, metadata),
-      space_(client, engine, metadata, cache_limit) {
+      space_(client, engine, metadata, cache_bytes_max) {
   client_.Subscribe([this] {
     const MutexLock lock(mutex_);
     Route();

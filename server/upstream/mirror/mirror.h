@@ -21,7 +21,7 @@ class Mirror {
  public:
   // REQUIRES: `client` is not started yet.
   Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSource& metadata,
-         const engine::Engine& engine, CacheLimit cache_limit, ReplaceCacheFn replace_cache);
+         const engine::Engine& engine, std::int64_t cache_bytes_max, ReplaceCacheFn replace_cache);
   ~Mirror();
 
   // Ignores partitions in other modes.

@@ -74,8 +74,6 @@ std::optional<MirrorNeed> MirroredPartition::NextOfCache(const Partition& cache,
   const engine::LogOffsets offsets = cache.log->offsets();
   if (!restart_at_ && (offsets.log_end == Offset(0) || state_.is_verified())) {
     restart_at_ = demand_.TakeRestart(offsets, RestartOptions(cache), now);
-    if (restart_at_ && offsets.log_end == Offset(0) && space_.StartsWhole())
-      restart_at_ = Offset(0);
     if (is_disk_low && offsets.log_end > Offset(0)) restart_at_.reset();
   }
   if (restart_at_) return MirrorNeed{.kind = MirrorNeed::Kind::kCacheStart};
