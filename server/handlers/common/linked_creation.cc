@@ -46,17 +46,34 @@ struct CreationRoutes {
   CreateTopicsRequest upstream;
 };
 
-// A clone is made of the local logs.
-bool IsIncompleteCopy(const RequestContext& ctx, const std::string& topic) {
-  if (LinkedTopicsOf(ctx) == nullptr) return false;
-  bool is_incomplete = false;
-  for (std::int32_t index = 0;; ++index) {
-    const PartitionPtr copy = ctx.broker().partitions().Find(topic, PartitionId(index));
-    if (copy == nullptr || !copy->config->link.IsCopy()) return is_incomplete;
-    const CopyStatus status = RequestWholeCopy(ctx, *copy);
-    is_incomplete = is_incomplete || status.is_behind || status.is_partial ||
-                    (status.is_denied && !copy->config->link.IsMirror());
+// A clone is made of the local logs, so each has to have been complete since the request came.
+boost::asio::awaitable<Checked<void>> AwaitCloneSource(
+    RequestContext& ctx, const CreateTopicsRequest::CreatableTopic& topic) {
+  constexpr std::chrono::milliseconds kWaitMax{10'000}, kPoll{10};
+  const auto source = std::ranges::find_if(
+      topic.configs, [](const auto& config) { return config.name == kCloneSourceConfig; });
+  std::vector<PartitionPtr> incomplete;
+  for (std::int32_t index = 0; source != topic.configs.end() && LinkedTopicsOf(ctx) != nullptr;
+       ++index) {
+    PartitionPtr copy =
+        ctx.broker().partitions().Find(source->value.value_or(""), PartitionId(index));
+    if (copy == nullptr || !copy->config->link.IsCopy()) break;
+    incomplete.push_back(std::move(copy));
   }
+  while (true) {
+    std::erase_if(incomplete, [&ctx](const PartitionPtr& copy) {
+      const CopyStatus status = RequestWholeCopy(ctx, *copy);
+      return !status.is_behind && !status.is_partial &&
+             (!status.is_denied || copy->config->link.IsMirror());
+    });
+    if (incomplete.empty()) co_return Checked<void>();
+    if (ctx.closed() || Clock::System().Now() >= ctx.received_at() + kWaitMax) break;
+    const auto pause = std::make_shared<RequestWakeup>();
+    co_await pause->Wait(ctx, Clock::System().Now() + kPoll);
+  }
+  co_return Reject(ErrorCode::kReplicaNotAvailable,
+                   "The source does not have all of upstream's records. Try again when it has "
+                   "caught up, or mirror it if it is too large for a cache.");
 }
 
 Checked<CreateTopicsRequest*> ChooseRoute(const RequestContext& ctx,
@@ -66,11 +83,6 @@ Checked<CreateTopicsRequest*> ChooseRoute(const RequestContext& ctx,
   bool is_clone = false;
   for (const auto& config : topic.configs) {
     is_clone = is_clone || config.name == kCloneSourceConfig;
-    if (config.name == kCloneSourceConfig && IsIncompleteCopy(ctx, config.value.value_or(""))) {
-      return Reject(ErrorCode::kReplicaNotAvailable,
-                    "The source does not have all of upstream's records. Try again when it has "
-                    "caught up, or mirror it if it is too large for a cache.");
-    }
     if (!IsTopicLinkConfig(config.name)) continue;
     const auto mode =
         CheckLinkChange(ctx, UpstreamMode::kLocal, config.name, config.value.value_or(""));
@@ -188,6 +200,10 @@ boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext&
   CreateTopicsResponse refused;
   for (auto& topic : topics) {
     Checked<CreateTopicsRequest*> route = ChooseRoute(ctx, topic, routes);
+    if (route) {
+      const Checked<void> complete = co_await AwaitCloneSource(ctx, topic);
+      if (!complete) route = std::unexpected(complete.error());
+    }
     if (route && *route == &routes.local && links.HasStaleAliases(topic.name)) {
       const Checked<void> deleted = co_await links.DeleteAliases(topic.name);
       if (!deleted) route = std::unexpected(deleted.error());
