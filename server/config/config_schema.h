@@ -53,7 +53,7 @@ inline constexpr const char* kInitialControllersKey = "gneiss.initial.controller
 inline constexpr const char* kBootstrapFeaturesKey = "gneiss.bootstrap.features";
 // A property of Java's that names a file with the users of PLAIN, which people give in KAFKA_OPTS.
 inline constexpr const char* kJaasFileKey = "java.security.auth.login.config";
-// Broker settings for the upstream cluster. Besides these, each ssl.* key may have the prefix.
+// Broker settings for the upstream cluster. TLS and OAUTHBEARER keys may have the prefix too.
 inline constexpr std::string_view kUpstreamPrefix = "upstream.";
 std::span<const ConfigKey> UpstreamKeys();
 std::optional<ConfigKey> FindUpstreamKey(std::string_view name);  // borrows `name`

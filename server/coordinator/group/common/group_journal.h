@@ -25,7 +25,7 @@ inline constexpr std::size_t kRecordFrameBytesMax = 24;
 
 struct JournalOptions {
   std::optional<CommitTransaction> transaction = std::nullopt;
-  bool syncs_sole_replica = false;  // waits for an fsync if the partition is not replicated
+  bool sync = false;  // waits for an fsync
 };
 
 // GroupJournal appends the records of one shard to its partition of __consumer_offsets: in the

@@ -67,7 +67,7 @@ void GroupOffsets::Commit(const std::string& name, const CommitRequest& request,
     respond(std::move(write.codes));
   };
   const JournalOptions options{.transaction = request.transaction,
-                               .syncs_sole_replica = request.is_copied || name == kUpstreamGroup};
+                               .sync = request.is_copied || name == kUpstreamGroup};
   groups_.writer().WriteCommit(name, std::move(records), options, std::move(done));
 }
 
