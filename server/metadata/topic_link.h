@@ -35,7 +35,7 @@ struct UpstreamSource {
 
 struct TopicLink {
   UpstreamMode mode = UpstreamMode::kLocal;
-  // Every copy has one from its creation. It never changes, not even by a promotion.
+  // Every copy has one from its creation. A promotion keeps it; only a cache can take another.
   std::optional<UpstreamSource> source = std::nullopt;
 
   bool IsMirror() const { return mode == UpstreamMode::kMirror || mode == UpstreamMode::kPromote; }
