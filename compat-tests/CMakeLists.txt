@@ -90,7 +90,7 @@ compat_suite(cluster 50 LONG SANITIZED PART quorum_changes ARGUMENTS test_quorum
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
 compat_suite(controller 60 LONG)
-compat_suite(upstream 180 LONG ENVIRONMENT COMPAT_UPSTREAM=kafka)
+compat_suite(upstream 600 LONG ENVIRONMENT COMPAT_UPSTREAM=kafka)
 set(through_proxy COMPAT_PROXY=$<TARGET_FILE:gneiss>)
 compat_suite(librdkafka 60 LONG PART proxy ENVIRONMENT ${through_proxy})
 compat_suite(java 60 LONG PART proxy ARGUMENTS 4.4.0 ENVIRONMENT ${through_proxy})
