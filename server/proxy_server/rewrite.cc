@@ -40,12 +40,15 @@ class Editor {
   wire::Writer out_;
 };
 
+// Negative for a null array.
+std::int64_t ReadElementCount(wire::Reader& in, Form form) {
+  return form == Form::kCompact ? std::int64_t{in.ReadUnsignedVarint()} - 1 : in.ReadInt32();
+}
+
 // Calls `read` for the fields of each element.
 template <class Read>
 void ForEachStruct(wire::Reader& in, Form form, const Read& read) {
-  std::int64_t left =
-      form == Form::kCompact ? std::int64_t{in.ReadUnsignedVarint()} - 1 : in.ReadInt32();
-  for (; left > 0 && in.ok(); --left) {
+  for (std::int64_t left = ReadElementCount(in, form); left > 0 && in.ok(); --left) {
     read();
     if (form == Form::kCompact) in.SkipTags();
   }
@@ -92,9 +95,7 @@ Result<NewHead> RewriteVersions(Form form, Bytes body) {
   // A refusal is in version 0, and names only ApiVersions itself.
   if (in.ReadInt16() == ToWire(protocol::ErrorCode::kUnsupportedVersion)) return NewHead();
   std::vector<std::string> entries;
-  std::int64_t left =
-      form == Form::kCompact ? std::int64_t{in.ReadUnsignedVarint()} - 1 : in.ReadInt32();
-  for (; left > 0 && in.ok(); --left) {
+  for (std::int64_t left = ReadElementCount(in, form); left > 0 && in.ok(); --left) {
     const std::size_t begin = in.position();
     const RelayedApi* const api = FindRelayedApi(in.ReadInt16());
     const std::int16_t min = in.ReadInt16();
@@ -250,10 +251,10 @@ Result<std::string> RewriteTail(wire::FieldRole at, Bytes tail, TailSize size,
   }
   GNEISS_RETURN_IF_ERROR(in.status());
   if (size == TailSize::kAny) return rewritten.Encode();
-  for (;; rewritten.endpoints.clear()) {  // franz-go needs all or none
-    if (auto padded = Padded(rewritten, tail.size())) return std::move(*padded);
-    if (rewritten.endpoints.empty()) return Fail(Errc::kMalformed, "bytes are left after it");
-  }
+  if (auto padded = Padded(rewritten, tail.size())) return std::move(*padded);
+  rewritten.endpoints.clear();  // franz-go needs all or none
+  if (auto padded = Padded(rewritten, tail.size())) return std::move(*padded);
+  return Fail(Errc::kMalformed, "bytes are left after it");
 }
 
 }  // namespace gneiss::server::proxy
