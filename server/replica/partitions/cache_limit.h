@@ -11,16 +11,10 @@
 
 namespace gneiss::server {
 
-// -1 if it is not set.
-inline std::int64_t ConfiguredCacheBytesMax(const BrokerConfig& config) {
-  std::int64_t configured = -1;
-  Properties(config.static_values).Read("upstream.cache.max.bytes", configured);
-  return configured;
-}
-
 // upstream.cache.max.bytes, or its default for these disks. Blocks.
 inline std::int64_t CacheBytesMax(const BrokerConfig& config, const engine::Engine& engine) {
-  const std::int64_t configured = ConfiguredCacheBytesMax(config);
+  std::int64_t configured = -1;
+  Properties(config.static_values).Read("upstream.cache.max.bytes", configured);
   if (configured >= 0) return configured;
   std::int64_t volume = std::numeric_limits<std::int64_t>::max();
   for (const engine::LogDirUsage& dir : engine.LogDirs()) {
