@@ -1,7 +1,7 @@
 # Avro schemas: parsing, canonical forms, compatibility, and payloads to JSON and back.
 gneiss_library(gneiss_registry_avro COLD
-  SOURCES avro_schema.cc compatibility.cc decoder.cc encoder.cc parser.cc printer.cc types.cc
-          values.cc
+  SOURCES avro_schema.cc compatibility.cc decoder.cc encoder.cc logical_types.cc parser.cc
+          printer.cc types.cc values.cc
   DEPS gneiss_registry_schema)
 
 gneiss_test(registry_avro_test SOURCES avro_schema_test.cc DEPS gneiss_registry_avro)

@@ -45,10 +45,9 @@ class AvroSchema final : public Schema {
     return avro::DecodePayload(root(), payload);
   }
 
-  Result<std::string> JsonToPayload(std::string_view json,
-                                    std::string_view /*message*/) const override {
-    GNEISS_ASSIGN_OR_RETURN(const Json value, ParseJson(json));
-    return avro::EncodePayload(root(), value);
+  Result<std::string> ValueToPayload(const Json& value,
+                                     const PayloadOptions& options) const override {
+    return avro::EncodePayload(root(), value, options);
   }
 
  private:

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/base/text.h"
+#include "server/registry/schema/json.h"
 
 namespace gneiss::registry {
 namespace {
@@ -184,6 +185,90 @@ TEST(AvroPayloadTest, EncodesBareUnionValuesAndDefaults) {
   EXPECT_EQ(Encode(schema, "{}"), "missing field 'u'");
   EXPECT_EQ(Encode(schema, "{'u':null,'x':1}"), "unknown field 'x'");
   EXPECT_EQ(Encode(schema, "{'u':'','d':1.5}"), "expected a value of type 'int' in field 'd'");
+}
+
+std::string Logical(const std::string& type, const std::string& name,
+                    const std::string& more = "") {
+  return "{'type':'" + type + "','name':'F','logicalType':'" + name + "'" + more + "}";
+}
+std::string Money() { return Logical("bytes", "decimal", ",'precision':6,'scale':2"); }
+
+TEST(AvroPayloadTest, LogicalTypesConvertBothWays) {
+  const auto number = [](const char* text) { return Encode("'long'", text); };
+  const std::string cases[][3] = {
+      {Money(), "19.90", "\x07\xc6"},
+      {Money(), "0.00", "\0"s},
+      {Money(), "1.28", "\0\x80"s},
+      {Money(), "-1.28", "\x80"},
+      {Money(), "-1.29", "\xff\x7f"},
+      {Money(), "{'hex':''}", ""},
+      {Money(), "{'value':2114127281.12,'hex':'31392e3930'}", "19.90"},
+      {"['null'," + Money() + "]", "{'bytes':0.49}", "\2\0021"},
+      {Logical("fixed", "decimal", ",'size':3,'precision':6"), "-2", "\xff\xff\xfe"},
+      {Logical("bytes", "decimal", ",'precision':38,'scale':1"), "1844674407370955161.7",
+       "\1\0\0\0\0\0\0\0\1"s},
+      {Logical("bytes", "decimal"), "'1'", "1"},
+      {Logical("bytes", "big-decimal"), "19.90", "\4\x07\xc6\4"},
+      {Logical("bytes", "big-decimal"), "5E+3", "\2\5\5"},
+      {Logical("fixed", "uuid", ",'size':16"), "'30313233-3435-3637-3839-616263646566'",
+       "0123456789abcdef"},
+      {Logical("fixed", "duration", ",'size':12"),
+       "{'months':1,'days':2,'milliseconds':4294967295}", "\1\0\0\0\2\0\0\0\xff\xff\xff\xff"s},
+      {Logical("int", "date"), "'2026-01-31'", number("20484")},
+      {Logical("int", "date"), "'0001-01-01'", number("-719162")},
+      {Logical("int", "date"), "2147483647", number("2147483647")},
+      {Logical("int", "time-millis"), "'00:01:00.250'", number("60250")},
+      {Logical("long", "time-micros"), "-1", number("-1")},
+      {Logical("long", "timestamp-micros"), "'1969-12-31T23:59:59.999999Z'", number("-1")},
+      {Logical("long", "timestamp-nanos"), "'1677-09-21T00:12:43.145224192Z'",
+       number("-9223372036854775808")},
+      {Logical("long", "local-timestamp-millis"), "'1970-01-01T00:00:01'", number("1000")},
+  };
+  for (const auto& [schema, json, payload] : cases) {
+    EXPECT_EQ(Encode(schema, json), payload) << json;
+    EXPECT_EQ(Decode(schema, payload), J(json));
+  }
+}
+
+TEST(AvroPayloadTest, ADecimalHasManySpellingsAndIsNeverRounded) {
+  for (const char* json : {"19.9", "'19.90'", "'+19.900'", "1.99e1", "'\\u0007Æ'"})
+    EXPECT_EQ(Encode(Money(), json), "\x07\xc6") << json;
+  for (const char* json :
+       {"19.901", "'19.901'", "10000", "1e30000", "'19,90'", "'£5'", "'n/a'", "''"})
+    EXPECT_THAT(Encode(Money(), json), HasSubstr("4 digits before the point and 2 after")) << json;
+  EXPECT_EQ(TextOf(Parse(Money())->ValueToPayload(Json::String("12"),
+                                                  {.decimal_strings_are_bytes = true})),
+            "12");
+  EXPECT_EQ(Encode(Record("{'name':'f','default':'1','type':" + Money() + "}"), "{}"), "\0021");
+}
+
+TEST(AvroPayloadTest, ATimeThatDoesNotFitIsAnError) {
+  const std::string cases[][3] = {
+      {"int", "date", "'2026-02-30'"},
+      {"int", "date", "'2026-01-31T10:00'"},
+      {"int", "time-millis", "'10:00:00.0001'"},
+      {"long", "timestamp-nanos", "'2263-01-01'"},
+      {"long", "local-timestamp-millis", "'2026-01-31T10:00+01:00'"},
+  };
+  for (const auto& [type, name, json] : cases)
+    EXPECT_THAT(Encode(Logical(type, name), json), HasSubstr("expected a " + name));
+}
+
+TEST(AvroPayloadTest, ABareValueTakesTheBranchThatKeepsIt) {
+  const std::string cases[][3] = {
+      {"['null','double','long']", "9007199254740993", "long"},
+      {"['double','long']", "5", "double"},
+      {"['float','int']", "16777217", "int"},
+      {"['float','double']", "0.1", "float"},
+      {"['float','double']", "0.12345678901234567890123", "double"},
+      {"['int','double']", "1.0", "double"},
+      {"['double'," + Logical("bytes", "big-decimal") + "]", "0.12345678901234567890", "bytes"},
+      {"[" + Money() + ",'string']", "'unknown'", "string"},
+      {"[" + Record("{'name':'f','type':'float'}") + ",{'type':'map','values':'int'}]",
+       "{'f':16777217}", "map"},
+  };
+  for (const auto& [schema, json, branch] : cases)
+    EXPECT_THAT(Decode(schema, Encode(schema, json)), HasSubstr(J("{'" + branch + "':"))) << json;
 }
 
 TEST(AvroPayloadTest, RefusesBrokenAndEndlessValues) {

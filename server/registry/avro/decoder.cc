@@ -6,6 +6,7 @@
 #include "protocol/base/shared_bytes.h"
 #include "protocol/base/utf8.h"
 #include "protocol/records/varint.h"
+#include "server/registry/avro/logical_types.h"
 #include "server/registry/avro/payload.h"
 #include "server/registry/avro/values.h"
 #include "server/registry/schema/limits.h"
@@ -20,7 +21,7 @@ class Decoder {
 
   Result<std::string> Run(const Type& type) {
     if (type.kind == Kind::kBytes) {
-      AppendBytes(Take(rest_.size()));
+      AppendBytes(type, Take(rest_.size()));
     } else {
       Decode(type);
     }
@@ -74,7 +75,12 @@ class Decoder {
     return number;
   }
 
-  void AppendBytes(std::string_view bytes) {
+  void AppendBytes(const Type& type, std::string_view bytes) {
+    if (type.logical) {
+      budget_.Spend(LogicalBytesSteps(bytes.size()));
+      if (Ok()) AppendJson(LogicalBytesToJson(*type.logical, bytes), out_);
+      return;
+    }
     std::string text;
     for (const char byte : bytes) AppendUtf8(static_cast<unsigned char>(byte), text);
     AppendJsonString(text, out_);
@@ -98,17 +104,17 @@ class Decoder {
         return DecodeBoolean();
       case Kind::kInt:
       case Kind::kLong:
-        return DecodeInteger(type.kind);
+        return DecodeInteger(type);
       case Kind::kFloat:
         return AppendJson(FloatToJson(ReadFixedWidth<float>()), out_);
       case Kind::kDouble:
         return AppendJson(DoubleToJson(ReadFixedWidth<double>()), out_);
       case Kind::kBytes:
-        return AppendBytes(Take(ReadSize()));
+        return AppendBytes(type, Take(ReadSize()));
       case Kind::kString:
         return AppendJsonString(Take(ReadSize()), out_);
       case Kind::kFixed:
-        return AppendBytes(Take(type.size));
+        return AppendBytes(type, Take(type.size));
       case Kind::kArray:
       case Kind::kMap:
         return DecodeBlocks(type);
@@ -127,10 +133,11 @@ class Decoder {
     out_ += byte == 1 ? "true" : "false";
   }
 
-  void DecodeInteger(Kind kind) {
+  void DecodeInteger(const Type& type) {
     const std::int64_t value = ReadLong();
-    if (kind == Kind::kInt && !std::in_range<std::int32_t>(value))
-      Reject("has an int out of range");
+    if (type.kind == Kind::kInt && !std::in_range<std::int32_t>(value))
+      return Reject("has an int out of range");
+    if (type.logical) return AppendJson(LogicalIntegerToJson(*type.logical, value), out_);
     out_ += std::to_string(value);
   }
 

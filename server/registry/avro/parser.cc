@@ -7,6 +7,7 @@
 
 #include "protocol/base/text.h"
 #include "protocol/base/utf8.h"
+#include "server/registry/avro/logical_types.h"
 #include "server/registry/avro/values.h"
 #include "server/registry/schema/limits.h"
 
@@ -355,6 +356,7 @@ Result<std::unique_ptr<const TypeGraph>> ParseTypes(const SchemaSource& source) 
   }
   GNEISS_ASSIGN_OR_RETURN(
       graph->root, parser.ParseText(source.text, source.stored ? kStructure : kNamesAndDefaults));
+  for (Type& type : graph->types) type.logical = FindLogicalType(type);
   return graph;
 }
 

@@ -2,7 +2,6 @@
 #include "server/registry/avro/printer.h"
 
 #include <algorithm>
-#include <cmath>
 #include <utility>
 
 #include "server/registry/avro/values.h"
@@ -11,50 +10,13 @@
 namespace gneiss::registry::avro {
 namespace {
 
-constexpr std::pair<std::string_view, Kind> kPrimitiveLogicalTypes[] = {
-    {"big-decimal", Kind::kBytes},
-    {"uuid", Kind::kString},
-    {"date", Kind::kInt},
-    {"time-millis", Kind::kInt},
-    {"time-micros", Kind::kLong},
-    {"timestamp-millis", Kind::kLong},
-    {"timestamp-micros", Kind::kLong},
-    {"timestamp-nanos", Kind::kLong},
-    {"local-timestamp-millis", Kind::kLong},
-    {"local-timestamp-micros", Kind::kLong},
-    {"local-timestamp-nanos", Kind::kLong},
-};
-
-// 0 if it is absent, -1 if it is not an int.
-std::int64_t IntProperty(const Type& type, std::string_view key) {
-  const Json* value = type.properties.Find(key);
-  return value == nullptr ? 0 : JsonToInteger(*value, Kind::kInt).value_or(-1);
-}
-
-bool IsValidDecimal(const Type& type) {
-  const std::int64_t precision = IntProperty(type, "precision");
-  const std::int64_t scale = IntProperty(type, "scale");
-  if (precision <= 0 || scale < 0 || scale > precision) return false;
-  if (type.kind != Kind::kFixed) return type.kind == Kind::kBytes;
-  return static_cast<double>(precision) <=
-         std::log10(2.0) * (8 * static_cast<double>(type.size) - 1);
-}
-
 // The normalized form puts the properties of a valid logical type before the sorted others.
 std::vector<std::string_view> LogicalTypeKeys(const Type& type) {
-  const Json* property = type.properties.Find("logicalType");
-  if (property == nullptr) return {};
-  const std::string_view name = property->text();
-  if (name == "decimal" && IsValidDecimal(type)) {
-    std::vector<std::string_view> keys{"logicalType", "precision", "scale"};
-    if (IntProperty(type, "scale") == 0) keys.pop_back();
-    return keys;
-  }
-  if ((name == "uuid" && type.size == 16) || (name == "duration" && type.size == 12) ||
-      std::ranges::count(kPrimitiveLogicalTypes, std::pair(name, type.kind)) != 0) {
-    return {"logicalType"};
-  }
-  return {};
+  if (!type.logical) return {};
+  std::vector<std::string_view> keys{"logicalType"};
+  if (type.logical->precision != 0) keys.emplace_back("precision");
+  if (type.logical->scale != 0) keys.emplace_back("scale");
+  return keys;
 }
 
 // Writes the numbers of a default in their type: 1 becomes 1.0 for a double. A union counts as its

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
@@ -46,6 +47,27 @@ constexpr std::string_view ElementKey(Kind kind) {
 std::string_view SimpleName(std::string_view full_name);
 std::string_view NamespaceOf(std::string_view full_name);
 
+struct LogicalType {
+  enum class Family {
+    kDecimal,
+    kBigDecimal,
+    kUuid,
+    kDuration,
+    kDate,
+    kTime,
+    kTimestamp,
+    kLocalTimestamp
+  };
+
+  std::string_view name;
+  Family family;
+  Kind kind;
+  std::string_view example{};
+  std::int64_t units_per_second = 1;
+  std::int64_t precision = 0;
+  std::int64_t scale = 0;
+};
+
 struct Type;
 
 struct Field {
@@ -69,6 +91,7 @@ struct Type {
   std::string name;  // in full
   std::optional<std::string> doc;
   std::vector<std::string> aliases;  // in full
+  std::optional<LogicalType> logical;
   bool is_error = false;
   std::vector<Field> fields;
   std::vector<std::string> symbols;

@@ -1,5 +1,6 @@
 gneiss_library(gneiss_registry_json_schema COLD
-  SOURCES comparison.cc comparison_combined.cc comparison_containers.cc decimal.cc json_schema.cc
+  SOURCES alternatives.cc
+          comparison.cc comparison_combined.cc comparison_containers.cc decimal.cc json_schema.cc
           keywords.cc loader.cc patterns.cc ref_resolver.cc
   DEPS gneiss_registry_schema ${GNEISS_RE2})
 

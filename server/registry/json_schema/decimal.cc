@@ -1,39 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/registry/json_schema/decimal.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <numeric>
 #include <optional>
 
 #include "server/base/text.h"
+#include "server/registry/schema/decimal.h"
 
 namespace gneiss::registry::json_schema {
 namespace {
-
-// The magnitude digits * 10^exponent.
-struct Decimal {
-  std::string digits;
-  std::int64_t exponent = 0;
-};
-
-// None if the written exponent does not fit 16 bits.
-std::optional<Decimal> ParseDecimal(std::string_view number) {
-  Decimal decimal;
-  if (const std::size_t e = number.find_first_of("eE"); e != std::string_view::npos) {
-    const auto exponent = server::ParseJavaNumber<std::int16_t>(number.substr(e + 1));
-    if (!exponent) return std::nullopt;
-    decimal.exponent = *exponent;
-    number = number.substr(0, e);
-  }
-  std::string& digits = decimal.digits = number;
-  if (const std::size_t point = digits.find('.'); point != std::string::npos) {
-    digits.erase(point, 1);
-    decimal.exponent -= static_cast<std::int64_t>(digits.size() - point);
-  }
-  digits.erase(0, std::min(digits.find_first_not_of("-0"), digits.size() - 1));
-  return decimal;
-}
 
 // Moves the trailing zeros into the exponent. None for zero, or if the rest does not fit.
 std::optional<std::int64_t> Significand(Decimal& decimal) {
@@ -44,25 +20,20 @@ std::optional<std::int64_t> Significand(Decimal& decimal) {
 }  // namespace
 
 std::string BigDecimalText(std::string_view number) {
-  const std::optional<Decimal> decimal = ParseDecimal(number);
+  const std::optional<Decimal> decimal = Decimal::Parse(number);
   if (!decimal) return std::string(number);
   std::string text = decimal->digits;
   const std::int64_t scientific_exponent = decimal->exponent + std::ssize(text) - 1;
-  if (decimal->exponent > 0 || scientific_exponent < -6) {
-    if (text.size() > 1) text.insert(1, ".");
-    text += (scientific_exponent < 0 ? "E" : "E+") + std::to_string(scientific_exponent);
-  } else if (decimal->exponent < 0) {
-    const auto places = static_cast<std::size_t>(-decimal->exponent);
-    if (text.size() <= places) text.insert(0, places + 1 - text.size(), '0');
-    text.insert(text.size() - places, ".");
-  }
-  return number.starts_with('-') && decimal->digits != "0" ? "-" + text : text;
+  if (decimal->exponent <= 0 && scientific_exponent >= -6) return decimal->Text();
+  if (text.size() > 1) text.insert(1, ".");
+  text += (scientific_exponent < 0 ? "E" : "E+") + std::to_string(scientific_exponent);
+  return decimal->negative ? "-" + text : text;
 }
 
 bool IsMultipleOf(std::string_view number, std::string_view divisor) {
   if (number == divisor) return true;
-  std::optional<Decimal> above = ParseDecimal(number);
-  std::optional<Decimal> below = ParseDecimal(divisor);
+  std::optional<Decimal> above = Decimal::Parse(number);
+  std::optional<Decimal> below = Decimal::Parse(divisor);
   if (!above || !below) return false;
   const std::optional<std::int64_t> numerator = Significand(*above);
   const std::optional<std::int64_t> denominator = Significand(*below);

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "server/registry/json_schema/alternatives.h"
 #include "server/registry/json_schema/comparison.h"
 #include "server/registry/json_schema/decimal.h"
 #include "server/registry/json_schema/loader.h"
@@ -49,9 +50,9 @@ class JsonSchema final : public Schema {
   Result<std::string> PayloadToJson(std::string_view payload) const override {
     return CompactJson(payload);
   }
-  Result<std::string> JsonToPayload(std::string_view json,
-                                    std::string_view /*message*/) const override {
-    return CompactJson(json);
+  Result<std::string> ValueToPayload(const Json& value,
+                                     const PayloadOptions& /*options*/) const override {
+    return WriteJson(json_schema::ChooseAlternatives(*graph_.root, value));
   }
 
  private:

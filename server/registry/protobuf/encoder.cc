@@ -5,12 +5,13 @@
 #include <algorithm>
 #include <bit>
 #include <charconv>
-#include <cmath>
 #include <optional>
 #include <utility>
 
 #include "protocol/base/base64.h"
 #include "protocol/base/text.h"
+#include "server/registry/schema/decimal.h"
+#include "server/registry/schema/iso_time.h"
 #include "server/registry/schema/limits.h"
 
 namespace gneiss::registry::protobuf {
@@ -28,11 +29,11 @@ std::optional<Number> WholeText(std::string_view text) {
 template <class Integer>
 std::optional<std::uint64_t> IntegerBits(std::string_view text) {
   if (const auto integer = WholeText<Integer>(text)) return static_cast<std::uint64_t>(*integer);
-  const auto real = WholeText<double>(text);
-  if (!real || std::trunc(*real) != *real || std::abs(*real) >= 0x1p53) return std::nullopt;
-  const auto integer = static_cast<std::int64_t>(*real);
-  if (!std::in_range<Integer>(integer)) return std::nullopt;
-  return static_cast<std::uint64_t>(integer);
+  std::optional<Decimal> number = Decimal::Parse(text);
+  if (number) number = number->WithScale(0);
+  const auto integer = WholeText<Integer>(number ? number->Text() : "");
+  if (!integer) return std::nullopt;
+  return static_cast<std::uint64_t>(*integer);
 }
 
 std::optional<std::uint64_t> NumberBits(const Field& field, const Json& json) {
@@ -114,6 +115,12 @@ std::string FieldMaskBytes(std::string_view text) {
   return bytes;
 }
 
+// libprotobuf needs seconds and a zone.
+std::string Rfc3339Text(const std::string& text) {
+  const std::optional<IsoTime> time = IsoTime::Parse(text);
+  return time ? time->Text().value_or("") + "Z" : text;
+}
+
 // The field of google.protobuf.Value that holds `json`.
 int ValueFieldNumber(const Json& json) {
   using enum Json::Kind;
@@ -150,6 +157,7 @@ class Encoder {
     if (field.type.message != nullptr)
       return MessageBytes(PreferBuiltIn(*field.type.message), json);
     std::optional<std::string> bytes = ScalarBytes(field, json);
+    if (!bytes && json.alternative() != nullptr) bytes = ScalarBytes(field, *json.alternative());
     return bytes ? std::move(*bytes) : Refuse("not a valid " + field.type.name);
   }
 
@@ -264,7 +272,7 @@ class Encoder {
       return AnyBytes(url->text(), json);
     if (!json.is_object()) {
       if (form == JsonForm::kTimestamp)
-        return TimeBytes<pb::Timestamp>(json.text(), "2024-01-31T12:00:00Z");
+        return TimeBytes<pb::Timestamp>(Rfc3339Text(json.text()), "2024-01-31T12:00:00Z");
       if (form == JsonForm::kDuration) return TimeBytes<pb::Duration>(json.text(), "1.5s");
       if (form == JsonForm::kFieldMask && json.is_string()) return FieldMaskBytes(json.text());
     }

@@ -94,12 +94,13 @@ class ProtobufSchema final : public Schema {
     return DecodeToJson(files_, *message, payload);
   }
 
-  Result<std::string> JsonToPayload(std::string_view json, std::string_view name) const override {
+  Result<std::string> ValueToPayload(const Json& value,
+                                     const PayloadOptions& options) const override {
+    const std::string_view name = options.message;
     std::vector<std::int64_t> indexes;
     const Message* message = FindMessage(RecordScope(), name, indexes);
     if (message == nullptr)
       return Fail(Errc::kInvalidArgument, "the schema has no message " + std::string(name));
-    GNEISS_ASSIGN_OR_RETURN(const Json value, ParseJson(json));
     GNEISS_ASSIGN_OR_RETURN(const std::string body, EncodeFromJson(files_, *message, value));
     if (indexes.size() == 1 && indexes[0] == 0) indexes.clear();
     std::string payload;

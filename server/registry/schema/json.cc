@@ -56,6 +56,10 @@ std::optional<double> Json::AsDouble() const {
   return std::strtod(text_.c_str(), nullptr);  // tells overflow from underflow
 }
 
+void Json::SetAlternative(Json value) {
+  alternative_ = std::make_shared<const Json>(std::move(value));
+}
+
 const Json* Json::Find(std::string_view key) const {
   for (const JsonMember& member : members_) {
     if (member.key == key) return &member.value;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -52,6 +53,10 @@ class Json {
   const std::vector<JsonMember>& members() const { return members_; }
   std::vector<JsonMember>& members() { return members_; }
 
+  // What a scalar means if its schema does not take it as it is: 10115 in YAML may be text.
+  const Json* alternative() const { return alternative_.get(); }
+  void SetAlternative(Json value);
+
   // Find and Set search the members linearly. Set and Append return this value.
   const Json* Find(std::string_view key) const;
   Json& Set(std::string_view key, Json value);
@@ -69,6 +74,7 @@ class Json {
   std::string text_;
   std::vector<Json> items_;
   std::vector<JsonMember> members_;
+  std::shared_ptr<const Json> alternative_;
 };
 
 struct JsonMember {

@@ -5,6 +5,8 @@
 
 #include "server/registry/schema/limits.h"
 
+#include "server/registry/schema/json.h"
+
 namespace gneiss::registry {
 
 std::string_view SchemaTypeName(SchemaType type) {
@@ -39,6 +41,11 @@ Incompatibility TooComplexToCompare() {
   return {.type = "TOO_COMPLEX",
           .description = "Comparing the schemas takes more than " + std::to_string(kStepsMax) +
                          " steps or " + std::to_string(kRecursionDepthMax) + " levels of nesting"};
+}
+
+Result<std::string> Schema::JsonToPayload(std::string_view json, std::string_view message) const {
+  GNEISS_ASSIGN_OR_RETURN(const Json value, ParseJson(json));
+  return ValueToPayload(value, {.message = message});
 }
 
 }  // namespace gneiss::registry

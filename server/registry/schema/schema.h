@@ -12,6 +12,8 @@
 
 namespace gneiss::registry {
 
+class Json;
+
 enum class SchemaType { kAvro, kProtobuf, kJson };
 
 std::string_view SchemaTypeName(SchemaType type);  // AVRO, PROTOBUF or JSON
@@ -34,6 +36,12 @@ struct CompatibilityOptions {
   std::string_view reader = "new";
   std::string_view writer = "old";
   bool lenient = false;  // compatibilityPolicy=LENIENT
+};
+
+struct PayloadOptions {
+  std::string_view message{};  // the full name of a Protobuf message, "" for the first
+  // A string for an Avro decimal holds its bytes even if it reads as a number, as in Avro's JSON.
+  bool decimal_strings_are_bytes = false;
 };
 
 // A parsed and valid schema, which keeps alive what it refers to. The detail of each error is
@@ -62,10 +70,12 @@ class Schema {
   virtual std::vector<Incompatibility> CheckReads(const Schema& writer,
                                                   const CompatibilityOptions& options) const = 0;
 
+  // Between a payload and JSON as people write it: decimals are numbers, times are ISO 8601.
   virtual Result<std::string> PayloadToJson(std::string_view payload) const = 0;
-  // `message` is the full name of a Protobuf message, "" for the first; other types ignore it.
-  virtual Result<std::string> JsonToPayload(std::string_view json,
-                                            std::string_view message) const = 0;
+  virtual Result<std::string> ValueToPayload(const Json& value,
+                                             const PayloadOptions& options) const = 0;
+  // `message` as in PayloadOptions.
+  Result<std::string> JsonToPayload(std::string_view json, std::string_view message) const;
 };
 
 using SchemaPtr = std::shared_ptr<const Schema>;

@@ -61,7 +61,13 @@ const State::Entries& VersionsWithId(const State& state, const SerializedData& d
 
 Result<std::string> SerializeJson(const Schema& schema, std::int32_t id, std::string_view json,
                                   std::string_view message) {
-  GNEISS_ASSIGN_OR_RETURN(const std::string payload, schema.JsonToPayload(json, message));
+  GNEISS_ASSIGN_OR_RETURN(const Json value, ParseJson(json));
+  return SerializeValue(schema, id, value, {.message = message});
+}
+
+Result<std::string> SerializeValue(const Schema& schema, std::int32_t id, const Json& value,
+                                   const PayloadOptions& options) {
+  GNEISS_ASSIGN_OR_RETURN(const std::string payload, schema.ValueToPayload(value, options));
   std::string prefix(kIdPrefixBytes, kIdMagic);
   StoreBigEndian(&prefix[1], id);
   return prefix + payload;

@@ -41,5 +41,7 @@ const State::Entries& VersionsWithId(const State& state, const SerializedData& d
 // The prefix and the payload. `message` as in Schema::JsonToPayload.
 Result<std::string> SerializeJson(const Schema& schema, std::int32_t id, std::string_view json,
                                   std::string_view message);
+Result<std::string> SerializeValue(const Schema& schema, std::int32_t id, const Json& value,
+                                   const PayloadOptions& options);
 
 }  // namespace gneiss::registry
