@@ -61,7 +61,7 @@ FOLDERS = {
         "registry/serde registry/service registry/store registry/schema "
         "seed/format internal_client replica/partitions net/dispatch config metadata engine/base "
         "engine/files engine/stores net/client net/client/calls",
-    "server/seed/format": "<boost/json>",
+    "server/seed/format": "registry/schema <boost/json>",
     "server/broker/join":
         "coordinator/share coordinator/share/state "
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "

@@ -2,7 +2,8 @@
 gneiss_library(gneiss_seed_format COLD
   SOURCES format/document.cc format/entries.cc format/json_document.cc format/reader.cc
           format/seed.cc format/timestamp.cc format/writer.cc format/yaml_document.cc
-  DEPS gneiss_common gneiss_json ${GNEISS_RE2} ${GNEISS_YAML})
+          format/yaml_scalar.cc
+  DEPS gneiss_common gneiss_json gneiss_registry_schema ${GNEISS_RE2} ${GNEISS_YAML})
 
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_offsets.cc

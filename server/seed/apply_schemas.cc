@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "server/base/burst_log.h"
 #include "server/base/read_file.h"
 #include "server/registry/schema/limits.h"
 #include "server/registry/serde/schema_id.h"
@@ -14,6 +15,7 @@
 #include "server/registry/store/queries.h"
 #include "server/seed/apply.h"
 #include "server/seed/format/document.h"
+#include "server/seed/format/yaml_scalar.h"
 
 namespace gneiss::seed {
 namespace {
@@ -73,18 +75,35 @@ Status RegisterSchema(const Schema& schema, server::SchemaRegistry& schemas) {
                        });
 }
 
+// Takes those of its scalars off `spellings`.
+void AddAlternatives(registry::Json& value, std::string_view& spellings) {
+  for (registry::Json& item : value.items()) AddAlternatives(item, spellings);
+  for (registry::JsonMember& member : value.members()) AddAlternatives(member.value, spellings);
+  if (value.is_array() || value.is_object() || spellings.empty()) return;
+  const std::string spelling(spellings.substr(0, spellings.find(' ')));
+  spellings.remove_prefix(spelling.size() + 1);
+  const std::optional<std::string> json =
+      spelling.empty() ? std::nullopt : AlternativeJson(spelling);
+  if (!json) return;
+  if (auto alternative = registry::ParseJson(*json)) value.SetAlternative(std::move(*alternative));
+}
+
 // Text can stand for a JSON string or for a JSON document; the likelier one is tried first.
 Result<std::string> SerializeText(const registry::Schema& schema, std::int32_t id,
-                                  const std::string& text, const Serialization& how) {
-  const auto serialize = [&](const std::string& json) {
-    return registry::SerializeJson(schema, id, json, how.schema ? how.schema->message : "");
+                                  const std::string& text, const Serialization& how,
+                                  const registry::PayloadOptions& options) {
+  const auto serialize = [&](const std::string& json) -> Result<std::string> {
+    GNEISS_ASSIGN_OR_RETURN(registry::Json value, registry::ParseJson(json));
+    std::string_view spellings = how.spellings;
+    AddAlternatives(value, spellings);
+    return registry::SerializeValue(schema, id, value, options);
   };
   if (how.form == Serialization::Form::kCollection) return serialize(text);
   const std::string_view trimmed = TrimWhitespace(text);
-  const bool is_document =
-      trimmed.starts_with('{') || trimmed.starts_with('[') ||
-      (how.form == Serialization::Form::kUnquoted && registry::ParseJson(text).has_value());
-  const Result<std::string> first = serialize(is_document ? text : DoubleQuoted(text));
+  const bool is_unquoted = how.form == Serialization::Form::kUnquoted;
+  const bool is_document = is_unquoted || trimmed.starts_with('{') || trimmed.starts_with('[');
+  const std::string document = is_unquoted ? UnquotedToJson(text) : text;
+  const Result<std::string> first = serialize(is_document ? document : DoubleQuoted(text));
   if (first) return *first;
   const Result<std::string> second = serialize(is_document ? DoubleQuoted(text) : text);
   return second ? second : first;
@@ -110,7 +129,21 @@ class RecordSerializer {
     const Result<Chosen> chosen = Choose(choice);
     if (!chosen) return record.source.Refuse(field + "_schema", chosen.error().detail);
     const registry::Entry& entry = *chosen->entry;
-    Result<std::string> serialized = SerializeText(*chosen->schema, entry.id, *bytes, how);
+    const auto serialize = [&](bool decimal_strings_are_bytes) {
+      return SerializeText(*chosen->schema, entry.id, *bytes, how,
+                           {choice.message, decimal_strings_are_bytes});
+    };
+    const bool is_old_export = IsOldExport(record, how, *bytes, entry);
+    Result<std::string> serialized = serialize(is_old_export);
+    if (is_old_export && serialized && serialize(false).value_or(*serialized) != *serialized) {
+      LOG_BURST(WARNING, "seed") << ": "
+                                 << record.source
+                                        .Refuse(field,
+                                                "a quoted decimal is read as bytes, as export "
+                                                "0.3.0 wrote it; for a number, remove the quotes")
+                                        .error()
+                                        .detail;
+    }
     if (!serialized) {
       return record.source.Refuse(field, "does not match version " + std::to_string(entry.version) +
                                              " of " + entry.subject + ": " +
@@ -125,6 +158,15 @@ class RecordSerializer {
     registry::EntryPtr entry;
     registry::SchemaPtr schema;
   };
+
+  // Release 0.3.0 exported Avro's JSON encoding: as text, with nothing but the id of a schema that
+  // came in the registry's topic.
+  bool IsOldExport(const Record& record, const Serialization& how, const std::string& text,
+                   const registry::Entry& entry) const {
+    return how.form == Serialization::Form::kString && text.starts_with('{') && how.schema &&
+           how.schema->id && how.schema->subject.empty() &&
+           (record.partition || !subjects_.contains(entry.subject));
+  }
 
   Result<Chosen> Choose(const SchemaChoice& choice) const {
     if (schemas_ == nullptr) return Fail(Errc::kInvalidArgument, std::string(kRegistryIsOff));

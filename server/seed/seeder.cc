@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "server/base/burst_log.h"
 #include "server/metadata/metadata_source.h"
 #include "server/registry/service/registry_config.h"
 #include "server/replica/partitions/partition_table.h"
@@ -48,7 +49,8 @@ Result<std::unique_ptr<Seeder>> Seeder::Prepare(const SeedOptions& options,
                                                 const Directories& directories) {
   auto seeder = std::make_unique<Seeder>();
   GNEISS_ASSIGN_OR_RETURN(seeder->seed_, ReadSeed(options.path));
-  for (const std::string& warning : seeder->seed_.warnings) LOG(WARNING) << "seed: " << warning;
+  for (const std::string& warning : seeder->seed_.warnings)
+    LOG_BURST(WARNING, "seed") << ": " << warning;
   if (!options.is_on_copy) {
     GNEISS_ASSIGN_OR_RETURN(seeder->marker_, SeedMarker::Create(directories));
   }

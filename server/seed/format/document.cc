@@ -4,21 +4,13 @@
 #include <algorithm>
 #include <set>
 
-#include <re2/re2.h>
-
 #include "protocol/base/json_string.h"
 #include "protocol/base/text.h"
 #include "server/seed/format/seed.h"
+#include "server/seed/format/yaml_scalar.h"
 
 namespace gneiss::seed {
 namespace {
-
-std::string UnquotedToJson(const std::string& text) {
-  static const RE2& number = *new RE2(R"(-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)");
-  if (RE2::FullMatch(text, number)) return text;
-  const std::string lower = LowerCase(text);
-  return lower == "true" || lower == "false" ? lower : DoubleQuoted(text);
-}
 
 std::string MemberToJson(const Node& node) { return DoubleQuoted(node.name) + ":" + ToJson(node); }
 
@@ -65,6 +57,7 @@ Status DocumentBuilder::Add(Node node) {
                                  " values in one document; split it, or use JSON Lines");
   }
   if (name) {
+    node.has_plain_name = name->is_plain;
     node.name = std::move(name->text);
     node.line = name->line;
     name.reset();
@@ -83,6 +76,23 @@ std::unexpected<Error> DocumentBuilder::Refuse(int line, std::string_view proble
     if (name) field = name->text;
   }
   return ErrorAt(file_, line, field, problem);
+}
+
+const Node* DocumentBuilder::pending_name() const {
+  return open_.empty() || !open_.back().pending_name ? nullptr : &*open_.back().pending_name;
+}
+
+void DocumentBuilder::Warn(int line, std::string_view field, std::string_view problem) {
+  warnings_.push_back(ErrorAt(file_, line, field, problem).error().detail);
+}
+
+std::string PlainSpellings(const Node& node) {
+  if (node.is_collection()) return Join(node.children, "", PlainSpellings);
+  constexpr std::string_view kStarts = "0123456789+-.tTfF";
+  const bool is_ambiguous = node.kind == Node::Kind::kUnquoted && node.is_plain &&
+                            kStarts.contains(node.text[0]) &&
+                            node.text.find_first_of(" \n") == std::string::npos;
+  return is_ambiguous ? node.text + " " : " ";
 }
 
 std::string DoubleQuoted(std::string_view text) {

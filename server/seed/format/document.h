@@ -22,6 +22,8 @@ struct Node {
   enum class Kind : std::uint8_t { kNull, kUnquoted, kString, kList, kMapping };
 
   Kind kind = Kind::kNull;
+  bool is_plain = false;  // a scalar of YAML without quotes
+  bool has_plain_name = false;
   int line = 0;        // in a mapping: the line of its name
   std::string name{};  // in a mapping
   std::string text{};
@@ -37,8 +39,8 @@ using DocumentSink = std::function<Status(const Node&)>;
 // Assembles a parser's events and passes each complete document to the sink. Threads: one.
 class DocumentBuilder {
  public:
-  DocumentBuilder(std::string file, DocumentSink sink)
-      : file_(std::move(file)), sink_(std::move(sink)) {}
+  DocumentBuilder(std::string file, DocumentSink sink, std::vector<std::string>& warnings)
+      : file_(std::move(file)), sink_(std::move(sink)), warnings_(warnings) {}
 
   Status Open(Node::Kind kind, int line);
   // The innermost open collection, which the caller then adds. Refuses duplicate names.
@@ -47,6 +49,9 @@ class DocumentBuilder {
   Status Add(Node node);
 
   std::size_t depth() const { return open_.size(); }
+  // The name that waits for its value, or null.
+  const Node* pending_name() const;
+  void Warn(int line, std::string_view field, std::string_view problem);
   // Names the field that is being read, if there is one.
   std::unexpected<Error> Refuse(int line, std::string_view problem) const;
 
@@ -58,6 +63,7 @@ class DocumentBuilder {
 
   const std::string file_;
   const DocumentSink sink_;
+  std::vector<std::string>& warnings_;
   std::vector<OpenCollection> open_;
   std::size_t node_count_ = 0;
 };
@@ -72,5 +78,8 @@ Status ParseYamlDocuments(std::string_view text, DocumentBuilder& builder,
 std::string DoubleQuoted(std::string_view text);
 // Compact, in the order written.
 std::string ToJson(const Node& node);
+// What ToJson() loses. For each scalar in order: its text if YAML may take it for a number or a
+// boolean, then a space.
+std::string PlainSpellings(const Node& node);
 
 }  // namespace gneiss::seed

@@ -89,6 +89,13 @@ class EntryReader {
     return Refuse(node, "expected " + what + ", found " + Describe(node));
   }
 
+  void WarnOfMissingSpace(const Node& scalar) {
+    const std::string problem =
+        Describe(scalar) +
+        " is read as one value; a field needs a colon and a space after its name";
+    seed_.warnings.push_back(Refuse(scalar, problem).error().detail);
+  }
+
   Status CheckFields(const Node& entry, const std::string& what, FieldNames names) const {
     if (entry.kind != Node::Kind::kMapping)
       return Expected(entry, what + " with the fields " + Join(names, ", "));
@@ -274,6 +281,7 @@ class EntryReader {
     for (const std::string& name : {std::string("key"), std::string("value")}) {
       Serialization& how = name == "key" ? record.key_serialization : record.value_serialization;
       how.form = FormOf(entry.Find(name));
+      if (const Node* const written = entry.Find(name)) how.spellings = PlainSpellings(*written);
       const Node* const field = FindNonNull(entry, name + "_schema");
       if (field == nullptr) continue;
       if (entry.Find(name) == nullptr && entry.Find("records") == nullptr)
@@ -314,7 +322,13 @@ class EntryReader {
 
   // `defaults` has what the enclosing topic gives, if there is one.
   Status AddRecord(const Node& entry, const Record& defaults) {
-    if (entry.is_scalar()) return AddRecord(WithOnlyField("value", entry), defaults);
+    if (entry.is_scalar()) {
+      const std::string start = entry.text.substr(0, entry.text.find_first_of(":="));
+      if (entry.is_plain && start != entry.text &&
+          server::IsAmong(kRecordFields, TrimWhitespace(start)))
+        WarnOfMissingSpace(entry);
+      return AddRecord(WithOnlyField("value", entry), defaults);
+    }
     GNEISS_RETURN_IF_ERROR(CheckFields(
         entry, "a record", FieldNames(kRecordFields).subspan(defaults.topic.empty() ? 0 : 1)));
     Record record = defaults;

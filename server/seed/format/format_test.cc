@@ -47,6 +47,31 @@ TEST(SeedFormatTest, CollectionsBecomeJsonInTheOrderWritten) {
   EXPECT_EQ(ValueOf(R"({"topic":"t","value":"\ud83d\ude00"})"), "\U0001f600");
 }
 
+TEST(SeedFormatTest, YamlNumbersBecomeJsonNumbers) {
+  EXPECT_EQ(ValueOf("topic: t\nvalue: [.5, -.5e3, +5, 5., 0x1F, 0o17, +0, ., e3, +4930123456, 0x]"),
+            R"([0.5,-0.5e3,5,5.0,31,15,0,".","e3","+4930123456","0x"])");
+}
+
+TEST(SeedFormatTest, SurrogatePairsAreEscapesOnlyInDoubleQuotes) {
+  EXPECT_EQ(ValueOf(R"(topic: t # "é
+value: ["é\ud83d\ude00\\", '\ud83d\ude00', {"\uD83D\uDE00": a"\ud83d\ude00}])"),
+            R"(["é😀\\","\\ud83d\\ude00",{"😀":"a\"\\ud83d\\ude00"}])");
+  EXPECT_THAT(ErrorOf(R"(value: "\ud83d")"), HasSubstr("invalid YAML"));
+}
+
+TEST(SeedFormatTest, LikelySlipsGetAWarningWithTheirLine) {
+  const std::string start = "topic: t # é\nrecords:\n- ";
+  for (const char* slip :
+       {"value: {id:1}", "value: {name: Smith, Alice}", "value: {total: 19,90 }",
+        "key:a\n  value:b", "value=b", "value: #ff0000", "value: a:1\n    b:2"}) {
+    EXPECT_THAT(Parse(start + slip).warnings, ::testing::ElementsAre(StartsWith("f:3: "))) << slip;
+  }
+  for (const char* meant : {"value:", "value: # a tombstone", "value: {a: , b: null}", "'key:a'",
+                            "http://a", "value: #1\n    a: b", "value: a:1 b:2"}) {
+    EXPECT_THAT(Parse(start + meant).warnings, ::testing::IsEmpty()) << meant;
+  }
+}
+
 TEST(SeedFormatTest, JsonMayBeIndentedOrHaveCommentLines) {
   const Seed seed =
       Parse("# one\n{\"topic\": \"a\"},\n\n// two\n[{\n\t\"topic\": \"b\",\n}]{\"topic\":\"c\"}");
@@ -58,6 +83,7 @@ TEST(SeedFormatTest, MergeKeysAddWhatIsMissing) {
   const Seed seed = Parse("x-a: &a {name: a, partitions: 3}\ntopics: [{<<: *a, name: b}]");
   EXPECT_EQ(seed.topics.at(0).name, "b");
   EXPECT_EQ(seed.topics.at(0).partitions, 3);
+  EXPECT_EQ(ValueOf("topic: t\nvalue: {'<<': {a: 1}}"), R"({"<<":{"a":1}})");
 }
 
 TEST(SeedFormatTest, ReadsTheEncodingsAndLineEndsOfAnyEditor) {

@@ -114,8 +114,8 @@ Result<std::vector<fs::path>> SeedFilesOf(const fs::path& path, Seed& seed) {
 Status AddSeedFile(const std::string& name, std::string_view bytes, Seed& seed) {
   GNEISS_ASSIGN_OR_RETURN(const std::string text, NormalizeText(name, bytes, seed));
   const auto file = std::make_shared<const std::string>(name);
-  DocumentBuilder builder(name,
-                          [&](const Node& document) { return AddEntries(document, file, seed); });
+  DocumentBuilder builder(
+      name, [&](const Node& document) { return AddEntries(document, file, seed); }, seed.warnings);
   return IsJson(name, text) ? ParseJsonDocuments(text, builder)
                             : ParseYamlDocuments(text, builder, seed.alias_bytes);
 }

@@ -70,6 +70,7 @@ struct Serialization {
   enum class Form : std::uint8_t { kBytes, kUnquoted, kString, kCollection };  // as written
 
   Form form = Form::kBytes;
+  std::string spellings{};                       // see PlainSpellings()
   std::shared_ptr<const SchemaChoice> schema{};  // null: the topic's subject, if the seed has it
 };
 

@@ -41,6 +41,7 @@ void PutSchemaChoice(Node& mapping, const char* name, const Serialization& seria
   if (serialization.schema == nullptr) return;
   const SchemaChoice& choice = *serialization.schema;
   Node node{.kind = Node::Kind::kMapping, .name = name};
+  if (!choice.subject.empty()) PutText(node, "subject", choice.subject);
   PutNumber(node, "id", choice.id);
   if (!choice.message.empty()) PutText(node, "message", choice.message);
   if (choice.id) mapping.children.push_back(std::move(node));

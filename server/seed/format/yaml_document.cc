@@ -4,8 +4,10 @@
 #include <new>
 #include <set>
 
+#include <re2/re2.h>
 #include <yaml.h>
 
+#include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/seed/format/document.h"
 
@@ -23,7 +25,7 @@ int LineOf(const yaml_mark_t& mark) { return static_cast<int>(mark.line) + 1; }
 // "<<: *defaults" adds the fields that the mapping does not have itself.
 void ApplyMergeKey(Node& mapping) {
   const auto merge = std::ranges::find(mapping.children, "<<", &Node::name);
-  if (merge == mapping.children.end() || !merge->is_collection()) return;
+  if (merge == mapping.children.end() || !merge->has_plain_name || !merge->is_collection()) return;
   std::vector<Node> sources =
       merge->kind == Node::Kind::kList ? merge->children : std::vector<Node>{*merge};
   if (std::ranges::count(sources, Node::Kind::kMapping, &Node::kind) != std::ssize(sources)) return;
@@ -37,13 +39,86 @@ void ApplyMergeKey(Node& mapping) {
   }
 }
 
+// Finds the text at libyaml's marks, which count characters. It only moves forward.
+class MarkCursor {
+ public:
+  explicit MarkCursor(std::string_view text) : text_(text) {}
+
+  std::size_t OffsetOf(const yaml_mark_t& mark) {
+    for (; index_ < mark.index && offset_ < text_.size(); ++index_) {
+      do {
+        ++offset_;
+      } while (offset_ < text_.size() && (text_[offset_] & 0xc0) == 0x80);
+    }
+    return offset_;
+  }
+
+ private:
+  std::string_view text_;
+  std::size_t index_ = 0;
+  std::size_t offset_ = 0;
+};
+
+void OpenParser(yaml_parser_t& parser, std::string_view text) {
+  if (yaml_parser_initialize(&parser) == 0) throw std::bad_alloc();
+  yaml_parser_set_input_string(&parser, reinterpret_cast<const yaml_char_t*>(text.data()),
+                               text.size());
+}
+
+const RE2& SurrogatePair() {
+  static const RE2& pair =
+      *new RE2(R"(\\u([dD][89abAB][[:xdigit:]]{2})\\u([dD][c-fC-F][[:xdigit:]]{2}))");
+  return pair;
+}
+
+void AppendJoiningSurrogates(std::string_view quoted, std::string& out) {
+  constexpr std::size_t kPairSize = 12;
+  while (!quoted.empty()) {
+    std::size_t size = quoted.starts_with('\\') ? 2 : 1;
+    unsigned high = 0;
+    unsigned low = 0;
+    if (size == 2 && RE2::FullMatch(quoted.substr(0, kPairSize), SurrogatePair(), RE2::Hex(&high),
+                                    RE2::Hex(&low))) {
+      AppendUtf8(0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff), out);
+      size = kPairSize;
+    } else {
+      out += quoted.substr(0, size);
+    }
+    quoted.remove_prefix(std::min(size, quoted.size()));
+  }
+}
+
+// libyaml rejects "\ud83d\ude00", which is an escape only in double quotes. A first pass over a
+// copy with harmless escapes finds those.
+std::string JoinSurrogatePairs(std::string_view text) {
+  std::string harmless(text);
+  RE2::GlobalReplace(&harmless, SurrogatePair(), R"(\\u0020\\u0020)");
+  yaml_parser_t parser{};
+  OpenParser(parser, harmless);
+  MarkCursor cursor(text);
+  std::string joined;
+  std::size_t copied = 0;
+  yaml_token_t token;
+  while (std::cmp_less_equal(parser.flow_level, kDocumentDepthMax) &&
+         yaml_parser_scan(&parser, &token) != 0 && token.type != YAML_STREAM_END_TOKEN) {
+    if (token.type == YAML_SCALAR_TOKEN &&
+        token.data.scalar.style == YAML_DOUBLE_QUOTED_SCALAR_STYLE) {
+      const std::size_t start = cursor.OffsetOf(token.start_mark);
+      joined += text.substr(copied, start - copied);
+      copied = cursor.OffsetOf(token.end_mark);
+      AppendJoiningSurrogates(text.substr(start, copied - start), joined);
+    }
+    yaml_token_delete(&token);
+  }
+  yaml_parser_delete(&parser);
+  return joined.append(text.substr(copied));
+}
+
 class YamlReader {
  public:
   YamlReader(std::string_view text, DocumentBuilder& builder, std::size_t& alias_bytes)
       : text_(text), builder_(builder), alias_bytes_(alias_bytes) {
-    if (yaml_parser_initialize(&parser_) == 0) throw std::bad_alloc();
-    yaml_parser_set_input_string(&parser_, reinterpret_cast<const yaml_char_t*>(text.data()),
-                                 text.size());
+    OpenParser(parser_, text);
   }
   ~YamlReader() { yaml_parser_delete(&parser_); }
   YamlReader(const YamlReader&) = delete;
@@ -95,9 +170,32 @@ class YamlReader {
                              "use value_base64 for bytes");
     }
     if (tag.empty() && scalar.style == YAML_PLAIN_SCALAR_STYLE) {
+      node.is_plain = true;
+      if (node.text.empty()) WarnOfLostValue(event.start_mark);
+      static const RE2& fields = *new RE2(R"([\w-]+:\S.* [\w-]+:\S.*)");
+      if (event.end_mark.line > event.start_mark.line && builder_.pending_name() != nullptr &&
+          RE2::FullMatch(node.text, fields)) {
+        builder_.Warn(node.line, builder_.pending_name()->text,
+                      "these lines are read as one text; put a space after each colon");
+      }
       node.kind = server::IsAmong(kNulls, node.text) ? Node::Kind::kNull : Node::Kind::kUnquoted;
     }
     return Add(std::move(node), YamlText(scalar.anchor));
+  }
+
+  // Valid YAML for null, but hardly meant so.
+  void WarnOfLostValue(const yaml_mark_t& mark) {
+    const std::size_t offset = cursor_.OffsetOf(mark);
+    const Node* const name = builder_.pending_name();
+    static const RE2& comment = *new RE2(R"(^[ \t]+#[^\s#])");
+    if (RE2::PartialMatch(text_.substr(offset, 80), comment)) {
+      builder_.Warn(LineOf(mark), name != nullptr ? name->text : "",
+                    "is null, since # begins a comment; quote the text");
+    } else if (name != nullptr && !TrimWhitespace(text_.substr(0, offset)).ends_with(':')) {
+      builder_.Warn(name->line, name->text,
+                    "is read as a name without a value; put a space after a colon, and quote text "
+                    "that has a comma");
+    }
   }
 
   Status AddAlias(const std::string& anchor, int line) {
@@ -163,6 +261,7 @@ class YamlReader {
   }
 
   const std::string_view text_;
+  MarkCursor cursor_{text_};
   DocumentBuilder& builder_;
   std::size_t& alias_bytes_;
   yaml_parser_t parser_{};
@@ -174,7 +273,9 @@ class YamlReader {
 
 Status ParseYamlDocuments(std::string_view text, DocumentBuilder& builder,
                           std::size_t& alias_bytes) {
-  return YamlReader(text, builder, alias_bytes).Read();
+  if (!RE2::PartialMatch(text, SurrogatePair()))
+    return YamlReader(text, builder, alias_bytes).Read();
+  return YamlReader(JoinSurrogatePairs(text), builder, alias_bytes).Read();
 }
 
 }  // namespace gneiss::seed

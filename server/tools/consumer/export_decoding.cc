@@ -20,7 +20,9 @@ void DecodeExportedField(const registry::State& state, const std::string& subjec
   if (schema == nullptr) return;
   const std::string json = schema->PayloadToJson(data->after_id).value_or("");
   if (!json.starts_with('{') || !IsUtf8(json)) return;  // other text could be taken for a string
-  seed::SchemaChoice choice{.id = data->id, .message = schema->RecordName(data->after_id)};
+  // Without the subject, a seed would take it for the output of 0.3.0.
+  seed::SchemaChoice choice{
+      .subject = subject, .id = data->id, .message = schema->RecordName(data->after_id)};
   if (choice.message == schema->RecordName("")) choice.message.clear();
   if (registry::SerializeJson(*schema, data->id, json, choice.message).value_or("") != *bytes)
     return;
