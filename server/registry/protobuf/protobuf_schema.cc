@@ -7,6 +7,7 @@
 #include "protocol/base/base64.h"
 #include "server/registry/protobuf/built_in_files.h"
 #include "server/registry/protobuf/compatibility.h"
+#include "server/registry/protobuf/confluent_grammar.h"
 #include "server/registry/protobuf/descriptor_writer.h"
 #include "server/registry/protobuf/json_mapping.h"
 #include "server/registry/protobuf/printer.h"
@@ -51,13 +52,15 @@ class ProtobufSchema final : public Schema {
  public:
   Status Load(const SchemaSource& source) {
     if (FromBase64(source.text)) serialized_ = source.text;
+    has_escapes_ = source.text.contains('\\');
     WorkBudget budget;
     for (const auto& [name, text] : source.references) {
-      if (const Status status = AddFile(name, text, budget); !status) {
+      if (const Status status = AddStoredFile(name, text, budget); !status) {
         return Fail(status.error().code, "reference " + name + ": " + status.error().detail);
       }
     }
-    return AddFile("", source.text, budget);
+    return source.stored ? AddStoredFile("", source.text, budget)
+                         : AddFile("", source.text, budget);
   }
 
   SchemaType type() const override { return SchemaType::kProtobuf; }
@@ -71,6 +74,8 @@ class ProtobufSchema final : public Schema {
 
   // What format=serialized returned finds its schema, although it has the type names in full.
   bool IsEquivalentTo(const Schema& other) const override {
+    const auto latin1 = has_escapes_ ? WithLatin1Characters(CanonicalText()) : std::nullopt;
+    if (latin1 && latin1 == other.CanonicalText()) return true;
     return !serialized_.empty() && serialized_ == other.FormattedText("serialized");
   }
 
@@ -115,6 +120,14 @@ class ProtobufSchema final : public Schema {
     return files_.Add(path, std::move(file));
   }
 
+  Status AddStoredFile(std::string_view path, std::string_view text, WorkBudget& budget) {
+    const WorkBudget before = budget;
+    if (Result<ProtoFile> file = ReadProtoFile(text, budget))
+      return files_.Add(path, std::move(*file));
+    budget = before;
+    return AddFile(path, QuoteBytesDefaults(text), budget);
+  }
+
   // Where message indexes begin. A file with no message and one public import stands for that
   // import.
   const Message& RecordScope() const {
@@ -125,6 +138,7 @@ class ProtobufSchema final : public Schema {
   }
 
   FileSet files_{&BuiltInFiles()};
+  bool has_escapes_ = false;
   std::string serialized_;  // the source, if it was Base64
 };
 

@@ -130,6 +130,51 @@ TEST(ProtobufSchemaTest, AcceptsWhatOnlyProtocRefuses) {
             "");
 }
 
+TEST(ProtobufSchemaTest, KeepsTheNamesThatConfluentAccepts) {
+  const std::string text = R"(package db-1.2024_orders;
+
+message order-line {
+  optional .db-1.2024_orders.order-line 2nd = 1 [(my-option) = -1e-5];
+  map<string, 1E> 3d-prices = 2;
+  optional 1E 4 = 3 [default = NOT-SET];
+}
+enum 1E {
+  NOT-SET = -1;
+}
+)";
+  const SchemaPtr schema = Parsed(text);
+  EXPECT_EQ(schema->CanonicalText(), text);
+  EXPECT_TRUE(Parsed(schema->FormattedText("serialized"))->IsEquivalentTo(*schema));
+  const std::string json = R"({"3d-prices":{"a":"NOT-SET"}})";
+  EXPECT_EQ(schema->PayloadToJson(schema->JsonToPayload(json, "").value()).value(), json);
+}
+
+TEST(ProtobufSchemaTest, WhatConfluentStoredEqualsItsOriginal) {
+  using namespace std::string_literals;
+  const std::string bytes = "optional bytes a = 1 ";
+  const std::string cases[][2] = {
+      {bytes + "[default = abc];", bytes + "[default='abc'];"},
+      {bytes + "[default = ];", bytes + "[default=''];"},
+      {bytes + "[default = it's, \0];"s, bytes + R"([default="it's, \0"];)"},
+      {bytes + "[\n    deprecated = true,\n    default = 1,\n    json_name = \"b\"\n  ];",
+       bytes + "[default='1', json_name='b', deprecated=true];"},
+      {bytes + "[\n    (x) = 1,\n    (y) = 2\n  ];\n  optional int32 b = 2 [\n    (x) = 1,\n    "
+               "default = 5\n  ];\n  optional bytes c = 3 [\n    (x) = 1,\n    default = c\n  ];",
+       bytes + "[(x)=1, (y)=2]; optional int32 b = 2 [(x)=1, default=5]; optional bytes c = 3 "
+               "[(x)=1, default='c'];"},
+      {"option (a) = \"\0001\";"s, R"(option (a) = "\0" "1";)"},
+      {"oneof o {}", "oneof o { }"},
+  };
+  for (const auto& [stored, original] : cases) {
+    const auto schema =
+        ParseProtobufSchema({.text = "message M {\n  " + stored + "\n}\n", .stored = true});
+    ASSERT_EQ(ErrorOf(schema), "") << stored;
+    EXPECT_EQ((*schema)->CanonicalText(), Parsed("message M {" + original + "}")->CanonicalText());
+  }
+  EXPECT_TRUE(Parsed(R"(option a = "\xfe";)")->IsEquivalentTo(*Parsed("option a = 'þ';")));
+  EXPECT_FALSE(Parsed(R"(option a = "\\376";)")->IsEquivalentTo(*Parsed(R"(option a = '\\þ';)")));
+}
+
 TEST(ProtobufSchemaTest, AnOptionMayBeAList) {
   EXPECT_EQ(Parsed("option (a).b = ['\t']; /**/\toption (c) = [1f, X];")->CanonicalText(),
             "\noption (a).b = [\"\\t\"];\noption (c) = [\n  1f,\n  X\n];\n");

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "protocol/base/base64.h"
+#include "server/registry/protobuf/confluent_grammar.h"
 #include "server/registry/protobuf/descriptor_options.h"
 #include "server/registry/protobuf/printer.h"
 #include "server/registry/protobuf/source_text.h"
@@ -259,12 +260,24 @@ bool HasPlainNames(const pb::Message& proto) {
   return true;
 }
 
-Result<ProtoFile> ReadText(std::string_view text, WorkBudget& budget) {
-  SourceText source;
-  GNEISS_RETURN_IF_ERROR(source.Parse(text, budget));
+Result<ProtoFile> ReadParsed(SourceText& source) {
   ProtoFile file = FileReader(source.descriptor(), &source).Read();
   GNEISS_RETURN_IF_ERROR(source.status());
   return file;
+}
+
+// Errors are those of the text as it was written.
+Result<ProtoFile> ReadText(std::string_view text, WorkBudget& budget) {
+  const WorkBudget before = budget;
+  std::optional<SourceText> source(std::in_place);
+  const Status parsed = source->Parse(text, budget);
+  Result<ProtoFile> file = parsed ? ReadParsed(*source) : std::unexpected(parsed.error());
+  if (file || budget.exceeded()) return file;
+  budget = before;
+  const std::string rewritten = ToProtocGrammar(text);
+  if (rewritten == text || !source.emplace().Parse(rewritten, budget)) return file;
+  source->RestoreDisguisedNames();
+  return ReadParsed(*source);
 }
 
 }  // namespace

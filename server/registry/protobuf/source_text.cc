@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "protocol/base/utf8.h"
+#include "server/registry/protobuf/confluent_grammar.h"
 
 namespace gneiss::registry::protobuf {
 namespace {
@@ -113,6 +114,12 @@ Status SourceText::Parse(std::string_view text, WorkBudget& budget) {
   parser.RecordSourceLocationsTo(&locations_);
   if (!parser.Parse(&tokenizer, &descriptor_)) Refuse("syntax error");
   return status();
+}
+
+void SourceText::RestoreDisguisedNames() {
+  descriptor_.clear_source_code_info();
+  RestoreNames(descriptor_);
+  for (Tokenizer::Token& token : tokens_) RestoreNames(token.text);
 }
 
 bool SourceText::Has(const pb::Message& element, Part part) const {

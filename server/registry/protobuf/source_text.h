@@ -21,6 +21,8 @@ class SourceText {
 
   // Checks the limits first: the parser has none.
   Status Parse(std::string_view text, WorkBudget& budget);
+  // After parsing the result of ToProtocGrammar().
+  void RestoreDisguisedNames();
   const pb::FileDescriptorProto& descriptor() const { return descriptor_; }
 
   // `element` is a part of descriptor().
