@@ -70,6 +70,11 @@ class FailoverTest(CompatCase):
                 found = self.call(node, f"/schemas/ids/{answer['id']}")
                 self.assertEqual(found.get("schema"), schema, found)
         self.assertEqual(len(self.cluster.partitions("_schemas")[0]["ReplicaNodes"]), 3)
+        # The other brokers have no time to read this one.
+        last = self.call(1, "/subjects/last/versions", {"schema": '"int"'})["id"]
+        self.cluster.ask("DeleteTopics", 4, TopicNames=["_schemas"], TimeoutMs=30_000)
+        self.cluster.wait_for(lambda: self.attempt(2, "/subjects") == [], "an empty registry")
+        self.assertEqual(self.call(2, "/subjects/s/versions", {"schema": '"long"'})["id"], last + 1)
 
     def test_an_isolated_leader_serves_known_ids_and_commits_nothing(self) -> None:
         self.call(1, "/subjects/s/versions", {"schema": avro_record("known")})

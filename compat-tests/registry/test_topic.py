@@ -3,7 +3,8 @@
 
 import json
 
-from confluent_kafka import Producer
+from confluent_kafka import Producer, TopicPartition
+from confluent_kafka.admin import AdminClient
 
 from harness.case import DEADLINE_SECONDS
 from registry_case import RegistryCase, avro_record
@@ -94,8 +95,53 @@ class TopicTest(RegistryCase):
         self.register("old", avro_record("a"))
         self.tool("topics --delete --topic own")
         self.assertEqual(self.call("GET /subjects"), [])
-        self.register("new", avro_record("b"))
+        self.assertIn("has lost schemas", self.broker.log_tail())
+        self.assertEqual(self.register("new", avro_record("b")), 2)
         self.assertEqual(self.tool("topics --list").split(), ["own"])
+
+    def delete_records(self) -> None:
+        self.tool(f"{ALTER} cleanup.policy=delete,retention.ms=-1")
+        admin = AdminClient({"bootstrap.servers": self.bootstrap, "log_level": 0})
+        for done in admin.delete_records([TopicPartition("_schemas", 0, -1)]).values():
+            done.result(DEADLINE_SECONDS)
+
+    def test_ids_outlive_their_records_and_a_crash(self) -> None:
+        self.start_registry()
+        self.copy_in(self.producer(), schema_record("copied", 7))
+        self.assertEqual(self.register(":.c:s", '"int"'), 1)
+        losses = [lambda: self.tool("topics --delete --topic _schemas"), self.delete_records]
+        for number, lose in enumerate(losses):
+            lose()
+            self.broker.kill()
+            self.broker.start()
+            self.assertEqual(self.call("GET /subjects"), [])
+            self.assertEqual(self.register("s", '"long"'), 8 + number)
+            self.assertEqual(self.register(":.c:s", '"long"'), 2 + number)
+        self.assertIn("DeleteRecords has removed", self.broker.log_tail())
+        self.copy_in(self.producer(), schema_record("copied", 7))
+        self.assertEqual(self.call("GET /schemas/ids/7")["schema"], avro_record("copied"))
+
+    def test_skipped_and_displacing_records_are_reported(self) -> None:
+        def raced(seq: int, schema_id: int, schema: str) -> tuple[str, str]:
+            key = {"keytype": "SCHEMA", "seq": seq, "subject": "r", "version": 1}
+            return json.dumps(key), json.dumps({"id": schema_id, "schema": schema})
+
+        self.start_registry()
+        self.register("early", '"int"')
+        producer = self.producer()
+        self.copy_in(producer, schema_record("late", 1), ("junk", "x"))
+        self.copy_in(producer, raced(9, 3, '"long"'), raced(9, 3, '"double"'))
+        self.assertEqual(self.call("GET /subjects/r/versions/1")["schema"], '"long"')
+        self.copy_in(producer, raced(11, 3, '"float"'), raced(12, 4, '"bytes"'))
+        self.assertEqual(self.call("GET /subjects"), ["early", "r"])
+        for warning in (
+            "skipped: .* subject=late version=1 id=1 offset=1",
+            "skipped: .* key=junk offset=2",
+            "skipped: .* same seq subject=r version=1 id=3",
+            "changes the schema of its id subject=r version=1 id=3",
+            "displaces id 3 .* id=4",
+        ):
+            self.assertRegex(self.broker.log_tail(), warning)
 
     def test_settings(self) -> None:
         self.start_registry({"schema.registry.compatibility.level": "FULL"})

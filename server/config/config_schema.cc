@@ -17,6 +17,7 @@
 #include "server/config/registry_keys.h"
 #include "server/config/share_keys.h"
 #include "server/metadata/metadata_recovery.h"
+#include "server/metadata/schema_ids_config.h"
 
 namespace gneiss::server {
 namespace {
@@ -282,6 +283,7 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (name == kInitialControllersKey || name == kBootstrapFeaturesKey) {
     return {.name = name, .dynamic = false};
   }
+  if (IsSchemaIdsConfig(name)) return {.name = name};
   if (name == kRecoveryKey) return {.name = name, .type = ConfigType::kLong, .allowed = "0.."};
   if (name == kQuorumEnableKey)
     return {.name = name, .type = ConfigType::kBoolean, .dynamic = false};

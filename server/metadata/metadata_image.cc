@@ -5,6 +5,7 @@
 
 #include "server/base/internal_topic_names.h"
 #include "server/metadata/metadata_records.h"
+#include "server/metadata/schema_ids_config.h"
 
 namespace gneiss::server {
 namespace {
@@ -121,11 +122,16 @@ std::vector<ConfigResource> ChangedConfigs(const MetadataImage& before,
                                            const MetadataImage& after) {
   std::vector<ConfigResource> changed;
   if (&before.all_configs() == &after.all_configs()) return changed;
+  const auto settings = [](const ConfigMap* configs) {
+    ConfigMap kept = configs != nullptr ? *configs : ConfigMap();
+    std::erase_if(kept, [](const auto& config) { return IsSchemaIdsConfig(config.first); });
+    return kept;
+  };
   Merge(before.all_configs(), after.all_configs(),
         [&](const ConfigResource& resource, const ConfigMap* old_configs,
             const ConfigMap* new_configs) {
           const bool same = old_configs && new_configs && *old_configs == *new_configs;
-          if (!same) changed.push_back(resource);
+          if (!same && settings(old_configs) != settings(new_configs)) changed.push_back(resource);
         });
   return changed;
 }

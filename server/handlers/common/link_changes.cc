@@ -10,6 +10,7 @@
 #include "server/config/config_change.h"
 #include "server/handlers/common/audit_log.h"
 #include "server/handlers/common/stays_local.h"
+#include "server/metadata/schema_ids_config.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/api_server.h"
 
@@ -124,10 +125,12 @@ void KeepLinkAliases(const MetadataImage& image, protocol::AlterConfigsRequest& 
            resource.resource_name.empty();
   });
   if (defaults == request.resources.end()) return;
-  std::erase_if(defaults->configs,
-                [](const auto& config) { return ParseLinkAlias(config.name).has_value(); });
+  const auto is_kept = [](const std::string& name) {
+    return ParseLinkAlias(name) || IsSchemaIdsConfig(name);
+  };
+  std::erase_if(defaults->configs, [&](const auto& config) { return is_kept(config.name); });
   for (const auto& [name, value] : image.Configs(ConfigResourceType::kBroker, "")) {
-    if (ParseLinkAlias(name)) defaults->configs.push_back({name, value});
+    if (is_kept(name)) defaults->configs.push_back({name, value});
   }
 }
 

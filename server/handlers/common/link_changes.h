@@ -33,7 +33,8 @@ ModeChanges TakeModeChanges(const RequestContext& ctx,
                             protocol::IncrementalAlterConfigsRequest& request,
                             protocol::IncrementalAlterConfigsResponse& refused);
 
-// AlterConfigs replaces all cluster-wide defaults: adds the link aliases, so that they stay.
+// AlterConfigs replaces all cluster-wide defaults: adds the link aliases and schema ids to keep
+// them.
 void KeepLinkAliases(const MetadataImage& image, protocol::AlterConfigsRequest& request);
 
 boost::asio::awaitable<Checked<void>> ChangeMode(RequestContext& ctx, std::string topic,

@@ -1,5 +1,6 @@
 # The registry in a running broker: its topic, loading, and conditional appends.
 target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/max_id_keeper.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/registry_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/schema_registry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/schemas_leader.cc

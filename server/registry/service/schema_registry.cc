@@ -8,7 +8,9 @@
 #include <glog/logging.h>
 
 #include "protocol/base/backoff.h"
+#include "protocol/base/utf8.h"
 #include "protocol/records/record_iterator.h"
+#include "server/base/burst_log.h"
 
 namespace gneiss::server {
 namespace {
@@ -38,14 +40,17 @@ Result<bool> ApplySchemasBatch(const records::RecordBatchView& batch,
     GNEISS_ASSIGN_OR_RETURN(const auto record, records.Next());
     if (!record) return matches;
     matches = matches && record->key == expected[i].key && record->value == expected[i].value;
-    if (record->key) state.Apply(*record->key, record->value, record->timestamp);
+    const auto applied = state.Apply(record->key.value_or(""), record->value, record->timestamp);
+    if (applied.warning.empty()) continue;
+    LOG_BURST(WARNING, "schema registry: stored record")
+        << " " << PrintableText(applied.warning) << " offset=" << record->offset.value();
   }
 }
 
 }  // namespace
 
 SchemaRegistry::SchemaRegistry(const SchemasTopic::Parts& parts)
-    : topic_(parts), state_(EmptyRegistryState(topic_.config())) {}
+    : topic_(parts), max_ids_(parts.broker), state_(EmptyRegistryState(topic_.config())) {}
 
 SchemaRegistry::~SchemaRegistry() {
   Stop();
@@ -64,10 +69,14 @@ void SchemaRegistry::Stop() {
     waiters.swap(waiters_);
   }
   topic_.Stop();
+  max_ids_.RequestStop();
   for (Done& done : waiters) done(RegistryStopped());
 }
 
-void SchemaRegistry::Join() { worker_.Stop(); }
+void SchemaRegistry::Join() {
+  worker_.Stop();
+  max_ids_.Join();
+}
 
 SchemasPosition SchemaRegistry::position() const {
   const std::shared_lock lock(state_mutex_);
@@ -98,12 +107,35 @@ void SchemaRegistry::CatchUpAsync(Done done) {
 
 void SchemaRegistry::Run() {
   std::vector<Done> served;  // all came before the fetch began
+  TimePoint next_check{};
   while (true) {
     const Status fetched = FetchWithRetries();
     for (Done& done : std::exchange(served, {})) done(fetched);
+    if (Clock::System().Now() >= next_check) {
+      CheckTopic();
+      next_check = Clock::System().Now() + kSchemasPollInterval;
+    }
     if (!worker_.WaitFor(kSchemasPollInterval)) return;
     const MutexLock lock(mutex_);
     served.swap(waiters_);
+  }
+}
+
+// For what is done to the topic directly: records that are copied in, and changes of its configs.
+void SchemaRegistry::CheckTopic() {
+  max_ids_.Raise(Read(std::mem_fn(&State::max_ids)));
+  const Status writable = topic_.CheckWritable();
+  LOG_IF(WARNING, was_writable_ && !writable)
+      << "schema registry: read-only: " << writable.error().detail;
+  was_writable_ = writable.has_value();
+}
+
+// After an unclean election the log may lack ids that this broker has never read.
+void SchemaRegistry::RaiseMaxIds() {
+  for (const auto& [context, id] : max_ids_.Known()) {
+    if (Read([&](const State& state) { return state.MaxId(context); }) >= id) continue;
+    const std::unique_lock lock(state_mutex_);
+    state_.RaiseMaxId(context, id);
   }
 }
 
@@ -156,6 +188,8 @@ Status SchemaRegistry::Fetch() {
 
 // Readers see the old state until the new one is complete.
 Status SchemaRegistry::Reload(const Uuid& topic_id) {
+  max_ids_.Raise(Read(std::mem_fn(&State::max_ids)));
+  const State::MaxIds known = max_ids_.Known();  // first, so that a complete topic has them all
   State state = EmptyRegistryState(topic_.config());
   SchemasPosition next{.topic_id = topic_id};
   for (bool is_at_end = topic_id == Uuid(); !is_at_end;) {
@@ -164,8 +198,14 @@ Status SchemaRegistry::Reload(const Uuid& topic_id) {
     next = fetched.next;
     is_at_end = fetched.is_at_end;
   }
-  if (const Status writable = topic_.CheckWritable(); !writable) {
-    LOG(WARNING) << "schema registry: read-only: " << writable.error().detail;
+  for (const auto& [context, id] : known) {
+    if (state.MaxId(context) >= id || topic_id != topic_.id()) continue;
+    LOG_BURST(
+        WARNING,
+        "schema registry: the topic was deleted or has lost schemas, whose ids are not reused")
+        << " topic=" << topic_.config().topic << " context=" << PrintableText(context)
+        << " highest_id=" << id << " highest_in_topic=" << state.MaxId(context);
+    state.RaiseMaxId(context, id);
   }
   const std::unique_lock lock(state_mutex_);
   std::swap(state_, state);
@@ -195,10 +235,14 @@ std::shared_ptr<SchemaRegistry::Proposal> SchemaRegistry::proposal() {
 
 Status SchemaRegistry::Write(const Decide& decide) {
   const TimePoint deadline = Clock::System().Now() + kSchemasTimeout;
-  const MutexLock turn(write_mutex_);
-  Status written = WriteUntil(decide, deadline);
-  needs_topic_ = false;
-  return written;
+  {
+    const MutexLock turn(write_mutex_);
+    Status written = WriteUntil(decide, deadline);
+    needs_topic_ = false;
+    if (!written) return written;
+  }
+  max_ids_.RaiseAndWait(Read(std::mem_fn(&State::max_ids)));
+  return {};
 }
 
 Status SchemaRegistry::WriteUntil(const Decide& decide, TimePoint deadline) {
@@ -206,6 +250,7 @@ Status SchemaRegistry::WriteUntil(const Decide& decide, TimePoint deadline) {
   BasicBackoff backoff(kSchemasBackoffMin, kSchemasBackoffMax);
   while (Clock::System().Now() < deadline) {
     GNEISS_RETURN_IF_ERROR(CatchUp());
+    RaiseMaxIds();
     std::shared_lock reading(state_mutex_);
     if (current != nullptr && current->position == position_) {
       reading.unlock();

@@ -15,6 +15,7 @@
 #include "protocol/base/result.h"
 #include "protocol/base/worker.h"
 #include "server/registry/service/fair_shared_mutex.h"
+#include "server/registry/service/max_id_keeper.h"
 #include "server/registry/service/schemas_topic.h"
 #include "server/registry/store/state.h"
 
@@ -78,6 +79,8 @@ class SchemaRegistry {
   Status FetchWithRetries() EXCLUDES(mutex_);
   Status MaybeCreateTopic();
   Status Fetch();
+  void CheckTopic();
+  void RaiseMaxIds();
   Status Reload(const Uuid& topic_id);
   Status Apply(const SchemasTopic::Fetched& fetched, State& state) EXCLUDES(mutex_);
   Status WriteUntil(const Decide& decide, TimePoint deadline) EXCLUDES(mutex_);
@@ -86,14 +89,16 @@ class SchemaRegistry {
   std::shared_ptr<Proposal> proposal() EXCLUDES(mutex_);
 
   SchemasTopic topic_;
+  MaxIdKeeper max_ids_;
   std::atomic<bool> is_loaded_ = false;
   std::atomic<bool> prepares_topic_ = false;
   std::atomic<bool> needs_topic_ = false;
   std::optional<TimePoint> failing_since_;  // worker_ only
+  bool was_writable_ = true;                // likewise
 
   // Lock order: as declared.
   Mutex write_mutex_;
-  mutable FairSharedMutex state_mutex_;  // of the next two, which only worker_ changes
+  mutable FairSharedMutex state_mutex_;  // of the next two; only worker_ applies records
   State state_;
   SchemasPosition position_;
   Mutex mutex_;

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <future>
 
+#include <glog/logging.h>
+
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/replica/replication/replica_set.h"
 
@@ -23,6 +25,11 @@ SchemasLeader::Response SyncSchemasError(ErrorCode code) {
 Result<SchemasLeader::Response> ReadSchemas(const engine::PartitionLog& log, Offset from) {
   const engine::LogOffsets offsets = log.offsets();
   SchemasLeader::Response response;
+  if (from < offsets.log_start) {
+    LOG_EVERY_T(WARNING, 60) << "schema registry: retention or DeleteRecords has removed the start "
+                                "of the topic, so schemas may be missing log_start_offset="
+                             << offsets.log_start.value();
+  }
   Offset next = std::max(from, offsets.log_start);
   if (next < offsets.last_stable) {
     const engine::ReadLimits limits{.bytes_max = kSchemasFetchBytes,

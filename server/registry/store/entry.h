@@ -45,6 +45,7 @@ struct Entry {
   Uuid guid{};
   bool deleted = false;           // soft-deleted
   std::int64_t timestamp_ms = 0;  // of its record
+  std::int64_t sequence = -1;     // Redpanda's "seq": the offset that its writer expected
 };
 
 // Immutable, so it may be kept after the state has changed.

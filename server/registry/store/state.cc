@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/utf8.h"
 #include "server/registry/store/members.h"
 #include "server/registry/store/records.h"
 #include "server/registry/store/subject.h"
@@ -38,16 +39,37 @@ struct State::ParsedRecord {
   const Json& value;  // null: a tombstone
   std::string subject;
   std::int64_t timestamp_ms;
+  std::string& warning;
 };
 
-bool State::Apply(std::string_view key, std::optional<std::string_view> value,
-                  std::int64_t timestamp_ms) {
-  const Result<Json> key_json = ParseJson(key);
-  const Result<Json> value_json = value ? ParseJson(*value) : Result<Json>(Json());
-  if (!key_json || !value_json) return false;
-  if (!value_json->is_null() && !value_json->is_object()) return false;
-  const ParsedRecord record{key, *key_json, *value_json,
-                            NormalizeSubject(MemberOf(*key_json, "subject").text()), timestamp_ms};
+State::Applied State::Apply(std::string_view key, std::optional<std::string_view> value,
+                            std::int64_t timestamp_ms) {
+  constexpr std::size_t kQuotedBytesMax = 300;
+  const Json key_json = ParseJson(key).value_or(Json());
+  const Json value_json = value ? ParseJson(*value).value_or(Json::Bool(false)) : Json();
+  std::string warning;
+  const ParsedRecord record{key,          key_json,
+                            value_json,   NormalizeSubject(MemberOf(key_json, "subject").text()),
+                            timestamp_ms, warning};
+  const bool is_skipped = !key_json.is_object() ||
+                          (!value_json.is_null() && !value_json.is_object()) ||
+                          !ApplyByType(record);
+  if (is_skipped)
+    warning = "skipped: " + (warning.empty() ? "it is malformed or of an unknown type" : warning);
+  if (warning.empty()) return {};
+  const auto add = [&](const std::string& name, std::string_view text) {
+    if (!text.empty())
+      warning +=
+          " " + name + "=" + std::string(Utf8Prefix(ReplaceInvalidUtf8(text), kQuotedBytesMax));
+  };
+  add("subject", record.subject);
+  add("version", MemberOf(key_json, "version").text());
+  add("id", MemberOf(value_json, "id").text());
+  if (MemberOf(key_json, "keytype").text() != "SCHEMA") add("key", key);
+  return {is_skipped, warning};
+}
+
+bool State::ApplyByType(const ParsedRecord& record) {
   const std::string_view type = MemberOf(record.key, "keytype").text();
   if (type == "SCHEMA") return ApplySchema(record);
   if (type == "CONFIG") return ApplyConfig(record);
@@ -72,18 +94,42 @@ bool State::ApplySchema(const ParsedRecord& record) {
   }
   auto stored = ReadSchemaRequest(record.value);
   if (!stored || stored->id < 0 || stored->content.text.empty()) return false;
-  for (const EntryPtr& holder : WithId(context, stored->id)) {
-    if (holder->content.text == stored->content.text) break;
-    if (holder->subject != record.subject || holder->version != version) return false;
-  }
   const Uuid guid = GuidOf(stored->content);
-  Insert(std::make_shared<Entry>(Entry{.subject = record.subject,
-                                       .version = version,
-                                       .id = stored->id,
-                                       .content = std::move(stored->content),
-                                       .guid = guid,
-                                       .deleted = MemberOf(record.value, "deleted").is_true(),
-                                       .timestamp_ms = record.timestamp_ms}));
+  const auto entry = std::make_shared<Entry>(
+      Entry{.subject = record.subject,
+            .version = version,
+            .id = stored->id,
+            .content = std::move(stored->content),
+            .guid = guid,
+            .deleted = MemberOf(record.value, "deleted").is_true(),
+            .timestamp_ms = record.timestamp_ms,
+            .sequence = MemberOf(record.key, "seq").AsInt64().value_or(-1)});
+  if (!CheckConflicts(record, *entry)) return false;
+  Insert(entry);
+  return true;
+}
+
+// False if `entry` has to be skipped.
+bool State::CheckConflicts(const ParsedRecord& record, const Entry& entry) const {
+  const EntryPtr old = FindOrEmpty(VersionsOf(entry.subject), entry.version);
+  // Offsets change in a copy of the topic, but of two writers that raced the first has won.
+  if (old != nullptr && entry.sequence >= 0 && entry.sequence == old->sequence &&
+      entry.guid != old->guid) {
+    record.warning = "an earlier record has the same seq";
+    return false;
+  }
+  if (old != nullptr && old->id != entry.id)
+    record.warning = "displaces id " + std::to_string(old->id) + " from its version";
+  for (const EntryPtr& holder : WithId(SplitSubject(entry.subject).context, entry.id)) {
+    const bool has_same_text = holder->content.text == entry.content.text;
+    if (!has_same_text && holder != old) {
+      record.warning = "its id belongs to another schema, of subject " + holder->subject + ";";
+      return false;
+    }
+    if (!has_same_text || holder->content.references != entry.content.references)
+      record.warning = "changes the schema of its id";
+    if (has_same_text) break;
+  }
   return true;
 }
 
@@ -157,7 +203,7 @@ bool State::ApplyMaxId(const ParsedRecord& record) {
 void State::Insert(const EntryPtr& entry) {
   Erase(entry->subject, entry->version);
   subjects_[entry->subject][entry->version] = entry;
-  ids_[std::string(SplitSubject(entry->subject).context)].entries[entry->id].insert(entry);
+  ids_[std::string(SplitSubject(entry->subject).context)][entry->id].insert(entry);
   by_guid_[entry->guid].insert(entry);
   for (const Reference& reference : entry->content.references) {
     referrers_[TargetOf(reference, *entry)].insert(entry);
@@ -170,7 +216,7 @@ void State::Erase(std::string_view subject, std::int32_t version) {
   if (entry == nullptr) return;
   if (!ReferrersOf(*entry).empty()) cache_->Clear();  // they were parsed with this text
   EraseNested(subjects_, subject, version);
-  EraseNested(ids_[std::string(SplitSubject(subject).context)].entries, entry->id, entry);
+  EraseNested(ids_[std::string(SplitSubject(subject).context)], entry->id, entry);
   EraseNested(by_guid_, entry->guid, entry);
   for (const Reference& reference : entry->content.references) {
     EraseNested(referrers_, TargetOf(reference, *entry), entry);
@@ -179,7 +225,7 @@ void State::Erase(std::string_view subject, std::int32_t version) {
 }
 
 void State::RaiseMaxId(std::string_view context, std::int32_t id) {
-  if (id > MaxId(context)) ids_[std::string(context)].max = id;
+  if (id > MaxId(context)) max_ids_[std::string(context)] = id;
 }
 
 void State::TrackSpelling(const ParsedRecord& record, const std::string& our_key) {
@@ -196,7 +242,7 @@ const State::Versions& State::VersionsOf(std::string_view subject) const {
 }
 
 const State::Entries& State::WithId(std::string_view context, std::int32_t id) const {
-  return FindOrEmpty(FindOrEmpty(ids_, context).entries, id);
+  return FindOrEmpty(FindOrEmpty(ids_, context), id);
 }
 
 const State::Entries& State::WithGuid(const Uuid& guid) const {
@@ -207,7 +253,7 @@ const State::Entries& State::ReferrersOf(const Entry& entry) const {
   return FindOrEmpty(referrers_, std::pair(entry.subject, entry.version));
 }
 
-std::int32_t State::MaxId(std::string_view context) const { return FindOrEmpty(ids_, context).max; }
+std::int32_t State::MaxId(std::string_view context) const { return FindOrEmpty(max_ids_, context); }
 
 std::set<std::string> State::OtherSpellings(std::string_view key) const {
   return FindOrEmpty(spellings_, key);

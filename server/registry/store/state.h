@@ -28,20 +28,26 @@ struct BySubjectAndVersion {
 // What the records of the schemas topic add up to, with indexes. It parses no schema and does no
 // I/O. queries.h and decisions.h have the rules of the API. Everything here includes soft-deleted
 // versions, and what is not there is empty.
-// Threads: const members on any number at once; Apply needs exclusive access.
+// Threads: const members on any number at once; the others need exclusive access.
 class State {
  public:
   template <class T>
   using ByName = std::map<std::string, T, std::less<>>;
   using Versions = std::map<std::int32_t, EntryPtr>;
   using Entries = std::set<EntryPtr, BySubjectAndVersion>;
+  using MaxIds = ByName<std::int32_t>;  // by context
+
+  struct Applied {
+    bool is_skipped = false;  // it is malformed, or gives a taken id to another schema
+    std::string warning{};    // why, or which schema it has displaced
+  };
 
   explicit State(CompatibilityLevel default_level = CompatibilityLevel::kBackward)
       : default_level_(default_level) {}
 
-  // False if the record was skipped: it is malformed, or gives a taken id to another schema.
-  bool Apply(std::string_view key, std::optional<std::string_view> value,
-             std::int64_t timestamp_ms);
+  Applied Apply(std::string_view key, std::optional<std::string_view> value,
+                std::int64_t timestamp_ms);
+  void RaiseMaxId(std::string_view context, std::int32_t id);
 
   const ByName<Versions>& subjects() const { return subjects_; }
   const Versions& VersionsOf(std::string_view subject) const;
@@ -49,6 +55,7 @@ class State {
   const Entries& WithGuid(const Uuid& guid) const;  // in all contexts
   const Entries& ReferrersOf(const Entry& entry) const;
   std::int32_t MaxId(std::string_view context) const;
+  const MaxIds& max_ids() const { return max_ids_; }
   std::size_t version_count() const { return version_count_; }
 
   const std::set<std::string, std::less<>>& contexts() const { return contexts_; }  // without "."
@@ -62,12 +69,10 @@ class State {
   SchemaCache& cache() const { return *cache_; }
 
  private:
-  struct Ids {
-    std::map<std::int32_t, Entries> entries;
-    std::int32_t max = 0;
-  };
   struct ParsedRecord;
 
+  bool ApplyByType(const ParsedRecord& record);
+  bool CheckConflicts(const ParsedRecord& record, const Entry& entry) const;
   bool ApplySchema(const ParsedRecord& record);
   bool ApplyDeleteSubject(const ParsedRecord& record);
   bool ApplyClearSubject(const ParsedRecord& record);
@@ -78,12 +83,12 @@ class State {
 
   void Insert(const EntryPtr& entry);
   void Erase(std::string_view subject, std::int32_t version);
-  void RaiseMaxId(std::string_view context, std::int32_t id);
   void TrackSpelling(const ParsedRecord& record, const std::string& our_key);
 
   CompatibilityLevel default_level_;
   ByName<Versions> subjects_;
-  ByName<Ids> ids_;  // by context
+  ByName<std::map<std::int32_t, Entries>> ids_;  // by context
+  MaxIds max_ids_;
   std::unordered_map<Uuid, Entries> by_guid_;
   std::map<std::pair<std::string, std::int32_t>, Entries> referrers_;
   std::size_t version_count_ = 0;

@@ -35,7 +35,7 @@ int CodeOf(const Outcome<T>& outcome) {
 struct TestStore {
   bool Append(const StoreRecord& record) {
     log.push_back(record);
-    return state.Apply(record.key, record.value, 0);
+    return !state.Apply(record.key, record.value, 0).is_skipped;
   }
 
   template <class T>

@@ -67,7 +67,8 @@ void ServeLine(std::string_view line, State& state) {
   CHECK(!is_json || ParseJson(reply->body)) << reply->body;
   CHECK(reply->records.empty() || route.use == StoreUse::kWrite);
   for (const StoreRecord& record : reply->records) {
-    CHECK(state.Apply(record.key, record.value, 0)) << record.key << record.value.value_or("");
+    CHECK(!state.Apply(record.key, record.value, 0).is_skipped)
+        << record.key << record.value.value_or("");
   }
 }
 
