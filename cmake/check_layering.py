@@ -20,7 +20,7 @@ Rows = dict[str, set[str]]
 FOLDERS = {
     "server/tools/consumer":
         "tools coordinator/group/assignor seed/format registry/serde registry/store "
-        "net/client net/client/calls",
+        "config net/client net/client/calls",
     "server/tools/producer": "tools net/client net/client/calls",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "

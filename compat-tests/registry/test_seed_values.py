@@ -9,7 +9,6 @@ from decimal import Decimal
 from typing import Any
 
 import fastavro
-
 from test_schema_ids import RecordsCase, framed
 
 MONEY = {"type": "bytes", "logicalType": "decimal", "precision": 28, "scale": 2}
@@ -93,7 +92,9 @@ class SeedValuesTest(RecordsCase):
         texts = ["12", "1e3", "19.90", "abc", "", "\x07Æ"]
         for text in texts:
             value = json.dumps({"f0": text, "f1": 1}, separators=(",", ":"))
-            entries.append({"topic": "t", "value": value, "value_schema": {"id": 1}, "partition": 0})
+            entries.append(
+                {"topic": "t", "value": value, "value_schema": {"id": 1}, "partition": 0}
+            )
         self.start_registry({}, self.seed(json.dumps(entries)))
         self.assertEqual(
             self.stored("t"),

@@ -10,6 +10,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_schemas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/apply_topics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/record_checks.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/seed_marker.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/seeder.cc)
 target_link_libraries(gneiss_server_cold PRIVATE gneiss_seed_format)

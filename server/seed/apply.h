@@ -7,6 +7,7 @@
 #include <string>
 
 #include "server/internal_client/internal_client.h"
+#include "server/metadata/metadata_image.h"
 #include "server/net/dispatch/broker.h"
 #include "server/seed/format/seed.h"
 
@@ -21,10 +22,15 @@ struct Target {
 
 // Also creates the topics that only records name.
 Status CreateTopics(const Seed& seed, const Target& target);
+// Turns off the checks of new records in the topics with `restore`.
+Status SuspendRecordChecks(const Seed& seed, const Target& target);
 Status RegisterSchemas(const Seed& seed, const Target& target);
 // Replaces the keys and values that have a schema by what a serializer would write.
 Status SerializeRecords(Seed& seed, const Target& target);
 Status ProduceRecords(std::span<const Record> entries, const Target& target);
+// `before` has the configs from before SuspendRecordChecks.
+Status ResumeRecordChecks(const Seed& seed, const server::MetadataImage& before,
+                          const Target& target);
 Status CommitOffsets(const Seed& seed, const Target& target);
 
 // Fails if the topic, or the partition that the entry names, does not exist.

@@ -7,7 +7,9 @@
 #include "protocol/error_codes.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/murmur2.h"
+#include "server/base/burst_log.h"
 #include "server/net/client/calls/produce.h"
+#include "server/replica/partitions/partition_table.h"
 #include "server/seed/apply.h"
 
 namespace gneiss::seed {
@@ -45,15 +47,20 @@ bool IsTooLarge(const ProduceResult& result) {
          result.error_code == ToWire(protocol::ErrorCode::kRecordListTooLarge);
 }
 
-Status RefuseRecord(const Record& record, const ProduceResult& result) {
+Status RefuseRecord(const Record& record, const ProduceResult& result, TimestampMs now) {
   if (IsTooLarge(result)) {
     return record.source.Refuse(
         "value", "the record exceeds max.message.bytes or segment.bytes of " + record.topic);
   }
   const std::string text = ErrorText(result.error_code, client::ErrorMessageOf(result));
   const protocol::ErrorCode code{result.error_code};
-  if (code == protocol::ErrorCode::kInvalidTimestamp)
-    return record.source.Refuse("timestamp", text);
+  if (code == protocol::ErrorCode::kInvalidTimestamp) {
+    const std::string limit = record.timestamp > now ? "future than message.timestamp.after.max.ms"
+                                                     : "past than message.timestamp.before.max.ms";
+    return record.source.Refuse(
+        "timestamp",
+        "further in the " + limit + " allows; raise that config, or give the topic restore: true");
+  }
   const bool blames_key = code == protocol::ErrorCode::kInvalidRecord && text.contains(" key");
   return record.source.Refuse(blames_key ? "key" : "value", text);
 }
@@ -72,12 +79,30 @@ Status ProduceToPartition(const TopicPartition& partition, RecordSpan pending, c
     }
     if (result.error_code == 0) continue;
     const bool is_invalid = IsTooLarge(result) || !result.record_errors.empty();
-    if (sent.size() == 1 || !is_invalid) return RefuseRecord(*sent[0], result);
+    if (sent.size() == 1 || !is_invalid) return RefuseRecord(*sent[0], result, now);
     GNEISS_RETURN_IF_ERROR(ProduceToPartition(partition, sent.first(sent.size() / 2), target, now));
     GNEISS_RETURN_IF_ERROR(
         ProduceToPartition(partition, sent.subspan(sent.size() / 2), target, now));
   }
   return {};
+}
+
+void WarnOfReplacedTimestamps(const TopicPartition& partition, RecordSpan pending,
+                              const Target& target) {
+  const auto found = target.broker.partitions().Find(partition.topic, partition.partition);
+  if (found == nullptr || found->config->timestamp_type != records::TimestampType::kLogAppendTime)
+    return;
+  for (const Record* const record : pending) {
+    if (!record->timestamp) continue;
+    LOG_BURST(WARNING, "seed")
+        << ": "
+        << record->source
+               .Refuse("timestamp",
+                       "replaced, since the topic has LogAppendTime; restore: true keeps it")
+               .error()
+               .detail;
+    return;
+  }
 }
 
 }  // namespace
@@ -93,6 +118,7 @@ Status ProduceRecords(std::span<const Record> entries, const Target& target) {
   }
   const TimestampMs now = target.broker.clock().WallMs();
   for (const auto& [partition, pending] : by_partition) {
+    WarnOfReplacedTimestamps(partition, pending, target);
     GNEISS_RETURN_IF_ERROR(ProduceToPartition(partition, pending, target, now));
   }
   return {};

@@ -46,7 +46,7 @@ Result<std::vector<Topic>> TopicsToCreate(const Seed& seed, const server::Metada
   return topics;
 }
 
-// Timestamps in a file grow old, and the default retention would then delete their records.
+// Timestamps in a file grow old, and retention would then delete their records.
 void KeepExpiredRecords(const Seed& seed, const server::Broker& broker,
                         std::vector<Topic>& topics) {
   const std::int64_t now = broker.clock().WallMs();
@@ -55,18 +55,24 @@ void KeepExpiredRecords(const Seed& seed, const server::Broker& broker,
     if (record.timestamp >= 0)
       ages[record.topic] = std::max(ages[record.topic], now - *record.timestamp);
   }
-  const std::int64_t default_ms =
-      server::ResolveTopicConfig(broker.config(), *broker.metadata().image(), {}).retention_ms;
+  const server::TopicConfig defaults =
+      server::ResolveTopicConfig(broker.config(), *broker.metadata().image(), {});
   for (Topic& topic : topics) {
     server::ConfigMap configs(topic.configs.begin(), topic.configs.end());
-    if (configs["cleanup.policy"] == "compact") continue;
+    if (configs.contains("cleanup.policy") && !configs["cleanup.policy"].contains("delete"))
+      continue;
     const std::string& own = configs["retention.ms"];
-    const std::int64_t retention_ms = server::ParseNumber<std::int64_t>(own).value_or(default_ms);
+    const std::int64_t retention_ms =
+        server::ParseNumber<std::int64_t>(own).value_or(defaults.retention_ms);
     if (retention_ms < 0 || ages[topic.name] <= retention_ms / 2) continue;
-    if (own.empty()) topic.configs.emplace_back("retention.ms", "-1");
+    const bool keeps = own.empty() || (topic.restore && ages[topic.name] > retention_ms);
+    if (keeps) {
+      std::erase_if(topic.configs,
+                    [](const auto& config) { return config.first == "retention.ms"; });
+      topic.configs.emplace_back("retention.ms", "-1");
+    }
     LOG(WARNING) << "seed: records are near or past retention.ms, "
-                 << (own.empty() ? "setting it to -1" : "and will be deleted")
-                 << " topic=" << topic.name;
+                 << (keeps ? "setting it to -1" : "and will be deleted") << " topic=" << topic.name;
   }
 }
 

@@ -66,10 +66,13 @@ Status Seeder::Apply(const server::Broker& broker, server::RequestSender& sender
       config.enabled ? MoveSchemasTopicFirst(seed_, config.topic) : 0;
   const std::span<const Record> all = seed_.records;
   GNEISS_RETURN_IF_ERROR(CreateTopics(seed_, target));
+  const server::MetadataImagePtr created = broker.metadata().image();
+  GNEISS_RETURN_IF_ERROR(SuspendRecordChecks(seed_, target));
   GNEISS_RETURN_IF_ERROR(ProduceRecords(all.first(registry_records), target));
   GNEISS_RETURN_IF_ERROR(RegisterSchemas(seed_, target));
   GNEISS_RETURN_IF_ERROR(SerializeRecords(seed_, target));
   GNEISS_RETURN_IF_ERROR(ProduceRecords(all.subspan(registry_records), target));
+  GNEISS_RETURN_IF_ERROR(ResumeRecordChecks(seed_, *created, target));
   GNEISS_RETURN_IF_ERROR(CommitOffsets(seed_, target));
   if (marker_ != nullptr) {
     GNEISS_RETURN_IF_ERROR(SyncLogs(broker));

@@ -88,6 +88,7 @@ TEST_F(SeederTest, AnErrorNamesItsFieldAndLeavesNothingBehind) {
        "seed.yaml:3: key: "},
       {"topics: [{name: t, configs: {max.message.bytes: 10}, records: [a]}]",
        "value: the record exceeds"},
+      {"records: [{topic: t, value: a, timestamp: 9999-01-31}]", "message.timestamp.after.max.ms"},
       {"offsets: [{group: g, topic: none, offset: 0}]", "there is no topic none"},
       {"topics: [{name: t, records: [a]}]\noffsets: [{group: g, topic: t, offset: 2}]",
        "seed.yaml:2: offset: "},
@@ -117,6 +118,20 @@ topics:
   EXPECT_EQ(Find("old")->config->retention_ms, -1);
   EXPECT_EQ(Find("own")->config->retention_ms, 5);
   EXPECT_GT(Find("new")->config->retention_ms, 0);
+}
+
+TEST_F(SeederTest, RestoredRecordsPassTheChecksThatThenApply) {
+  ASSERT_EQ(Start(R"(
+name: t
+restore: true
+configs: {cleanup.policy: [compact, delete], max.message.bytes: 10, retention.ms: 5}
+records: [{value: a, timestamp: 2001-01-01}, {value: b, timestamp: 9999-01-01}])"),
+            "");
+  EXPECT_EQ(Values("t"), "a b ");
+  EXPECT_EQ(broker_->metadata().image()->Configs(server::ConfigResourceType::kTopic, "t"),
+            (server::ConfigMap{{"cleanup.policy", "compact,delete"},
+                               {"max.message.bytes", "10"},
+                               {"retention.ms", "-1"}}));
 }
 
 TEST_F(SeederTest, ValuesAreSerializedWithTheSchemaOfTheirTopic) {

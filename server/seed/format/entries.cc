@@ -15,9 +15,9 @@ namespace {
 
 using FieldNames = std::span<const std::string_view>;
 constexpr std::string_view kSectionFields[] = {"topics", "records", "offsets", "schemas"};
-constexpr std::string_view kTopicFields[] = {"name",       "topic",       "partitions",
-                                             "configs",    "records",     "replication_factor",
-                                             "key_schema", "value_schema"};
+constexpr std::string_view kTopicFields[] = {"name",       "topic",        "partitions",
+                                             "configs",    "records",      "replication_factor",
+                                             "key_schema", "value_schema", "restore"};
 constexpr std::string_view kRecordFields[] = {
     "topic",   "key",        "value",        "partition",  "timestamp",
     "headers", "key_base64", "value_base64", "key_schema", "value_schema"};
@@ -311,6 +311,11 @@ class EntryReader {
       GNEISS_ASSIGN_OR_RETURN(std::string value, ConfigValue(config));
       topic.configs.emplace_back(config.name, std::move(value));
       topic.source.field_lines.emplace_back(config.name, config.line);
+    }
+    if (const Node* const restore = FindNonNull(entry, "restore")) {
+      topic.restore = LowerCase(restore->text) == "true";
+      if (!topic.restore && LowerCase(restore->text) != "false")
+        return Expected(*restore, "true or false");
     }
     seed_.topics.push_back(topic);
     Record defaults{.topic = topic.name};

@@ -38,6 +38,7 @@ struct Topic {
   std::string_view name_field = "topic";  // or "name", as the file has it
   std::optional<std::int32_t> partitions{};
   std::vector<std::pair<std::string, std::string>> configs{};
+  bool restore = false;  // its records were stored before, so the checks for new ones do not apply
 };
 
 struct SchemaReference {

@@ -105,6 +105,8 @@ void SeedWriter::Write(const Topic& topic) {
   Node configs{.kind = Node::Kind::kMapping, .name = "configs"};
   for (const auto& [name, value] : topic.configs) PutText(configs, name, value);
   if (!topic.configs.empty()) entry.children.push_back(std::move(configs));
+  if (topic.restore)
+    entry.children.push_back({.kind = Node::Kind::kUnquoted, .name = "restore", .text = "true"});
   topic_has_records_ = false;
   WriteEntry(entry, entries_ == 0 ? "topics:\n" : "", 2);
 }

@@ -6,6 +6,8 @@
 #include <set>
 
 #include "protocol/base/utf8.h"
+#include "server/base/text.h"
+#include "server/config/config_schema.h"
 #include "server/seed/format/writer.h"
 #include "server/tools/config_calls.h"
 #include "server/tools/consumer/completed_fetch.h"
@@ -28,10 +30,30 @@ constexpr OptionSpec kExportOptions[] = {
     {"topic", Takes::kValue, "topic", "Only this topic; may be repeated."},
 };
 
+constexpr std::size_t kDefaultOffsetMetadataBytes = 4096;
+
 // The others refer to brokers, topics or storage that the seeded broker does not have.
 bool IsPortableConfig(const std::string& name) {
   return !name.starts_with("gneiss.clone.") && !name.starts_with("gneiss.upstream") &&
          !name.starts_with("remote.") && !name.ends_with(".throttled.replicas");
+}
+
+// Broker-wide values of these become the topic's own: they decide which records it takes and keeps.
+bool IsExportedConfig(const ConfigEntry& config) {
+  constexpr std::string_view kInherited[] = {"cleanup.policy",
+                                             "delete.retention.ms",
+                                             "max.compaction.lag.ms",
+                                             "max.message.bytes",
+                                             "message.timestamp.after.max.ms",
+                                             "message.timestamp.before.max.ms",
+                                             "message.timestamp.type",
+                                             "min.compaction.lag.ms",
+                                             "retention.bytes",
+                                             "retention.ms"};
+  if (!config.value || !IsPortableConfig(config.name)) return false;
+  if (ConfigSource{config.config_source} == ConfigSource::kTopic) return true;
+  return server::IsAmong(kInherited, config.name) &&
+         *config.value != server::FindTopicKey(config.name)->default_value;
 }
 
 class SeedExport {
@@ -86,6 +108,8 @@ class SeedExport {
       if (offsets.empty() && options_.Has("group"))
         throw CommandFailed("Group '" + group + "' has no committed offsets.");
       for (const auto& [partition, committed] : offsets) {
+        if (committed.metadata.size() > kDefaultOffsetMetadataBytes)
+          WarnOnce("to seed the offsets of group " + group + ", raise offset.metadata.max.bytes");
         commits_[partition].emplace(committed.offset,
                                     seed::CommittedOffset{.group = group,
                                                           .topic = partition.topic,
@@ -95,22 +119,48 @@ class SeedExport {
     }
   }
 
-  void WriteTopic(const Topic& topic) {
-    seed::Topic entry{.name = topic.name,
-                      .partitions = static_cast<std::int32_t>(topic.partitions.size())};
+  void WarnOnce(const std::string& text) {
+    if (warnings_.insert(text).second) std::cerr << "Warning: " << PrintableText(text) << ".\n";
+  }
+
+  std::map<std::string, std::string> ConfigsOf(const std::string& topic) {
+    std::map<std::string, std::string> configs;
     for (const ConfigEntry& config :
-         DescribeConfig(cluster_, ConfigKind::kTopic, topic.name, Synonyms::kWithout)) {
-      if (ConfigSource{config.config_source} == ConfigSource::kTopic && config.value &&
-          IsPortableConfig(config.name)) {
-        entry.configs.emplace_back(config.name, *config.value);
+         DescribeConfig(cluster_, ConfigKind::kTopic, topic, Synonyms::kWithout)) {
+      if (!IsExportedConfig(config)) continue;
+      const server::ConfigKey* const key = server::FindTopicKey(config.name);
+      if (key != nullptr && server::CheckConfigValue(*key, *config.value)) {
+        configs[config.name] = *config.value;
+      } else {
+        WarnOnce(config.name + "=" + *config.value + " of " + topic +
+                 " is left out, since --seed would reject it");
       }
     }
-    std::ranges::sort(entry.configs);
-    writer_.Write(entry);
+    return configs;
+  }
+
+  void WarnOfRetention(const std::string& topic, std::map<std::string, std::string> configs) {
+    configs.insert({{"cleanup.policy", "delete"}, {"retention.ms", "-1"}});
+    if (options_.Has("no-timestamps") || configs["retention.ms"] == "-1" ||
+        !configs["cleanup.policy"].contains("delete"))
+      return;
+    WarnOnce(topic + " has retention.ms=" + configs["retention.ms"] +
+             ", which --seed sets to -1 once a record is older; --no-timestamps avoids that");
+  }
+
+  void WriteTopic(const Topic& topic) {
     std::vector<TopicPartition> partitions;
     for (const Partition& one : topic.partitions) partitions.push_back({topic.name, one.index});
     const auto starts = AllOf(ListOffsets(cluster_, partitions, kEarliest));
-    for (const auto& [partition, end] : AllOf(ListOffsets(cluster_, partitions, kLatest))) {
+    const auto ends = AllOf(ListOffsets(cluster_, partitions, kLatest));
+    const auto configs = ConfigsOf(topic.name);
+    const bool has_records = starts != ends;
+    if (has_records) WarnOfRetention(topic.name, configs);
+    writer_.Write(seed::Topic{.name = topic.name,
+                              .partitions = static_cast<std::int32_t>(partitions.size()),
+                              .configs = {configs.begin(), configs.end()},
+                              .restore = has_records});
+    for (const auto& [partition, end] : ends) {
       record_count_ = 0;
       for (std::int64_t next = starts.at(partition); next < end;)
         next = WriteFetch(partition, next, end);
@@ -148,8 +198,13 @@ class SeedExport {
     if (!options_.Has("no-timestamps")) entry.timestamp = std::max(record.timestamp, kNoTimestamp);
     entry.key = record.key;
     entry.value = record.value;
-    for (const auto& header : record.headers)
+    if (entry.timestamp > record.timestamp)
+      WarnOnce("timestamps before 1970 in " + partition.topic + " become -1");
+    for (const auto& header : record.headers) {
+      if (!IsUtf8(header.key))
+        WarnOnce("header names in " + partition.topic + " that are not UTF-8 are changed");
       entry.headers.emplace_back(ReplaceInvalidUtf8(header.key), header.value);
+    }
     if (partition.topic == schemas_topic_) {
       schemas_.Apply(entry.key.value_or(""), entry.value, record.timestamp);
     } else if (schemas_topic_) {
@@ -173,6 +228,7 @@ class SeedExport {
   seed::SeedWriter& writer_;
   std::optional<std::string> schemas_topic_;  // exported first
   registry::State schemas_;
+  std::set<std::string> warnings_;
   std::map<TopicPartition, CommitsByOffset> commits_;
   std::vector<seed::CommittedOffset> translated_;
   std::int64_t record_count_ = 0;  // of the current partition
