@@ -61,7 +61,8 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExcha
   if (header != HttpExchange::ReadResult::kOk) co_return ResponseToFailedRead(header);
   std::optional<HttpRequest> request = exchange.ToRequest(peer, options_.repeated_parameters);
   if (!request) {
-    HttpResponse malformed{.status = 400, .body = "malformed path or query\n"};
+    HttpResponse malformed{.status = 400,
+                           .body = "malformed path or query, or invalid Host header\n"};
     co_return co_await RejectHttpRequest(exchange, std::move(malformed));
   }
   if (options_.rewrite_target) options_.rewrite_target(request->target);

@@ -61,9 +61,17 @@ asio::awaitable<HttpExchange::ReadResult> HttpExchange::ReadHeader() {
 std::optional<HttpRequest> HttpExchange::ToRequest(HttpPeer peer,
                                                    RepeatedParameters repeated) const {
   const auto& message = parser_.get();
-  std::optional<HttpTarget> target = ParseHttpTarget(std::string_view(message.target()), repeated);
+  // RFC 9112, 3.2. A missing Host is tolerated, because hand-written health checks omit it.
+  const std::string_view host = message[http::field::host];
+  if (message.count(http::field::host) > 1) return std::nullopt;
+  if (!peer.is_control_socket && host.find_first_of(" \t@/") != std::string_view::npos)
+    return std::nullopt;
+  const std::string_view text = message.target();
+  const std::optional<HttpUrl> absolute = text.starts_with('/') ? std::nullopt : ParseHttpUrl(text);
+  std::optional<HttpTarget> target = ParseHttpTarget(absolute ? absolute->target : text, repeated);
   if (!target) return std::nullopt;
   HttpHeaders headers;
+  if (absolute) headers["host"] = absolute->authority;
   for (const auto& field : message) {
     headers.try_emplace(LowerCase(std::string_view(field.name_string())),
                         std::string_view(field.value()));

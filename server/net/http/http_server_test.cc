@@ -170,6 +170,18 @@ TEST_F(HttpServerTest, AnswersOverTcp) {
   EXPECT_THAT(answer, EndsWith("\r\n\r\nGET /metrics operator"));
 }
 
+TEST_F(HttpServerTest, AnAbsoluteTargetIsServedAndAnAmbiguousHostIsNot) {
+  Start();
+  EXPECT_THAT(Exchange("GET http://x:1/a%20b?c HTTP/1.1\r\nHost: x\r\n\r\n"),
+              EndsWith("GET /a b operator"));
+  EXPECT_THAT(Exchange("GET HTTP://[::1] HTTP/1.1\r\nHost: x\r\n\r\n"), EndsWith("GET / operator"));
+  for (const std::string head :
+       {"/ HTTP/1.1\r\nHost: x\r\nhost: x", "/ HTTP/1.1\r\nHost: x, y", "/ HTTP/1.1\r\nHost: x:1@y",
+        "http://x@y/ HTTP/1.1", "ftp://x/ HTTP/1.1", "http:///a HTTP/1.1", "a HTTP/1.1"}) {
+    EXPECT_THAT(Exchange("GET " + head + "\r\n\r\n"), StartsWith("HTTP/1.1 400")) << head;
+  }
+}
+
 TEST_F(HttpServerTest, AnswersAreUtf8WhateverIsAskedFor) {
   Start();
   const std::string answer = Exchange("GET /caf%e9 HTTP/1.1\r\nHost: x\r\n\r\n");
