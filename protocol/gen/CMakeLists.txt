@@ -4,7 +4,8 @@
 set(schema_dir ${PROJECT_SOURCE_DIR}/protocol/schema)
 
 set(generator_modules
-  cpp.py error_codes.py functions.py generate.py headers.py layout.py scan_plans.py schema.py)
+  coordinator_json.py cpp.py error_codes.py functions.py generate.py headers.py layout.py
+  scan_plans.py schema.py)
 
 # gneiss_generate(SCRIPT OUT_DIR): runs a generator when it or the schema has changed. Only the
 # script knows what it reads and writes, so it is asked; sets generated_files and, of these,

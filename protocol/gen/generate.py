@@ -14,6 +14,7 @@ import argparse
 import pathlib
 from collections.abc import Callable
 
+import coordinator_json
 import scan_plans
 from error_codes import errors_text
 from functions import source_text
@@ -50,6 +51,7 @@ def texts(folder: pathlib.Path) -> dict[str, str]:
     layouts = [layout for file in files for layout in file.layouts]
     responses = [layout for layout in layouts if layout.message.kind == "response"]
     out |= {"scan_plans.h": scan_plans.HEADER, "scan_plans.cc": scan_plans.plans_text(layouts)}
+    out |= coordinator_json.texts(files)
     return out | {"error_codes_of.h": errors_text(responses)}
 
 
