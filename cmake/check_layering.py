@@ -95,9 +95,9 @@ FOLDERS = {
     "server/admin/console/overview":
         "admin/console internal_client admin/metrics upstream upstream/client coordinator/group "
         "coordinator/group/offsets coordinator/group/protocol replica/partitions net/counters "
-        "metadata <boost/json> net/client net/client/calls",
+        "metadata <boost/json> net/client net/client/calls registry/service config",
     "server/admin/console":
-        "registry/rest registry/serde registry/service registry/store "
+        "registry/rest registry/schema registry/serde registry/service registry/store "
         "internal_client replica/partitions net/http net/dispatch security/authorizer config "
         "metadata <boost/asio> <boost/json> net/client/calls",
     "server/registry/serde": "registry/store",

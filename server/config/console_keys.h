@@ -11,8 +11,10 @@ inline constexpr char kConsoleAllowKey[] = "console.allow";
 inline constexpr ConfigKey kConsoleKeys[] = {
     {kConsoleAccessKey, ConfigType::kString, "loopback", "off|loopback|container|login", !kDynamic,
      "", "Who may use the web console"},
-    {kConsoleAllowKey, ConfigType::kList, "", "create-topic|produce|reset-offsets", !kDynamic, "",
-     "What the web console may change; empty: it is read-only"},
+    {kConsoleAllowKey, ConfigType::kList, "",
+     "create-topic|produce|reset-offsets|register-schema|alter-configs|delete-records|"
+     "delete-topic|delete-group",
+     !kDynamic, "", "What the web console may change; empty: it is read-only"},
 };
 
 }  // namespace gneiss::server

@@ -9,6 +9,11 @@
 namespace gneiss::server {
 namespace {
 
+// In the order of ConsoleAction.
+constexpr std::string_view kConsoleActionNames[] = {
+    "create-topic",  "produce",        "reset-offsets", "register-schema",
+    "alter-configs", "delete-records", "delete-topic",  "delete-group"};
+
 ConsoleAccess ConsoleAccessNamed(std::string_view name) {
   if (name == "loopback") return ConsoleAccess::kLoopback;
   if (name == "container") return ConsoleAccess::kContainer;
@@ -23,8 +28,8 @@ ConsoleConfig ReadConsoleConfig(const ConfigMap& settings) {
     config.access = ConsoleAccessNamed(Trim(access->second));
   }
   if (const auto allow = settings.find(kConsoleAllowKey); allow != settings.end()) {
-    for (const ConsoleAction action :
-         {ConsoleAction::kCreateTopic, ConsoleAction::kProduce, ConsoleAction::kResetOffsets}) {
+    for (std::size_t i = 0; i < std::size(kConsoleActionNames); ++i) {
+      const auto action = static_cast<ConsoleAction>(i);
       if (Contains(SplitList(allow->second), ConsoleActionName(action)))
         config.allowed.insert(action);
     }
@@ -33,15 +38,7 @@ ConsoleConfig ReadConsoleConfig(const ConfigMap& settings) {
 }
 
 std::string_view ConsoleActionName(ConsoleAction action) {
-  switch (action) {
-    case ConsoleAction::kCreateTopic:
-      return "create-topic";
-    case ConsoleAction::kProduce:
-      return "produce";
-    case ConsoleAction::kResetOffsets:
-      return "reset-offsets";
-  }
-  std::unreachable();
+  return kConsoleActionNames[std::to_underlying(action)];
 }
 
 }  // namespace gneiss::server

@@ -12,7 +12,16 @@ namespace gneiss::server {
 enum class ConsoleAccess { kOff, kLoopback, kContainer, kLogin };
 
 // The values of console.allow.
-enum class ConsoleAction { kCreateTopic, kProduce, kResetOffsets };
+enum class ConsoleAction {
+  kCreateTopic,
+  kProduce,
+  kResetOffsets,
+  kRegisterSchema,
+  kAlterConfigs,
+  kDeleteRecords,
+  kDeleteTopic,
+  kDeleteGroup,
+};
 
 struct ConsoleConfig {
   ConsoleAccess access = ConsoleAccess::kLoopback;

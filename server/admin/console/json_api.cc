@@ -81,6 +81,7 @@ std::unexpected<Error> KafkaFailure(protocol::ErrorCode code, std::string_view d
     case kInvalidTimestamp:
     case kInvalidGroupId:
     case kPolicyViolation:
+    case kTopicDeletionDisabled:
       return Fail(Errc::kInvalidArgument, text);
     default:
       return Fail(Errc::kInternal, text);
@@ -141,6 +142,20 @@ Result<std::optional<std::string>> JsonString(const boost::json::value& value,
     return Fail(Errc::kInvalidArgument, name + " must be a string of at most 32767 bytes");
   }
   return std::string(value.get_string());
+}
+
+Result<std::optional<std::string>> JsonConfigValue(const boost::json::value& value,
+                                                   const std::string& name) {
+  if (value.is_number() || value.is_bool()) return boost::json::serialize(value);
+  return JsonString(value, name);
+}
+
+Result<bool> IsDryRunElseConfirmed(boost::json::object& body, std::string_view name) {
+  const boost::json::value dry_run = body.contains("dry_run") ? body["dry_run"] : false;
+  if (!dry_run.is_bool()) return Fail(Errc::kInvalidArgument, "dry_run must be true or false");
+  if (dry_run.get_bool()) return true;
+  if (body["confirm"] == boost::json::value(name)) return false;
+  return Fail(Errc::kInvalidArgument, "confirm must repeat the name " + Quotable(name));
 }
 
 }  // namespace gneiss::server::console

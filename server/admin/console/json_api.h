@@ -24,6 +24,12 @@ HttpResponse JsonResponse(const Result<boost::json::object>& result);
 std::unexpected<Error> KafkaFailure(protocol::ErrorCode code, std::string_view detail);
 // Likewise for the error code of a response, unless that is NONE.
 Status CheckErrorCode(std::int16_t code, std::string_view detail);
+// Likewise for the results of a request about one resource.
+Status CheckOnlyResult(const auto& results, const std::string& resource) {
+  if (results.size() != 1) return Fail(Errc::kMalformed, "the response lacks " + resource);
+  const std::string message = results[0].error_message.value_or("");
+  return CheckErrorCode(results[0].error_code, message.empty() ? resource : message);
+}
 
 struct IntegerRange {
   std::int64_t min = 0;
@@ -45,6 +51,12 @@ Result<std::optional<std::int64_t>> JsonInteger(const boost::json::value& value,
                                                 const std::string& name, IntegerRange range = {});
 Result<std::optional<std::string>> JsonString(const boost::json::value& value,
                                               const std::string& name);
+// Also takes a number or a boolean.
+Result<std::optional<std::string>> JsonConfigValue(const boost::json::value& value,
+                                                   const std::string& name);
+
+// Whether a change is only to be checked (`dry_run`). If not, `confirm` has to repeat `name`.
+Result<bool> IsDryRunElseConfirmed(boost::json::object& body, std::string_view name);
 
 template <class T>
 boost::json::value OrNull(const std::optional<T>& value) {

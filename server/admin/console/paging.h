@@ -28,4 +28,15 @@ class Paging {
   std::size_t limit_ = 0;
 };
 
+// The query parameters sort and order.
+struct Sorting {
+  std::string figure;  // empty: by name
+  bool is_descending = false;
+
+  static Result<Sorting> Parse(const HttpParameters& query,
+                               std::initializer_list<std::string_view> figures);
+  // The positions of `values`, which are ordered by name, in this order. Unknown ones come last.
+  std::vector<std::size_t> Order(const std::vector<std::optional<std::int64_t>>& values) const;
+};
+
 }  // namespace gneiss::server::console

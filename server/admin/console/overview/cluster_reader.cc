@@ -12,6 +12,7 @@
 #include "server/metadata/metadata_source.h"
 #include "server/net/client/calls/fetch.h"
 #include "server/net/client/calls/list_offsets.h"
+#include "server/registry/service/registry_config.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server::console {
@@ -50,6 +51,30 @@ Result<std::shared_ptr<const TopicImage>> ClusterReader::FindTopic(const std::st
   }
   if (auto topic = image_->FindTopic(name)) return topic;
   return KafkaFailure(protocol::ErrorCode::kUnknownTopicOrPartition, "topic " + name);
+}
+
+bool ClusterReader::IsProtected(const std::string& topic) const {
+  // Also where the registry is off: it may be on at another broker.
+  const Result<RegistryConfig> registry =
+      ReadRegistryConfig(request_.broker.config().static_values);
+  return IsInternalTopic(topic) || (registry && registry->topic == topic);
+}
+
+Result<std::shared_ptr<const TopicImage>> ClusterReader::TopicToChange(
+    AclOperation operation, const boost::json::value& id) const {
+  using enum protocol::ErrorCode;
+  const std::string& name = request_.http.path_parameters.at("topic");
+  if (!request_.access.MayTopic(operation, name))
+    return KafkaFailure(kTopicAuthorizationFailed, "topic " + name);
+  auto topic = image_->FindTopic(name);
+  if (topic == nullptr) return KafkaFailure(kUnknownTopicOrPartition, "topic " + name);
+  if (IsProtected(name))
+    return Fail(Errc::kInvalidArgument,
+                "the console does not change " + name + ", which holds the brokers' own state");
+  if (!id.is_null() && id != boost::json::value(topic->id.ToString()))
+    return Fail(Errc::kAlreadyExists,
+                "topic " + name + " has another id; it was deleted and created again");
+  return topic;
 }
 
 const PartitionImage* ClusterReader::FindPartition(const TopicPartition& tp) const {

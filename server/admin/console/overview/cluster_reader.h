@@ -7,6 +7,8 @@
 #include <set>
 #include <vector>
 
+#include <boost/json/value.hpp>
+
 #include "protocol/records/record_batch.h"
 #include "server/admin/console/console_routes.h"
 #include "server/admin/console/overview/log_bounds.h"
@@ -40,6 +42,12 @@ class ClusterReader {
   std::vector<BrokerId> LiveBrokers() const;
   // Fails unless the topic exists and the caller may describe it.
   Result<std::shared_ptr<const TopicImage>> FindTopic(const std::string& name) const;
+  // The brokers keep their own state in such a topic, so the console does not alter or delete it.
+  bool IsProtected(const std::string& topic) const;
+  // The topic in the request's path, if the caller may change it so. `id` is null or must be its
+  // id.
+  Result<std::shared_ptr<const TopicImage>> TopicToChange(AclOperation operation,
+                                                          const boost::json::value& id) const;
   const PartitionImage* FindPartition(const TopicPartition& tp) const;
 
   // The offset is -1 if no record is that recent.

@@ -6,6 +6,7 @@
 #include "server/admin/console/overview/group_diagnosis.h"
 #include "server/admin/console/overview/group_progress.h"
 #include "server/admin/console/overview/group_reader.h"
+#include "server/admin/console/overview/group_selection.h"
 #include "server/admin/console/overview/listing.h"
 #include "server/admin/console/overview/resources.h"
 
@@ -130,14 +131,18 @@ JsonResult GetGroups(ClusterReader& reader, StallTracker& stalls) {
   GNEISS_ASSIGN_OR_RETURN(const auto stalled_after, QueryInteger(query, "stalled_after"));
   GroupListing listing = ListClusterGroups(reader);
   std::erase_if(listing.groups, [&](const GroupView& one) { return !paging.Matches(one.name); });
+  GNEISS_ASSIGN_OR_RETURN(const std::size_t unexamined, SelectGroups(reader, listing.groups));
   const std::span<GroupView> page = paging.PageOf(listing.groups);
   DescribePage(reader, page);
   MeasureProgress(reader, stalls, page);
   boost::json::array rows;
   for (const GroupView& group : page) {
     rows.emplace_back(GroupSummary(group, DiagnoseGroup(group, stalled_after)));
+    if (query.contains("topic"))
+      rows.back().get_object()["topic_lag"] = OrNull(LagInTopic(group, query.at("topic")));
   }
   return boost::json::object{{"total", listing.groups.size()},
+                             {"unexamined", unexamined},
                              {"unreachable_brokers", BrokerIdsJson(listing.unreachable)},
                              {"groups", std::move(rows)}};
 }

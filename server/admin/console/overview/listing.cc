@@ -3,6 +3,14 @@
 
 namespace gneiss::server::console {
 
+boost::json::object PageJson(std::string_view name, const OrderedRows& rows, const Paging& paging) {
+  std::vector<const boost::json::object*> all;
+  for (const auto& [order, row] : rows) all.push_back(&row);
+  boost::json::array page;
+  for (const boost::json::object* const row : paging.PageOf(all)) page.emplace_back(*row);
+  return {{"total", rows.size()}, {name, std::move(page)}};
+}
+
 bool IsOffline(const PartitionImage& partition) { return partition.leader < BrokerId(0); }
 
 // As in Kafka, the replicas that a reassignment adds do not count.

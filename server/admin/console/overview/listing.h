@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "server/admin/console/json_api.h"
@@ -10,6 +12,10 @@
 
 // What the listings of topics, groups and partitions have in common.
 namespace gneiss::server::console {
+
+using OrderedRows = std::map<std::vector<std::string>, boost::json::object>;
+// {"total": N, NAME: [the rows of the page]}
+boost::json::object PageJson(std::string_view name, const OrderedRows& rows, const Paging& paging);
 
 bool IsOffline(const PartitionImage& partition);
 bool IsUnderReplicated(const PartitionImage& partition);

@@ -5,30 +5,13 @@
 #include "protocol/messages/alter_share_group_offsets.h"
 #include "server/admin/console/overview/group_reader.h"
 #include "server/admin/console/overview/listing.h"
+#include "server/admin/console/overview/offset_plan.h"
 #include "server/admin/console/overview/resources.h"
-#include "server/base/isolation_level.h"
 #include "server/net/client/calls/offset_commit.h"
 #include "server/net/client/retry.h"
 
 namespace gneiss::server::console {
 namespace {
-
-struct ResetTarget {
-  std::int64_t offset = INT64_MAX;  // clamped to the log
-  std::optional<TimestampMs> timestamp{};
-};
-
-Result<ResetTarget> ParseResetTarget(boost::json::object& body) {
-  GNEISS_ASSIGN_OR_RETURN(const auto to, JsonString(body["to"], "to"));
-  if (to == "earliest") return ResetTarget{.offset = 0};
-  if (to == "latest") return ResetTarget();
-  if (to != "offset" && to != "timestamp") {
-    return Fail(Errc::kInvalidArgument, "to must be earliest, latest, offset or timestamp");
-  }
-  GNEISS_ASSIGN_OR_RETURN(const auto number, JsonInteger(body[*to], *to));
-  if (!number) return Fail(Errc::kInvalidArgument, *to + " is required");
-  return to == "offset" ? ResetTarget{.offset = *number} : ResetTarget{.timestamp = number};
-}
 
 Result<PartitionSet> ParseResetScope(const ClusterReader& reader, const GroupView& group,
                                      boost::json::object& body) {
@@ -43,38 +26,7 @@ Result<PartitionSet> ParseResetScope(const ClusterReader& reader, const GroupVie
     return partitions;
   }
   GNEISS_ASSIGN_OR_RETURN(const auto topic, reader.FindTopic(*name));
-  if (indexes.is_null()) return PartitionsOf(*topic);
-  for (const boost::json::value& element : indexes.get_array()) {
-    GNEISS_ASSIGN_OR_RETURN(
-        const auto index,
-        JsonInteger(element, "a partition", {.max = std::ssize(topic->partitions) - 1}));
-    if (!index) return Fail(Errc::kInvalidArgument, "a partition must not be null");
-    partitions.insert({*name, PartitionId(static_cast<std::int32_t>(*index))});
-  }
-  return partitions;
-}
-
-// Fails for all partitions if it fails for one, so that a reset is not applied in part.
-Result<PartitionNumbers> PlanReset(ClusterReader& reader, const PartitionSet& partitions,
-                                   const ResetTarget& target) {
-  const auto bounds = reader.Bounds(partitions);
-  const PartitionNumbers at_time =
-      target.timestamp ? reader.ListOffsets(partitions, *target.timestamp, kReadUncommitted)
-                       : PartitionNumbers();
-  PartitionNumbers plan;
-  for (const TopicPartition& tp : partitions) {
-    if (!reader.request().access.MayTopic(AclOperation::kRead, tp.topic)) {
-      return KafkaFailure(protocol::ErrorCode::kTopicAuthorizationFailed, "topic " + tp.topic);
-    }
-    const auto log = ValueAt(bounds, tp);
-    const auto offset = target.timestamp ? ValueAt(at_time, tp) : target.offset;
-    if (!log || !offset) {
-      return KafkaFailure(protocol::ErrorCode::kLeaderNotAvailable, tp.ToString());
-    }
-    plan[tp] = *offset < 0 ? log->high_watermark
-                           : std::clamp(*offset, log->log_start, log->high_watermark);
-  }
-  return plan;
+  return ParsePartitionList(*topic, indexes);
 }
 
 Status CheckResetResponse(const auto& results) {
@@ -111,7 +63,7 @@ JsonResult PostOffsets(ClusterReader& reader) {
   const HttpRequest& http = reader.request().http;
   GNEISS_ASSIGN_OR_RETURN(auto body, ParseBody(http.body, {"to", "offset", "timestamp", "topic",
                                                            "partitions", "dry_run"}));
-  GNEISS_ASSIGN_OR_RETURN(const ResetTarget target, ParseResetTarget(body));
+  GNEISS_ASSIGN_OR_RETURN(const OffsetTarget target, ParseOffsetTarget(body));
   const boost::json::value dry_run = body.contains("dry_run") ? body["dry_run"] : false;
   if (!dry_run.is_bool()) return Fail(Errc::kInvalidArgument, "dry_run must be true or false");
   GNEISS_ASSIGN_OR_RETURN(GroupView group,
@@ -121,7 +73,12 @@ JsonResult PostOffsets(ClusterReader& reader) {
   }
   GNEISS_ASSIGN_OR_RETURN(const PartitionSet partitions, ParseResetScope(reader, group, body));
   if (partitions.empty()) return Fail(Errc::kInvalidArgument, "there are no partitions to reset");
-  GNEISS_ASSIGN_OR_RETURN(const PartitionNumbers plan, PlanReset(reader, partitions, target));
+  for (const TopicPartition& tp : partitions) {
+    if (!reader.request().access.MayTopic(AclOperation::kRead, tp.topic)) {
+      return KafkaFailure(protocol::ErrorCode::kTopicAuthorizationFailed, "topic " + tp.topic);
+    }
+  }
+  GNEISS_ASSIGN_OR_RETURN(const PartitionNumbers plan, PlanOffsets(reader, partitions, target));
   if (!dry_run.get_bool()) {
     GNEISS_RETURN_IF_ERROR(group.type == "share" ? AlterStartOffsets(reader, group, plan)
                                                  : CommitPlan(reader, group, plan));

@@ -71,6 +71,15 @@ void Overview::AddRoutes(ConsoleRoutes& routes) {
              WithReader([this](auto& reader) { return GetGroup(reader, stalls_); }));
   routes.Post("/groups/{group}/offsets", ConsoleAction::kResetOffsets, WithReader(PostOffsets));
   routes.Get("/cluster", WithReader([this](auto& reader) { return GetCluster(reader, quorum_); }));
+  routes.Post("/topics/{topic}/configs", ConsoleAction::kAlterConfigs,
+              WithReader(PostTopicConfigs));
+  routes.Post("/topics/{topic}/records/delete", ConsoleAction::kDeleteRecords,
+              WithReader(PostRecordsDeletion));
+  routes.Post("/topics/{topic}/delete", ConsoleAction::kDeleteTopic, WithReader(PostTopicDeletion));
+  routes.Post("/groups/{group}/delete", ConsoleAction::kDeleteGroup, WithReader(PostGroupDeletion));
+  routes.Get("/brokers/{broker}/configs", WithReader(GetBrokerConfigs));
+  routes.Get("/acls", WithReader(GetAcls));
+  routes.Get("/users", WithReader(GetUsers));
   routes.Get("/history", [this](const ConsoleRequest& request) {
     if (request.access.MayCluster(AclOperation::kDescribe)) return JsonResponse(history_.ToJson());
     return JsonResponse(KafkaFailure(protocol::ErrorCode::kClusterAuthorizationFailed,

@@ -21,4 +21,12 @@ JsonResult GetGroup(ClusterReader& reader, StallTracker& stalls);
 JsonResult PostOffsets(ClusterReader& reader);
 JsonResult GetCluster(ClusterReader& reader, QuorumProbe& quorum);
 
+JsonResult PostTopicConfigs(ClusterReader& reader);
+JsonResult GetBrokerConfigs(ClusterReader& reader);
+JsonResult PostRecordsDeletion(ClusterReader& reader);
+JsonResult PostTopicDeletion(ClusterReader& reader);
+JsonResult PostGroupDeletion(ClusterReader& reader);
+JsonResult GetAcls(ClusterReader& reader);
+JsonResult GetUsers(ClusterReader& reader);
+
 }  // namespace gneiss::server::console

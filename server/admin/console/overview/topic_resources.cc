@@ -2,8 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <boost/json/serialize.hpp>
-
 #include "protocol/messages/describe_configs.h"
 #include "server/admin/console/overview/listing.h"
 #include "server/admin/console/overview/resources.h"
@@ -79,6 +77,29 @@ boost::json::object TopicSummary(const TopicImage& topic, const TopicFigures& fi
   return out;
 }
 
+std::vector<const TopicImage*> SortTopics(ClusterReader& reader,
+                                          const std::vector<const TopicImage*>& topics,
+                                          const Sorting& sorting) {
+  std::vector<std::optional<std::int64_t>> values(topics.size());
+  if (!sorting.figure.empty()) {
+    PartitionSet partitions;
+    for (const TopicImage* const topic : topics) partitions.merge(PartitionsOf(*topic));
+    TopicFigures figures;
+    if (sorting.figure == "size") figures.sizes = reader.Sizes(partitions);
+    if (sorting.figure == "records") figures.bounds = reader.Bounds(partitions);
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      boost::json::object sums{{"partitions", std::ssize(topics[i]->partitions)}};
+      AddTopicSums(*topics[i], figures, sums);
+      const boost::json::value& sum =
+          sums[sorting.figure == "size" ? "size_bytes" : sorting.figure];
+      if (sum.is_int64()) values[i] = sum.get_int64();
+    }
+  }
+  std::vector<const TopicImage*> sorted;
+  for (const std::size_t i : sorting.Order(values)) sorted.push_back(topics[i]);
+  return sorted;
+}
+
 const char* ConfigSourceText(std::int8_t source) {
   constexpr std::int8_t kDynamicTopicSource = 1;
   constexpr std::int8_t kDefaultSource = 5;
@@ -117,11 +138,7 @@ Result<client::CreateTopics::Topic> ParseNewTopic(std::string_view text) {
   for (const auto& field : configs.get_object()) {
     auto& config = topic.configs.emplace_back();
     config.name = field.key();
-    if (field.value().is_number() || field.value().is_bool()) {
-      config.value = boost::json::serialize(field.value());
-    } else {
-      GNEISS_ASSIGN_OR_RETURN(config.value, JsonString(field.value(), config.name));
-    }
+    GNEISS_ASSIGN_OR_RETURN(config.value, JsonConfigValue(field.value(), config.name));
   }
   return topic;
 }
@@ -137,6 +154,9 @@ JsonResult GetTopics(ClusterReader& reader, const History& history) {
     if ((IsInternalTopic(name) && !with_internal) || !paging.Matches(name)) continue;
     if (request.access.AllowsTopic(AclOperation::kDescribe, name)) matches.push_back(topic.get());
   }
+  GNEISS_ASSIGN_OR_RETURN(const Sorting sorting, Sorting::Parse(request.http.target.query,
+                                                                {"size", "records", "partitions"}));
+  matches = SortTopics(reader, matches, sorting);
   const auto page = paging.PageOf(matches);
   const TopicFigures figures =
       ReadTopicFigures(reader, page, std::vector<std::string>{kCleanupPolicyName});
@@ -164,6 +184,7 @@ JsonResult GetTopic(ClusterReader& reader, const History& history) {
     partitions.emplace_back(std::move(row));
   }
   boost::json::object out = TopicSummary(*topic, figures, request.access, history);
+  out["protected"] = reader.IsProtected(topic->name);
   out["id"] = topic->id.ToString();
   out["partitions"] = std::move(partitions);
   out["configs"] = ConfigsJson(ValueAt(figures.configs, topic->name));
