@@ -41,6 +41,15 @@ HttpResponse SessionResponse(const ConsoleConfig& config, const ConsoleRequest& 
   return {.body = boost::json::serialize(session) + "\n", .content_type = kJsonContentType};
 }
 
+// /groups/-?group=.. names the group "..", which browsers would remove from a path.
+HttpRequest WithNamesFromQuery(HttpRequest request) {
+  for (auto& [name, value] : request.path_parameters) {
+    if (value != "-") continue;
+    if (auto given = request.target.query.extract(name)) value = std::move(given.mapped());
+  }
+  return request;
+}
+
 }  // namespace
 
 class Console::GuardedRoutes final : public ConsoleRoutes {
@@ -104,7 +113,7 @@ std::optional<HttpResponse> Console::DenialOf(std::optional<ConsoleAction> actio
 HttpResponse Console::Serve(const ConsoleHandler& handler, const HttpRequest& request) const {
   ClientIdentity caller{.client_id = "gneiss-console", .host = request.peer.host};
   if (!request.caller.user.empty()) caller.principal.name = request.caller.user;
-  return WithBrowserPolicy(handler({.http = request,
+  return WithBrowserPolicy(handler({.http = WithNamesFromQuery(request),
                                     .broker = broker_,
                                     .kafka = InternalClient(*sender_, caller),
                                     .access = Access(broker_.config().authorizer, caller.principal,
