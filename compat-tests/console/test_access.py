@@ -15,6 +15,9 @@ READS = (
     "/groups/billing",
     "/cluster",
     "/history",
+    "/acls",
+    "/users",
+    "/brokers/1/configs",
 )
 WRITES = {
     "/topics": {"name": "new"},

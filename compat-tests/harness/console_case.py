@@ -22,6 +22,11 @@ from harness.ports import reserve_port
 GNEISS = shlex.split(os.environ["COMPAT_BROKER"])
 UNAVAILABLE_MAX = 5  # responses with 503 that one test may retry
 WRITABLE = {"console.allow": "create-topic,produce,reset-offsets"}
+ALL_CHANGES = {
+    "console.allow": "create-topic,produce,reset-offsets,register-schema,alter-configs,"
+    "delete-records,delete-topic,delete-group"
+}
+REGISTRY = {"schema.registry.listeners": "http://127.0.0.1:0"}
 # Kafka clients and admin may do everything, eve only what ACLs allow. Passwords: NAME-secret.
 LOGIN = {
     "console.access": "login",

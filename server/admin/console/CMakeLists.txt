@@ -15,20 +15,26 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/console_guard.cc)
 
 target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/field_filter.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/field_format.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/json_api.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/key_encodings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/key_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/paging.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_decoder.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/record_filter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_json.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_produce.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_query.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_read.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_routes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_scan.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/schema_encoder.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/schema_registration.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/schema_routes.cc)
 
 gneiss_test(console_records_test
-  SOURCES record_scan_test.cc
+  SOURCES record_filter_test.cc record_scan_test.cc
   DEPS gneiss_server gneiss_engine_testing)
 
 add_subdirectory(overview)

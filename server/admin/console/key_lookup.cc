@@ -4,22 +4,25 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "protocol/base/backoff.h"
 #include "protocol/messages/gneiss/find_key.h"
 #include "server/admin/console/json_api.h"
+#include "server/admin/console/key_encodings.h"
 #include "server/admin/console/record_read.h"
 #include "server/replica/partitions/key_indexer.h"
 
 namespace gneiss::server::console {
 namespace {
 
-constexpr std::string_view kKeyLookupParameters[] = {"partition", "format", "max_field_bytes"};
+constexpr std::string_view kKeyLookupParameters[] = {"partition", "format", "key_format",
+                                                     "value_format", "max_field_bytes"};
 constexpr std::chrono::milliseconds kKeyLookupRetryMax{1000}, kKeyLookupBackoff{50};
+constexpr std::chrono::seconds kKeyScanTimeMax{2};
 
 // One attempt. kWouldBlock: another one may succeed shortly.
 struct KeyLookup {
@@ -27,35 +30,95 @@ struct KeyLookup {
 
   const ConsoleRequest& request;
   const TopicImage& topic;
-  const std::string& key;
+  KeyEncodings key;
   std::optional<std::int64_t> only_partition;
   RenderOptions render;
+  std::map<std::int32_t, Match> last_by_partition{};
 
-  Result<boost::json::object> Run() const {
+  // The literal key comes first: it is the common case, and needs no schema.
+  Result<boost::json::object> Run() {
+    GNEISS_RETURN_IF_ERROR(AskLeaders(key.forms().stored.front()));
+    if (!last_by_partition.empty()) return ReadNewest();
+    key.AddVersionsOfSubject(topic);
+    key.AddSchemasInUse(topic);
+    GNEISS_RETURN_IF_ERROR(key.status());
+    if (key.is_complete()) {
+      for (const std::string& bytes : std::span(key.forms().stored).subspan(1)) {
+        GNEISS_RETURN_IF_ERROR(AskLeaders(bytes));
+      }
+    } else {
+      const TimePoint deadline = Clock::System().Now() + kKeyScanTimeMax;
+      for (std::int32_t i = 0; std::cmp_less(i, topic.partitions.size()); ++i) {
+        if (only_partition.value_or(i) != i) continue;
+        GNEISS_RETURN_IF_ERROR(Scan(i, deadline));
+      }
+    }
+    return ReadNewest();
+  }
+
+  void Consider(const Match& match) {
+    Match& last = last_by_partition.try_emplace(match.partition, match).first->second;
+    if (match.offset > last.offset) last = match;
+  }
+
+  Result<boost::json::object> ReadNewest() const {
+    const Match* newest = nullptr;
+    for (const auto& [partition, match] : last_by_partition) {
+      if (newest == nullptr || match.timestamp >= newest->timestamp) newest = &match;
+    }
+    if (newest == nullptr) return Fail(Errc::kNotFound, "no record has this key");
+    return Read(*newest);
+  }
+
+  ScanOptions OptionsForOneRecord() const {
+    return {.isolation = Isolation::kCommitted,
+            .limit = 1,
+            .filter = {.key = key.forms()},
+            .render = render};
+  }
+
+  Status Scan(std::int32_t partition, TimePoint deadline) {
+    RecordQuery query{.options = OptionsForOneRecord()};
+    query.options.is_backward = true;
+    query.options.render.value_format = FieldFormat::kHex;
+    query.cursor[partition].value = StartPosition::kLatestOffset;
+    while (Clock::System().Now() < deadline) {
+      GNEISS_ASSIGN_OR_RETURN(const auto page, ReadRecordPage(request, topic, query));
+      if (const boost::json::array& found = page.at("records").as_array(); !found.empty()) {
+        Consider(
+            {partition, found[0].at("offset").as_int64(), found[0].at("timestamp").as_int64()});
+        return {};
+      }
+      if (page.at("done").as_bool()) return {};
+      GNEISS_ASSIGN_OR_RETURN(query.cursor, ParseRecordCursor(page.at("cursor").as_string()));
+    }
+    return Fail(
+        Errc::kAlreadyExists,  // 409 Conflict
+        "the stored bytes of this topic's keys do not follow from their JSON, and it is too large "
+        "to scan; give the bytes with key_format=hex or text, or search with records?key=");
+  }
+
+  Status AskLeaders(const std::string& bytes) {
     std::map<BrokerId, std::vector<std::int32_t>> by_leader;
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
       if (only_partition && std::cmp_not_equal(i, *only_partition)) continue;
       by_leader[topic.partitions[i].leader].push_back(static_cast<std::int32_t>(i));
     }
-    const auto rank = [](const Match& match) { return std::tie(match.timestamp, match.partition); };
-    std::optional<Match> newest;
     for (auto& [leader, partitions] : by_leader) {
-      GNEISS_ASSIGN_OR_RETURN(const auto matches, AskLeader(leader, std::move(partitions)));
-      for (const Match& match : matches) {
-        if (!newest || rank(match) > rank(*newest)) newest = match;
-      }
+      GNEISS_ASSIGN_OR_RETURN(const auto matches, AskLeader(leader, bytes, std::move(partitions)));
+      for (const Match& match : matches) Consider(match);
     }
-    if (!newest) return Fail(Errc::kNotFound, "no record has this key");
-    return Read(*newest);
+    return {};
   }
 
-  Result<std::vector<Match>> AskLeader(BrokerId leader,
+  Result<std::vector<Match>> AskLeader(BrokerId leader, const std::string& bytes,
                                        std::vector<std::int32_t> partitions) const {
     if (leader.value() < 0) {
       return KafkaFailure(protocol::ErrorCode::kLeaderNotAvailable,
                           topic.name + "-" + std::to_string(partitions.front()));
     }
-    const protocol::FindKeyRequest find{topic.id, std::move(partitions), SharedBytes::CopyOf(key)};
+    const protocol::FindKeyRequest find{topic.id, std::move(partitions),
+                                        SharedBytes::CopyOf(bytes)};
     auto response = request.kafka.To(leader).Call<protocol::FindKeyResponse>(find);
     Status status =
         response ? CheckFindError(response->error_code) : std::unexpected(response.error());
@@ -84,8 +147,7 @@ struct KeyLookup {
     if (match.partition < 0 || std::cmp_greater_equal(match.partition, topic.partitions.size())) {
       return Fail(Errc::kMalformed, "unknown partition in a FindKey response");
     }
-    RecordQuery query;
-    query.options = {.isolation = Isolation::kCommitted, .limit = 1, .key = key, .render = render};
+    RecordQuery query{.options = OptionsForOneRecord()};
     query.cursor[match.partition].value = match.offset;
     GNEISS_ASSIGN_OR_RETURN(auto page, ReadRecordPage(request, topic, std::move(query)));
     boost::json::array& found = page.at("records").as_array();
@@ -112,10 +174,11 @@ Result<boost::json::object> LookUpKey(const ConsoleRequest& request, const Topic
                           QueryInteger(query, "partition", {0, std::ssize(topic.partitions) - 1}));
   GNEISS_ASSIGN_OR_RETURN(const auto render,
                           ParseRenderOptions(query, {.field_bytes_max = 1 << 20}));
-  const KeyLookup lookup{request, topic, request.http.path_parameters.at("key"), partition, render};
+  GNEISS_ASSIGN_OR_RETURN(const auto key,
+                          KeyEncodings::Parse(request, request.http.path_parameters.at("key")));
   const TimePoint deadline = Clock::System().Now() + kKeyLookupRetryMax;
   for (Backoff backoff(kKeyLookupBackoff, kKeyLookupBackoff);;) {
-    auto record = lookup.Run();
+    auto record = KeyLookup{request, topic, key, partition, render}.Run();
     if (record || record.error().code != Errc::kWouldBlock || !backoff.Sleep(deadline))
       return record;
   }

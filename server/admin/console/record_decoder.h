@@ -8,8 +8,9 @@
 
 namespace gneiss::server::console {
 
-// Decodes with the schemas that the caller may describe. Empty if the Schema Registry is off.
-// `request` outlives it.
-RecordDecoder MakeRecordDecoder(const ConsoleRequest& request, const std::string& topic);
+// Decodes fixed-width formats, the coordinators' records, and data with a schema that the caller
+// may describe. Empty if none of them applies. `request` outlives it.
+RecordDecoder MakeRecordDecoder(const ConsoleRequest& request, const std::string& topic,
+                                const RenderOptions& options);
 
 }  // namespace gneiss::server::console

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include <boost/json/parse.hpp>
+#include <boost/json/stream_parser.hpp>
 
 #include "protocol/base/hex.h"
 #include "protocol/base/text.h"
@@ -19,23 +19,21 @@ namespace {
 constexpr std::int64_t kRenderedFieldBytesMax = 1 << 20;
 constexpr std::size_t kRenderedHeadersMax = 100;
 
-bool IsValidJson(std::string_view text) {
+enum class JsonExtent { kWhole, kPrefix };
+
+bool IsValidJson(std::string_view text, JsonExtent extent = JsonExtent::kWhole) {
   boost::json::parse_options options;
   options.max_depth = 128;
+  boost::json::stream_parser parser({}, options);
   boost::json::error_code error;
-  boost::json::parse(text, error, {}, options);
+  parser.write(text, error);
+  if (!error && extent == JsonExtent::kWhole) parser.finish(error);
   return !error;
 }
 
-bool IsJsonContainer(std::string_view text) {
+bool IsJsonContainer(std::string_view text, JsonExtent extent) {
   text = TrimWhitespace(text);
-  return (text.starts_with('{') || text.starts_with('[')) && IsValidJson(text);
-}
-
-bool IsPrintableText(std::string_view text) {
-  return IsUtf8(text) && std::ranges::none_of(text, [](char c) {
-           return static_cast<std::uint8_t>(c) < ' ' && c != '\t' && c != '\n' && c != '\r';
-         });
+  return (text.starts_with('{') || text.starts_with('[')) && IsValidJson(text, extent);
 }
 
 boost::json::value RenderField(std::optional<std::string_view> bytes,
@@ -49,25 +47,32 @@ boost::json::value RenderField(std::optional<std::string_view> bytes,
   const std::string_view prefix = bytes->substr(0, options.field_bytes_max);
   const std::string_view text = Utf8Prefix(*bytes, options.field_bytes_max);
   const bool ends_at_character = prefix.size() - text.size() < 4;
-  if (options.format == RenderOptions::Format::kText) {
+  if (options.format == FieldFormat::kText) {
     return as("text", ReplaceInvalidUtf8(ends_at_character ? text : prefix));
   }
-  if (options.format == RenderOptions::Format::kAuto && ends_at_character &&
-      IsPrintableText(text)) {
-    return as(!is_truncated && IsJsonContainer(text) ? "json" : "text", text);
+  if (options.format != FieldFormat::kHex && ends_at_character && IsPrintableText(text)) {
+    const JsonExtent extent = is_truncated ? JsonExtent::kPrefix : JsonExtent::kWhole;
+    return as(IsJsonContainer(text, extent) ? "json" : "text", text);
   }
-  return as("hex", ToHex(prefix));
+  boost::json::object field = as("hex", ToHex(prefix));
+  if (options.format == FieldFormat::kAuto) {
+    if (const auto integer = GuessInteger(*bytes)) field["integer"] = *integer;
+  }
+  return field;
 }
 
 boost::json::value RenderKeyOrValue(std::optional<std::string_view> bytes,
-                                    const std::optional<DecodedField>& decoded,
-                                    const RenderOptions& options) {
+                                    const std::optional<DecodedField>& decoded, FieldFormat format,
+                                    RenderOptions options) {
+  options.format = format;
   if (!bytes || !decoded) return RenderField(bytes, options);
-  boost::json::value rendered = RenderField(decoded->json ? *decoded->json : *bytes, options);
+  boost::json::value rendered = RenderField(decoded->text ? *decoded->text : *bytes, options);
   boost::json::object& field = rendered.get_object();
   field["size"] = bytes->size();
-  field["schema"] = decoded->schema;
-  if (!decoded->json) field["decode_error"] = ReplaceInvalidUtf8(decoded->json.error().detail);
+  if (!decoded->schema.empty()) field["schema"] = decoded->schema;
+  if (!decoded->record_type.empty()) field["record_type"] = decoded->record_type;
+  if (!decoded->text) field["decode_error"] = ReplaceInvalidUtf8(decoded->text.error().detail);
+  if (decoded->text && IsFixedWidth(format)) field["format"] = FieldFormatName(format);
   return rendered;
 }
 
@@ -103,16 +108,13 @@ const char* TransactionOutcomeName(TransactionOutcome outcome) {
 
 Result<RenderOptions> ParseRenderOptions(const HttpParameters& query, RenderOptions defaults) {
   RenderOptions options = defaults;
-  const std::string_view format = QueryText(query, "format");
-  if (format == "auto") {
-    options.format = RenderOptions::Format::kAuto;
-  } else if (format == "text") {
-    options.format = RenderOptions::Format::kText;
-  } else if (format == "hex") {
-    options.format = RenderOptions::Format::kHex;
-  } else if (!format.empty()) {
-    return Fail(Errc::kInvalidArgument, "format must be auto, text or hex");
-  }
+  const auto parse = [&](const std::string& name) -> Result<FieldFormat> {
+    const std::string_view given = QueryText(query, name);
+    return given.empty() ? options.format : ParseFieldFormat(given, name);
+  };
+  GNEISS_ASSIGN_OR_RETURN(options.format, parse("format"));
+  GNEISS_ASSIGN_OR_RETURN(options.key_format, parse("key_format"));
+  GNEISS_ASSIGN_OR_RETURN(options.value_format, parse("value_format"));
   GNEISS_ASSIGN_OR_RETURN(const auto bytes_max,
                           QueryInteger(query, "max_field_bytes", {0, kRenderedFieldBytesMax}));
   if (bytes_max) options.field_bytes_max = static_cast<std::size_t>(*bytes_max);
@@ -123,19 +125,20 @@ boost::json::object RenderRecord(std::int32_t partition, const records::BatchHea
                                  const records::RecordView& record, TransactionOutcome outcome,
                                  const RenderOptions& options, const DecodedRecord& decoded) {
   const bool is_create_time = batch.timestamp_type() == records::TimestampType::kCreateTime;
-  boost::json::object rendered{{"partition", partition},
-                               {"offset", record.offset.value()},
-                               {"timestamp", record.timestamp},
-                               {"timestamp_type", is_create_time ? "CreateTime" : "LogAppendTime"},
-                               {"key", RenderKeyOrValue(record.key, decoded.key, options)},
-                               {"value", RenderKeyOrValue(record.value, decoded.value, options)},
-                               {"headers", RenderHeaders(record.headers, options)},
-                               {"header_count", record.headers.size()},
-                               {"compression", records::ToString(batch.codec())},
-                               {"leader_epoch", batch.leader_epoch.value()},
-                               {"producer", RenderProducer(batch, record.offset)},
-                               {"transaction", nullptr},
-                               {"control", nullptr}};
+  boost::json::object rendered{
+      {"partition", partition},
+      {"offset", record.offset.value()},
+      {"timestamp", record.timestamp},
+      {"timestamp_type", is_create_time ? "CreateTime" : "LogAppendTime"},
+      {"key", RenderKeyOrValue(record.key, decoded.key, options.key_format, options)},
+      {"value", RenderKeyOrValue(record.value, decoded.value, options.value_format, options)},
+      {"headers", RenderHeaders(record.headers, options)},
+      {"header_count", record.headers.size()},
+      {"compression", records::ToString(batch.codec())},
+      {"leader_epoch", batch.leader_epoch.value()},
+      {"producer", RenderProducer(batch, record.offset)},
+      {"transaction", nullptr},
+      {"control", nullptr}};
   if (batch.is_control()) {
     if (const auto marker = records::TransactionMarker::Parse(record)) {
       const bool commits = marker->type == records::ControlType::kCommit;
@@ -159,17 +162,20 @@ Result<std::optional<std::string>> EncodeField(const boost::json::value& field,
   if (object["truncated"] == boost::json::value(true)) {
     return Fail(Errc::kInvalidArgument, name + " is truncated");
   }
-  if (object.contains("schema") && !object.contains("decode_error")) {
+  if ((object.contains("schema") || object.contains("record_type")) &&
+      !object.contains("decode_error")) {
     return Fail(Errc::kInvalidArgument, name + " is decoded; read it with format=hex");
   }
   const std::string format(object["format"].get_string());
   std::optional<std::string> bytes = std::string(object["data"].get_string());
-  if (format == "hex") {
-    bytes = FromHex(*bytes);
-  } else if (format == "json") {
+  if (format == "json") {
     if (!IsValidJson(*bytes)) bytes.reset();
-  } else if (format != "text") {
-    return Fail(Errc::kInvalidArgument, name + ".format must be text, json or hex");
+  } else if (const auto known = ParseFieldFormat(format, name); known && !UsesSchemas(*known)) {
+    bytes = TextToBytes(*known, *bytes);
+  } else {
+    return Fail(Errc::kInvalidArgument, name +
+                                            ".format must be text, json, hex, short, int, long, "
+                                            "float, double, uuid or, for a key or value, schema");
   }
   if (!bytes) return Fail(Errc::kInvalidArgument, name + ".data is not valid " + format);
   return bytes;

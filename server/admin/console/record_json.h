@@ -12,15 +12,19 @@
 
 #include "protocol/base/result.h"
 #include "protocol/records/record_iterator.h"
+#include "server/admin/console/field_format.h"
 #include "server/net/http/http_url.h"
+#include "server/registry/schema/schema.h"
 
 // Records in the console's JSON: the only place that renders or encodes keys, values and headers.
 namespace gneiss::server::console {
 
-// A key or value that has the id of a known schema.
+// A key or value that is not shown as it is stored.
 struct DecodedField {
-  boost::json::object schema;
-  Result<std::string> json{};
+  Result<std::string> text{};    // JSON, unless the format has a fixed width
+  boost::json::object schema{};  // the version that decoded it, if any
+  registry::SchemaPtr parsed_schema{};
+  std::string_view record_type{};  // in an internal topic
 };
 struct DecodedRecord {
   std::optional<DecodedField> key{};
@@ -29,13 +33,13 @@ struct DecodedRecord {
 using RecordDecoder = std::function<DecodedRecord(const records::RecordView&)>;
 
 struct RenderOptions {
-  enum class Format { kAuto, kText, kHex };
-
-  Format format = Format::kAuto;
+  FieldFormat format = FieldFormat::kAuto;  // of headers
+  FieldFormat key_format = FieldFormat::kAuto;
+  FieldFormat value_format = FieldFormat::kAuto;
   std::size_t field_bytes_max = 16 << 10;
 };
 
-// From the parameters `format` and `max_field_bytes`, or kInvalidArgument.
+// From the parameters `format`, `key_format`, `value_format` and `max_field_bytes`.
 Result<RenderOptions> ParseRenderOptions(const HttpParameters& query, RenderOptions defaults = {});
 
 // kUnstable: at or above the last stable offset, where Fetch reports no outcome.

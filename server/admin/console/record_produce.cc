@@ -9,6 +9,7 @@
 #include "protocol/records/murmur2.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/record_json.h"
+#include "server/admin/console/schema_encoder.h"
 #include "server/net/client/calls/produce.h"
 
 namespace gneiss::server::console {
@@ -55,16 +56,27 @@ std::size_t DefaultPartitionOf(const PostedRecord& record, const TopicImage& top
   return turn % count;
 }
 
-Result<PostedRecord> ParsePostedRecord(std::string_view text, const TopicImage& topic,
+Result<std::optional<std::string>> EncodeKeyOrValue(const ConsoleRequest& request,
+                                                    const TopicImage& topic,
+                                                    const boost::json::value& field,
+                                                    const std::string& name) {
+  const auto* const format = field.is_object() ? field.get_object().if_contains("format") : nullptr;
+  if (format == nullptr || *format != "schema") return EncodeField(field, name);
+  GNEISS_ASSIGN_OR_RETURN(std::string bytes,
+                          EncodeWithSchema(request, topic.name, field.get_object(), name));
+  return bytes;
+}
+
+Result<PostedRecord> ParsePostedRecord(const ConsoleRequest& request, const TopicImage& topic,
                                        TimestampMs now) {
-  GNEISS_ASSIGN_OR_RETURN(auto body,
-                          ParseBody(text, {"key", "value", "headers", "partition", "timestamp"}));
+  GNEISS_ASSIGN_OR_RETURN(auto body, ParseBody(request.http.body, {"key", "value", "headers",
+                                                                   "partition", "timestamp"}));
   if (!body.contains("value")) {
     return Fail(Errc::kInvalidArgument, "value is required; null produces a tombstone");
   }
   PostedRecord record;
-  GNEISS_ASSIGN_OR_RETURN(record.key, EncodeField(body["key"], "key"));
-  GNEISS_ASSIGN_OR_RETURN(record.value, EncodeField(body["value"], "value"));
+  GNEISS_ASSIGN_OR_RETURN(record.key, EncodeKeyOrValue(request, topic, body["key"], "key"));
+  GNEISS_ASSIGN_OR_RETURN(record.value, EncodeKeyOrValue(request, topic, body["value"], "value"));
   GNEISS_ASSIGN_OR_RETURN(record.headers, ParsePostedHeaders(body["headers"]));
   GNEISS_ASSIGN_OR_RETURN(const auto timestamp, JsonInteger(body["timestamp"], "timestamp"));
   record.timestamp = timestamp.value_or(now);
@@ -91,9 +103,8 @@ Result<client::Produce> ProduceRequestFor(const PostedRecord& record, const Topi
 
 Result<boost::json::object> ProduceTopicRecord(const ConsoleRequest& request,
                                                const TopicImage& topic) {
-  GNEISS_ASSIGN_OR_RETURN(
-      const PostedRecord record,
-      ParsePostedRecord(request.http.body, topic, request.broker.clock().WallMs()));
+  GNEISS_ASSIGN_OR_RETURN(const PostedRecord record,
+                          ParsePostedRecord(request, topic, request.broker.clock().WallMs()));
   const std::string name = topic.name + "-" + std::to_string(record.partition);
   const BrokerId leader = topic.partitions[record.partition].leader;
   if (leader.value() < 0) return KafkaFailure(protocol::ErrorCode::kLeaderNotAvailable, name);

@@ -10,11 +10,11 @@
 namespace gneiss::server::console {
 namespace {
 
-constexpr std::size_t kQueryPartitionsMax = 100;
 constexpr std::int64_t kQueryRecordsMax = 500;
 constexpr std::string_view kRecordParameters[] = {
-    "partition", "direction", "offset",    "timestamp", "cursor",         "limit",
-    "key",       "contains",  "isolation", "format",    "max_field_bytes"};
+    "partition",       "direction",  "offset",       "timestamp", "cursor",
+    "limit",           "key",        "contains",     "isolation", "format",
+    "max_field_bytes", "key_format", "value_format", "where",     "key_index"};
 
 // For a parameter with two values, of which `usual` is the default.
 Result<bool> QueryChooses(const HttpParameters& query, const std::string& name,
@@ -33,8 +33,8 @@ Result<ScanOptions> ParseScanOptions(const HttpParameters& query) {
   if (is_committed) options.isolation = Isolation::kCommitted;
   GNEISS_ASSIGN_OR_RETURN(const auto limit, QueryInteger(query, "limit", {1, kQueryRecordsMax}));
   if (limit) options.limit = static_cast<std::size_t>(*limit);
-  if (query.contains("key")) options.key = query.at("key");
-  options.contains = LowerCase(QueryText(query, "contains"));
+  options.filter.contains = SearchFor(QueryText(query, "contains"));
+  GNEISS_ASSIGN_OR_RETURN(options.filter.where, FieldFilter::Parse(QueryText(query, "where")));
   GNEISS_ASSIGN_OR_RETURN(options.render, ParseRenderOptions(query));
   return options;
 }
@@ -54,23 +54,6 @@ Result<StartPosition> ParseStartPosition(const HttpParameters& query, const Scan
   return Fail(Errc::kInvalidArgument, "offset must be earliest, latest or an integer from 0");
 }
 
-Result<RecordCursor> ParseRecordCursor(std::string_view text) {
-  RecordCursor cursor;
-  for (auto [index, position] : SplitPairs(text).value_or(Pairs{})) {
-    const bool is_timestamp = position.starts_with('t');
-    if (is_timestamp) position.remove_prefix(1);
-    const auto partition = ParseNumber<std::int32_t>(index);
-    const std::int64_t value = ParseNumber<std::int64_t>(position).value_or(-1);
-    if (!partition || value < 0) {
-      cursor.clear();
-      break;
-    }
-    cursor[*partition] = {value, is_timestamp};
-  }
-  if (cursor.empty()) return Fail(Errc::kInvalidArgument, "cursor must be that of a response");
-  return cursor;
-}
-
 Result<RecordCursor> CursorOfQuery(const HttpParameters& query, const ScanOptions& options,
                                    std::size_t partition_count) {
   if (query.contains("cursor")) return ParseRecordCursor(query.at("cursor"));
@@ -88,6 +71,23 @@ Result<RecordCursor> CursorOfQuery(const HttpParameters& query, const ScanOption
 
 }  // namespace
 
+Result<RecordCursor> ParseRecordCursor(std::string_view text) {
+  RecordCursor cursor;
+  for (auto [index, position] : SplitPairs(text).value_or(Pairs{})) {
+    const bool is_timestamp = position.starts_with('t');
+    if (is_timestamp) position.remove_prefix(1);
+    const auto partition = ParseNumber<std::int32_t>(index);
+    const std::int64_t value = ParseNumber<std::int64_t>(position).value_or(-1);
+    if (!partition || value < 0) {
+      cursor.clear();
+      break;
+    }
+    cursor[*partition] = {value, is_timestamp};
+  }
+  if (cursor.empty()) return Fail(Errc::kInvalidArgument, "cursor must be that of a response");
+  return cursor;
+}
+
 std::string FormatCursor(const RecordCursor& cursor) {
   return Join(cursor, ",", [](const RecordCursor::value_type& entry) {
     return std::to_string(entry.first) + (entry.second.is_timestamp ? ":t" : ":") +
@@ -100,6 +100,10 @@ Result<RecordQuery> ParseRecordQuery(const HttpParameters& query, std::size_t pa
   RecordQuery parsed;
   GNEISS_ASSIGN_OR_RETURN(parsed.options, ParseScanOptions(query));
   GNEISS_ASSIGN_OR_RETURN(parsed.cursor, CursorOfQuery(query, parsed.options, partition_count));
+  GNEISS_ASSIGN_OR_RETURN(parsed.uses_key_index, QueryChooses(query, "key_index", "true", "false"));
+  // The index knows no aborted records.
+  if (QueryText(query, "key_index").empty())
+    parsed.uses_key_index = parsed.options.isolation == Isolation::kCommitted;
   if (parsed.cursor.size() > kQueryPartitionsMax) {
     return Fail(Errc::kInvalidArgument,
                 "a request reads at most " + std::to_string(kQueryPartitionsMax) +

@@ -10,6 +10,8 @@
 // The parameters of GET /topics/T/records.
 namespace gneiss::server::console {
 
+inline constexpr std::size_t kQueryPartitionsMax = 100;
+
 struct StartPosition {
   static constexpr std::int64_t kLatestOffset = INT64_MAX;
 
@@ -21,12 +23,15 @@ using RecordCursor = std::map<std::int32_t, StartPosition>;  // by partition
 
 // "0:42,1:t1767225600000". A timestamp remains only while its partition is unavailable.
 std::string FormatCursor(const RecordCursor& cursor);
+Result<RecordCursor> ParseRecordCursor(std::string_view text);
 
 struct RecordQuery {
   RecordCursor cursor{};  // not empty; its partitions exist
   ScanOptions options{};
+  bool uses_key_index = false;  // to skip what follows the last committed record of the key
 };
 
+// Leaves the key filter to the caller, because that takes schemas.
 Result<RecordQuery> ParseRecordQuery(const HttpParameters& query, std::size_t partition_count);
 
 }  // namespace gneiss::server::console

@@ -6,11 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/messages/gneiss/find_key.h"
 #include "server/admin/console/json_api.h"
+#include "server/admin/console/key_encodings.h"
 #include "server/admin/console/record_decoder.h"
 #include "server/admin/console/record_query.h"
+#include "server/metadata/metadata_source.h"
 #include "server/net/client/calls/fetch.h"
 #include "server/net/client/calls/list_offsets.h"
+#include "server/replica/partitions/key_indexer.h"
 
 namespace gneiss::server::console {
 namespace {
@@ -60,8 +64,34 @@ class RecordPageReader {
         if (!listed) partition->error = listed.error().detail;
         partition->position = partition->error ? -1 : StartOf(*partition);
       }
+      if (query_.uses_key_index) SkipByKeyIndex(leader, led);
     }
     return {};
+  }
+
+  // No committed record between a key's newest one and the last stable offset has that key. The
+  // bounds were listed first, so the lookup covers them. If it fails, the log is scanned.
+  void SkipByKeyIndex(BrokerId leader, Partitions led) {
+    std::erase_if(led,
+                  [&](const ScanPartition* one) { return one->Remaining(query_.options) == 0; });
+    if (led.empty()) return;
+    protocol::FindKeyRequest find;
+    find.topic_id = topic_.id;
+    for (const ScanPartition* one : led) find.partitions.push_back(one->index);
+    std::map<std::int32_t, std::int64_t> ends;
+    for (const std::string& key : query_.options.filter.key->stored) {
+      find.key = SharedBytes::CopyOf(key);
+      const auto response = request_.kafka.To(leader).Call<protocol::FindKeyResponse>(find);
+      if (!response || response->error_code != 0) return;
+      for (const auto& match : response->matches)
+        ends[match.partition] = std::max(ends[match.partition], match.offset + 1);
+    }
+    has_used_key_index_ = true;
+    for (ScanPartition* one : led) {
+      const std::int64_t end = std::max(ends[one->index], one->log_start_offset);
+      if (one->position < end || one->position > one->last_stable_offset) continue;
+      one->position = query_.options.is_backward ? end : one->last_stable_offset;
+    }
   }
 
   std::int64_t StartOf(const ScanPartition& partition) const {
@@ -150,6 +180,7 @@ class RecordPageReader {
             {"follow_cursor", FormatCursor(ends)},
             {"done", Remaining() == 0},
             {"scanned", result.scanned},
+            {"key_index", has_used_key_index_},
             {"remaining", Remaining()},
             {"throttle_time_ms", throttle_ms_}};
   }
@@ -159,14 +190,15 @@ class RecordPageReader {
   const RecordQuery query_;
   std::vector<ScanPartition> partitions_;
   std::int32_t throttle_ms_ = 0;
+  bool has_used_key_index_ = false;
 };
 
 }  // namespace
 
 Result<boost::json::object> ReadRecordPage(const ConsoleRequest& request, const TopicImage& topic,
                                            RecordQuery query) {
-  if (query.options.render.format == RenderOptions::Format::kAuto)
-    query.options.decoder = MakeRecordDecoder(request, topic.name);
+  if (!query.options.decoder)
+    query.options.decoder = MakeRecordDecoder(request, topic.name, query.options.render);
   return RecordPageReader(request, topic, std::move(query)).Read();
 }
 
@@ -174,6 +206,16 @@ Result<boost::json::object> ReadTopicRecords(const ConsoleRequest& request,
                                              const TopicImage& topic) {
   GNEISS_ASSIGN_OR_RETURN(RecordQuery query,
                           ParseRecordQuery(request.http.target.query, topic.partitions.size()));
+  const HttpParameters& parameters = request.http.target.query;
+  query.uses_key_index = query.uses_key_index && parameters.contains("key") &&
+                         HasKeyIndex(*request.broker.metadata().image(), topic.name);
+  if (parameters.contains("key")) {
+    GNEISS_ASSIGN_OR_RETURN(KeyEncodings key, KeyEncodings::Parse(request, parameters.at("key")));
+    key.AddVersionsOfSubject(topic);
+    if (query.uses_key_index) key.AddSchemasInUse(topic);
+    query.uses_key_index = query.uses_key_index && key.is_complete();
+    query.options.filter.key = key.forms();
+  }
   return ReadRecordPage(request, topic, std::move(query));
 }
 

@@ -3,13 +3,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstring>
 #include <deque>
 #include <set>
 #include <utility>
 #include <vector>
-
-#include "protocol/base/text.h"
 
 namespace gneiss::server::console {
 namespace {
@@ -68,27 +65,11 @@ Result<std::vector<ScanBatch>> BatchesWithOutcomes(const FetchedBatches& fetched
   }
 }
 
-bool FieldContains(std::optional<std::string_view> field, const std::string& text) {
-  if (!field || field->size() < text.size()) return false;
-  const std::string lower = LowerCase(*field);
-  // Unlike std::string::find, memmem takes linear time on any input.
-  return ::memmem(lower.data(), lower.size(), text.data(), text.size()) != nullptr;
-}
-
-// `record` as it is shown and searched. Borrows from `decoded`.
+// `record` as it is shown. Borrows from `decoded`.
 records::RecordView WithDecodedFields(records::RecordView record, const DecodedRecord& decoded) {
-  if (decoded.key && decoded.key->json) record.key = *decoded.key->json;
-  if (decoded.value && decoded.value->json) record.value = *decoded.value->json;
+  if (decoded.key && decoded.key->text) record.key = *decoded.key->text;
+  if (decoded.value && decoded.value->text) record.value = *decoded.value->text;
   return record;
-}
-
-bool RecordMatches(const records::RecordView& record, const ScanOptions& options) {
-  if (options.key && record.key != std::string_view(*options.key)) return false;
-  const std::string& text = options.contains;
-  return text.empty() || FieldContains(record.key, text) || FieldContains(record.value, text) ||
-         std::any_of(record.headers.begin(), record.headers.end(), [&](const auto& header) {
-           return FieldContains(header.key, text) || FieldContains(header.value, text);
-         });
 }
 
 std::size_t RecordBytes(const records::RecordView& record, std::size_t field_bytes_max) {
@@ -201,7 +182,7 @@ class PartitionScanner {
   bool IsHidden(const ScanBatch& batch) const {
     const bool is_committed = options_.isolation == Isolation::kCommitted;
     if (batch.view.header().is_control()) {
-      return is_committed || options_.key || !options_.contains.empty();
+      return is_committed || !options_.filter.empty();
     }
     return batch.view.header().record_count == 0 ||
            (is_committed && batch.outcome == TransactionOutcome::kAborted);
@@ -231,9 +212,7 @@ class PartitionScanner {
   }
 
   bool Matches(const ScanBatch& batch, const records::RecordView& record) const {
-    if (RecordMatches(record, options_)) return true;
-    return options_.decoder &&
-           RecordMatches(WithDecodedFields(record, Decode(batch, record)), options_);
+    return options_.filter.empty() || options_.filter.Matches(record, Decode(batch, record));
   }
 
   Status AddMatches(const ScanBatch& batch, std::int64_t from, std::int64_t to) {

@@ -12,7 +12,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/shared_bytes.h"
-#include "server/admin/console/record_json.h"
+#include "server/admin/console/record_filter.h"
 #include "server/net/client/calls/fetch.h"
 
 // One bounded step of reading or searching partitions, in either direction.
@@ -24,8 +24,7 @@ struct ScanOptions {
   bool is_backward = false;
   Isolation isolation = Isolation::kUncommitted;
   std::size_t limit = 50;
-  std::optional<std::string> key{};
-  std::string contains{};  // in lower case
+  RecordFilter filter{};
   RenderOptions render{};
   RecordDecoder decoder{};  // may be empty
 };

@@ -109,7 +109,7 @@ TEST_F(RecordScanTest, ResponsesAndSearchesAreBoundedInDecompressedBytes) {
   EXPECT_EQ(Scan().records.size(), 4U);
   EXPECT_EQ(partitions_[0].position, 4);
 
-  options_.key = "absent";
+  options_.filter.key = KeyForms{.stored = {"absent"}};
   Start(2);
   EXPECT_EQ(Scan().scanned, 32);
   EXPECT_EQ(partitions_[1].position, 16);

@@ -10,6 +10,7 @@
 #include "protocol/base/utf8.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/paging.h"
+#include "server/admin/console/schema_registration.h"
 #include "server/base/text.h"
 #include "server/registry/rest/subject_access.h"
 #include "server/registry/service/schema_registry.h"
@@ -101,11 +102,9 @@ Result<boost::json::object> SubjectVersionResource(const ConsoleRequest& request
 
 HttpResponse RespondFromRegistry(decltype(&SubjectResource) resource,
                                  const ConsoleRequest& request) {
-  SchemaRegistry* const schemas = request.broker.schema_registry();
-  if (schemas == nullptr) {
-    return JsonResponse(
-        Fail(Errc::kNotFound, "the Schema Registry is off; set schema.registry.listeners"));
-  }
+  const Result<SchemaRegistry*> found = RegistryOf(request);
+  if (!found) return JsonResponse(std::unexpected(found.error()));
+  SchemaRegistry* const schemas = *found;
   if (!CatchUpBriefly(*schemas) && !schemas->is_loaded())
     return JsonResponse(Fail(Errc::kTimedOut, "the Schema Registry has not loaded its topic"));
   return JsonResponse(
@@ -119,6 +118,13 @@ void AddSchemaRoutes(ConsoleRoutes& routes) {
   routes.Get("/subjects/{subject}", std::bind_front(&RespondFromRegistry, &SubjectResource));
   routes.Get("/subjects/{subject}/versions/{version}",
              std::bind_front(&RespondFromRegistry, &SubjectVersionResource));
+  routes.Post("/subjects/{subject}/versions", ConsoleAction::kRegisterSchema,
+              [](const ConsoleRequest& request) { return JsonResponse(RegisterSchema(request)); });
+}
+
+Result<SchemaRegistry*> RegistryOf(const ConsoleRequest& request) {
+  if (SchemaRegistry* const schemas = request.broker.schema_registry()) return schemas;
+  return Fail(Errc::kNotFound, "the Schema Registry is off; set schema.registry.listeners");
 }
 
 bool MayDescribeSubject(const ConsoleRequest& request, std::string_view subject) {

@@ -10,9 +10,11 @@
 
 namespace gneiss::server::console {
 
-// GET /subjects, /subjects/S and /subjects/S/versions/V.
+// GET /subjects, /subjects/S and /subjects/S/versions/V; POST /subjects/S/versions.
 void AddSchemaRoutes(ConsoleRoutes& routes);
 
+// kNotFound if it is off.
+Result<SchemaRegistry*> RegistryOf(const ConsoleRequest& request);
 bool MayDescribeSubject(const ConsoleRequest& request, std::string_view subject);
 // Without the schema's text.
 boost::json::object SchemaVersionJson(const registry::Entry& entry);
