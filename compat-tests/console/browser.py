@@ -89,6 +89,9 @@ class Browser:
         self._act(control, "clear")
         self._act(control, "value", text=text)
 
+    def choose(self, label: str, option: str) -> None:
+        self._act(f'(//label[span="{label}"])[last()]//option[.="{option}"]', "click")
+
     def press(self, keys: str) -> None:
         strokes = [{"type": kind, "value": key} for key in keys for kind in ("keyDown", "keyUp")]
         self._call("/actions", actions=[{"type": "key", "id": "keyboard", "actions": strokes}])

@@ -7,7 +7,7 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from browser import Browser, chromium
 from harness.case import DEADLINE_SECONDS
-from harness.console_case import WRITABLE, ConsoleCase
+from harness.console_case import ALL_CHANGES, ConsoleCase
 from harness.retries import OF_COMMITS
 
 
@@ -21,7 +21,7 @@ class BrowserCase(ConsoleCase):
 
     def setUp(self) -> None:
         super().setUp()
-        self.start({**WRITABLE, "transaction.state.log.num.partitions": 1})
+        self.start({**ALL_CHANGES, "transaction.state.log.num.partitions": 1})
         self._client = {"bootstrap.servers": self.bootstrap, "log_level": 0}
         self.producer = Producer({**self._client, "enable.idempotence": True})
         self.page.emulate(1280)

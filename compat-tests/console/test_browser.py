@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """The console's pages in headless Chromium, against a real broker and real clients."""
 
+import csv
+import json
+import os
 import pathlib
+import tempfile
 
 from browser import ENTER, ESCAPE, LEFT, TAB
 from browser_case import BrowserCase
 from harness.case import DEADLINE_SECONDS
-from harness.console_case import LOGIN
+from harness.console_case import ALL_CHANGES, LOGIN, REGISTRY
 
 OFFSETS = ".record summary > :nth-child(3)"
 MARKUP = "<img src=x onerror=alert(1)>/?#%ü"
@@ -164,7 +168,105 @@ class BrowserTest(BrowserCase):
         self.page.click("Produce")
         self.page.expect(".record", "null hello")
         self.page.click("Configs")
-        self.page.expect("tr", "retention.ms 86400001 Topic")
+        self.page.expect("tr", "retention.ms 86400001 1 d Topic")
+
+    def test_register_a_schema_and_produce_with_it(self) -> None:
+        self.start(ALL_CHANGES | REGISTRY)
+        self.api("/topics", {"name": "sums"})
+        decimal = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
+        schema = {"type": "record", "name": "R", "fields": [{"name": "sum", "type": decimal}]}
+        self.open("schemas")
+        self.page.click("Register schema")
+        self.page.fill("Subject", "sums-value")
+        self.page.fill("Schema", json.dumps(schema))
+        self.page.click("Check")
+        self.page.click("Register")
+        self.page.click("New version")
+        self.page.fill("Schema", '"int"')
+        self.page.click("Check")
+        self.page.expect("dialog [role=alert]", "incompatible")
+        self.open("topics/sums")
+        self.page.click("Produce record")
+        self.page.expect("dialog", "Avro: sums-value, version 1")
+        self.page.choose("Key format", "Long")
+        self.page.fill("Key", "9007199254740993")
+        self.page.fill("Value", '{"sum": 1234567890123456789012.34}')
+        self.page.click("Produce")
+        self.page.expect(".record", r"9007199254740993 long Avro.*1234567890123456789012\.34")
+
+    def test_edit_a_config_and_delete_records_a_group_and_a_topic(self) -> None:
+        self.commit("..", "numbers", 20)
+        self.open("topics/numbers/configs")
+        self.page.click("Set a config")
+        self.page.fill("Config", "retention.bytes")
+        self.page.fill("Value", "5000000000" + ENTER)
+        self.page.fill("Name", "numbers" + ENTER)
+        self.page.expect("tr", "retention.bytes 5000000000 5 GB Topic")
+        self.page.click("Delete records")
+        self.page.choose("Delete all before", "Offset")
+        self.page.fill("Offset", "10" + ENTER)
+        self.page.fill("Name", "number" + ENTER)
+        self.page.expect("dialog", "Delete 10 records.*1 group.*does not match")
+        self.page.fill("Name", "numbers" + ENTER)
+        self.page.expect(".stats", "Records 110")
+        self.page.click("Groups")
+        self.page.click("..")
+        self.page.expect(".stats", "Lag 100")
+        self.page.click("Delete group")
+        self.page.fill("Name", ".." + ENTER)
+        self.page.expect("main", "No groups yet")
+        self.open("topics/numbers")
+        self.page.click("Delete topic")
+        self.page.fill("Name", "numbers" + ENTER)
+        self.page.expect("main", "No topics yet")
+
+    def test_titles_sort_a_list(self) -> None:
+        self.create("empty")
+        self.open("topics")
+        for names in (["numbers", "empty"], ["empty", "numbers"]):
+            self.page.click("Size")
+            self.page.expect_all("td a", names)
+
+    def test_the_key_filter_uses_the_index(self) -> None:
+        self.tool("configs --alter --topic numbers --add-config gneiss.key.index=true")
+        self.open("topics/numbers?key=k0")
+        self.page.expect("[role=status]", "^1 record · by the key index · 1 scanned")
+        self.page.click("Scan the log")
+        self.page.expect("[role=status]", "^1 record · 120 scanned")
+
+    def test_records_are_filtered_by_a_field_and_saved_whole(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]))
+        self.page.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=folder)
+        value = json.dumps({"city": "Zürich", "id": 2**53 + 1, "pad": "x " * 10_000})
+        self.produce("numbers", value, key="=1+1")
+        self.open("topics/numbers")
+        self.page.fill("Where", "city = Zürich" + ENTER)
+        self.expect_offsets([120])
+        self.page.click("=1+1")
+        self.page.expect(".json-string", "Zürich")
+
+        def save(kind: str, name: str) -> str:
+            self.page.click("Save to file")
+            self.page.choose("File format", kind)
+            self.page.click("Save")
+            file = pathlib.Path(folder, name)
+            return str(self.wait_until(lambda: file.exists() and file.read_text(), name))
+
+        self.assertEqual(json.loads(save("JSON Lines", "numbers.jsonl"))["value"]["data"], value)
+        (row,) = csv.DictReader(save("CSV", "numbers.csv").splitlines())
+        self.assertEqual((row["key"], row["value"]), ("'=1+1", value))
+
+    def test_acls_users_and_broker_configs(self) -> None:
+        self.start(LOGIN)
+        self.tool(f"acls --add --deny-principal 'User:{MARKUP}' --operation Read --topic orders")
+        self.open("security/users")
+        self.page.fill("User", "admin")
+        self.page.fill("Password or token", "admin-secret" + ENTER)
+        self.page.click("1")
+        self.page.expect_all("td", [f"User:{MARKUP}", "Deny Read", "Topic orders"])
+        self.page.click("Cluster")
+        self.page.click("Show")
+        self.page.expect("tr", "jaas.config Hidden")
 
     def test_many_partitions_are_paged(self) -> None:
         self.create("wide", 120)
@@ -183,7 +285,7 @@ class BrowserTest(BrowserCase):
         self.page.expect("td", "numbers")
         self.page.press("/numb")
         self.page.expect_all("td a", ["numbers"])
-        self.page.press(TAB + TAB + ENTER)
+        self.page.press(6 * TAB + ENTER)
         self.page.expect("[role=status]", "^50 records")
         self.page.press(TAB + TAB + ENTER)
         self.page.expect("dialog", "Produce to numbers")
@@ -196,7 +298,7 @@ class BrowserTest(BrowserCase):
         self.create("focus")
         self.open("topics?q=focus")
         self.page.expect("tr", "^focus 1 1 0 ")
-        self.page.press("/" + TAB + TAB)
+        self.page.press("/" + 6 * TAB)
         self.produce("focus", "one")
         self.page.expect("tr", "^focus 1 1 1 ")
         self.assertEqual(self.page.texts(":focus"), ["focus"])

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The dialogs that change something. Each needs its entry in console.allow.
+// The dialogs that create a topic and reset offsets. Each needs its entry in console.allow.
 
 import { path, post } from "./api.js";
 import { openDialog, toast } from "./dialog.js";
 import { h } from "./dom.js";
-import { count, parsePartitions, plural } from "./format.js";
-import { card, field, input, positionFields, select, table } from "./widgets.js";
+import { count, optionalNumber, parsePairs, parsePartitions, plural } from "./format.js";
+import { card, field, input, numberInput, positionFields, table, textArea } from "./widgets.js";
 
 const PREVIEW_ROWS_MAX = 100;
 const RESET_COLUMNS = [
@@ -14,22 +14,6 @@ const RESET_COLUMNS = [
   ["From", (row) => count(row.previous), ".number"],
   ["To", (row) => h("b", count(row.offset)), ".number"],
 ];
-
-const optionalNumber = (text) => (text ? Number(text) : undefined);
-const numberInput = (name, min, placeholder) => input(name, { type: "number", min, placeholder });
-const textArea = (name, rows, placeholder) =>
-  h("textarea", { name, rows, placeholder, spellcheck: "false" });
-
-function parsePairs(text) {
-  return text
-    .split("\n")
-    .filter((line) => line.trim())
-    .map((line) => {
-      const at = line.indexOf("=");
-      if (at < 1) throw new Error(`"${line}" is not of the form name=value.`);
-      return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
-    });
-}
 
 export function createTopic() {
   const content = [
@@ -49,33 +33,6 @@ export function createTopic() {
       configs: Object.fromEntries(parsePairs(values.configs)),
     });
     location.hash = `#/${path(["topics", name])}`;
-  });
-}
-
-export function produceRecord(topic, onProduced) {
-  const content = [
-    field("Key", input("key", { placeholder: "null" })),
-    field("Value", textArea("value", 6)),
-    h(
-      "div.columns",
-      field(
-        "Value format",
-        select("format", { text: "Text", json: "JSON", hex: "Hex", tombstone: "Null (tombstone)" }),
-      ),
-      field("Partition", numberInput("partition", 0, "By key")),
-    ),
-    field("Headers, one name=value per line", textArea("headers", 2)),
-  ];
-  openDialog(`Produce to ${topic}`, content, "Produce", async ({ format, ...values }) => {
-    const data = format === "hex" ? values.value.replace(/\s/g, "") : values.value;
-    const { partition, offset } = await post(["topics", topic, "records"], {
-      key: values.key || null,
-      value: format === "tombstone" ? null : { format, data },
-      partition: optionalNumber(values.partition),
-      headers: parsePairs(values.headers).map(([key, value]) => ({ key, value })),
-    });
-    toast(`Produced to partition ${partition} at offset ${offset}.`);
-    onProduced();
   });
 }
 

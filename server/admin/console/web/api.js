@@ -33,6 +33,14 @@ export function path(segments, query = {}) {
   );
 }
 
+// Browsers remove "." and ".." from a path, so such a name goes into the query: groups/-?group=..
+function apiPath(segments, query) {
+  const [collection, name] = segments;
+  if (!["", ".", ".."].includes(name)) return path(segments, query);
+  const url = path(segments.with(1, "-"), query);
+  return `${url}${url.includes("?") ? "&" : "?"}${collection.slice(0, -1)}=${name}`;
+}
+
 async function request(url, { signal, ...options }) {
   const headers = new Headers({ "X-Requested-With": "fetch" });
   if (authorization) headers.set("Authorization", authorization);
@@ -47,9 +55,9 @@ async function request(url, { signal, ...options }) {
   throw new ApiError(response.status, body?.error ?? `HTTP status ${response.status}`);
 }
 
-export const get = (segments, query, signal) => request(path(segments, query), { signal });
+export const get = (segments, query, signal) => request(apiPath(segments, query), { signal });
 export const post = (segments, body) =>
-  request(path(segments), { method: "POST", body: JSON.stringify(body) });
+  request(apiPath(segments), { method: "POST", body: JSON.stringify(body) });
 
 // Waits for `ms`, and then for as long as the tab is hidden.
 export async function pause(ms) {

@@ -2,10 +2,11 @@
 // The entry point: opens a session, draws the frame and routes #/SECTION/NAME/TAB?QUERY to a page.
 //
 // A page is a function that returns elements. It receives { name, tab, query, setQuery, allows,
-// signal }; the signal aborts when the user leaves the page.
+// hasRegistry, signal }; the signal aborts when the user leaves the page.
 
 import { get, POLL_INTERVAL_MS, path, setAuthorization } from "./api.js";
 import { clusterPage } from "./cluster.js";
+import { brokerPage } from "./configs.js";
 import { h, replace } from "./dom.js";
 import { words } from "./format.js";
 import { groupPage } from "./group.js";
@@ -13,6 +14,7 @@ import { groupsPage } from "./groups.js";
 import { loginForm } from "./login.js";
 import { overviewPage } from "./overview.js";
 import { schemasPage, subjectPage } from "./schemas.js";
+import { securityPage } from "./security.js";
 import { restoreTheme, toggleTheme } from "./theme.js";
 import { topicPage } from "./topic.js";
 import { topicsPage } from "./topics.js";
@@ -23,7 +25,8 @@ const SECTIONS = new Map([
   ["topics", { index: topicsPage, item: topicPage }],
   ["groups", { index: groupsPage, item: groupPage }],
   ["schemas", { index: schemasPage, item: subjectPage }],
-  ["cluster", { index: clusterPage }],
+  ["cluster", { index: clusterPage, item: brokerPage }],
+  ["security", { index: securityPage, item: securityPage }],
 ]);
 
 const main = h("main.stack", { tabindex: -1 });
@@ -51,6 +54,7 @@ function showPage() {
     query,
     signal: visit.signal,
     allows: (action) => session.allow.includes(action),
+    hasRegistry: session.schema_registry,
     setQuery(changed) {
       page.query = changed;
       if (!page.signal.aborted) history.replaceState(null, "", `#/${path(segments, changed)}`);
@@ -60,7 +64,7 @@ function showPage() {
     entry.ariaCurrent = entry.hash === `#/${section}` ? "page" : null;
   }
   document.title = `${name || words(section)} · Gneiss`;
-  const render = SECTIONS.get(section)?.[name ? "item" : "index"];
+  const render = SECTIONS.get(section)?.[name || tab === "" ? "item" : "index"];
   replace(main, render ? render(page) : notice("bad", "Not found", "There is no such page."));
 }
 
@@ -118,7 +122,7 @@ function start() {
 addEventListener("unauthenticated", () => session && showLogin());
 addEventListener("hashchange", () => {
   if (!session) return;
-  document.querySelector("dialog")?.close();
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   showPage();
   main.focus({ preventScroll: true });
 });

@@ -31,6 +31,7 @@ const BROKER_COLUMNS = [
     ({ host, port }) =>
       host ? h("code", host.includes(":") ? `[${host}]` : host, ":", port) : UNKNOWN,
   ],
+  ["Configs", ({ id }) => link("Show", ["cluster", id])],
   ["Rack", ({ rack }) => rack ?? UNKNOWN, ".secondary"],
   ["Leaders", (broker) => count(broker.leaders), ".number"],
   ["Replicas", (broker) => count(broker.replicas), ".number"],

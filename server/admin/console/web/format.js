@@ -38,6 +38,8 @@ export const timestamp = orUnknown((ms) => {
   return local.toISOString().replace("T", " ").slice(0, -1);
 });
 
+export const optionalNumber = (text) => (text ? Number(text) : undefined);
+
 export const timeOfDay = (ms) => timestamp(ms).slice(11, 19);
 
 // "open_transaction" becomes "Open transaction".
@@ -62,4 +64,16 @@ export function parsePartitions(text) {
     if (!(length > 0)) throw new Error(`"${text}" is not a list of partitions such as 0,2,5-9.`);
     return Array.from({ length }, (_, index) => Number(first) + index);
   });
+}
+
+// One name=value per line.
+export function parsePairs(text) {
+  return text
+    .split("\n")
+    .filter((line) => line.trim())
+    .map((line) => {
+      const at = line.indexOf("=");
+      if (at < 1) throw new Error(`"${line}" is not of the form name=value.`);
+      return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
+    });
 }

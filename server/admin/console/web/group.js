@@ -3,6 +3,7 @@
 
 import { resetOffsets } from "./actions.js";
 import { get } from "./api.js";
+import { deleteGroupButton } from "./deletions.js";
 import { h } from "./dom.js";
 import { count, partitionRanges, seconds, UNKNOWN, words } from "./format.js";
 import { problemBadge } from "./groups.js";
@@ -115,5 +116,11 @@ export function groupPage(page) {
   const action =
     page.allows("reset-offsets") &&
     button("Reset offsets", () => resetOffsets(page.name, region.refresh));
-  return [heading(page.name, { parent: link("Groups", ["groups"]), action }), region.element];
+  return [
+    heading(page.name, {
+      parent: link("Groups", ["groups"]),
+      action: [action, deleteGroupButton(page)],
+    }),
+    region.element,
+  ];
 }

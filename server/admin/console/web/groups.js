@@ -3,7 +3,7 @@
 
 import { get } from "./api.js";
 import { h } from "./dom.js";
-import { count, seconds, words } from "./format.js";
+import { count, plural, seconds, words } from "./format.js";
 import {
   badge,
   card,
@@ -38,12 +38,17 @@ function topicsCell({ topics }) {
 }
 
 export const GROUP_COLUMNS = [
-  ["Group", ({ name }) => link(name, ["groups", name]), ".name"],
+  [
+    "Group",
+    ({ name }) => (name ? link(name, ["groups", name]) : link("(empty ID)", ["groups", "", ""])),
+    ".name",
+    "name",
+  ],
   ["Status", statusCell],
   ["Type", ({ type }) => words(type), ".secondary"],
   ["Topics", topicsCell, ".name.secondary"],
   ["Members", (group) => count(group.member_count), ".number.secondary"],
-  ["Lag", (group) => count(group.lag), ".number"],
+  ["Lag", (group) => count(group.lag), ".number", "lag"],
   ["Time lag", (group) => seconds(group.lag_seconds), ".number.secondary"],
 ];
 
@@ -60,18 +65,49 @@ export function unreachableNotice({ unreachable_brokers: brokers }) {
   );
 }
 
+const unexaminedNotice = ({ unexamined }, effect) =>
+  unexamined > 0 &&
+  notice("warning", `${plural(unexamined, "group")} could not be examined`, effect);
+
+// The groups that have offsets or assigned partitions in the page's topic.
+export function topicGroups(page) {
+  const columns = [
+    ...GROUP_COLUMNS.filter(([title]) => ["Group", "Status", "Type", "Members"].includes(title)),
+    ["Lag here", (group) => count(group.topic_lag), ".number", "lag"],
+    ["Lag in all topics", (group) => count(group.lag), ".number.secondary"],
+  ];
+  const list = paged(
+    page,
+    (query, signal) => get(["groups"], { ...query, topic: page.name }, signal),
+    (data, pager) => [
+      h(
+        "div.stack",
+        unreachableNotice(data),
+        unexaminedNotice(data, "They may consume this topic too."),
+      ),
+      card(
+        null,
+        table(columns, data.groups, "No group consumes this topic.", list),
+        pager(data.total),
+      ),
+    ],
+  );
+  return list.element;
+}
+
 export function groupsPage(page) {
   const list = paged(
     page,
     (query, signal) => get(["groups"], query, signal),
     (data, pager) => [
-      h("div.stack", unreachableNotice(data)),
+      h("div.stack", unreachableNotice(data), unexaminedNotice(data, "They are listed last.")),
       card(
         null,
         table(
           GROUP_COLUMNS,
           data.groups,
           page.query.q ? "No group matches the filter." : NO_GROUPS,
+          list,
         ),
         pager(data.total),
       ),

@@ -4,8 +4,9 @@
 import { toast } from "./dialog.js";
 import { h, replace } from "./dom.js";
 import { bytes, count, timestamp, UNKNOWN, words } from "./format.js";
+import { typeName } from "./schema-text.js";
 import { versionLink } from "./schemas.js";
-import { blockValue, inlineValue } from "./value.js";
+import { blockValue, inlineValue, unescaped } from "./value.js";
 import { badge, button, errorNotice, facts, icon } from "./widgets.js";
 
 const TRANSACTION_TONES = { aborted: "bad", unstable: "warning" };
@@ -15,10 +16,21 @@ const TRANSACTIONS = {
   unstable: "Unstable: this or an earlier transaction is open",
 };
 
-function preview({ control, transaction, value }) {
+// What decoded the record, so that plain JSON among Avro records stands out.
+function encodingBadge(key, value) {
+  if (key?.decode_error || value?.decode_error) return badge("Not decoded", "warning");
+  if (key?.record_type) return badge(key.record_type.replace(/Key$/, ""));
+  return value?.schema && badge(typeName(value.schema));
+}
+
+function preview({ control, transaction, key, value }) {
   if (control) return badge(`${words(control)} marker`);
   const tone = TRANSACTION_TONES[transaction];
-  return [tone && badge(words(transaction), tone), inlineValue(value)];
+  return [
+    tone && badge(words(transaction), tone),
+    encodingBadge(key, value),
+    inlineValue(unescaped(value)),
+  ];
 }
 
 function copyButton(title, text) {
@@ -33,20 +45,21 @@ function copyButton(title, text) {
   );
 }
 
-function valueSection(title, value) {
+function valueSection(title, value, shown = value) {
   const remarks =
     value &&
     h(
       "div.row.muted",
       value.truncated && badge("Truncated", "warning"),
       value.schema && versionLink(value.schema),
+      value.integer && inlineValue(value),
       bytes(value.size),
       copyButton(title, value.data),
     );
   return h(
     "section",
     h("div.row.spread", h("h3", title), remarks),
-    blockValue(value),
+    blockValue(shown),
     value?.decode_error && h("p.muted", `Cannot be decoded: ${value.decode_error}`),
   );
 }
@@ -75,7 +88,12 @@ function headerSection({ headers, header_count: total }) {
 
 function details(record, action) {
   return [
-    h("div.stack", valueSection("Key", record.key), valueSection("Value", record.value), action),
+    h(
+      "div.stack",
+      valueSection("Key", record.key),
+      valueSection("Value", record.value, unescaped(record.value)),
+      action,
+    ),
     h("div.stack", metadata(record), headerSection(record)),
   ];
 }

@@ -6,6 +6,8 @@ import { get, pause } from "./api.js";
 import { h, patch, replace } from "./dom.js";
 import { count, parsePartitions, plural } from "./format.js";
 import { recordRow, recordTitles } from "./record.js";
+import { FIELD_BYTES_MAX, saveRecords } from "./save.js";
+import { PLAIN_FORMATS } from "./value.js";
 import {
   button,
   card,
@@ -17,9 +19,8 @@ import {
   select,
 } from "./widgets.js";
 
-// Limits of the API.
+// A limit of the API.
 const PARTITIONS_MAX = 100;
-const FIELD_BYTES_MAX = 1 << 20;
 
 const PAGE_RECORDS = 50;
 const ROWS_MAX = 500;
@@ -27,8 +28,11 @@ const SEARCH_MS_MAX = 30_000;
 const FOLLOW_INTERVAL_MS = 500;
 // Following skips to the end of the log when it falls further behind.
 const FOLLOW_LAG_MAX = 10_000;
+// The key index finds a key's newest record. A longer log is scanned for older ones only on request.
+const KEY_HISTORY_OFFSETS_MAX = 10_000;
 
-function queryFields(query, partitionCount) {
+function readingFields({ query, hasRegistry }, partitionCount) {
+  const formats = { auto: "Auto", ...(hasRegistry && { schema: "Schema" }), ...PLAIN_FORMATS };
   const partition =
     query.partition ?? (partitionCount > PARTITIONS_MAX ? `0-${PARTITIONS_MAX - 1}` : "");
   return [
@@ -43,19 +47,10 @@ function queryFields(query, partitionCount) {
     ),
     positionFields("Start from", { latest: "Newest", earliest: "Oldest" }, query),
     field(
-      "Contains",
-      input("contains", {
-        type: "search",
-        value: query.contains,
-        placeholder: "Key, value or header",
-        "aria-keyshortcuts": "/",
-      }),
+      "Key format",
+      select("key_format", formats, query.key_format ?? (query.key ? "auto" : query.format)),
     ),
-    field("Key", input("key", { type: "search", value: query.key, placeholder: "Exact match" })),
-    field(
-      "Format",
-      select("format", { auto: "Auto (JSON)", text: "Text", hex: "Hex" }, query.format),
-    ),
+    field("Value format", select("value_format", formats, query.value_format ?? query.format)),
     field(
       "Isolation",
       select(
@@ -65,6 +60,32 @@ function queryFields(query, partitionCount) {
       ),
     ),
   ];
+}
+
+function filterFields(query) {
+  const search = (label, name, attributes) =>
+    field(label, input(name, { type: "search", value: query[name], ...attributes }));
+  return [
+    search("Contains", "contains", {
+      placeholder: "Any text",
+      "aria-keyshortcuts": "/",
+    }),
+    search("Key", "key", { placeholder: "Exact match" }),
+    search("Where", "where", {
+      placeholder: "customer.city = Bern and total > 10",
+      title:
+        "JSON fields of the value, or key.NAME. Compare with = != < <= > >= or ~ (contains), and combine with and, or.",
+    }),
+  ];
+}
+
+// Narrow screens hide the reading fields, unless they restrict what is read.
+function optionsToggle({ partition, position = "latest" }) {
+  const toggle = ({ target }) => {
+    target.ariaExpanded = target.ariaExpanded !== "true";
+  };
+  const expanded = Boolean(partition) || position !== "latest";
+  return button("Options", toggle, { class: "options-toggle", "aria-expanded": String(expanded) });
 }
 
 function requestOf({ partition, position, offset, time, ...filters }) {
@@ -83,13 +104,15 @@ export class RecordBrowser {
   #rows = h("div");
   #problems = h("div.stack");
   #status = h("span.muted", { role: "status" });
-  #actions = h("div.row");
+  #actions = h("div.row.actions");
   #more = h("div.stack");
   #followButton = button("Follow", () => this.#toggleFollow());
   #running;
+  #query; // as it started
   #request;
   #found = 0;
   #scanned = 0;
+  #indexed = false;
 
   constructor(page, partitionCount) {
     this.#page = page;
@@ -102,10 +125,14 @@ export class RecordBrowser {
       if (target.matches("select") && this.#form.checkValidity()) this.#form.requestSubmit();
     };
     this.#form = h(
-      "form.toolbar",
+      "form.stack",
       { onsubmit, onchange },
-      queryFields(page.query, partitionCount),
-      h("div.row", h("button.primary", "Search"), this.#followButton),
+      h("div.toolbar.options", readingFields(page, partitionCount)),
+      h(
+        "div.toolbar",
+        filterFields(page.query),
+        h("div.row", h("button.primary", "Search"), this.#followButton, optionsToggle(page.query)),
+      ),
     );
     const list = card(
       null,
@@ -133,16 +160,18 @@ export class RecordBrowser {
     this.#start(true);
   }
 
-  #start(follow) {
+  #start(follow, useIndex = !follow) {
     const query = Object.fromEntries(new FormData(this.#form));
     this.#page.setQuery(query);
     this.#followButton.ariaPressed = follow;
     this.#found = this.#scanned = 0;
+    this.#indexed = false;
     replace(this.#rows);
     patch(this.#more);
     patch(this.#actions);
     this.#run((signal) => {
-      this.#request = requestOf(query);
+      this.#query = { ...requestOf(query), key_index: query.key && useIndex };
+      this.#request = { ...this.#query };
       return follow ? this.#follow(signal) : this.#search(signal);
     });
   }
@@ -164,7 +193,18 @@ export class RecordBrowser {
     this.#running.abort();
     this.#followButton.ariaPressed = false;
     this.#report(state);
-    patch(this.#actions);
+    patch(
+      this.#actions,
+      this.#indexed &&
+        button("Scan the log", () => this.#start(false, false), {
+          class: "plain link",
+          title: "Also finds aborted records, which the key index lacks",
+        }),
+      this.#found > 0 &&
+        button("Save to file", () => saveRecords(this.#page.name, this.#query), {
+          class: "plain link",
+        }),
+    );
     patch(
       this.#more,
       resumable && button("Load more", () => this.#run((signal) => this.#search(signal))),
@@ -174,10 +214,13 @@ export class RecordBrowser {
   #report(state) {
     const shown = this.#found > ROWS_MAX && `last ${ROWS_MAX} shown`;
     const scanned =
-      (this.#request?.key || this.#request?.contains) && `${count(this.#scanned)} scanned`;
+      (this.#request?.key || this.#request?.contains || this.#request?.where) &&
+      `${count(this.#scanned)} scanned`;
     patch(
       this.#status,
-      [plural(this.#found, "record"), shown, scanned, state].filter(Boolean).join(" · "),
+      [plural(this.#found, "record"), shown, this.#indexed && "by the key index", scanned, state]
+        .filter(Boolean)
+        .join(" · "),
     );
   }
 
@@ -190,12 +233,21 @@ export class RecordBrowser {
     );
     this.#report("Searching…");
     for (;;) {
-      const response = await this.#read(wanted - this.#found, "append", signal);
+      const newestOnly =
+        this.#found === 0 && this.#request.key_index && this.#request.direction === "backward";
+      const response = await this.#read(newestOnly ? 1 : wanted - this.#found, "append", signal);
       const left = `${plural(response.remaining, "offset")} left`;
       if (response.done)
         return this.#stop(
           `Reached the ${this.#request.direction === "forward" ? "end" : "start"} of the log`,
         );
+      if (
+        newestOnly &&
+        this.#indexed &&
+        this.#found > 0 &&
+        response.remaining > KEY_HISTORY_OFFSETS_MAX
+      )
+        return this.#stop("Older ones not searched yet", true);
       if (this.#found >= wanted || performance.now() > deadline) return this.#stop(left, true);
       this.#report(`Searching, ${left}…`);
       await pause(response.throttle_time_ms);
@@ -228,6 +280,7 @@ export class RecordBrowser {
     this.#request.cursor = response.cursor;
     this.#found += response.records.length;
     this.#scanned += response.scanned;
+    this.#indexed ||= response.key_index;
     const rows = this.#rows;
     for (const record of response.records)
       rows[end](recordRow(record, () => this.#loadWhole(record)));
@@ -248,7 +301,8 @@ export class RecordBrowser {
       partition,
       offset,
       limit: 1,
-      format: this.#request.format,
+      key_format: this.#request.key_format,
+      value_format: this.#request.value_format,
       max_field_bytes: FIELD_BYTES_MAX,
     };
     const [record] = (await this.#get(query, this.#page.signal)).records;

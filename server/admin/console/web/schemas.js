@@ -5,9 +5,11 @@ import { get } from "./api.js";
 import { diff } from "./diff.js";
 import { h, replace } from "./dom.js";
 import { count, timestamp } from "./format.js";
-import { indentedJson } from "./value.js";
+import { registerSchema } from "./register.js";
+import { schemaText, typeName } from "./schema-text.js";
 import {
   badge,
+  button,
   card,
   errorNotice,
   heading,
@@ -18,8 +20,6 @@ import {
   table,
 } from "./widgets.js";
 
-const TYPES = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
-const typeName = ({ type }) => (Object.hasOwn(TYPES, type) ? TYPES[type] : type);
 const deletedBadge = ({ deleted }) => deleted && badge("Soft-deleted", "warning");
 export const versionLink = ({ subject, version }) =>
   link(`${subject}, version ${version}`, ["schemas", subject, version]);
@@ -52,7 +52,11 @@ export function schemasPage(page) {
       card(null, table(SUBJECT_COLUMNS, subjects, emptyText()), pager(total)),
   );
   return [
-    heading("Schemas"),
+    heading("Schemas", {
+      action:
+        page.allows("register-schema") &&
+        button("Register schema", () => registerSchema(), { class: "primary" }),
+    }),
     h("div.row", nameFilter(page, list, "Filter subjects")),
     list.element,
   ];
@@ -77,9 +81,6 @@ function versionTable(page, versions, shown) {
   return table(columns, versions, "No versions on this page.");
 }
 
-const schemaText = ({ type, schema }) =>
-  h("pre.schema", type === "PROTOBUF" ? schema : indentedJson(schema));
-
 function differences(before, after) {
   const [from, to] = [before, after].map((one) => schemaText(one).textContent);
   return card(
@@ -88,9 +89,13 @@ function differences(before, after) {
   );
 }
 
-async function versionCards(page, version) {
+async function versionCards(page, version, actions) {
   const load = (number) => get(["subjects", page.name, "versions", number], {}, page.signal);
   const shown = await load(version);
+  replace(
+    actions,
+    page.allows("register-schema") && button("New version", () => registerSchema(shown)),
+  );
   const from = page.query.from ?? shown.previous_version;
   const text = card(`Version ${version}`, schemaText(shown));
   return [
@@ -101,10 +106,11 @@ async function versionCards(page, version) {
 
 export function subjectPage(page) {
   const details = h("div.stack");
+  const actions = h("div");
   let loaded; // a version does not change, so it is not polled
   const show = (version) => {
     loaded = version;
-    versionCards(page, version).then(
+    versionCards(page, version, actions).then(
       (cards) => loaded === version && replace(details, cards),
       (error) => {
         if (error.retriable) loaded = null;
@@ -134,5 +140,9 @@ export function subjectPage(page) {
     (query, signal) => get(["subjects", page.name], query, signal),
     render,
   );
-  return [heading(page.name, { parent: link("Schemas", ["schemas"]) }), region.element, details];
+  return [
+    heading(page.name, { parent: link("Schemas", ["schemas"]), action: actions }),
+    region.element,
+    details,
+  ];
 }

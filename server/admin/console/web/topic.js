@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// One topic: its records, partitions and configs.
+// One topic: its records, groups, partitions and configs.
 
-import { produceRecord } from "./actions.js";
 import { get } from "./api.js";
 import { REPLICA_COLUMNS } from "./cluster.js";
-import { h } from "./dom.js";
-import { byteRate, bytes, count, rate, UNKNOWN, words } from "./format.js";
+import { topicConfigs } from "./configs.js";
+import { deleteRecords, deleteTopic } from "./deletions.js";
+import { h, patch } from "./dom.js";
+import { byteRate, bytes, count, rate } from "./format.js";
+import { topicGroups } from "./groups.js";
+import { produceRecord } from "./produce.js";
 import { RecordBrowser } from "./records.js";
-import { badge, button, card, heading, link, paged, stats, table } from "./widgets.js";
+import { button, card, heading, link, paged, stats, table, tabs } from "./widgets.js";
 
-const TABS = ["records", "partitions", "configs"];
-const SOURCES = ["topic", "broker", "default"];
-const CONFIG_COLUMNS = [
-  ["Name", ({ name }) => h("code", name), ".name"],
-  ["Value", ({ value }) => h("code", value ?? UNKNOWN), ".name"],
-  ["Source", ({ source }) => badge(words(source), source === "default" ? "neutral" : "good")],
-];
+const TABS = ["records", "groups", "partitions", "configs"];
 
 function summary(topic) {
   return stats({
@@ -26,12 +23,6 @@ function summary(topic) {
     "Bytes in": byteRate(topic.bytes_in_per_second),
     "Bytes out": byteRate(topic.bytes_out_per_second),
   });
-}
-
-function tabs(name, current) {
-  const links = TABS.map((tab) => link(words(tab), ["topics", name, tab]));
-  links[TABS.indexOf(current)].ariaCurrent = "page";
-  return h("nav.tabs", { "aria-label": "Topic" }, links);
 }
 
 function partitionTable({ name, partitions }) {
@@ -46,38 +37,47 @@ function partitionTable({ name, partitions }) {
   return table(columns, partitions, "No partitions on this page.");
 }
 
-function configTable({ configs }) {
-  const rank = (config) => SOURCES.indexOf(config.source);
-  const sorted = (configs ?? []).toSorted(
-    (a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name),
-  );
-  return table(CONFIG_COLUMNS, sorted, "Configs need the DescribeConfigs permission on the topic.");
+function actionButtons(page, topic, onChanged) {
+  const deletion = (action, text, open) =>
+    page.allows(action) &&
+    !topic.protected &&
+    button(text, () => open(topic, onChanged), { class: "danger" });
+  return [
+    page.allows("produce") &&
+      !topic.internal &&
+      button("Produce record", () => produceRecord(page, onChanged)),
+    deletion("delete-records", "Delete records", deleteRecords),
+    deletion("delete-topic", "Delete topic", deleteTopic),
+  ];
 }
 
 export function topicPage(page) {
   const tab = TABS.includes(page.tab) ? page.tab : "records";
-  const records = h("div.stack");
+  const actions = h("div.row");
+  const list = h("div.stack");
   let browser;
+  const refresh = () => {
+    region.refresh();
+    browser?.refresh();
+  };
   const render = (topic, pager) => {
     if (tab === "records" && !browser) {
       browser = new RecordBrowser(page, topic.partition_count);
-      records.append(browser.element);
+      list.append(browser.element);
     }
+    if (tab === "groups" && !list.firstChild) list.append(topicGroups(page));
+    patch(actions, actionButtons(page, topic, refresh));
     return [
       summary(topic),
-      tabs(page.name, tab),
+      tabs(TABS, ["topics", page.name], tab),
       tab === "partitions" && card(null, partitionTable(topic), pager(topic.partition_count)),
-      tab === "configs" && card(null, configTable(topic)),
+      tab === "configs" && topicConfigs(page, topic, refresh),
     ];
   };
   const region = paged(page, (query, signal) => get(["topics", page.name], query, signal), render);
-  const produce = () => produceRecord(page.name, () => browser?.refresh());
   return [
-    heading(page.name, {
-      parent: link("Topics", ["topics"]),
-      action: page.allows("produce") && button("Produce record", produce),
-    }),
+    heading(page.name, { parent: link("Topics", ["topics"]), action: actions }),
     region.element,
-    records,
+    list,
   ];
 }

@@ -30,11 +30,11 @@ function nameCell(topic) {
 }
 
 const COLUMNS = [
-  ["Topic", nameCell, ".name"],
-  ["Partitions", (topic) => count(topic.partition_count), ".number.secondary"],
+  ["Topic", nameCell, ".name", "name"],
+  ["Partitions", (topic) => count(topic.partition_count), ".number.secondary", "partitions"],
   ["Replicas", (topic) => count(topic.replication_factor), ".number.secondary"],
-  ["Records", (topic) => count(topic.records), ".number"],
-  ["Size", (topic) => bytes(topic.size_bytes), ".number"],
+  ["Records", (topic) => count(topic.records), ".number", "records"],
+  ["Size", (topic) => bytes(topic.size_bytes), ".number", "size"],
   ["Records in", (topic) => rate(topic.records_in_per_second), ".number.secondary"],
   ["Bytes in", (topic) => byteRate(topic.bytes_in_per_second), ".number.secondary"],
   ["Bytes out", (topic) => byteRate(topic.bytes_out_per_second), ".number.secondary"],
@@ -48,7 +48,8 @@ export function topicsPage(page) {
   const list = paged(
     page,
     (query, signal) => get(["topics"], query, signal),
-    ({ topics, total }, pager) => card(null, table(COLUMNS, topics, emptyText()), pager(total)),
+    ({ topics, total }, pager) =>
+      card(null, table(COLUMNS, topics, emptyText(), list), pager(total)),
   );
   const internal = input("internal", {
     type: "checkbox",

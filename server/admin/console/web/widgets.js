@@ -3,7 +3,7 @@
 
 import { path, poll } from "./api.js";
 import { h, patch, svg } from "./dom.js";
-import { count } from "./format.js";
+import { count, words } from "./format.js";
 
 const PAGE_SIZE = 50;
 const FILTER_DELAY_MS = 150;
@@ -14,6 +14,7 @@ const ICONS = {
   groups: "M9 3h6v6H9zM3 15h6v6H3zM15 15h6v6h-6zM12 9v3M6 15v-3h12v3",
   schemas: "M9 4H6v6l-3 2 3 2v6h3M15 4h3v6l3 2-3 2v6h-3",
   cluster: "M3 4h18v6H3zM3 14h18v6H3zM7 7h0M7 17h0",
+  security: "M12 3l8 3v6c0 4-3 7-8 9-5-2-8-5-8-9V6z",
   theme: `${CIRCLE}M12 3v18M12 10l5-5M12 16l8-8`,
   expand: "M10 7l5 5-5 5",
   good: `${CIRCLE}M8 12l3 3 5-6`,
@@ -32,6 +33,10 @@ export const button = (text, onclick, attributes) =>
 export const field = (label, control) => h("label.field", h("span", label), control);
 export const input = (name, attributes) =>
   h("input", { name, autocomplete: "off", spellcheck: "false", ...attributes });
+export const numberInput = (name, min, placeholder) =>
+  input(name, { type: "number", min, placeholder });
+export const textArea = (name, rows, placeholder) =>
+  h("textarea", { name, rows, placeholder, spellcheck: "false" });
 export const select = (name, labels, chosen) =>
   h(
     "select",
@@ -57,7 +62,22 @@ export const facts = (entries) =>
   );
 
 export function heading(title, { parent, action } = {}) {
-  return h("header.row.spread", h("div", parent, h("h1", title)), action);
+  return h("header.row.spread", h("div", parent, h("h1", title)), h("div.row", action));
+}
+
+// A disabled control is neither validated nor submitted.
+export function showField(label, shown) {
+  label.hidden = label.control.disabled = !shown;
+}
+
+// The address of a tab is `segments` and its name in lower case.
+export function tabs(names, segments, current) {
+  const links = names.map((name) => {
+    const entry = link(words(name), [...segments, name.toLowerCase()]);
+    entry.ariaCurrent = name.toLowerCase() === current ? "page" : null;
+    return entry;
+  });
+  return h("nav.tabs", { "aria-label": "Tabs" }, links);
 }
 
 export function notice(tone, title, ...paragraphs) {
@@ -76,13 +96,32 @@ export function errorNotice(error, remark) {
     403: "Not authorized",
     404: "Not found",
   };
-  return notice("bad", titles[error.status] ?? "Request failed", error.message, remark);
+  return notice(
+    "bad",
+    titles[error.status] ?? (error.status ? "Request failed" : "Not done"),
+    error.message,
+    remark,
+  );
 }
 
-// A column is [title, function from a row to its cell, classes]. Narrow screens hide ".secondary".
-export function table(columns, rows, emptyText) {
+function columnTitle([title, , classes = "", sort], list) {
+  if (!sort || !list) return h(`th${classes}`, { scope: "col" }, title);
+  const first = sort === "name" ? "asc" : "desc";
+  const query = list.query();
+  const current = (query.sort ?? "name") === sort && (query.order ?? first);
+  const order = { asc: "desc", desc: "asc" }[current] ?? first;
+  return h(
+    `th${classes}`,
+    { scope: "col", "aria-sort": current && `${current}ending` },
+    button(title, () => list.change({ sort, order }), { class: "plain" }),
+  );
+}
+
+// A column is [title, function from a row to its cell, classes, sort]. Narrow screens hide
+// ".secondary". With the `list` that paged() returns, the titles that have `sort` order it.
+export function table(columns, rows, emptyText, list) {
   if (rows.length === 0) return h("p.empty", emptyText);
-  const head = columns.map(([title, , classes = ""]) => h(`th${classes}`, { scope: "col" }, title));
+  const head = columns.map((column) => columnTitle(column, list));
   const cells = (row) => columns.map(([, cell, classes = ""]) => h(`td${classes}`, cell(row)));
   return h(
     "div.scroll",
@@ -128,18 +167,17 @@ export function live(pageSignal, load, render) {
 export function paged(page, load, render) {
   const region = live(
     page.signal,
-    (signal) =>
-      load(
-        { q: page.query.q, internal: page.query.internal, skip: page.query.skip, limit: PAGE_SIZE },
-        signal,
-      ),
+    (signal) => {
+      const { q, internal, skip, sort, order } = page.query;
+      return load({ q, internal, skip, sort, order, limit: PAGE_SIZE }, signal);
+    },
     (data) => render(data, (total) => pager(Number(page.query.skip ?? 0), total, change)),
   );
   function change(parameters) {
     page.setQuery({ ...page.query, skip: null, ...parameters });
     region.refresh();
   }
-  return { ...region, change };
+  return { ...region, change, query: () => page.query };
 }
 
 function pager(skip, total, change) {
@@ -199,7 +237,7 @@ export function positionFields(label, ends, values = {}) {
   };
   position.onchange = () => {
     for (const [name, detail] of Object.entries(details))
-      detail.hidden = detail.control.disabled = name !== position.value;
+      showField(detail, name === position.value);
   };
   position.onchange();
   return [field(label, position), Object.values(details)];
