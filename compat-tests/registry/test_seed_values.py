@@ -100,3 +100,12 @@ class SeedValuesTest(RecordsCase):
             self.stored("t"),
             [framed(1, f"{chr(2 * len(text))}{text}\2".encode("latin-1")) for text in texts],
         )
+
+    def test_naming_an_id_does_not_make_a_seed_an_export_of_0_3_0(self) -> None:
+        schemas = [{"subject": "t-value", "schema": record_of(MONEY)}]
+        record = {"topic": "t", "value": '{"f0":"19.90"}', "value_schema": {"id": 1}}
+        added = "\n---\n" + json.dumps([record, {**record, "partition": 0}])
+        self.start_registry({}, self.seed(f"schemas: {json.dumps(schemas)}{added}"))
+        self.assertEqual(self.stored("t"), [framed(1, b"\4\x07\xc6")] * 2)
+        self.start_registry({}, self.seed(self.tool("export --schemas") + added))
+        self.assertEqual(self.stored("t"), [framed(1, b"\4\x07\xc6")] * 4)

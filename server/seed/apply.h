@@ -26,7 +26,7 @@ Status CreateTopics(const Seed& seed, const Target& target);
 Status SuspendRecordChecks(const Seed& seed, const Target& target);
 Status RegisterSchemas(const Seed& seed, const Target& target);
 // Replaces the keys and values that have a schema by what a serializer would write.
-Status SerializeRecords(Seed& seed, const Target& target);
+Status SerializeRecords(Seed& seed, const std::string& schemas_topic, const Target& target);
 Status ProduceRecords(std::span<const Record> entries, const Target& target);
 // `before` has the configs from before SuspendRecordChecks.
 Status ResumeRecordChecks(const Seed& seed, const server::MetadataImage& before,

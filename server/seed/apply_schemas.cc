@@ -109,9 +109,26 @@ Result<std::string> SerializeText(const registry::Schema& schema, std::int32_t i
   return second ? second : first;
 }
 
+// Either sign alone may have been added by hand to an export of 0.3.0.
+bool IsCurrentExport(const Seed& seed, const std::string& schemas_topic) {
+  const auto topic = std::ranges::find(seed.topics, schemas_topic, &Topic::name);
+  const auto has_subject_and_id = [](const Serialization& how) {
+    return how.schema && how.schema->id && !how.schema->subject.empty();
+  };
+  return topic != seed.topics.end() && topic->restore &&
+         std::ranges::any_of(seed.records, [&](const Record& record) {
+           return has_subject_and_id(record.key_serialization) ||
+                  has_subject_and_id(record.value_serialization);
+         });
+}
+
 class RecordSerializer {
  public:
-  RecordSerializer(const Seed& seed, server::SchemaRegistry* schemas) : schemas_(schemas) {
+  RecordSerializer(const Seed& seed, server::SchemaRegistry* schemas,
+                   const std::string& schemas_topic)
+      : schemas_(schemas),
+        has_registry_records_(std::ranges::count(seed.records, schemas_topic, &Record::topic) > 0),
+        is_current_export_(IsCurrentExport(seed, schemas_topic)) {
     for (const Schema& schema : seed.schemas) subjects_.insert(schema.subject);
   }
 
@@ -160,12 +177,14 @@ class RecordSerializer {
   };
 
   // Release 0.3.0 exported Avro's JSON encoding: as text, with nothing but the id of a schema that
-  // came in the registry's topic.
+  // came in the registry's topic, and with a partition. One of the last two may have been edited.
   bool IsOldExport(const Record& record, const Serialization& how, const std::string& text,
                    const registry::Entry& entry) const {
-    return how.form == Serialization::Form::kString && text.starts_with('{') && how.schema &&
-           how.schema->id && how.schema->subject.empty() &&
-           (record.partition || !subjects_.contains(entry.subject));
+    if (is_current_export_ || how.form != Serialization::Form::kString || !text.starts_with('{') ||
+        !how.schema || !how.schema->id || !how.schema->subject.empty())
+      return false;
+    if (subjects_.contains(entry.subject)) return has_registry_records_ && record.partition;
+    return has_registry_records_ || record.partition;
   }
 
   Result<Chosen> Choose(const SchemaChoice& choice) const {
@@ -184,6 +203,8 @@ class RecordSerializer {
   }
 
   server::SchemaRegistry* schemas_;  // null: off
+  const bool has_registry_records_;
+  const bool is_current_export_;
   std::set<std::string> subjects_;
 };
 
@@ -199,8 +220,8 @@ Status RegisterSchemas(const Seed& seed, const Target& target) {
   return {};
 }
 
-Status SerializeRecords(Seed& seed, const Target& target) {
-  const RecordSerializer serializer(seed, target.broker.schema_registry());
+Status SerializeRecords(Seed& seed, const std::string& schemas_topic, const Target& target) {
+  const RecordSerializer serializer(seed, target.broker.schema_registry(), schemas_topic);
   for (Record& record : seed.records) {
     GNEISS_RETURN_IF_ERROR(serializer.Serialize(record, registry::RecordPart::kKey));
     GNEISS_RETURN_IF_ERROR(serializer.Serialize(record, registry::RecordPart::kValue));

@@ -70,7 +70,7 @@ Status Seeder::Apply(const server::Broker& broker, server::RequestSender& sender
   GNEISS_RETURN_IF_ERROR(SuspendRecordChecks(seed_, target));
   GNEISS_RETURN_IF_ERROR(ProduceRecords(all.first(registry_records), target));
   GNEISS_RETURN_IF_ERROR(RegisterSchemas(seed_, target));
-  GNEISS_RETURN_IF_ERROR(SerializeRecords(seed_, target));
+  GNEISS_RETURN_IF_ERROR(SerializeRecords(seed_, config.topic, target));
   GNEISS_RETURN_IF_ERROR(ProduceRecords(all.subspan(registry_records), target));
   GNEISS_RETURN_IF_ERROR(ResumeRecordChecks(seed_, *created, target));
   GNEISS_RETURN_IF_ERROR(CommitOffsets(seed_, target));

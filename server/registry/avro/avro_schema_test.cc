@@ -233,8 +233,8 @@ TEST(AvroPayloadTest, LogicalTypesConvertBothWays) {
 TEST(AvroPayloadTest, ADecimalHasManySpellingsAndIsNeverRounded) {
   for (const char* json : {"19.9", "'19.90'", "'+19.900'", "1.99e1", "'\\u0007Æ'"})
     EXPECT_EQ(Encode(Money(), json), "\x07\xc6") << json;
-  for (const char* json :
-       {"19.901", "'19.901'", "10000", "1e30000", "'19,90'", "'£5'", "'n/a'", "''"})
+  for (const char* json : {"19.901", "'19.901'", "10000", "1e30000", "'19,90'", "'£5'", "'n/a'",
+                           "''", "'19.90\\r'", "'\\t19'"})
     EXPECT_THAT(Encode(Money(), json), HasSubstr("4 digits before the point and 2 after")) << json;
   EXPECT_EQ(TextOf(Parse(Money())->ValueToPayload(Json::String("12"),
                                                   {.decimal_strings_are_bytes = true})),

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <utility>
 
+#include "protocol/base/text.h"
 #include "protocol/base/utf8.h"
 #include "protocol/records/varint.h"
 #include "server/registry/avro/logical_types.h"
@@ -31,7 +32,8 @@ std::optional<std::string> Latin1Bytes(const Json& value) {
 
 // Tells a mistyped value, such as "19,90", "$5" or "n/a", from bytes that are written as a string.
 bool LooksLikeText(std::string_view bytes) {
-  const auto is_text = [](char c) {
+  const auto is_text = [&](char c) {
+    if (c == '\t' || c == '\r') return bytes.size() > 2 && Decimal::Parse(TrimWhitespace(bytes));
     return (c >= ' ' && c <= '~') || std::string_view("\n\xa0\xa3\xa5").contains(c);
   };
   return std::ranges::all_of(bytes, is_text) &&
