@@ -6,7 +6,10 @@ import json
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
+from harness.broker_process import BrokerProcess
 from harness.case import DEADLINE_SECONDS
+from harness.console_case import GNEISS
+from harness.ports import reserve_port
 from registry_case import RegistryCase, avro_record
 
 ALTER = "configs --alter --topic _schemas --add-config"
@@ -120,6 +123,36 @@ class TopicTest(RegistryCase):
         self.assertIn("DeleteRecords has removed", self.broker.log_tail())
         self.copy_in(self.producer(), schema_record("copied", 7))
         self.assertEqual(self.call("GET /schemas/ids/7")["schema"], avro_record("copied"))
+
+    def test_lost_ids_are_not_reused_after_a_join(self) -> None:
+        controller = f"127.0.0.1:{reserve_port('127.0.0.1')}"
+        quorum = {
+            "controller.quorum.voters": f"9@{controller}",
+            "controller.listener.names": "CONTROLLER",
+        }
+        own = {"process.roles": "controller", "listeners": f"CONTROLLER://{controller}"}
+        self.start({**quorum, **own, "node.id": 9})
+        self.start_registry()
+        self.assertEqual(self.register("s", '"int"'), 1)
+        self.tool("topics --delete --topic _schemas")
+        self.assertEqual(self.broker.stop(), 0)
+        home = self.broker.log.parent
+        settings = {**quorum, "process.roles": "broker", "schema.registry.listeners": self.url}
+        flags = [f"--set={name}={value}" for name, value in {**settings, "node.id": 2}.items()]
+        joined = BrokerProcess([*GNEISS, "--join", *flags], home / "data", home / "log")
+        joined.start()
+        self.addCleanup(joined.kill)
+        self.assertEqual(self.register("s", '"long"'), 2)
+
+    def test_an_operator_can_number_from_one_again(self) -> None:
+        self.start_registry()
+        self.copy_in(self.producer(), schema_record("copied", 2**31 - 2))
+        self.assertEqual(self.register("s", '"int"'), 2**31 - 1)
+        self.tool("topics --delete --topic _schemas")
+        self.tool("configs --broker-defaults --alter --delete-config gneiss.schema.ids.1")
+        self.broker.kill()
+        self.broker.start()
+        self.assertEqual(self.register("s", '"int"'), 1)
 
     def test_skipped_and_displacing_records_are_reported(self) -> None:
         def raced(seq: int, schema_id: int, schema: str) -> tuple[str, str]:

@@ -31,6 +31,7 @@
 #include "server/cluster/member/cluster_member.h"
 #include "server/config/config_change.h"
 #include "server/metadata/metadata_image.h"
+#include "server/metadata/schema_ids_config.h"
 #include "server/net/client/active_controller.h"
 #include "server/net/client/calls/create_topics.h"
 #include "server/net/client/controller_channel.h"
@@ -97,6 +98,7 @@ class Joining {
   Status MapTopics(const MetadataImage& cluster);
   Status CopyLink(const std::string& topic, const MetadataImage& cluster);
   Status CopyGroupConfigs(const MetadataImage& cluster);
+  Status CopySchemaIds();
   Status Create(const client::CreateTopics& request);
   client::CreateTopics::Topic RequestFor(const TopicImage& topic, const ConfigMap& retention) const;
   Status TakeProducerIds(std::int64_t broker_epoch);
@@ -152,6 +154,7 @@ Status Joining::MakeTopics() {
   }
   GNEISS_RETURN_IF_ERROR(MapTopics(*member->image()));
   GNEISS_RETURN_IF_ERROR(CopyGroupConfigs(*member->image()));
+  GNEISS_RETURN_IF_ERROR(CopySchemaIds());
   GNEISS_RETURN_IF_ERROR(TakeProducerIds(member->broker_epoch()));
   state_.step = Step::kMoveData;
   state_.broker_epoch = member->broker_epoch();
@@ -365,6 +368,27 @@ Status Joining::CopyGroupConfigs(const MetadataImage& cluster) {
                    << " config=" << name
                    << " error=" << response.responses.front().error_message.value_or("");
     }
+  }
+  return {};
+}
+
+// The names get the old cluster id, since a broker of the cluster may have the old node id.
+Status Joining::CopySchemaIds() {
+  const std::string suffix =
+      "." + engine_->metadata_log().GetProperty(kClusterIdProperty).value_or("");
+  for (const auto& [name, value] : local_->Configs(ConfigResourceType::kBroker, "")) {
+    if (!IsSchemaIdsConfig(name)) continue;
+    protocol::IncrementalAlterConfigsRequest request;
+    request.resources.push_back({std::to_underlying(ConfigResourceType::kBroker), "", {}});
+    request.resources.back().configs.push_back(
+        {name + suffix, static_cast<std::int8_t>(ConfigOp::kSet), value});
+    GNEISS_ASSIGN_OR_RETURN(
+        const auto response,
+        channel_.Call<protocol::IncrementalAlterConfigsResponse>(request, kJoinCallMax));
+    if (response.responses.empty() || response.responses.front().error_code == 0) continue;
+    LOG(WARNING) << "joining: the cluster rejects the highest schema ids, so those of lost schemas "
+                    "may be reused error="
+                 << response.responses.front().error_message.value_or("");
   }
   return {};
 }
