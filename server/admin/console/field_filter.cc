@@ -164,9 +164,11 @@ Result<FieldFilter> FieldFilter::Parse(std::string_view text) {
                   "; an example: customer.city = \"New York\" and total >= 19.9");
 }
 
-bool FieldFilter::Matches(const FilteredField& key, const FilteredField& value) const {
+bool FieldFilter::Matches(const FilteredField& key, const FilteredField& value,
+                          const std::function<bool()>& is_late) const {
   std::optional<registry::Json> key_json, value_json;
   const auto holds = [&](const FieldCondition& condition) {
+    if (is_late && is_late()) return false;
     std::optional<registry::Json>& json = condition.is_on_key ? key_json : value_json;
     const FilteredField& source = condition.is_on_key ? key : value;
     if (!json) json = FieldAsJson(source.text);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,7 +31,9 @@ class FieldFilter {
   static Result<FieldFilter> Parse(std::string_view text);
 
   bool empty() const { return alternatives_.empty(); }
-  bool Matches(const FilteredField& key, const FilteredField& value) const;
+  // Once `is_late` returns true, no further condition holds.
+  bool Matches(const FilteredField& key, const FilteredField& value,
+               const std::function<bool()>& is_late = {}) const;
 
  private:
   std::vector<std::vector<FieldCondition>> alternatives_;

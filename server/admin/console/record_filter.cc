@@ -95,7 +95,8 @@ TextSearch SearchFor(std::string_view text) {
   };
 }
 
-bool RecordFilter::Matches(const records::RecordView& record, const DecodedRecord& decoded) const {
+bool RecordFilter::Matches(const records::RecordView& record, const DecodedRecord& decoded,
+                           const std::function<bool()>& is_late) const {
   if (key && !HasKey(record, decoded, *key)) return false;
   using Field = std::optional<std::string_view>;
   const auto shown_key = ShownText(record.key, decoded.key);
@@ -109,7 +110,8 @@ bool RecordFilter::Matches(const records::RecordView& record, const DecodedRecor
                         std::any_of(record.headers.begin(), record.headers.end(), is_in_header);
   return has_text &&
          where.Matches({shown_key ? Field(shown_key) : record.key, IsAvro(decoded.key)},
-                       {shown_value ? Field(shown_value) : record.value, IsAvro(decoded.value)});
+                       {shown_value ? Field(shown_value) : record.value, IsAvro(decoded.value)},
+                       is_late);
 }
 
 }  // namespace gneiss::server::console

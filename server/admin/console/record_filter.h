@@ -31,7 +31,8 @@ struct RecordFilter {
   FieldFilter where{};
 
   bool empty() const { return !key && !contains && where.empty(); }
-  bool Matches(const records::RecordView& record, const DecodedRecord& decoded) const;
+  bool Matches(const records::RecordView& record, const DecodedRecord& decoded,
+               const std::function<bool()>& is_late) const;
 };
 
 }  // namespace gneiss::server::console

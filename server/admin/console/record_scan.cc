@@ -12,6 +12,8 @@ namespace gneiss::server::console {
 namespace {
 
 constexpr std::chrono::milliseconds kScanTimeMax{500};
+// A scan stops between batches, but `where` can take minutes for one.
+constexpr std::chrono::seconds kScanOvertimeMax{4};
 constexpr std::size_t kScanResponseBytesMax = 4 << 20;
 constexpr std::size_t kScanBatchBytesMax = 64 << 20;  // decompressed
 // Work is counted in bytes examined and shared evenly, so that no partition starves the others.
@@ -211,8 +213,15 @@ class PartitionScanner {
     return options_.decoder(record);
   }
 
-  bool Matches(const ScanBatch& batch, const records::RecordView& record) const {
-    return options_.filter.empty() || options_.filter.Matches(record, Decode(batch, record));
+  Result<bool> Matches(const ScanBatch& batch, const records::RecordView& record) const {
+    if (options_.filter.empty()) return true;
+    bool is_late = false;
+    const bool matches = options_.filter.Matches(record, Decode(batch, record), [&] {
+      is_late = state_.clock.Now() >= state_.deadline + kScanOvertimeMax;
+      return is_late;
+    });
+    if (!is_late) return matches;
+    return Fail(Errc::kTimedOut, "where takes too long; use fewer conditions, or add contains");
   }
 
   Status AddMatches(const ScanBatch& batch, std::int64_t from, std::int64_t to) {
@@ -227,7 +236,8 @@ class PartitionScanner {
       if (record->offset.value() < from) continue;
       work_ += RecordBytes(*record, kScanBatchBytesMax);
       ++state_.scanned;
-      if (Matches(batch, *record)) found.push_back(*record);
+      GNEISS_ASSIGN_OR_RETURN(const bool matches, Matches(batch, *record));
+      if (matches) found.push_back(*record);
       if (found.size() > room) found.pop_front();
     }
     if (options_.is_backward) std::ranges::reverse(found);

@@ -100,6 +100,18 @@ TEST_F(RecordScanTest, SlowFetchesEndAScanButNotItsProgress) {
   }
 }
 
+TEST_F(RecordScanTest, ASlowFieldFilterFailsWithinItsBatch) {
+  Append({0, 1, 2, 3}, "{}");
+  options_.filter.where = FieldFilter::Parse("a=1").value();
+  options_.decoder = [&](const records::RecordView&) {
+    clock_.Advance(3000);
+    return DecodedRecord();
+  };
+  Start(1);
+  EXPECT_EQ(Scan().scanned, 2);
+  EXPECT_TRUE(partitions_[0].error);
+}
+
 TEST_F(RecordScanTest, ResponsesAndSearchesAreBoundedInDecompressedBytes) {
   for (std::int64_t offset = 0; offset < 40; ++offset) {
     Append({offset}, std::string(1 << 20, 'a'), records::Codec::kZstd);
