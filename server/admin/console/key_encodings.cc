@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/base/big_endian.h"
+#include "protocol/base/text.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/record_decoder.h"
 #include "server/admin/console/record_read.h"
@@ -76,7 +77,7 @@ void KeyEncodings::AddGuesses() {
   for (const FieldFormat format : {FieldFormat::kLong, FieldFormat::kInt, FieldFormat::kUuid}) {
     const auto bytes = TextToBytes(format, text_);
     // Neither is 007 the number 7, nor 1633837924 the text "abcd".
-    if (bytes && !IsPrintableText(*bytes) && *FixedWidthToText(format, *bytes) == text_)
+    if (bytes && !IsPrintableText(*bytes) && *FixedWidthToText(format, *bytes) == LowerCase(text_))
       AddStored(*bytes);
   }
   const bool is_guessed = forms_.stored.size() > 1;
@@ -92,14 +93,17 @@ void KeyEncodings::AddGuesses() {
 void KeyEncodings::AddVersionsOfSubject(const TopicImage& topic) {
   if (forms_.decoded.empty()) return;
   if (IsInternalTopic(topic.name)) is_complete_ = false;
+  AddVersions(registry::TopicSubject(topic.name, registry::RecordPart::kKey), "");
+}
+
+void KeyEncodings::AddVersions(const std::string& name, std::string_view message) {
   SchemaRegistry* const schemas = request_->broker.schema_registry();
-  if (schemas == nullptr) return;
+  if (schemas == nullptr || !added_.emplace(name, message).second) return;
   const bool is_current = CatchUpBriefly(*schemas);
   const bool is_loaded = schemas->is_loaded();
   schemas->Read([&](const registry::State& state) {
     has_schemas_ = !state.subjects().empty();
-    const std::string subject = registry::ResolveAlias(
-        state, registry::TopicSubject(topic.name, registry::RecordPart::kKey));
+    const std::string subject = registry::ResolveAlias(state, name);
     const registry::State::Versions& versions = state.VersionsOf(subject);
     if (!is_current && (!is_loaded || !versions.empty()))
       status_ = Fail(Errc::kTimedOut, "the Schema Registry cannot read its topic");
@@ -114,7 +118,7 @@ void KeyEncodings::AddVersionsOfSubject(const TopicImage& topic) {
       }
       std::string prefix(1 + sizeof entry->id, '\0');
       StoreBigEndian(&prefix[1], entry->id);
-      for (const std::string& payload : PayloadsFor(*schema, "")) AddStored(prefix + payload);
+      for (const std::string& payload : PayloadsFor(*schema, message)) AddStored(prefix + payload);
     }
   });
 }
@@ -130,7 +134,7 @@ void KeyEncodings::AddSchemasInUse(const TopicImage& topic) {
   const RecordDecoder decode = MakeRecordDecoder(*request_, topic.name, query.options.render);
   query.options.decoder = [&](const records::RecordView& record) {
     const std::optional<DecodedField> key = decode(record).key;
-    if (key && key->text && key->parsed_schema) AddLike(record, *key);
+    if (key && key->text && key->parsed_schema) AddLike(topic, record, *key);
     return DecodedRecord();
   };
   for (std::size_t i = 0; i < std::min(topic.partitions.size(), kQueryPartitionsMax); ++i)
@@ -139,7 +143,8 @@ void KeyEncodings::AddSchemasInUse(const TopicImage& topic) {
     status_ = std::unexpected(page.error());
 }
 
-void KeyEncodings::AddLike(const records::RecordView& record, const DecodedField& key) {
+void KeyEncodings::AddLike(const TopicImage& topic, const records::RecordView& record,
+                           const DecodedField& key) {
   const registry::SerializedData data = *registry::ReadSchemaId(record, registry::RecordPart::kKey);
   const registry::Schema& schema = *key.parsed_schema;
   const std::string message = schema.RecordName(data.Payload());
@@ -147,7 +152,16 @@ void KeyEncodings::AddLike(const records::RecordView& record, const DecodedField
     is_complete_ = false;
   const std::string_view stored = *record.key;
   const bool is_id_in_header = data.body.size() == stored.size();
-  for (std::string& bytes : PayloadsFor(schema, message)) {
+  std::vector<std::string> payloads = PayloadsFor(schema, message);
+  const std::string subject(key.schema.at("subject").as_string());
+  const bool is_of_topic =
+      subject == registry::TopicSubject(topic.name, registry::RecordPart::kKey);
+  if (!is_of_topic || schema.type() == registry::SchemaType::kProtobuf)
+    AddVersions(subject, message);
+  // Under the other strategies, a topic may have keys of several record types.
+  if (!is_of_topic && payloads.empty() && forms_.decoded.back().starts_with('{'))
+    is_complete_ = false;
+  for (std::string& bytes : payloads) {
     AddStored(is_id_in_header
                   ? bytes.erase(0, data.after_id.size())
                   : bytes.insert(0, stored.substr(0, stored.size() - data.after_id.size())));

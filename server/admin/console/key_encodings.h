@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <set>
 #include <string>
 #include <utility>
 
@@ -19,8 +20,9 @@ class KeyEncodings {
 
   // The versions of TOPIC-key.
   void AddVersionsOfSubject(const TopicImage& topic);
-  // Serializes the key like that of each partition's newest record. This covers the other subject
-  // name strategies, schema ids in headers, and Protobuf messages other than the first.
+  // Serializes the key like that of each partition's newest record, with each version of its
+  // subject. This covers the other subject name strategies, schema ids in headers, and Protobuf
+  // messages other than the first.
   void AddSchemasInUse(const TopicImage& topic);
 
   const KeyForms& forms() const { return forms_; }
@@ -35,13 +37,15 @@ class KeyEncodings {
 
   void AddStored(std::string bytes);
   void AddGuesses();
-  void AddLike(const records::RecordView& record, const DecodedField& key);
+  void AddVersions(const std::string& name, std::string_view message);
+  void AddLike(const TopicImage& topic, const records::RecordView& record, const DecodedField& key);
   std::vector<std::string> PayloadsFor(const registry::Schema& schema, std::string_view message);
 
   const ConsoleRequest* request_;
   std::string text_;
   FieldFormat format_;
   KeyForms forms_;
+  std::set<std::pair<std::string, std::string>> added_;  // subjects and messages
   bool has_schemas_ = false;
   bool is_complete_ = true;
   Status status_;
