@@ -220,6 +220,11 @@ class BrowserTest(BrowserCase):
         self.page.fill("Name", "numbers" + ENTER)
         self.page.expect("main", "No topics yet")
 
+    def test_an_internal_topic_is_decoded(self) -> None:
+        self.commit("billing", "numbers", 20)
+        self.open("topics/__consumer_offsets")
+        self.page.expect(".record", '"billing".*"offset":20')
+
     def test_titles_sort_a_list(self) -> None:
         self.create("empty")
         self.open("topics")

@@ -69,6 +69,7 @@ class FormatsTest(ConsoleCase):
             self.assert_key(text, [offset], kind)
         for text, offsets in {"42": [1, 2], "042": [], "ff fe": [0], UUID: [6]}.items():
             self.assert_key(text, offsets)
+        self.assert_key(UUID.upper(), [6])
         self.assertEqual(self.found(where="value = 42"), [1, 2])
         self.assertIn("8 bytes", self.last("key_format=long")["key"]["decode_error"])
         for value in (typed("2147483648", "int"), typed("1.5", "long"), typed("1", "uuid")):
@@ -119,6 +120,23 @@ class FormatsTest(ConsoleCase):
         self.assert_key('{"id":"ü"}', [escaped])
         self.assert_key("", [self.put("")])
 
+    def test_keys_of_older_versions_and_other_record_types(self) -> None:
+        first: dict[str, object] = {"name": "a", "type": "int"}
+        self.register("other", avro({"name": "z", "type": "int"}))
+        self.put(typed('{"z": 1}', subject="other"))
+        self.register("R", avro(first))
+        self.put(typed('{"a": 1}', subject="R"))
+        self.register("R", avro(first, {"name": "b", "type": "int", "default": 0}))
+        self.put(typed('{"a": 2}', subject="R"))
+        self.assert_key('{"a":1}', [1])
+        self.assert_key('{"z":1}', [0])
+
+    def test_a_search_skips_nothing_unless_it_asks_for_the_index(self) -> None:
+        self.register("names", '"string"')
+        self.put(typed("alice", subject="names"))
+        self.put("plain")
+        self.assertEqual(self.found(key='"alice"', isolation="read_committed"), [0])
+
     def test_decimals_and_dates_stay_exact(self) -> None:
         decimal = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
         date = {"type": "int", "logicalType": "date"}
@@ -142,10 +160,11 @@ class FormatsTest(ConsoleCase):
             ("\x1b[31mERROR\x1b[0m disk\a", "text"),
             ("\x08\x01", "hex"),
             ("[INFO] " + "x" * 20_000, "text"),
-            (json.dumps({"pad": "x" * 20_000, "city": "Zürich"}), "json"),
+            (json.dumps({"pad": "x" * 20_000, "city": "Zürich"}), "text"),
         ):
             self.put(None, value)
             self.assertEqual(self.last()["value"]["format"], kind)
+            self.assertEqual("json_prefix" in self.last()["value"], value.startswith("{"))
         self.assertEqual(self.found(contains="error disk"), [0])
         self.assertEqual(self.found(contains="Zürich", where="city = Zürich"), [3])
 
@@ -168,7 +187,8 @@ class FormatsTest(ConsoleCase):
         )
         producer.abort_transaction(DEADLINE_SECONDS)
         self.assertEqual(self.found(key="a"), [0, 2, 8])
-        self.assertEqual(self.records("__transaction_state", "")[0]["value"]["format"], "json")
+        state = self.records("__transaction_state", "")[0]["value"]
+        self.assertEqual((state["format"], state["decoded"]["format"]), ("hex", "json"))
 
     def test_consumer_offsets_are_decoded(self) -> None:
         self.put("k")
@@ -176,10 +196,9 @@ class FormatsTest(ConsoleCase):
             "console-consumer --topic t --group g --from-beginning --max-messages 1 "
             "--command-property group.protocol=consumer"
         )
-        records = self.records("__consumer_offsets", "")
+        records = self.records("__consumer_offsets", "format=schema")
         self.assertIn("ConsumerGroupMetadataKey", {one["key"]["record_type"] for one in records})
         self.assertEqual({one["value"]["format"] for one in records if one["value"]}, {"json"})
         commit = self.records("__consumer_offsets", "where=key.group=g+and+offset=1")[-1]
-        self.assertEqual(
-            self.api("/topics/__consumer_offsets/keys/" + quote(commit["key"]["data"])), commit
-        )
+        for key in (commit["key"]["decoded"]["data"], bytes.fromhex(commit["key"]["data"])):
+            self.assertEqual(self.api("/topics/__consumer_offsets/keys/" + quote(key)), commit)

@@ -51,8 +51,10 @@ boost::json::value RenderField(std::optional<std::string_view> bytes,
     return as("text", ReplaceInvalidUtf8(ends_at_character ? text : prefix));
   }
   if (options.format != FieldFormat::kHex && ends_at_character && IsPrintableText(text)) {
-    const JsonExtent extent = is_truncated ? JsonExtent::kPrefix : JsonExtent::kWhole;
-    return as(IsJsonContainer(text, extent) ? "json" : "text", text);
+    if (!is_truncated) return as(IsJsonContainer(text, JsonExtent::kWhole) ? "json" : "text", text);
+    boost::json::object field = as("text", text);  // programs parse whatever has the format json
+    if (IsJsonContainer(text, JsonExtent::kPrefix)) field["json_prefix"] = true;
+    return field;
   }
   boost::json::object field = as("hex", ToHex(prefix));
   if (options.format == FieldFormat::kAuto) {
@@ -73,7 +75,11 @@ boost::json::value RenderKeyOrValue(std::optional<std::string_view> bytes,
   if (!decoded->record_type.empty()) field["record_type"] = decoded->record_type;
   if (!decoded->text) field["decode_error"] = ReplaceInvalidUtf8(decoded->text.error().detail);
   if (decoded->text && IsFixedWidth(format)) field["format"] = FieldFormatName(format);
-  return rendered;
+  if (decoded->record_type.empty() || format != FieldFormat::kAuto) return rendered;
+  // Programs read the bytes of the internal topics from `data`.
+  boost::json::value stored = RenderField(bytes, options);
+  stored.get_object()["decoded"] = std::move(rendered);
+  return stored;
 }
 
 boost::json::array RenderHeaders(const records::HeaderRange& headers, RenderOptions options) {

@@ -101,9 +101,6 @@ Result<RecordQuery> ParseRecordQuery(const HttpParameters& query, std::size_t pa
   GNEISS_ASSIGN_OR_RETURN(parsed.options, ParseScanOptions(query));
   GNEISS_ASSIGN_OR_RETURN(parsed.cursor, CursorOfQuery(query, parsed.options, partition_count));
   GNEISS_ASSIGN_OR_RETURN(parsed.uses_key_index, QueryChooses(query, "key_index", "true", "false"));
-  // The index knows no aborted records.
-  if (QueryText(query, "key_index").empty())
-    parsed.uses_key_index = parsed.options.isolation == Isolation::kCommitted;
   if (parsed.cursor.size() > kQueryPartitionsMax) {
     return Fail(Errc::kInvalidArgument,
                 "a request reads at most " + std::to_string(kQueryPartitionsMax) +

@@ -7,7 +7,7 @@ import { h, patch, replace } from "./dom.js";
 import { count, parsePartitions, plural } from "./format.js";
 import { recordRow, recordTitles } from "./record.js";
 import { FIELD_BYTES_MAX, saveRecords } from "./save.js";
-import { PLAIN_FORMATS } from "./value.js";
+import { PLAIN_FORMATS, withDecodedFields } from "./value.js";
 import {
   button,
   card,
@@ -310,7 +310,8 @@ export class RecordBrowser {
     return record;
   }
 
-  #get(query, signal) {
-    return get(["topics", this.#page.name, "records"], query, signal);
+  async #get(query, signal) {
+    const response = await get(["topics", this.#page.name, "records"], query, signal);
+    return { ...response, records: response.records.map(withDecodedFields) };
   }
 }

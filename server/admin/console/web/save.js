@@ -5,6 +5,7 @@ import { get, pause } from "./api.js";
 import { openDialog, toast } from "./dialog.js";
 import { h, patch } from "./dom.js";
 import { count, plural } from "./format.js";
+import { withDecodedFields } from "./value.js";
 import { field, input, notice, select } from "./widgets.js";
 
 // Limits of the API.
@@ -18,7 +19,9 @@ const CSV_TITLES =
 
 const isTruncated = ({ key, value, headers, header_count: total }) =>
   headers.length < total ||
-  [key, value, ...headers.map((header) => header.value)].some((part) => part?.truncated);
+  [key, value, ...headers.map((header) => header.value)].some(
+    (part) => part?.truncated || part?.decoded?.truncated,
+  );
 
 // A spreadsheet would run text that begins like a formula.
 function csvCell(cell) {
@@ -28,7 +31,7 @@ function csvCell(cell) {
 }
 
 function csvLine(record) {
-  const { partition, offset, timestamp, key, value, transaction } = record;
+  const { partition, offset, timestamp, key, value, transaction } = withDecodedFields(record);
   const shown = (part) =>
     part?.integer ? [part.integer, part.size === 4 ? "int" : "long"] : [part?.data, part?.format];
   const headers = JSON.stringify(record.headers.map((header) => [header.key, header.value?.data]));

@@ -30,9 +30,18 @@ const withVisibleControls = (text) =>
     String.fromCharCode(CONTROL_PICTURES + control.charCodeAt(0)),
   );
 
+const isJson = (value) => value?.format === "json" || value?.json_prefix;
+
+// A record of an internal topic has its JSON beside its bytes.
+export const withDecodedFields = (record) => ({
+  ...record,
+  key: record.key?.decoded ?? record.key,
+  value: record.value?.decoded ?? record.value,
+});
+
 // The same JSON with "ü" for "\u00fc". Characters that cannot be seen stay escaped.
 export function unescaped(value) {
-  if (value?.format !== "json") return value;
+  if (!isJson(value)) return value;
   const data = value.data.replace(/\\\\|(?:\\u[\da-fA-F]{4})+/g, (escapes) => {
     const text = JSON.parse(`"${escapes}"`);
     return /[\p{C}\p{Z}"\\]/u.test(text) ? escapes : text;
@@ -97,8 +106,5 @@ export function inlineValue(value, characters = PREVIEW_CHARACTERS) {
 export function blockValue(value) {
   if (!value?.size) return h("pre", inlineValue(value));
   if (value.format === "hex") return h("pre.hex", hexDump(value.data));
-  return h(
-    "pre",
-    value.format === "json" ? indentedJson(value.data) : withVisibleControls(value.data),
-  );
+  return h("pre", isJson(value) ? indentedJson(value.data) : withVisibleControls(value.data));
 }
