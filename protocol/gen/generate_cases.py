@@ -135,7 +135,7 @@ def list_text(code_files: Iterable[str]) -> str:
 
 
 def texts(folder: pathlib.Path) -> dict[str, str]:
-    units = generate.by_code_file(load(folder))
+    units = generate.by_code_file(load(folder, extensions=False))  # the cases go to Kafka too
     out = {code_file: cases_text(code_file, files) for code_file, files in units.items()}
     return out | {"all_messages.cc": list_text(units)}
 

@@ -85,12 +85,15 @@ class SchemaFile(NamedTuple):
     layouts: list[Layout]
 
 
-def load(folder: pathlib.Path) -> list[SchemaFile]:
+def load(folder: pathlib.Path, extensions: bool = True) -> list[SchemaFile]:
     """All files with their messages; removed APIs have nothing to generate."""
     found = []
     for path in sorted(folder.rglob("*.gks")):
         source = path.relative_to(folder)
         messages = schema.parse(path.read_text(), str(source))
+        if not extensions:
+            for message in messages:
+                message.fields = schema.without_extensions(message.fields)
         header = re.sub(r"^\d+_", "", str(source.with_suffix(".h")))
         layouts = [Layout(message) for message in messages if not message.removed]
         if layouts:

@@ -19,6 +19,7 @@ at the top of a file that end with an empty line are about the file.
   TYPE      bool i8 i16 u16 i32 u32 i64 f64 uuid string bytes records, a struct's name, or []TYPE.
             Deeper lines below a field define its struct.
   ?         may be null          @TAG  a tagged field (an ordinary one outside its VERSIONS)
+            Tags from 20000 on are extensions: only Gneiss has them, and Kafka skips them.
   =DEFAULT  number, true, false, null or "text"; left out: zero, false, empty
   FLAG      ign  dropped when written in a version that lacks the field (else: an error)
             key  part of the element's key     zc  may alias the receive buffer
@@ -67,6 +68,15 @@ class Field:
     @property
     def is_array(self) -> bool:
         return self.type.startswith("[]")
+
+    @property
+    def is_extension(self) -> bool:
+        return self.tag >= 20000
+
+
+def without_extensions(fields: list[Field]) -> list[Field]:
+    kept = [field for field in fields if not field.is_extension]
+    return [dataclasses.replace(one, fields=without_extensions(one.fields)) for one in kept]
 
 
 @dataclasses.dataclass

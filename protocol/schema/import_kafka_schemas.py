@@ -230,11 +230,15 @@ def definitions_of(messages: list[Message]) -> Iterator[tuple[Path, Message | St
             yield from below((message.name, "struct " + struct.name), struct.fields)
 
 
-def keep_comments(path: pathlib.Path, messages: list[Message]) -> None:
-    """Takes over the comments of the file that is about to be overwritten."""
+def keep_ours(path: pathlib.Path, messages: list[Message]) -> None:
+    """Takes over the extensions and comments of the file that is about to be overwritten."""
     if not path.exists():
         return
     old = schema.parse(path.read_text(), path.name)
+    imported = dict(definitions_of(messages))
+    for where, thing in definitions_of(old):
+        if isinstance(thing, Field) and thing.is_extension:
+            imported[where[:-1]].fields.append(thing)
     new = dict(definitions_of(messages))
     for where, thing in definitions_of(old):
         if thing.comment and where not in new:
@@ -320,7 +324,7 @@ def main() -> None:
     checked = 0
     for name, messages in sorted(files.items()):
         path = options.out / name
-        keep_comments(path, messages)
+        keep_ours(path, messages)
         text = head_of(path) + render(messages)
         checked += compare(name, messages, text)
         path.parent.mkdir(parents=True, exist_ok=True)
