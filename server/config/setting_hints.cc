@@ -69,7 +69,7 @@ constexpr std::pair<std::string_view, std::string_view> kReplacedKeys[] = {
 constexpr std::string_view kUnfilled = "only config.providers fill in what is in ${...}";
 
 bool IsKnown(std::string_view name) {
-  return FindBrokerKey(name) != nullptr || IsInternalBrokerKey(name) ||
+  return BrokerKeyOf(name).type != ConfigType::kUnknown || IsInternalBrokerKey(name) ||
          IsAmong(kUnlistedKeys, name) || name.starts_with("listener.name.") ||
          name.starts_with("config.providers.") || FindUpstreamKey(name);
 }
@@ -114,10 +114,21 @@ std::string InsteadOf(std::string_view name) {
   return nearest.empty() ? "" : "; did you mean " + std::string(nearest) + "?";
 }
 
-// Kafka's plugins are Java classes. The lists of reporters are, too.
-bool NamesClasses(const ConfigKey& key) {
-  return key.type == ConfigType::kClass || key.name.ends_with("metric.reporters") ||
-         key.name.ends_with("metrics.reporters");
+// Kafka's plugins are Java classes, though not all of their settings have that type.
+bool NamesIgnoredClass(std::string_view name, const ConfigKey& key, std::string_view value) {
+  constexpr std::string_view kSuffixes[] = {".class",
+                                            ".class.name",
+                                            ".class.path",
+                                            ".reporters",
+                                            "security.providers",
+                                            "ssl.provider",
+                                            "ssl.secure.random.implementation"};
+  // These are either built in or stop the start.
+  if (name == "authorizer.class.name" || name.starts_with("config.providers.")) return false;
+  if (value.empty() || value == key.default_value || value == kRackAwareSelector) return false;
+  // What Kafka's own classes do for logins is built in.
+  if (value.starts_with("org.apache.kafka.common.security.") && !value.contains(',')) return false;
+  return std::ranges::any_of(kSuffixes, [name](auto suffix) { return name.ends_with(suffix); });
 }
 
 // What a shell would have made of a path, or another system: "~/data", "$HOME/data", "C:/data".
@@ -143,9 +154,7 @@ std::string_view Misunderstanding(const ConfigKey& key, std::string_view value) 
 void AddHintAbout(const std::string& name, std::string_view value,
                   std::vector<std::string>& hints) {
   const ConfigKey key = BrokerKeyOf(name);
-  // What Kafka's own classes do for logins is built in.
-  const bool is_built_in = value.starts_with("org.apache.kafka.common.security.");
-  if (NamesClasses(key) && !value.empty() && value != key.default_value && !is_built_in) {
+  if (NamesIgnoredClass(name, key, value)) {
     hints.push_back(name + " has no effect: this broker runs no Java classes");
   }
   if (name == "authorizer.class.name" && IsFormerAuthorizer(value)) {

@@ -9,6 +9,10 @@
 
 namespace gneiss::server {
 
+// The one replica.selector.class that is built in.
+inline constexpr std::string_view kRackAwareSelector =
+    "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
 // What the operator should know about settings of a broker that do nothing: a line for each name
 // that nobody knows, with the one that was probably meant, and one line for all that Kafka no
 // longer has. Threads: any.

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include "server/config/registry_keys.h"
 
 namespace gneiss::server {
 namespace {
@@ -92,6 +93,25 @@ TEST(SettingHintsTest, PluginsAndVariablesThatStayAreNamed) {
               HasSubstr("no Java classes"));
   EXPECT_THAT(HintAt("metric.reporters", "com.example.Reporter"), HasSubstr("no Java classes"));
   EXPECT_THAT(HintAt("broker.rack", "${env:RACK}"), HasSubstr("config.providers"));
+}
+
+TEST(SettingHintsTest, EveryIgnoredClassIsNamed) {
+  std::vector<std::string> names = {"replica.selector.class",
+                                    "security.providers",
+                                    "group.share.persister.class.name",
+                                    "remote.log.storage.manager.class.name",
+                                    "listener.name.a.plain.sasl.login.class",
+                                    "upstream.ssl.engine.factory.class"};
+  for (const ConfigKey& key : BrokerKeys()) {
+    if (key.type == ConfigType::kClass) names.emplace_back(key.name);
+  }
+  for (const std::string& name : names) EXPECT_THAT(HintAt(name, "com.example.X"), HasSubstr(name));
+  EXPECT_TRUE(SettingHints({{"replica.selector.class", std::string(kRackAwareSelector)}}).empty());
+}
+
+TEST(SettingHintsTest, TheRegistrysSettingsAreKnown) {
+  for (const ConfigKey& key : kRegistryKeys)
+    EXPECT_TRUE(SettingHints({{std::string(key.name), "1"}}).empty()) << key.name;
 }
 
 }  // namespace

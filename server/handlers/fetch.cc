@@ -14,6 +14,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/config/setting_hints.h"
 #include "server/handlers/fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -55,8 +56,6 @@ constexpr std::int32_t kDebuggingReplica = -2;
 constexpr std::int16_t kFirstFetchWithZstd = 10;
 constexpr std::chrono::milliseconds kNoRoomWait{500};  // what clients wait for records by default
 constexpr std::chrono::milliseconds kTurnPause{200};
-constexpr std::string_view kRackAwareSelector =
-    "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
 // What a fetch asks for besides its partitions.
 struct Terms {

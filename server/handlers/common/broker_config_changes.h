@@ -9,8 +9,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include "server/base/burst_log.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/cluster/controller/alter_configs_plan.h"
+#include "server/config/setting_hints.h"
 #include "server/handlers/common/audit_log.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -71,6 +73,10 @@ void LogBrokerChanges(const RequestContext& ctx, const Resources& asked, const R
       if (!kIsBrokerResource(resource) || resource.resource_name != result.resource_name) continue;
       for (const auto& config : resource.configs) {
         names += (names.empty() ? "" : ",") + Quotable(config.name);
+        if (!config.value) continue;
+        for (const std::string& hint : SettingHints({{config.name, *config.value}})) {
+          LOG_BURST(WARNING, "broker config") << ": " << hint;
+        }
       }
     }
     const std::string broker = result.resource_name.empty() ? "default" : result.resource_name;
