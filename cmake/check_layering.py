@@ -83,8 +83,8 @@ FOLDERS = {
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
         "<boost/asio>",
     "server/handlers/common":
-        "share share/partition "
-        "coordinator/group/share "
+        "share share/partition share/dead_letters "
+        "coordinator/group coordinator/group/share "
         "upstream upstream/topics upstream/proxy upstream/client "
         "coordinator/group/offsets security/authorizer "
         "coordinator/group/protocol coordinator/transaction replica/partitions cluster/controller "

@@ -61,7 +61,8 @@ class StandaloneTest(RawMemberCase):
         self.expect(lag_records=2)
 
     def test_dead_letter_waits_until_its_topic_may_be_created(self) -> None:
-        share.configure_group(self.call, GROUP, {"errors.deadletterqueue.topic.name": "no-prefix"})
+        share.create_topic(self.call, "dlq.off", 1)
+        share.configure_group(self.call, GROUP, {"errors.deadletterqueue.topic.name": "dlq.off"})
         member = self.hold(5)
         checked(member.acknowledge((0, 2, [ACCEPT, RELEASE, REJECT])))
         self.expect(available_records=1, acquired_records=2, archiving_records=1, lag_records=4)

@@ -12,5 +12,7 @@ inline constexpr std::string_view kOffset = "__dlq.errors.offset";
 inline constexpr std::string_view kGroup = "__dlq.errors.group";
 inline constexpr std::string_view kDeliveryCount = "__dlq.errors.delivery.count";
 inline constexpr std::string_view kMessage = "__dlq.errors.message";
+// Not Kafka's. Present if the key is not the record's, but one for a compacted dead-letter topic.
+inline constexpr std::string_view kGeneratedKey = "__dlq.errors.generated.key";
 
 }  // namespace gneiss::server::dlq_header

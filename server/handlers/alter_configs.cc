@@ -7,6 +7,7 @@
 #include "server/handlers/common/broker_config_changes.h"
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/config_access.h"
+#include "server/handlers/common/dead_letter_changes.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/link_changes.h"
 #include "server/net/dispatch/api_server.h"
@@ -24,6 +25,7 @@ boost::asio::awaitable<AlterConfigsHandler::Response> AlterConfigsHandler::Handl
   const auto asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
+  TakeInvalidDeadLetterTopics(ctx.server(), request, hidden);
   const ModeChanges modes = TakeModeChanges(ctx, request, hidden);
   co_await TakeInvalidBrokerChanges(ctx.server(), &PlanAlterConfigs, request, hidden);
   KeepLinkAliases(*ctx.server().metadata().image(), request);

@@ -14,6 +14,7 @@
 #include "server/handlers/common/broker_config_changes.h"
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/config_access.h"
+#include "server/handlers/common/dead_letter_changes.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/link_changes.h"
 #include "server/net/dispatch/api_server.h"
@@ -71,6 +72,7 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   const std::vector<Altered> asked = request.resources;
   Response hidden;
   TakeUnalterable(AccessOf(ctx), request, hidden);
+  TakeInvalidDeadLetterTopics(ctx.server(), request, hidden);
   const ModeChanges modes = TakeModeChanges(ctx, request, hidden);
   co_await TakeInvalidBrokerChanges(ctx.server(), &PlanIncrementalAlterConfigs, request, hidden);
   const std::vector<Altered> accepted = std::move(request.resources);

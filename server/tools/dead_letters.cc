@@ -99,7 +99,8 @@ class Redrive {
         ParseLong(HeaderOfLetter(letter, server::dlq_header::kOffset)).value_or(-1);
     if (source.topic.empty() || source.partition < 0 || offset < 0) return false;
     const OwnedRecord* original = FindOriginal(source, offset);
-    const OwnedRecord copy{.key = letter.key, .value = letter.value};
+    OwnedRecord copy{.key = letter.key, .value = letter.value};
+    if (!HeaderOfLetter(letter, server::dlq_header::kGeneratedKey).empty()) copy.key.reset();
     // They differ if the topic was re-created.
     if ((copy.key || copy.value) &&
         (original == nullptr || original->key != copy.key || original->value != copy.value)) {

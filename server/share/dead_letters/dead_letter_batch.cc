@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kDeadLetterReadBytes = std::size_t{256} << 10;
 // Only a batch of one record is larger.
 constexpr std::size_t kDeadLetterBatchBytes = std::size_t{1} << 20;
-// An upper bound for the lengths, deltas and attributes of a record with six headers.
+// An upper bound for the lengths, deltas and attributes of a record with seven headers.
 constexpr std::size_t kDeadLetterFramingBytes = 48;
 
 std::string_view DeadLetterMessage(DeadLetterCause cause) {
@@ -51,36 +51,43 @@ class DeadLetterBatcher {
     // A new leader's high watermark may still be below what its predecessor delivered.
     if (offsets.high_watermark < std::min(end, offsets.log_end))
       return Fail(Errc::kOutOfRange, "the records are above the high watermark");
-    Offset next = range.first;
-    for (; next < std::min(end, offsets.log_start) && !is_full(); next = next + 1)
-      Add(range, {.offset = next});
-    while (next < std::min(end, offsets.log_end) && !is_full()) {
-      const engine::ReadLimits bounds{.bytes_max = kDeadLetterReadBytes, .upper_bound = end};
-      GNEISS_ASSIGN_OR_RETURN(const engine::ReadView view, source_.Read(next, bounds));
-      if (view.batches.empty()) break;
-      const Offset from = next;
-      for (const SharedBytes& bytes : view.batches) {
-        GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
-        GNEISS_RETURN_IF_ERROR(AddRecords(range, from, batch));
-        next = batch.header().next_offset();
+    next_ = range.first;
+    Offset from = std::max(range.first, offsets.log_start);
+    while (!range.is_copy_refused && from < std::min(end, offsets.log_end) && !is_full()) {
+      const auto view = source_.Read(from, {.bytes_max = kDeadLetterReadBytes, .upper_bound = end});
+      if (!view && view.error().code != Errc::kCorrupt) return std::unexpected(view.error());
+      if (!view) return Fail(Errc::kInvalidRecord, view.error().detail);
+      if (view->batches.empty()) break;
+      AddMissing(range, from);
+      for (const SharedBytes& bytes : view->batches) {
+        const Result<Offset> added = AddBatch(range, bytes);
+        if (!added) return Fail(Errc::kInvalidRecord, added.error().detail);
+        from = *added;
       }
     }
-    // A cache also delivers records that its log has not reached.
-    for (next = std::max(next, offsets.log_end); next < end && !is_full(); next = next + 1)
-      Add(range, {.offset = next});
+    AddMissing(range, end);
     return {};
   }
 
-  Status AddRecords(const DeadLetterRange& range, Offset from,
-                    const records::RecordBatchView& batch) {
-    if (is_full() || batch.header().is_control()) return {};
+  // Returns the offset after the batch.
+  Result<Offset> AddBatch(const DeadLetterRange& range, const SharedBytes& bytes) {
+    GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
+    if (is_full()) return batch.header().next_offset();
     GNEISS_ASSIGN_OR_RETURN(auto iterator, records::RecordIterator::Open(batch));
     while (!is_full()) {
       GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
       if (!record || record->offset > range.last) break;
-      if (record->offset >= from) Add(range, *record);
+      if (record->offset < next_) continue;
+      AddMissing(range, record->offset);
+      if (!is_full() && !batch.header().is_control()) Add(range, *record);
+      next_ = record->offset + 1;
     }
-    return {};
+    return batch.header().next_offset();
+  }
+
+  // Records that were deleted or compacted since their delivery, or that a cache read upstream.
+  void AddMissing(const DeadLetterRange& range, Offset end) {
+    for (; next_ < end && !is_full(); next_ = next_ + 1) Add(range, {.offset = next_});
   }
 
   void Add(const DeadLetterRange& range, const records::RecordView& record) {
@@ -92,9 +99,13 @@ class DeadLetterBatcher {
                                            {dlq_header::kOffset, offset},
                                            {dlq_header::kGroup, range.group},
                                            {dlq_header::kDeliveryCount, count},
-                                           {dlq_header::kMessage, DeadLetterMessage(range.cause)}};
-    records::NewRecord letter{.timestamp = format_.now, .headers = headers};
-    std::size_t bytes = kDeadLetterFramingBytes;
+                                           {dlq_header::kMessage, DeadLetterMessage(range.cause)},
+                                           {dlq_header::kGeneratedKey, "true"}};
+    const std::string generated_key =
+        format_.needs_key ? range.group + ":" + range.tp.ToString() + "@" + offset : "";
+    records::NewRecord letter{.timestamp = format_.now,
+                              .headers = std::span(headers, std::size(headers) - 1)};
+    std::size_t bytes = kDeadLetterFramingBytes + generated_key.size();
     for (const auto& header : headers)
       bytes += header.key.size() + header.value.value_or("").size();
     const std::size_t copy_bytes =
@@ -108,6 +119,10 @@ class DeadLetterBatcher {
       LOG_BURST(WARNING, "record too large to copy to the dead-letter topic")
           << " partition=" << range.tp << " offset=" << offset << " bytes=" << copy_bytes;
     }
+    if (format_.needs_key && !letter.key) {
+      letter.key = generated_key;
+      letter.headers = headers;
+    }
     const std::size_t bytes_max = std::min(format_.batch_bytes_max, kDeadLetterBatchBytes);
     if (builder_.record_count() > 0 && builder_.size_in_bytes() + bytes > bytes_max) {
       full_at_ = record.offset;
@@ -119,6 +134,7 @@ class DeadLetterBatcher {
   const engine::PartitionLog& source_;
   const DeadLetterFormat format_;
   records::BatchBuilder builder_;
+  Offset next_;                 // the first offset of the current range that is not covered
   Offset full_at_ = kNoOffset;  // the first record that did not fit
 };
 

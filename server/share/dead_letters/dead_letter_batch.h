@@ -23,13 +23,14 @@ struct DeadLetterBatch {
 
 struct DeadLetterFormat {
   bool copy_record = false;
+  bool needs_key = false;  // the dead-letter topic is compacted
   std::size_t batch_bytes_max = 0;
   TimestampMs now = kNoTimestamp;
 };
 
-// The dead letters of as many offsets as fit in one batch. Transaction markers and offsets removed
-// by compaction get none. A record that is below the log start, or too large for a batch, gets one
-// without key and value. Blocks. Errors: those of reading `source`.
+// The dead letters of as many offsets as fit in one batch. Transaction markers get none. A record
+// that is gone from the log, or too large for a batch, gets one without key and value. Blocks.
+// Errors: kInvalidRecord for a damaged batch; those of reading `source`.
 Result<DeadLetterBatch> BuildDeadLetterBatch(const engine::PartitionLog& source,
                                              std::span<const DeadLetterRange> ranges,
                                              const DeadLetterFormat& format);

@@ -2,11 +2,15 @@
 #include "server/share/dead_letters/dead_letter_producer.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
+
+#include <glog/logging.h>
 
 #include "protocol/base/text.h"
 #include "protocol/base/worker.h"
 #include "protocol/messages/create_topics.h"
+#include "protocol/messages/metadata.h"
 #include "server/base/error_mapping.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/base/text.h"
@@ -18,14 +22,13 @@
 #include "server/net/client/calls/produce.h"
 #include "server/net/client/retry.h"
 #include "server/replica/partitions/partition_table.h"
+#include "server/share/dead_letters/dead_letter_topic.h"
 
 namespace gneiss::server {
 namespace {
 
-constexpr char kDlqTopicConfig[] = "errors.deadletterqueue.topic.name";
 constexpr char kDlqCopyConfig[] = "errors.deadletterqueue.copy.record.enable";
 constexpr char kDlqEnableConfig[] = "errors.deadletterqueue.group.enable";
-constexpr char kDlqPrefixConfig[] = "errors.deadletterqueue.topic.name.prefix";
 constexpr char kDlqAutoCreateConfig[] = "errors.deadletterqueue.auto.create.topics.enable";
 // A retry after a timeout writes duplicates, so this outlasts the fencing of a dead follower.
 constexpr std::int32_t kDlqProduceTimeoutMs = 20'000;
@@ -63,10 +66,32 @@ Status DlqProduceStatus(const std::string& topic, const Result<client::Produce::
                        is_of_records ? Errc::kInvalidRecord : Errc::kInvalidArgument);
 }
 
+// Authorization does not apply to a local write. Without this a missing ACL would first show when
+// another broker leads the dead-letter partition.
+void WarnIfPeersMayNotWrite(PeerCalls& peers, BrokerId self, const std::string& topic) {
+  protocol::MetadataRequest request{.allow_auto_topic_creation = false,
+                                    .include_topic_authorized_operations = true};
+  request.topics.emplace().emplace_back().name = topic;
+  auto check = [topic](const Result<protocol::MetadataResponse>& response) {
+    if (!response || response->topics.empty()) return;
+    constexpr int kWrite = 1 << std::to_underlying(AclOperation::kWrite);
+    if ((response->topics.front().topic_authorized_operations & kWrite) != 0) return;
+    LOG(WARNING) << "the brokers' principal lacks WRITE on a dead-letter topic; its share groups "
+                    "stall when another broker leads it topic="
+                 << topic;
+  };
+  peers.Send<protocol::MetadataResponse>(self, std::move(request), std::move(check));
+}
+
+struct LocalDlqWriter {
+  Worker worker{"dead-letter-io", kDlqWriterOptions};
+  std::set<Uuid> acl_checked;  // topics; of the queue's thread
+};
+
 // One attempt. A step that returns an error has not consumed done_.
 class DeadLetterAttempt {
  public:
-  DeadLetterAttempt(const DeadLetterParts& parts, Worker& writer,
+  DeadLetterAttempt(const DeadLetterParts& parts, LocalDlqWriter& writer,
                     std::span<const DeadLetterRange> ranges, DeadLettersSent done)
       : parts_(parts),
         writer_(writer),
@@ -90,9 +115,7 @@ class DeadLetterAttempt {
       done_(DeadLetterProgress{.ranges = ranges_.size()});
       return {};
     }
-    const std::string prefix = BrokerSettingInForce(parts_.config, *image_, kDlqPrefixConfig);
-    if (name_.starts_with("__") || !name_.starts_with(Trim(prefix)))
-      return DlqTopicError(name_, std::string("not allowed by ") + kDlqPrefixConfig + "=" + prefix);
+    GNEISS_RETURN_IF_ERROR(CheckDeadLetterTopicName(parts_.config, *image_, name_));
     const auto topic = image_->FindTopic(name_);
     if (topic == nullptr || topic->partitions.empty()) return CreateTopic();
     GNEISS_ASSIGN_OR_RETURN(batch_, BuildBatch());
@@ -131,6 +154,7 @@ class DeadLetterAttempt {
     return BuildDeadLetterBatch(
         *source->log, ranges_,
         {.copy_record = !first.is_copy_refused && ConfigBoolean(GroupSetting(kDlqCopyConfig)),
+         .needs_key = config.cleanup_compact,
          .batch_bytes_max = static_cast<std::size_t>(bytes_max),
          .now = Clock::System().WallMs()});
   }
@@ -152,18 +176,23 @@ class DeadLetterAttempt {
       });
       return {};
     }
-    const Status posted = writer_.Post([self = parts_.to_self(), call, local, finish]() mutable {
-      const Status produced = DlqProduceStatus(local->tp.topic, self.Call(call));
-      if (!produced || local->replicas != nullptr) return finish(produced);
-      // Without replicas only an fsync keeps the Archived state from reaching a disk first.
-      local->log->Sync(finish);
-    });
+    if (parts_.peers != nullptr && parts_.config.authorizer.enabled &&
+        writer_.acl_checked.insert(local->topic_id).second) {
+      WarnIfPeersMayNotWrite(*parts_.peers, leader, name_);
+    }
+    const Status posted =
+        writer_.worker.Post([self = parts_.to_self(), call, local, finish]() mutable {
+          const Status produced = DlqProduceStatus(local->tp.topic, self.Call(call));
+          if (!produced || local->replicas != nullptr) return finish(produced);
+          // Without replicas only an fsync keeps the Archived state from reaching a disk first.
+          local->log->Sync(finish);
+        });
     if (!posted) finish(posted);
     return {};
   }
 
   const DeadLetterParts& parts_;
-  Worker& writer_;
+  LocalDlqWriter& writer_;
   const std::span<const DeadLetterRange> ranges_;
   const MetadataImagePtr image_;
   const std::string name_;
@@ -174,7 +203,7 @@ class DeadLetterAttempt {
 }  // namespace
 
 SendDeadLetters MakeDeadLetterProducer(DeadLetterParts parts) {
-  const auto writer = std::make_shared<Worker>("dead-letter-io", kDlqWriterOptions);
+  const auto writer = std::make_shared<LocalDlqWriter>();
   return [kept = std::move(parts), writer](std::span<const DeadLetterRange> ranges,
                                            DeadLettersSent done) {
     return DeadLetterAttempt(kept, *writer, ranges, std::move(done)).Run();

@@ -137,6 +137,14 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
       Advance(it->second, *result);
     } else if (result.error().code == Errc::kInvalidRecord && !it->second.is_copy_refused) {
       it->second.is_copy_refused = std::exchange(it->second.offsets_max, 1) == 1;
+    } else if (result.error().code == Errc::kInvalidRecord) {
+      const DeadLetterRange& range = it->second.jobs.front().range;
+      LOG_BURST(ERROR,
+                "the dead-letter topic refuses even the headers; archiving without a dead letter")
+          << " group=" << Quotable(range.group) << " partition=" << range.tp
+          << " offset=" << range.first << ": " << result.error().detail;
+      it->second.is_copy_refused = false;
+      Advance(it->second, {.ranges = 1});
     } else {
       BackOff(it->second, result.error());
     }

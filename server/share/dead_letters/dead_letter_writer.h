@@ -33,8 +33,9 @@ class DeadLetterWriter {
 
   virtual ~DeadLetterWriter() = default;
 
-  // Retries until the dead letters are on all in-sync replicas, or the group no longer has a
-  // dead-letter topic. Then `done` runs on the writer's thread, and the range may be archived.
+  // Retries until the dead letters are on all in-sync replicas, the topic has refused
+  // every form of them, or the group has no dead-letter topic any more.
+  // Then `done` runs on the writer's thread, and the range may be archived.
   // The range is dropped without `done` when `owner` expires or the writer stops. Does not block.
   virtual void Write(DeadLetterRange range, std::weak_ptr<const void> owner, Done done) = 0;
 };

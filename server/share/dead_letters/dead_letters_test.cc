@@ -76,6 +76,16 @@ TEST_F(DeadLetterBatchTest, RecordsBeyondTheEndOfACacheStillGetOne) {
   EXPECT_EQ(Build({LetterRange(0, 1)}), (LetterTexts{"a", "null"}));
 }
 
+TEST_F(DeadLetterBatchTest, CompactedRecordsStillGetOne) {
+  records::BatchBuilder builder({.base_offset = Offset(2)});
+  builder.Add("key", "c", 1);
+  ASSERT_TRUE(log_.BecomeFollower(LeaderEpoch(2)));
+  log_.AppendFetched(LeaderEpoch(2), {SharedBytes::Own(builder.Build().value())},
+                     [](const Status& done) { EXPECT_TRUE(done); });
+  ASSERT_TRUE(log_.BecomeLeader(LeaderEpoch(3)));
+  EXPECT_EQ(Build({LetterRange(0, 0), LetterRange(1, 2)}), (LetterTexts{"null", "null", "c"}));
+}
+
 TEST_F(DeadLetterBatchTest, ReportsWhereAFullBatchEnds) {
   Put(LetterTexts(4, std::string(600, 'x')));
   EXPECT_EQ(Build({LetterRange(0, 0), LetterRange(1, 3)}).size(), 2U);
@@ -105,7 +115,7 @@ TEST(DeadLetterQueueTest, RetriesFromTheFirstUnwrittenOffset) {
   EXPECT_EQ(queue.counters().at("g").failures, 1U);
 }
 
-TEST(DeadLetterQueueTest, OnlyARefusedRecordLosesItsCopy) {
+TEST(DeadLetterQueueTest, OnlyRefusedRecordsLoseTheirCopyOrTheirLetter) {
   std::string written;
   DeadLetterQueue queue([&](std::span<const DeadLetterRange> ranges, DeadLettersSent sent) {
     std::string batch;
@@ -113,7 +123,7 @@ TEST(DeadLetterQueueTest, OnlyARefusedRecordLosesItsCopy) {
       for (auto offset = range.first.value(); offset <= range.last.value(); ++offset)
         batch += range.is_copy_refused ? "-" : std::to_string(offset);
     }
-    if (batch.contains('4')) {
+    if (batch.contains('4') || batch.contains('7') || ranges.front().first == Offset(7)) {
       sent(Fail(Errc::kInvalidRecord, "no schema id"));
     } else {
       written += batch;
@@ -122,7 +132,7 @@ TEST(DeadLetterQueueTest, OnlyARefusedRecordLosesItsCopy) {
     return std::size_t{1};
   });
   WriteLettersAndWait(queue, LetterRange(0, 9));
-  EXPECT_EQ(written, "0123-56789");
+  EXPECT_EQ(written, "0123-5689");
 }
 
 TEST(DeadLetterQueueTest, StuckAndUnloadedPartitionsDelayNoOtherAndAreNotArchived) {
