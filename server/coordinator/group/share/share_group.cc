@@ -12,6 +12,8 @@
 namespace gneiss::server {
 namespace {
 
+constexpr std::chrono::seconds kLostStateCheckInterval{10};
+constexpr std::chrono::seconds kLostStateCheckIntervalOfJoins{1};
 constexpr std::chrono::milliseconds kPendingHeartbeatIntervalMin{20};
 constexpr std::chrono::milliseconds kShareInitializeBackoff{200};
 // The partition's leader resolves it with share.auto.offset.reset.
@@ -85,6 +87,12 @@ ShareGroup::HeartbeatOutcome ShareGroup::Heartbeat(const ShareHeartbeatRequest& 
     result.assignment = member.assigned;
   }
   outcome.initialize = BeginInitialize(context);
+  const bool joins = request.member_epoch == kJoinEpoch;
+  if (checked_at_ + (joins ? kLostStateCheckIntervalOfJoins : kLostStateCheckInterval) <=
+      context.now.steady) {
+    outcome.to_check = AssignablePartitions();
+    if (!outcome.to_check.empty()) checked_at_ = context.now.steady;
+  }
   result.member_epoch = member.epoch;
   result.heartbeat_interval = HeartbeatInterval(context);
   return outcome;

@@ -45,6 +45,7 @@ class ShareGroup {
   struct HeartbeatOutcome {
     ShareHeartbeatResult result;
     std::optional<ShareStateChange> initialize{};
+    PartitionsByTopic to_check{};  // the share coordinator is to be asked if it still has them
   };
 
   ShareGroup() = default;
@@ -103,6 +104,7 @@ class ShareGroup {
   std::optional<ShareStateChange::Kind> in_flight_;
   // Keeps the cost of a steady heartbeat independent of the number of partitions.
   bool partitions_changed_ = true;
+  TimePoint checked_at_ = TimePoint::min();
   std::optional<TimePoint> initializing_since_;
   std::optional<TimePoint> retry_at_;  // of an initialization that failed or was interrupted
 };

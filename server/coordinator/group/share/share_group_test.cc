@@ -80,6 +80,19 @@ TEST_F(ShareGroupTest, AMemberThatNoRecordCanHoldCreatesNoGroup) {
   EXPECT_TRUE(Groups().empty());
 }
 
+TEST_F(ShareGroupTest, LostStateIsInitializedAgainButUnknownStateIsNot) {
+  Settle();
+  persister_.summary = {ErrorCode::kCoordinatorNotAvailable};
+  Pass(10s);
+  Heartbeat("a", 3);
+  EXPECT_TRUE(persister_.requests().empty());
+  persister_.summary = {};
+  Pass(10s);
+  Heartbeat("a", 3);
+  ASSERT_EQ(StartOffsets(), (std::vector<std::int64_t>{-1, -1}));
+  EXPECT_EQ(persister_.requests().front().state.state_epoch, 1);
+}
+
 TEST_F(ShareGroupTest, AddedPartitionsStartAtZero) {
   Settle();
   topics_->Set("logs", 2, 3);

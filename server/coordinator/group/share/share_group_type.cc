@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "server/base/burst_log.h"
 #include "server/base/text.h"
 #include "server/coordinator/share/state/share_persister.h"
 
@@ -50,6 +51,23 @@ std::vector<ShareStateRequest> RequestsOfChange(const std::string& group,
                         .state = {.state_epoch = change.state_epoch, .start_offset = offset}});
   }
   return requests;
+}
+
+// The lowest state epoch is fenced by any that was set after a member had joined, so this is
+// safe beside a change of offsets and after a summary from a deposed share coordinator.
+void InitializeIfLost(SharePersister& persister, const SharePartitionKey& key,
+                      const std::string& topic) {
+  auto check = [&persister, key, topic](const ShareStateResult& summary) {
+    if (summary.error != ErrorCode::kNone || summary.state.state_epoch >= kFirstGroupEpoch ||
+        summary.state.start_offset >= 0)
+      return;
+    LOG_BURST(WARNING,
+              "the state of a share partition is lost; it starts at share.auto.offset.reset")
+        << " group=" << Quotable(key.group_id) << " partition=" << topic << '-' << key.partition;
+    persister.Submit({ShareStateOperation::kInitialize, key, {.state_epoch = kFirstGroupEpoch}},
+                     [](const ShareStateResult&) {});
+  };
+  persister.Submit({ShareStateOperation::kReadSummary, key}, std::move(check));
 }
 
 }  // namespace
@@ -113,11 +131,24 @@ void ShareGroupType::Heartbeat(const std::string& name, const ShareHeartbeatRequ
     return groups_.RespondWhenDurable(name, NoShareGroup<ShareHeartbeatResult>(name, group),
                                       std::move(respond), out);
   }
-  auto [result, initialize] = share->Heartbeat(request, ContextOf(name, *sources_.topics()));
+  auto [result, initialize, to_check] =
+      share->Heartbeat(request, ContextOf(name, *sources_.topics()));
   if (result.error != ErrorCode::kNone) {
     return groups_.RespondWhenDurable(name, std::move(result), std::move(respond), out);
   }
   if (group == nullptr) group = &groups_.Put(name, *this, std::move(created));
+  if (!to_check.empty()) {
+    auto check = [&persister = sources_.persister, name, topics = sources_.topics(),
+                  assigned = std::move(to_check)](ErrorCode error) {
+      for (const auto& [id, partitions] : assigned) {
+        const std::optional<GroupTopic> topic = topics->Find(id);
+        if (error != ErrorCode::kNone || !topic) continue;
+        for (const std::int32_t index : partitions)
+          InitializeIfLost(persister, {name, id, PartitionId(index)}, std::string(topic->name));
+      }
+    };
+    Flush(*group, std::move(check), out);
+  }
   Flush(*group, RespondAfterWrite(std::move(result), std::move(respond)), out);
   if (initialize) {
     BeginChange(*group, std::move(*initialize), [](const ShareOffsetsResult&, Deliveries&) {}, out);

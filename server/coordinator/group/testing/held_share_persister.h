@@ -8,10 +8,11 @@
 
 namespace gneiss::server {
 
-// Holds every request until the test completes it. Threads: one.
+// Holds every change until the test completes it. Threads: one.
 class HeldSharePersister final : public SharePersister {
  public:
   void Submit(ShareStateRequest request, Done done) override {
+    if (request.operation == ShareStateOperation::kReadSummary) return done(summary);
     requests_.push_back(std::move(request));
     completions_.push_back(std::move(done));
   }
@@ -26,6 +27,8 @@ class HeldSharePersister final : public SharePersister {
   void CompleteAll(protocol::ErrorCode error = protocol::ErrorCode::kNone) {
     while (!requests_.empty()) CompleteOldest(error);
   }
+
+  ShareStateResult summary{.state = {.state_epoch = 2}};
 
  private:
   std::deque<ShareStateRequest> requests_;
