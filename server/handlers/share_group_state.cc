@@ -56,6 +56,9 @@ Response ShareStateResponseOf(const Request& request, ShareStateResults results)
       entry.partition = asked.partition;
       entry.error_code = ToWire(result.error);
       if (result.error == ErrorCode::kNone) {
+        if constexpr (requires { request.with_extensions; }) {
+          if (!request.with_extensions) result.state.state_id = result.state.log_epoch = -1;
+        }
         ShareStateToWire(result.state, entry);
       } else {
         if (result.error_message.empty()) result.error_message = ToString(result.error);

@@ -70,13 +70,30 @@ void SharePartitionLeader::Update(Change change) {
 
 void SharePartitionLeader::Submit(ShareStateOperation operation, ShareState state,
                                   StateHandler handler) {
-  services_.persister.Submit(
-      {.operation = operation,
-       .key = {group_, partition_->topic_id, partition_->tp.partition},
-       .state = std::move(state)},
-      [weak = weak_from_this(), then = std::move(handler)](ShareStateResult result) mutable {
-        if (const auto self = weak.lock()) then(*self, std::move(result));
-      });
+  const int writes = operation == ShareStateOperation::kWrite ? 1 : 0;
+  {
+    const MutexLock lock(mutex_);
+    if (close_error_ != ErrorCode::kNone) return;
+    writes_in_flight_ += writes;
+  }
+  services_.persister.Submit({.operation = operation,
+                              .key = {group_, partition_->topic_id, partition_->tp.partition},
+                              .state = std::move(state)},
+                             [weak = weak_from_this(), writes,
+                              then = std::move(handler)](ShareStateResult result) mutable {
+                               const auto self = weak.lock();
+                               if (self == nullptr) return;
+                               self->writes_in_flight_ -= writes;
+                               then(*self, std::move(result));
+                             });
+}
+
+std::string SharePartitionLeader::LogFields() const {
+  return " group=" + Quotable(group_) + " partition=" + partition_->tp.ToString();
+}
+
+bool SharePartitionLeader::MayBeReplaced(const Partition& current) const {
+  return writes_in_flight_ == 0 || current.leader_epoch > partition_->leader_epoch;
 }
 
 void SharePartitionLeader::Close() {
@@ -86,10 +103,7 @@ void SharePartitionLeader::Close() {
 
 bool SharePartitionLeader::CloseIfIdle() {
   const MutexLock lock(mutex_);
-  if (state_ != nullptr &&
-      (state_->HasUnwrittenState() || state_->Counts(state_->end_offset()).archiving > 0)) {
-    return false;
-  }
+  if (writes_in_flight_ > 0 || (state_ != nullptr && !state_->IsIdle())) return false;
   CloseWith(ErrorCode::kNotLeaderOrFollower);
   return true;
 }
@@ -108,8 +122,8 @@ bool SharePartitionLeader::Serves(const Partition& current) const {
   const MutexLock lock(mutex_);
   return close_error_ == ErrorCode::kNone && current.log == partition_->log &&
          (current.config == partition_->config ||
-          current.config->link.source == partition_->config->link.source) &&
-         (miss_ != Miss::kWaiting || current.config->link.IsCopy()) &&
+          (current.config->link.source == partition_->config->link.source &&
+           current.config->link.IsCopy() == partition_->config->link.IsCopy())) &&
          current.leader_epoch <= partition_->leader_epoch;
 }
 
@@ -143,9 +157,14 @@ std::optional<ShareReadRange> SharePartitionLeader::PlanRead(std::int32_t max_re
                                                              ErrorCode& error) {
   const MutexLock lock(mutex_);
   error = close_error_;
-  if (state_ == nullptr) return std::nullopt;
+  if (!MayAcquire()) return std::nullopt;
   const std::optional<std::int64_t> next = state_->NextFetchOffset();
   const engine::LogOffsets offsets = partition_->log->offsets();
+  // The state is stored with our leader epoch, so it must not name records of a later one.
+  if (partition_->log->leader_epoch() > partition_->leader_epoch) {
+    error = ErrorCode::kNotLeaderOrFollower;
+    return std::nullopt;
+  }
   if (!next) return std::nullopt;
   // Records inside the window may be held or finished, and then do not count.
   const std::int64_t window = config_.max_record_locks;
@@ -166,6 +185,7 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
   const bool was_cache =
       services_.source_of && partition_->config->link.mode == UpstreamMode::kCache;
   CopySource* const cache = was_cache ? Source() : nullptr;
+  CheckStateIfDue();
   ShareFetchResult result;
   for (int attempt = 0; attempt < kShareReadAttempts && result.acquired.empty(); ++attempt) {
     const auto planned = PlanRead(limits.acquire.max_records, result.error);
@@ -189,7 +209,11 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
     if (!read) {
       const Errc code = read.error().code;
       if (code == Errc::kWouldBlock) return std::nullopt;
-      if (code != Errc::kOutOfRange) return ShareFetchResult{.error = ToKafka(code)};
+      if (code != Errc::kOutOfRange) {
+        LOG_BURST(WARNING, "a share group cannot read its next record")
+            << LogFields() << " offset=" << range.from << ": " << read.error().detail;
+        return ShareFetchResult{.error = ToKafka(code)};
+      }
       if (!was_cache) SkipBelow(log.offsets().log_start);
       continue;
     }
@@ -238,8 +262,7 @@ std::optional<ShareLogRead> SharePartitionLeader::ReadMiss(CopySource& source,
     SetMiss(Miss::kReady);
   } else if (read->error == ErrorCode::kOffsetOutOfRange) {
     LOG_BURST(WARNING, "a share group is beyond upstream's log end")
-        << " group=" << Quotable(group_) << " partition=" << partition_->tp
-        << " offset=" << range.from
+        << LogFields() << " offset=" << range.from
         << ": reset its offsets, or it skips the new records below this offset";
   }
   if (read->batches.empty()) return std::nullopt;
@@ -279,12 +302,19 @@ void SharePartitionLeader::OnStateWritten(ErrorCode error) {
   {
     const MutexLock lock(mutex_);
     if (state_ == nullptr) return;
+    const TimePoint now = services_.clock.Now();
+    if (error == ErrorCode::kNone) {
+      checked_at_ = now;
+    } else {
+      LOG_BURST(WARNING, "cannot write the state of a share partition")
+          << LogFields() << " error=" << ToString(error);
+    }
     if (error == ErrorCode::kFencedLeaderEpoch || error == ErrorCode::kFencedStateEpoch ||
         error == ErrorCode::kInvalidRequest) {  // the last: the state was deleted
       CloseWith(ErrorCode::kNotLeaderOrFollower);
       return;
     }
-    state_->CompleteWrite(error == ErrorCode::kNone, services_.clock.Now());
+    state_->CompleteWrite(error == ErrorCode::kNone, now);
     for (AcknowledgeDone& done : in_current_write_) done(error, {});
     in_current_write_.clear();
   }
@@ -356,7 +386,7 @@ void SharePartitionLeader::Unpark(const ShareWaiter& waiter) {
 }
 
 void SharePartitionLeader::WakeOrWatch() {
-  if (state_ == nullptr || waiters_.empty()) return;
+  if (!MayAcquire() || waiters_.empty()) return;
   const std::optional<std::int64_t> next = state_->NextFetchOffset();
   if (!next) return;
   engine::PartitionLog& log = *partition_->log;

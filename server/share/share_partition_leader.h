@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -80,10 +81,15 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   void Load() EXCLUDES(mutex_);
   // Fails parked fetches and pending acknowledgements with NOT_LEADER_OR_FOLLOWER.
   void Close() EXCLUDES(mutex_);
-  // False while state or dead letters remain to be written.
+  // False while records are held, or state or dead letters remain to be written.
   bool CloseIfIdle() EXCLUDES(mutex_);
   // False if it is closed, or `current` has a newer leader epoch or another log.
   bool Serves(const Partition& current) const EXCLUDES(mutex_);
+  // False while a write is in flight that a successor for `current` would not fence.
+  bool MayBeReplaced(const Partition& current) const;
+  // Nothing is acquired until the stored state is seen to be the one that was loaded: the group's
+  // offsets may have been altered or deleted. If they were, this closes.
+  void RequireStateCheck() EXCLUDES(mutex_);
   const Partition& partition() const { return *partition_; }
   void SetConfig(const SharePartitionConfig& config) EXCLUDES(mutex_);
   std::optional<SharePartitionStats> Stats() const EXCLUDES(mutex_);
@@ -107,6 +113,8 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   void Submit(ShareStateOperation operation, ShareState state, StateHandler handler)
       EXCLUDES(mutex_);
   void OnStateRead(ShareStateResult result) EXCLUDES(mutex_);
+  void CheckAgainstLog(ShareState stored, LeaderEpoch log_epoch, engine::ReadTier tier)
+      EXCLUDES(mutex_);
   void InheritStartOffset(const ShareState& stored, const SharePartitionConfig& config)
       EXCLUDES(mutex_);
   void FindStartOffset(const ShareState& stored, const SharePartitionConfig& config)
@@ -115,7 +123,15 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
       EXCLUDES(mutex_);
   void FindStartInLog(const ShareState& stored, TimestampMs timestamp) EXCLUDES(mutex_);
   void StoreStartOffset(ShareState stored, Offset start) EXCLUDES(mutex_);
+  void StoreAndFinishLoad(const ShareState& stored) EXCLUDES(mutex_);
   void FinishLoad(ErrorCode error, const ShareState& stored) EXCLUDES(mutex_);
+
+  void CheckStateIfDue() EXCLUDES(mutex_);
+  void OnStateChecked(std::uint64_t required, const ShareStateResult& summary) EXCLUDES(mutex_);
+  bool MayAcquire() const REQUIRES(mutex_) {
+    return state_ != nullptr && checks_passed_ == checks_required_;
+  }
+  std::string LogFields() const;
 
   std::optional<ShareReadRange> PlanRead(std::int32_t max_records, ErrorCode& error)
       EXCLUDES(mutex_);
@@ -144,6 +160,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   const std::string group_;
   const PartitionPtr partition_;
   const Offset latest_;  // at the first fetch, however long the load takes
+  std::atomic<int> writes_in_flight_ = 0;
 
   mutable Mutex mutex_;
   SharePartitionConfig config_ GUARDED_BY(mutex_);
@@ -151,6 +168,10 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   ErrorCode close_error_ GUARDED_BY(mutex_) = ErrorCode::kNone;
   std::vector<AcknowledgeDone> in_current_write_ GUARDED_BY(mutex_);
   std::vector<AcknowledgeDone> in_next_write_ GUARDED_BY(mutex_);
+  std::uint64_t checks_required_ GUARDED_BY(mutex_) = 0;
+  std::uint64_t checks_passed_ GUARDED_BY(mutex_) = 0;
+  bool is_checking_ GUARDED_BY(mutex_) = false;
+  TimePoint checked_at_ GUARDED_BY(mutex_);  // a successful write counts too
   Miss miss_ GUARDED_BY(mutex_) = Miss::kNone;
   ShareWaitQueue waiters_ GUARDED_BY(mutex_);
   engine::PartitionLog::WatchId watch_ GUARDED_BY(mutex_) = 0;

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 #include <boost/asio/io_context.hpp>
 
+#include "engine/testing/manual_clock.h"
 #include "protocol/records/batch_builder.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/share/dead_letters/dead_letter_writer.h"
@@ -41,12 +42,16 @@ class SharePartitionLeaderTest : public ::testing::Test {
   using Ranges = std::vector<AcquiredRange>;
   using Errors = std::vector<ErrorCode>;
 
-  void Load(std::int64_t start_offset, const SharePartitionConfig& config = {}) {
-    const Partition partition{log_->topic_partition(), Uuid(), LeaderEpoch(3), log_, nullptr};
+  void Load(std::int64_t start_offset, const SharePartitionConfig& config = {},
+            std::int32_t log_epoch = -1) {
+    const Partition partition{log_->topic_partition(), Uuid(), LeaderEpoch(3), log_,
+                              std::make_shared<const TopicConfig>()};
     leader_ = std::make_shared<SharePartitionLeader>(
         services_, "g", std::make_shared<const Partition>(partition), config);
     leader_->Load();
-    EXPECT_EQ(persister_.Complete({.state = {.start_offset = start_offset}}).leader_epoch, 3);
+    EXPECT_EQ(persister_.Complete({.state = {.start_offset = start_offset, .log_epoch = log_epoch}})
+                  .leader_epoch,
+              3);
   }
   ShareFetchResult Fetch() {
     const ShareFetchLimits bounds{.acquire = {"m", 100, 100}, .bytes_max = 1U << 20U};
@@ -70,11 +75,12 @@ class SharePartitionLeaderTest : public ::testing::Test {
     ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(3)));
   }
 
+  engine::testing::ManualClock clock_;
   boost::asio::io_context loop_;
   ManualPersister persister_;
   ManualDeadLetters dead_letters_;
   StoragePool storage_{1};
-  SharePartitionLeader::Services services_{Clock::System(), persister_, dead_letters_, storage_,
+  SharePartitionLeader::Services services_{clock_, persister_, dead_letters_, storage_,
                                            loop_.get_executor()};
   std::shared_ptr<testing::MemoryPartitionLog> log_ =
       std::make_shared<testing::MemoryPartitionLog>(TopicPartition{"t", PartitionId(0)});
@@ -114,6 +120,55 @@ TEST_F(SharePartitionLeaderTest, AFencedWriteFailsAllPendingAcknowledgements) {
   persister_.Complete({.error = ErrorCode::kFencedStateEpoch});
   EXPECT_EQ(errors_, Errors(2, ErrorCode::kNotLeaderOrFollower));
   EXPECT_EQ(Fetch().error, ErrorCode::kNotLeaderOrFollower);
+}
+
+TEST_F(SharePartitionLeaderTest, StateBeyondTheEndOfItsEpochIsDroppedThoughTheLogHasPassedIt) {
+  PutAt({0, 1});
+  log_->Put(8);
+  Load(5, {}, 2);
+  EXPECT_EQ(Fetch().acquired, Ranges());
+  EXPECT_EQ(persister_.Complete().truncate_at, 2);
+  EXPECT_EQ(Fetch().acquired, (Ranges{{2, 9, 1}}));
+}
+
+TEST_F(SharePartitionLeaderTest, StateWithoutAnEpochIsDroppedOnlyBeyondTheLogEnd) {
+  PutAt({0, 1});
+  log_->Put(8);
+  Load(5);
+  EXPECT_EQ(Fetch().acquired, (Ranges{{5, 9, 1}}));
+  Load(11);
+  EXPECT_EQ(persister_.Complete().truncate_at, 2);
+}
+
+TEST_F(SharePartitionLeaderTest, RecordsOfALaterEpochAreNotAcquired) {
+  Load(0);
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(4)));
+  log_->Put(1);
+  EXPECT_EQ(Fetch().error, ErrorCode::kNotLeaderOrFollower);
+}
+
+TEST_F(SharePartitionLeaderTest, ANewSessionGetsNothingFromAStaleCopy) {
+  log_->Put(1);
+  Load(0);
+  leader_->RequireStateCheck();
+  EXPECT_EQ(Fetch().acquired, Ranges());
+  leader_->RequireStateCheck();
+  persister_.Complete({.state = {.start_offset = 0}});
+  EXPECT_EQ(Fetch().acquired, Ranges());
+  persister_.Complete({.state = {.start_offset = 0, .state_id = 7}});
+  EXPECT_EQ(Fetch().error, ErrorCode::kNotLeaderOrFollower);
+}
+
+TEST_F(SharePartitionLeaderTest, ItIsNotReplacedInItsEpochBeforeItsWriteHasEnded) {
+  log_->Put(1);
+  Load(0);
+  Fetch();
+  leader_->ReleaseAll("m");
+  EXPECT_FALSE(leader_->CloseIfIdle());
+  leader_->Close();
+  EXPECT_FALSE(leader_->MayBeReplaced(leader_->partition()));
+  persister_.Complete();
+  EXPECT_TRUE(leader_->MayBeReplaced(leader_->partition()));
 }
 
 TEST_F(SharePartitionLeaderTest, NewAndReleasedRecordsWakeAParkedFetch) {

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of SharePartitionLeader that reads the stored state and resolves the start offset.
+// The part of SharePartitionLeader that reads and checks the stored state, and resolves the start
+// offset.
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include <glog/logging.h>
 
+#include "engine/api/log_gaps.h"
+#include "server/base/burst_log.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/coordinator/share/state/state_merge.h"
 #include "server/share/share_partition_leader.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr std::chrono::milliseconds kShareLoadBackoff{200};
+// For a member that returns to its group after a change of offsets, with the session that it had.
+constexpr std::chrono::seconds kShareStateCheckInterval{2};
 constexpr TimestampMs kStartAtLatest = -1, kStartAtEarliest = -2;  // as in ListOffsets
 
 // kNone: the load is retried. Java's client throws on most other codes in a ShareFetch.
@@ -38,15 +44,53 @@ void SharePartitionLeader::Load() {
 }
 
 void SharePartitionLeader::OnStateRead(ShareStateResult result) {
+  if (result.error != ErrorCode::kNone) return FinishLoad(result.error, {});
+  const bool is_copy = partition_->config->link.IsCopy();
+  const LeaderEpoch log_epoch(result.state.log_epoch);
   result.state.leader_epoch = partition_->leader_epoch.value();
-  if (result.error != ErrorCode::kNone || result.state.start_offset >= 0) {
-    FinishLoad(result.error, result.state);
-    return;
+  result.state.log_epoch = is_copy ? -1 : result.state.leader_epoch;
+  if (result.state.start_offset >= 0) {
+    if (is_copy) return FinishLoad(ErrorCode::kNone, result.state);
+    return CheckAgainstLog(std::move(result.state), log_epoch, engine::ReadTier::kMemory);
   }
   const MutexLock lock(mutex_);
   if (close_error_ != ErrorCode::kNone) return;
   services_.storage.Post([self = shared_from_this(), stored = std::move(result.state),
                           config = config_] { self->InheritStartOffset(stored, config); });
+}
+
+// Drops the state of offsets that the log has lost since `log_epoch`, and may have assigned again.
+void SharePartitionLeader::CheckAgainstLog(ShareState stored, LeaderEpoch log_epoch,
+                                           engine::ReadTier tier) {
+  const engine::PartitionLog& log = *partition_->log;
+  const Offset state_end(ShareStateEnd(stored));
+  const Offset log_end = log.offsets().log_end;
+  if (log_epoch >= partition_->leader_epoch ||
+      (log_epoch == kNoLeaderEpoch && state_end <= log_end)) {
+    if (state_end > log_end) {
+      LOG_BURST(WARNING, "a share group waits for an offset beyond the log end")
+          << LogFields() << " offset=" << state_end << " log_end=" << log_end;
+    }
+    return FinishLoad(ErrorCode::kNone, stored);
+  }
+  // Without a stored epoch, the loss is taken to be that of the last leader change.
+  const LeaderEpoch previous(std::max(stored.leader_epoch - 1, 0));
+  const auto end =
+      engine::EndOfEpochForConsumer(log, log_epoch == kNoLeaderEpoch ? previous : log_epoch, tier);
+  if (!end) {
+    const MutexLock lock(mutex_);
+    if (close_error_ != ErrorCode::kNone) return;
+    return services_.storage.Post([self = shared_from_this(), stored, log_epoch] {
+      self->CheckAgainstLog(stored, log_epoch, engine::ReadTier::kAll);
+    });
+  }
+  if (end->end_offset == kNoOffset) return FinishLoad(ErrorCode::kUnknownLeaderEpoch, {});
+  if (state_end <= end->end_offset) return FinishLoad(ErrorCode::kNone, stored);
+  LOG_BURST(WARNING, "the log was truncated below a share group's position, which moves back")
+      << LogFields() << " from=" << state_end << " to=" << end->end_offset;
+  stored.truncate_at = end->end_offset.value();
+  TruncateShareState(stored, stored.truncate_at);
+  StoreAndFinishLoad(stored);
 }
 
 // A group that joins a mirror before its offsets are copied goes on where it is upstream. During an
@@ -130,6 +174,10 @@ void SharePartitionLeader::FindStartInLog(const ShareState& stored, TimestampMs 
 void SharePartitionLeader::StoreStartOffset(ShareState stored, Offset start) {
   stored.start_offset = start.value();
   stored.delivery_complete_count = 0;
+  StoreAndFinishLoad(stored);
+}
+
+void SharePartitionLeader::StoreAndFinishLoad(const ShareState& stored) {
   Submit(ShareStateOperation::kWrite, stored,
          [stored](SharePartitionLeader& self, const ShareStateResult& result) {
            self.FinishLoad(result.error, stored);
@@ -140,19 +188,64 @@ void SharePartitionLeader::FinishLoad(ErrorCode error, const ShareState& stored)
   {
     const MutexLock lock(mutex_);
     if (close_error_ != ErrorCode::kNone) return;
-    if (const ErrorCode fatal = FetchErrorOfLoad(error); fatal != ErrorCode::kNone) {
-      CloseWith(fatal);
-      return;
-    }
     if (error != ErrorCode::kNone) {
-      LOG_EVERY_T(WARNING, 10) << "cannot load a share partition, retrying partition="
-                               << partition_->tp << " error=" << ToWire(error);
+      LOG_BURST(WARNING, "cannot load a share partition")
+          << LogFields() << " error=" << ToString(error)
+          << (error == ErrorCode::kInvalidRequest ? ": it has no stored state" : "");
+      if (const ErrorCode fatal = FetchErrorOfLoad(error); fatal != ErrorCode::kNone)
+        return CloseWith(fatal);
       SetAlarm(services_.clock.Now() + kShareLoadBackoff);
       return;
     }
     state_ = std::make_unique<SharePartition>(stored, config_);
+    checked_at_ = services_.clock.Now();
   }
+  CheckStateIfDue();
   OnAlarm();
+}
+
+void SharePartitionLeader::RequireStateCheck() {
+  const MutexLock lock(mutex_);
+  ++checks_required_;
+  waiters_.NoteChange();
+  if (!waiters_.empty()) waiters_.WakeFirst();  // its fetch starts the check
+}
+
+void SharePartitionLeader::CheckStateIfDue() {
+  std::uint64_t required = 0;
+  {
+    const MutexLock lock(mutex_);
+    if (state_ == nullptr || is_checking_) return;
+    if (MayAcquire() && services_.clock.Now() < checked_at_ + kShareStateCheckInterval) return;
+    is_checking_ = true;
+    required = checks_required_;
+  }
+  Submit(ShareStateOperation::kReadSummary, {},
+         [required](SharePartitionLeader& self, const ShareStateResult& summary) {
+           self.OnStateChecked(required, summary);
+         });
+}
+
+void SharePartitionLeader::OnStateChecked(std::uint64_t required, const ShareStateResult& summary) {
+  {
+    const MutexLock lock(mutex_);
+    is_checking_ = false;
+    if (state_ == nullptr) return;
+    if (summary.error != ErrorCode::kNone) {  // the next fetch tries again
+      LOG_BURST(WARNING, "cannot check the state of a share partition")
+          << LogFields() << " error=" << ToString(summary.error);
+      return;
+    }
+    const ShareState& loaded = state_->epochs();
+    if (summary.state.start_offset < 0 || summary.state.state_epoch != loaded.state_epoch ||
+        summary.state.state_id != loaded.state_id) {
+      return CloseWith(ErrorCode::kNotLeaderOrFollower);
+    }
+    checked_at_ = services_.clock.Now();
+    if (std::exchange(checks_passed_, required) != required) waiters_.NoteChange();
+    WakeOrWatch();
+  }
+  CheckStateIfDue();
 }
 
 }  // namespace gneiss::server

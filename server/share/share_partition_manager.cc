@@ -15,9 +15,6 @@ namespace {
 
 // How soon a closed connection or a new leader is noticed. No timer runs without share groups.
 constexpr std::chrono::milliseconds kShareSweepInterval{100};
-// A group without sessions stays loaded while its writes or dead letters fail. After this many
-// sweeps the next session reloads it regardless, and the dead letters resume from the stored state.
-constexpr int kShareSweepsUntilStale = 5;
 
 ShareSessionCache::Limits ShareSessionLimits(const SharePartitionManager::Parts& parts) {
   const std::int64_t sessions = ConfigInteger(BrokerSettingInForce(
@@ -40,7 +37,9 @@ void SharePartitionManager::Stop() {
   const MutexLock lock(mutex_);
   is_stopped_ = true;
   sweep_alarm_.Cancel();
-  for (auto& [name, group] : groups_) UnloadAll(group);
+  for (const auto& [name, group] : groups_) {
+    for (const auto& [id, leader] : group.leaders) leader->Close();
+  }
   groups_.clear();
 }
 
@@ -54,13 +53,9 @@ std::expected<ShareSessionPartitions, ErrorCode> SharePartitionManager::UpdateSe
   const MutexLock release_lock(release_mutex_);
   ReleaseDisconnected();
   const MutexLock lock(mutex_);
-  if (!sessions_.HasGroup(key.group)) {
-    // The offsets may have been reset since the last sweep.
-    if (const auto group = groups_.find(key.group); group != groups_.end()) {
-      UnloadIdle(group->second);
-      const int sweeps = std::exchange(group->second.sweeps_without_session, 0);
-      if (sweeps == kShareSweepsUntilStale) UnloadAll(group->second);
-    }
+  if (const auto group = groups_.find(key.group); group != groups_.end()) {
+    if (!sessions_.HasGroup(key.group)) UnloadIdle(group->second);
+    for (const auto& [id, leader] : group->second.leaders) leader->RequireStateCheck();
   }
   ScheduleSweep();
   return sessions_.Update(key, std::move(update));
@@ -100,6 +95,7 @@ SharePartitionLeaderPtr SharePartitionManager::FindOrLoad(const std::string& gro
     if (slot != nullptr) {
       if (slot->Serves(*partition)) return slot;
       slot->Close();
+      if (!slot->MayBeReplaced(*partition)) return slot;
     }
     slot = std::make_shared<SharePartitionLeader>(parts_.services, group, partition, found.config);
     leader = slot;
@@ -143,23 +139,21 @@ SharePartitionManager::Group& SharePartitionManager::GroupWithCurrentConfig(
   return group;
 }
 
-void SharePartitionManager::UnloadDeposed(Group& group) const {
+void SharePartitionManager::UnloadDeposed(Group& group) {
   std::erase_if(group.leaders, [this](const auto& entry) {
     SharePartitionLeader& leader = *entry.second;
     const TopicPartition& tp = leader.partition().tp;
     const PartitionPtr current = parts_.partitions.Find(tp.topic, tp.partition);
     if (current != nullptr && leader.Serves(*current)) return false;
     leader.Close();
-    return true;
+    if (current == nullptr || leader.MayBeReplaced(*current)) return true;
+    metadata_changed_ = true;  // for the next sweep
+    return false;
   });
 }
 
 void SharePartitionManager::UnloadIdle(Group& group) {
   std::erase_if(group.leaders, [](const auto& entry) { return entry.second->CloseIfIdle(); });
-}
-
-void SharePartitionManager::UnloadAll(Group& group) {
-  for (const auto& [id, leader] : std::exchange(group.leaders, {})) leader->Close();
 }
 
 void SharePartitionManager::ScheduleSweep() {
@@ -185,8 +179,6 @@ void SharePartitionManager::Sweep() {
     if (changed) UnloadDeposed(GroupWithCurrentConfig(at->first));
     const bool is_unused = !sessions_.HasGroup(at->first);
     if (is_unused) UnloadIdle(at->second);
-    int& sweeps = at->second.sweeps_without_session;
-    sweeps = is_unused ? std::min(sweeps + 1, kShareSweepsUntilStale) : 0;
     at = is_unused && at->second.leaders.empty() ? groups_.erase(at) : std::next(at);
   }
   is_sweep_scheduled_ = false;

@@ -19,7 +19,7 @@ namespace gneiss::server {
 
 // SharePartitionManager holds a broker's share sessions and the share partitions that it leads.
 // A share partition is loaded by its first fetch. It is unloaded when its leader epoch changes, or
-// when its group has no session left here, so that an offset reset takes effect.
+// when it is idle and its group has no session left here.
 // Threads: any. Its mutex is taken before that of a share partition.
 class SharePartitionManager {
  public:
@@ -54,16 +54,14 @@ class SharePartitionManager {
     MetadataImagePtr image;  // that `config` was resolved in
     SharePartitionConfig config;
     std::map<ShareTopicPartition, SharePartitionLeaderPtr> leaders;
-    int sweeps_without_session = 0;  // saturates
   };
 
   void ReleaseSession(const ShareSessionKey& key, const ShareSessionPartitions& partitions) const
       EXCLUDES(mutex_);
   void ReleaseDisconnected() REQUIRES(release_mutex_) EXCLUDES(mutex_);
   Group& GroupWithCurrentConfig(const std::string& name) REQUIRES(mutex_);
-  void UnloadDeposed(Group& group) const;
+  void UnloadDeposed(Group& group);
   static void UnloadIdle(Group& group);
-  static void UnloadAll(Group& group);
   void ScheduleSweep() REQUIRES(mutex_);
   void Sweep() EXCLUDES(mutex_);
 

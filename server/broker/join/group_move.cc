@@ -104,6 +104,8 @@ ErrorCode CopyShareStates(SharePersister& persister, std::vector<ShareStateReque
   for (std::size_t i = 0; i < writes.size(); ++i) {
     if (summaries[i].error != ErrorCode::kNone) return summaries[i].error;
     writes[i].state.state_epoch = summaries[i].state.state_epoch;
+    writes[i].state.state_id = summaries[i].state.state_id;
+    writes[i].state.log_epoch = summaries[i].state.log_epoch;
     writes[i].state.leader_epoch = std::max(summaries[i].state.leader_epoch, 0);
   }
   for (const ShareStateResult& written : SubmitAndWait(persister, std::move(writes))) {

@@ -60,6 +60,7 @@ void RemoteShareCoordinators::Complete(const Response& response, Batch& batch) {
 template <class Request, class Response>
 void RemoteShareCoordinators::Send(BrokerId coordinator, Batch batch) {
   Request request;
+  if constexpr (requires { request.with_extensions; }) request.with_extensions = true;
   request.group_id = batch.begin()->first.group_id;
   for (const auto& [key, call] : batch) {
     if (request.topics.empty() || request.topics.back().topic_id != key.topic_id) {

@@ -7,6 +7,7 @@
 
 #include "server/coordinator/runtime/coordinator_runtime.h"
 #include "server/coordinator/share/share_state_shard.h"
+#include "server/metadata/topic_link.h"
 
 namespace gneiss::server {
 namespace {
@@ -23,6 +24,18 @@ CoordinatorRuntime<ShareStateShard>::Loader MakeShareStateLoader(
                << log.topic_partition().partition << " error=" << states.error().detail;
     shard->Close(ErrorCode::kNotCoordinator);
   };
+}
+
+// -1 for a cache or mirror, whose offsets are upstream's.
+std::int32_t CurrentLogEpoch(const ShareCoordinator::Parts& parts, const SharePartitionKey& key) {
+  const MetadataImagePtr image = parts.metadata.image();
+  if (!HasTopicPartition(*image, key)) return -1;
+  const auto topic = image->FindTopic(key.topic_id);
+  if (ReadTopicLink(*image, topic->name).IsCopy()) return -1;
+  // A standalone broker's epoch is not in the metadata.
+  if (const PartitionPtr led = parts.partitions.Find(topic->name, key.partition))
+    return led->leader_epoch.value();
+  return topic->partitions[static_cast<std::size_t>(key.partition.value())].leader_epoch.value();
 }
 
 }  // namespace
@@ -62,6 +75,8 @@ std::optional<PartitionId> ShareCoordinator::PartitionOf(const std::string& key)
 void ShareCoordinator::Submit(ShareStateRequest request, Done done) {
   const auto shard = runtime_->ShardOf(request.key.ToString());
   if (shard == nullptr) return done({ErrorCode::kNotCoordinator});
+  if (request.operation == ShareStateOperation::kInitialize)
+    request.state.log_epoch = CurrentLogEpoch(parts_, request.key);
   shard->Submit(std::move(request), std::move(done));
 }
 

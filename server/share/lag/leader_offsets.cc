@@ -7,7 +7,9 @@
 #include <memory>
 #include <utility>
 
+#include "engine/api/log_gaps.h"
 #include "engine/api/partition_log.h"
+#include "protocol/messages/offset_for_leader_epoch.h"
 #include "server/base/error_mapping.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/metadata/metadata_source.h"
@@ -35,7 +37,7 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
 
   void Start(const std::vector<LeaderOffsetQuery>& queries) {
     for (const LeaderOffsetQuery& query : queries) results_.push_back(ReadOrDefer(query));
-    remaining_ = remote_.size() + copies_.size() + 1;
+    remaining_ = remote_.size() + remote_epochs_.size() + copies_.size() + 1;
     for (const auto& [index, copy] : copies_) {
       sources_.copies->ListOffset(
           copy, queries[index].timestamp,
@@ -45,6 +47,8 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
           });
     }
     for (const auto& [key, indexes] : remote_) AskLeader(key.first, key.second, indexes);
+    for (const auto& [key, indexes] : remote_epochs_)
+      AskForEpochEnds(key.first, key.second, indexes);
     FinishOne();
   }
 
@@ -55,6 +59,9 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
     const auto index = static_cast<std::size_t>(query.partition.value());
     const auto topic = sources_.metadata.image()->FindTopic(query.topic_id);
     if (topic == nullptr || index >= topic->partitions.size()) return -1;
+    if (query.end_of != kNoLeaderEpoch)
+      return EpochEndOrDefer({topic->name, query.partition}, topic->partitions[index],
+                             query.end_of);
     if (const PartitionPtr local = sources_.partitions.Find(topic->name, query.partition)) {
       if (!NeedsUpstream(*local, query.timestamp))
         return LocalLeaderOffset(*local->log, query.timestamp);
@@ -65,6 +72,41 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
     if (sources_.peers != nullptr && leader.value() >= 0)
       remote_[{leader, query.timestamp}][{topic->name, query.partition}].push_back(results_.size());
     return std::unexpected(ErrorCode::kLeaderNotAvailable);  // until the leader responds
+  }
+
+  LeaderOffset EpochEndOrDefer(const TopicPartition& tp, const PartitionImage& partition,
+                               LeaderEpoch epoch) {
+    const PartitionPtr local = sources_.partitions.Find(tp.topic, tp.partition);
+    if (epoch >= (local != nullptr ? local->leader_epoch : partition.leader_epoch)) return -1;
+    if (local != nullptr) {
+      const auto end = engine::EndOfEpochForConsumer(*local->log, epoch, engine::ReadTier::kMemory);
+      return end.value_or(local->log->EndOffsetForEpoch(epoch)).end_offset.value();
+    }
+    if (sources_.peers != nullptr && partition.leader.value() >= 0)
+      remote_epochs_[{partition.leader, epoch}][tp].push_back(results_.size());
+    return std::unexpected(ErrorCode::kLeaderNotAvailable);
+  }
+
+  void AskForEpochEnds(BrokerId leader, LeaderEpoch epoch, const Indexes& indexes) {
+    using Request = protocol::OffsetForLeaderEpochRequest;
+    using Response = protocol::OffsetForLeaderEpochResponse;
+    Request request{.replica_id = client::kConsumerReplica, .topics = {}};
+    for (const auto& [tp, unused] : indexes) {
+      EntryFor(request.topics, tp.topic, &Request::OffsetForLeaderTopic::topic)
+          .partitions.push_back({.partition = tp.partition.value(), .leader_epoch = epoch.value()});
+    }
+    auto done = [self = shared_from_this(), &indexes](Result<Response> result) {
+      const Response response = std::move(result).value_or(Response());
+      for (const auto& topic : response.topics) {
+        for (const auto& end : topic.partitions) {
+          const auto asked = indexes.find({topic.topic, PartitionId(end.partition)});
+          if (asked == indexes.end() || end.error_code != 0) continue;
+          for (const std::size_t i : asked->second) self->results_[i] = end.end_offset;
+        }
+      }
+      self->FinishOne();
+    };
+    sources_.peers->Send<Response>(leader, std::move(request), std::move(done));
   }
 
   bool NeedsUpstream(const Partition& partition, TimestampMs timestamp) const {
@@ -103,6 +145,7 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
   std::vector<LeaderOffset> results_;
   // One request for each timestamp, since a request may name a partition only once.
   std::map<std::pair<BrokerId, TimestampMs>, Indexes> remote_;
+  std::map<std::pair<BrokerId, LeaderEpoch>, Indexes> remote_epochs_;
   std::map<std::size_t, PartitionPtr> copies_;  // by index into results_
   std::atomic<std::size_t> remaining_ = 0;
 };

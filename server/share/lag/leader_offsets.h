@@ -17,6 +17,8 @@ struct LeaderOffsetQuery {
   Uuid topic_id;
   PartitionId partition;
   TimestampMs timestamp = kLatest;  // looking up a real one may block
+  // Instead of the timestamp: where this leader epoch ends. -1 if it has not ended.
+  LeaderEpoch end_of = kNoLeaderEpoch;
 };
 
 // -1: the partition does not exist, or no record is that recent.

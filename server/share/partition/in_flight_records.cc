@@ -63,6 +63,9 @@ void InFlightRecords::Compact() {
     CheckInvariants(range);
     CHECK_EQ(range.first, kept == 0 ? start_ : ranges_[kept - 1].last + 1)
         << "a hole or an overlap";
+    if (range.IsFinished() && !range.dirty && !range.writing) {
+      static_cast<InFlightState&>(range) = {.state = DeliveryState::kArchived};
+    }
     if (kept == 0 && range.IsFinished()) {
       start_ = range.last + 1;
     } else if (kept > 0 && HaveSameState(ranges_[kept - 1], range)) {

@@ -74,7 +74,8 @@ class InFlightRecords {
   std::span<const InFlightRange> Overlapping(std::int64_t first, std::int64_t last) const;
   // The same, after splitting those that reach beyond it.
   std::span<InFlightRange> Isolate(std::int64_t first, std::int64_t last);
-  // Moves the start offset past finished records and merges equal neighbours.
+  // Moves the start offset past finished records and merges equal neighbours. Finished records are
+  // all equal once they are stored.
   void Compact();
 
  private:

@@ -19,6 +19,7 @@ using protocol::ErrorCode;
 // A larger batch enters the window in parts, so that the share coordinator can store its state
 // however its records are acknowledged. It exceeds every window: no other batch follows a part.
 constexpr std::int64_t kAdmittedOffsetsMax = 15'000;
+constexpr std::int16_t kDeliveryCountMax = std::numeric_limits<std::int16_t>::max() - 1;
 
 std::chrono::milliseconds RedeliveryBackoff(const SharePartitionConfig& config, int deliveries) {
   constexpr int kMaxDoublings = 30;  // of a 31-bit setting
@@ -34,12 +35,34 @@ void AppendStoredForm(const InFlightRange& range, std::vector<ShareStateBatch>& 
   if (count > 0) AppendCoalesced(batches, {range.first, range.last, state, count});
 }
 
+// A sparse window stores consecutive finished ranges as one batch, which outranks their earlier
+// states. Otherwise the stored state would grow with each change of outcome behind a held record.
+std::vector<ShareStateBatch> BatchesToWrite(std::span<const InFlightRange> ranges, bool is_sparse) {
+  std::vector<ShareStateBatch> batches;
+  for (auto range = ranges.begin(); range != ranges.end();) {
+    if (!is_sparse || !range->IsTerminal()) {
+      if (range->writing) AppendStoredForm(*range, batches);
+      ++range;
+      continue;
+    }
+    const auto end = std::ranges::find_if_not(range, ranges.end(), &InFlightRange::IsTerminal);
+    if (std::ranges::any_of(range, end, &InFlightRange::writing)) {
+      batches.push_back({range->first, std::prev(end)->last,
+                         std::to_underlying(DeliveryState::kArchived), kDeliveryCountMax});
+    }
+    range = end;
+  }
+  return batches;
+}
+
 }  // namespace
 
 SharePartition::SharePartition(const ShareState& stored, const SharePartitionConfig& config)
     : config_(config),
-      state_epoch_(stored.state_epoch),
-      leader_epoch_(stored.leader_epoch),
+      epochs_{.state_epoch = stored.state_epoch,
+              .leader_epoch = stored.leader_epoch,
+              .log_epoch = stored.log_epoch,
+              .state_id = stored.state_id},
       records_(stored.start_offset) {
   for (const ShareStateBatch& batch : stored.batches) Load(batch);
   records_.Compact();
@@ -48,13 +71,12 @@ SharePartition::SharePartition(const ShareState& stored, const SharePartitionCon
 
 // The share coordinator stores batches unchecked. An unknown state counts as Available.
 void SharePartition::Load(const ShareStateBatch& batch) {
-  constexpr std::int16_t kMaxCount = std::numeric_limits<std::int16_t>::max() - 1;
   if (!HasValidOffsets(batch)) return;
   const bool is_settled = batch.delivery_state > std::to_underlying(DeliveryState::kAcquired) &&
                           batch.delivery_state <= std::to_underlying(DeliveryState::kArchived);
   records_.ExtendTo(batch.last_offset);
   for (InFlightRange& range : records_.Isolate(batch.first_offset, batch.last_offset)) {
-    range.delivery_count = std::clamp<std::int16_t>(batch.delivery_count, 0, kMaxCount);
+    range.delivery_count = std::clamp<std::int16_t>(batch.delivery_count, 0, kDeliveryCountMax);
     if (is_settled) {
       range.state = static_cast<DeliveryState>(batch.delivery_state);
     } else {
@@ -79,6 +101,11 @@ SharePartitionCounts SharePartition::Counts(std::int64_t log_end) const {
     }
   }
   return counts;
+}
+
+bool SharePartition::IsIdle() const {
+  const SharePartitionCounts counts = Counts(end_offset());
+  return !HasUnwrittenState() && counts.held == 0 && counts.archiving == 0;
 }
 
 std::int64_t SharePartition::WindowRoom() const {
@@ -286,8 +313,8 @@ std::optional<ShareState> SharePartition::TakeWrite(TimePoint now) {
   if (write_in_progress_ || !write_due_ || *write_due_ > now) return std::nullopt;
   write_in_progress_ = true;
   write_due_.reset();
-  ShareState state{
-      .state_epoch = state_epoch_, .leader_epoch = leader_epoch_, .start_offset = start_offset()};
+  ShareState state = epochs_;
+  state.start_offset = start_offset();
   std::int64_t complete = 0;
   for (InFlightRange& range : records_.ranges()) {
     range.writing = std::exchange(range.dirty, false);
@@ -296,8 +323,9 @@ std::optional<ShareState> SharePartition::TakeWrite(TimePoint now) {
       continue;
     }
     if (range.IsTerminal()) complete += range.size();
-    if (range.writing) AppendStoredForm(range, state.batches);
   }
+  state.batches =
+      BatchesToWrite(records_.Overlapping(state.start_offset, end_offset()), config_.sparse_window);
   state.delivery_complete_count = static_cast<std::int32_t>(
       std::min<std::int64_t>(complete, std::numeric_limits<std::int32_t>::max()));
   return state;

@@ -63,6 +63,7 @@ class SharePartition {
 
   const SharePartitionConfig& config() const { return config_; }
   void SetConfig(const SharePartitionConfig& config) { config_ = config; }
+  const ShareState& epochs() const { return epochs_; }
   std::int64_t start_offset() const { return records_.start_offset(); }
   std::int64_t end_offset() const { return records_.end_offset(); }  // exclusive
   SharePartitionCounts Counts(std::int64_t log_end) const;
@@ -96,6 +97,9 @@ class SharePartition {
   // Makes delayed changes due now, before the share partition is unloaded.
   void Flush(TimePoint now);
   bool HasUnwrittenState() const { return write_in_progress_ || write_due_.has_value(); }
+  // Whether the stored state outranks every write that has failed and may still arrive, so that
+  // this may be loaded again in the same leader epoch.
+  bool IsIdle() const;
 
   // Ranges whose Archiving state is durable. Each is returned once.
   std::vector<ArchivingRange> TakeDeadLetters();
@@ -113,8 +117,7 @@ class SharePartition {
   void ScheduleWrite(TimePoint due);
 
   SharePartitionConfig config_;
-  std::int32_t state_epoch_;
-  std::int32_t leader_epoch_;
+  ShareState epochs_;  // without batches
   InFlightRecords records_;
   std::optional<TimePoint> write_due_;
   bool write_in_progress_ = false;

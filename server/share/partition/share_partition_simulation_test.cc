@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Members fetch and acknowledge while locks expire, writes fail and the leader crashes. Invariants:
-// a record has one holder; a confirmed accept or reject is never delivered again; and in the end
-// each record was accepted or became a dead letter.
+// Members fetch and acknowledge while locks expire, writes fail or arrive late, the leader crashes
+// or reloads, the log is truncated and the offsets are reset. Invariants: a record has one holder;
+// a confirmed accept or reject is never delivered again; and in the end each record was accepted or
+// became a dead letter.
 // GNEISS_SHARE_PARTITION_SEEDS sets the number of runs, GNEISS_SHARE_PARTITION_SEED the first seed.
 #include <map>
 #include <random>
@@ -11,6 +12,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/coordinator/share/state/share_state_table.h"
 #include "server/coordinator/share/state/state_merge.h"
 #include "server/share/partition/share_partition.h"
 #include "server/testing/simulation_seeds.h"
@@ -29,20 +31,18 @@ class SharePartitionSimulation {
     for (std::int64_t next = 0; next < 200; next = log_.back().last + 1 + Below(2)) {
       const ShareLogBatch batch{next, next + Below(8), Below(8) == 0};
       log_.push_back(batch);
-      if (batch.aborted) continue;
-      for (std::int64_t offset = batch.first; offset <= batch.last; ++offset)
-        deliverable_.insert(offset);
     }
-    unprocessed_ = deliverable_;
+    Initialize();
   }
 
   void Run() {
-    for (int step = 0; step < 100'000 && stored_.start_offset <= log_.back().last; ++step) {
+    for (int step = 0; step < 100'000 && Stored().start_offset <= log_.back().last; ++step) {
       Step(std::to_string(Below(3)));
       CollectWork();
+      if (step < 1000 && Below(10) == 0) Disturb();
       if (::testing::Test::HasFailure()) return;
     }
-    EXPECT_EQ(stored_.start_offset, log_.back().last + 1);
+    EXPECT_EQ(Stored().start_offset, log_.back().last + 1);
     EXPECT_EQ(unprocessed_, std::set<std::int64_t>());
   }
 
@@ -74,6 +74,58 @@ class SharePartitionSimulation {
     } else {
       Crash();
     }
+  }
+
+  void Disturb() {
+    const int choice = Below(100);
+    if (choice < 40 && !late_.empty()) {
+      Submit(ShareStateOperation::kWrite, late_[random_() % late_.size()]);
+    } else if (choice < 94) {
+      if (partition_.IsIdle()) Load();
+    } else if (choice < 98) {
+      TruncateLog(log_[random_() % log_.size()].first);
+    } else {
+      FinishWrite(false);
+      if (Below(2) == 0) Submit(ShareStateOperation::kDelete, {});
+      Initialize();
+    }
+  }
+
+  ShareStateResult Submit(ShareStateOperation operation, const ShareState& state) {
+    ShareStateResult result = table_.Stage({operation, SharePartitionKey(), state}, 0);
+    table_.TakeRecords();
+    table_.Commit(Offset(0));
+    return result;
+  }
+  const ShareState& Stored() const { return table_.committed().begin()->second.state; }
+
+  void ExpectDeliveryFrom(std::int64_t first) {
+    for (const ShareLogBatch& batch : log_) {
+      for (auto offset = std::max(first, batch.first); !batch.aborted && offset <= batch.last;
+           ++offset) {
+        deliverable_.insert(offset);
+        unprocessed_.insert(offset);
+      }
+    }
+  }
+
+  // The state epoch is always the same, as for a group that is deleted and created again.
+  void Initialize() {
+    Submit(ShareStateOperation::kInitialize, {.start_offset = 0, .log_epoch = leader_epoch_});
+    ExpectDeliveryFrom(0);
+    Load();
+  }
+
+  // Other records take the offsets from `end` on.
+  void TruncateLog(std::int64_t end) {
+    Crash();
+    ShareState write = Stored();
+    write.log_epoch = leader_epoch_;
+    write.truncate_at = end;
+    TruncateShareState(write, end);
+    Submit(ShareStateOperation::kWrite, late_.emplace_back(write));
+    ExpectDeliveryFrom(end);
+    Load();
   }
 
   void Fetch(const std::string& member) {
@@ -123,10 +175,14 @@ class SharePartitionSimulation {
     for (const ArchivingRange& range : partition_.TakeDeadLetters()) letters_.push_back(range);
   }
 
-  // A write that is reported as failed may have been committed.
+  // A write that is reported as failed may have been committed, or arrive later.
   void FinishWrite(bool success) {
     if (!write_) return;
-    if (success || Below(2) == 0) MergeShareState(stored_, *write_);
+    if (success || Below(2) == 0) {
+      EXPECT_EQ(Submit(ShareStateOperation::kWrite, *write_).error, protocol::ErrorCode::kNone);
+    } else {
+      late_.push_back(*write_);
+    }
     write_.reset();
     partition_.CompleteWrite(success, now_);
     if (!success) return;
@@ -143,7 +199,14 @@ class SharePartitionSimulation {
 
   void Crash() {
     FinishWrite(false);
-    partition_ = SharePartition(stored_, partition_.config());
+    ++leader_epoch_;
+    Load();
+  }
+
+  void Load() {
+    ShareState stored = Submit(ShareStateOperation::kRead, {.leader_epoch = leader_epoch_}).state;
+    stored.log_epoch = leader_epoch_;
+    partition_ = SharePartition(stored, partition_.config());
     locks_.clear();
     letters_.clear();
     in_next_write_.clear();
@@ -151,8 +214,10 @@ class SharePartitionSimulation {
 
   std::mt19937 random_;
   SharePartition::TimePoint now_;
-  ShareState stored_{.start_offset = 0};
-  SharePartition partition_{stored_, SharePartitionConfig()};
+  ShareStateTable table_;
+  std::int32_t leader_epoch_ = 0;
+  std::vector<ShareState> late_;
+  SharePartition partition_{{.start_offset = 0}, SharePartitionConfig()};
   std::vector<ShareLogBatch> log_;
   std::set<std::int64_t> deliverable_;
   std::set<std::int64_t> unprocessed_;
@@ -166,6 +231,23 @@ class SharePartitionSimulation {
 TEST(SharePartitionSimulationTest, NoRecordIsLostOrDeliveredAfterItsAcknowledgement) {
   testing::ForEachSeed("GNEISS_SHARE_PARTITION", 300,
                        [](std::uint32_t seed) { SharePartitionSimulation(seed).Run(); });
+}
+
+TEST(SparseWindowTest, MixedOutcomesBehindAHeldRecordTakeConstantSpace) {
+  ShareState stored{.start_offset = 0};
+  SharePartition partition(stored, {.sparse_window = true});
+  for (std::int64_t offset = 0; offset < 24'000; offset += 2) {  // the odd ones were compacted
+    const ShareLogBatch batch{offset, offset, false};
+    ASSERT_EQ(partition.Acquire({"m", 1, 1}, partition.end_offset(), {&batch, 1}, {}).size(), 1U);
+    if (offset == 0) continue;
+    const auto type = offset % 4 == 0 ? AcknowledgeType::kAccept : AcknowledgeType::kReject;
+    const ShareAcknowledgement ack{offset, offset, {std::to_underlying(type)}};
+    partition.Acknowledge("m", {&ack, 1}, false, {});
+    MergeShareState(stored, partition.TakeWrite({}).value_or(ShareState()));
+    partition.CompleteWrite(true, {});
+    ASSERT_EQ(stored.batches.size(), 1U);
+  }
+  EXPECT_EQ(SharePartition(stored, {}).Counts(23'999).waiting, 1);
 }
 
 }  // namespace

@@ -84,9 +84,9 @@ TEST_F(SharePartitionTest, OneSlowRecordStallsTheWindowUnlessItIsSparse) {
 TEST_F(SharePartitionTest, ASparseWindowBoundsItsRanges) {
   ShareState stored{.start_offset = 0};
   for (std::int64_t i = 1; stored.batches.size() < SharePartition::kMaxRanges; ++i) {
-    stored.batches.push_back({i, i, 2, static_cast<std::int16_t>(1 + (i % 2))});
+    stored.batches.push_back({i, i, static_cast<std::int8_t>(2 + (i % 2)), 1});
   }
-  partition_ = SharePartition(stored, {.sparse_window = true});
+  partition_ = SharePartition(stored, {.max_record_locks = 10'000, .sparse_window = true});
   EXPECT_EQ(Fetch("a", 1), "0-0/1");
   EXPECT_FALSE(partition_.NextFetchOffset());
 }

@@ -43,6 +43,11 @@ struct ShareState {
   std::int32_t delivery_complete_count = -1;
   std::vector<ShareStateBatch> batches = {};  // in results: ascending, without overlaps
 
+  // Extensions, which Kafka's brokers neither send nor store (docs/decisions/0045).
+  std::int32_t log_epoch = -1;    // the offsets are those of the log in this leader epoch
+  std::int64_t state_id = -1;     // differs with each initialization; fences writes
+  std::int64_t truncate_at = -1;  // of a write with a new log_epoch: drop the state from here on
+
   bool operator==(const ShareState&) const = default;
 };
 

@@ -24,6 +24,11 @@ void CopyCommonStateFields(const From& from, To& to) {
   if constexpr (requires { to.delivery_complete_count = from.delivery_complete_count; }) {
     to.delivery_complete_count = from.delivery_complete_count;
   }
+  if constexpr (requires { to.state_id = from.state_id; }) {
+    to.log_epoch = from.log_epoch;
+    to.state_id = from.state_id;
+  }
+  if constexpr (requires { to.truncate_at = from.truncate_at; }) to.truncate_at = from.truncate_at;
 }
 
 template <class Entry>

@@ -34,6 +34,7 @@ Value ToRecordValue(const StoredShareState& stored, const std::vector<ShareState
   value.leader_epoch = stored.state.leader_epoch;
   value.start_offset = stored.state.start_offset;
   value.delivery_complete_count = stored.state.delivery_complete_count;
+  value.log_epoch = stored.state.log_epoch;
   CopyStateBatches(batches, value.state_batches);
   return value;
 }
@@ -54,13 +55,14 @@ Status ReplayTyped(wire::Reader& in, const records::RecordView& record, Offset b
   if constexpr (Key::kRecordKey == ShareSnapshotKey::kRecordKey) {
     stored = StoredShareState();
     stored.state.state_epoch = value.state_epoch;
-    stored.create_timestamp = value.create_timestamp;
+    stored.state.state_id = value.create_timestamp;
   } else {
     stored.update_bytes += record.value->size();
   }
   if (stored.snapshot_offset == kNoOffset) stored.snapshot_offset = base_offset;
   stored.snapshot_epoch = value.snapshot_epoch;
   stored.state.leader_epoch = leader_epoch;
+  stored.state.log_epoch = value.log_epoch;
   ShareState update{.start_offset = value.start_offset,
                     .delivery_complete_count = value.delivery_complete_count};
   CopyStateBatches(value.state_batches, update.batches);
@@ -89,7 +91,7 @@ Result<CoordinatorRecord> EncodeShareSnapshot(const SharePartitionKey& key,
                                               const StoredShareState& stored, TimestampMs now) {
   auto value = ToRecordValue<ShareSnapshotValue>(stored, stored.state.batches);
   value.state_epoch = stored.state.state_epoch;
-  value.create_timestamp = stored.create_timestamp;
+  value.create_timestamp = stored.state.state_id;
   value.write_timestamp = now;
   return EncodeRecord(ToRecordKey<ShareSnapshotKey>(key), value, kShareStateValueVersion);
 }

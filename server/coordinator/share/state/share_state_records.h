@@ -14,7 +14,6 @@ namespace gneiss::server {
 struct StoredShareState {
   ShareState state;
   std::int32_t snapshot_epoch = -1;
-  TimestampMs create_timestamp = 0;
   Offset snapshot_offset = kNoOffset;  // of the snapshot's record batch; kNoOffset until committed
   std::size_t update_bytes = 0;        // written since the snapshot
 };

@@ -38,8 +38,13 @@ ShareStateResult ShareStateTable::Stage(const ShareStateRequest& request, Timest
       return Put(request.key, std::nullopt, EncodeShareStateTombstone(request.key));
     case ShareStateOperation::kReadSummary:
       if (stored == nullptr) return {};
-      return {.state = {stored->state.state_epoch, stored->state.leader_epoch,
-                        stored->state.start_offset, stored->state.delivery_complete_count}};
+      return {.state = {stored->state.state_epoch,
+                        stored->state.leader_epoch,
+                        stored->state.start_offset,
+                        stored->state.delivery_complete_count,
+                        {},
+                        stored->state.log_epoch,
+                        stored->state.state_id}};
     case ShareStateOperation::kRead:
     case ShareStateOperation::kWrite:
       break;
@@ -93,11 +98,13 @@ ShareStateResult ShareStateTable::Initialize(const ShareStateRequest& request,
   ShareStateResult checked = CheckStateEpoch(request.state, next.state);
   if (checked.error != ErrorCode::kNone) return checked;
   const std::int64_t start_offset = std::max<std::int64_t>(request.state.start_offset, -1);
+  last_state_id_ = std::max(now, last_state_id_ + 1);
   next.state = {.state_epoch = request.state.state_epoch,
                 .leader_epoch = next.state.leader_epoch,  // former leaders stay fenced
                 .start_offset = start_offset,
-                .delivery_complete_count = start_offset < 0 ? -1 : 0};
-  next.create_timestamp = now;
+                .delivery_complete_count = start_offset < 0 ? -1 : 0,
+                .log_epoch = request.state.log_epoch,
+                .state_id = last_state_id_};
   return PutSnapshot(request.key, std::move(next), now);
 }
 
@@ -117,6 +124,12 @@ ShareStateResult ShareStateTable::Write(const ShareStateRequest& request, Stored
   const ShareState& update = request.state;
   ShareStateResult checked = CheckStateEpoch(update, next.state);
   if (checked.error != ErrorCode::kNone) return checked;
+  if (update.state_id >= 0 && update.state_id != next.state.state_id) {
+    return {ErrorCode::kFencedStateEpoch, "The share partition was initialized again."};
+  }
+  const bool truncates = update.truncate_at >= 0 && update.log_epoch != next.state.log_epoch;
+  if (truncates) TruncateShareState(next.state, update.truncate_at);
+  next.state.log_epoch = update.log_epoch;
   if (update.batches.size() <= kShareStateBatchesMax) MergeShareState(next.state, update);
   if (std::max(update.batches.size(), next.state.batches.size()) > kShareStateBatchesMax) {
     return {ErrorCode::kInvalidRequest, "A share partition can have at most " +
@@ -124,12 +137,12 @@ ShareStateResult ShareStateTable::Write(const ShareStateRequest& request, Stored
                                             " state batches."};
   }
   // A snapshot is due when the updates outweigh it. It also keeps invalid batches out of the log.
-  if (next.update_bytes + update.batches.size() * kEncodedStateBatchBytes <
+  if (!truncates &&
+      next.update_bytes + update.batches.size() * kEncodedStateBatchBytes <
           next.state.batches.size() * kEncodedStateBatchBytes &&
       std::ranges::all_of(update.batches, HasValidOffsets)) {
     return PutUpdate(request.key, std::move(next), update.batches);
   }
-  next.create_timestamp = now;
   return PutSnapshot(request.key, std::move(next), now);
 }
 

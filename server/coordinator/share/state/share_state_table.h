@@ -45,6 +45,7 @@ class ShareStateTable {
   std::map<SharePartitionKey, std::optional<StoredShareState>> staged_;  // none: deleted
   std::vector<CoordinatorRecord> records_;
   std::size_t staged_bytes_ = 0;
+  std::int64_t last_state_id_ = 0;
 };
 
 }  // namespace gneiss::server

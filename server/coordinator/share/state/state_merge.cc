@@ -71,4 +71,23 @@ void MergeShareState(ShareState& state, const ShareState& update) {
   state.batches = ResolveOverlaps(state.batches, state.start_offset);
 }
 
+std::int64_t ShareStateEnd(const ShareState& state) {
+  const bool has_batches = !state.batches.empty() && HasValidOffsets(state.batches.back());
+  return std::max(state.start_offset, has_batches ? state.batches.back().last_offset + 1 : -1);
+}
+
+void TruncateShareState(ShareState& state, std::int64_t end) {
+  constexpr std::int8_t kAcknowledged = 2, kArchived = 4;
+  state.start_offset = std::min(state.start_offset, end);
+  std::erase_if(state.batches, [end](const auto& batch) { return batch.first_offset >= end; });
+  std::int64_t complete = 0;
+  for (ShareStateBatch& batch : state.batches) {
+    batch.last_offset = std::min(batch.last_offset, end - 1);
+    if (batch.delivery_state == kAcknowledged || batch.delivery_state == kArchived)
+      complete += batch.last_offset - batch.first_offset + 1;
+  }
+  state.delivery_complete_count = static_cast<std::int32_t>(
+      std::min<std::int64_t>(complete, std::numeric_limits<std::int32_t>::max()));
+}
+
 }  // namespace gneiss::server

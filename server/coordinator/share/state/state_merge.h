@@ -15,4 +15,9 @@ void AppendCoalesced(std::vector<ShareStateBatch>& batches, const ShareStateBatc
 // and so are batches without valid offsets. The update's batches may overlap and be in any order.
 void MergeShareState(ShareState& state, const ShareState& update);
 
+// The offset after the last one that `state` says anything about.
+std::int64_t ShareStateEnd(const ShareState& state);
+// Makes the offsets from `end` on available and never delivered.
+void TruncateShareState(ShareState& state, std::int64_t end);
+
 }  // namespace gneiss::server
