@@ -12,6 +12,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/group_events.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/heartbeat_identity.h"
 #include "server/handlers/common/heartbeat_response.h"
@@ -112,12 +113,13 @@ ConsumerGroupHeartbeatHandler::Handle(RequestContext& ctx, Request request) {
       return access.AllowsTopic(AclOperation::kDescribe, topic);
     };
   }
-  auto start = [&groups = ctx.broker().groups(), group = std::move(group),
-                heartbeat = std::move(heartbeat)](auto done) mutable {
+  auto start = [&groups = ctx.broker().groups(), &group, &heartbeat](auto done) {
     groups.ConsumerHeartbeat(group, heartbeat, std::move(done));
   };
-  ConsumerHeartbeatResult result =
-      co_await AwaitCallback<ConsumerHeartbeatResult>(std::move(start));
+  ConsumerHeartbeatResult result = co_await AwaitCallback<ConsumerHeartbeatResult>(start);
+  if (result.error == ErrorCode::kNone)
+    NoteHeartbeat(ctx, group, heartbeat.identity.member_id, heartbeat.member_epoch,
+                  heartbeat.topic_names);
   co_return ToHeartbeatResponse<Response>(std::move(result));
 }
 

@@ -8,6 +8,7 @@
 #include "server/base/error_mapping.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/group_events.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
@@ -63,6 +64,10 @@ asio::awaitable<DescribeGroupsHandler::Response> DescribeGroupsHandler::Handle(R
   const Access access = AccessOf(ctx);
   AnswerBound bound(ctx);
   Response response;
+  if (request.with_activity) {
+    DescribeGroupActivity(ctx, request, response);
+    co_return response;
+  }
   for (std::string& group : request.groups) {
     if (!access.MayGroup(AclOperation::kDescribe, group)) {
       if (!bound.AddGroup(0)) co_return response;

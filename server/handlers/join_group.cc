@@ -9,6 +9,8 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/group/protocol/consumer_protocol.h"
+#include "server/handlers/common/group_events.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
@@ -66,10 +68,17 @@ asio::awaitable<JoinGroupHandler::Response> JoinGroupHandler::Handle(RequestCont
     co_return ToResponse(std::move(refused), ctx.version());
   }
   std::string group = std::move(request.group_id);
+  std::vector<std::string> topics;
+  if (request.protocol_type == "consumer" && !request.protocols.empty()) {
+    if (auto parsed = ParseConsumerSubscription(request.protocols.front().metadata))
+      topics = std::move(parsed->fields.topics);
+  }
   JoinRequest join = ToJoin(ctx, std::move(request));
-  auto start = [&groups = ctx.broker().groups(), group = std::move(group), join = std::move(join)](
+  auto start = [&groups = ctx.broker().groups(), &group, join = std::move(join)](
                    auto done) mutable { groups.Join(group, std::move(join), std::move(done)); };
   JoinResult result = co_await AwaitCallback<JoinResult>(std::move(start));
+  if (result.error == ErrorCode::kNone)
+    NoteMemberJoined(ctx, group, result.member_id, false, topics);
   co_return ToResponse(std::move(result), ctx.version());
 }
 

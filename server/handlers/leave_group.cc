@@ -8,6 +8,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/group_events.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
 
@@ -55,12 +56,16 @@ asio::awaitable<LeaveGroupHandler::Response> LeaveGroupHandler::Handle(RequestCo
     co_return Unauthorized<Response>(ErrorCode::kGroupAuthorizationFailed);
   }
   std::string group = request.group_id;
+  const std::string reason =
+      request.members.empty() ? "" : request.members.front().reason.value_or("");
   std::vector<MemberIdentity> members = Leaving(std::move(request), ctx.version());
-  auto start = [&groups = ctx.broker().groups(), group = std::move(group),
-                members = std::move(members)](auto done) mutable {
-    groups.Leave(group, members, std::move(done));
-  };
+  auto start = [&groups = ctx.broker().groups(), &group, members = std::move(members)](
+                   auto done) mutable { groups.Leave(group, members, std::move(done)); };
   LeaveResult result = co_await AwaitCallback<LeaveResult>(std::move(start));
+  for (const LeftMember& member : result.members) {
+    if (member.error == ErrorCode::kNone)
+      NoteMemberLeft(ctx, group, member.identity.member_id, reason);
+  }
   co_return ToResponse(std::move(result), ctx.version());
 }
 

@@ -7,6 +7,7 @@
 
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/group_events.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/heartbeat_identity.h"
 #include "server/handlers/common/heartbeat_response.h"
@@ -66,6 +67,9 @@ boost::asio::awaitable<ShareGroupHeartbeatHandler::Response> ShareGroupHeartbeat
     ctx.broker().groups().ShareHeartbeat(request.group_id, heartbeat, std::move(done));
   };
   ShareHeartbeatResult result = co_await AwaitCallback<ShareHeartbeatResult>(start);
+  if (result.error == ErrorCode::kNone)
+    NoteHeartbeat(ctx, request.group_id, heartbeat.member_id, heartbeat.member_epoch,
+                  heartbeat.topic_names);
   co_return ToHeartbeatResponse<Response>(std::move(result));
 }
 

@@ -14,6 +14,7 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/group/streams/streams_group_api.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/group_events.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/heartbeat_identity.h"
 #include "server/handlers/common/linked_creation.h"
@@ -163,6 +164,14 @@ boost::asio::awaitable<StreamsGroupHeartbeatHandler::Response> StreamsGroupHeart
   if (!access.MayGroup(AclOperation::kRead, request.group_id)) {
     co_return StreamsError(ErrorCode::kGroupAuthorizationFailed);
   }
+  const std::string group = request.group_id;
+  const std::string member_id = request.member_id;
+  const std::int32_t member_epoch = request.member_epoch;
+  std::vector<std::string> sources;
+  if (request.topology) {
+    for (const auto& part : request.topology->subtopologies)
+      sources.insert(sources.end(), part.source_topics.begin(), part.source_topics.end());
+  }
   StreamsHeartbeatRequest heartbeat = ToStreamsHeartbeat(ctx, std::move(request));
   if (auto rejection = RejectStreamsHeartbeat(access, heartbeat)) co_return std::move(*rejection);
   auto start = [&groups = ctx.broker().groups(), heartbeat = std::move(heartbeat)](auto done) {
@@ -170,6 +179,7 @@ boost::asio::awaitable<StreamsGroupHeartbeatHandler::Response> StreamsGroupHeart
   };
   StreamsHeartbeatResult result = co_await AwaitCallback<StreamsHeartbeatResult>(std::move(start));
   if (result.error != ErrorCode::kNone) co_return StreamsError(result.error, result.error_message);
+  NoteHeartbeat(ctx, group, member_id, member_epoch, sources);
 
   protocol::CreateTopicsRequest creation = PlanInternalTopics(access, result);
   if (!creation.topics.empty()) {

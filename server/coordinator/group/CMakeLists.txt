@@ -42,6 +42,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_writer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/rebalance_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/protocol/group_activity.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer/consumer_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/consumer/group_migration.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share/share_group_type.cc

@@ -402,6 +402,15 @@ std::vector<GroupPosition> GroupCoordinator::Positions(const std::string& group,
   return route.shard->Positions(group, positions_max);
 }
 
+void GroupCoordinator::WithActivity(const std::string& group,
+                                    const std::function<void(GroupActivity&)>& use) {
+  const Route route = RouteTo(group, GroupName::kMayBeEmpty);
+  if (route.error != ErrorCode::kNone) return;
+  std::ignore = route.shard->Write([&](GroupShard::State& state, Deliveries&) {
+    if (GroupEntry* const found = state.groups.Find(group)) use(found->activity);
+  });
+}
+
 std::size_t GroupCoordinator::CountGroups() const {
   std::size_t count = 0;
   for (const auto& shard : runtime_->Shards()) count += shard->CountGroups();

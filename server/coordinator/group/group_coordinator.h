@@ -91,6 +91,8 @@ class GroupCoordinator {
   // Where a group has come to: the first partitions by name. Nothing for a group that is not served
   // here.
   std::vector<GroupPosition> Positions(const std::string& group, std::size_t positions_max) const;
+  // Runs `use` under the shard's mutex, if the group is served here.
+  void WithActivity(const std::string& group, const std::function<void(GroupActivity&)>& use);
   // Whether any shard still reads its partition.
   bool IsLoading() const;
 

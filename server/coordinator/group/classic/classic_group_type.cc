@@ -192,6 +192,12 @@ GroupDescription ClassicGroupType::Describe(const std::string& name) const {
 // --- the state machine's actions ---
 
 void ClassicGroupType::Apply(GroupEntry& group, Actions actions, Deliveries& out) {
+  if (!actions.rebalance_reason.empty())
+    group.activity.Add(GroupEventKind::kRebalance, groups_.Now().wall_ms, "",
+                       actions.rebalance_reason);
+  for (const std::string& member : actions.absent_members)
+    group.activity.Add(GroupEventKind::kLeft, groups_.Now().wall_ms, member,
+                       "it did not rejoin within its rebalance timeout");
   LogRebalance(group.name, *MachineOf<ClassicGroup>(&group), actions);
   for (GroupReply& reply : actions.replies) {
     if (auto* join = std::get_if<JoinResult>(&reply.result)) {

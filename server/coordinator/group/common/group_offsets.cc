@@ -53,6 +53,13 @@ void GroupOffsets::Commit(const std::string& name, const CommitRequest& request,
   const Instant now = groups_.Now();
   ErrorCode error = group != nullptr ? ErrorCode::kNone : request.unknown_group;
   if (group != nullptr && !request.is_copied) error = group->state->CheckCommit(request, now);
+  // The other errors are those of any rebalance, and clients retry.
+  if (group != nullptr &&
+      (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kIllegalGeneration ||
+       error == ErrorCode::kFencedInstanceId)) {
+    group->activity.Add(GroupEventKind::kCommitRejected, now.wall_ms,
+                        request.caller.identity.member_id, ToString(error));
+  }
   CommitWrite write;
   write.codes.assign(request.items.size(), error);
   if (error == ErrorCode::kNone) BeginCommit(*group, request, now, write);
@@ -107,6 +114,16 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
     if (!record.has_value()) {
       write.codes[i] = OffsetWriteError(record.error().code);
       continue;
+    }
+    if (group.activity.advanced_at != now.wall_ms && !request.is_copied) {
+      const bool is_member = request.caller.generation >= 0;
+      // A first commit without a member or a leader epoch is more often an administrator's.
+      const CommittedOffset* const before = group.offsets.Find(item.tp.topic, item.tp.partition);
+      if (before != nullptr ? before->offset < item.offset
+                            : is_member || item.leader_epoch != kNoLeaderEpoch) {
+        group.activity.advanced_at = now.wall_ms;
+        group.activity.is_self_assigned = !is_member;
+      }
     }
     group.offsets.BeginWrite(item.tp);
     write.records.push_back(std::move(*record));

@@ -14,6 +14,7 @@
 #include "server/coordinator/group/common/group_responses.h"
 #include "server/coordinator/group/offsets/offset_store.h"
 #include "server/coordinator/group/protocol/coordinator_metrics.h"
+#include "server/coordinator/group/protocol/group_activity.h"
 #include "server/coordinator/group/records/group_record_key.h"
 #include "server/coordinator/group/records/group_replay.h"
 
@@ -81,6 +82,7 @@ struct GroupEntry {
   std::uint64_t incarnation = 0;  // distinguishes it from a later group of the same name
   std::uint64_t type_changes = 0;
   std::optional<TimePoint> wake{};  // its scheduled Tick
+  GroupActivity activity{};
 };
 
 // Null if there is no group, or it has another type.

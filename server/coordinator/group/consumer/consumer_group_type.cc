@@ -219,6 +219,9 @@ void ConsumerGroupType::Leave(const std::string& name, const std::vector<MemberI
 
 void ConsumerGroupType::Apply(GroupEntry& group, ConsumerGroupActions actions,
                               Responder<ErrorCode> done, Deliveries& out) {
+  if (!actions.rebalance_reason.empty())
+    group.activity.Add(GroupEventKind::kRebalance, groups_.Now().wall_ms, "",
+                       actions.rebalance_reason);
   LogRebalance(group.name, *MachineOf<ConsumerGroup>(&group), actions);
   groups_.ScheduleTick(group, actions.next_deadline);
   if (!actions.resolve.empty()) Resolve(group, std::move(actions.resolve), std::move(actions.sees));

@@ -109,6 +109,8 @@ void StreamsGroupType::NoteChanges(GroupEntry& group) {
   StreamsGroup& streams = *MachineOf<StreamsGroup>(&group);
   StreamsGroupChanges changes = streams.TakeChanges();
   if (!changes.rebalance_reason.empty()) {
+    group.activity.Add(GroupEventKind::kRebalance, groups_.Now().wall_ms, "",
+                       changes.rebalance_reason);
     LOG_BURST(INFO, "rebalancing") << " group=" << Quotable(group.name)
                                    << " protocol=streams epoch=" << streams.data().metadata.epoch
                                    << " members=" << streams.data().members.all().size()
