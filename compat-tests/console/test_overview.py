@@ -108,7 +108,38 @@ class OverviewTest(ConsoleCase):
         self.join("second")
         self.assertIn("rebalancing", self.problems())
         self.join(group="a/b", topic="misspelled")
-        self.assertEqual(list(self.problems("a%2Fb")), ["no_assignment"])
+        self.assertEqual(list(self.problems("a%2Fb")), ["no_assignment", "missing_topic"])
+        self.assertIn("misspelled", self.problems("a%2Fb")["missing_topic"])
+        self.assertEqual(self.api("/groups/a%2Fb")["members"][0]["subscription"], ["misspelled"])
+
+    def check_events(self) -> None:
+        self.join(group="e")
+        self.call("ConsumerGroupHeartbeat", 1, GroupId="e", MemberId="m", MemberEpoch=-1)
+        self.assertRegex(
+            self.problems("e")["no_members"],
+            r"app on 127.0.0.1 left \d+ s ago. Nothing was committed",
+        )
+        topics = [{"Name": "orders", "Partitions": [{"CommittedOffset": 1}]}]
+        with contextlib.closing(WireClient(self.bootstrap, "app")) as client:
+            client.call(
+                "OffsetCommit",
+                9,
+                GroupId="e",
+                MemberId="m",
+                GenerationIdOrMemberEpoch=2,
+                Topics=topics,
+            )
+        self.join(group="e")
+        self.assertEqual(list(self.problems("e")), ["repeated_rebalances"])
+        self.assertIn("commit_rejected", [one["kind"] for one in self.api("/groups/e")["events"]])
+
+    def test_consumer_with_assign_is_healthy_while_its_offsets_advance(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.commit(1)
+        self.commit(2)
+        self.assertEqual(self.problems(stalled_after=1800), {})
+        self.assertEqual(list(self.problems()), ["no_members"])
 
     def test_classic_group(self) -> None:
         self.start(SETTINGS)
@@ -151,7 +182,9 @@ class OverviewTest(ConsoleCase):
                 StandbyTasks=[],
                 WarmupTasks=[],
             )
-            self.assertEqual(list(self.problems(topic)), [reason])
+            self.assertEqual(
+                list(self.problems(topic)), [reason] + ["missing_topic"] * (reason == "not_ready")
+            )
         group = self.api("/groups/orders")
         self.assertEqual((group["type"], group["members"][0]["lag"]), ("streams", 7))
 
@@ -234,6 +267,17 @@ class OverviewTest(ConsoleCase):
         self.assertIsNone(self.api("/cluster", user="eve")["quorum"])
         self.assertEqual(self.request("/groups/g/offsets", {"to": "latest"}, "eve").status, 403)
 
+    def test_denied_fetches_are_named_to_who_may_describe_acls(self) -> None:
+        open_by_default = {"super.users": "User:admin", "allow.everyone.if.no.acl.found": "true"}
+        self.start({**SETTINGS, **LOGIN, **open_by_default})
+        self.fill()
+        self.tool("acls --add --allow-principal User:* --operation Describe --topic orders")
+        self.tool("acls --add --allow-principal User:ANONYMOUS --operation All --cluster")
+        self.join()
+        for user, reason in (("admin", "fetch_denied"), ("eve", "no_offset")):
+            problems = self.api("/groups/g?stalled_after=0", user=user)["problems"]
+            self.assertEqual([one["reason"] for one in problems], [reason])
+
     def test_cluster(self) -> None:
         first, second = self.start_cluster(SETTINGS)
         self.bootstrap = first.bootstrap
@@ -253,6 +297,7 @@ class OverviewTest(ConsoleCase):
         self.assertEqual((group["lag"], group["lag_seconds"] // 3600), (10, 2))
         quorum = self.wait_until(lambda: self.api("/cluster")["quorum"], "the quorum")
         self.assertEqual(quorum["leader"], 9)
+        self.check_events()
         self.check_transactions()
         second.stop()
         self.broker = first

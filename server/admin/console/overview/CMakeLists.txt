@@ -6,6 +6,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/config_resources.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/deletions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_diagnosis.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/group_history.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_progress.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_reader.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_resources.cc

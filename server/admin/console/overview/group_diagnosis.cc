@@ -4,7 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/text.h"
 #include "protocol/base/utf8.h"
+#include "server/admin/console/overview/group_history.h"
+#include "server/base/text.h"
 #include "server/coordinator/group/offsets/upstream_group.h"
 
 namespace gneiss::server::console {
@@ -14,18 +17,6 @@ namespace {
 constexpr double kStalledAfterSeconds = 15;
 constexpr double kStreamsStalledAfterSeconds = 60;
 constexpr std::size_t kProblemsMax = 20;
-
-std::string DurationText(double seconds) {
-  const auto whole = static_cast<std::int64_t>(seconds);
-  if (whole < 120) return std::to_string(whole) + " s";
-  if (whole < 7200) return std::to_string(whole / 60) + " min";
-  return std::to_string(whole / 3600) + " h";
-}
-
-std::string MemberText(const MemberView& member) {
-  const std::string& name = member.client_id.empty() ? member.id : member.client_id;
-  return MendedUtf8(name, 200) + " on " + member.host.substr(member.host.starts_with('/') ? 1 : 0);
-}
 
 bool IsRebalancing(const GroupView& group) {
   return group.state.ends_with("Rebalance") || group.state == "Assigning" ||
@@ -100,7 +91,8 @@ GroupProblem StallProblem(const GroupView& group, const PartitionProgress& progr
     return {"no_offset",
             member + " has partitions with records, but has committed no offset for them.",
             "With auto.offset.reset=latest, the default, a new group skips existing records. "
-            "Otherwise the member is blocked on its first records, or does not commit."};
+            "Otherwise the member is blocked on its first records, may not read them, or does not "
+            "commit."};
   }
   return {
       "not_committing",
@@ -109,17 +101,71 @@ GroupProblem StallProblem(const GroupView& group, const PartitionProgress& progr
       "record and the member's log."};
 }
 
-std::optional<GroupProblem> DiagnoseUnassigned(const GroupView& group) {
+std::optional<GroupProblem> DiagnoseUnassigned(const GroupView& group,
+                                               const PartitionProgress& progress) {
   if (group.name == kUpstreamGroup) return std::nullopt;  // it never has members
   if (group.members.empty()) {
-    return GroupProblem{"no_members", "Records are waiting, but the group has no members.",
+    if (!progress.committed && group.type == "share") return std::nullopt;
+    return GroupProblem{"no_members",
+                        "Records are waiting, but the group has no members." +
+                            LastDepartureText(group) +
+                            (progress.committed ? "" : " Nothing was committed."),
                         "Start a consumer with this group.id. A running one leaves the group if it "
                         "exceeds max.poll.interval.ms; one that uses assign() is never a member."};
   }
-  if (group.state != "Stable" || !group.has_full_assignment) return std::nullopt;
+  if (!progress.committed || group.state != "Stable" || !group.has_full_assignment)
+    return std::nullopt;
   return GroupProblem{"unassigned",
                       "Records are waiting in partitions that no member is assigned to.",
                       "Subscribe to the topic again, or delete the group's offsets for it."};
+}
+
+// The lag must have grown by more than is produced in a commit interval.
+std::optional<GroupProblem> DiagnoseTrend(const LagTrend& trend, double stalled_after) {
+  constexpr std::int64_t kGrowthMin = 10;
+  const std::int64_t growth = trend.produced - trend.consumed;
+  if (growth < kGrowthMin ||
+      trend.seconds * static_cast<double>(growth) / static_cast<double>(trend.produced) <
+          stalled_after / 2)
+    return std::nullopt;
+  return GroupProblem{
+      "falling_behind",
+      "The group is falling behind: in " + DurationText(trend.seconds) + " a partition got " +
+          std::to_string(trend.produced) + " records, and the group committed " +
+          std::to_string(trend.consumed) + ".",
+      "Make the processing faster, or add members and, if each has only one, partitions."};
+}
+
+std::string TopicListText(const std::set<std::string>& topics) {
+  return MendedUtf8(Join(topics, ", "), 1000);
+}
+
+// Of an empty group the last member counts: a client may exit on the error.
+std::optional<GroupProblem> DiagnoseDenial(const GroupView& group) {
+  std::set<std::string> topics;
+  std::string name;
+  for (const auto& [id, client] : group.clients) {
+    const auto member = std::ranges::find(group.members, id, &MemberView::id);
+    const bool is_member = member != group.members.end();
+    if (!is_member && (!group.members.empty() || id != LastMemberId(group))) continue;
+    for (const std::string& topic : client.denied_topics) {
+      if (is_member && std::ranges::count(member->subscription, topic) == 0 &&
+          std::ranges::count(member->assignment, topic, &TopicPartition::topic) == 0)
+        continue;
+      topics.insert(topic);
+      name = client.name;
+    }
+  }
+  if (topics.empty()) return std::nullopt;
+  GroupProblem problem{
+      "fetch_denied",
+      "The fetches of member " + name + " are denied: it has no READ permission on " +
+          TopicListText(topics) + ".",
+      "Add an ACL for its principal, which the broker's log names in \"authorization denied\"."};
+  for (const auto& [tp, progress] : group.partitions) {
+    if (topics.contains(tp.topic)) problem.partitions.push_back(tp);
+  }
+  return problem;
 }
 
 std::optional<GroupProblem> DiagnosePartition(const GroupView& group,
@@ -143,9 +189,8 @@ std::optional<GroupProblem> DiagnosePartition(const GroupView& group,
   if (progress.lag == 1 && !progress.lag_seconds && !progress.IsAtOpenTransaction()) {
     return std::nullopt;
   }
-  if (progress.members.empty()) {
-    return progress.committed ? DiagnoseUnassigned(group) : std::nullopt;
-  }
+  if (progress.members.empty() && !group.is_self_assigned)
+    return DiagnoseUnassigned(group, progress);
   if (progress.IsAtOpenTransaction()) {
     const double open = progress.transaction ? progress.transaction->open_seconds : 0;
     const bool is_timed = progress.transaction && !progress.transaction->transactional_id.empty();
@@ -154,8 +199,9 @@ std::optional<GroupProblem> DiagnosePartition(const GroupView& group,
     }
     if (progress.committed) return std::nullopt;
   }
-  if (progress.stalled_seconds < stalled_after) return std::nullopt;
-  return StallProblem(group, progress);
+  if (progress.stalled_seconds < stalled_after) return DiagnoseTrend(progress.trend, stalled_after);
+  return progress.members.empty() ? DiagnoseUnassigned(group, progress)
+                                  : StallProblem(group, progress);
 }
 
 // Partitions are reported together if they have the same reason and the same producer or member.
@@ -169,21 +215,50 @@ std::int64_t CauseOf(const GroupProblem& problem, const PartitionProgress& progr
 
 }  // namespace
 
+std::string DurationText(double seconds) {
+  const auto whole = static_cast<std::int64_t>(seconds);
+  if (whole < 120) return std::to_string(whole) + " s";
+  if (whole < 7200) return std::to_string(whole / 60) + " min";
+  return std::to_string(whole / 3600) + " h";
+}
+
+std::string MemberText(const MemberView& member) {
+  const std::string& name = member.client_id.empty() ? member.id : member.client_id;
+  return MendedUtf8(name, 200) + " on " + member.host.substr(member.host.starts_with('/') ? 1 : 0);
+}
+
 std::vector<GroupProblem> DiagnoseGroup(const GroupView& group,
                                         std::optional<double> stalled_after) {
   const double threshold = stalled_after.value_or(
       group.type == "streams" ? kStreamsStalledAfterSeconds : kStalledAfterSeconds);
   std::vector<GroupProblem> problems;
-  if (auto problem = DiagnoseMembership(group)) problems.push_back(std::move(*problem));
+  const std::optional<GroupProblem> denial = DiagnoseDenial(group);
+  const std::optional<GroupProblem> churn = DiagnoseHistory(group);
+  for (const auto& problem : {denial, churn, DiagnoseMembership(group)}) {
+    if (problem) problems.push_back(*problem);
+  }
+  if (!group.missing_topics.empty()) {
+    problems.push_back({"missing_topic",
+                        "Members subscribe to topics that do not exist: " +
+                            TopicListText(group.missing_topics) + ".",
+                        "Correct the name, or create the topic."});
+  }
   std::map<std::pair<std::string_view, std::int64_t>, std::size_t> indexes;
   for (const auto& [tp, progress] : group.partitions) {
     std::optional<GroupProblem> problem = DiagnosePartition(group, progress, threshold);
-    if (!problem) continue;
+    if (!problem || (denial && std::ranges::binary_search(denial->partitions, tp))) continue;
     const auto [index, is_new] =
         indexes.try_emplace({problem->reason, CauseOf(*problem, progress)}, problems.size());
     if (index->second == kProblemsMax) continue;
     if (is_new) problems.push_back(std::move(*problem));
     problems[index->second].partitions.push_back(tp);
+  }
+  // These come and go with each round.
+  if (churn && churn->reason == "repeated_rebalances") {
+    constexpr std::string_view kSymptoms[] = {"rebalancing", "no_assignment", "no_members",
+                                              "no_offset", "not_committing"};
+    std::erase_if(problems,
+                  [&](const GroupProblem& one) { return IsAmong(kSymptoms, one.reason); });
   }
   return problems;
 }

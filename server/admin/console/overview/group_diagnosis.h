@@ -17,6 +17,9 @@ struct GroupProblem {
   std::vector<TopicPartition> partitions{};
 };
 
+std::string MemberText(const MemberView& member);
+std::string DurationText(double seconds);
+
 // Why a group is stuck; empty if it is not. `stalled_after` is in seconds, and its default depends
 // on the group's type.
 std::vector<GroupProblem> DiagnoseGroup(const GroupView& group,

@@ -57,6 +57,65 @@ TEST_F(GroupDiagnosisTest, AnOldTransactionIsBlamedOnlyOnceTheGroupHasReachedIt)
   EXPECT_TRUE(Message().starts_with("A transaction of producer 7 is open."));
 }
 
+TEST_F(GroupDiagnosisTest, RejoinsAreAProblemWhileTheyRecur) {
+  using enum GroupEventKind;
+  group.events = {{kRejoined, 400, "m"}};
+  EXPECT_EQ(Reasons(), "");
+  group.events.push_back({kCommitRejected, 100, "m", "UNKNOWN_MEMBER_ID"});
+  group.events.push_back({kRejoined, 100, "m"});
+  progress.stalled_seconds = 99;
+  EXPECT_EQ(Reasons(), "repeated_rebalances");
+  EXPECT_TRUE(Message().ends_with("A commit was rejected once."));
+  for (EventView& event : group.events) event.age_seconds += 600;
+  EXPECT_EQ(Reasons(), "not_committing");
+}
+
+TEST_F(GroupDiagnosisTest, RestartsAreAProblemOnlyWithoutProgress) {
+  for (const char* const id : {"a", "b", "m"}) {
+    group.clients[id] = {"app"};
+    group.events.push_back(
+        {GroupEventKind::kJoined, 30.0 - 10.0 * static_cast<double>(group.events.size()), id});
+  }
+  EXPECT_EQ(Reasons(), "repeated_rebalances");
+  group.advance_age_seconds = 25;
+  EXPECT_EQ(Reasons(), "");
+  group.advance_age_seconds.reset();
+  group.members.push_back({.id = "a"});
+  EXPECT_EQ(Reasons(), "");
+}
+
+TEST_F(GroupDiagnosisTest, OnlyAConsumerThatIsSlowerThanItsProducerFallsBehind) {
+  const auto reasons_at = [this](std::int64_t rate) {
+    StallTracker stalls;
+    std::set<std::string> seen;
+    for (std::int64_t second = 0; second < 60; second += 2) {  // it commits every 5 s
+      progress.trend = stalls.ObserveLag(
+          "g", tp,
+          {TimePoint(std::chrono::seconds(second)), second / 5 * 5 * rate, 9000 + second * 100});
+      seen.insert(Reasons());
+    }
+    return Join(seen, "");
+  };
+  EXPECT_EQ(reasons_at(10), "falling_behind");
+  EXPECT_EQ(reasons_at(50), "falling_behind");
+  EXPECT_EQ(reasons_at(100), "");
+  EXPECT_EQ(reasons_at(150), "");
+}
+
+TEST(GroupActivityTest, KnowsAProcessByItsConnectionAndStaysBounded) {
+  GroupActivity activity;
+  activity.NoteJoin({.member_id = "a", .port = 1}, false, {}, 0);
+  activity.NoteJoin({.member_id = "b", .port = 2}, false, {}, 0);
+  activity.NoteJoin({.member_id = "a", .port = 1}, false, {}, 0);
+  activity.NoteJoin({.member_id = "c", .port = 1}, false, {}, 0);
+  ASSERT_EQ(activity.events.size(), 3U);
+  EXPECT_EQ(activity.events[1].kind, GroupEventKind::kJoined);
+  EXPECT_EQ(activity.events[2].kind, GroupEventKind::kRejoined);
+  for (int i = 0; i < 100; ++i) activity.NoteJoin({std::to_string(i)}, true, {}, 0);
+  EXPECT_EQ(activity.events.size(), GroupActivity::kEventsMax);
+  EXPECT_EQ(activity.clients.size(), GroupActivity::kClientsMax);
+}
+
 TEST_F(GroupDiagnosisTest, ARebalanceExplainsUnassignedPartitions) {
   progress.members.clear();
   EXPECT_EQ(Reasons(), "unassigned");

@@ -6,6 +6,7 @@
 
 #include "protocol/messages/describe_transactions.h"
 #include "protocol/messages/list_transactions.h"
+#include "server/admin/console/overview/group_reader.h"
 #include "server/coordinator/group/group_coordinator.h"
 
 namespace gneiss::server::console {
@@ -127,10 +128,20 @@ void MeasureStalls(const ClusterReader& reader, StallTracker& stalls, GroupView&
   const TimePoint now = broker.clock().Now();
   for (auto& [tp, progress] : group.partitions) {
     // Time without an assigned member does not count against the next one.
-    const bool waits = progress.next_record && !progress.members.empty();
+    const bool waits =
+        progress.next_record && (!progress.members.empty() || group.is_self_assigned);
     const std::int64_t offset = waits ? progress.committed.value_or(*progress.next_record) : -1;
     const double seconds = stalls.Observe(group.name, tp, offset, now);
     if (waits) progress.stalled_seconds = seconds;
+    if (waits && progress.lag && progress.log) {
+      const std::int64_t end = progress.log->high_watermark;
+      progress.trend = stalls.ObserveLag(group.name, tp, {now, end - *progress.lag, end});
+    }
+    if (waits && group.is_self_assigned) {
+      const double idle = group.advance_age_seconds.value_or(0);
+      progress.stalled_seconds =
+          std::max(seconds, std::min(idle, progress.lag_seconds.value_or(0)));
+    }
   }
   // Empty unless this broker is the coordinator.
   for (const GroupPosition& position : broker.groups().Positions(group.name, SIZE_MAX)) {
@@ -147,7 +158,8 @@ void MeasureStalls(const ClusterReader& reader, StallTracker& stalls, GroupView&
 
 void MeasureProgress(ClusterReader& reader, StallTracker& stalls, std::span<GroupView> groups) {
   PartitionSet partitions;
-  for (const GroupView& group : groups) {
+  for (GroupView& group : groups) {
+    if (group.is_described) ReadGroupActivity(reader, group);
     for (const auto& [tp, progress] : group.partitions) partitions.insert(tp);
   }
   const auto bounds = reader.Bounds(partitions);

@@ -12,6 +12,7 @@
 #include "protocol/messages/share_group_describe.h"
 #include "protocol/messages/streams_group_describe.h"
 #include "server/admin/console/json_api.h"
+#include "server/admin/console/overview/group_diagnosis.h"
 #include "server/coordinator/group/image_topics.h"
 #include "server/coordinator/group/protocol/consumer_protocol.h"
 #include "server/net/client/calls/offset_fetch.h"
@@ -51,7 +52,7 @@ PartitionSet AssignedPartitions(const Assignment& assignment) {
 }
 
 Status ReadClassicMembers(ClusterReader& reader, GroupView& group) {
-  const protocol::DescribeGroupsRequest message{.groups = {group.name}};
+  const protocol::DescribeGroupsRequest message{.groups = {group.name}, .activity_topics = {}};
   GNEISS_ASSIGN_OR_RETURN(const auto described, CallCoordinator<protocol::DescribeGroupsResponse>(
                                                     reader, group, message));
   group.state = described.group_state;
@@ -60,6 +61,10 @@ Status ReadClassicMembers(ClusterReader& reader, GroupView& group) {
   for (const auto& member : described.members) {
     MemberView& view = AddMemberView(member, group);
     view.instance_id = member.group_instance_id;
+    if (described.protocol_type == "consumer") {
+      if (auto parsed = ParseConsumerSubscription(member.member_metadata))
+        view.subscription = std::move(parsed->fields.topics);
+    }
     const auto assignment = ParseConsumerAssignment(member.member_assignment, *topics);
     if (described.protocol_type != "consumer" || !assignment) {
       group.has_full_assignment = false;
@@ -87,6 +92,8 @@ Status ReadConsumerMembers(ClusterReader& reader, GroupView& group) {
   for (const auto& member : described.members) {
     MemberView& view = AddMemberView(member, group);
     view.instance_id = member.instance_id;
+    view.subscription = member.subscribed_topic_names;
+    view.subscription_pattern = member.subscribed_topic_regex.value_or("");
     view.assignment = AssignedPartitions(member.assignment);
     view.is_reconciling = member.member_epoch < described.assignment_epoch;
   }
@@ -101,7 +108,9 @@ Status ReadShareMembers(ClusterReader& reader, GroupView& group) {
   group.state = described.group_state;
   group.assignor = described.assignor_name;
   for (const auto& member : described.members) {
-    AddMemberView(member, group).assignment = AssignedPartitions(member.assignment);
+    MemberView& view = AddMemberView(member, group);
+    view.subscription = member.subscribed_topic_names;
+    view.assignment = AssignedPartitions(member.assignment);
   }
   return {};
 }
@@ -139,6 +148,9 @@ Status ReadStreamsMembers(ClusterReader& reader, GroupView& group) {
     view.instance_id = member.instance_id;
     view.is_reconciling = member.member_epoch < described.assignment_epoch;
     if (!group.has_full_assignment) continue;
+    for (const auto& part : *described.topology->subtopologies)
+      view.subscription.insert(view.subscription.end(), part.source_topics.begin(),
+                               part.source_topics.end());
     view.assignment =
         TaskPartitions(*described.topology->subtopologies, member.assignment.active_tasks);
   }
@@ -192,6 +204,12 @@ void MergeAssignments(const ClusterReader& reader, GroupView& group) {
     PartitionSet& assignment = group.members[i].assignment;
     if (std::erase_if(assignment, is_hidden) > 0) group.has_full_assignment = false;
     for (const TopicPartition& tp : assignment) group.partitions[tp].members.push_back(i);
+    std::erase_if(group.members[i].subscription, [&reader](const std::string& topic) {
+      return !reader.request().access.AllowsTopic(AclOperation::kDescribe, topic);
+    });
+    for (const std::string& topic : group.members[i].subscription) {
+      if (reader.image()->FindTopic(topic) == nullptr) group.missing_topics.insert(topic);
+    }
   }
 }
 
@@ -226,6 +244,40 @@ Result<GroupView> DescribeListedGroup(ClusterReader& reader, GroupView group) {
   MergeAssignments(reader, group);
   group.is_described = true;
   return group;
+}
+
+void ReadGroupActivity(ClusterReader& reader, GroupView& group) {
+  std::set<std::string> topics;
+  for (const auto& [tp, progress] : group.partitions) topics.insert(tp.topic);
+  const protocol::DescribeGroupsRequest message{.groups = {group.name},
+                                                .with_activity = true,
+                                                .activity_topics = {topics.begin(), topics.end()}};
+  const auto activity =
+      reader.To(group.coordinator).Call<protocol::DescribeGroupsResponse>(message);
+  if (!activity) {
+    group.error = activity.error().detail;
+    return;
+  }
+  const auto seconds = [](std::int64_t ms) { return static_cast<double>(ms) / 1000; };
+  for (const auto& event : activity->events) {
+    group.events.push_back({static_cast<GroupEventKind>(event.kind), seconds(event.age),
+                            event.member_id, event.detail, event.count});
+  }
+  for (const auto& one : activity->clients) {
+    group.clients[one.member_id] = {
+        MemberText({.id = one.member_id, .client_id = one.client_id, .host = one.client_host}),
+        {one.denied_topics.begin(), one.denied_topics.end()}};
+  }
+  if (activity->advance_age >= 0) group.advance_age_seconds = seconds(activity->advance_age);
+  if (!group.members.empty()) return;
+  group.is_self_assigned = activity->is_self_assigned;
+  // Members that never committed have left no other trace of their topics.
+  if (!topics.empty() || group.advance_age_seconds || group.type == "share") return;
+  for (const std::string& name : activity->last_subscription) {
+    const auto topic = reader.image()->FindTopic(name);
+    if (topic == nullptr) continue;
+    for (const TopicPartition& tp : PartitionsOf(*topic)) group.partitions.try_emplace(tp);
+  }
 }
 
 Result<GroupView> DescribeNamedGroup(ClusterReader& reader, const std::string& name) {

@@ -18,5 +18,7 @@ GroupListing ListClusterGroups(ClusterReader& reader);
 // Adds the members, their assignments and the committed offsets.
 Result<GroupView> DescribeListedGroup(ClusterReader& reader, GroupView group);
 Result<GroupView> DescribeNamedGroup(ClusterReader& reader, const std::string& name);
+// Adds what only the diagnosis needs to a described group.
+void ReadGroupActivity(ClusterReader& reader, GroupView& group);
 
 }  // namespace gneiss::server::console

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/admin/console/overview/group_diagnosis.h"
+#include "server/admin/console/overview/group_history.h"
 #include "server/admin/console/overview/group_progress.h"
 #include "server/admin/console/overview/group_reader.h"
 #include "server/admin/console/overview/group_selection.h"
@@ -79,8 +80,23 @@ boost::json::array MembersJson(const GroupView& group) {
                     {"instance_id", OrNull(member.instance_id)},
                     {"client_id", member.client_id},
                     {"host", member.host},
+                    {"subscription",
+                     boost::json::array(member.subscription.begin(), member.subscription.end())},
+                    {"subscription_pattern", member.subscription_pattern.empty()
+                                                 ? boost::json::value()
+                                                 : boost::json::value(member.subscription_pattern)},
                     {"lag", OrNull(lag)},
                     {"assignment", std::move(assignment)}});
+  }
+  return rows;
+}
+
+boost::json::array EventsJson(const GroupView& group) {
+  boost::json::array rows;
+  for (const EventView& event : std::views::reverse(group.events)) {
+    rows.push_back({{"kind", EventKindName(event.kind)},
+                    {"age_seconds", event.age_seconds},
+                    {"message", EventText(group, event) + "."}});
   }
   return rows;
 }
@@ -159,6 +175,7 @@ JsonResult GetGroup(ClusterReader& reader, StallTracker& stalls) {
   boost::json::object out = GroupSummary(group, problems);
   out["assignor"] = group.assignor;
   out["members"] = MembersJson(group);
+  out["events"] = EventsJson(group);
   out["partitions"] = ProgressJson(group, problems, paging);
   return out;
 }

@@ -10,6 +10,7 @@
 
 #include "protocol/base/ids.h"
 #include "server/admin/console/overview/log_bounds.h"
+#include "server/coordinator/group/protocol/group_activity.h"
 
 // A group of any type, in one form.
 namespace gneiss::server::console {
@@ -21,6 +22,29 @@ struct MemberView {
   std::string host{};
   std::set<TopicPartition> assignment{};
   bool is_reconciling = false;  // its epoch is behind the assignment epoch
+  std::vector<std::string> subscription{};
+  std::string subscription_pattern{};
+};
+
+// A present or former member, as the coordinator remembers it.
+struct ClientView {
+  std::string name;  // its client id and host
+  std::set<std::string> denied_topics{};
+};
+
+struct EventView {
+  GroupEventKind kind;
+  double age_seconds = 0;
+  std::string member_id{};
+  std::string detail{};
+  std::int32_t count = 1;
+};
+
+// What has happened to a partition since its lag last fell.
+struct LagTrend {
+  double seconds = 0;
+  std::int64_t produced = 0;
+  std::int64_t consumed = 0;
 };
 
 // The transaction that starts at a partition's last stable offset.
@@ -42,6 +66,7 @@ struct PartitionProgress {
   std::optional<std::int64_t> next_record{};
   double stalled_seconds = 0;  // how long records have waited at this offset, at least
   std::optional<BlockingTransaction> transaction{};
+  LagTrend trend{};
 
   // Without a committed offset the member's position is unknown, and may be there.
   bool IsAtOpenTransaction() const {
@@ -62,6 +87,13 @@ struct GroupView {
   bool has_full_assignment = true;
   std::vector<MemberView> members{};
   std::map<TopicPartition, PartitionProgress> partitions{};
+  std::set<std::string> missing_topics{};  // that members subscribe to
+
+  // From the coordinator's GroupActivity. Empty if that is a Java broker.
+  std::vector<EventView> events{};              // oldest first
+  std::map<std::string, ClientView> clients{};  // by member id
+  std::optional<double> advance_age_seconds{};
+  bool is_self_assigned = false;  // the group is empty, and commits advance its offsets
 };
 
 }  // namespace gneiss::server::console

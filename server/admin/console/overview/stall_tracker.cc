@@ -1,16 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/admin/console/overview/stall_tracker.h"
 
+#include <utility>
+
 namespace gneiss::server::console {
+
+StallTracker::Entry& StallTracker::EntryOf(const std::string& group, const TopicPartition& tp) {
+  if (entries_.size() > kEntriesMax) entries_.clear();
+  return entries_[std::hash<std::string>()(tp.ToString() + "/" + group)];
+}
 
 double StallTracker::Observe(const std::string& group, const TopicPartition& tp,
                              std::int64_t offset, TimePoint now) {
-  const std::size_t key = std::hash<std::string>()(tp.ToString() + "/" + group);
   const MutexLock lock(mutex_);
-  if (entries_.size() > kEntriesMax) entries_.clear();
-  Entry& entry = entries_.try_emplace(key, Entry{offset, now}).first->second;
-  if (entry.offset != offset || now < entry.since) entry = {offset, now};
+  Entry& entry = EntryOf(group, tp);
+  if (std::exchange(entry.offset, offset) != offset || now < entry.since) entry.since = now;
+  if (offset < 0) entry.has_trend = false;
   return std::chrono::duration<double>(now - entry.since).count();
+}
+
+LagTrend StallTracker::ObserveLag(const std::string& group, const TopicPartition& tp,
+                                  const LagSample& sample) {
+  constexpr std::chrono::minutes kGapMax{10};
+  const MutexLock lock(mutex_);
+  Entry& entry = EntryOf(group, tp);
+  const LagSample& last = entry.last;
+  const bool restarts = !std::exchange(entry.has_trend, true) || sample.consumed < last.consumed ||
+                        sample.end - sample.consumed < last.end - last.consumed ||
+                        sample.time > last.time + kGapMax;
+  if (restarts) entry.first = sample;
+  if (restarts || sample.consumed != last.consumed) entry.last = sample;
+  return {.seconds = std::chrono::duration<double>(last.time - entry.first.time).count(),
+          .produced = last.end - entry.first.end,
+          .consumed = last.consumed - entry.first.consumed};
 }
 
 }  // namespace gneiss::server::console

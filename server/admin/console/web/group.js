@@ -27,8 +27,19 @@ const MEMBER_COLUMNS = [
     ".name.secondary",
   ],
   ["Host", (member) => member.host.replace(/^\//, "")],
+  [
+    "Subscription",
+    ({ subscription, subscription_pattern: pattern }) =>
+      [...subscription, pattern].filter(Boolean).join(", ") || UNKNOWN,
+    ".name.secondary",
+  ],
   ["Assignment", assignmentCell, ".name"],
   ["Lag", (member) => count(member.lag), ".number"],
+];
+
+const EVENT_COLUMNS = [
+  ["Event", (event) => event.message, ".name"],
+  ["Age", (event) => seconds(event.age_seconds), ".number"],
 ];
 
 function problemNotice({ reason, message, advice, partitions, partition_count: total }) {
@@ -49,7 +60,7 @@ function diagnosis({ problems, lag }) {
   return notice(
     "neutral",
     "No problem detected",
-    "Keep this page open: a stalled member is reported after 15 s, or 60 s in a streams group.",
+    "Keep this page open: a stalled or slow member is reported after 15 s, or 60 s in a streams group.",
   );
 }
 
@@ -103,6 +114,7 @@ function render(group, pager) {
       `Members (${count(group.member_count)})`,
       table(MEMBER_COLUMNS, group.members, "No consumer is in this group."),
     ),
+    card("Recent events", table(EVENT_COLUMNS, group.events, "The coordinator remembers none.")),
   ];
 }
 
