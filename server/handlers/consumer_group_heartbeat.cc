@@ -17,6 +17,7 @@
 #include "server/handlers/common/heartbeat_identity.h"
 #include "server/handlers/common/heartbeat_response.h"
 #include "server/handlers/common/unauthorized.h"
+#include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server {
@@ -117,6 +118,13 @@ ConsumerGroupHeartbeatHandler::Handle(RequestContext& ctx, Request request) {
     groups.ConsumerHeartbeat(group, heartbeat, std::move(done));
   };
   ConsumerHeartbeatResult result = co_await AwaitCallback<ConsumerHeartbeatResult>(start);
+  if (result.assignment && (!heartbeat.topic_names || heartbeat.topic_names->empty())) {
+    auto& assigned = heartbeat.topic_names.emplace();  // a pattern names no topics
+    for (const auto& [id, partitions] : *result.assignment) {
+      if (const auto topic = ctx.broker().metadata().image()->FindTopic(id))
+        assigned.push_back(topic->name);
+    }
+  }
   if (result.error == ErrorCode::kNone)
     NoteHeartbeat(ctx, group, heartbeat.identity.member_id, heartbeat.member_epoch,
                   heartbeat.topic_names);

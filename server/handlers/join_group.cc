@@ -68,6 +68,7 @@ asio::awaitable<JoinGroupHandler::Response> JoinGroupHandler::Handle(RequestCont
     co_return ToResponse(std::move(refused), ctx.version());
   }
   std::string group = std::move(request.group_id);
+  const bool is_new = request.member_id.empty();
   std::vector<std::string> topics;
   if (request.protocol_type == "consumer" && !request.protocols.empty()) {
     if (auto parsed = ParseConsumerSubscription(request.protocols.front().metadata))
@@ -77,8 +78,8 @@ asio::awaitable<JoinGroupHandler::Response> JoinGroupHandler::Handle(RequestCont
   auto start = [&groups = ctx.broker().groups(), &group, join = std::move(join)](
                    auto done) mutable { groups.Join(group, std::move(join), std::move(done)); };
   JoinResult result = co_await AwaitCallback<JoinResult>(std::move(start));
-  if (result.error == ErrorCode::kNone)
-    NoteMemberJoined(ctx, group, result.member_id, false, topics);
+  if (result.error == ErrorCode::kNone || result.error == ErrorCode::kMemberIdRequired)
+    NoteMemberJoined(ctx, group, result.member_id, is_new, topics);
   co_return ToResponse(std::move(result), ctx.version());
 }
 

@@ -121,7 +121,9 @@ std::optional<GroupProblem> DiagnoseUnassigned(const GroupView& group,
 }
 
 // The lag must have grown by more than is produced in a commit interval.
-std::optional<GroupProblem> DiagnoseTrend(const LagTrend& trend, double stalled_after) {
+std::optional<GroupProblem> DiagnoseTrend(const PartitionProgress& progress, double stalled_after) {
+  if (progress.lag_seconds.value_or(stalled_after) < stalled_after / 2) return std::nullopt;
+  const LagTrend& trend = progress.trend;
   constexpr std::int64_t kGrowthMin = 10;
   const std::int64_t growth = trend.produced - trend.consumed;
   if (growth < kGrowthMin ||
@@ -199,7 +201,7 @@ std::optional<GroupProblem> DiagnosePartition(const GroupView& group,
     }
     if (progress.committed) return std::nullopt;
   }
-  if (progress.stalled_seconds < stalled_after) return DiagnoseTrend(progress.trend, stalled_after);
+  if (progress.stalled_seconds < stalled_after) return DiagnoseTrend(progress, stalled_after);
   return progress.members.empty() ? DiagnoseUnassigned(group, progress)
                                   : StallProblem(group, progress);
 }

@@ -66,6 +66,9 @@ TEST_F(GroupDiagnosisTest, RejoinsAreAProblemWhileTheyRecur) {
   progress.stalled_seconds = 99;
   EXPECT_EQ(Reasons(), "repeated_rebalances");
   EXPECT_TRUE(Message().ends_with("A commit was rejected once."));
+  progress.lag_seconds = 1;
+  EXPECT_EQ(Reasons(), "not_committing");
+  progress.lag_seconds = 500;
   for (EventView& event : group.events) event.age_seconds += 600;
   EXPECT_EQ(Reasons(), "not_committing");
 }
@@ -104,10 +107,10 @@ TEST_F(GroupDiagnosisTest, OnlyAConsumerThatIsSlowerThanItsProducerFallsBehind) 
 
 TEST(GroupActivityTest, KnowsAProcessByItsConnectionAndStaysBounded) {
   GroupActivity activity;
+  activity.NoteJoin({.member_id = "a", .port = 1}, true, {}, 0);
+  activity.NoteJoin({.member_id = "b", .port = 2}, true, {}, 0);
   activity.NoteJoin({.member_id = "a", .port = 1}, false, {}, 0);
-  activity.NoteJoin({.member_id = "b", .port = 2}, false, {}, 0);
-  activity.NoteJoin({.member_id = "a", .port = 1}, false, {}, 0);
-  activity.NoteJoin({.member_id = "c", .port = 1}, false, {}, 0);
+  activity.NoteJoin({.member_id = "c", .port = 1}, true, {}, 0);
   ASSERT_EQ(activity.events.size(), 3U);
   EXPECT_EQ(activity.events[1].kind, GroupEventKind::kJoined);
   EXPECT_EQ(activity.events[2].kind, GroupEventKind::kRejoined);

@@ -11,8 +11,10 @@
 namespace gneiss::server::console {
 namespace {
 
+constexpr double kEver = std::numeric_limits<double>::infinity();
+constexpr double kCommitIntervalSeconds = 6;  // above the default
 constexpr double kRecentEventSeconds = 30;
-constexpr double kChurnRoundSecondsMax = 1800;
+constexpr double kChurnRoundSecondsMax = 900;
 
 using EventList = std::vector<const EventView*>;  // oldest first
 
@@ -110,13 +112,13 @@ std::string LastDepartureText(const GroupView& group) {
 }
 
 std::optional<GroupProblem> DiagnoseHistory(const GroupView& group) {
-  constexpr double kEver = std::numeric_limits<double>::infinity();
   const double idle = group.advance_age_seconds.value_or(kEver);
-  const bool has_backlog =
-      group.type != "share" && std::ranges::any_of(group.partitions, [](const auto& entry) {
-        return entry.second.next_record.has_value();
-      });
-  const bool has_rejection = has_backlog && RejectedCommits(group, idle) > 0;
+  const auto waits = [](const auto& entry) {
+    return entry.second.next_record &&
+           entry.second.lag_seconds.value_or(kEver) > kCommitIntervalSeconds;
+  };
+  if (std::ranges::none_of(group.partitions, waits)) return std::nullopt;
+  const bool has_rejection = RejectedCommits(group, idle) > 0;
   for (const auto& [client, events] : EventsByClient(group, GroupEventKind::kRejoined, kEver)) {
     if (!KeepsRecurring(events, has_rejection ? 1 : 2)) continue;
     return ChurnProblem(
@@ -124,7 +126,7 @@ std::optional<GroupProblem> DiagnoseHistory(const GroupView& group) {
         "Its processing probably exceeds max.poll.interval.ms. Raise that, or lower "
         "max.poll.records. Long pauses of the process or the network have the same effect.");
   }
-  if (!has_backlog) return std::nullopt;
+  if (group.type == "share") return std::nullopt;  // it has no commits
   for (auto& [client, events] : EventsByClient(group, GroupEventKind::kJoined, idle)) {
     // Members that are still there show growth, not restarts.
     std::erase_if(events, [&group, last = events.back()](const EventView* event) {

@@ -248,7 +248,9 @@ Result<GroupView> DescribeListedGroup(ClusterReader& reader, GroupView group) {
 
 void ReadGroupActivity(ClusterReader& reader, GroupView& group) {
   std::set<std::string> topics;
-  for (const auto& [tp, progress] : group.partitions) topics.insert(tp.topic);
+  for (const auto& [tp, progress] : group.partitions) {
+    if (!progress.members.empty()) topics.insert(tp.topic);
+  }
   const protocol::DescribeGroupsRequest message{.groups = {group.name},
                                                 .with_activity = true,
                                                 .activity_topics = {topics.begin(), topics.end()}};
@@ -271,8 +273,12 @@ void ReadGroupActivity(ClusterReader& reader, GroupView& group) {
   if (activity->advance_age >= 0) group.advance_age_seconds = seconds(activity->advance_age);
   if (!group.members.empty()) return;
   group.is_self_assigned = activity->is_self_assigned;
-  // Members that never committed have left no other trace of their topics.
-  if (!topics.empty() || group.advance_age_seconds || group.type == "share") return;
+  // A member that left without a commit may have hung in a partition that has no offset.
+  const bool has_idle_join = std::ranges::any_of(group.events, [&group](const EventView& event) {
+    return event.kind <= GroupEventKind::kRejoined &&
+           (!group.advance_age_seconds || event.age_seconds < *group.advance_age_seconds);
+  });
+  if (!has_idle_join || group.type == "share") return;
   for (const std::string& name : activity->last_subscription) {
     const auto topic = reader.image()->FindTopic(name);
     if (topic == nullptr) continue;

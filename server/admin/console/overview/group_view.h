@@ -40,7 +40,7 @@ struct EventView {
   std::int32_t count = 1;
 };
 
-// What has happened to a partition since its lag last fell.
+// What has happened to a partition while its lag has kept reaching new peaks.
 struct LagTrend {
   double seconds = 0;
   std::int64_t produced = 0;

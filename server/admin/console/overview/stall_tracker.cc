@@ -21,15 +21,18 @@ double StallTracker::Observe(const std::string& group, const TopicPartition& tp,
 
 LagTrend StallTracker::ObserveLag(const std::string& group, const TopicPartition& tp,
                                   const LagSample& sample) {
-  constexpr std::chrono::minutes kGapMax{10};
+  constexpr std::chrono::seconds kPeakAgeMax{30};
+  const auto lag = [](const LagSample& one) { return one.end - one.consumed; };
   const MutexLock lock(mutex_);
   Entry& entry = EntryOf(group, tp);
   const LagSample& last = entry.last;
-  const bool restarts = !std::exchange(entry.has_trend, true) || sample.consumed < last.consumed ||
-                        sample.end - sample.consumed < last.end - last.consumed ||
-                        sample.time > last.time + kGapMax;
-  if (restarts) entry.first = sample;
-  if (restarts || sample.consumed != last.consumed) entry.last = sample;
+  const bool is_first = !std::exchange(entry.has_trend, true) || sample.consumed < last.consumed;
+  if (is_first || sample.consumed != last.consumed) {
+    if (lag(sample) > lag(entry.peak)) entry.peak = sample;
+    if (is_first || lag(sample) <= lag(entry.first) || sample.time > entry.peak.time + kPeakAgeMax)
+      entry.first = entry.peak = sample;
+    entry.last = sample;
+  }
   return {.seconds = std::chrono::duration<double>(last.time - entry.first.time).count(),
           .produced = last.end - entry.first.end,
           .consumed = last.consumed - entry.first.consumed};

@@ -39,6 +39,7 @@ class StallTracker {
     TimePoint since;
     bool has_trend = false;
     LagSample first{};
+    LagSample peak{};
     LagSample last{};
   };
   Entry& EntryOf(const std::string& group, const TopicPartition& tp) REQUIRES(mutex_);

@@ -32,6 +32,7 @@ void GroupActivity::Add(GroupEventKind kind, TimestampMs now, std::string_view m
 
 void GroupActivity::NoteJoin(GroupClient client, bool is_new,
                              const std::vector<std::string>& topics, TimestampMs now) {
+  is_self_assigned = false;
   last_subscription.clear();
   for (const std::string& topic : topics | std::views::take(kTopicsMax))
     last_subscription.push_back(ActivityText(topic));
@@ -43,7 +44,7 @@ void GroupActivity::NoteJoin(GroupClient client, bool is_new,
   const bool had_connection = std::ranges::any_of(clients, [&](const GroupClient& one) {
     return one.port == client.port && one.host == client.host && one.client_id == client.client_id;
   });
-  if (is_new || !had_id) {
+  if (is_new) {
     Add(had_id || had_connection ? GroupEventKind::kRejoined : GroupEventKind::kJoined, now,
         client.member_id, "");
   }

@@ -50,7 +50,7 @@ struct GroupActivity {
 
   void Add(GroupEventKind kind, TimestampMs now, std::string_view member_id,
            std::string_view detail);
-  // `is_new`: the member has given up an earlier membership with this id, if it had one.
+  // `is_new`: a membership begins. Otherwise a member repeats or changes its subscription.
   void NoteJoin(GroupClient client, bool is_new, const std::vector<std::string>& topics,
                 TimestampMs now);
 };
