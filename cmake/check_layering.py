@@ -63,7 +63,7 @@ FOLDERS = {
         "engine/files engine/stores net/client net/client/calls",
     "server/seed/format": "registry/schema <boost/json>",
     "server/broker/join":
-        "coordinator/share coordinator/share/state "
+        "coordinator/share coordinator/share/state replica/partitions "
         "coordinator/group/records coordinator/group/offsets coordinator/runtime cluster/member "
         "cluster/migration cluster/controller net/client config metadata engine/rebind "
         "net/client/calls",

@@ -648,7 +648,8 @@ Status BrokerImpl::Serve() {
     GNEISS_RETURN_IF_ERROR(group_move_->Finish({.metadata = *metadata_,
                                                 .brokers = cluster_->peers(),
                                                 .self = config_.node_id,
-                                                .share_persister = share_persister_.get()}));
+                                                .share_persister = share_persister_.get(),
+                                                .partitions = partitions_.get()}));
     group_move_.reset();
     serves_peers_only_ = false;
   }

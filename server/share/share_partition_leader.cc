@@ -70,7 +70,9 @@ void SharePartitionLeader::Update(Change change) {
 
 void SharePartitionLeader::Submit(ShareStateOperation operation, ShareState state,
                                   StateHandler handler) {
-  const int writes = operation == ShareStateOperation::kWrite ? 1 : 0;
+  const int writes =
+      operation == ShareStateOperation::kWrite || operation == ShareStateOperation::kInitialize ? 1
+                                                                                                : 0;
   {
     const MutexLock lock(mutex_);
     if (close_error_ != ErrorCode::kNone) return;
@@ -375,7 +377,8 @@ void SharePartitionLeader::OnAlarm() {
 void SharePartitionLeader::Park(const ShareWaiter& waiter) {
   const MutexLock lock(mutex_);
   waiters_.Add(waiter);
-  if (close_error_ != ErrorCode::kNone) waiter.wake();
+  const bool needs_check = state_ != nullptr && !MayAcquire() && !is_checking_;
+  if (close_error_ != ErrorCode::kNone || needs_check) waiter.wake();
   WakeOrWatch();
 }
 

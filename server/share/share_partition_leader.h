@@ -115,6 +115,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   void OnStateRead(ShareStateResult result) EXCLUDES(mutex_);
   void CheckAgainstLog(ShareState stored, LeaderEpoch log_epoch, engine::ReadTier tier)
       EXCLUDES(mutex_);
+  void TruncateState(ShareState stored, Offset end) EXCLUDES(mutex_);
   void InheritStartOffset(const ShareState& stored, const SharePartitionConfig& config)
       EXCLUDES(mutex_);
   void FindStartOffset(const ShareState& stored, const SharePartitionConfig& config)

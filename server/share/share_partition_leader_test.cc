@@ -49,9 +49,12 @@ class SharePartitionLeaderTest : public ::testing::Test {
     leader_ = std::make_shared<SharePartitionLeader>(
         services_, "g", std::make_shared<const Partition>(partition), config);
     leader_->Load();
-    EXPECT_EQ(persister_.Complete({.state = {.start_offset = start_offset, .log_epoch = log_epoch}})
-                  .leader_epoch,
-              3);
+    EXPECT_EQ(
+        persister_
+            .Complete(
+                {.state = {.start_offset = start_offset, .log_epoch = log_epoch, .state_id = 1}})
+            .leader_epoch,
+        3);
   }
   ShareFetchResult Fetch() {
     const ShareFetchLimits bounds{.acquire = {"m", 100, 100}, .bytes_max = 1U << 20U};

@@ -73,6 +73,8 @@ void SharePartitionLeader::CheckAgainstLog(ShareState stored, LeaderEpoch log_ep
     }
     return FinishLoad(ErrorCode::kNone, stored);
   }
+  if (log_epoch == kNoLeaderEpoch && partition_->config->link.IsOrWasCopy())
+    return TruncateState(std::move(stored), log_end);  // it had read ahead, upstream
   // Without a stored epoch, the loss is taken to be that of the last leader change.
   const LeaderEpoch previous(std::max(stored.leader_epoch - 1, 0));
   const auto end =
@@ -86,11 +88,21 @@ void SharePartitionLeader::CheckAgainstLog(ShareState stored, LeaderEpoch log_ep
   }
   if (end->end_offset == kNoOffset) return FinishLoad(ErrorCode::kUnknownLeaderEpoch, {});
   if (state_end <= end->end_offset) return FinishLoad(ErrorCode::kNone, stored);
+  TruncateState(std::move(stored), end->end_offset);
+}
+
+void SharePartitionLeader::TruncateState(ShareState stored, Offset end) {
   LOG_BURST(WARNING, "the log was truncated below a share group's position, which moves back")
-      << LogFields() << " from=" << state_end << " to=" << end->end_offset;
-  stored.truncate_at = end->end_offset.value();
+      << LogFields() << " from=" << ShareStateEnd(stored) << " to=" << end;
+  stored.truncate_at = end.value();
   TruncateShareState(stored, stored.truncate_at);
-  StoreAndFinishLoad(stored);
+  if (stored.state_id >= 0) return StoreAndFinishLoad(stored);
+  // This share coordinator does not know truncate_at.
+  Submit(ShareStateOperation::kInitialize, stored,
+         [stored](SharePartitionLeader& self, const ShareStateResult& result) {
+           if (result.error != ErrorCode::kNone) return self.FinishLoad(result.error, {});
+           self.StoreAndFinishLoad(stored);
+         });
 }
 
 // A group that joins a mirror before its offsets are copied goes on where it is upstream. During an
@@ -238,7 +250,8 @@ void SharePartitionLeader::OnStateChecked(std::uint64_t required, const ShareSta
     }
     const ShareState& loaded = state_->epochs();
     if (summary.state.start_offset < 0 || summary.state.state_epoch != loaded.state_epoch ||
-        summary.state.state_id != loaded.state_id) {
+        (std::min(summary.state.state_id, loaded.state_id) >= 0 &&
+         summary.state.state_id != loaded.state_id)) {
       return CloseWith(ErrorCode::kNotLeaderOrFollower);
     }
     checked_at_ = services_.clock.Now();

@@ -53,12 +53,14 @@ std::expected<ShareSessionPartitions, ErrorCode> SharePartitionManager::UpdateSe
   const MutexLock release_lock(release_mutex_);
   ReleaseDisconnected();
   const MutexLock lock(mutex_);
-  if (const auto group = groups_.find(key.group); group != groups_.end()) {
-    if (!sessions_.HasGroup(key.group)) UnloadIdle(group->second);
+  const bool is_first = !sessions_.HasGroup(key.group);
+  auto opened = sessions_.Update(key, std::move(update));
+  if (const auto group = groups_.find(key.group); opened && group != groups_.end()) {
+    if (is_first) UnloadIdle(group->second);
     for (const auto& [id, leader] : group->second.leaders) leader->RequireStateCheck();
   }
   ScheduleSweep();
-  return sessions_.Update(key, std::move(update));
+  return opened;
 }
 
 void SharePartitionManager::CloseSession(const ShareSessionKey& key,

@@ -20,11 +20,13 @@
 #include "server/coordinator/group/records/group_replay.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/share/share_state_shard.h"
+#include "server/coordinator/share/state/state_merge.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_link.h"
 #include "server/net/client/calls/find_coordinator.h"
 #include "server/net/client/calls/offset_commit.h"
 #include "server/net/client/retry.h"
+#include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
 namespace {
@@ -223,7 +225,14 @@ Status GroupMove::Finish(const Cluster& cluster) {
       GNEISS_RETURN_IF_ERROR(RetryMove(group.name, [&] { return TryToCommit(cluster, request); }));
     }
   }
-  for (const auto& [group, states] : share_groups_) {
+  for (auto& [group, states] : share_groups_) {
+    // The epochs by which a leader would notice a power cut do not move to the cluster.
+    for (auto& [tp, state] : states) {
+      const PartitionPtr local = cluster.partitions->FindReplica(tp.topic, tp.partition);
+      if (local == nullptr || local->config->link.IsCopy()) continue;
+      const std::int64_t log_end = local->log->offsets().log_end.value();
+      if (ShareStateEnd(state) > log_end) TruncateShareState(state, log_end);
+    }
     GNEISS_RETURN_IF_ERROR(
         RetryMove(group, [&] { return TryToMoveShareGroup(cluster, group, states); }));
   }

@@ -20,6 +20,8 @@
 
 namespace gneiss::server {
 
+class PartitionTable;
+
 // GroupMove takes what a broker that ran alone has known of its groups to the coordinators of the
 // cluster that its data have joined: their offsets, as commits of today. Its own topic of offsets
 // is not taken over, for what is in there is about topics of other ids.
@@ -36,7 +38,8 @@ class GroupMove {
     MetadataSource& metadata;
     PeerCalls& brokers;
     BrokerId self;
-    SharePersister* share_persister = nullptr;  // required if there are share groups
+    SharePersister* share_persister = nullptr;   // required if there are share groups
+    const PartitionTable* partitions = nullptr;  // likewise
   };
   // Commits them. A group that has members elsewhere already keeps what it has there. After an
   // error the next start does it all again; errors are sentences for an operator. Blocks.

@@ -53,8 +53,8 @@ std::vector<ShareStateRequest> RequestsOfChange(const std::string& group,
   return requests;
 }
 
-// The lowest state epoch is fenced by any that was set after a member had joined, so this is
-// safe beside a change of offsets and after a summary from a deposed share coordinator.
+// Safe beside a change of offsets. Kafka's share coordinator ignores if_absent, but nearly every
+// state fences the lowest epoch.
 void InitializeIfLost(SharePersister& persister, const SharePartitionKey& key,
                       const std::string& topic) {
   auto check = [&persister, key, topic](const ShareStateResult& summary) {
@@ -64,7 +64,9 @@ void InitializeIfLost(SharePersister& persister, const SharePartitionKey& key,
     LOG_BURST(WARNING,
               "the state of a share partition is lost; it starts at share.auto.offset.reset")
         << " group=" << Quotable(key.group_id) << " partition=" << topic << '-' << key.partition;
-    persister.Submit({ShareStateOperation::kInitialize, key, {.state_epoch = kFirstGroupEpoch}},
+    persister.Submit({ShareStateOperation::kInitialize,
+                      key,
+                      {.state_epoch = kFirstGroupEpoch, .if_absent = true}},
                      [](const ShareStateResult&) {});
   };
   persister.Submit({ShareStateOperation::kReadSummary, key}, std::move(check));

@@ -47,6 +47,7 @@ struct ShareState {
   std::int32_t log_epoch = -1;    // the offsets are those of the log in this leader epoch
   std::int64_t state_id = -1;     // differs with each initialization; fences writes
   std::int64_t truncate_at = -1;  // of a write with a new log_epoch: drop the state from here on
+  bool if_absent = false;         // of an initialization: keep a state that exists
 
   bool operator==(const ShareState&) const = default;
 };

@@ -29,6 +29,7 @@ void CopyCommonStateFields(const From& from, To& to) {
     to.state_id = from.state_id;
   }
   if constexpr (requires { to.truncate_at = from.truncate_at; }) to.truncate_at = from.truncate_at;
+  if constexpr (requires { to.if_absent = from.if_absent; }) to.if_absent = from.if_absent;
 }
 
 template <class Entry>

@@ -94,6 +94,7 @@ const StoredShareState* ShareStateTable::Find(const SharePartitionKey& key) cons
 
 ShareStateResult ShareStateTable::Initialize(const ShareStateRequest& request,
                                              const StoredShareState* stored, TimestampMs now) {
+  if (request.state.if_absent && stored != nullptr) return {};
   StoredShareState next = stored != nullptr ? *stored : StoredShareState();
   ShareStateResult checked = CheckStateEpoch(request.state, next.state);
   if (checked.error != ErrorCode::kNone) return checked;
