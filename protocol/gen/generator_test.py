@@ -157,7 +157,7 @@ class ImportTest(unittest.TestCase):
             path = pathlib.Path(folder) / "007_example.gks"
             path.write_text(EXAMPLE)
             fresh = schema.parse(re.sub(r" *#.*", "", EXAMPLE))
-            importer.keep_comments(path, fresh)
+            importer.keep_ours(path, fresh)
             text = importer.head_of(path) + importer.render(fresh)
         for comment in (
             "# About the file.",

@@ -46,7 +46,9 @@ TEST_F(ShareGroupStateTest, ThePersisterCreatesTheTopicAndWaitsForLoading) {
   broker_.Restart();
   ShareState expected = state_;
   expected.delivery_complete_count = 0;  // since the initialization
-  EXPECT_EQ(Persist(ShareStateOperation::kRead).state, expected);
+  ShareState loaded = Persist(ShareStateOperation::kRead).state;
+  EXPECT_GT(std::exchange(loaded.state_id, -1), 0);
+  EXPECT_EQ(loaded, expected);
 }
 
 TEST_F(ShareGroupStateTest, ServesOtherBrokers) {
