@@ -7,6 +7,7 @@
 #include "engine/database/batch_cursor.h"
 #include "engine/files/data_blocks.h"
 #include "engine/files/table_mappings.h"
+#include "protocol/base/page_tables.h"
 #include "protocol/base/pages.h"
 
 namespace gneiss::engine {
@@ -30,6 +31,7 @@ class DirectRead {
         if (!ReadSegment(*segment)) return {};
       }
     }
+    NoteMappedRead(view_.bytes);
     return std::move(view_);
   }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <system_error>
 
+#include "protocol/base/page_tables.h"
 #include "protocol/base/pages.h"
 #include "protocol/base/unmap.h"
 
@@ -49,6 +50,7 @@ FileMapping::~FileMapping() {
 
 Status FileMapping::Load(std::size_t at, std::size_t bytes) const {
   const std::span<std::byte> pages = PagesOf(Slice(at, bytes));
+  NoteMappedRead(bytes);
   while (::madvise(pages.data(), pages.size(), MADV_POPULATE_READ) != 0) {
     if (errno == EINTR || errno == EAGAIN) continue;
     if (errno == EINVAL) return {};  // a kernel before 5.14: touched as any other mapping

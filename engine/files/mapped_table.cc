@@ -10,6 +10,8 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/files/sst_format.h"
+#include "protocol/base/page_tables.h"
+#include "protocol/base/pages.h"
 
 namespace gneiss::engine {
 
@@ -40,7 +42,15 @@ rocksdb::IOStatus MappedTable::Read(std::uint64_t offset, std::size_t size,
                                     char* scratch, rocksdb::IODebugContext* debug) const {
   if (lost_pages_.any()) return ReadFromDisk(offset, size, options, result, scratch, debug);
   rocksdb::IOStatus read = target()->Read(offset, size, options, result, scratch, debug);
-  if (!read.ok() || offset + size <= data_end_) return read;
+  if (!read.ok()) return read;
+  // A start or an ingestion reads the metadata and a block at each end. Each may cost a page table.
+  constexpr int kProbesMax = 4;
+  constexpr std::size_t kProbeCost = std::size_t{512} << 10;
+  const bool is_data = offset + size <= data_end_;
+  const bool is_probe = !is_data || (data_reads_ < kProbesMax && ++data_reads_ > 0);
+  if (is_probe) ReadExactly(ToBytes(*result));
+  NoteMappedRead(is_probe ? kProbeCost : size);
+  if (is_data) return read;
   std::copy_n(result->data(), result->size(), scratch);
   if (lost_pages_.any()) return ReadFromDisk(offset, size, options, result, scratch, debug);
   *result = rocksdb::Slice(scratch, result->size());

@@ -14,6 +14,13 @@ namespace {
 constexpr std::size_t kMappedTablesMax = 12'000;
 constexpr std::size_t kMemoryPerMappedTable = std::size_t{256} << 10;
 constexpr std::size_t kMappedBytesPerMemory = 8;
+constexpr std::size_t kSmallTablesBytesMax = std::size_t{3} << 30;
+
+// A page table covers 2 MB, and is freed only with all that is mapped there.
+std::size_t SmallBytesOf(const TableMappings::Table& table) {
+  constexpr std::size_t kSmallTableBytes = std::size_t{4} << 20;
+  return table.mapping->size() < kSmallTableBytes ? table.mapping->size() : 0;
+}
 
 std::string TablePath(const std::string& directory, std::uint64_t number) {
   constexpr std::size_t kDigitsMin = 6;
@@ -47,7 +54,7 @@ TableMappings& TableMappings::OfProcess() {
   static const std::size_t memory = ProcessMemory::Own().limit();
   static auto& mappings =
       *new TableMappings({.tables = std::min(kMappedTablesMax, memory / kMemoryPerMappedTable),
-                          .bytes = memory * kMappedBytesPerMemory});
+                          .bytes = std::min(kSmallTablesBytesMax, memory * kMappedBytesPerMemory)});
   return mappings;
 }
 
@@ -86,7 +93,7 @@ void TableMappings::Insert(const Key& key, const Table& table) {
   const MutexLock lock(mutex_);
   if (by_key_.contains(key)) return;
   by_key_.emplace(key, entries_.emplace(entries_.end(), key, table));
-  bytes_ += table.mapping->size();
+  bytes_ += SmallBytesOf(table);
   while (entries_.size() > limits_.tables || bytes_ > limits_.bytes) {
     Evict(entries_.begin(), evicted);
   }
@@ -109,7 +116,7 @@ void TableMappings::ForgetRange(const Key& first, const Key& last) {
 }
 
 void TableMappings::Evict(Entries::iterator entry, Entries& evicted) {
-  bytes_ -= entry->second.mapping->size();
+  bytes_ -= SmallBytesOf(entry->second);
   by_key_.erase(entry->first);
   evicted.splice(evicted.end(), entries_, entry);
 }

@@ -24,7 +24,7 @@ class TableMappings {
  public:
   struct Limits {
     std::size_t tables = 0;
-    std::size_t bytes = 0;  // the kernel's page tables take 1/512 of them
+    std::size_t bytes = 0;  // of small tables, whose page tables FreePageTables cannot free
   };
   struct Table {
     std::shared_ptr<const FileMapping> mapping;

@@ -25,6 +25,7 @@ struct WatchedMapping {
   WatchedMapping* next_ever_lost = nullptr;  // never changes once it is listed
   WatchedMapping* next = nullptr;            // never changes
   WatchedMapping* next_free = nullptr;       // under free_mutex
+  Mutex visit_mutex;
 };
 
 namespace {
@@ -128,10 +129,21 @@ LostPages::LostPages(std::span<const std::byte> mapping) : watched_(TakeWatched(
 
 LostPages::~LostPages() {
   if (watched_.first_lost.exchange(kNoLostPage) != kNoLostPage) --mappings_with_lost_pages;
-  watched_.bytes.store(0, std::memory_order_release);
+  {
+    const MutexLock not_visited(watched_.visit_mutex);
+    watched_.bytes.store(0, std::memory_order_release);
+  }
   MutexLock lock(free_mutex);
   watched_.next_free = free_watched;
   free_watched = &watched_;
+}
+
+void LostPages::ForEachIntact(void (*visit)(std::uintptr_t begin, std::size_t bytes)) {
+  for (WatchedMapping* it = all_watched; it != nullptr; it = it->next) {
+    const MutexLock lock(it->visit_mutex);
+    const std::size_t bytes = it->bytes;
+    if (bytes > 0 && it->first_lost == kNoLostPage) visit(it->begin, bytes);
+  }
 }
 
 bool LostPages::any() const { return watched_.first_lost != kNoLostPage; }

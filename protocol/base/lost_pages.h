@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
 
 namespace gneiss {
@@ -28,6 +29,8 @@ class LostPages {
   static bool AnyInProcess();
   // Whether `bytes`, in any memory, may show such zeros. Ask after copying, and drop the copy.
   static bool Overlap(std::span<const std::byte> bytes);
+  // Visits the watched mappings without lost pages. Each stays watched during its visit.
+  static void ForEachIntact(void (*visit)(std::uintptr_t begin, std::size_t bytes));
 
  private:
   WatchedMapping& watched_;

@@ -24,6 +24,16 @@ std::span<std::byte> PagesOf(std::span<const std::byte> bytes) {
   return {const_cast<std::byte*>(bytes.data()) - before, before + bytes.size()};
 }
 
+void ReadExactly(std::span<const std::byte> bytes) {
+  constexpr std::size_t kCallBytesMax = std::size_t{128}
+                                        << 10;  // the kernel ignores what exceeds its window
+  for (std::span<std::byte> rest = PagesOf(bytes); !rest.empty();) {
+    const std::size_t part = std::min(rest.size(), kCallBytesMax);
+    ::madvise(rest.data(), part, MADV_WILLNEED);
+    rest = rest.subspan(part);
+  }
+}
+
 bool IsResident(std::span<const std::byte> bytes) {
   std::array<unsigned char, 1024> present;
   std::span<std::byte> rest = PagesOf(bytes);
