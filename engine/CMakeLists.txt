@@ -40,6 +40,7 @@ gneiss_library(gneiss_engine
     rocks/batch_properties.cc rocks/log_filter.cc rocks/rocks_logger.cc rocks/rocks_options.cc
     rocks/time_marks.cc
     segment/segment.cc segment/segment_directory.cc segment/segment_list.cc
+    segment/segment_index.cc store/segment_indexer.cc
     segment/segment_reads.cc segment/segment_rewrite.cc segment/segment_scan.cc
     snapshot/database_cut.cc snapshot/directory_copy.cc snapshot/engine_snapshot.cc
     snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
@@ -103,7 +104,7 @@ gneiss_test(engine_segment_test
   SOURCES
     files/sst_format_test.cc segment/segment_faults_test.cc segment/segment_order_test.cc
     segment/segment_races_test.cc segment/segment_return_test.cc segment/segment_test.cc
-    segment/segmented_log_test.cc segment/segment_shutdown_test.cc
+    segment/segmented_log_test.cc segment/segment_shutdown_test.cc segment/segment_index_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_full_disk_test

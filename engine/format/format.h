@@ -39,6 +39,7 @@ inline constexpr char kMembershipFile[] = "MEMBERSHIP";  // engine/api/membershi
 inline constexpr char kMetadataDirectory[] = "metadata";
 inline constexpr char kStateFamily[] = "state";
 inline constexpr char kSegmentsDirectory[] = "segments";  // in a store's
+inline constexpr char kSegmentIndexDirectory[] = "segment-index";
 
 // What a data directory holds besides databases.
 inline constexpr const char* kDirectoryFiles[] = {kDirectoryIdFile, kFormatFile};

@@ -15,6 +15,7 @@
 #include "engine/segment/segment_scan.h"
 #include "protocol/base/big_endian.h"
 #include "protocol/base/crc32c.h"
+#include "protocol/base/pages.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/records/record_batch.h"
 
@@ -50,6 +51,10 @@ void Reuse(std::vector<T>& items) {
   constexpr std::size_t kKeptMax = 16;
   items.clear();
   if (items.capacity() > kKeptMax) items.shrink_to_fit();
+}
+
+void MergeFacts(std::vector<format::StateFact> facts, Segment::Facts& into) {
+  for (auto& [key, value] : facts) into.insert_or_assign(std::move(key), std::move(value));
 }
 
 }  // namespace
@@ -144,7 +149,9 @@ std::size_t Segment::WriteBlock(std::span<const Batch> batches, rocksdb::IOStatu
     new_batches_.push_back(
         {batch.base_offset, batch.last_offset, batch.max_timestamp, batch.bytes()});
   }
-  if (status.ok()) status = Write(end.Finish(crc));
+  const std::string trailer = end.Finish(crc);
+  written_checksum_ = ChecksumAtEndOf(AsBytes(trailer));
+  if (status.ok()) status = Write(trailer);
   new_blocks_.back().bytes = Narrow(written_ - begin - sst::kTrailerBytes);
   return count;
 }
@@ -159,8 +166,9 @@ rocksdb::IOStatus Segment::Append(std::span<const Batch> batches) {
   return status;
 }
 
-void Segment::Publish() {
+void Segment::Publish(std::vector<format::StateFact> facts) {
   MutexLock lock(mutex_);
+  MergeFacts(std::move(facts), facts_);
   const auto known = static_cast<std::uint32_t>(contents_.entries.size());
   for (Block& block : new_blocks_) {
     block.first_entry += known;
@@ -168,6 +176,8 @@ void Segment::Publish() {
   }
   contents_.entries.insert(contents_.entries.end(), new_entries_.begin(), new_entries_.end());
   for (const auto& batch : new_batches_) contents_.properties.Add(batch);
+  directory_->AddUnindexed(static_cast<std::int64_t>(written_ - contents_.end));
+  contents_.last_checksum = written_checksum_;
   contents_.end = written_;
   Reuse(new_blocks_);
   Reuse(new_entries_);
@@ -212,7 +222,7 @@ Status Segment::Sync() {
   {
     MutexLock lock(mutex_);
     if (sync_failure_) return std::unexpected(*sync_failure_);
-    if (file_.sealed || (name_synced_ && synced_ == contents_.end)) return {};
+    if (file_.sealed || is_retired_ || (name_synced_ && synced_ == contents_.end)) return {};
     file = writable_;
     if (file == nullptr) {
       GNEISS_ASSIGN_OR_RETURN(file, directory_->Reopen(file_));
@@ -315,9 +325,9 @@ Status Segment::WriteEnd(const std::string& family_name) {
 
 // ---- After a crash ----
 
-Result<Segment::Contents> Segment::ReadBack(const FileMapping& file, const SegmentFile& of) {
-  Contents contents;
-  Offset next = of.begin;
+Result<Segment::Contents> Segment::ReadBack(const FileMapping& file, const SegmentFile& of,
+                                            Contents contents) {
+  Offset next = contents.entries.empty() ? of.begin : contents.entries.back().last_offset + 1;
   while (contents.end < file.size()) {
     const std::string_view rest = AsText(file.Slice(contents.end, file.size() - contents.end));
     const auto block = sst::ReadDataBlock(rest, sst::Checksum::kVerify);
@@ -338,6 +348,7 @@ Result<Segment::Contents> Segment::ReadBack(const FileMapping& file, const Segme
     }
     contents.blocks.push_back({Narrow(contents.end), Narrow(block->bytes), first});
     contents.end += block->bytes + sst::kTrailerBytes;
+    contents.last_checksum = ChecksumAtEndOf(file.Slice(0, contents.end));
   }
   return contents;
 }
@@ -362,9 +373,14 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
   }
   const std::filesystem::path path = directory->PathOf(file);
   GNEISS_ASSIGN_OR_RETURN(const auto mapping, FileMapping::OpenWhole(path));
-  const Status loaded = mapping->Load(0, mapping->size());
+  Index index = ReadIndex(path, *mapping, file.begin);
+  const std::uint64_t indexed = index.contents.end;
+  const Offset facts_end =
+      indexed == 0 ? file.begin : index.contents.entries.back().last_offset + 1;
+  ReadExactly(mapping->Slice(indexed, mapping->size() - indexed));
+  const Status loaded = mapping->Load(indexed, mapping->size() - indexed);
   LOG_IF(ERROR, !loaded) << "a part of a segment cannot be read path=" << path.string();
-  GNEISS_ASSIGN_OR_RETURN(Contents contents, ReadBack(*mapping, file));
+  GNEISS_ASSIGN_OR_RETURN(Contents contents, ReadBack(*mapping, file, std::move(index.contents)));
   const bool is_damaged = IsDamaged(*mapping, contents, file) || mapping->lost();
   if (is_damaged && behind_loss == BehindLoss::kDrop && before_drop) {
     const auto& entries = contents.entries;
@@ -386,6 +402,10 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
     GNEISS_RETURN_IF_ERROR(FromRocks(
         writable->Truncate(contents.end, rocksdb::IOOptions(), nullptr), "cut " + path.string()));
   }
+  directory->AddUnindexed(static_cast<std::int64_t>(contents.end));
+  segment->SetIndexed(indexed);
+  segment->recovered_facts_end_ = facts_end;
+  segment->facts_ = std::move(index.facts);
   segment->contents_ = std::move(contents);
   return segment;
 }
@@ -394,9 +414,7 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
 
 void Segment::AddFacts(std::vector<format::StateFact> facts) {
   MutexLock lock(mutex_);
-  for (format::StateFact& fact : facts) {
-    facts_.insert_or_assign(std::move(fact.key), std::move(fact.value));
-  }
+  MergeFacts(std::move(facts), facts_);
 }
 
 void Segment::ForgetFacts(const std::vector<format::StateFact>& facts) {

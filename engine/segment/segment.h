@@ -38,6 +38,7 @@ using BeforeDrop = std::function<Status(const SegmentFile& file, Offset begin)>;
 //
 //   Append, Publish   write batches; then readers see them
 //   Undo              takes back what was not published: the file ends where readers know
+//   WriteIndex        fsyncs, and describes the batches so far in a file, for the next start
 //   Seal              appends the index; from then on it is an SST and is not written to any more
 //
 // Batches follow each other without a gap. What readers have seen is never cut or overwritten.
@@ -57,8 +58,10 @@ class Segment {
 
   static Result<std::shared_ptr<Segment>> Create(std::shared_ptr<SegmentDirectory> directory,
                                                  std::uint32_t family_id, Offset begin);
-  // Reads back what another process has left. What is behind the last whole batch is cut off; null
-  // when nothing is left. A damaged one is written anew first (RewriteSegment).
+  ~Segment() { Retire(); }
+  // Reads back what another process has left, from where its index ends. What is behind the last
+  // whole batch is cut off; null when nothing is left. A damaged one is written anew first
+  // (RewriteSegment).
   static Result<std::shared_ptr<Segment>> Recover(std::shared_ptr<SegmentDirectory> directory,
                                                   const SegmentFile& file,
                                                   BehindLoss behind_loss = BehindLoss::kKeep,
@@ -68,11 +71,22 @@ class Segment {
 
   // In the file when it returns, with the kernel: a killed process loses nothing of it.
   rocksdb::IOStatus Append(std::span<const Batch> batches);
-  void Publish() EXCLUDES(mutex_);
+  // `facts`: what the appended batches have changed.
+  void Publish(std::vector<format::StateFact> facts = {}) EXCLUDES(mutex_);
   Status Undo() EXCLUDES(mutex_);
 
   // Fsyncs what is published. After a failure nobody knows what is on disk, and it fails for ever.
   Status Sync() EXCLUDES(mutex_, sync_mutex_);
+  // Errors: those of Sync. The index is only a shortcut, so a failure to write it is none.
+  Status WriteIndex() EXCLUDES(mutex_, sync_mutex_);
+  // After damage was found: the next start reads the whole file, and mends it.
+  void DiscardIndex() const;
+  std::uint64_t unindexed_bytes() const EXCLUDES(mutex_);
+  // How much of the file at `path`, mapped as `file`, a valid index covers.
+  static std::uint64_t IndexedBytes(const std::filesystem::path& path, const FileMapping& file,
+                                    Offset begin);
+  // It is not part of its log any more, and its file may be removed.
+  void Retire() EXCLUDES(mutex_, sync_mutex_);
   // Its directory was fsynced after the file was created, so Sync need not do that.
   void NoteNameSynced() EXCLUDES(mutex_);
   // Has the kernel begin to write, and does not wait.
@@ -148,6 +162,9 @@ class Segment {
   void AddFacts(std::vector<format::StateFact> facts) EXCLUDES(mutex_);
   // Somebody has written these themselves.
   void ForgetFacts(const std::vector<format::StateFact>& facts) EXCLUDES(mutex_);
+  // After Recover. If the partition's facts are known up to begin(), keeps those of the index and
+  // returns where they end. Otherwise drops them and returns `known_end`.
+  Offset ContinueFacts(Offset known_end) EXCLUDES(mutex_);
   Facts facts() const EXCLUDES(mutex_);
 
  private:
@@ -166,14 +183,26 @@ class Segment {
     std::vector<Entry> entries;
     std::vector<Block> blocks;
     BatchPropertiesBuilder properties;
-    std::uint64_t end = 0;  // of the last block with its trailer
+    std::uint64_t end = 0;            // of the last block with its trailer
+    std::uint32_t last_checksum = 0;  // as in that trailer
+  };
+
+  struct Index {
+    Contents contents;
+    Facts facts;
   };
 
   Segment(std::shared_ptr<SegmentDirectory> directory, const SegmentFile& file)
       : directory_(std::move(directory)), begin_(file.begin), file_(file) {}
 
-  static Result<Contents> ReadBack(const FileMapping& file, const SegmentFile& of);
+  static Result<Contents> ReadBack(const FileMapping& file, const SegmentFile& of,
+                                   Contents contents);
+  // Empty if there is none, or it is damaged, or not that of this file.
+  static Index ReadIndex(const std::filesystem::path& path, const FileMapping& file, Offset begin);
+  std::string EncodeIndex() const REQUIRES(mutex_);
+  void SetIndexed(std::uint64_t bytes) REQUIRES(mutex_);
   static bool IsDamaged(const FileMapping& file, const Contents& contents, const SegmentFile& of);
+  static std::uint32_t ChecksumAtEndOf(std::span<const std::byte> blocks);
   static std::uint32_t CrcWith(const Batch& batch, std::uint32_t crc);
   Result<SegmentDirectory::WritableFile> Writable() REQUIRES(mutex_);
   rocksdb::IOStatus AppendToFile(std::string_view text);
@@ -190,10 +219,12 @@ class Segment {
   const Offset begin_;
   const TimePoint made_at_ = Clock::System().Now();
   std::atomic<bool> closed_ = false;
+  mutable std::atomic<bool> is_index_discarded_ = false;
 
   // Of who writes.
-  std::uint64_t written_ = 0;       // with what is still buffered
-  std::uint64_t allocated_ = 0;     // on the disk
+  std::uint64_t written_ = 0;    // with what is still buffered
+  std::uint64_t allocated_ = 0;  // on the disk
+  std::uint32_t written_checksum_ = 0;
   bool torn_ = false;               // there is more behind it, which could not be cut off
   std::vector<Entry> new_entries_;  // not published
   std::vector<Block> new_blocks_;
@@ -206,6 +237,9 @@ class Segment {
   SegmentDirectory::WritableFile writable_ GUARDED_BY(mutex_);
   Contents contents_ GUARDED_BY(mutex_);
   std::uint64_t synced_ GUARDED_BY(mutex_) = 0;  // so much of it
+  std::uint64_t indexed_ GUARDED_BY(mutex_) = 0;
+  Offset recovered_facts_end_ GUARDED_BY(mutex_) = begin_;
+  bool is_retired_ GUARDED_BY(mutex_) = false;
   bool name_synced_ GUARDED_BY(mutex_) = false;
   std::optional<Error> sync_failure_ GUARDED_BY(mutex_);
   mutable std::shared_ptr<const FileMapping> mapping_ GUARDED_BY(mutex_);

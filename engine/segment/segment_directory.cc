@@ -3,6 +3,8 @@
 
 #include <glog/logging.h>
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -14,6 +16,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/files/failed_sync.h"
 #include "engine/files/keep_damaged.h"
+#include "engine/format/format.h"
 
 namespace gneiss::engine {
 namespace {
@@ -30,6 +33,8 @@ constexpr std::string_view kOpen = ".open";
 constexpr std::string_view kSealed = ".sst";
 constexpr std::string_view kForRocks = ".taken";
 constexpr std::string_view kWorkplace = "anew-";  // and whose
+
+std::atomic<std::int64_t> unindexed_of_process = 0;
 
 template <class T>
 bool ReadNumber(std::string_view text, T& number) {
@@ -68,6 +73,10 @@ std::optional<SegmentFile> SegmentFile::Parse(std::string_view name) {
   return file;
 }
 
+fs::path SegmentIndexPath(const fs::path& path) {
+  return path.parent_path().parent_path() / format::kSegmentIndexDirectory / path.stem();
+}
+
 SegmentDirectory::SegmentDirectory(fs::path path, std::shared_ptr<rocksdb::FileSystem> file_system)
     : path_(std::move(path)), file_system_(std::move(file_system)), session_id_(NewSessionId()) {}
 
@@ -94,11 +103,22 @@ Result<std::unique_ptr<SegmentDirectory>> SegmentDirectory::Open(
     return FromSystem(error, "list " + directory->path_.string());
   }
   for (auto& [family, files] : directory->left_) std::ranges::sort(files);
+  directory->RemoveStrayIndexes();
   GNEISS_RETURN_IF_ERROR(
       FromRocks(directory->file_system_->NewDirectory(directory->path_, rocksdb::IOOptions(),
                                                       &directory->names_, nullptr),
                 "open " + directory->path_.string()));
   return directory;
+}
+
+void SegmentDirectory::RemoveStrayIndexes() const {
+  std::error_code error, ignored;
+  for (fs::directory_iterator it(database() / format::kSegmentIndexDirectory, error), end;
+       !error && it != end; it.increment(error)) {
+    const auto file = SegmentFile::Parse(it->path().filename().string() + std::string(kOpen));
+    if (file && std::ranges::count(Left(file->family_id), file->begin, &SegmentFile::begin) == 0)
+      fs::remove(it->path(), ignored);
+  }
 }
 
 std::vector<SegmentFile> SegmentDirectory::Left(std::uint32_t family_id) const {
@@ -155,6 +175,7 @@ void SegmentDirectory::RemoveLink(const SegmentFile& file) {
 
 void SegmentDirectory::Remove(const SegmentFile& file) {
   RemoveLink(file);
+  ::unlink(SegmentIndexPath(PathOf(file)).c_str());
   const rocksdb::IOStatus removed =
       file_system_->DeleteFile(PathOf(file), rocksdb::IOOptions(), nullptr);
   LOG_IF(WARNING, !removed.ok()) << "segment stays until the next start path=" << PathOf(file)
@@ -181,6 +202,7 @@ Result<std::unique_ptr<SegmentDirectory>> SegmentDirectory::OpenWorkplace(
 
 Status SegmentDirectory::TakeFrom(const SegmentDirectory& workplace, const SegmentFile& file) {
   const fs::path path = workplace.PathOf(file);
+  ::unlink(SegmentIndexPath(PathOf(file)).c_str());
   GNEISS_RETURN_IF_ERROR(
       FromRocks(file_system_->RenameFile(path, PathOf(file), rocksdb::IOOptions(), nullptr),
                 "rename " + path.string()));
@@ -203,6 +225,24 @@ SegmentDirectory::Seat SegmentDirectory::TakeSeat() const {
 std::int64_t SegmentDirectory::SegmentBytesMax() const {
   const std::int64_t most = open_bytes_max_ / std::max(seats_taken_->load(), 1);
   return std::clamp(most / kOpenBytesShare, std::min(kSegmentBytesLeast, most), kSegmentBytesMost);
+}
+
+std::size_t SegmentDirectory::SegmentBatchesMax() const {
+  constexpr std::int64_t kOpenBytesPerBatch = 4096, kLeast = 2048, kMost = 1 << 18;
+  const std::int64_t share =
+      open_bytes_max_ / kOpenBytesPerBatch / std::max(seats_taken_->load(), 1);
+  return static_cast<std::size_t>(std::clamp(share, kLeast, kMost));
+}
+
+void SegmentDirectory::AddUnindexed(std::int64_t bytes) {
+  unindexed_.fetch_add(bytes, std::memory_order_relaxed);
+  unindexed_of_process.fetch_add(bytes, std::memory_order_relaxed);
+}
+
+double SegmentDirectory::UnindexedShare() const {
+  constexpr std::int64_t kOwnWeight = 64;
+  return static_cast<double>(std::min(unindexed_of_process.load(), kOwnWeight * unindexed_)) /
+         static_cast<double>(unindexed_max_);
 }
 
 int SegmentDirectory::room_for_files() const {

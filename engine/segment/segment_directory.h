@@ -30,6 +30,9 @@ struct SegmentFile {
   static std::optional<SegmentFile> Parse(std::string_view name);  // nothing: not a segment's
 };
 
+// Where the index of the segment at `path` is, sealed or not.
+std::filesystem::path SegmentIndexPath(const std::filesystem::path& path);
+
 // SegmentDirectory is where a store keeps the segments of its busy partitions, beside RocksDB's own
 // files. Threads: any, but for Open.
 class SegmentDirectory {
@@ -80,10 +83,22 @@ class SegmentDirectory {
   void SetSeats(int seats) { seats_ = seats; }
   bool full() const { return seats_taken_->load() >= seats_; }
   Seat TakeSeat() const;
-  // What the open segments of the store may hold together: they are read at a start after a kill.
+  // What the open segments of the store may hold together.
   void SetOpenBytesMax(std::int64_t bytes) { open_bytes_max_ = bytes; }
   // However large segment.bytes may be: with many partitions each has less.
   std::int64_t SegmentBytesMax() const;
+
+  // Likewise: each batch takes memory until its segment is ingested.
+  std::size_t SegmentBatchesMax() const;
+
+  // The bytes that a start would read: those of segments that no index covers.
+  void AddUnindexed(std::int64_t bytes);
+  std::int64_t unindexed() const { return unindexed_; }
+  void SetUnindexedMax(std::int64_t bytes) { unindexed_max_ = bytes; }
+  // Those of the process as a share of their limit. Less if this store has few of them, so that a
+  // disk that hangs does not hold up the others.
+  double UnindexedShare() const;
+  bool needs_indexing() const { return UnindexedShare() >= 0.5; }
 
   // What RocksDB makes the unique ids of files from.
   const std::string& session_id() const { return session_id_; }
@@ -93,6 +108,7 @@ class SegmentDirectory {
   SegmentDirectory(std::filesystem::path path, std::shared_ptr<rocksdb::FileSystem> file_system);
   std::filesystem::path database() const { return path_.parent_path(); }
   std::filesystem::path LinkOf(const SegmentFile& file) const;
+  void RemoveStrayIndexes() const;
   void RemoveLink(const SegmentFile& file);  // of a take-over that has failed
   WritableFile Counted(std::unique_ptr<rocksdb::FSWritableFile> file) const;
 
@@ -102,6 +118,8 @@ class SegmentDirectory {
   std::unique_ptr<rocksdb::FSDirectory> names_;
   std::map<std::uint32_t, std::vector<SegmentFile>> left_;
   std::atomic<std::uint64_t> file_number_ = 0;
+  std::atomic<std::int64_t> unindexed_ = 0;
+  std::atomic<std::int64_t> unindexed_max_ = INT64_MAX;
   std::atomic<int> kept_back_ = 0;
   using Count = std::shared_ptr<std::atomic<int>>;  // what it counts may outlive the directory
   std::atomic<int> seats_ = 1000;

@@ -13,9 +13,7 @@ namespace {
 // Busy is who writes so much within this time.
 constexpr std::chrono::seconds kWindow{1};
 constexpr std::size_t kUnjudged = std::size_t{1} << 40;
-// A file's index holds a line for each.
-constexpr std::size_t kBatchesMax = std::size_t{1} << 18;
-// Until then the index is in memory, where it has to make room.
+// A segment's index is in memory until it is ingested, and may have to make room.
 constexpr std::size_t kBatchesWithoutHeadroom = 128;
 
 }  // namespace
@@ -64,9 +62,10 @@ void SegmentList::Begin(SegmentDirectory::Seat seat) {
   seat_ = std::move(seat);
 }
 
-bool SegmentList::Publish(std::int64_t bytes_max) {
+bool SegmentList::Publish(std::vector<format::StateFact> facts, std::int64_t bytes_max,
+                          std::size_t batches_max) {
   const std::uint64_t before = open_->file_bytes();
-  open_->Publish();
+  open_->Publish(std::move(facts));
   const std::uint64_t after = open_->file_bytes();
   traffic_ += after - before;
   if (before == 0) {
@@ -78,8 +77,9 @@ bool SegmentList::Publish(std::int64_t bytes_max) {
   bytes_max = std::min(bytes_max, bytes_max_.load());
   const std::size_t batches = open_->batches();
   const bool makes_room = batches >= kBatchesWithoutHeadroom && ProcessMemory::Own().IsShort();
-  if (after < static_cast<std::uint64_t>(bytes_max) && batches < kBatchesMax && !makes_room)
+  if (after < static_cast<std::uint64_t>(bytes_max) && batches < batches_max && !makes_room)
     return true;
+  open_->Rest();
   CloseOpen();
   return false;
 }
@@ -105,6 +105,7 @@ void SegmentList::End() {
 }
 
 void SegmentList::Remove(const Segments& gone) {
+  for (const auto& segment : gone) segment->Retire();
   MutexLock lock(mutex_);
   if (segments_ == nullptr) return;
   Segments left;

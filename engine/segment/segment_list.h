@@ -72,7 +72,8 @@ class SegmentList {
   const std::shared_ptr<Segment>& open() const { return open_; }
   void SetOpen(std::shared_ptr<Segment> segment) { open_ = std::move(segment); }
   // Readers may see what was appended. False: the segment is full, and none is open any more.
-  bool Publish(std::int64_t bytes_max) EXCLUDES(mutex_);
+  bool Publish(std::vector<format::StateFact> facts, std::int64_t bytes_max,
+               std::size_t batches_max) EXCLUDES(mutex_);
   void CloseOpen();
   // Whether the next append finds its file open, and so needs no further file descriptor.
   bool has_descriptor() const { return has_descriptor_; }

@@ -114,9 +114,12 @@ Result<std::size_t> Segment::Load(const StoredBatch& batch) const {
     block = *std::prev(behind);
   }
   const std::size_t bytes = block.bytes + sst::kTrailerBytes;
-  GNEISS_RETURN_IF_ERROR(batch.mapping->Load(block.at, bytes));
+  const Status loaded = batch.mapping->Load(block.at, bytes);
+  if (!loaded) DiscardIndex();
+  GNEISS_RETURN_IF_ERROR(loaded);
   const std::string_view text = AsText(batch.mapping->Slice(block.at, bytes));
   if (!sst::ReadDataBlock(text, sst::Checksum::kVerify)) {
+    DiscardIndex();
     return Fail(Errc::kCorrupt, "damaged block in the segment " + file().Name() +
                                     " at=" + std::to_string(block.at));
   }

@@ -9,6 +9,8 @@
 #include "engine/files/data_blocks.h"
 #include "engine/files/sst_format.h"
 #include "engine/format/format.h"
+#include "engine/segment/segment.h"
+#include "protocol/base/pages.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/records/record_batch.h"
 
@@ -100,6 +102,9 @@ bool IsCompleteSegment(const std::filesystem::path& path, const SegmentFile& fil
     if (!footer) return false;
     blocks = blocks.first(footer->index.at);
   }
+  blocks = blocks.subspan(
+      std::min<std::size_t>(blocks.size(), Segment::IndexedBytes(path, **mapping, file.begin)));
+  ReadExactly(blocks);
   for (sst::DataBlockReader reader(blocks); reader.left() > 0;) {
     while (reader.NextBatch()) {
     }

@@ -39,6 +39,7 @@ Result<SegmentScan> ScanMapped(const FileMapping& mapping, const SegmentFile& fi
                                const std::function<Status(SegmentBlock)>& block);
 
 // Whether all data blocks of a segment that was fsynced and closed are readable, the last one too.
+// Those that its index covers are not read: a start keeps them in any case.
 bool IsCompleteSegment(const std::filesystem::path& path, const SegmentFile& file);
 
 // Whether `text` goes on with a whole block of batches from `next` on, somewhere.

@@ -302,7 +302,7 @@ Status PartitionState::FactsSince(const Family& state, const std::shared_ptr<con
                                   const std::function<void(Offset, StateFacts)>& tell,
                                   Replication replication) {
   PartitionState replayed(ref);
-  GNEISS_RETURN_IF_ERROR(replayed.LoadFacts(state, {}));
+  GNEISS_RETURN_IF_ERROR(replayed.LoadFacts(state, family->segments().facts()));
   replayed.next_offset_ = from;
   if (replication == Replication::kReplicated) replayed.RememberProducers(Offset(0));
   const auto cursor = BatchCursor::Open(family, ReadTier::kAll, Pinning::kPass);

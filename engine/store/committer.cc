@@ -11,6 +11,7 @@
 #include "engine/api/commit_burst.h"
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
+#include "engine/store/segment_indexer.h"
 
 // One turn of the thread:
 //
@@ -35,6 +36,8 @@ namespace {
 constexpr std::size_t kSyncGroupFactor = 8;
 // How often a full disk is looked at again.
 constexpr std::chrono::seconds kResumeInterval{1};
+// Shorter delays add up.
+constexpr std::chrono::microseconds kDelayMin{500};
 // Of the thread of a burst.
 constexpr int kHereGroupsMax = 4;
 
@@ -173,7 +176,7 @@ bool Committer::TakeGroupHere(int turn) {
 
 bool Committer::MayWriteHere() {
   if (!options_.writes_for_others || health_ != Health::kWritable) return false;
-  if (parks_ > 0 || stopping_ || sync_by_) return false;
+  if (parks_ > 0 || stopping_ || sync_by_ || delay_ >= kDelayMin) return false;
   if (options_.memory != nullptr && options_.memory->over_budget()) return false;
   if (ProcessMemory::Own().IsShort()) return false;
   if (options_.disk != nullptr && options_.disk->low()) return false;
@@ -246,6 +249,8 @@ void Committer::Run() {
       case Task::kCommit:
         WriteGroup(group);
         group.clear();
+        if (delay_ >= kDelayMin && !IsAwaited()) std::this_thread::sleep_for(delay_);
+        if (delay_ >= kDelayMin) delay_ = {};
         break;
       case Task::kSync:
         SyncWal();
@@ -372,6 +377,11 @@ void Committer::WaitForHeadroom(const std::vector<Commit>& group) const {
   });
 }
 
+std::chrono::nanoseconds Committer::DelayFor(std::size_t segment_bytes) const {
+  if (segment_bytes == 0) return {};
+  return WriteDelay(options_.segments.directory->UnindexedShare(), segment_bytes);
+}
+
 void Committer::WriteGroup(std::vector<Commit>& group) {
   SetAsideHeld(group);
   if (group.empty()) return;
@@ -390,7 +400,9 @@ void Committer::WriteGroup(std::vector<Commit>& group) {
   const std::uint64_t write_ns = NanosecondsSince(began);
   GNEISS_FAULT_POINT("commit.before_answer");
   if (!written.ok()) Refuse(written);
-  if (options_.disk != nullptr) options_.disk->Wrote(batch_.bytes() + segments_.TakeBytes());
+  const std::size_t segment_bytes = segments_.TakeBytes();
+  delay_ += DelayFor(segment_bytes);
+  if (options_.disk != nullptr) options_.disk->Wrote(batch_.bytes() + segment_bytes);
   {
     MutexLock lock(mutex_);
     ++counters_.groups;

@@ -149,6 +149,7 @@ class Committer final : private CommitBurst::Sleeper {
   rocksdb::Status WriteAll(bool sync_log) EXCLUDES(mutex_);
   rocksdb::Status WriteToLog(bool sync);
   bool IsAwaited() const EXCLUDES(mutex_);
+  std::chrono::nanoseconds DelayFor(std::size_t segment_bytes) const;
   void WaitForHeadroom(const std::vector<Commit>& group) const EXCLUDES(mutex_);
   rocksdb::Status UndoSegments(rocksdb::Status why);
   void Complete(std::vector<Commit>& group, const Status& status) EXCLUDES(mutex_);
@@ -166,11 +167,12 @@ class Committer final : private CommitBurst::Sleeper {
 
   const std::shared_ptr<Family> state_;
   const CommitterOptions options_;
-  FullDiskRecovery recovery_;        // of who writes
-  std::vector<Commit> burst_group_;  // of who writes
-  GroupBatch batch_;                 // of who writes
-  SegmentWrites segments_;           // of who writes
-  MemoryWait memory_wait_;           // of who writes
+  FullDiskRecovery recovery_;         // of who writes
+  std::vector<Commit> burst_group_;   // of who writes
+  GroupBatch batch_;                  // of who writes
+  SegmentWrites segments_;            // of who writes
+  MemoryWait memory_wait_;            // of who writes
+  std::chrono::nanoseconds delay_{};  // that the written segments have earned
   std::map<const Family*, std::deque<Commit>>
       aside_;  // of who writes: for partitions that are held
   std::atomic<bool> room_is_coming_ = false;

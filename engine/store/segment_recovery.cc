@@ -146,8 +146,10 @@ Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
     }
     for (auto& [key, value] : facts) of_rocks.insert_or_assign(std::move(key), std::move(value));
   };
+  Offset facts_end = segmented->facts_end;
+  for (const auto& segment : segments) facts_end = segment->ContinueFacts(facts_end);
   const Status told =
-      PartitionState::FactsSince(state, family, ref, segmented->facts_end, now, keep, replication);
+      PartitionState::FactsSince(state, family, ref, facts_end, now, keep, replication);
   if (!told) {  // the partition stays offline, and the files are there for the next start
     list.Remove(segments);
     list.End();

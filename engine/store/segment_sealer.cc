@@ -17,6 +17,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/base/rocksdb_releases.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/store/segment_indexer.h"
 #include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
@@ -26,6 +27,8 @@ namespace {
 constexpr std::size_t kHeldMax = 16;
 // So many share the fsyncs of a turn that holds none of them.
 constexpr std::size_t kTurnMax = 32;
+constexpr std::uint64_t kTurnBytes = std::uint64_t{64} << 20;  // that have to be fsynced
+constexpr std::size_t kSealThreads = 4;
 // What has just become segmented is flushed together.
 constexpr std::chrono::milliseconds kPause{100};
 // More than it takes to have RocksDB take a segment over.
@@ -88,6 +91,7 @@ void SegmentSealer::Add(const std::shared_ptr<Family>& family) {
   MutexLock lock(mutex_);
   // It may have been one not long ago.
   if (std::ranges::find(families_, family) == families_.end()) families_.push_back(family);
+  if (!is_indexing_) is_indexing_ = indexer_.Post([this] { RunIndexer(); }).has_value();
   woken_ = true;
   wake_.NotifyAll();
 }
@@ -100,6 +104,7 @@ void SegmentSealer::Wake() {
 }
 
 void SegmentSealer::RequestStop() {
+  indexer_.RequestStop();
   MutexLock lock(mutex_);
   stopping_ = true;
   wake_.NotifyAll();
@@ -113,6 +118,27 @@ bool SegmentSealer::IsStopping() {
 void SegmentSealer::Stop() {
   RequestStop();
   if (thread_.joinable()) thread_.join();
+  indexer_.Stop();
+}
+
+void SegmentSealer::RunIndexer() {
+  constexpr std::chrono::milliseconds kBusyPause{5};
+  constexpr std::chrono::seconds kIngestionStall{10};
+  for (bool is_needed = false; indexer_.Sleep(is_needed ? kBusyPause : kPause);) {
+    is_needed = directory_->needs_indexing() && committer_.health();
+    Families families;
+    {
+      const MutexLock lock(mutex_);
+      is_indexing_ = !families_.empty();
+      if (!is_indexing_) return;
+      if (!is_needed) continue;
+      families = families_;
+      woken_ = true;
+      wake_.NotifyAll();
+    }
+    const bool ingests = Clock::System().Now() < ingested_at_.load() + kIngestionStall;
+    Report(Tell(IndexOpenSegments(*directory_, families, ingests)));
+  }
 }
 
 void SegmentSealer::Run() {
@@ -166,6 +192,7 @@ void SegmentSealer::RemoveFiles(const Families& dropped) {
     for (const auto& segment : *segments) {
       const Status kept = segment->KeepMapped();  // for who reads it just now
       LOG_IF(WARNING, !kept) << kept.error().detail;
+      segment->Retire();
       directory_->Remove(segment->file());
     }
     family->segments().Remove(*segments);
@@ -224,18 +251,37 @@ void SegmentSealer::SealFull(const Families& families) {
   });
   const TimePoint now = Clock::System().Now();
   std::set<std::shared_ptr<Family>> failed;
+  std::vector<Item> turn;
+  std::uint64_t turn_cost = 0;
+  bool is_pressed = true;  // never again once it was not, or a later segment could go first
   for (const auto& [item, made_at, expired] : full) {
-    if (IsStopping()) return;
+    if (IsStopping() || (!failed.empty() && !committer_.health())) return;
     if (failed.contains(item.family)) continue;
-    const bool old = now - made_at > options_.full_age_max;
-    if (bytes <= options_.full_bytes_max && !old && !expired) continue;
-    bytes -= CostOf(*item.segments.front());
-    // One partition that fails is no reason to leave the others, unless the store itself has.
-    if (const Status taken = TakeOver({item}); !taken) {
-      Report(taken);
-      if (!committer_.health()) return;
-      failed.insert(item.family);
-    }
+    is_pressed = is_pressed && (bytes > options_.full_bytes_max || directory_->needs_indexing());
+    if (!is_pressed && now - made_at <= options_.full_age_max && !expired) continue;
+    const std::shared_ptr<Segment>& segment = item.segments.front();
+    bytes -= CostOf(*segment);
+    const auto known = std::ranges::find(turn, item.family, &Item::family);
+    (known != turn.end() ? *known : turn.emplace_back(item.family)).segments.push_back(segment);
+    turn_cost += std::max(segment->unindexed_bytes(), kTurnBytes / kTurnMax);
+    if (turn_cost < kTurnBytes) continue;
+    TakeOverEach(std::exchange(turn, {}), failed);
+    turn_cost = 0;
+  }
+  TakeOverEach(turn, failed);
+}
+
+// In one turn if possible. One partition that fails is no reason to leave the others.
+void SegmentSealer::TakeOverEach(const std::vector<Item>& items,
+                                 std::set<std::shared_ptr<Family>>& failed) {
+  if (items.size() > 1 && TakeOver(items)) return;
+  for (const Item& item : items) {
+    const auto left = item.family->segments().segments();
+    if (left == nullptr || left->front() != item.segments.front()) continue;  // it was ingested
+    const Status taken =
+        items.size() > 1 && !committer_.health() ? committer_.health() : TakeOver({item});
+    Report(taken);
+    if (!taken) failed.insert(item.family);
   }
 }
 
@@ -279,7 +325,8 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
   for (Families left = wanted; !left.empty() && !IsStopping();) bring_back_some(left);
   // Thousands take minutes, and MakeRoom cannot wait for that.
   const auto needs_room = [&] {
-    return ProcessMemory::Own().IsShort() && !FullOf(families).empty();
+    return (ProcessMemory::Own().IsShort() || directory_->needs_indexing()) &&
+           !FullOf(families).empty();
   };
   while (!quiet.empty() && committer_.health() && !needs_room() && !IsStopping()) {
     bring_back_some(quiet);
@@ -349,7 +396,10 @@ Status SegmentSealer::SyncAll(std::size_t threads) {
   threads = std::min(threads, static_cast<std::size_t>(directory_->room_for_files()));
   RunInParallel(all.size(), threads, [&](std::size_t i) { synced[i] = all[i]->Sync(); });
   for (Status& status : synced) GNEISS_RETURN_IF_ERROR(Tell(std::move(status)));
-  return {};
+  constexpr std::uint64_t kUnindexedShareLeft = 1000;  // not worth a file each
+  return Tell(IndexAllSegments(
+      families, static_cast<std::uint64_t>(options_.unindexed_bytes_max) / kUnindexedShareLeft,
+      threads));
 }
 
 // Most of the work is done before anybody has to wait for it.
@@ -469,22 +519,15 @@ Status SegmentSealer::TakeOver(const std::vector<Item>& items) {
   GNEISS_RETURN_IF_ERROR(FinishTaken());
   GNEISS_RETURN_IF_ERROR(CheckRoom(items));
   GNEISS_RETURN_IF_ERROR(FlushOlder(items));
-  bool any = false;
-  for (const Item& item : items) {
-    for (const auto& segment : item.segments) {
-      any = true;
-      GNEISS_RETURN_IF_ERROR(segment->KeepMapped());
-      if (IsExpired(*item.family, *segment)) continue;  // nobody wants it any more
-      GNEISS_RETURN_IF_ERROR(Tell(segment->Seal(item.family->name())));
-    }
-  }
-  if (!any) return {};
+  if (std::ranges::all_of(items, [](const Item& item) { return item.segments.empty(); })) return {};
+  GNEISS_RETURN_IF_ERROR(SealAll(items));
   GNEISS_RETURN_IF_ERROR(SyncNames());
   GNEISS_FAULT_POINT("segment.sealed");
   GNEISS_RETURN_IF_ERROR(TellFacts(items));
   GNEISS_FAULT_POINT("segment.told");
   GNEISS_RETURN_IF_ERROR(Ingest(items));
   GNEISS_FAULT_POINT("segment.ingested");
+  ingested_at_ = Clock::System().Now();
   for (const Item& item : items) item.family->segments().Remove(item.segments);
   const Status said = SayTaken(items);
   for (const Item& item : items) {
@@ -493,6 +536,26 @@ Status SegmentSealer::TakeOver(const std::vector<Item>& items) {
   GNEISS_RETURN_IF_ERROR(said);
   GNEISS_FAULT_POINT("segment.before_unlink");
   RemoveTaken();
+  return {};
+}
+
+Status SegmentSealer::SealAll(const std::vector<Item>& items) {
+  std::vector<std::pair<const Family*, Segment*>> wanted;
+  for (const Item& item : items) {
+    for (const auto& segment : item.segments) {
+      GNEISS_RETURN_IF_ERROR(segment->KeepMapped());
+      if (!IsExpired(*item.family, *segment)) wanted.emplace_back(item.family.get(), segment.get());
+    }
+  }
+  if (wanted.size() > 1) {
+    GNEISS_RETURN_IF_ERROR(SyncNames());
+    for (const auto& [family, segment] : wanted) segment->NoteNameSynced();
+  }
+  std::vector<Status> sealed(wanted.size());
+  RunInParallel(wanted.size(), kSealThreads, [&](std::size_t i) {
+    sealed[i] = Tell(wanted[i].second->Seal(wanted[i].first->name()));
+  });
+  for (Status& status : sealed) GNEISS_RETURN_IF_ERROR(std::move(status));
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <limits>
 #include <memory>
+#include <set>
 #include <thread>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "protocol/base/worker.h"
 
 namespace gneiss::engine {
 
@@ -56,7 +58,7 @@ class SegmentSealer {
   // Like BringBack, for as many partitions as fit before `deadline`, the largest first.
   Status BringBackUntil(const std::vector<std::shared_ptr<Family>>& families, TimePoint deadline)
       EXCLUDES(work_mutex_);
-  // Fsyncs all segments and their directory, on up to `threads` threads.
+  // Fsyncs and indexes all segments, on up to `threads` threads.
   Status SyncAll(std::size_t threads) EXCLUDES(mutex_, work_mutex_);
 
   // What all partitions that go back to memtables may write until the next look. Those that do not
@@ -77,6 +79,8 @@ class SegmentSealer {
   };
 
   void Run();
+  void RunIndexer() EXCLUDES(mutex_);
+  Status SealAll(const std::vector<Item>& items);
   bool IsStopping() EXCLUDES(mutex_);
   Families Segmented() EXCLUDES(mutex_, work_mutex_);
   void RemoveFiles(const Families& dropped) EXCLUDES(work_mutex_);
@@ -95,6 +99,8 @@ class SegmentSealer {
   Status Tell(Status done);
   Status SyncNames();
   Status TakeOver(const std::vector<Item>& items) REQUIRES(work_mutex_);
+  void TakeOverEach(const std::vector<Item>& items, std::set<std::shared_ptr<Family>>& failed)
+      REQUIRES(work_mutex_);
   Status FlushOlder(const std::vector<Item>& items);
   Status TellFacts(const std::vector<Item>& items);
   Status Ingest(const std::vector<Item>& items) REQUIRES(work_mutex_);
@@ -110,6 +116,7 @@ class SegmentSealer {
   const SegmentOptions options_;
   const std::shared_ptr<DiskGuard> disk_;               // that of the volume; may be none
   const std::shared_ptr<const MemtableMemory> memory_;  // of all stores; may be none
+  std::atomic<TimePoint> ingested_at_{};
   std::atomic<std::size_t> quiet_room_ = std::numeric_limits<std::size_t>::max();
 
   Mutex work_mutex_;                                     // one turn at a time; comes before mutex_
@@ -120,6 +127,8 @@ class SegmentSealer {
   Families families_ GUARDED_BY(mutex_);
   bool woken_ GUARDED_BY(mutex_) = false;
   bool stopping_ GUARDED_BY(mutex_) = false;
+  bool is_indexing_ GUARDED_BY(mutex_) = false;
+  Worker indexer_{"segment-index", {.idle_max = std::chrono::seconds(10)}};
   std::thread thread_;  // last: it uses all of the above
 };
 

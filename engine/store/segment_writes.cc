@@ -130,6 +130,7 @@ void SegmentWrites::Publish() {
   if (shares_.empty()) return;
   bool full = false;
   const std::int64_t bytes_max = options_.directory->SegmentBytesMax();
+  const std::size_t batches_max = options_.directory->SegmentBatchesMax();
   for (Share& share : shares_) {
     SegmentList& list = share.family->segments();
     list.ForgetFacts(share.written);
@@ -138,10 +139,9 @@ void SegmentWrites::Publish() {
     if (share.batches.capacity() <= kSpareBatchesMax) {
       spare_batches_.push_back(std::move(share.batches));
     }
-    if (!share.told.empty()) list.open()->AddFacts(std::move(share.told));
     if (options_.directory->crowded()) written_.push_back(share.family);
     list.SetHasDescriptor(true);
-    full = !list.Publish(bytes_max) || full;
+    full = !list.Publish(std::move(share.told), bytes_max, batches_max) || full;
     if (!share.began) continue;
     list.Began();
     options_.on_begin(share.family);

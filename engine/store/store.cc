@@ -127,6 +127,7 @@ Status Store::OpenSegments() {
   if (options_.segments.busy_bytes == 0 && !std::filesystem::exists(path)) return {};
   GNEISS_ASSIGN_OR_RETURN(segments_, SegmentDirectory::Open(path, options_.file_system));
   SetSegmentBudget(options_.budget);
+  segments_->SetUnindexedMax(options_.segments.unindexed_bytes_max);
   std::set<std::uint32_t> known;
   for (const auto& family : PartitionFamilies()) known.insert(family->id());
   {

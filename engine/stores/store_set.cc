@@ -50,7 +50,7 @@ constexpr std::size_t kMemoryOfOpenFile = std::size_t{8} << 10;
 constexpr int kOpenFilesLeast = 64;
 // Each holds a mapping or two, besides those of RocksDB's files (descriptors.cc).
 constexpr int kSegmentedMax = 15'000;
-constexpr std::int64_t kOpenSegmentBytes = std::int64_t{20} << 30;  // all read after a kill
+constexpr std::int64_t kOpenSegmentBytes = std::int64_t{20} << 30;
 // Opening waits for the disk more than it computes.
 constexpr std::size_t kOpenersMin = 4;
 // The directory of a placement that is none of ours.

@@ -256,7 +256,8 @@ class Traffic {
     options.segments = {.busy_bytes = ++lives_ % 3 == 0 ? std::size_t{0} : 5'000,
                         .quiet_bytes = 20'000,
                         .look_interval = std::chrono::milliseconds(50),
-                        .full_bytes_max = 50'000};
+                        .full_bytes_max = 50'000,
+                        .unindexed_bytes_max = 30'000};
     auto engine = RocksEngine::Open(std::move(options), rocksdb::FileSystem::Default());
     CHECK(engine.has_value()) << engine.error().detail;
     engine_ = std::move(*engine);

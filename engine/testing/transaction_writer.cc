@@ -128,7 +128,8 @@ int main(int argc, char** argv) {
   options.segments = {.busy_bytes = static_cast<std::size_t>(std::atoi(argv[4])),
                       .quiet_bytes = 50'000,
                       .look_interval = std::chrono::milliseconds(20),
-                      .full_bytes_max = 200'000};
+                      .full_bytes_max = 200'000,
+                      .unindexed_bytes_max = 100'000};
   auto opened = engine::Engine::Open(std::move(options));
   CHECK(opened.has_value()) << opened.error().detail;
   std::vector<std::shared_ptr<engine::PartitionLog>> logs;

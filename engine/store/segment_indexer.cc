@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/store/segment_indexer.h"
+
+#include <algorithm>
+#include <functional>
+#include <span>
+
+#include "engine/base/parallel.h"
+
+namespace gneiss::engine {
+namespace {
+
+constexpr std::size_t kIndexThreads = 4;
+constexpr std::size_t kIndexedPerTurnMax = 128;
+constexpr double kUrgentShare = 0.95;
+
+struct UnindexedPartition {
+  std::shared_ptr<const SegmentList::Segments> segments;
+  std::uint64_t bytes = 0;
+};
+
+// The largest first.
+std::vector<UnindexedPartition> ListUnindexed(
+    const std::vector<std::shared_ptr<Family>>& families) {
+  std::vector<UnindexedPartition> partitions;
+  for (const auto& family : families) {
+    UnindexedPartition partition{family->segments().segments()};
+    if (partition.segments == nullptr) continue;
+    for (const auto& segment : *partition.segments) partition.bytes += segment->unindexed_bytes();
+    if (partition.bytes > 0) partitions.push_back(std::move(partition));
+  }
+  std::ranges::sort(partitions, std::greater(), &UnindexedPartition::bytes);
+  return partitions;
+}
+
+// Oldest segment first: a start replays everything after the first batch without an index.
+Status IndexPartitions(std::span<const UnindexedPartition> partitions, std::size_t threads,
+                       const std::function<bool()>& is_needed) {
+  std::vector<Status> results(partitions.size());
+  RunInParallel(partitions.size(), threads, [&](std::size_t i) {
+    if (!is_needed()) return;
+    for (const auto& segment : *partitions[i].segments) {
+      if (results[i]) results[i] = segment->WriteIndex();
+    }
+  });
+  for (Status& result : results) GNEISS_RETURN_IF_ERROR(std::move(result));
+  return {};
+}
+
+}  // namespace
+
+Status IndexOpenSegments(const SegmentDirectory& directory,
+                         const std::vector<std::shared_ptr<Family>>& families, bool ingests) {
+  std::vector<UnindexedPartition> partitions = ListUnindexed(families);
+  // Their bytes go on counting, so that writers cannot outrun ingestion.
+  if (ingests || directory.UnindexedShare() < kUrgentShare)
+    std::erase_if(partitions, [](const auto& one) { return one.segments->size() > 2; });
+  std::int64_t bytes = 0;
+  for (const auto& one : partitions) bytes += static_cast<std::int64_t>(one.bytes);
+  if (bytes < directory.unindexed() / 4) return {};
+  partitions.resize(std::min((partitions.size() + 1) / 2, kIndexedPerTurnMax));
+  return IndexPartitions(partitions, kIndexThreads,
+                         [&directory] { return directory.needs_indexing(); });
+}
+
+Status IndexAllSegments(const std::vector<std::shared_ptr<Family>>& families,
+                        std::uint64_t bytes_left, std::size_t threads) {
+  std::vector<UnindexedPartition> partitions = ListUnindexed(families);
+  for (; !partitions.empty() && partitions.back().bytes <= bytes_left; partitions.pop_back())
+    bytes_left -= partitions.back().bytes;
+  return IndexPartitions(partitions, threads, [] { return true; });
+}
+
+std::chrono::nanoseconds WriteDelay(double unindexed_share, std::size_t bytes) {
+  constexpr double kFreeShare = 0.75, kNanosPerByte = 0.5, kRoomMin = 0.001, kNanosMax = 500e6;
+  if (unindexed_share <= kFreeShare) return {};
+  const double factor = (unindexed_share - kFreeShare) / std::max(1 - unindexed_share, kRoomMin);
+  return std::chrono::nanoseconds(static_cast<std::int64_t>(
+      std::min(kNanosMax, factor * kNanosPerByte * static_cast<double>(bytes))));
+}
+
+}  // namespace gneiss::engine

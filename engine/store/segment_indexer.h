@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "engine/database/database.h"
+#include "engine/segment/segment_directory.h"
+
+// Bounds what a start has to read (docs/decisions/0046). Errors: those of Segment::Sync.
+namespace gneiss::engine {
+
+// Indexes the partitions with most to gain, while the directory needs it. Those with several full
+// segments are left to ingestion, unless writers are about to stop and nobody `ingests`.
+Status IndexOpenSegments(const SegmentDirectory& directory,
+                         const std::vector<std::shared_ptr<Family>>& families, bool ingests);
+
+// For a shutdown: indexes all partitions but the smallest, with up to `bytes_left` together.
+Status IndexAllSegments(const std::vector<std::shared_ptr<Family>>& families,
+                        std::uint64_t bytes_left, std::size_t threads);
+
+// How long to pause after writing `bytes`. It rises gradually towards the limit, so that writers
+// settle at the disk's rate and are not stopped and released in turn.
+std::chrono::nanoseconds WriteDelay(double unindexed_share, std::size_t bytes);
+
+}  // namespace gneiss::engine
