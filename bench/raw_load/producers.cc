@@ -4,6 +4,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#include <deque>
 #include <memory>
 #include <numeric>
 #include <thread>
@@ -38,10 +39,15 @@ struct Producer {
 
 Totals ProducePipelined(Producer producer, std::size_t in_flight, Run& run) {
   Totals totals;
-  for (std::size_t pending = 0;; --pending) {
-    while (pending < in_flight && producer.Send(run)) ++pending;
-    if (pending == 0) return totals;
+  for (std::deque<SteadyClock::time_point> sent;; sent.pop_front()) {
+    while (sent.size() < in_flight) {
+      const auto now = SteadyClock::now();
+      if (!producer.Send(run)) break;
+      sent.push_back(now);
+    }
+    if (sent.empty()) return totals;
     producer.Receive(totals);
+    totals.latencies.push_back(SteadyClock::now() - sent.front());
   }
 }
 
