@@ -116,7 +116,7 @@ gneiss_test(engine_full_disk_test
 gneiss_test(engine_cut_test
   SOURCES
     deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
-    set_aside/set_aside_test.cc stores/lost_directory_test.cc
+    set_aside/set_aside_test.cc store/store_families_test.cc stores/lost_directory_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)

@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/base/rocksdb_releases.h"
 #include "engine/database/left_files.h"
+#include "engine/rocks/rocks_options.h"
 #include "engine/store/store.h"
 
 namespace gneiss::engine {
@@ -22,6 +23,20 @@ bool IsEmpty(const Family& family) {
       family.db().NewIterator(rocksdb::ReadOptions(), family.handle()));
   it->SeekToFirst();
   return !it->Valid() && it->status().ok();
+}
+
+// Each erased partition leaves a range deletion and a few point deletions. After each new range the
+// next read sorts all ranges of the memtable again, and a seek steps over all erased keys. They are
+// too small to ever fill the memtable, so it is flushed; compaction then drops them.
+void FlushManyDeletions(const Family& state) {
+  constexpr std::uint64_t kDeletionsMax = 400;
+  std::uint64_t deletions = 0;
+  state.db().GetIntProperty(state.handle(), rocksdb::DB::Properties::kNumDeletesActiveMemTable,
+                            &deletions);
+  if (deletions < kDeletionsMax) return;
+  rocksdb::FlushOptions options = FlushAtOnce();
+  options.wait = false;
+  state.db().Flush(options, state.handle()).PermitUncheckedError();  // the next drop tries again
 }
 
 }  // namespace
@@ -260,6 +275,7 @@ void Store::DropFamily(const format::PartitionRef& ref, std::shared_ptr<Family> 
         names_.erase(name);
       }
       if (options_.on_erased) options_.on_erased(ref);
+      FlushManyDeletions(*state_);
     } else if (dropped.error().code == Errc::kDiskFull) {
       EraseWhenWritable(ref, family);
     } else {
