@@ -173,7 +173,7 @@ FOLDERS = {
     "server/coordinator/group/records":
         "coordinator/group/offsets coordinator/group/protocol coordinator/group/assignor "
         "coordinator/runtime",
-    "server/coordinator/group/offsets": "",
+    "server/coordinator/group/offsets": "coordinator/runtime",
     "server/coordinator/group/protocol": "coordinator/group/assignor",
     "server/coordinator/group/assignor": "",
     "server/coordinator/share":

@@ -51,6 +51,7 @@ compat_suite(upstream 15 SANITIZED PART short ENVIRONMENT COMPAT_TOOLS=native AR
   test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
   test_mirror.PromotionTest.test_under_load)
 compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_security test_proxy_cluster)
+compat_suite(share 10 PART limit ARGUMENTS test_state_limit)
 compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions
   test_metrics.StandaloneTest
   test_kills.KillsTest.test_librdkafka)

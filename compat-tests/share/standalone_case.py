@@ -22,6 +22,7 @@ beyond_kafka = unittest.skipIf("run_kafka.py" in os.environ["COMPAT_BROKER"], "K
 
 
 class StandaloneCase(CompatCase):
+    launcher: tuple[str, ...] = ()  # a program that runs the broker
     flags: tuple[str, ...] = ()  # of the broker
     settings = SETTINGS
 
@@ -38,7 +39,7 @@ class StandaloneCase(CompatCase):
         return result
 
     def setUp(self) -> None:
-        command = [*shlex.split(os.environ["COMPAT_BROKER"]), *self.flags]
+        command = [*self.launcher, *shlex.split(os.environ["COMPAT_BROKER"]), *self.flags]
         command += [f"--set={key}={value}" for key, value in self.settings.items()]
         self.broker = BrokerProcess(command, self.folder / "data", self.folder / "broker.log")
         self.broker.start()

@@ -13,7 +13,7 @@ gneiss_library(gneiss_groups
     offsets/offset_store.cc offsets/upstream_group.cc
     protocol/consumer_protocol.cc
     records/consumer_group_records.cc records/group_records.cc records/group_replay.cc
-  DEPS gneiss_java_string gneiss_messages gneiss_frame gneiss_records gneiss_base)
+  DEPS gneiss_java_string gneiss_state_memory gneiss_messages gneiss_frame gneiss_records gneiss_base)
 # A library of its own, since the tools use it too.
 gneiss_library(gneiss_topic_pattern COLD SOURCES protocol/topic_pattern.cc DEPS gneiss_base ${GNEISS_RE2})
 target_link_libraries(gneiss_groups PUBLIC gneiss_topic_pattern)
@@ -38,6 +38,7 @@ target_link_libraries(gneiss_server PUBLIC gneiss_share_groups)
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/classic/classic_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_journal.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/group_memory.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_offsets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_writer.cc

@@ -7,6 +7,7 @@
 #include "engine/api/partition_log.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/config/group_config.h"
+#include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/group/image_topics.h"
 #include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/group/share/share_group_type.h"
@@ -407,7 +408,10 @@ void GroupCoordinator::WithActivity(const std::string& group,
   const Route route = RouteTo(group, GroupName::kMayBeEmpty);
   if (route.error != ErrorCode::kNone) return;
   std::ignore = route.shard->Write([&](GroupShard::State& state, Deliveries&) {
-    if (GroupEntry* const found = state.groups.Find(group)) use(found->activity);
+    if (GroupEntry* const found = state.groups.Find(group)) {
+      use(found->activity);
+      MeasureGroup(*found);
+    }
   });
 }
 

@@ -6,6 +6,8 @@
 
 #include <glog/logging.h>
 
+#include "server/coordinator/group/common/group_memory.h"
+
 // One event of a group:
 //
 //  1. A call, or a deadline that has passed, takes the mutex and finds the group.
@@ -64,7 +66,8 @@ void GroupShard::Load(const ReadGroups& read, const IsOrphan& is_orphan) {
   {
     const MutexLock lock(mutex_);
     if (status_ != kLoading) return;  // closed meanwhile
-    for (auto& [name, replayed] : *groups) {
+    for (auto next = groups->begin(); next != groups->end(); next = groups->erase(next)) {
+      auto& [name, replayed] = *next;
       state_.offsets.TrackOpenTransactions(state_.groups.Restore(name, std::move(replayed)));
     }
     // Some of these markers may have been read as well. That does no harm, for nobody could begin
@@ -108,6 +111,10 @@ void GroupShard::Tick() {
 void GroupShard::Join(const std::string& group, JoinRequest request,
                       Responder<JoinResult> respond) {
   const ErrorCode error = Write([&](State& state, Deliveries& out) {
+    if (!AdmitJoin(state.groups, group, request.identity)) {
+      return RespondNow(JoinError(ErrorCode::kGroupMaxSizeReached, request), std::move(respond),
+                        out);
+    }
     state.groups.ClassicProtocolOf(group).Join(group, std::move(request), std::move(respond), out);
   });
   if (error != ErrorCode::kNone) respond(JoinError(error, request));

@@ -113,16 +113,15 @@ class Simulation final : public ConsumerShardHarness {
     for (; seen_ < batches.size(); ++seen_) {
       ASSERT_TRUE(replay_.Add(records::RecordBatchView::Parse(batches[seen_].view()).value()));
       for (const std::string& group : kGroups) {
-        const ReplayedGroup stored = Stored(group);
+        const ReplayedGroup& stored = Stored(group);
         EXPECT_FALSE(stored.snapshot && stored.consumer) << group << " has two kinds";
       }
     }
   }
-  ReplayedGroup Stored(const std::string& group) const {
-    GroupReplay copy = replay_;
-    ReplayedGroups groups = copy.Take();
-    const auto found = groups.find(group);
-    return found == groups.end() ? ReplayedGroup() : std::move(found->second);
+  const ReplayedGroup& Stored(const std::string& group) const {
+    static const ReplayedGroup none;
+    const auto found = replay_.groups().find(group);
+    return found == replay_.groups().end() ? none : found->second;
   }
 
   // While somebody waits for the log its session may end.
@@ -154,7 +153,7 @@ class Simulation final : public ConsumerShardHarness {
       if (result.assignment) member.owned = *result.assignment;
       Look();
       if (!IsMember(member.group, member.id)) return;
-      const ReplayedGroup stored = Stored(member.group);
+      const ReplayedGroup& stored = Stored(member.group);
       ASSERT_TRUE(stored.consumer) << member.group;
       const auto found = stored.consumer->assignments.find(member.id);
       ASSERT_NE(found, stored.consumer->assignments.end()) << member.id;
@@ -171,7 +170,7 @@ class Simulation final : public ConsumerShardHarness {
           member.epoch = kJoinEpoch;
           if (result.error != ErrorCode::kNone) return;
           Look();
-          const ReplayedGroup stored = Stored(member.group);
+          const ReplayedGroup& stored = Stored(member.group);
           EXPECT_FALSE(stored.consumer && stored.consumer->members.contains(member.id));
         });
   }
@@ -222,7 +221,7 @@ class Simulation final : public ConsumerShardHarness {
       if (result.error != ErrorCode::kNone) return Recover(member, result.error);
       Look();
       if (!IsMember(member.group, member.id)) return;
-      const ReplayedGroup stored = Stored(member.group);
+      const ReplayedGroup& stored = Stored(member.group);
       // The group may have gone over since, and on.
       const bool is_stored =
           stored.consumer ? stored.consumer->members.contains(member.id)
@@ -239,7 +238,7 @@ class Simulation final : public ConsumerShardHarness {
                     member.id.clear();
                     if (result.error != ErrorCode::kNone) return;
                     Look();
-                    const ReplayedGroup stored = Stored(member.group);
+                    const ReplayedGroup& stored = Stored(member.group);
                     EXPECT_FALSE(stored.consumer && stored.consumer->members.contains(id)) << id;
                   });
   }
@@ -253,10 +252,8 @@ class Simulation final : public ConsumerShardHarness {
     shard_->Commit(group, CommitOf({{tp, offset}}), [=, this](const std::vector<ErrorCode>& codes) {
       if (codes.at(0) != ErrorCode::kNone) return;
       Look();
-      const CommittedOffset* stored = nullptr;
-      const ReplayedGroup replayed = Stored(group);
-      stored = replayed.offsets.Find(tp.topic, tp.partition);
-      ASSERT_NE(stored, nullptr);
+      const auto stored = Stored(group).offsets.Find(tp.topic, tp.partition);
+      ASSERT_TRUE(stored.has_value());
       EXPECT_EQ(stored->offset, Offset(offset));
     });
   }

@@ -251,7 +251,7 @@ TEST(GroupReplayTest, AGroupIsOfTheKindThatWasWrittenLast) {
     const std::string bytes = builder.Build().value();
     GroupReplay fold;
     EXPECT_TRUE(fold.Add(records::RecordBatchView::Parse(std::as_bytes(std::span(bytes))).value()));
-    return fold.Take().at("g");
+    return std::move(fold.Take().at("g"));
   };
   const auto classic = GroupRecord("g", {});
   const auto member = ConsumerMemberRecord("g", "m1", {});

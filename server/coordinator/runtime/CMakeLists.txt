@@ -7,6 +7,9 @@ target_sources(gneiss_server PRIVATE
 gneiss_library(gneiss_java_string SOURCES java_string.cc DEPS gneiss_base)
 target_link_libraries(gneiss_server PUBLIC gneiss_java_string)
 
+gneiss_library(gneiss_state_memory SOURCES state_memory.cc DEPS gneiss_common gneiss_base)
+target_link_libraries(gneiss_server PUBLIC gneiss_state_memory)
+
 gneiss_test(coordinator_runtime_test
   SOURCES coordinator_log_test.cc coordinator_runtime_test.cc java_string_test.cc loop_alarm_test.cc
   DEPS gneiss_server)

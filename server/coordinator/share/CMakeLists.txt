@@ -2,7 +2,7 @@
 gneiss_library(gneiss_share_state
   SOURCES state/share_persister.cc state/share_state.cc state/share_state_records.cc
           state/share_state_table.cc state/state_merge.cc
-  DEPS gneiss_messages gneiss_frame gneiss_records gneiss_base)
+  DEPS gneiss_state_memory gneiss_messages gneiss_frame gneiss_records gneiss_base)
 target_link_libraries(gneiss_server PUBLIC gneiss_share_state)
 
 target_sources(gneiss_server PRIVATE

@@ -49,7 +49,8 @@ void TransactionShard::Start(Snapshots stored, std::move_only_function<void()> s
     const bool is_closed = mode_ != Mode::kLoading;  // meanwhile
     if (is_closed) stored.clear();
     if (!is_closed) mode_ = Mode::kServing;
-    for (auto& [id, snapshot] : stored) {
+    for (auto next = stored.begin(); next != stored.end(); next = stored.erase(next)) {
+      auto& [id, snapshot] = *next;
       const auto entry =
           entries_.emplace(id, Entry{.transaction = Transaction(std::move(snapshot))}).first;
       if (entry->second.transaction.is_prepared()) unsettled_.insert(id);
@@ -169,6 +170,9 @@ void TransactionShard::MakeLocked(Call call, Deliveries& out) {
   auto entry = entries_.find(call.transactional_id);
   if (entry == entries_.end()) {
     if (!call.may_be_new) return tell({.error = ErrorCode::kInvalidProducerIdMapping});
+    if (!AdmitState(StateKind::kTransactions, StateGrowth::kNewEntry, call.transactional_id)) {
+      return tell({.error = ErrorCode::kPolicyViolation});
+    }
     entry = entries_.emplace(call.transactional_id, Entry()).first;
   }
   Transaction& transaction = entry->second.transaction;
@@ -363,7 +367,7 @@ void TransactionShard::TickOne(Entries::iterator entry, TimePoint now, Deliverie
       SetWake(entry, entry->second.writer_waits_until);
     }
   }
-  std::deque<Call>& waiting = entry->second.waiting;
+  std::list<Call>& waiting = entry->second.waiting;
   while (!waiting.empty() && waiting.front().waits_until <= now) {
     out.push_back([answer = std::move(waiting.front().answer)]() mutable {
       answer({.error = ErrorCode::kConcurrentTransactions});

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,6 +20,7 @@
 #include "server/base/loops/once_callback.h"
 #include "server/coordinator/runtime/alarm.h"
 #include "server/coordinator/runtime/coordinator_record.h"
+#include "server/coordinator/runtime/state_memory.h"
 #include "server/coordinator/transaction/open_transactions.h"
 #include "server/coordinator/transaction/state/transaction.h"
 #include "server/replica/partitions/partition_table.h"
@@ -139,12 +140,13 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   };
   struct Entry {
     Transaction transaction;
-    std::deque<Call> waiting{};
+    std::list<Call> waiting{};                             // an empty deque would take 600 bytes
     std::weak_ptr<OnceCallback<ProducerAnswer>> writer{};  // the call whose write is pending
     TimePoint writer_waits_until{};
     std::optional<TimePoint> markers_again{};  // some partition could not be told
     std::optional<TimePoint> apart_from{};     // then the others do not wait for it any more
     std::optional<TimePoint> wake{};           // its entry in deadlines_
+    StateCharge<StateKind::kTransactions> charge{};
   };
   using Entries = std::map<std::string, Entry, std::less<>>;
 

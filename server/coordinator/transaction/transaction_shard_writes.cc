@@ -95,9 +95,13 @@ void TransactionShard::EndStore(const std::vector<std::string>& transactional_id
 
 void TransactionShard::Settle(Entries::iterator entry, Deliveries& out) {
   const Transaction& transaction = entry->second.transaction;
+  // ListTransactions copies each id, too.
+  constexpr std::size_t kNodeBytes = 128, kCopiesOfId = 4;
+  entry->second.charge.Set(sizeof(Entry) + kCopiesOfId * entry->first.size() +
+                           kNodeBytes * (1 + transaction.state().partitions.size()));
   if (transaction.is_prepared()) return WriteMarkers(entry, out);
   if (unsettled_.erase(entry->first) > 0) TellSettled(out);
-  std::deque<Call> waiting = std::exchange(entry->second.waiting, {});
+  std::list<Call> waiting = std::exchange(entry->second.waiting, {});
   const bool is_dead = transaction.state().phase == TransactionPhase::kDead;
   if (is_dead) ++counters_.ids_expired;
   if (is_dead || transaction.is_new()) {

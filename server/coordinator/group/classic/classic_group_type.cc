@@ -8,6 +8,7 @@
 
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
+#include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/group/common/rebalance_log.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 
@@ -28,6 +29,24 @@ class ClassicGroupState final : public MachineState<ClassicGroup> {
             .members = machine().membership().size()};
   }
   GroupRecordKeys RecordKeys() const override { return {ClassicRecordKey()}; }
+  std::size_t OwnBytes() const override {
+    return sizeof(ClassicGroup) + machine().protocol_type().size();
+  }
+  std::size_t MemberBytes() const override {
+    const auto& pending = machine().membership().pending();
+    // One id stands for all: there may be many more of them than members.
+    std::size_t bytes =
+        pending.empty() ? 0 : pending.size() * 4 * (kGroupNodeBytes + pending.begin()->size());
+    for (const GroupMember& member : machine().membership().members()) {
+      bytes += kGroupMemberBytes + HeapBytes(member.identity) + member.client_id.size() +
+               HeapBytes(member.protocols) + member.assignment.size();
+    }
+    return bytes;
+  }
+  bool HasMember(const MemberIdentity& identity) const override {
+    // kFencedInstanceId: a static member that has restarted.
+    return machine().membership().Check(identity) != ErrorCode::kUnknownMemberId;
+  }
   bool MayExpire() const override {
     return machine().phase() == GroupPhase::kEmpty && !machine().membership().has_pending();
   }
@@ -208,6 +227,7 @@ void ClassicGroupType::Apply(GroupEntry& group, Actions actions, Deliveries& out
   }
   for (GroupPersist& persist : actions.persists) WriteSnapshot(group, std::move(persist), out);
   groups_.ScheduleTick(group, actions.next_deadline);
+  MeasureGroup(group);
 }
 
 void ClassicGroupType::WriteSnapshot(GroupEntry& group, GroupPersist persist, Deliveries& out) {

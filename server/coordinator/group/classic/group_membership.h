@@ -73,6 +73,7 @@ class GroupMembership {
   void AddPending(const std::string& member_id) { pending_.insert(member_id); }
   bool IsPending(const std::string& member_id) const { return pending_.contains(member_id); }
   void RemovePending(const std::string& member_id) { pending_.erase(member_id); }
+  const std::unordered_set<std::string>& pending() const { return pending_; }
   bool has_pending() const { return !pending_.empty(); }
 
   const std::string& leader() const { return leader_; }  // "" without members

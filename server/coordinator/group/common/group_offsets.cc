@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/group/common/group_offsets.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
 #include <glog/logging.h>
 
+#include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/runtime/java_string.h"
 
@@ -21,6 +23,17 @@ TimestampMs ExpireTime(TimestampMs now, std::chrono::milliseconds retention) {
 // The smallest record of an offset: its frame, an empty name of a group and one letter of a topic.
 constexpr std::size_t kOffsetRecordBytesMin = 40;
 constexpr std::size_t kFewOffsets = 1000;
+
+// At the memory limit an offset can still be replaced, unless its metadata becomes much longer.
+bool AdmitOffset(const GroupEntry& group, const CommitItem& item) {
+  constexpr std::size_t kShortMetadataBytes = 128;
+  if (StateBytes() < StateBytesMax()) return true;
+  const std::optional<CommittedOffset> stored =
+      group.offsets.Find(item.tp.topic, item.tp.partition);
+  return (stored &&
+          item.metadata.size() <= std::max(stored->metadata.size(), kShortMetadataBytes)) ||
+         AdmitState(StateKind::kGroups, StateGrowth::kExistingGroup, group.name);
+}
 
 }  // namespace
 
@@ -49,7 +62,13 @@ void GroupOffsets::Commit(const std::string& name, const CommitRequest& request,
                           Responder<std::vector<ErrorCode>> respond, Deliveries& out) {
   GroupEntry* group = groups_.Find(name);
   // A consumer that assigns partitions itself has no generation: its group only keeps offsets.
-  if (group == nullptr && request.caller.generation < 0) group = &groups_.Restore(name, {});
+  if (group == nullptr && request.caller.generation < 0) {
+    if (name != kUpstreamGroup && !AdmitState(StateKind::kGroups, StateGrowth::kNewEntry, name)) {
+      return RespondNow(std::vector(request.items.size(), ErrorCode::kInvalidCommitOffsetSize),
+                        std::move(respond), out);
+    }
+    group = &groups_.Restore(name, {});
+  }
   const Instant now = groups_.Now();
   ErrorCode error = group != nullptr ? ErrorCode::kNone : request.unknown_group;
   if (group != nullptr && !request.is_copied) error = group->state->CheckCommit(request, now);
@@ -59,6 +78,7 @@ void GroupOffsets::Commit(const std::string& name, const CommitRequest& request,
        error == ErrorCode::kFencedInstanceId)) {
     group->activity.Add(GroupEventKind::kCommitRejected, now.wall_ms,
                         request.caller.identity.member_id, ToString(error));
+    MeasureGroup(*group);
   }
   CommitWrite write;
   write.codes.assign(request.items.size(), error);
@@ -103,6 +123,8 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
     std::optional<ErrorCode> unwritten;
     if (is_cursor) {
       unwritten = AdmitCursor(group.offsets, item.tp, offset);
+    } else if (!AdmitOffset(group, item)) {
+      unwritten = ErrorCode::kInvalidCommitOffsetSize;
     } else if (request.is_copied) {
       unwritten = AdmitCopiedOffset(group.offsets, item.tp, offset, retention_);
     }
@@ -118,9 +140,9 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
     if (group.activity.advanced_at != now.wall_ms && !request.is_copied) {
       const bool is_member = request.caller.generation >= 0;
       // A first commit without a member or a leader epoch is more often an administrator's.
-      const CommittedOffset* const before = group.offsets.Find(item.tp.topic, item.tp.partition);
-      if (before != nullptr ? before->offset < item.offset
-                            : is_member || item.leader_epoch != kNoLeaderEpoch) {
+      const auto before = group.offsets.Find(item.tp.topic, item.tp.partition);
+      if (before ? before->offset < item.offset
+                 : is_member || item.leader_epoch != kNoLeaderEpoch) {
         group.activity.advanced_at = now.wall_ms;
         group.activity.is_self_assigned = !is_member;
       }
@@ -190,8 +212,7 @@ FetchedOffsets GroupOffsets::Fetch(const std::string& name,
     FetchedOffset& one = fetched.offsets.emplace_back(FetchedOffset{.tp = tp});
     if (found == nullptr) continue;
     one.is_unstable = reader.wants_stable && found->offsets.HasPending(tp);
-    const CommittedOffset* offset = found->offsets.Find(tp.topic, tp.partition);
-    if (offset != nullptr) one.offset = *offset;
+    one.offset = found->offsets.Find(tp.topic, tp.partition);
   }
   return fetched;
 }

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "server/coordinator/group/common/group_memory.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -20,10 +22,10 @@ EncodedChanges EncodeOffsets(const std::string& name, const GroupEntry* group,
     if (group != nullptr && group->offsets.IsBeingWritten(tp)) continue;  // that write decides
     // A rewritten offset would supersede that of the open transaction.
     if (group != nullptr && group->offsets.HasPending(tp)) continue;
-    const CommittedOffset* const offset =
-        group != nullptr ? group->offsets.Find(tp.topic, tp.partition) : nullptr;
-    AddIfFits(offset != nullptr ? OffsetRecord(name, tp, *offset) : OffsetTombstone(name, tp),
-              journal, encoded);
+    const std::optional<CommittedOffset> offset =
+        group != nullptr ? group->offsets.Find(tp.topic, tp.partition) : std::nullopt;
+    AddIfFits(offset ? OffsetRecord(name, tp, *offset) : OffsetTombstone(name, tp), journal,
+              encoded);
   }
   return encoded;
 }
@@ -77,6 +79,7 @@ GroupEntry& GroupTable::Put(const std::string& name, GroupType& owner,
   }
   group.type = &owner;
   group.state = std::move(state);
+  MeasureGroup(group);
   return group;
 }
 

@@ -17,6 +17,7 @@
 #include "server/coordinator/group/protocol/group_activity.h"
 #include "server/coordinator/group/records/group_record_key.h"
 #include "server/coordinator/group/records/group_replay.h"
+#include "server/coordinator/runtime/state_memory.h"
 
 namespace gneiss::server {
 
@@ -39,6 +40,10 @@ class GroupState {
   virtual std::optional<TimePoint> next_deadline() const = 0;
   // The records that need a tombstone when the group is deleted or changes its type.
   virtual GroupRecordKeys RecordKeys() const = 0;
+  // Estimated memory: of its members, and of what remains without them, offsets aside.
+  virtual std::size_t MemberBytes() const { return 0; }
+  virtual std::size_t OwnBytes() const { return 0; }
+  virtual bool HasMember(const MemberIdentity&) const { return false; }
   virtual ErrorCode CheckDelete() const = 0;
   // Whether the group is removed once it has no offsets.
   virtual bool MayExpire() const = 0;
@@ -62,6 +67,7 @@ class MachineState : public GroupState {
   const Machine& machine() const { return machine_; }
 
   std::optional<TimePoint> next_deadline() const final { return machine_.next_deadline(); }
+  std::size_t OwnBytes() const override { return sizeof(Machine); }
   ErrorCode CheckDelete() const final { return machine_.CheckDelete(); }
   bool IsSubscribedTo(std::string_view topic) const final { return machine_.IsSubscribedTo(topic); }
   OffsetExpiryRule ExpiryRule() const final { return machine_.ExpiryRule(); }
@@ -83,6 +89,10 @@ struct GroupEntry {
   std::uint64_t type_changes = 0;
   std::optional<TimePoint> wake{};  // its scheduled Tick
   GroupActivity activity{};
+  StateCharge<StateKind::kGroups> charge{};
+  StateCharge<StateKind::kMembers> members_charge{};
+  std::uint32_t measured_members = 0;
+  std::uint32_t unmeasured_changes = 0;
 };
 
 // Null if there is no group, or it has another type.

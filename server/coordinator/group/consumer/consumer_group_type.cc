@@ -2,11 +2,13 @@
 #include "server/coordinator/group/consumer/consumer_group_type.h"
 
 #include <expected>
+#include <set>
 
 #include <glog/logging.h>
 
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
+#include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/group/common/rebalance_log.h"
 #include "server/coordinator/group/consumer/consumer_group_writes.h"
 
@@ -25,6 +27,28 @@ class ConsumerGroupState final : public MachineState<ConsumerGroup> {
             .members = machine().members().size()};
   }
   GroupRecordKeys RecordKeys() const override { return ToRecordKeys(AllKeys(machine())); }
+  std::size_t MemberBytes() const override {
+    std::size_t bytes = 0;
+    std::set<const void*> subscriptions;  // members share equal ones
+    for (const auto& [id, member] : machine().members().all()) {
+      const ConsumerMember& about = member.about;
+      bytes += kGroupMemberBytes + HeapBytes(MemberIdentity{id, about.instance_id}) +
+               about.client_id.size() + about.rack_id.value_or("").size() +
+               3 * about.topic_regex.size() + HeapBytes(member.target);
+      if (subscriptions.insert(about.topic_names.address()).second)
+        bytes += HeapBytes(about.topic_names);
+      if (about.classic) bytes += HeapBytes(about.classic->protocols);
+      for (const auto& [topic, partitions] : member.current.assigned) {
+        bytes += kGroupNodeBytes * (1 + 2 * partitions.size());
+      }
+    }
+    return bytes;
+  }
+  bool HasMember(const MemberIdentity& identity) const override {
+    return machine().members().Find(identity.member_id) != nullptr ||
+           (identity.instance_id &&
+            machine().members().FindStatic(*identity.instance_id) != nullptr);
+  }
   bool MayExpire() const override { return machine().members().empty(); }
   ErrorCode CheckCommit(const CommitRequest& request, Instant) override {
     return machine().CheckCommit(request);
@@ -117,6 +141,9 @@ void ConsumerGroupType::ConsumerHeartbeat(const std::string& name,
                                           const ConsumerHeartbeatRequest& request,
                                           Responder<ConsumerHeartbeatResult> respond,
                                           Deliveries& out) {
+  if (request.member_epoch == kJoinEpoch && !AdmitJoin(groups_, name, request.identity)) {
+    return RespondNow(StateLimitError<ConsumerHeartbeatResult>(), std::move(respond), out);
+  }
   const Event event(*this, name);
   auto* const consumer = MachineOf<ConsumerGroup>(groups_.Find(name));
   auto [result, actions] = consumer != nullptr
@@ -226,7 +253,10 @@ void ConsumerGroupType::Apply(GroupEntry& group, ConsumerGroupActions actions,
   groups_.ScheduleTick(group, actions.next_deadline);
   if (!actions.resolve.empty()) Resolve(group, std::move(actions.resolve), std::move(actions.sees));
   GroupWriter& writer = groups_.writer();
-  if (!actions.changes.empty()) writer.Note(group.name, {.records = ToRecordKeys(actions.changes)});
+  if (!actions.changes.empty()) {
+    writer.Note(group.name, {.records = ToRecordKeys(actions.changes)});
+    MeasureGroup(group);
+  }
   writer.TellWhenDurable(group.name, std::move(done), out);
 }
 

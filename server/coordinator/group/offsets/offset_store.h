@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -51,8 +52,13 @@ struct OffsetExpiryRule {
 // Threads: under the mutex of the group's shard.
 class OffsetStore {
  public:
+  OffsetStore();
+  OffsetStore(OffsetStore&&) noexcept;
+  OffsetStore& operator=(OffsetStore&&) noexcept;
+  ~OffsetStore();
+
   // A write (an offset or a tombstone) is on its way to the log, or has ended, well or not.
-  void BeginWrite(const TopicPartition& tp) { ++SlotOf(tp).writes; }
+  void BeginWrite(const TopicPartition& tp);
   void EndWrite(const TopicPartition& tp);
 
   // What the log has for the partition now, since the record at `written_at`.
@@ -69,17 +75,10 @@ class OffsetStore {
   bool HasPending(const TopicPartition& tp) const;
   std::vector<ProducerId> OpenTransactions() const;
 
-  // Null if there is none.
-  const CommittedOffset* Find(std::string_view topic, PartitionId partition) const;
+  std::optional<CommittedOffset> Find(std::string_view topic, PartitionId partition) const;
   // `visit(topic, partition, offset)` in the order of topics and partitions.
-  template <class Visit>
-  void ForEach(Visit visit) const {
-    for (const auto& [topic, partitions] : topics_) {
-      for (const auto& [partition, slot] : partitions) {
-        if (slot.committed) visit(topic, PartitionId(partition), *slot.committed);
-      }
-    }
-  }
+  void ForEach(const std::function<void(const std::string&, PartitionId, const CommittedOffset&)>&
+                   visit) const;
 
   // Partitions that have an offset or a write on the way: all of them, or those of some topics.
   std::vector<TopicPartition> Partitions() const;
@@ -89,33 +88,20 @@ class OffsetStore {
   bool IsBeingWritten(const TopicPartition& tp) const;
   bool empty() const { return topics_.empty(); }
   // Partitions that have an offset or a write on the way.
-  std::size_t size() const { return size_; }
+  std::size_t size() const;
 
   // Partitions whose offsets are due to go, except those that are being written.
   std::vector<TopicPartition> Expired(const OffsetExpiryRule& rule,
                                       std::chrono::milliseconds retention, TimestampMs now) const;
 
  private:
-  struct Pending {
-    CommittedOffset offset;
-    Offset written_at;
-  };
-  struct Slot {
-    std::optional<CommittedOffset> committed;
-    Offset written_at = kNoOffset;
-    int writes = 0;                         // on the way
-    std::map<ProducerId, Pending> pending;  // by whose transaction they are part of
+  class Topic;
 
-    bool is_used() const { return committed || writes > 0 || !pending.empty(); }
-  };
-  using Slots = std::map<std::int32_t, Slot>;
-
-  Slot& SlotOf(const TopicPartition& tp);
-  const Slot* FindSlot(std::string_view topic, PartitionId partition) const;
+  Topic& TopicOf(const std::string& name);
+  const Topic* FindTopic(std::string_view name) const;
   void DropIfUnused(const TopicPartition& tp);
 
-  std::map<std::string, Slots, std::less<>> topics_;
-  std::size_t size_ = 0;                                         // slots of all topics
+  std::map<std::string, std::unique_ptr<Topic>, std::less<>> topics_;
   std::map<ProducerId, std::set<TopicPartition>> transactions_;  // open ones
 };
 

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "server/coordinator/runtime/state_memory.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -18,13 +20,35 @@ CommittedOffset At(std::int64_t offset, TimestampMs commit_time = 1000) {
 
 TEST(OffsetStoreTest, FindsWhatWasSet) {
   OffsetStore store;
-  EXPECT_EQ(store.Find("orders", PartitionId(0)), nullptr);
+  EXPECT_EQ(store.Find("orders", PartitionId(0)), std::nullopt);
   store.Set(kOrders0, At(5));
   store.Set(kOrders0, At(6));
-  ASSERT_NE(store.Find("orders", PartitionId(0)), nullptr);
+  ASSERT_NE(store.Find("orders", PartitionId(0)), std::nullopt);
   EXPECT_EQ(store.Find("orders", PartitionId(0))->offset, Offset(6));
-  EXPECT_EQ(store.Find("orders", PartitionId(1)), nullptr);
-  EXPECT_EQ(store.Find("logs", PartitionId(0)), nullptr);
+  EXPECT_EQ(store.Find("orders", PartitionId(1)), std::nullopt);
+  EXPECT_EQ(store.Find("logs", PartitionId(0)), std::nullopt);
+}
+
+TEST(OffsetStoreTest, OffsetsAreSmallAndKeepTheirOwnFields) {
+  const std::size_t before = StateBytes();
+  OffsetStore store;
+  for (int i = 19; i >= 0; --i) store.Set({"orders", PartitionId(i)}, At(i));
+  EXPECT_LT(StateBytes() - before, 20U * 60);
+  std::vector<CommittedOffset> others(4, At(7));
+  others[0].metadata = "m";
+  others[1].expire_time = 5;
+  others[2].topic_id = Uuid{{7}};
+  others[3].is_copied = true;
+  for (const CommittedOffset& other : others) {
+    store.Set(kOrders0, At(0));
+    store.Set(kOrders1, other);
+    EXPECT_EQ(store.Find("orders", PartitionId(0)), At(0));
+    EXPECT_EQ(store.Find("orders", PartitionId(1)), other);
+    store.Erase(kOrders1);
+    EXPECT_EQ(store.size(), 19U);
+  }
+  for (const TopicPartition& tp : store.Partitions()) store.Erase(tp);
+  EXPECT_EQ(StateBytes(), before);
 }
 
 TEST(OffsetStoreTest, ErasingTheLastOffsetLeavesNothing) {
@@ -41,7 +65,7 @@ TEST(OffsetStoreTest, ErasingTheLastOffsetLeavesNothing) {
 TEST(OffsetStoreTest, AWriteOnItsWayIsKnownButDoesNotShow) {
   OffsetStore store;
   store.BeginWrite(kOrders0);
-  EXPECT_EQ(store.Find("orders", PartitionId(0)), nullptr);
+  EXPECT_EQ(store.Find("orders", PartitionId(0)), std::nullopt);
   EXPECT_TRUE(store.Has(kOrders0));
   EXPECT_EQ(store.Partitions(), std::vector{kOrders0});
   EXPECT_FALSE(store.empty());
@@ -55,7 +79,7 @@ TEST(OffsetStoreTest, AnOffsetInATransactionShowsWhenThatIsCommitted) {
   store.SetPending(kOrders0, ProducerId(7), At(6), Offset(2));
   store.SetPending(kOrders1, ProducerId(7), At(8), Offset(3));
   EXPECT_EQ(store.Find("orders", PartitionId(0))->offset, Offset(5));
-  EXPECT_EQ(store.Find("orders", PartitionId(1)), nullptr);
+  EXPECT_EQ(store.Find("orders", PartitionId(1)), std::nullopt);
   EXPECT_TRUE(store.HasPending(kOrders1));
   EXPECT_EQ(store.OpenTransactions(), std::vector{ProducerId(7)});
   store.CommitTransaction(ProducerId(7));

@@ -3,6 +3,7 @@
 
 #include <charconv>
 #include <system_error>
+#include <utility>
 
 namespace gneiss::server {
 namespace {
@@ -25,12 +26,11 @@ std::optional<std::int64_t> TakeCursorField(std::string_view& text, std::string_
 }
 
 // Ignores the offset of a deleted topic of the same name.
-const CommittedOffset* FindOfTopicId(const OffsetStore& offsets, const TopicPartition& tp,
-                                     const Uuid& topic_id) {
-  const CommittedOffset* const stored = offsets.Find(tp.topic, tp.partition);
-  const bool matches =
-      stored != nullptr && (stored->topic_id.IsZero() || stored->topic_id == topic_id);
-  return matches ? stored : nullptr;
+std::optional<CommittedOffset> FindOfTopicId(const OffsetStore& offsets, const TopicPartition& tp,
+                                             const Uuid& topic_id) {
+  std::optional<CommittedOffset> stored = offsets.Find(tp.topic, tp.partition);
+  const bool matches = stored && (stored->topic_id.IsZero() || stored->topic_id == topic_id);
+  return matches ? std::move(stored) : std::nullopt;
 }
 
 }  // namespace
@@ -52,16 +52,16 @@ std::optional<ErrorCode> AdmitCursor(const OffsetStore& offsets, const TopicPart
                                      CommittedOffset& next) {
   if (next.offset < Offset(0)) return ErrorCode::kOffsetOutOfRange;
   if (offsets.IsBeingWritten(tp)) return kConcurrentCommitError;
-  const CommittedOffset* const stored = FindOfTopicId(offsets, tp, next.topic_id);
+  const std::optional<CommittedOffset> stored = FindOfTopicId(offsets, tp, next.topic_id);
   CursorMetadata expected;
-  if (stored != nullptr) expected = ParseCursorMetadata(stored->metadata).value_or(expected);
+  if (stored) expected = ParseCursorMetadata(stored->metadata).value_or(expected);
   ++expected.serial;
   next.expire_time = kNoTimestamp;
   if (const std::optional<CursorMetadata> given = ParseCursorMetadata(next.metadata)) {
     if (given->serial != expected.serial) return kStaleCursorError;
   } else {
     next.metadata = FormatCursorMetadata(expected);
-    next.leader_epoch = stored != nullptr ? stored->leader_epoch : kNoLeaderEpoch;
+    next.leader_epoch = stored ? stored->leader_epoch : kNoLeaderEpoch;
   }
   return std::nullopt;
 }
@@ -69,11 +69,11 @@ std::optional<ErrorCode> AdmitCursor(const OffsetStore& offsets, const TopicPart
 std::optional<ErrorCode> AdmitCopiedOffset(const OffsetStore& offsets, const TopicPartition& tp,
                                            const CommittedOffset& next,
                                            std::chrono::milliseconds retention) {
-  const CommittedOffset* const stored = FindOfTopicId(offsets, tp, next.topic_id);
-  if ((stored != nullptr && !stored->is_copied) || offsets.HasPending(tp)) return ErrorCode::kNone;
+  const std::optional<CommittedOffset> stored = FindOfTopicId(offsets, tp, next.topic_id);
+  if ((stored && !stored->is_copied) || offsets.HasPending(tp)) return ErrorCode::kNone;
   if (offsets.IsBeingWritten(tp)) return kConcurrentCommitError;
   const bool is_current =
-      stored != nullptr && stored->offset == next.offset && stored->metadata == next.metadata &&
+      stored && stored->offset == next.offset && stored->metadata == next.metadata &&
       next.commit_time - stored->commit_time < retention.count() / kRewritesPerRetention;
   return is_current ? std::optional(ErrorCode::kNone) : std::nullopt;
 }

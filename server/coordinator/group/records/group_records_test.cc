@@ -207,8 +207,16 @@ TEST_F(GroupReplayTest, OffsetsOfATransactionWaitForItsMarker) {
   const ReplayedGroups groups = replay_.Take();
   ASSERT_EQ(groups.size(), 2U);
   EXPECT_EQ(*groups.at("committed").offsets.Find("orders", PartitionId(0)), Committed());
-  EXPECT_EQ(groups.at("open").offsets.Find("orders", PartitionId(0)), nullptr);
+  EXPECT_EQ(groups.at("open").offsets.Find("orders", PartitionId(0)), std::nullopt);
   EXPECT_TRUE(groups.at("open").offsets.HasPending(kCommittedFor));
+}
+
+TEST_F(GroupReplayTest, ADeletedGroupTakesNoMemoryDuringTheReplay) {
+  Add({GroupRecord("g", Snapshot()).value(), OffsetRecord("g", kCommittedFor, Committed()).value(),
+       GroupTombstone("g").value()});
+  EXPECT_EQ(replay_.groups().size(), 1U);
+  Add({OffsetTombstone("g", kCommittedFor).value()});
+  EXPECT_TRUE(replay_.groups().empty());
 }
 
 TEST_F(GroupReplayTest, CompressedBatchesAreRead) {

@@ -65,6 +65,15 @@ void LogSkippedGroupRecord(Offset offset, const Error& error) {
                << " error=" << error.detail;
 }
 
+bool IsGone(const ReplayedGroup& group) {
+  return !group.snapshot && !group.consumer && group.raw_records.empty() && group.offsets.empty();
+}
+
+// Until it is compacted, the log may name many more groups than ever existed at one time.
+void ForgetIfGone(ReplayedGroups& groups, const std::string& name) {
+  if (IsGone(groups.at(name))) groups.erase(name);
+}
+
 }  // namespace
 
 Status GroupReplay::Add(const records::RecordBatchView& batch) {
@@ -91,10 +100,7 @@ Status GroupReplay::Add(const records::RecordBatchView& batch) {
 }
 
 ReplayedGroups GroupReplay::Take() {
-  std::erase_if(groups_, [](const auto& entry) {
-    const ReplayedGroup& group = entry.second;
-    return !group.snapshot && !group.consumer && group.raw_records.empty() && group.offsets.empty();
-  });
+  std::erase_if(groups_, [](const auto& entry) { return IsGone(entry.second); });
   return std::exchange(groups_, {});
 }
 
@@ -106,6 +112,7 @@ void GroupReplay::Apply(StoredGroup record, const Position&) {
     group.raw_records.clear();
   }
   group.snapshot = std::move(record.snapshot);
+  ForgetIfGone(groups_, record.group);
 }
 
 void GroupReplay::Apply(StoredConsumerRecord record, const Position&) {
@@ -117,8 +124,10 @@ void GroupReplay::Apply(StoredConsumerRecord record, const Position&) {
   }
   std::visit(
       [this](auto& stored) {
-        ConsumerGroupFold fold(groups_[stored.group].consumer);
+        const std::string name = stored.group;
+        ConsumerGroupFold fold(groups_[name].consumer);
         fold(std::move(stored));
+        ForgetIfGone(groups_, name);
       },
       record);
 }
@@ -139,6 +148,7 @@ void GroupReplay::Apply(ForeignRecord record, const Position& position) {
     group.consumer.reset();
   } else {
     group.raw_records.erase(key);
+    ForgetIfGone(groups_, name);
   }
 }
 
@@ -146,6 +156,7 @@ void GroupReplay::Apply(StoredOffset record, const Position& position) {
   OffsetStore& offsets = groups_[record.group].offsets;
   if (!record.offset) {
     offsets.Erase(record.tp);
+    ForgetIfGone(groups_, record.group);
   } else if (position.batch.is_transactional()) {
     const ProducerId producer = position.batch.producer_id;
     offsets.SetPending(record.tp, producer, std::move(*record.offset), position.record.offset);
@@ -164,6 +175,7 @@ void GroupReplay::EndTransaction(ProducerId producer, const records::Transaction
       offsets.CommitTransaction(producer);
     } else {
       offsets.AbortTransaction(producer);
+      ForgetIfGone(groups_, group);
     }
   }
 }

@@ -44,6 +44,7 @@ class GroupReplay {
   Status Add(const records::RecordBatchView& batch);
   // Groups of which something is left, if only offsets of an open transaction.
   ReplayedGroups Take();
+  const ReplayedGroups& groups() const { return groups_; }
 
  private:
   // Where in the log a record stands.

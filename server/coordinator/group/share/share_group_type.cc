@@ -2,12 +2,14 @@
 #include "server/coordinator/group/share/share_group_type.h"
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include <glog/logging.h>
 
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
+#include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/share/state/share_persister.h"
 
 namespace gneiss::server {
@@ -25,6 +27,32 @@ class ShareGroupMachineState final : public MachineState<ShareGroup> {
             .members = machine().stored().members.size()};
   }
   GroupRecordKeys RecordKeys() const override { return AllShareRecordKeys(machine().stored()); }
+  std::size_t OwnBytes() const override {
+    const ShareStatePartitions& known = machine().stored().partitions;
+    std::size_t bytes = sizeof(ShareGroup);
+    for (const ShareTopics* const topics : {&known.initializing, &known.initialized}) {
+      for (const auto& [id, topic] : *topics) {
+        bytes += topic.name.size() + kGroupNodeBytes * (2 + topic.partitions.size());
+      }
+    }
+    return bytes;
+  }
+  std::size_t MemberBytes() const override {
+    std::size_t bytes = 0;
+    std::set<const void*> subscriptions;
+    for (const auto& [id, member] : machine().stored().members) {
+      const ShareMemberMetadata& about = member.metadata;
+      bytes += kGroupMemberBytes + HeapBytes(MemberIdentity{id, std::nullopt}) +
+               about.client_id.size() + about.rack_id.value_or("").size() +
+               HeapBytes(member.target) + HeapBytes(member.assigned);
+      if (subscriptions.insert(about.topic_names.address()).second)
+        bytes += HeapBytes(about.topic_names);
+    }
+    return bytes;
+  }
+  bool HasMember(const MemberIdentity& identity) const override {
+    return machine().stored().members.contains(identity.member_id);
+  }
   bool MayExpire() const override { return false; }
   ErrorCode CheckCommit(const CommitRequest&, Instant) override {
     return ErrorCode::kGroupIdNotFound;
@@ -109,7 +137,10 @@ void ShareGroupType::Flush(GroupEntry& group, Responder<ErrorCode> done, Deliver
   ShareGroup& share = *MachineOf<ShareGroup>(&group);
   groups_.ScheduleTick(group, share.next_deadline());
   GroupRecordKeys changes = share.TakeChanges();
-  if (!changes.empty()) groups_.writer().Note(group.name, {.records = std::move(changes)});
+  if (!changes.empty()) {
+    groups_.writer().Note(group.name, {.records = std::move(changes)});
+    MeasureGroup(group);
+  }
   groups_.writer().TellWhenDurable(group.name, std::move(done), out);
 }
 
@@ -122,6 +153,10 @@ void ShareGroupType::Tick(GroupEntry& group, Deliveries& out) {
 
 void ShareGroupType::Heartbeat(const std::string& name, const ShareHeartbeatRequest& request,
                                Responder<ShareHeartbeatResult> respond, Deliveries& out) {
+  if (request.member_epoch == kJoinEpoch &&
+      !AdmitJoin(groups_, name, {request.member_id, std::nullopt})) {
+    return RespondNow(StateLimitError<ShareHeartbeatResult>(), std::move(respond), out);
+  }
   GroupEntry* group = groups_.Find(name);
   auto* share = MachineOf<ShareGroup>(group);
   std::unique_ptr<ShareGroupMachineState> created;
@@ -184,6 +219,9 @@ void ShareGroupType::AlterOffsets(const std::string& name, const ShareStartOffse
                                   Responder<ShareOffsetsResult> respond, Deliveries& out) {
   if (groups_.Find(name) == nullptr) {
     if (offsets.empty()) return RespondNow(ShareOffsetsResult(), std::move(respond), out);
+    if (!AdmitState(StateKind::kGroups, StateGrowth::kNewEntry, name)) {
+      return RespondNow(StateLimitError<ShareOffsetsResult>(), std::move(respond), out);
+    }
     groups_.Put(name, *this, std::make_unique<ShareGroupMachineState>(ShareGroup()));
   }
   if (ShareOffsetsResult check = CheckOffsetsChange(name); check.error != ErrorCode::kNone) {

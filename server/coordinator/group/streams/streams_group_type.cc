@@ -4,6 +4,7 @@
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
 #include "server/coordinator/group/classic/classic_group.h"
+#include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/group/common/rebalance_log.h"
 #include "server/coordinator/group/streams/streams_group.h"
 
@@ -22,6 +23,42 @@ class StreamsGroupState final : public MachineState<StreamsGroup> {
             .members = machine().data().members.all().size()};
   }
   GroupRecordKeys RecordKeys() const override { return AllStreamsKeys(machine().data()); }
+  std::size_t OwnBytes() const override {
+    std::size_t bytes = sizeof(StreamsGroup);
+    if (!machine().data().topology) return bytes;
+    for (const auto& part : machine().data().topology->subtopologies) {
+      bytes += sizeof part + 4 * (kGroupNodeBytes + part.subtopology_id.size());
+      for (const std::string& topic : part.source_topics)
+        bytes += 4 * (kGroupNodeBytes + topic.size());
+      for (const auto* const topics :
+           {&part.state_changelog_topics, &part.repartition_source_topics}) {
+        for (const auto& topic : *topics) {
+          bytes += 4 * (kGroupNodeBytes + topic.name.size());
+          for (const auto& [key, value] : topic.topic_configs)
+            bytes += 2 * (kGroupNodeBytes + key.size() + value.size());
+        }
+      }
+    }
+    return bytes;
+  }
+  std::size_t MemberBytes() const override {
+    std::size_t bytes = 0;
+    for (const auto& [id, member] : machine().data().members.all()) {
+      const StreamsMemberMetadata& about = member.metadata;
+      bytes += kGroupMemberBytes + HeapBytes(MemberIdentity{id, about.instance_id}) +
+               about.client_id.size() + about.rack_id.value_or("").size() +
+               about.process_id.size() +
+               kGroupNodeBytes * (member.target.size() + 6 * member.current.assigned.size());
+      for (const auto& [key, value] : about.client_tags)
+        bytes += kGroupNodeBytes + key.size() + value.size();
+    }
+    return bytes;
+  }
+  bool HasMember(const MemberIdentity& identity) const override {
+    const StreamsMembers& members = machine().data().members;
+    return members.Find(identity.member_id) != nullptr ||
+           (identity.instance_id && members.FindStatic(*identity.instance_id) != nullptr);
+  }
   bool MayExpire() const override { return machine().empty(); }
   bool MayBecomeClassic() const override { return machine().empty(); }
   ErrorCode CheckCommit(const CommitRequest& request, Instant) override {
@@ -65,6 +102,10 @@ void StreamsGroupType::Tick(GroupEntry& group, Deliveries& out) {
 void StreamsGroupType::Heartbeat(const StreamsHeartbeatRequest& request,
                                  Responder<StreamsHeartbeatResult> respond, Deliveries& out) {
   const std::string& name = request.fields.group_id;
+  if (request.fields.member_epoch == kJoinEpoch &&
+      !AdmitJoin(groups_, name, {request.fields.member_id, request.fields.instance_id})) {
+    return RespondNow(StateLimitError<StreamsHeartbeatResult>(), std::move(respond), out);
+  }
   auto* const streams = MachineOf<StreamsGroup>(groups_.Find(name));
   StreamsHeartbeatResult result =
       streams != nullptr ? streams->Heartbeat(request, Context(name)) : Create(request, out);
@@ -118,6 +159,7 @@ void StreamsGroupType::NoteChanges(GroupEntry& group) {
   }
   groups_.ScheduleTick(group, streams.next_deadline());
   if (changes.records.empty()) return;
+  MeasureGroup(group);
   groups_.writer().Note(group.name, {.records = std::move(changes.records)});
 }
 

@@ -26,7 +26,19 @@ ShareStateResult CheckStateEpoch(const ShareState& requested, const ShareState& 
                     ErrorCode::kFencedStateEpoch);
 }
 
+std::size_t ShareStateBytes(const SharePartitionKey& key, const StoredShareState& stored) {
+  constexpr std::size_t kNodeBytes = 64;
+  return kNodeBytes + sizeof key + sizeof stored + 2 * key.group_id.size() +
+         stored.state.batches.size() * sizeof(ShareStateBatch);
+}
+
 }  // namespace
+
+ShareStateTable::ShareStateTable(StoredShareStates states) : committed_(std::move(states)) {
+  for (const auto& [key, stored] : committed_) {
+    charge_.Set(charge_.bytes() + ShareStateBytes(key, stored));
+  }
+}
 
 ShareStateResult ShareStateTable::Stage(const ShareStateRequest& request, TimestampMs now) {
   const StoredShareState* const stored = Find(request.key);
@@ -71,6 +83,9 @@ std::vector<CoordinatorRecord> ShareStateTable::TakeRecords() {
 
 void ShareStateTable::Commit(Offset base_offset) {
   for (auto& [key, next] : staged_) {
+    const auto before = committed_.find(key);
+    charge_.Set(charge_.bytes() + (next ? ShareStateBytes(key, *next) : 0) -
+                (before != committed_.end() ? ShareStateBytes(key, before->second) : 0));
     if (!next) {
       committed_.erase(key);
       continue;
@@ -95,6 +110,10 @@ const StoredShareState* ShareStateTable::Find(const SharePartitionKey& key) cons
 ShareStateResult ShareStateTable::Initialize(const ShareStateRequest& request,
                                              const StoredShareState* stored, TimestampMs now) {
   if (request.state.if_absent && stored != nullptr) return {};
+  if (stored == nullptr &&
+      !AdmitState(StateKind::kSharePartitions, StateGrowth::kExistingGroup, request.key.group_id)) {
+    return {ErrorCode::kPolicyViolation, kStateLimitMessage};
+  }
   StoredShareState next = stored != nullptr ? *stored : StoredShareState();
   ShareStateResult checked = CheckStateEpoch(request.state, next.state);
   if (checked.error != ErrorCode::kNone) return checked;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "server/coordinator/runtime/state_memory.h"
 #include "server/coordinator/share/state/share_state_records.h"
 
 namespace gneiss::server {
@@ -14,7 +15,7 @@ inline constexpr std::size_t kShareStateBatchesMax = 36'000;
 class ShareStateTable {
  public:
   ShareStateTable() = default;
-  explicit ShareStateTable(StoredShareStates states) : committed_(std::move(states)) {}
+  explicit ShareStateTable(StoredShareStates states);
 
   // The result reflects all staged changes, so it is valid only after Commit.
   ShareStateResult Stage(const ShareStateRequest& request, TimestampMs now);
@@ -46,6 +47,7 @@ class ShareStateTable {
   std::vector<CoordinatorRecord> records_;
   std::size_t staged_bytes_ = 0;
   std::int64_t last_state_id_ = 0;
+  StateCharge<StateKind::kSharePartitions> charge_;  // of committed_
 };
 
 }  // namespace gneiss::server
