@@ -286,6 +286,7 @@ TransactionDescription TransactionCoordinator::Describe(const std::string& trans
 
 TransactionList TransactionCoordinator::List() const {
   TransactionList list;
+  list.transactions.reserve(Count());
   for (const ShardPtr& shard : runtime_->Shards()) {
     TransactionList part = shard->List();
     // A shard that was closed just now is listed elsewhere.

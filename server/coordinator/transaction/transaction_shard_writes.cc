@@ -95,9 +95,9 @@ void TransactionShard::EndStore(const std::vector<std::string>& transactional_id
 
 void TransactionShard::Settle(Entries::iterator entry, Deliveries& out) {
   const Transaction& transaction = entry->second.transaction;
-  // ListTransactions copies each id, too.
-  constexpr std::size_t kNodeBytes = 128, kCopiesOfId = 4;
-  entry->second.charge.Set(sizeof(Entry) + kCopiesOfId * entry->first.size() +
+  // ListTransactions needs room for each id, too.
+  constexpr std::size_t kNodeBytes = 128, kListedBytes = 200, kCopiesOfId = 4;
+  entry->second.charge.Set(sizeof(Entry) + kListedBytes + kCopiesOfId * entry->first.size() +
                            kNodeBytes * (1 + transaction.state().partitions.size()));
   if (transaction.is_prepared()) return WriteMarkers(entry, out);
   if (unsettled_.erase(entry->first) > 0) TellSettled(out);
