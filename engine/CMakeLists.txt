@@ -58,6 +58,8 @@ gneiss_library(gneiss_engine
     files/write_timer.cc refetch/batch_source.cc refetch/file_refetch.cc segment/segment_restore.cc
     quorum/rocks_quorum_store.cc
     key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
+    log/partition_producers.cc log/producer_history.cc state/producer_cache.cc
+    state/stored_producers.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
@@ -117,6 +119,7 @@ gneiss_test(engine_cut_test
   SOURCES
     deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
     set_aside/set_aside_test.cc store/store_families_test.cc stores/lost_directory_test.cc
+    state/producer_cache_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)
@@ -209,6 +212,14 @@ gneiss_test(engine_repair_test SOURCES repair/repair_test.cc DEPS gneiss_engine_
 gneiss_test(engine_power_cut_test
   SOURCES epochs_after_power_cut_test.cc power_cut_test.cc
   DEPS gneiss_engine_testing)
+
+# Eviction of producers has to meet crashes, truncation, moves and compaction.
+set_property(TEST engine_test engine_crash_test engine_segmented_move_test engine_segmented_cleaner_test
+  APPEND PROPERTY ENVIRONMENT GNEISS_TINY_PRODUCER_CACHE=1)
+add_test(NAME engine_cold_cut_test COMMAND engine_cut_test --gtest_filter=*NeverHadMore*)
+set_tests_properties(engine_cold_cut_test
+  PROPERTIES TIMEOUT 300 ENVIRONMENT GNEISS_TINY_PRODUCER_CACHE=1)
+gneiss_sanitized_test(engine_cold_cut_test)
 
 gneiss_fuzzer(fuzz_log_model
   SOURCES fuzz/fuzz_log_model.cc

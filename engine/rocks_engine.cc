@@ -60,7 +60,7 @@ std::vector<HeldPartition> HeldAmong(const std::vector<std::shared_ptr<RocksPart
   for (const auto& log : logs) {
     const LogOffsets offsets = log->offsets();
     if (offsets.last_stable >= offsets.high_watermark) continue;
-    const std::vector<ActiveProducer> producers = log->ActiveProducers();
+    const std::vector<ActiveProducer> producers = CachedProducers(*log);
     const auto first = std::ranges::find(producers, offsets.last_stable,
                                          &ActiveProducer::current_txn_start_offset);
     if (first == producers.end()) continue;  // it has ended meanwhile

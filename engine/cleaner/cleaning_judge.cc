@@ -83,9 +83,10 @@ bool CleaningRules::IsAborted(const BatchHeader& batch) const {
 }
 
 bool CleaningRules::IsLastOfProducer(const BatchHeader& batch) const {
-  const auto producer =
-      producers.find(ServedProducerId(earlier, batch.producer_id, batch.base_offset));
-  if (producer == producers.end()) return false;
+  const ProducerId id = ServedProducerId(earlier, batch.producer_id, batch.base_offset);
+  const auto producer = producers.known.find(id);
+  if (producer == producers.known.end())
+    return producers.incomplete_from && id >= *producers.incomplete_from;
   const ProducerState::LastRecord& last = producer->second;
   if (last.data_offset != kNoOffset) return batch.last_offset() == last.data_offset;
   return batch.is_control() && batch.producer_epoch == last.epoch;

@@ -104,8 +104,16 @@ CommittedBatch RocksPartitionLog::WillCommit(const records::ValidatedBatch& batc
           .leaderships_ended = leaderships_ended_};
 }
 
+Status RocksPartitionLog::FetchProducer(ProducerId id) {
+  ProducerCache& producers = state_.producers();
+  if (!producers.MayBeCold(id)) return {};
+  producers.NoteWritten(log_end_, state_.next_offset());  // retries fill it without any commit
+  return producers.Fetch(id, stored_producers());
+}
+
 Result<std::optional<ProducerState::Duplicate>> RocksPartitionLog::CheckProducer(
-    const records::BatchHeader& batch, const Marker& marker, const AppendTerms& terms) const {
+    const records::BatchHeader& batch, const Marker& marker, const AppendTerms& terms) {
+  GNEISS_RETURN_IF_ERROR(FetchProducer(batch.producer_id));
   const ProducerState& producers = state_.producers();
   if (marker) {
     GNEISS_RETURN_IF_ERROR(producers.CheckMarker(batch, *marker, terms.transaction_version));
@@ -181,13 +189,17 @@ Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker
 }
 
 void RocksPartitionLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
-  const bool has_doubled = (follows_ || config_.is_mirrored) &&
-                           state_.producers().entries().size() >
-                               std::max(2 * producers_left_, kProducersBeforeEarlyCheck);
+  if (state_.producers().is_sweeping()) {
+    state_.SweepProducers(now - config_.producer_id_expiration_ms, stored_producers(), facts);
+    producers_left_ = state_.producers().count();
+  }
+  const bool has_doubled =
+      (follows_ || config_.is_mirrored) &&
+      state_.producers().count() > std::max(2 * producers_left_, kProducersBeforeEarlyCheck);
   if (!has_doubled && now - producers_checked_ < kProducerCheckIntervalMs) return;
   producers_checked_ = now;
   state_.ForgetIdleProducers(now - config_.producer_id_expiration_ms, facts);
-  producers_left_ = state_.producers().entries().size();
+  producers_left_ = state_.producers().count();
   pending_transactions_.ForgetOlderThan(now - config_.producer_id_expiration_ms);
 }
 
@@ -323,6 +335,7 @@ RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& 
   if (status) {
     CheckContinuesLog(options_.tp, result, log_end_);
     log_end_ = result.last_offset + 1;
+    state_.producers().NoteWritten(log_end_, state_.next_offset());
     RaiseHighWatermark();
     if (replication_ == Replication::kReplicated) aftermath.log_end = log_end_;
     recent_times_.Add(result.base_offset, result.last_offset, batch.max_timestamp, batch.bytes);

@@ -260,6 +260,7 @@ Status RocksPartitionLog::TakeFetched(FetchedFrom source, LeaderEpoch as, Shared
                : header.base_offset < state_.next_offset()) {
     return Fail(Errc::kOutOfRange, "the batch starts below the log end offset");
   }
+  if (header.has_producer_id()) GNEISS_RETURN_IF_ERROR(FetchProducer(header.producer_id));
   GNEISS_RETURN_IF_ERROR(FillGapBefore(header, write));
   SharedBytes records =
       bytes.Slice(records::kHeaderBytes, view.bytes().size() - records::kHeaderBytes);
@@ -289,9 +290,8 @@ Status RocksPartitionLog::FillGapBefore(const records::BatchHeader& next,
 TimestampMs RocksPartitionLog::ProducerTimeOf(const records::BatchHeader& fetched,
                                               TimestampMs now) const {
   constexpr std::size_t kNewMirroredProducersMax = 1000;
-  const bool is_new = config_.is_mirrored
-                          ? state_.producers().entries().size() < kNewMirroredProducersMax
-                          : fetched.last_offset() >= replicated_to_;
+  const bool is_new = config_.is_mirrored ? state_.producers().count() < kNewMirroredProducersMax
+                                          : fetched.last_offset() >= replicated_to_;
   if (is_new || fetched.max_timestamp < 0) return now;
   const ProducerState::Entry* const known = state_.producers().Find(fetched.producer_id);
   return std::min(now, std::max(fetched.max_timestamp, known != nullptr ? known->last_update : 0));

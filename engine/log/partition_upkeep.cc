@@ -134,12 +134,6 @@ std::vector<format::AbortedTxn> RocksPartitionLog::AbortedBelow(Offset end) cons
   return state_.transactions().AbortedIn(state_.log_start(), end);
 }
 
-ProducerState::LastRecords RocksPartitionLog::LastRecordsOfProducers() const {
-  MutexLock lock(mutex_);
-  return state_.producers().LastRecordsOfActive(
-      options_.clock->WallMs() - config_.producer_id_expiration_ms, high_watermark_);
-}
-
 Status RocksPartitionLog::RecordClean(Offset first_dirty,
                                       const std::vector<format::AbortedTxn>& spent,
                                       std::uint64_t cuts) {

@@ -65,17 +65,18 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
     } else {
       GNEISS_ASSIGN_OR_RETURN(log->family_, store.ClaimFamily(log->options_.tp, log->ref_));
     }
+    std::shared_ptr<ProducerCache> replayed;
     if (log->family_ != nullptr) {
       log->FitSegments();
       // A mirrored log ends at its first lost batch, as a follower's does: the rest is fetched
       // again.
       const Replication copies = config.is_mirrored ? Replication::kReplicated : log->replication_;
-      GNEISS_RETURN_IF_ERROR(store.RecoverSegments(log->ref_, log->family_, copies));
+      GNEISS_ASSIGN_OR_RETURN(replayed, store.RecoverSegments(log->ref_, log->family_, copies));
       if (log->replication_ == Replication::kReplicated) {
         GNEISS_RETURN_IF_ERROR(store.LookForHole(log->ref_, log->family_));
       }
     }
-    GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at));
+    GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at, replayed.get()));
     if (log->state_.lacks_start()) {
       GNEISS_RETURN_IF_ERROR(NoteHole(store.state(), log->ref_, log->state_.log_start()));
       GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at));
@@ -88,11 +89,11 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
   return log;
 }
 
-Status RocksPartitionLog::ReadBackLocked(Offset ended_at) {
+Status RocksPartitionLog::ReadBackLocked(Offset ended_at, ProducerCache* replayed) {
   const auto gaps =
       config_.cleanup_compact ? PartitionState::Gaps::kCompacted : PartitionState::Gaps::kLost;
   Result<PartitionState> loaded = PartitionState::Load(place_.store->state(), family_.get(), ref_,
-                                                       gaps, ended_at, replication_);
+                                                       gaps, ended_at, replication_, replayed);
   damaged_ = !loaded;
   if (!loaded) return std::unexpected(std::move(loaded.error()));
   state_ = std::move(*loaded);
@@ -397,25 +398,6 @@ std::vector<AbortedTransaction> RocksPartitionLog::AbortedTransactions(Offset fr
         {ServedProducerId(earlier, txn.producer_id, txn.first_offset), txn.first_offset});
   }
   return aborted;
-}
-
-std::vector<ActiveProducer> RocksPartitionLog::ActiveProducers() const {
-  std::vector<ActiveProducer> active;
-  MutexLock lock(mutex_);
-  // They are forgotten when somebody writes, which may be long ago.
-  const TimestampMs deadline = options_.clock->WallMs() - config_.producer_id_expiration_ms;
-  for (const auto& [id, entry] : state_.producers().entries()) {
-    if (ProducerState::IsIdleSince(entry, deadline)) continue;
-    active.push_back(
-        {.producer_id = id,
-         .producer_epoch = entry.epoch,
-         .last_sequence = entry.batches.empty() ? -1 : entry.batches.front().last_sequence,
-         .last_timestamp = entry.last_timestamp,
-         .coordinator_epoch = entry.coordinator_epoch,
-         .current_txn_start_offset = entry.txn_first_offset});
-  }
-  std::ranges::sort(active, {}, &ActiveProducer::producer_id);
-  return active;
 }
 
 PartitionLog::WatchId RocksPartitionLog::WatchHighWatermark(Offset beyond,

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/api/partition_log.h"
+#include "engine/api/producer_list.h"
 #include "engine/log/attention_list.h"
 #include "engine/log/log_size.h"
 #include "engine/log/read_failures.h"
@@ -153,6 +154,14 @@ class RocksPartitionLog final : public PartitionLog,
   };
   CleaningView cleaning_view() const EXCLUDES(mutex_);
   std::vector<format::AbortedTxn> AbortedBelow(Offset end) const EXCLUDES(mutex_);
+  // Visits the producers in memory and those of `range`, unless idle since `deadline`. Returns the
+  // id from which cold ones were left out, if any were.
+  using ProducerVisitor = std::function<void(ProducerId, const ProducerState::Entry&)>;
+  Result<std::optional<ProducerId>> VisitProducers(const ColdProducerRange& range,
+                                                   TimestampMs deadline,
+                                                   const ProducerVisitor& visit) const
+      EXCLUDES(mutex_);
+  TimestampMs ProducerDeadline() const EXCLUDES(mutex_);
   // Of the producers that have not expired.
   ProducerState::LastRecords LastRecordsOfProducers() const EXCLUDES(mutex_);
   // What was written before the broker joined its cluster; ends at 0 if nothing was.
@@ -207,8 +216,13 @@ class RocksPartitionLog final : public PartitionLog,
   // Judges a batch that has a producer id.
   Result<std::optional<ProducerState::Duplicate>> CheckProducer(const records::BatchHeader& batch,
                                                                 const Marker& marker,
-                                                                const AppendTerms& terms) const
+                                                                const AppendTerms& terms)
       REQUIRES(mutex_);
+  // Brings a cold producer into memory, at least until the mutex is released.
+  Status FetchProducer(ProducerId id) REQUIRES(mutex_);
+  StoredProducers stored_producers() const REQUIRES(mutex_) {
+    return {place_.store->state(), family_.get(), ref_};
+  }
   Status CheckOpen() const REQUIRES(mutex_);
   Status CheckThere() const REQUIRES(mutex_);  // the same for what may be done during a cut
   Status CheckLeads(LeaderEpoch as) const REQUIRES(mutex_);
@@ -271,7 +285,7 @@ class RocksPartitionLog final : public PartitionLog,
   Status WriteFetched(const records::BatchHeader& header, const Marker& marker,
                       const records::StampedHeader& stamped, SharedBytes records,
                       const std::shared_ptr<FetchedWrite>& write) REQUIRES(mutex_);
-  Status ReadBackLocked(Offset ended_at) REQUIRES(mutex_);
+  Status ReadBackLocked(Offset ended_at, ProducerCache* replayed = nullptr) REQUIRES(mutex_);
   Offset KnownHighWatermark() const REQUIRES(mutex_);  // of an earlier process
   void FillGap() REQUIRES(mutex_);
   Result<ReadBounds> BoundsForRead() const EXCLUDES(mutex_);

@@ -15,7 +15,7 @@
 #include "engine/database/batch_cursor.h"
 #include "engine/database/file_cut.h"
 #include "engine/log/earlier_epochs.h"
-#include "protocol/records/control_record.h"
+#include "engine/log/producer_history.h"
 #include "protocol/records/record_batch.h"
 
 // One cut:
@@ -283,14 +283,14 @@ Result<Truncation::End> Truncation::ReadEnd() const {
   return end;
 }
 
-Truncation::End Truncation::RangeFrom(Offset begin) const {
+Result<Truncation::End> Truncation::RangeFrom(Offset begin) const {
   End end{.begin = begin, .is_range = true};
-  const MutexLock lock(log_->mutex_);
-  for (const auto& [id, entry] : log_->state_.producers().entries()) {
+  const auto note = [&](ProducerId id, const ProducerState::Entry& entry) {
     // The offset of a producer's last marker is not known.
     const bool has_markers = entry.coordinator_epoch >= 0 || entry.batches.empty();
     if (has_markers || entry.batches.front().last_offset >= begin) end.producers.insert(id);
-  }
+  };
+  GNEISS_RETURN_IF_ERROR(log_->VisitProducers({.count_max = SIZE_MAX}, INT64_MIN, note));
   return end;
 }
 
@@ -298,26 +298,21 @@ Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) co
   if (end.producers.empty() && !end.is_range) return PartitionState::ProducersThen();
   GNEISS_ASSIGN_OR_RETURN(auto known, ProducersBefore(end.begin));
   auto& [producers, known_at] = known;
-  const format::EarlierEpochs earlier = log_->earlier_epochs();
-  const TimestampMs now = log_->options_.clock->WallMs();
-  const auto cursor = BatchCursor::Open(family_, ReadTier::kAll, Pinning::kPass);
-  GNEISS_RETURN_IF_ERROR(cursor->Seek(known_at));
-  while (cursor->valid() && cursor->base_offset() < end.begin) {
-    GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(cursor->bytes()));
-    records::BatchHeader header = batch.header();
-    header.producer_id = ServedProducerId(earlier, header.producer_id, header.base_offset);
-    if (end.producers.contains(header.producer_id) || (end.is_range && header.is_transactional())) {
-      GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
-      if (marker) {
-        producers.EndTransaction(header, marker->coordinator_epoch, now);
-      } else if (header.is_control()) {
-        producers.TakeEmptiedMarker(header, now);
-      } else {
-        producers.Append(header, now);
-      }
+  const ProducerHistory history(family_, log_->earlier_epochs(), log_->offsets().log_start,
+                                log_->options_.clock->WallMs());
+  if (const ProducerState::Entry* const cold = producers.Find(PartitionState::kColdProducers)) {
+    std::set<ProducerId> missing;
+    for (const ProducerId id : end.producers) {
+      if (id.value() <= cold->last_update && producers.Find(id) == nullptr) missing.insert(id);
     }
-    GNEISS_RETURN_IF_ERROR(cursor->Next());
+    GNEISS_RETURN_IF_ERROR(history.AddCold(
+        std::move(missing), known_at, {store_->state(), family_.get(), log_->ref()}, producers));
   }
+  const auto is_wanted = [&](const records::BatchHeader& header) {
+    return end.producers.contains(header.producer_id) ||
+           (end.is_range && header.is_transactional());
+  };
+  GNEISS_RETURN_IF_ERROR(history.Replay(known_at, end.begin, is_wanted, producers));
   PartitionState::ProducersThen then;
   for (const ProducerId id : end.producers) {
     const ProducerState::Entry* const entry = producers.Find(id);
@@ -363,6 +358,8 @@ Status Truncation::BeginAnew(Offset start) {
     PartitionState::ProducersThen none;
     for (const auto& [id, entry] : log_->state_.producers().entries()) none[id] = std::nullopt;
     commit.facts = log_->state_.CutAt(kAll, none);
+    if (log_->state_.producers().has_cold())
+      commit.erase_prefix = StoredProducers::KeyPrefix(log_->ref());
     const format::LogStart log_start{.offset = start,
                                      .reason = LogStartReason::kDeleteRecords,
                                      .moved_at = log_->options_.clock->WallMs()};

@@ -69,7 +69,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
   Status SetAsideFrom(Offset begin);
   Status CutOff();
   Result<End> ReadEnd() const;
-  End RangeFrom(Offset begin) const;
+  Result<End> RangeFrom(Offset begin) const;
   Result<PartitionState::ProducersThen> ProducersAt(const End& end) const;
   Result<KnownProducers> ProducersBefore(Offset end) const;
   Status BeginAnew(Offset start);

@@ -422,6 +422,20 @@ void Segment::ForgetFacts(const std::vector<format::StateFact>& facts) {
   for (const format::StateFact& fact : facts) facts_.erase(fact.key);
 }
 
+std::size_t Segment::fact_count() const {
+  MutexLock lock(mutex_);
+  return facts_.size();
+}
+
+void Segment::CopyFacts(std::string_view begin, std::string_view end, std::size_t count,
+                        Facts& into) const {
+  MutexLock lock(mutex_);
+  for (auto it = facts_.lower_bound(begin); it != facts_.end() && it->first < end && count > 0;
+       ++it, --count) {
+    into.insert_or_assign(it->first, it->second);
+  }
+}
+
 Segment::Facts Segment::facts() const {
   MutexLock lock(mutex_);
   return facts_;

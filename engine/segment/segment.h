@@ -160,6 +160,10 @@ class Segment {
   // the first segment: a batch tells them itself, so they are written once for a whole segment.
   using Facts = std::map<std::string, std::optional<std::string>, std::less<>>;
   void AddFacts(std::vector<format::StateFact> facts) EXCLUDES(mutex_);
+  std::size_t fact_count() const EXCLUDES(mutex_);
+  // Copies the first `count` facts with keys in [begin, end) over those of `into`.
+  void CopyFacts(std::string_view begin, std::string_view end, std::size_t count, Facts& into) const
+      EXCLUDES(mutex_);
   // Somebody has written these themselves.
   void ForgetFacts(const std::vector<format::StateFact>& facts) EXCLUDES(mutex_);
   // After Recover. If the partition's facts are known up to begin(), keeps those of the index and

@@ -254,4 +254,10 @@ Status SegmentDirectory::SyncNames() {
                    "sync " + path_.string());
 }
 
+std::size_t SegmentDirectory::SegmentFactsMax() const {
+  constexpr int kOfAll = 300'000, kLeast = 1024, kMost = 16'384;
+  return static_cast<std::size_t>(
+      std::clamp(kOfAll / std::max(seats_taken_->load(), 1), kLeast, kMost));
+}
+
 }  // namespace gneiss::engine

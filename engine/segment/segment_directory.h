@@ -104,6 +104,9 @@ class SegmentDirectory {
   const std::string& session_id() const { return session_id_; }
   std::uint64_t NextFileNumber() { return ++file_number_; }
 
+  // A segment is full with this many facts: each takes 200 bytes of memory until ingestion.
+  std::size_t SegmentFactsMax() const;
+
  private:
   SegmentDirectory(std::filesystem::path path, std::shared_ptr<rocksdb::FileSystem> file_system);
   std::filesystem::path database() const { return path_.parent_path(); }

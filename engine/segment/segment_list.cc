@@ -98,6 +98,7 @@ void SegmentList::CloseOpen() {
 
 void SegmentList::End() {
   segmented_ = false;
+  stored_facts_end_ = Offset(0);
   window_bytes_ = 0;
   CloseOpen();
   MutexLock lock(mutex_);
@@ -130,6 +131,28 @@ SegmentList::Facts SegmentList::FactsWith(const Segments& segments) const {
 SegmentList::Facts SegmentList::facts() const {
   const auto all = segments();
   return FactsWith(all != nullptr ? *all : Segments());
+}
+
+SegmentList::Facts SegmentList::FactsIn(std::string_view begin, std::string_view end,
+                                        std::size_t count) const {
+  Facts facts;
+  const auto all = segments();
+  {
+    MutexLock lock(mutex_);
+    std::size_t left = count;
+    for (auto it = restored_.lower_bound(begin);
+         it != restored_.end() && it->first < end && left > 0; ++it, --left) {
+      facts.insert_or_assign(it->first, it->second);
+    }
+  }
+  if (all == nullptr) return facts;
+  for (const auto& segment : *all) segment->CopyFacts(begin, end, count, facts);
+  return facts;
+}
+
+void SegmentList::AddRestored(std::vector<format::StateFact> facts) {
+  MutexLock lock(mutex_);
+  for (auto& [key, value] : facts) restored_.insert_or_assign(std::move(key), std::move(value));
 }
 
 void SegmentList::ForgetRestored() {

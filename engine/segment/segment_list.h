@@ -35,6 +35,9 @@ class SegmentList {
   // What is told by batches alone: facts newer than those of the state family.
   using Facts = Segment::Facts;
   Facts facts() const EXCLUDES(mutex_);
+  // Those with keys in [begin, end). Only the first `count` of the result are reliable.
+  Facts FactsIn(std::string_view begin, std::string_view end, std::size_t count) const
+      EXCLUDES(mutex_);
 
   // Whose segments they are. Without an owner (a clone in the making) there are none.
   void SetOwner(const format::PartitionRef& owner) EXCLUDES(mutex_);
@@ -116,8 +119,13 @@ class SegmentList {
 
   // What another process has left; the first append goes into a new segment.
   void Restore(Segments segments, Facts facts, SegmentDirectory::Seat seat) EXCLUDES(mutex_);
+  void AddRestored(std::vector<format::StateFact> facts) EXCLUDES(mutex_);
+  // A start may store facts ahead of ingestion: Segmented::facts_end must not go back below this.
+  Offset stored_facts_end() const { return stored_facts_end_; }
+  void SetStoredFactsEnd(Offset end) { stored_facts_end_ = end; }
 
  private:
+  std::atomic<Offset> stored_facts_end_{Offset(0)};
   std::atomic<std::int64_t> bytes_max_{0};
   std::atomic<int> kept_back_{0};
   std::atomic<int> joins_{0};

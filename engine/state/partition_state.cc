@@ -145,7 +145,14 @@ Offset PartitionState::known_high_watermark() const {
 }
 
 void PartitionState::ForgetIdleProducers(TimestampMs deadline, StateFacts& facts) {
-  for (const ProducerId id : producers_.ForgetIdleSince(deadline)) {
+  for (const ProducerId id : producers_.Expire(deadline, next_offset_)) {
+    facts.push_back(Erase(format::ProducerKey(ref_, id)));
+  }
+}
+
+void PartitionState::SweepProducers(TimestampMs deadline, const StoredProducers& stored,
+                                    StateFacts& facts) {
+  for (const ProducerId id : producers_.Sweep(deadline, next_offset_, stored)) {
     facts.push_back(Erase(format::ProducerKey(ref_, id)));
   }
 }
@@ -161,7 +168,12 @@ void PartitionState::WriteProducersDown(std::size_t bytes_taken, StateFacts& fac
   while (remembered_.size() > 1 && remembered_[1] <= *settled_) forget(0);
   if (remembered_.size() == kRememberedMax) forget(1);  // short cuts are the usual ones
   const auto& entries = producers_.entries();
-  std::string value = format::EncodeProducers({entries.begin(), entries.end()});
+  format::Producers cached(entries.begin(), entries.end());
+  if (producers_.has_cold()) {
+    cached.emplace_back(kColdProducers, format::ProducerFact()).second.last_update =
+        producers_.cold_id_max().value();
+  }
+  std::string value = format::EncodeProducers(cached);
   bytes_between_ = std::max(kRememberBytes, kRememberShare * value.size());
   bytes_since_ = 0;
   facts.push_back(Put(format::ProducersAtKey(ref_, next_offset_), std::move(value)));
@@ -267,10 +279,18 @@ Status PartitionState::StartAtFirstBatch(const Family& family, Replication repli
 
 Result<PartitionState> PartitionState::Load(const Family& state, const Family* family,
                                             const format::PartitionRef& ref, Gaps gaps,
-                                            Offset ended_at, Replication replication) {
+                                            Offset ended_at, Replication replication,
+                                            ProducerCache* replayed) {
   PartitionState loaded(ref);
-  GNEISS_RETURN_IF_ERROR(loaded.LoadFacts(
-      state, family != nullptr ? family->segments().facts() : SegmentList::Facts()));
+  GNEISS_RETURN_IF_ERROR(
+      loaded.LoadFacts(state, family != nullptr ? family->segments().facts() : SegmentList::Facts(),
+                       replayed != nullptr ? StoredProducers::KeyPrefix(ref) : ""));
+  if (replayed != nullptr) {
+    loaded.producers_ = std::move(*replayed);
+    for (const auto& [id, entry] : loaded.producers_.entries()) {
+      if (entry.txn_first_offset != kNoOffset) loaded.transactions_.Open(entry.txn_first_offset);
+    }
+  }
   Offset end{0};
   if (family != nullptr) {
     GNEISS_ASSIGN_OR_RETURN(loaded.bound_, IsBound(state, *family));
@@ -300,7 +320,7 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
 Status PartitionState::FactsSince(const Family& state, const std::shared_ptr<const Family>& family,
                                   const format::PartitionRef& ref, Offset from, TimestampMs now,
                                   const std::function<void(Offset, StateFacts)>& tell,
-                                  Replication replication) {
+                                  Replication replication, ProducerCache* producers_after) {
   PartitionState replayed(ref);
   GNEISS_RETURN_IF_ERROR(replayed.LoadFacts(state, family->segments().facts()));
   replayed.next_offset_ = from;
@@ -310,29 +330,48 @@ Status PartitionState::FactsSince(const Family& state, const std::shared_ptr<con
   while (cursor->valid()) {
     GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(cursor->bytes()));
     GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
+    ProducerCache& producers = replayed.producers_;
+    if (family->segments().segmented())
+      producers.NoteWritten(replayed.next_offset_, replayed.next_offset_);
+    if (batch.header().has_producer_id() && producers.MayBeCold(batch.header().producer_id)) {
+      GNEISS_RETURN_IF_ERROR(
+          producers.Fetch(batch.header().producer_id, {state, family.get(), ref}));
+    }
     tell(batch.header().base_offset, replayed.Take(batch.header(), marker, now));
     GNEISS_RETURN_IF_ERROR(cursor->Next());
   }
+  if (producers_after != nullptr) *producers_after = std::move(replayed.producers_);
   return {};
 }
 
 // `told`: by batches in segments, and newer than what the state family has.
-Status PartitionState::LoadFacts(const Family& state, const SegmentList::Facts& told) {
+Status PartitionState::LoadFacts(const Family& state, const SegmentList::Facts& told,
+                                 std::string_view skipped_prefix) {
+  has_store_ = true;
   const std::string prefix = format::PartitionPrefix(ref_);
   const std::unique_ptr<rocksdb::Iterator> it(
       state.db().NewIterator(rocksdb::ReadOptions(), state.handle()));
+  const auto is_skipped = [&](std::string_view key) {
+    return !skipped_prefix.empty() && key.starts_with(skipped_prefix);
+  };
   auto newer = told.begin();
   const auto take_newer = [&](std::string_view below) -> Status {
     for (; newer != told.end() && (below.empty() || newer->first < below); ++newer) {
-      if (newer->second) GNEISS_RETURN_IF_ERROR(TakeFact(newer->first, *newer->second));
+      if (!newer->second || is_skipped(newer->first)) continue;
+      GNEISS_RETURN_IF_ERROR(TakeFact(newer->first, *newer->second));
     }
     return {};
   };
-  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next()) {
+  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix);) {
     const std::string_view key = ToText(it->key());
+    if (is_skipped(key)) {
+      it->Seek(format::PrefixEnd(std::string(skipped_prefix)));
+      continue;
+    }
     GNEISS_RETURN_IF_ERROR(take_newer(key));
-    if (newer != told.end() && newer->first == key) continue;
-    GNEISS_RETURN_IF_ERROR(TakeFact(key, ToText(it->value())));
+    if (newer == told.end() || newer->first != key)
+      GNEISS_RETURN_IF_ERROR(TakeFact(key, ToText(it->value())));
+    it->Next();
   }
   GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "read partition state"));
   return take_newer({});
@@ -358,7 +397,7 @@ Status PartitionState::TakeFact(std::string_view key_text, std::string_view valu
       GNEISS_ASSIGN_OR_RETURN(const ProducerId id, format::DecodeProducerKey(key.rest));
       GNEISS_ASSIGN_OR_RETURN(format::ProducerFact fact, format::DecodeProducer(value));
       if (fact.txn_first_offset != kNoOffset) transactions_.Open(fact.txn_first_offset);
-      producers_.Restore(id, std::move(fact));
+      has_store_ ? producers_.Offer(id, std::move(fact)) : producers_.Restore(id, std::move(fact));
       return {};
     }
     case FactKind::kAbortedTransaction: {

@@ -12,7 +12,7 @@
 #include "engine/database/database.h"
 #include "engine/format/format.h"
 #include "engine/state/leader_epochs.h"
-#include "engine/state/producer_state.h"
+#include "engine/state/producer_cache.h"
 #include "engine/state/transaction_index.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
@@ -34,19 +34,24 @@ class PartitionState {
   // A log whose first batch lies above its log start has lost records there, and starts with that
   // batch; unless log compaction has been over what is missing, or `gaps` says that it may have,
   // or another copy can fill its hole.
+  // `replayed`: from FactsSince, if that has just run. It is taken, which saves reading all
+  // producers again.
   enum class Gaps { kLost, kCompacted };
   static Result<PartitionState> Load(const Family& state, const Family* family,
                                      const format::PartitionRef& ref, Gaps gaps,
                                      Offset ended_at = Offset(0),
-                                     Replication replication = Replication::kNone);
+                                     Replication replication = Replication::kNone,
+                                     ProducerCache* replayed = nullptr);
 
   // What batches from `from` on have changed of the facts that the state family has. They are told
   // by the batches alone while a partition is segmented. Reads the batches' headers; `tell` gets
-  // the base offset of each, and what it has changed.
+  // the base offset of each, and what it has changed. If the family is segmented, it has to add
+  // that to the facts of the segments, where evicted producers are looked up.
   static Status FactsSince(const Family& state, const std::shared_ptr<const Family>& family,
                            const format::PartitionRef& ref, Offset from, TimestampMs now,
                            const std::function<void(Offset, StateFacts)>& tell,
-                           Replication replication = Replication::kNone);
+                           Replication replication = Replication::kNone,
+                           ProducerCache* producers_after = nullptr);
 
   PartitionState() = default;
   explicit PartitionState(const format::PartitionRef& ref) : ref_(ref) {}
@@ -60,7 +65,8 @@ class PartitionState {
   void EndWhereFound() { next_offset_ = found_end_; }
   Offset known_high_watermark() const;  // that of the last clean stop, as far as there are batches
   Offset first_dirty() const { return first_dirty_; }  // log compaction has been over what is below
-  const ProducerState& producers() const { return producers_; }
+  ProducerCache& producers() { return producers_; }
+  const ProducerCache& producers() const { return producers_; }
   const LeaderEpochs& epochs() const { return epochs_; }
   TransactionIndex& transactions() { return transactions_; }
   const TransactionIndex& transactions() const { return transactions_; }
@@ -73,6 +79,8 @@ class PartitionState {
   void RememberProducers(std::optional<Offset> high_watermark) { settled_ = high_watermark; }
   // The log's ends at which that was done, ascending; and what was written down at one of them.
   const std::vector<Offset>& remembered() const { return remembered_; }
+  // An entry with this id says that cold producers are left out; last_update is their highest id.
+  static constexpr ProducerId kColdProducers{-1};
   static Result<format::Producers> ProducersAt(const Family& state, const format::PartitionRef& ref,
                                                Offset end);
 
@@ -127,12 +135,15 @@ class PartitionState {
 
   // Forgets producers that have not written since `deadline`.
   void ForgetIdleProducers(TimestampMs deadline, StateFacts& facts);
+  // The same for some cold ones. REQUIRES: producers().is_sweeping().
+  void SweepProducers(TimestampMs deadline, const StoredProducers& stored, StateFacts& facts);
 
   // Takes one entry of the state column family, for who reads that without Load.
   Status TakeFact(std::string_view key, std::string_view value);
 
  private:
-  Status LoadFacts(const Family& state, const SegmentList::Facts& told);
+  Status LoadFacts(const Family& state, const SegmentList::Facts& told,
+                   std::string_view skipped_prefix = {});
   void AppendOfProducer(const records::BatchHeader& header, TimestampMs now, StateFacts& facts);
   Status StartAtFirstBatch(const Family& family, Replication replication);
   void EndTransaction(const records::BatchHeader& header, const records::TransactionMarker& marker,
@@ -144,7 +155,7 @@ class PartitionState {
   format::LogStart log_start_;
   Offset next_offset_;
   Offset first_dirty_;
-  ProducerState producers_;
+  ProducerCache producers_;
   TransactionIndex transactions_;
   LeaderEpochs epochs_;
   std::optional<format::Checkpoint> checkpoint_;  // as loaded
@@ -157,6 +168,7 @@ class PartitionState {
   std::vector<Offset> remembered_;
   std::size_t bytes_since_ = 0;    // of the log, since the last time
   std::size_t bytes_between_ = 0;  // at least, until the next time
+  bool has_store_ = false;         // from which cold producers can be fetched
   bool bound_ = false;
   Offset found_end_;
 };

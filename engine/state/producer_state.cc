@@ -99,7 +99,7 @@ bool ProducerState::HasOpenTransaction(ProducerId id, std::int16_t epoch) const 
 }
 
 const ProducerState::Entry& ProducerState::Append(const BatchHeader& batch, TimestampMs now) {
-  Entry& entry = entries_[batch.producer_id];
+  Entry& entry = Change(batch);
   EnterEpoch(entry, batch.producer_epoch);
   if (entry.batches.size() == format::kKeptBatches) entry.batches.pop_back();
   entry.batches.insert(entry.batches.begin(), KeptBatch{.last_sequence = batch.last_sequence(),
@@ -117,7 +117,7 @@ const ProducerState::Entry& ProducerState::Append(const BatchHeader& batch, Time
 const ProducerState::Entry& ProducerState::EndTransaction(const BatchHeader& marker,
                                                           std::int32_t coordinator_epoch,
                                                           TimestampMs now) {
-  Entry& entry = entries_[marker.producer_id];
+  Entry& entry = Change(marker);
   EnterEpoch(entry, marker.producer_epoch);
   entry.coordinator_epoch = coordinator_epoch;
   entry.txn_first_offset = kNoOffset;
@@ -128,24 +128,23 @@ const ProducerState::Entry& ProducerState::EndTransaction(const BatchHeader& mar
 
 const ProducerState::Entry& ProducerState::TakeEmptiedMarker(const BatchHeader& marker,
                                                              TimestampMs now) {
-  Entry& entry = entries_[marker.producer_id];
+  Entry& entry = Change(marker);
   EnterEpoch(entry, marker.producer_epoch);
   entry.last_timestamp = marker.max_timestamp;
   entry.last_update = now;
   return entry;
 }
 
-ProducerState::LastRecords ProducerState::LastRecordsOfActive(TimestampMs deadline,
-                                                              Offset high_watermark) const {
-  LastRecords last;
-  last.reserve(entries_.size());
-  for (const auto& [id, entry] : entries_) {
-    if (IsIdleSince(entry, deadline)) continue;
-    const auto committed = std::ranges::find_if(
-        entry.batches, [&](const KeptBatch& batch) { return batch.last_offset < high_watermark; });
-    last[id] = {entry.epoch, committed == entry.batches.end() ? kNoOffset : committed->last_offset};
-  }
-  return last;
+ProducerState::Entry& ProducerState::Change(const BatchHeader& batch) {
+  TrackedEntry& entry = entries_[batch.producer_id];
+  entry.changed_until = batch.next_offset();
+  return entry;
+}
+
+ProducerState::LastRecord ProducerState::LastRecordOf(const Entry& entry, Offset high_watermark) {
+  const auto committed = std::ranges::find_if(
+      entry.batches, [&](const KeptBatch& batch) { return batch.last_offset < high_watermark; });
+  return {entry.epoch, committed == entry.batches.end() ? kNoOffset : committed->last_offset};
 }
 
 std::vector<ProducerId> ProducerState::ForgetIdleSince(TimestampMs deadline) {

@@ -20,6 +20,10 @@ namespace gneiss::engine {
 class ProducerState {
  public:
   using Entry = format::ProducerFact;
+  struct TrackedEntry : Entry {
+    Offset changed_until{0};  // the end of its last batch or marker; 0 if it was restored since
+  };
+  using Entries = std::unordered_map<ProducerId, TrackedEntry>;
 
   // The offsets that an earlier append of the same batch was given.
   struct Duplicate {
@@ -52,7 +56,7 @@ class ProducerState {
   const Entry& TakeEmptiedMarker(const records::BatchHeader& marker, TimestampMs now);
 
   // As read from the state family.
-  void Restore(ProducerId id, Entry entry) { entries_[id] = std::move(entry); }
+  void Restore(ProducerId id, Entry entry) { entries_[id] = {std::move(entry)}; }
 
   // Whether a producer has not written since `deadline` and has no open transaction.
   static bool IsIdleSince(const Entry& entry, TimestampMs deadline) {
@@ -66,16 +70,21 @@ class ProducerState {
     std::int16_t epoch = -1;
     Offset data_offset = kNoOffset;  // end of its last data batch in that epoch, if it has one
   };
-  using LastRecords = std::unordered_map<ProducerId, LastRecord>;
-  // Of the producers that are not idle since `deadline`. Batches at or above the high watermark do
-  // not count, because they may still be truncated.
-  LastRecords LastRecordsOfActive(TimestampMs deadline, Offset high_watermark) const;
+  struct LastRecords {
+    std::unordered_map<ProducerId, LastRecord> known{};
+    std::optional<ProducerId> incomplete_from{};  // others from this id on may be active, too
+  };
+  // Batches at or above the high watermark do not count, because they may still be truncated.
+  static LastRecord LastRecordOf(const Entry& entry, Offset high_watermark);
 
   const Entry* Find(ProducerId id) const;
-  const std::unordered_map<ProducerId, Entry>& entries() const { return entries_; }
+  const Entries& entries() const { return entries_; }
 
  private:
-  std::unordered_map<ProducerId, Entry> entries_;
+  friend class ProducerCache;
+  Entry& Change(const records::BatchHeader& batch);
+
+  Entries entries_;
 };
 
 }  // namespace gneiss::engine

@@ -20,7 +20,7 @@ Result<std::optional<Fact>> ReadFact(const Family& state, const std::string& key
       state.db().Get(rocksdb::ReadOptions(), state.handle(), key, &value);
   if (status.IsNotFound()) return std::nullopt;
   GNEISS_RETURN_IF_ERROR(FromRocks(status, "read a partition state entry"));
-  GNEISS_ASSIGN_OR_RETURN(const Fact fact, decode(value));
+  GNEISS_ASSIGN_OR_RETURN(Fact fact, decode(value));
   return fact;
 }
 

@@ -14,6 +14,7 @@
 #include "engine/segment/segment_rewrite.h"
 #include "engine/state/partition_state.h"
 #include "engine/state/read_fact.h"
+#include "protocol/base/process_memory.h"
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::engine {
@@ -108,12 +109,41 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
   return segments;
 }
 
+// Up to 0.3.0 a segment could have the batches of any number of producers.
+bool HasTooManyFacts(const SegmentDirectory& directory, const SegmentList::Segments& segments) {
+  constexpr std::size_t kWorthAnFsync = 200;
+  std::size_t count = 0;
+  for (const auto& segment : segments) count += segment->fact_count();
+  return count > (ProcessMemory::Own().IsShort() ? kWorthAnFsync : directory.SegmentFactsMax());
+}
+
+// Moves the facts of `list` to the state family, which must not get ahead of what is durable.
+Status StoreFactsEarly(SegmentList& list, const Family& state, const format::PartitionRef& ref,
+                       const format::Segmented& segmented) {
+  const auto segments = list.segments();
+  for (const auto& segment : *segments) GNEISS_RETURN_IF_ERROR(segment->Sync());
+  StateFacts facts{{format::SegmentedKey(ref), format::EncodeSegmented(segmented)}};
+  for (auto& [key, value] : list.facts()) facts.push_back({key, std::move(value)});
+  rocksdb::WriteBatch batch;
+  for (const auto& [key, value] : facts) {
+    GNEISS_RETURN_IF_ERROR(FromRocks(
+        value ? batch.Put(state.handle(), key, *value) : batch.Delete(state.handle(), key),
+        "collect producer state"));
+  }
+  rocksdb::WriteOptions options;
+  options.sync = true;
+  GNEISS_RETURN_IF_ERROR(FromRocks(state.db().Write(options, &batch), "store producer state"));
+  list.SetStoredFactsEnd(segmented.facts_end);
+  list.ForgetFacts(facts);
+  return {};
+}
+
 }  // namespace
 
-Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
-                             const Family& state, const format::PartitionRef& ref,
-                             const std::shared_ptr<Family>& family, TimestampMs now,
-                             Replication replication, const BeforeDrop& before_drop) {
+Result<std::shared_ptr<ProducerCache>> RecoverSegments(
+    const std::shared_ptr<SegmentDirectory>& directory, const Family& state,
+    const format::PartitionRef& ref, const std::shared_ptr<Family>& family, TimestampMs now,
+    Replication replication, const BeforeDrop& before_drop) {
   GNEISS_ASSIGN_OR_RETURN(const auto segmented, ReadSegmented(*directory, state, ref, *family));
   if (!segmented) {
     const std::vector<SegmentFile> left = directory->Left(family->id());
@@ -124,7 +154,7 @@ Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
       Drop(*directory, file, *family, "its write-ahead log entry was lost in a power cut");
     }
     if (!left.empty()) GNEISS_RETURN_IF_ERROR(directory->SyncNames());
-    return false;
+    return nullptr;
   }
   GNEISS_ASSIGN_OR_RETURN(const auto log_start,
                           ReadFact(state, format::LogStartKey(ref), format::DecodeLogStart));
@@ -135,28 +165,39 @@ Result<bool> RecoverSegments(const std::shared_ptr<SegmentDirectory>& directory,
           replication == Replication::kNone ? BehindLoss::kKeep : BehindLoss::kDrop, before_drop));
   SegmentList& list = family->segments();
   list.Restore(segments, {}, nullptr);
+  if (!segments.empty())
+    list.SetStoredFactsEnd(std::min(segmented->facts_end, segments.back()->end()));
   // Each segment keeps its own, as if it had been written here: they go into the state family when
   // it is taken over, and not with an earlier one.
-  SegmentList::Facts of_rocks;
+  constexpr std::size_t kBatchesPerCheck = 256;
+  std::size_t batches = 0;
+  Status stored;
+  auto producers = std::make_shared<ProducerCache>();
   auto at = segments.begin();
   const auto keep = [&](Offset base_offset, StateFacts facts) {
+    if (++batches % kBatchesPerCheck == 0 && stored && HasTooManyFacts(*directory, segments)) {
+      stored = StoreFactsEarly(list, state, ref, {segmented->begin, base_offset});
+    }
     while (at != segments.end() && (*at)->end() <= base_offset) ++at;
     if (at != segments.end() && (*at)->begin() <= base_offset) {
       return (*at)->AddFacts(std::move(facts));
     }
-    for (auto& [key, value] : facts) of_rocks.insert_or_assign(std::move(key), std::move(value));
+    list.AddRestored(std::move(facts));
   };
   Offset facts_end = segmented->facts_end;
   for (const auto& segment : segments) facts_end = segment->ContinueFacts(facts_end);
-  const Status told =
-      PartitionState::FactsSince(state, family, ref, facts_end, now, keep, replication);
-  if (!told) {  // the partition stays offline, and the files are there for the next start
+  const Status told = PartitionState::FactsSince(state, family, ref, facts_end, now, keep,
+                                                 replication, producers.get());
+  // With a full disk the facts stay in memory.
+  if (!told || (!stored && stored.error().code != Errc::kDiskFull)) {
+    // The partition stays offline, and the files are there for the next start.
+    list.ForgetRestored();
     list.Remove(segments);
     list.End();
-    return std::unexpected(told.error());
+    return std::unexpected(told ? stored.error() : told.error());
   }
-  list.Restore(std::move(segments), std::move(of_rocks), directory->TakeSeat());
-  return true;
+  list.Restore(std::move(segments), list.FactsWith({}), directory->TakeSeat());
+  return producers;
 }
 
 }  // namespace gneiss::engine

@@ -35,10 +35,12 @@ constexpr std::chrono::milliseconds kPause{100};
 constexpr std::uint64_t kNotesBytes = std::uint64_t{16} << 10;
 constexpr std::uint64_t kIndexBytesPerBatch = 64;
 
-// What a full segment counts for: besides its bytes a descriptor, and memory for each batch.
+// What a full segment counts for: besides its bytes a descriptor, and memory for batches and facts.
 std::size_t CostOf(const Segment& segment) {
   constexpr std::size_t kMin = std::size_t{4} << 20, kBatch = std::size_t{1} << 10;
-  return std::max({std::size_t{segment.file_bytes()}, segment.batches() * kBatch, kMin});
+  constexpr std::size_t kFact = std::size_t{16} << 10;
+  return std::max({std::size_t{segment.file_bytes()}, segment.fact_count() * kFact,
+                   segment.batches() * kBatch, kMin});
 }
 
 void Report(const Status& status) {
@@ -625,8 +627,9 @@ Status SegmentSealer::TellFacts(const std::vector<Item>& items) {
       const SegmentList& list = item.family->segments();
       if (list.dropped() || item.segments.empty()) continue;
       for (auto& [key, value] : list.FactsWith(item.segments)) facts.push_back({key, value});
-      const format::Segmented segmented{.begin = item.segments.front()->begin(),
-                                        .facts_end = item.segments.back()->end()};
+      const format::Segmented segmented{
+          .begin = item.segments.front()->begin(),
+          .facts_end = std::max(item.segments.back()->end(), list.stored_facts_end())};
       facts.push_back({format::SegmentedKey(*list.owner()), format::EncodeSegmented(segmented)});
     }
     return facts;
@@ -711,7 +714,8 @@ Status SegmentSealer::SayTaken(const std::vector<Item>& items) {
            format::EncodeBinding({.partition = *list.owner(), .family_id = item.family->id()})});
       const Offset end = item.segments.back()->end();
       facts.push_back({format::SegmentedKey(*list.owner()),
-                       format::EncodeSegmented({.begin = end, .facts_end = end})});
+                       format::EncodeSegmented(
+                           {.begin = end, .facts_end = std::max(end, list.stored_facts_end())})});
     }
     return facts;
   };

@@ -142,6 +142,11 @@ void SegmentWrites::Publish() {
     if (options_.directory->crowded()) written_.push_back(share.family);
     list.SetHasDescriptor(true);
     full = !list.Publish(std::move(share.told), bytes_max, batches_max) || full;
+    if (list.open() != nullptr &&
+        list.open()->fact_count() >= options_.directory->SegmentFactsMax()) {
+      list.CloseOpen();
+      full = true;
+    }
     if (!share.began) continue;
     list.Began();
     options_.on_begin(share.family);

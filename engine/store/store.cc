@@ -141,21 +141,22 @@ Status Store::OpenSegments() {
   return {};
 }
 
-Status Store::RecoverSegments(const format::PartitionRef& ref,
-                              const std::shared_ptr<Family>& family, Replication replication) {
+Result<std::shared_ptr<ProducerCache>> Store::RecoverSegments(const format::PartitionRef& ref,
+                                                              const std::shared_ptr<Family>& family,
+                                                              Replication replication) {
   if (segments_ == nullptr) return {};
   const auto set_aside = [&](const SegmentFile& file, Offset begin) {
     return SetSegmentAside(ref, *family, file, begin);
   };
-  const Result<bool> segmented = engine::RecoverSegments(
-      segments_, *state_, ref, family, options_.clock->WallMs(), replication, set_aside);
-  if (!segmented) {
+  auto producers = engine::RecoverSegments(segments_, *state_, ref, family,
+                                           options_.clock->WallMs(), replication, set_aside);
+  if (!producers) {
     MutexLock lock(mutex_);
     lacks_mends_ = true;
-    return std::unexpected(segmented.error());
+    return std::unexpected(producers.error());
   }
-  if (*segmented) sealer_->Add(family);
-  return {};
+  if (*producers != nullptr) sealer_->Add(family);
+  return producers;
 }
 
 Status Store::LookForHole(const format::PartitionRef& ref, const std::shared_ptr<Family>& family) {

@@ -17,6 +17,7 @@
 #include "engine/format/format.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/segment/segment_directory.h"
+#include "engine/state/producer_cache.h"
 #include "engine/store/committer.h"
 #include "engine/store/family_maker.h"
 #include "engine/store/memtable_memory.h"
@@ -111,8 +112,9 @@ class Store {
 
   // Takes up the segments that an earlier process has left of a partition. Called once for each,
   // before anything else is asked of it.
-  Status RecoverSegments(const format::PartitionRef& ref, const std::shared_ptr<Family>& family,
-                         Replication replication);
+  Result<std::shared_ptr<ProducerCache>> RecoverSegments(const format::PartitionRef& ref,
+                                                         const std::shared_ptr<Family>& family,
+                                                         Replication replication);
   // Of one of several copies, behind that: notes where a damaged log has taken records.
   Status LookForHole(const format::PartitionRef& ref, const std::shared_ptr<Family>& family)
       EXCLUDES(mutex_);

@@ -2,14 +2,21 @@
 #include "engine/testing/batches.h"
 
 #include <glog/logging.h>
+#include <cstdlib>
 
 #include <utility>
 
+#include "engine/state/producer_cache.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_iterator.h"
 
 namespace gneiss::engine::testing {
+
+// Here, because every test program that has producers links this file.
+[[maybe_unused]] const std::size_t kUsualProducerCache =
+    ProducerCache::FixCapacity(std::getenv("GNEISS_TINY_PRODUCER_CACHE") != nullptr ? 1 : 0);
+
 namespace {
 
 constexpr TimestampMs kDefaultTimestamp = 1000;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/api/producer_list.h"
 #include "server/base/error_mapping.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/handlers/common/answer_bound.h"
@@ -47,7 +48,12 @@ DescribeProducersResponse::PartitionResponse Describe(const PartitionFinder& fin
     answer.error_message = UnauthorizedText(found.error);
   }
   if (found.error != ErrorCode::kNone) return answer;
-  for (const engine::ActiveProducer& producer : found.partition->log->ActiveProducers()) {
+  const auto producers = engine::ListProducers(*found.partition->log);
+  if (!producers) {
+    answer.error_code = ToWire(ErrorCode::kKafkaStorageError);
+    return answer;
+  }
+  for (const engine::ActiveProducer& producer : *producers) {
     answer.active_producers.push_back(Describe(producer));
   }
   return answer;

@@ -5,6 +5,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/producer_list.h"
 #include "server/base/random_producer_id.h"
 #include "server/metadata/topic_config.h"
 #include "server/replica/partitions/transaction_markers.h"
@@ -16,7 +17,7 @@ void AbortCopiedTransactions(const Partition& partition, const Partition* before
   if (!partition.leads || !link.IsOrWasCopy() || link.IsCopy()) return;
   // Local producers have random ids. So may upstream's, but no local one has written to a copy.
   const bool all_are_copied = before != nullptr && before->config->link.IsCopy();
-  for (const engine::ActiveProducer& producer : partition.log->ActiveProducers()) {
+  for (const engine::ActiveProducer& producer : engine::CachedProducers(*partition.log)) {
     if (producer.current_txn_start_offset == kNoOffset) continue;
     if (!all_are_copied && producer.producer_id >= kRandomProducerIdMin) continue;
     const TransactionMarker marker{.producer_id = producer.producer_id,

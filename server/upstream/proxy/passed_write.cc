@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/api/producer_list.h"
 #include "server/base/error_mapping.h"
 #include "server/upstream/proxy/sequence_order.h"
 
@@ -141,11 +142,14 @@ bool PassedWrite::IsStillCopied(const PartitionTable& partitions) const {
 // records and the fetcher has not noticed yet.
 bool PassedWrite::IsKnownRetry() const {
   const records::BatchHeader& header = batch_.header;
-  return std::ranges::any_of(batch_.partition->log->ActiveProducers(), [&](const auto& producer) {
-    return producer.producer_id == header.producer_id &&
-           producer.producer_epoch == header.producer_epoch &&
-           !IsSequenceAfter(header.last_sequence(), producer.last_sequence);
-  });
+  if (!header.has_producer_id()) return false;
+  const auto producers =
+      engine::ListProducers(*batch_.partition->log, {.first = header.producer_id, .count_max = 1});
+  return producers && std::ranges::any_of(*producers, [&](const auto& producer) {
+           return producer.producer_id == header.producer_id &&
+                  producer.producer_epoch == header.producer_epoch &&
+                  !IsSequenceAfter(header.last_sequence(), producer.last_sequence);
+         });
 }
 
 PassedResult PassedWrite::GiveUp(std::string message) {

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// What RocksPartitionLog tells about its producers, in memory and cold.
+#include <algorithm>
+#include <utility>
+
+#include "engine/api/producer_list.h"
+#include "engine/log/rocks_partition_log.h"
+
+namespace gneiss::engine {
+
+TimestampMs RocksPartitionLog::ProducerDeadline() const {
+  const MutexLock lock(mutex_);
+  return options_.clock->WallMs() - config_.producer_id_expiration_ms;
+}
+
+Result<std::optional<ProducerId>> RocksPartitionLog::VisitProducers(
+    const ColdProducerRange& range, TimestampMs deadline, const ProducerVisitor& visit) const {
+  constexpr std::size_t kPageSize = 256;  // appends go on between pages
+  ProducerState::Entries cached;
+  std::optional<ProducerId> next;
+  {
+    const MutexLock lock(mutex_);
+    cached = state_.producers().entries();
+    if (range.first <= state_.producers().cold_id_max()) next = range.first;
+  }
+  for (const auto& [id, entry] : cached) {
+    if (!ProducerState::IsIdleSince(entry, deadline)) visit(id, entry);
+  }
+  for (std::size_t left = range.count_max; next && left > 0;) {
+    StoredProducers::Page page;
+    {
+      const MutexLock lock(mutex_);
+      GNEISS_RETURN_IF_ERROR(CheckThere());
+      GNEISS_ASSIGN_OR_RETURN(page, stored_producers().Read(*next, std::min(left, kPageSize)));
+    }
+    next = page.next;
+    left -= page.producers.size();
+    for (const auto& [id, entry] : page.producers) {
+      if (!cached.contains(id) && !ProducerState::IsIdleSince(entry, deadline)) visit(id, entry);
+    }
+  }
+  return next;
+}
+
+ProducerState::LastRecords RocksPartitionLog::LastRecordsOfProducers() const {
+  const Offset high_watermark = cleaning_view().offsets.high_watermark;
+  ProducerState::LastRecords last;
+  const auto note = [&](ProducerId id, const ProducerState::Entry& entry) {
+    last.known[id] = ProducerState::LastRecordOf(entry, high_watermark);
+  };
+  last.incomplete_from = VisitProducers({}, ProducerDeadline(), note).value_or(ProducerId(0));
+  return last;
+}
+
+std::vector<ActiveProducer> RocksPartitionLog::ActiveProducers() const {
+  auto all = ListProducers(*this);
+  return all ? std::move(*all) : CachedProducers(*this);
+}
+
+std::vector<ActiveProducer> CachedProducers(const PartitionLog& log) {
+  return *ListProducers(log, {.count_max = 0});
+}
+
+Result<std::vector<ActiveProducer>> ListProducers(const PartitionLog& log,
+                                                  const ColdProducerRange& range) {
+  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
+  if (rocks == nullptr) return log.ActiveProducers();
+  std::vector<ActiveProducer> active;
+  const auto add = [&](ProducerId id, const ProducerState::Entry& entry) {
+    active.push_back(
+        {.producer_id = id,
+         .producer_epoch = entry.epoch,
+         .last_sequence = entry.batches.empty() ? -1 : entry.batches.front().last_sequence,
+         .last_timestamp = entry.last_timestamp,
+         .coordinator_epoch = entry.coordinator_epoch,
+         .current_txn_start_offset = entry.txn_first_offset});
+  };
+  // They are forgotten when somebody writes, which may be long ago.
+  GNEISS_RETURN_IF_ERROR(rocks->VisitProducers(range, rocks->ProducerDeadline(), add));
+  std::ranges::sort(active, {}, &ActiveProducer::producer_id);
+  return active;
+}
+
+}  // namespace gneiss::engine

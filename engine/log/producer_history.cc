@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/log/producer_history.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "engine/database/batch_cursor.h"
+#include "engine/log/earlier_epochs.h"
+
+namespace gneiss::engine {
+namespace {
+
+bool StartsItsEpoch(const ProducerState::Entry& entry) {
+  return !entry.batches.empty() &&
+         entry.batches.back().last_sequence == entry.batches.back().offset_delta;
+}
+
+}  // namespace
+
+Status ProducerHistory::Replay(Offset from, Offset to, const Filter& is_wanted,
+                               ProducerState& producers) const {
+  const auto cursor = BatchCursor::Open(family_, ReadTier::kAll, Pinning::kPass);
+  GNEISS_RETURN_IF_ERROR(cursor->Seek(from));
+  while (cursor->valid() && cursor->base_offset() < to) {
+    GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(cursor->bytes()));
+    records::BatchHeader header = batch.header();
+    header.producer_id = ServedProducerId(earlier_, header.producer_id, header.base_offset);
+    if (is_wanted(header)) {
+      GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
+      if (marker) {
+        producers.EndTransaction(header, marker->coordinator_epoch, now_);
+      } else if (header.is_control()) {
+        producers.TakeEmptiedMarker(header, now_);
+      } else {
+        producers.Append(header, now_);
+      }
+    }
+    GNEISS_RETURN_IF_ERROR(cursor->Next());
+  }
+  return {};
+}
+
+Status ProducerHistory::AddCold(std::set<ProducerId> missing, Offset at,
+                                const StoredProducers& stored, ProducerState& snapshot) const {
+  if (missing.empty()) return {};
+  std::set<ProducerId> returned, searched;
+  const auto classify = [&](const records::BatchHeader& batch) {
+    const bool is_new = batch.producer_epoch == 0 && batch.base_sequence == 0;
+    if (missing.erase(batch.producer_id) > 0 && !is_new) returned.insert(batch.producer_id);
+    return false;
+  };
+  const Status classified = Replay(at, Offset(INT64_MAX), classify, snapshot);
+  if (!classified) returned.merge(missing);  // damage in the tail must not prevent its truncation
+  for (const ProducerId id : missing) {      // unchanged since the snapshot
+    GNEISS_ASSIGN_OR_RETURN(auto entry, stored.Find(id));
+    if (entry) snapshot.Restore(id, std::move(*entry));
+  }
+  // The batches that a producer's state keeps often reach back far enough, and outlast retention.
+  for (const ProducerId id : returned) {
+    GNEISS_ASSIGN_OR_RETURN(auto found, stored.Find(id));
+    ProducerState::Entry entry = std::move(found).value_or(ProducerState::Entry());
+    const bool is_whole =
+        entry.batches.size() < format::kKeptBatches && entry.coordinator_epoch < 0;
+    std::erase_if(entry.batches, [&](const auto& batch) { return batch.last_offset >= at; });
+    if (!is_whole || entry.batches.empty()) searched.insert(id);
+    if (entry.batches.empty()) continue;
+    entry.txn_first_offset = kNoOffset;
+    entry.last_timestamp = entry.batches.front().timestamp;
+    snapshot.Restore(id, std::move(entry));
+  }
+  return SearchBack(std::move(searched), at, snapshot);
+}
+
+// Replays ever longer ranges that end at `at`, until earlier batches would make no difference.
+Status ProducerHistory::SearchBack(std::set<ProducerId> missing, Offset at,
+                                   ProducerState& snapshot) const {
+  constexpr std::int64_t kGrowth = 4;
+  for (Offset from = at; !missing.empty() && from > log_start_;) {
+    const std::int64_t searched = at - from + 1;
+    from = searched < (at - log_start_) / kGrowth ? at - kGrowth * searched : log_start_;
+    ProducerState replayed;
+    std::set<ProducerId> changed_epoch;
+    const auto is_missing = [&](const records::BatchHeader& batch) {
+      const ProducerState::Entry* const before = replayed.Find(batch.producer_id);
+      if (before != nullptr && before->epoch != batch.producer_epoch)
+        changed_epoch.insert(batch.producer_id);
+      return missing.contains(batch.producer_id);
+    };
+    GNEISS_RETURN_IF_ERROR(Replay(from, at, is_missing, replayed));
+    for (const auto& [id, found] : replayed.entries()) {
+      const bool is_whole = found.batches.size() == format::kKeptBatches || StartsItsEpoch(found) ||
+                            changed_epoch.contains(id);
+      if (!is_whole && from > log_start_) continue;
+      missing.erase(id);
+      ProducerState::Entry entry = *replayed.Find(id);
+      entry.txn_first_offset = kNoOffset;  // or it would not have been cold
+      // Retention or compaction may have removed batches that its state still has.
+      const ProducerState::Entry* const kept = snapshot.Find(id);
+      if (kept != nullptr &&
+          std::ranges::mismatch(kept->batches, entry.batches).in1 != kept->batches.end())
+        continue;
+      snapshot.Restore(id, std::move(entry));
+    }
+  }
+  return {};
+}
+
+}  // namespace gneiss::engine
