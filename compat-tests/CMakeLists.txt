@@ -53,7 +53,7 @@ compat_suite(upstream 15 SANITIZED PART short ENVIRONMENT COMPAT_TOOLS=native AR
 compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_security test_proxy_cluster)
 compat_suite(share 10 PART limit ARGUMENTS test_state_limit)
 compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions
-  test_metrics.StandaloneTest
+  test_metrics.StandaloneTest test_stale_state test_dead_letters
   test_kills.KillsTest.test_librdkafka)
 compat_suite(console 60 SANITIZED)
 compat_suite(registry 10 SANITIZED PART python ARGUMENTS test_clients.PythonTest)
