@@ -436,6 +436,11 @@ void Segment::CopyFacts(std::string_view begin, std::string_view end, std::size_
   }
 }
 
+void Segment::ClearFacts() {
+  const MutexLock lock(mutex_);
+  facts_.clear();
+}
+
 Segment::Facts Segment::facts() const {
   MutexLock lock(mutex_);
   return facts_;

@@ -166,7 +166,8 @@ class Segment {
       EXCLUDES(mutex_);
   // Somebody has written these themselves.
   void ForgetFacts(const std::vector<format::StateFact>& facts) EXCLUDES(mutex_);
-  // After Recover. If the partition's facts are known up to begin(), keeps those of the index and
+  void ClearFacts() EXCLUDES(mutex_);
+  // After Recover. If the partition's facts are known up to an indexed batch, keeps the index's and
   // returns where they end. Otherwise drops them and returns `known_end`.
   Offset ContinueFacts(Offset known_end) EXCLUDES(mutex_);
   Facts facts() const EXCLUDES(mutex_);

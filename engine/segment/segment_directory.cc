@@ -239,6 +239,11 @@ void SegmentDirectory::AddUnindexed(std::int64_t bytes) {
   unindexed_of_process.fetch_add(bytes, std::memory_order_relaxed);
 }
 
+void SegmentDirectory::SetUnindexedShared(bool is_shared) {
+  const std::int64_t unshared = is_shared ? 0 : unindexed_.load();
+  unindexed_of_process += unshared_.exchange(unshared) - unshared;
+}
+
 double SegmentDirectory::UnindexedShare() const {
   constexpr std::int64_t kOwnWeight = 64;
   return static_cast<double>(std::min(unindexed_of_process.load(), kOwnWeight * unindexed_)) /

@@ -95,6 +95,8 @@ class SegmentDirectory {
   void AddUnindexed(std::int64_t bytes);
   std::int64_t unindexed() const { return unindexed_; }
   void SetUnindexedMax(std::int64_t bytes) { unindexed_max_ = bytes; }
+  // False while the store cannot reduce them: they do not count against other stores.
+  void SetUnindexedShared(bool is_shared);
   // Those of the process as a share of their limit. Less if this store has few of them, so that a
   // disk that hangs does not hold up the others.
   double UnindexedShare() const;
@@ -123,6 +125,7 @@ class SegmentDirectory {
   std::atomic<std::uint64_t> file_number_ = 0;
   std::atomic<std::int64_t> unindexed_ = 0;
   std::atomic<std::int64_t> unindexed_max_ = INT64_MAX;
+  std::atomic<std::int64_t> unshared_ = 0;
   std::atomic<int> kept_back_ = 0;
   using Count = std::shared_ptr<std::atomic<int>>;  // what it counts may outlive the directory
   std::atomic<int> seats_ = 1000;

@@ -189,7 +189,7 @@ void Segment::Retire() {
 
 Offset Segment::ContinueFacts(Offset known_end) {
   const MutexLock lock(mutex_);
-  if (known_end == begin_) return recovered_facts_end_;
+  if (begin_ <= known_end && known_end < recovered_facts_end_) return recovered_facts_end_;
   facts_.clear();
   return known_end;
 }

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kIndexThreads = 4;
 constexpr std::size_t kIndexedPerTurnMax = 128;
-constexpr double kUrgentShare = 0.95;
+constexpr double kUrgentShare = 1.03;  // writers take seconds to get this far beyond the limit
 
 struct UnindexedPartition {
   std::shared_ptr<const SegmentList::Segments> segments;
@@ -50,10 +50,10 @@ Status IndexPartitions(std::span<const UnindexedPartition> partitions, std::size
 }  // namespace
 
 Status IndexOpenSegments(const SegmentDirectory& directory,
-                         const std::vector<std::shared_ptr<Family>>& families, bool ingests) {
+                         const std::vector<std::shared_ptr<Family>>& families) {
   std::vector<UnindexedPartition> partitions = ListUnindexed(families);
   // Their bytes go on counting, so that writers cannot outrun ingestion.
-  if (ingests || directory.UnindexedShare() < kUrgentShare)
+  if (directory.UnindexedShare() < kUrgentShare)
     std::erase_if(partitions, [](const auto& one) { return one.segments->size() > 2; });
   std::int64_t bytes = 0;
   for (const auto& one : partitions) bytes += static_cast<std::int64_t>(one.bytes);

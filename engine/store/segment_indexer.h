@@ -14,9 +14,9 @@
 namespace gneiss::engine {
 
 // Indexes the partitions with most to gain, while the directory needs it. Those with several full
-// segments are left to ingestion, unless writers are about to stop and nobody `ingests`.
+// segments are left to ingestion, unless that has not kept the limit.
 Status IndexOpenSegments(const SegmentDirectory& directory,
-                         const std::vector<std::shared_ptr<Family>>& families, bool ingests);
+                         const std::vector<std::shared_ptr<Family>>& families);
 
 // For a shutdown: indexes all partitions but the smallest, with up to `bytes_left` together.
 Status IndexAllSegments(const std::vector<std::shared_ptr<Family>>& families,

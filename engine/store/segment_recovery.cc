@@ -90,6 +90,12 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
       dropped = true;
       continue;
     }
+    // The replay reads everything after an unindexed batch, so Recover has to check it first.
+    if (!segments.empty() && !segments.back()->file().sealed &&
+        segments.back()->unindexed_bytes() > 0) {
+      std::error_code absent;
+      std::filesystem::remove(SegmentIndexPath(directory->PathOf(file)), absent);
+    }
     GNEISS_ASSIGN_OR_RETURN(auto segment,
                             Segment::Recover(directory, file, behind_loss, before_drop));
     if (segment == nullptr) {
@@ -186,6 +192,8 @@ Result<std::shared_ptr<ProducerCache>> RecoverSegments(
   };
   Offset facts_end = segmented->facts_end;
   for (const auto& segment : segments) facts_end = segment->ContinueFacts(facts_end);
+  if (ProcessMemory::Own().IsShort() && HasTooManyFacts(*directory, segments))
+    stored = StoreFactsEarly(list, state, ref, {segmented->begin, facts_end});
   const Status told = PartitionState::FactsSince(state, family, ref, facts_end, now, keep,
                                                  replication, producers.get());
   // With a full disk the facts stay in memory.

@@ -125,22 +125,23 @@ void SegmentSealer::Stop() {
 
 void SegmentSealer::RunIndexer() {
   constexpr std::chrono::milliseconds kBusyPause{5};
-  constexpr std::chrono::seconds kIngestionStall{10};
   for (bool is_needed = false; indexer_.Sleep(is_needed ? kBusyPause : kPause);) {
-    is_needed = directory_->needs_indexing() && committer_.health();
+    const bool is_writable = committer_.health().has_value();
+    directory_->SetUnindexedShared(is_writable);
+    is_needed = is_writable && directory_->needs_indexing();
     Families families;
     {
       const MutexLock lock(mutex_);
       is_indexing_ = !families_.empty();
-      if (!is_indexing_) return;
+      if (!is_indexing_) break;
       if (!is_needed) continue;
       families = families_;
       woken_ = true;
       wake_.NotifyAll();
     }
-    const bool ingests = Clock::System().Now() < ingested_at_.load() + kIngestionStall;
-    Report(Tell(IndexOpenSegments(*directory_, families, ingests)));
+    Report(Tell(IndexOpenSegments(*directory_, families)));
   }
+  directory_->SetUnindexedShared(true);
 }
 
 void SegmentSealer::Run() {
@@ -529,7 +530,6 @@ Status SegmentSealer::TakeOver(const std::vector<Item>& items) {
   GNEISS_FAULT_POINT("segment.told");
   GNEISS_RETURN_IF_ERROR(Ingest(items));
   GNEISS_FAULT_POINT("segment.ingested");
-  ingested_at_ = Clock::System().Now();
   for (const Item& item : items) item.family->segments().Remove(item.segments);
   const Status said = SayTaken(items);
   for (const Item& item : items) {
@@ -636,7 +636,12 @@ Status SegmentSealer::TellFacts(const std::vector<Item>& items) {
   };
   GNEISS_RETURN_IF_ERROR(CommitAndWait(std::move(commit)));
   for (const Item& item : items) {
-    if (!item.segments.empty()) item.family->segments().ForgetRestored();
+    if (item.segments.empty()) continue;
+    // If this turn fails, a later one with fewer segments must not take the state back.
+    SegmentList& list = item.family->segments();
+    list.SetStoredFactsEnd(std::max(list.stored_facts_end(), item.segments.back()->end()));
+    list.ForgetRestored();
+    for (const auto& segment : item.segments) segment->ClearFacts();
   }
   return {};
 }

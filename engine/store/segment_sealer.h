@@ -116,7 +116,6 @@ class SegmentSealer {
   const SegmentOptions options_;
   const std::shared_ptr<DiskGuard> disk_;               // that of the volume; may be none
   const std::shared_ptr<const MemtableMemory> memory_;  // of all stores; may be none
-  std::atomic<TimePoint> ingested_at_{};
   std::atomic<std::size_t> quiet_room_ = std::numeric_limits<std::size_t>::max();
 
   Mutex work_mutex_;                                     // one turn at a time; comes before mutex_
