@@ -25,8 +25,9 @@ namespace {
 
 // The kernel takes longer for an iovec of this size than we for a copy.
 constexpr std::size_t kGatheredSliceMax = 512;
-// Still in the CPU's cache when the kernel copies it.
-constexpr std::size_t kGatherBufferBytes = std::size_t{256} << 10;
+// Still in the CPU's cache when the kernel copies it. Four TCP segments of loopback: 256 KiB
+// measured a seventh slower there.
+constexpr std::size_t kGatherBufferBytes = std::size_t{4} * 65'483;
 // Splicing costs two system calls for a fragment, and pinning pages for each slice.
 constexpr std::size_t kSplicedFragmentMin = std::size_t{64} << 10;
 constexpr std::size_t kSplicedSliceMin = std::size_t{8} << 10;
