@@ -432,7 +432,7 @@ void Segment::CopyFacts(std::string_view begin, std::string_view end, std::size_
   MutexLock lock(mutex_);
   for (auto it = facts_.lower_bound(begin); it != facts_.end() && it->first < end && count > 0;
        ++it, --count) {
-    into.insert_or_assign(it->first, it->second);
+    into.insert(*it);
   }
 }
 

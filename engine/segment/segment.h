@@ -161,7 +161,7 @@ class Segment {
   using Facts = std::map<std::string, std::optional<std::string>, std::less<>>;
   void AddFacts(std::vector<format::StateFact> facts) EXCLUDES(mutex_);
   std::size_t fact_count() const EXCLUDES(mutex_);
-  // Copies the first `count` facts with keys in [begin, end) over those of `into`.
+  // Copies the first `count` facts with keys in [begin, end) to `into`, unless it has them.
   void CopyFacts(std::string_view begin, std::string_view end, std::size_t count, Facts& into) const
       EXCLUDES(mutex_);
   // Somebody has written these themselves.

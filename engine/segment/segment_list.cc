@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <thread>
 #include <utility>
 #include "protocol/base/process_memory.h"
@@ -116,15 +117,13 @@ void SegmentList::Remove(const Segments& gone) {
   segments_ = left.empty() ? nullptr : std::make_shared<const Segments>(std::move(left));
 }
 
+// Newest first, here and in FactsIn. Entries are removed oldest first, so a concurrent removal
+// cannot uncover an outdated value.
 SegmentList::Facts SegmentList::FactsWith(const Segments& segments) const {
   Facts facts;
-  {
-    MutexLock lock(mutex_);
-    facts = restored_;
-  }
-  for (const auto& segment : segments) {
-    for (auto& [key, value] : segment->facts()) facts.insert_or_assign(key, value);
-  }
+  for (const auto& segment : std::views::reverse(segments)) facts.merge(segment->facts());
+  const MutexLock lock(mutex_);
+  facts.insert(restored_.begin(), restored_.end());
   return facts;
 }
 
@@ -136,17 +135,15 @@ SegmentList::Facts SegmentList::facts() const {
 SegmentList::Facts SegmentList::FactsIn(std::string_view begin, std::string_view end,
                                         std::size_t count) const {
   Facts facts;
-  const auto all = segments();
-  {
-    MutexLock lock(mutex_);
-    std::size_t left = count;
-    for (auto it = restored_.lower_bound(begin);
-         it != restored_.end() && it->first < end && left > 0; ++it, --left) {
-      facts.insert_or_assign(it->first, it->second);
-    }
+  if (const auto all = segments()) {
+    for (const auto& segment : std::views::reverse(*all))
+      segment->CopyFacts(begin, end, count, facts);
   }
-  if (all == nullptr) return facts;
-  for (const auto& segment : *all) segment->CopyFacts(begin, end, count, facts);
+  const MutexLock lock(mutex_);
+  for (auto it = restored_.lower_bound(begin);
+       it != restored_.end() && it->first < end && count > 0; ++it, --count) {
+    facts.insert(*it);
+  }
   return facts;
 }
 
@@ -162,11 +159,13 @@ void SegmentList::ForgetRestored() {
 
 void SegmentList::ForgetFacts(const std::vector<format::StateFact>& written) {
   if (written.empty()) return;
+  {
+    const MutexLock lock(mutex_);
+    for (const format::StateFact& fact : written) restored_.erase(fact.key);
+  }
   if (const auto all = segments()) {
     for (const auto& segment : *all) segment->ForgetFacts(written);
   }
-  MutexLock lock(mutex_);
-  for (const format::StateFact& fact : written) restored_.erase(fact.key);
 }
 
 void SegmentList::Restore(Segments segments, Facts facts, SegmentDirectory::Seat seat) {
