@@ -71,26 +71,33 @@ Status ProducerHistory::AddCold(std::set<ProducerId> missing, Offset at,
   return SearchBack(std::move(searched), at, snapshot);
 }
 
-// Replays ever longer ranges that end at `at`, until earlier batches would make no difference.
+// Replays ever longer ranges that end at `at`, until earlier batches would make no difference. It
+// may give up: a producer cannot retry a batch that its present state no longer has.
 Status ProducerHistory::SearchBack(std::set<ProducerId> missing, Offset at,
                                    ProducerState& snapshot) const {
   constexpr std::int64_t kGrowth = 4;
-  for (Offset from = at; !missing.empty() && from > log_start_;) {
+  constexpr std::size_t kSearchedBytesMax = std::size_t{64} << 20;
+  std::size_t bytes = 0;
+  Offset from = at;
+  const auto may_go_on = [&] { return from > log_start_ && bytes < kSearchedBytesMax; };
+  while (!missing.empty() && may_go_on()) {
     const std::int64_t searched = at - from + 1;
     from = searched < (at - log_start_) / kGrowth ? at - kGrowth * searched : log_start_;
     ProducerState replayed;
     std::set<ProducerId> changed_epoch;
     const auto is_missing = [&](const records::BatchHeader& batch) {
+      bytes += batch.size_in_bytes();
       const ProducerState::Entry* const before = replayed.Find(batch.producer_id);
       if (before != nullptr && before->epoch != batch.producer_epoch)
         changed_epoch.insert(batch.producer_id);
       return missing.contains(batch.producer_id);
     };
-    GNEISS_RETURN_IF_ERROR(Replay(from, at, is_missing, replayed));
+    const Status read = Replay(from, at, is_missing, replayed);
+    if (!read) return read.error().code == Errc::kCorrupt ? Status() : read;
     for (const auto& [id, found] : replayed.entries()) {
       const bool is_whole = found.batches.size() == format::kKeptBatches || StartsItsEpoch(found) ||
                             changed_epoch.contains(id);
-      if (!is_whole && from > log_start_) continue;
+      if (!is_whole && may_go_on()) continue;
       missing.erase(id);
       ProducerState::Entry entry = *replayed.Find(id);
       entry.txn_first_offset = kNoOffset;  // or it would not have been cold
