@@ -63,6 +63,7 @@ DescribeProducersResponse::PartitionResponse Describe(const PartitionFinder& fin
 
 boost::asio::awaitable<DescribeProducersHandler::Response> DescribeProducersHandler::Handle(
     RequestContext& ctx, Request request) {
+  if (ctx.LeaveLoop()) co_return Response();  // cold producers are read from disk
   Broker& broker = ctx.broker();
   const Access access = AccessOf(ctx);
   const PartitionFinder finder(broker.partitions(), broker.metadata().image(),
