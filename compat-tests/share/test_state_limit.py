@@ -125,6 +125,10 @@ class StateLimitTest(StandaloneCase):
             self.assertEqual(join(join.__name__, "new"), GROUP_MAX_SIZE_REACHED)
         self.assertEqual(self.join_classic("join_classic"), 0)
         self.assertEqual(self.join_consumer("join_consumer"), 0)
+        self.call(
+            "ConsumerGroupHeartbeat", 1, GroupId="join_consumer", MemberId="m", MemberEpoch=-1
+        )
+        self.assertEqual(self.join_consumer("join_consumer", "restarted"), 0)
         self.assertEqual(self.init("another kind"), 0)
         self.assertEqual((self.folder / "broker.log").read_text().count("memory limit reached"), 1)
 

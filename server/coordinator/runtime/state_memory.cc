@@ -57,7 +57,9 @@ void AddStateBytes(StateKind kind, std::ptrdiff_t bytes) {
 
 bool AdmitState(StateKind kind, StateGrowth growth, std::string_view name) {
   const std::size_t reserve = StateBytesMax() / 20;
-  const std::size_t limit = StateBytesMax() + (growth == StateGrowth::kNewEntry ? 0 : 2 * reserve);
+  std::size_t limit = StateBytesMax();
+  if (growth == StateGrowth::kExistingGroup) limit += limit / 10;
+  if (growth == StateGrowth::kReplacement) limit += limit / 2;
   if (StateBytes() < limit || BytesOfKind(kind) < reserve) return true;
   LOG_EVERY_T(WARNING, 60) << "coordinator memory limit reached, refusing new "
                            << kStateKindNames.at(static_cast<std::size_t>(kind))

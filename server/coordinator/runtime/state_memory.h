@@ -12,7 +12,8 @@ namespace gneiss::server {
 enum class StateKind { kGroups, kMembers, kTransactions, kSharePartitions };
 
 // What extends an existing group has a higher limit, so that the group outlasts a flood of others.
-enum class StateGrowth { kNewEntry, kExistingGroup };
+// What replaces a member or an offset has a higher one still, for the time after a failover.
+enum class StateGrowth { kNewEntry, kExistingGroup, kReplacement };
 
 inline constexpr char kStateLimitMessage[] =
     "The broker has reached its memory limit for groups, offsets and transactional ids.";

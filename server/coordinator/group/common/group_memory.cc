@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/group/common/group_memory.h"
 
+#include <algorithm>
+
 namespace gneiss::server {
 namespace {
 
@@ -57,6 +59,7 @@ std::size_t HeapBytes(const PartitionsByTopic& partitions) {
 void MeasureGroup(GroupEntry& group) {
   const GroupSummary summary = group.state->Summary();
   const std::size_t members = summary.members;
+  group.peak_members = std::max(group.peak_members, static_cast<std::uint32_t>(members));
   const bool has_shrunk = members + members / kMembersMeasuredPerChange < group.measured_members;
   const bool is_due =
       ++group.unmeasured_changes * kMembersMeasuredPerChange >= group.measured_members;
@@ -75,8 +78,10 @@ bool AdmitJoin(const GroupTable& groups, const std::string& name, const MemberId
     return AdmitState(StateKind::kGroups, StateGrowth::kNewEntry, name) &&
            AdmitState(StateKind::kMembers, StateGrowth::kNewEntry, name);
   }
-  return StateBytes() < StateBytesMax() || group->state->HasMember(member) ||
-         AdmitState(StateKind::kMembers, StateGrowth::kExistingGroup, name);
+  if (StateBytes() < StateBytesMax() || group->state->HasMember(member)) return true;
+  const bool replaces = group->state->Summary().members < group->peak_members;
+  return AdmitState(StateKind::kMembers,
+                    replaces ? StateGrowth::kReplacement : StateGrowth::kExistingGroup, name);
 }
 
 }  // namespace gneiss::server

@@ -30,9 +30,10 @@ bool AdmitOffset(const GroupEntry& group, const CommitItem& item) {
   if (StateBytes() < StateBytesMax()) return true;
   const std::optional<CommittedOffset> stored =
       group.offsets.Find(item.tp.topic, item.tp.partition);
-  return (stored &&
-          item.metadata.size() <= std::max(stored->metadata.size(), kShortMetadataBytes)) ||
-         AdmitState(StateKind::kGroups, StateGrowth::kExistingGroup, group.name);
+  if (stored && item.metadata.size() <= stored->metadata.size()) return true;
+  const bool replaces = stored && item.metadata.size() <= kShortMetadataBytes;
+  return AdmitState(StateKind::kGroups,
+                    replaces ? StateGrowth::kReplacement : StateGrowth::kExistingGroup, group.name);
 }
 
 }  // namespace

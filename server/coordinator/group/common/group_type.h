@@ -92,6 +92,7 @@ struct GroupEntry {
   StateCharge<StateKind::kGroups> charge{};
   StateCharge<StateKind::kMembers> members_charge{};
   std::uint32_t measured_members = 0;
+  std::uint32_t peak_members = 0;
   std::uint32_t unmeasured_changes = 0;
 };
 

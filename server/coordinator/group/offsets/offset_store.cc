@@ -83,13 +83,17 @@ class OffsetStore::Topic {
     if (index == slots_.size() || slots_[index].partition != partition) Insert(index);
     if (slots_[index].details == nullptr) ++committed_;
     if (latest_ == nullptr || !latest_->Matches(offset)) latest_.reset(new Details(offset));
+    charge_.Set(charge_.bytes() - MetadataBytes(slots_[index].details.get()) +
+                MetadataBytes(latest_.get()));
     slots_[index] = {partition,          offset.leader_epoch, offset.offset,
                      offset.commit_time, written_at,          latest_};
   }
   // The slot stays, or erasing all of them would take quadratic time.
   void Erase(PartitionId partition) {
     if (!IsCommitted(partition)) return;
-    slots_[IndexOf(partition)].details.reset();
+    auto& details = slots_[IndexOf(partition)].details;
+    charge_.Set(charge_.bytes() - MetadataBytes(details.get()));
+    details.reset();
     --committed_;
   }
 
@@ -101,7 +105,7 @@ class OffsetStore::Topic {
           metadata(std::move(from.metadata)),
           expire_time(from.expire_time),
           topic_id(from.topic_id) {
-      charge.Set(sizeof(Details) + metadata.capacity());
+      if (metadata.empty()) charge.Set(sizeof(Details));
     }
     bool Matches(const CommittedOffset& other) const {
       return is_copied == other.is_copied && metadata == other.metadata &&
@@ -133,6 +137,11 @@ class OffsetStore::Topic {
     boost::intrusive_ptr<const Details> details;  // null: erased
   };
 
+  // Counted for each offset even if it is shared: the next commit may end the sharing.
+  static std::size_t MetadataBytes(const Details* details) {
+    if (details == nullptr || details->metadata.empty()) return 0;
+    return sizeof(Details) + details->metadata.capacity();
+  }
   std::size_t IndexOf(PartitionId partition) const {
     return static_cast<std::size_t>(
         std::ranges::lower_bound(slots_, partition, {}, &Slot::partition) - slots_.begin());

@@ -51,6 +51,20 @@ TEST(OffsetStoreTest, OffsetsAreSmallAndKeepTheirOwnFields) {
   EXPECT_EQ(StateBytes(), before);
 }
 
+TEST(OffsetStoreTest, MetadataCountsTheSameWhetherItIsSharedOrNot) {
+  OffsetStore store;
+  const auto commit_all = [&](int step) {
+    for (int i = 0; i < 20; ++i) {
+      CommittedOffset offset = At(i);
+      offset.metadata = std::string(4000, static_cast<char>('a' + i * step));
+      store.Set({"orders", PartitionId(i)}, offset);
+    }
+    return StateBytes();
+  };
+  const std::size_t shared = commit_all(0);
+  EXPECT_EQ(commit_all(1), shared);
+}
+
 TEST(OffsetStoreTest, ErasingTheLastOffsetLeavesNothing) {
   OffsetStore store;
   store.Set(kOrders0, At(5));
