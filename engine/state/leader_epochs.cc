@@ -41,10 +41,9 @@ EpochEnd LeaderEpochs::EndOf(LeaderEpoch epoch, Offset log_end) const {
 
 void LeaderEpochs::TruncateBelow(Offset log_start) {
   // An entry is needed while the next one begins above the log start.
-  while (epochs_.size() > 1 && epochs_[1].start.start_offset <= log_start) {
-    Forget(epochs_.front());
-    epochs_.erase(epochs_.begin());
-  }
+  auto kept = epochs_.begin();
+  for (; epochs_.end() - kept > 1 && kept[1].start.start_offset <= log_start; ++kept) Forget(*kept);
+  epochs_.erase(epochs_.begin(), kept);
   if (!epochs_.empty() && epochs_.front().start.start_offset < log_start) {
     epochs_.front().start.start_offset = log_start;
     epochs_.front().written = false;

@@ -3,8 +3,49 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
+
+#include "protocol/base/shared_bytes.h"
+#include "protocol/records/varint.h"
 
 namespace gneiss::engine {
+
+void TransactionIndex::Chunk::Add(const format::AbortedTxn& txn) {
+  const auto add = [this](auto field, auto base) {
+    records::AppendVarint(bytes, records::SubtractWrapping(field.value(), base.value()));
+  };
+  add(txn.last_offset, std::exchange(last_offset, txn.last_offset));
+  add(txn.producer_id, std::exchange(producer_id, txn.producer_id));
+  add(txn.first_offset, txn.last_offset);
+  add(txn.last_stable_offset, txn.last_offset);
+}
+
+std::vector<format::AbortedTxn> TransactionIndex::Chunk::Decode() const {
+  const std::byte* at = AsBytes(bytes).data();
+  const std::byte* const end = at + bytes.size();
+  const auto next = [&]<class Field>(Field base) {
+    std::int64_t delta = 0;
+    at = records::ReadVarlong(at, end, delta);
+    return Field(records::AddWrapping(base.value(), delta));
+  };
+  std::vector<format::AbortedTxn> txns;
+  txns.reserve(bytes.size() / 4);
+  format::AbortedTxn txn{Offset(0), ProducerId(0), {}, {}};
+  while (at != end) {
+    txn.last_offset = next(txn.last_offset);
+    txn.producer_id = next(txn.producer_id);
+    txn.first_offset = next(txn.last_offset);
+    txn.last_stable_offset = next(txn.last_offset);
+    txns.push_back(txn);
+  }
+  return txns;
+}
+
+void TransactionIndex::RestoreAborted(const format::AbortedTxn& txn) {
+  constexpr std::size_t kChunkBytes = 440;  // one more fits into a string's capacity of 480
+  if (aborted_.empty() || aborted_.back().bytes.size() >= kChunkBytes) aborted_.emplace_back();
+  aborted_.back().Add(txn);
+}
 
 void TransactionIndex::Commit(Offset first_offset, Offset marker_offset) {
   const auto at = open_.find(first_offset);
@@ -22,11 +63,12 @@ format::AbortedTxn TransactionIndex::Abort(ProducerId id, Offset first_offset,
       break;
     }
   }
-  aborted_.push_back({.last_offset = marker_offset,
-                      .producer_id = id,
-                      .first_offset = first_offset,
-                      .last_stable_offset = stable});
-  return aborted_.back();
+  const format::AbortedTxn aborted{.last_offset = marker_offset,
+                                   .producer_id = id,
+                                   .first_offset = first_offset,
+                                   .last_stable_offset = stable};
+  RestoreAborted(aborted);
+  return aborted;
 }
 
 Offset TransactionIndex::LastStable(Offset high_watermark) {
@@ -40,21 +82,29 @@ Offset TransactionIndex::LastStable(Offset high_watermark) {
 
 std::vector<format::AbortedTxn> TransactionIndex::AbortedIn(Offset from, Offset to) const {
   std::vector<format::AbortedTxn> found;
-  auto at = std::ranges::lower_bound(aborted_, from, {}, &format::AbortedTxn::last_offset);
-  for (; at != aborted_.end(); ++at) {
-    if (at->first_offset < to) found.push_back(*at);
-    // All later markers end transactions that began at or behind this point.
-    if (at->last_stable_offset >= to) break;
+  auto chunk = std::ranges::lower_bound(aborted_, from, {}, &Chunk::last_offset);
+  for (bool is_done = false; !is_done && chunk != aborted_.end(); ++chunk) {
+    for (const format::AbortedTxn& txn : chunk->Decode()) {
+      if (is_done || txn.last_offset < from) continue;
+      if (txn.first_offset < to) found.push_back(txn);
+      // All later markers end transactions that began at or behind this point.
+      is_done = txn.last_stable_offset >= to;
+    }
   }
   std::ranges::sort(found, {}, &format::AbortedTxn::first_offset);
   return found;
 }
 
 std::vector<format::AbortedTxn> TransactionIndex::TruncateBelow(Offset log_start) {
-  const auto keep =
-      std::ranges::lower_bound(aborted_, log_start, {}, &format::AbortedTxn::last_offset);
-  std::vector<format::AbortedTxn> gone(aborted_.begin(), keep);
-  aborted_.erase(aborted_.begin(), keep);
+  std::vector<format::AbortedTxn> gone;
+  auto chunk = aborted_.begin();
+  for (; chunk != aborted_.end(); ++chunk) {
+    for (const format::AbortedTxn& txn : std::exchange(*chunk, {}).Decode()) {
+      txn.last_offset < log_start ? gone.push_back(txn) : chunk->Add(txn);
+    }
+    if (!chunk->bytes.empty()) break;
+  }
+  aborted_.erase(aborted_.begin(), chunk);
   return gone;
 }
 
@@ -62,7 +112,11 @@ void TransactionIndex::Forget(const std::vector<format::AbortedTxn>& spent) {
   if (spent.empty()) return;
   std::set<Offset> markers;
   for (const format::AbortedTxn& txn : spent) markers.insert(txn.last_offset);
-  std::erase_if(aborted_, [&](const auto& txn) { return markers.contains(txn.last_offset); });
+  for (const Chunk& chunk : std::exchange(aborted_, {})) {
+    for (const format::AbortedTxn& txn : chunk.Decode()) {
+      if (!markers.contains(txn.last_offset)) RestoreAborted(txn);
+    }
+  }
 }
 
 }  // namespace gneiss::engine

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "engine/format/format.h"
@@ -12,8 +13,7 @@ namespace gneiss::engine {
 
 // TransactionIndex knows which transactions are open in a partition, which bounds what
 // read_committed consumers may see, and which were aborted, which tells them what to drop.
-// An aborted transaction takes up 32 bytes, twice that while the list grows, until retention or log
-// compaction takes its batches. Those are 146 bytes at least on the disk, a marker and one record.
+// An aborted transaction takes about 6 bytes until retention or log compaction removes its batches.
 // Pure. Threads: one at a time.
 class TransactionIndex {
  public:
@@ -39,11 +39,21 @@ class TransactionIndex {
   void Forget(const std::vector<format::AbortedTxn>& spent);
 
   // As read from the state family, in the order of its keys.
-  void RestoreAborted(const format::AbortedTxn& txn) { aborted_.push_back(txn); }
+  void RestoreAborted(const format::AbortedTxn& txn);
 
  private:
-  std::map<Offset, Offset> open_;            // first offset -> marker's offset, or kNoOffset
-  std::vector<format::AbortedTxn> aborted_;  // by last offset
+  // Consecutive aborted transactions as varints, each relative to the one before.
+  struct Chunk {
+    void Add(const format::AbortedTxn& txn);
+    std::vector<format::AbortedTxn> Decode() const;
+
+    Offset last_offset{0};  // of the last one, as is the id
+    ProducerId producer_id{0};
+    std::string bytes;
+  };
+
+  std::map<Offset, Offset> open_;  // first offset -> marker's offset, or kNoOffset
+  std::vector<Chunk> aborted_;     // by last offset; none is empty
 };
 
 }  // namespace gneiss::engine

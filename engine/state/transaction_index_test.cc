@@ -54,6 +54,26 @@ TEST(TransactionIndexTest, AbortedTransactionsAreFoundByOverlap) {
   EXPECT_TRUE(index.AbortedIn(Offset(13), Offset(20)).empty());
 }
 
+TEST(TransactionIndexTest, ThousandsOfAbortedTransactionsKeepTheirFields) {
+  TransactionIndex index;
+  std::vector<format::AbortedTxn> all, spent;
+  for (std::int64_t i = 1; i <= 2000; ++i) {
+    const Offset first(i * i * i * i);
+    index.Open(first);
+    all.push_back(index.Abort(ProducerId(i % 3 == 0 ? INT64_MAX - i : i), first, first + i));
+    index.LastStable(first + i + 1);
+    if (i % 7 == 0 || (i > 500 && i < 900)) spent.push_back(all.back());
+  }
+  index.Forget(spent);
+  for (const format::AbortedTxn& txn : spent) std::erase(all, txn);
+  EXPECT_EQ(index.AbortedIn(Offset(0), Offset(INT64_MAX)), all);
+  for (const format::AbortedTxn& txn : all) {
+    ASSERT_EQ(index.AbortedIn(txn.last_offset, txn.last_offset + 1), std::vector{txn});
+  }
+  EXPECT_EQ(index.TruncateBelow(all[777].last_offset), std::vector(all.begin(), all.begin() + 777));
+  EXPECT_EQ(index.TruncateBelow(Offset(INT64_MAX)), std::vector(all.begin() + 777, all.end()));
+}
+
 TEST(TransactionIndexTest, WhatLiesBelowTheLogStartIsForgotten) {
   TransactionIndex index;
   for (const std::int64_t first : {0, 5}) {
