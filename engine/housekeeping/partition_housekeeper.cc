@@ -182,10 +182,18 @@ bool PartitionHousekeeper::AddMemory(const View& view, RetentionQuestion& questi
 // Nothing when the family changed meanwhile. Without timestamps: as if it was written now.
 std::optional<TimestampMs> PartitionHousekeeper::NewestInMemory(const View& view, Offset from) {
   TimestampMs newest = kNoTimestamp;
+  Offset memtables_end = view.high_watermark;
+  // Segments hold gigabytes, so their batches are not read.
+  if (const auto segments = view.family->segments().segments()) {
+    memtables_end = std::min(memtables_end, segments->front()->begin());
+    for (const auto& segment : *segments) {
+      if (segment->end() <= from || segment->begin() >= view.high_watermark) continue;
+      newest = std::max(newest, segment->properties().max_timestamp);
+    }
+  }
   const auto cursor = BatchCursor::Open(view.family, ReadTier::kMemory, Pinning::kPass);
   Status at = cursor->Seek(from);
-  for (; at && cursor->valid() && cursor->base_offset() < view.high_watermark;
-       at = cursor->Next()) {
+  for (; at && cursor->valid() && cursor->base_offset() < memtables_end; at = cursor->Next()) {
     const auto header = records::BatchHeader::Parse(cursor->bytes());
     if (!header) {
       at = std::unexpected(header.error());

@@ -81,6 +81,18 @@ TEST_F(SegmentIndexTest, DamageThatAStartSkipsIsNotServed) {
   EXPECT_EQ(ReadAll(), testing::Values{"b"});
 }
 
+TEST_F(SegmentIndexTest, RetentionDoesNotReadTheBatchesOfAnOpenSegment) {
+  config_.retention_ms = 1;
+  Reopen();
+  Next("c");
+  const auto open = Partition()->segments().segments()->back();
+  constexpr std::streamoff kMaxTimestampAt = 35;
+  Overwrite(SegmentsDir() / open->file().Name(),
+            static_cast<std::streamoff>(open->At(0).value()->at) + kMaxTimestampAt);
+  engine_->housekeeper().LookAtAll();
+  EXPECT_EQ(log_->offsets().log_start, Offset(3));
+}
+
 TEST_F(SegmentIndexTest, FreeingPageTablesKeepsMappingsReadable) {
   constexpr std::size_t kBytes = std::size_t{256} << 20, kStep = std::size_t{2} << 20;
   const std::filesystem::path path = dir_ / "sparse";
