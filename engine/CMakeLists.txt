@@ -112,7 +112,7 @@ gneiss_test(engine_segment_test
 gneiss_test(engine_full_disk_test
   SOURCES
     database/full_disk_test.cc segment/full_disk_segment_test.cc snapshot/snapshot_races_test.cc
-    stores/descriptors_test.cc stores/full_at_start_test.cc
+    stores/descriptors_test.cc stores/full_at_start_test.cc database/database_files_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_cut_test

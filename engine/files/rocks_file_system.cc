@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/base/rocksdb_releases.h"
 #include "engine/files/failed_sync.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/mapped_table.h"
@@ -25,6 +26,8 @@ namespace {
 // RocksDB looks once in a second whether it is to give up.
 constexpr std::chrono::milliseconds kGiveUpPause{10};
 constexpr int kGiveUpPausesMax = 500;
+
+thread_local bool skips_listing = false;
 
 bool NameStartsWith(std::string_view path, std::string_view prefix) {
   const std::size_t slash = path.rfind('/');
@@ -105,29 +108,32 @@ class ManifestFile : public rocksdb::FSWritableFileWrapper {
 
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,
                          rocksdb::IODebugContext* debug) override {
-    if (owner_.manifest_syncs_deferred_ > 0) return rocksdb::IOStatus::OK();
+    if (DefersSync()) return rocksdb::IOStatus::OK();
     return shared_->Sync(options, debug);
   }
   rocksdb::IOStatus Fsync(const rocksdb::IOOptions& options,
                           rocksdb::IODebugContext* debug) override {
-    if (owner_.manifest_syncs_deferred_ > 0) return rocksdb::IOStatus::OK();
+    if (DefersSync()) return rocksdb::IOStatus::OK();
     return shared_->Fsync(options, debug);
   }
 
  private:
+  // After the first fsync CURRENT is switched to this file.
+  bool DefersSync() {
+    return std::exchange(was_synced_, true) && owner_.manifest_syncs_deferred_ > 0;
+  }
+
   const std::shared_ptr<rocksdb::FSWritableFile> shared_;
   const RocksFileSystem& owner_;
+  bool was_synced_ = false;
 };
 
 RocksFileSystem::~RocksFileSystem() { TableMappings::OfProcess().ForgetAll(*this); }
 
 rocksdb::IOStatus RocksFileSystem::SyncManifest() {
   --manifest_syncs_deferred_;
-  std::shared_ptr<rocksdb::FSWritableFile> manifest;
-  {
-    MutexLock lock(mutex_);
-    manifest = manifest_.lock();
-  }
+  const MutexLock lock(manifest_mutex_);
+  const std::shared_ptr<rocksdb::FSWritableFile> manifest = manifest_.lock();
   if (manifest == nullptr) {  // RocksDB lets go of one that it could not write to
     rocksdb::IOStatus failure = faults_->manifest_failure();
     return failure.ok() ? rocksdb::IOStatus::IOError("there is no MANIFEST to sync") : failure;
@@ -135,6 +141,15 @@ rocksdb::IOStatus RocksFileSystem::SyncManifest() {
   // RocksDB does not hear of this failure and would go on behind a gap: it is for good.
   rocksdb::IOStatus synced = manifest->Sync(rocksdb::IOOptions(), nullptr);
   return synced.ok() ? synced : rocksdb::IOStatus::IOError(synced.ToString());
+}
+
+rocksdb::Status RocksFileSystem::ResumeDeletions(rocksdb::DB& db) {
+  constexpr std::size_t kFilesListedPerCall = 1000;  // on average
+  skips_listing = searches_skipped_++ < files_listed_ / kFilesListedPerCall;
+  if (!skips_listing) searches_skipped_ = 0;
+  rocksdb::Status enabled = EnableFileDeletions(db);
+  skips_listing = false;
+  return enabled;
 }
 
 void RocksFileSystem::EndRecovery() {
@@ -221,9 +236,11 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
   }
   if (!opened.ok() || !NameStartsWith(name, "MANIFEST-")) return opened;
   std::shared_ptr<rocksdb::FSWritableFile> manifest = std::move(*file);
-  {
-    MutexLock lock(mutex_);
-    manifest_ = manifest;
+  const MutexLock lock(manifest_mutex_);
+  // CURRENT names the previous one for a while yet, and SyncManifest can no longer reach it.
+  if (const auto previous = std::exchange(manifest_, manifest).lock()) {
+    const rocksdb::IOStatus synced = previous->Sync(rocksdb::IOOptions(), nullptr);
+    if (!synced.ok()) return rocksdb::IOStatus::IOError(synced.ToString());
   }
   *file = std::make_unique<ManifestFile>(std::move(manifest), *this);
   return opened;
@@ -262,7 +279,9 @@ rocksdb::IOStatus RocksFileSystem::GetChildren(const std::string& directory,
                                                const rocksdb::IOOptions& options,
                                                std::vector<std::string>* names,
                                                rocksdb::IODebugContext* debug) {
+  if (std::exchange(skips_listing, false)) return rocksdb::IOStatus::OK();
   const rocksdb::IOStatus listed = target()->GetChildren(directory, options, names, debug);
+  if (std::ranges::find(*names, "CURRENT") != names->end()) files_listed_ = names->size();
   const std::filesystem::path path(directory);
   MutexLock lock(mutex_);
   if (!listed.ok() || !opening_) return listed;

@@ -66,7 +66,12 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
   // MANIFEST; the next one will hold all that this one should. After another failure nobody knows
   // what it holds.
   void DeferManifestSyncs() { ++manifest_syncs_deferred_; }
-  rocksdb::IOStatus SyncManifest() EXCLUDES(mutex_);
+  rocksdb::IOStatus SyncManifest() EXCLUDES(manifest_mutex_);
+
+  // EnableFileDeletions for frequent callers. With it RocksDB searches the whole directory for
+  // files that failures have left. Here it searches thousands of files only now and then; those
+  // that it knows to be obsolete are deleted either way.
+  rocksdb::Status ResumeDeletions(rocksdb::DB& db);
 
   rocksdb::IOStatus NewRandomAccessFile(const std::string& name,
                                         const rocksdb::FileOptions& options,
@@ -99,9 +104,12 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
   std::atomic<bool> is_recovering_ = false;  // or was told to
   std::atomic<bool> gives_up_ = false;
   std::atomic<int> manifest_syncs_deferred_ = 0;
+  std::atomic<std::size_t> files_listed_ = 0;  // by the last search
+  std::atomic<std::size_t> searches_skipped_ = 0;
   Mutex mutex_;
   std::map<std::string, std::weak_ptr<rocksdb::FSDirectory>> directories_ GUARDED_BY(mutex_);
-  std::weak_ptr<rocksdb::FSWritableFile> manifest_ GUARDED_BY(mutex_);  // the newest
+  Mutex manifest_mutex_;  // held during an fsync, so that a roll does not close the file meanwhile
+  std::weak_ptr<rocksdb::FSWritableFile> manifest_ GUARDED_BY(manifest_mutex_);  // the newest
   bool opening_ GUARDED_BY(mutex_) = true;
   std::set<std::string> tables_asked_for_ GUARDED_BY(mutex_);  // while it is opened
   std::set<std::string> unreadable_tables_ GUARDED_BY(mutex_);

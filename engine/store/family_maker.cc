@@ -9,7 +9,6 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
-#include "engine/base/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -166,7 +165,7 @@ FamilyMaker::Creation FamilyMaker::CreateFamilies(const std::vector<std::string>
   creation.manifest = file_system.SyncManifest();
   // Files that an older MANIFEST names may still be needed.
   if (!creation.manifest.ok()) file_system.faults().KeepFilesUntilResumed(db);
-  const rocksdb::Status enabled = EnableFileDeletions(db);
+  const rocksdb::Status enabled = file_system.ResumeDeletions(db);
   LOG_IF(WARNING, !enabled.ok()) << "files are kept error=" << enabled.ToString();
   return creation;
 }

@@ -124,7 +124,7 @@ void SegmentSealer::Stop() {
 }
 
 void SegmentSealer::RunIndexer() {
-  constexpr std::chrono::milliseconds kBusyPause{5};
+  constexpr std::chrono::milliseconds kBusyPause{20};
   for (bool is_needed = false; indexer_.Sleep(is_needed ? kBusyPause : kPause);) {
     const bool is_writable = committer_.health().has_value();
     directory_->SetUnindexedShared(is_writable);
@@ -684,7 +684,7 @@ Status SegmentSealer::Ingest(const std::vector<Item>& items) {
     if (std::exchange(deletions_held_, true)) EnableFileDeletions(db).PermitUncheckedError();
     return FromRocks(taken, "ingest segments");
   }
-  EnableFileDeletions(db).PermitUncheckedError();
+  database_->file_system().ResumeDeletions(db).PermitUncheckedError();
   if (taken.ok() && std::exchange(deletions_held_, false)) {
     EnableFileDeletions(db).PermitUncheckedError();
   }

@@ -10,7 +10,6 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
-#include "engine/base/rocksdb_releases.h"
 #include "engine/database/left_files.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/store/store.h"
@@ -191,7 +190,7 @@ Result<std::shared_ptr<Family>> Store::CreateFrom(const rocksdb::ExportImportFil
   if (synced.ok()) synced = manifest_synced;
   // Nobody knows which files the MANIFEST on disk names, so none is deleted.
   if (!synced.ok()) database_->file_system().faults().KeepFilesUntilResumed(db());
-  EnableFileDeletions(db()).PermitUncheckedError();
+  database_->file_system().ResumeDeletions(db()).PermitUncheckedError();
   if (!synced.ok()) {
     committer_->ReportFailure(status.IsNoSpace() ? status : synced);
     return std::unexpected(FromRocks(status.ok() ? synced : status, doing).error());
