@@ -12,6 +12,7 @@ from deployments import Cluster, Deployment, SingleBroker
 from table import KAFKA, Goal
 
 MB_PER_S, REQUESTS_PER_S, CPU, P99 = "MB/s", "requests/s", "CPU-s/GB", "p99 ms"
+P50 = "p50 ms"
 TOPIC, LIVE_TOPIC = "bench", "bench-live"
 
 Flags = dict[str, object]  # of raw_load
@@ -74,7 +75,7 @@ class Row(abc.ABC):
             MB_PER_S: ran["mb_per_s"],
             REQUESTS_PER_S: ran["requests_per_s"],
             CPU: on.usage.cpu_seconds / (ran["bytes"] / 1e9),
-        } | ({P99: ran["p99_ms"]} if P99 in self.units else {})
+        } | ({P50: ran["p50_ms"], P99: ran["p99_ms"]} if P99 in self.units else {})
 
 
 class Produce(Row):
@@ -235,6 +236,12 @@ ROWS: dict[str, Row] = {
         {"records": 16, "rate": 100, "connections": 50},
         units=(CPU, P99),
     ),
+    **{
+        f"latency-{rate}": Tail(
+            f"end to end at {rate} records of 1 KB a second", 6, {"rate": rate}, units=(P50, P99)
+        )
+        for rate in (200, 2000)
+    },
     "read-committed": Fetch(
         "fetch 16 KB batches with read_committed, a fifth aborted, 3 readers",
         6,
