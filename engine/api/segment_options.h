@@ -20,9 +20,9 @@ struct SegmentOptions {
   // long.
   std::size_t full_bytes_max = std::size_t{1} << 30;
   std::chrono::milliseconds full_age_max{30'000};
-  // What a start after a crash may have to read of all segments of the process. From half of it on
-  // segments are fsynced and indexed, and from three quarters writers are slowed down.
-  std::int64_t unindexed_bytes_max = 1'700'000'000;
+  // What a start after a crash may have to read of all segments of the process. From 85 % of it
+  // segments are fsynced and indexed, and writers are slowed down.
+  std::int64_t unindexed_bytes_max = 1'800'000'000;
   // How long Engine::Close may take. Segments that RocksDB cannot ingest in that time are fsynced
   // and left for the next start. Without a limit all are ingested.
   std::optional<std::chrono::milliseconds> close_time_max{};

@@ -100,7 +100,9 @@ class SegmentDirectory {
   // Those of the process as a share of their limit. Less if this store has few of them, so that a
   // disk that hangs does not hold up the others.
   double UnindexedShare() const;
-  bool needs_indexing() const { return UnindexedShare() >= 0.5; }
+  // Late, because fsyncs halve the rate of a burst.
+  static constexpr double kFreeShare = 0.85;
+  bool needs_indexing() const { return UnindexedShare() >= kFreeShare; }
 
   // What RocksDB makes the unique ids of files from.
   const std::string& session_id() const { return session_id_; }

@@ -109,7 +109,7 @@ TEST_F(SegmentIndexTest, FreeingPageTablesKeepsMappingsReadable) {
 
 TEST(WriteDelayTest, RisesTowardsTheLimitAndIsBounded) {
   EXPECT_EQ(WriteDelay(0.7, 1000).count(), 0);
-  EXPECT_LT(10 * WriteDelay(0.8, 1000), WriteDelay(0.99, 1000));
+  EXPECT_LT(10 * WriteDelay(0.9, 1000), WriteDelay(0.99, 1000));
   EXPECT_LT(WriteDelay(9, SIZE_MAX), std::chrono::seconds(1));
 }
 

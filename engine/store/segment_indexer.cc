@@ -72,7 +72,8 @@ Status IndexAllSegments(const std::vector<std::shared_ptr<Family>>& families,
 }
 
 std::chrono::nanoseconds WriteDelay(double unindexed_share, std::size_t bytes) {
-  constexpr double kFreeShare = 0.75, kNanosPerByte = 0.5, kRoomMin = 0.001, kNanosMax = 500e6;
+  constexpr double kFreeShare = SegmentDirectory::kFreeShare;
+  constexpr double kNanosPerByte = 2, kRoomMin = 0.002, kNanosMax = 500e6;
   if (unindexed_share <= kFreeShare) return {};
   const double factor = (unindexed_share - kFreeShare) / std::max(1 - unindexed_share, kRoomMin);
   return std::chrono::nanoseconds(static_cast<std::int64_t>(
