@@ -105,9 +105,12 @@ Result<std::shared_ptr<Database>> Database::Open(
   GNEISS_ASSIGN_OR_RETURN(const LeftFiles left, PrepareLeftFiles(path, base));
   database->log_was_damaged_ = left.log_was_damaged;
   const std::optional<Contents> before = ContentsOf(path);
-  // RocksDB would rewrite the MANIFEST at each edit if the live files alone filled it.
-  constexpr std::size_t kManifestBytesPerFile = 256;
-  if (before) options.max_manifest_file_size += kManifestBytesPerFile * before->files.size();
+  // A start replays the MANIFEST, which by default grows to 1 GB. If the live files alone filled
+  // it, RocksDB would rewrite it at each edit.
+  constexpr std::uint64_t kManifestBytes = std::uint64_t{16} << 20, kBytesPerFile = 256;
+  options.max_manifest_file_size =
+      std::min(options.max_manifest_file_size,
+               kManifestBytes + kBytesPerFile * (before ? before->files.size() : 0));
   const Status opened =
       FromRocks(database->OpenPastDamage(path, options, special), "open " + path.string());
   if (!opened && before && IsFullDisk(opened.error()))

@@ -52,6 +52,15 @@ TEST_F(DatabaseFilesTest, APowerCutAfterARollWithDeferredFsyncsLosesNothing) {
   EXPECT_TRUE(database_->db().Get({}, "before", &value).ok());
 }
 
+TEST_F(DatabaseFilesTest, NoSpaceForCurrentInARollIsNoPermanentFailure) {
+  ASSERT_TRUE(Open());
+  disk_->FailWrites(testing::FaultFileSystem::On::kOthers, rocksdb::IOStatus::NoSpace());
+  database_->file_system().DeferManifestSyncs();
+  rocksdb::ColumnFamilyHandle* family = nullptr;
+  ASSERT_FALSE(database_->db().CreateColumnFamily({}, "new", &family).ok());
+  EXPECT_TRUE(database_->file_system().SyncManifest().IsNoSpace());
+}
+
 TEST_F(DatabaseFilesTest, ALargeDirectoryIsSearchedSeldomButObsoleteFilesGoAtOnce) {
   for (int i = 0; i < 1500; ++i) std::ofstream(directory_ / ("other-" + std::to_string(i)));
   ASSERT_TRUE(Open());

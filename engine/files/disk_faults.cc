@@ -11,11 +11,14 @@ namespace {
 
 std::string_view NameOf(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 bool IsManifest(std::string_view path) { return NameOf(path).starts_with("MANIFEST-"); }
+bool IsNextCurrent(std::string_view path) {
+  return path.ends_with(".dbtmp") && !NameOf(path).starts_with("OPTIONS-");
+}
 bool IsLog(std::string_view path) { return path.ends_with(".log"); }
 
 }  // namespace
 
-// A write-ahead log or a MANIFEST.
+// A write-ahead log, a MANIFEST, or the file that becomes CURRENT.
 class WatchedFile : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   WatchedFile(std::unique_ptr<rocksdb::FSWritableFile>&& file, std::string name, DiskFaults& faults)
@@ -78,10 +81,10 @@ rocksdb::IOStatus DiskFaults::NewWritableFile(const std::string& name,
                                               std::unique_ptr<rocksdb::FSWritableFile>* file,
                                               rocksdb::IODebugContext* debug) {
   rocksdb::IOStatus opened = target()->NewWritableFile(name, options, file, debug);
-  if (!IsLog(name) && !IsManifest(name)) return opened;
+  if (!IsLog(name) && !IsManifest(name) && !IsNextCurrent(name)) return opened;
   if (opened.ok()) {
     *file = std::make_unique<WatchedFile>(std::move(*file), name, *this);
-  } else if (IsManifest(name)) {
+  } else if (!IsLog(name)) {
     return Note(name, std::move(opened));
   }
   return opened;
@@ -95,7 +98,7 @@ rocksdb::IOStatus DiskFaults::RenameFile(const std::string& from, const std::str
     MutexLock lock(mutex_);
     manifest_failure_ = rocksdb::IOStatus::OK();
   }
-  return renamed;
+  return NameOf(to) == "CURRENT" ? Note(to, renamed) : renamed;
 }
 
 // For want of space nothing was written of the last record, or a part that is not read back. After

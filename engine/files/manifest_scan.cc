@@ -197,8 +197,10 @@ ManifestScan ScanManifests(const std::filesystem::path& store) {
     }
     return {};
   };
-  for (const std::filesystem::path& manifest : ManifestsOf(store)) {
-    if (!ScanWal(manifest, take)) continue;  // then its files are not known
+  const std::vector<std::filesystem::path> manifests = ManifestsOf(store);
+  for (const std::filesystem::path& manifest : manifests) {
+    // The files of one that cannot be read are not known. A running broker may just have rolled it.
+    if (!ScanWal(manifest, take) && ManifestsOf(store) != manifests) return ScanManifests(store);
   }
   ManifestScan scan;
   scan.newest_family = static_cast<std::uint32_t>(newest_family);

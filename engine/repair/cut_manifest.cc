@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "engine/base/rocks_status.h"
+#include "engine/files/current_file.h"
 #include "engine/files/log_frame.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
@@ -122,7 +123,9 @@ bool HasUnnamedFamily(const fs::path& store, std::uint32_t newest,
 }  // namespace
 
 bool HasCutManifest(const fs::path& store) {
-  if (std::ranges::none_of(ManifestsOf(store), EndsWithinRecord)) return false;
+  const auto current = CurrentManifest(store);  // an interrupted roll leaves a torn one beside it
+  const auto manifests = current ? std::vector{store / *current} : ManifestsOf(store);
+  if (std::ranges::none_of(manifests, EndsWithinRecord)) return false;
   const ManifestScan manifest = ScanManifests(store);
   const std::vector<fs::path> logs = LogsOf(store);
   const auto was_named = [&](const fs::path& file) { return WasNamed(file, manifest, logs); };

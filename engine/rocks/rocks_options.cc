@@ -25,8 +25,6 @@ void SwitchOffExtras(rocksdb::DBOptions& options) {
   options.fail_if_options_file_error = false;
   // By default 16 threads are started, and joined, for each family that has files.
   options.max_file_opening_threads = 1;
-  // A start replays the MANIFEST, which by default grows to 1 GB. Database::Open adds to this.
-  options.max_manifest_file_size = std::uint64_t{16} << 20;
 }
 
 // That of all stores together. An index has about 40 bytes for each block of 16 KB or more.

@@ -11,6 +11,8 @@
 namespace gneiss::engine {
 namespace {
 
+using testing::BatchOf;
+
 // Two indexed batches of one producer.
 class SegmentIndexTest : public testing::SegmentedFixture {
  protected:
