@@ -55,9 +55,7 @@ void NoteMappedRead(std::size_t bytes) {
   static std::atomic<std::size_t> total = 0;
   const std::size_t before = total.fetch_add(bytes, std::memory_order_relaxed);
   if (before / kMappedBytesPerCheck == (before + bytes) / kMappedBytesPerCheck) return;
-  static auto& worker =
-      *new Worker("page-tables",
-                  {.queued_max = 1, .idle_max = std::chrono::seconds(10)});  // it may outlive main
+  static auto& worker = *new Worker("page-tables", {.queued_max = 1});  // it may outlive main
   std::ignore = worker.Post(FreePageTablesIfLarge);
 }
 
