@@ -4,6 +4,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <thread>
 
 #include <gtest/gtest.h>
 
@@ -95,7 +96,10 @@ class WritersSimulation {
     int runs = 0;
     EXPECT_TRUE(writer.Write([&](const State& state) {
       if (++runs == 1 || stale_ == StaleDecision::kDecidedAgain) decided = operation(state);
-      if (runs == 1 && rival != nullptr && !decided.records.empty()) Write(*rival, nullptr);
+      if (runs == 1 && rival != nullptr && !decided.records.empty()) {
+        // On this thread the locks of two brokers would nest.
+        std::thread([&] { Write(*rival, nullptr); }).join();
+      }
       return decided.records;
     }));
     lost_races_ += runs - 1;
