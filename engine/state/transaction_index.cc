@@ -11,13 +11,17 @@
 namespace gneiss::engine {
 
 void TransactionIndex::Chunk::Add(const format::AbortedTxn& txn) {
-  const auto add = [this](auto field, auto base) {
-    records::AppendVarint(bytes, records::SubtractWrapping(field.value(), base.value()));
+  std::string encoded;
+  const auto add = [&encoded](auto field, auto base) {
+    records::AppendVarint(encoded, records::SubtractWrapping(field.value(), base.value()));
   };
-  add(txn.last_offset, std::exchange(last_offset, txn.last_offset));
-  add(txn.producer_id, std::exchange(producer_id, txn.producer_id));
+  add(txn.last_offset, last_offset);
+  add(txn.producer_id, producer_id);
   add(txn.first_offset, txn.last_offset);
   add(txn.last_stable_offset, txn.last_offset);
+  bytes += encoded;
+  last_offset = txn.last_offset;
+  producer_id = txn.producer_id;
 }
 
 std::vector<format::AbortedTxn> TransactionIndex::Chunk::Decode() const {
@@ -43,8 +47,13 @@ std::vector<format::AbortedTxn> TransactionIndex::Chunk::Decode() const {
 
 void TransactionIndex::RestoreAborted(const format::AbortedTxn& txn) {
   constexpr std::size_t kChunkBytes = 440;  // one more fits into a string's capacity of 480
-  if (aborted_.empty() || aborted_.back().bytes.size() >= kChunkBytes) aborted_.emplace_back();
-  aborted_.back().Add(txn);
+  if (!aborted_.empty() && aborted_.back().bytes.size() < kChunkBytes) {
+    aborted_.back().Add(txn);
+    return;
+  }
+  Chunk chunk;
+  chunk.Add(txn);
+  aborted_.push_back(std::move(chunk));
 }
 
 void TransactionIndex::Commit(Offset first_offset, Offset marker_offset) {
@@ -99,10 +108,13 @@ std::vector<format::AbortedTxn> TransactionIndex::TruncateBelow(Offset log_start
   std::vector<format::AbortedTxn> gone;
   auto chunk = aborted_.begin();
   for (; chunk != aborted_.end(); ++chunk) {
-    for (const format::AbortedTxn& txn : std::exchange(*chunk, {}).Decode()) {
-      txn.last_offset < log_start ? gone.push_back(txn) : chunk->Add(txn);
+    Chunk kept;
+    for (const format::AbortedTxn& txn : chunk->Decode()) {
+      txn.last_offset < log_start ? gone.push_back(txn) : kept.Add(txn);
     }
-    if (!chunk->bytes.empty()) break;
+    if (kept.bytes.empty()) continue;
+    *chunk = std::move(kept);
+    break;
   }
   aborted_.erase(aborted_.begin(), chunk);
   return gone;
@@ -112,11 +124,13 @@ void TransactionIndex::Forget(const std::vector<format::AbortedTxn>& spent) {
   if (spent.empty()) return;
   std::set<Offset> markers;
   for (const format::AbortedTxn& txn : spent) markers.insert(txn.last_offset);
-  for (const Chunk& chunk : std::exchange(aborted_, {})) {
+  TransactionIndex kept;
+  for (const Chunk& chunk : aborted_) {
     for (const format::AbortedTxn& txn : chunk.Decode()) {
-      if (!markers.contains(txn.last_offset)) RestoreAborted(txn);
+      if (!markers.contains(txn.last_offset)) kept.RestoreAborted(txn);
     }
   }
+  aborted_ = std::move(kept.aborted_);
 }
 
 }  // namespace gneiss::engine

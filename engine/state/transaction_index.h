@@ -14,7 +14,7 @@ namespace gneiss::engine {
 // TransactionIndex knows which transactions are open in a partition, which bounds what
 // read_committed consumers may see, and which were aborted, which tells them what to drop.
 // An aborted transaction takes about 6 bytes until retention or log compaction removes its batches.
-// Pure. Threads: one at a time.
+// A failed allocation loses none of those that were known. Pure. Threads: one at a time.
 class TransactionIndex {
  public:
   // The first batch of a transaction got this offset.
