@@ -451,15 +451,15 @@ std::shared_ptr<RocksPartitionLog> RocksEngine::FindLog(const format::PartitionR
 }
 
 // The metadata is complete by now, and has not heard of them.
-std::set<format::PartitionRef> RocksEngine::DropInterruptedClones() {
-  std::set<format::PartitionRef> dropped;
+RocksEngine::PartitionsInStores RocksEngine::DropInterruptedClones() {
+  PartitionsInStores dropped;
   for (const std::shared_ptr<Store>& store : stores_->stores()) {
     for (const format::PartitionRef& ref : store->clones().List()) {
       LOG(INFO) << "dropping what an interrupted clone or deletion has left topic_id="
                 << ref.topic_id << " partition=" << ref.partition;
       GNEISS_FAULT_POINT("clone.before_drop");
       store->Erase(ref);
-      dropped.insert(ref);
+      dropped.emplace(store.get(), ref);
     }
   }
   return dropped;
@@ -502,7 +502,7 @@ Result<std::optional<SetAsideEntry>> RocksEngine::SetAside(const StoredPartition
 }
 
 void RocksEngine::DropUnclaimed(const std::function<bool(const StoredPartition&)>& is_gone) {
-  const std::set<format::PartitionRef> clones = DropInterruptedClones();
+  const PartitionsInStores clones = DropInterruptedClones();
   for (const std::shared_ptr<Store>& store : stores_->stores()) store->EndClaims();
   for (const StoreSet::PartitionInStore& placed : stores_->Partitions()) {
     const format::PartitionRef& ref = placed.partition;
@@ -511,7 +511,7 @@ void RocksEngine::DropUnclaimed(const std::function<bool(const StoredPartition&)
       log_ends_->Forget(ref);
       stores_->ForgetIfOffline(ref);
     }
-    if (placed.store == nullptr || clones.contains(ref)) continue;
+    if (placed.store == nullptr || clones.contains({placed.store.get(), ref})) continue;
     {
       MutexLock lock(mutex_);
       if (logs_.contains(ref)) continue;

@@ -95,7 +95,8 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   std::shared_ptr<RocksPartitionLog> FindLog(const format::PartitionRef& ref) const
       EXCLUDES(mutex_);
   void ForgetLostReplicas(std::span<const PartitionToOpen> partitions);
-  std::set<format::PartitionRef> DropInterruptedClones();
+  using PartitionsInStores = std::set<std::pair<const Store*, format::PartitionRef>>;
+  PartitionsInStores DropInterruptedClones();
 
   Status CloseStores(Shutdown how) EXCLUDES(mutex_);
   std::vector<std::shared_ptr<RocksPartitionLog>> Logs() const EXCLUDES(mutex_);

@@ -397,6 +397,20 @@ TEST_F(StoreSetTest, APartitionOfARemovedTopicIsErasedWhenItsStoreComesBack) {
   EXPECT_EQ(ReadAll(0), Values{});
 }
 
+// A crash leaves this when a partition was deleted just after a move.
+TEST_F(StoreSetTest, APendingErasureInAnotherStoreDoesNotKeepADeletedPartition) {
+  Open();
+  const auto places = Fill(4);
+  for (const auto& store : engine_->stores()) {
+    if (store->path() == places.at(0)) continue;
+    ASSERT_TRUE(store->clones().Begin({topic_id_, PartitionId(0)}, "orders-0", store->committer()));
+  }
+  Reopen();
+  engine_->DropRemoved([](const Uuid&) { return true; });
+  Reopen();
+  EXPECT_FALSE(engine_->MayHold(topic_id_));
+}
+
 // As a build of format 1 left it: no placements, no id of the directory.
 TEST_F(StoreSetTest, ADirectoryOfFormatOneIsTakenOver) {
   Open();
