@@ -274,7 +274,9 @@ void Store::DropFamily(const format::PartitionRef& ref, std::shared_ptr<Family> 
         names_.erase(name);
       }
       if (options_.on_erased) options_.on_erased(ref);
-      FlushManyDeletions(*state_);
+      // A flush creates a WAL, and RocksDB aborts if that fails (docs/rocksdb-bugs.md).
+      const bool is_disk_low = options_.disk != nullptr && options_.disk->low();
+      if (!is_disk_low && committer_->health()) FlushManyDeletions(*state_);
     } else if (dropped.error().code == Errc::kDiskFull) {
       EraseWhenWritable(ref, family);
     } else {
