@@ -31,7 +31,8 @@ constexpr std::size_t kBufferBytes = std::size_t{128} << 10;
 constexpr std::size_t kCombinedBytesMin = std::size_t{8} << 10;
 constexpr std::uint64_t kAllocatedMin = std::uint64_t{256} << 10;
 constexpr std::uint64_t kAllocatedMinOfThousands = std::uint64_t{16} << 10;
-constexpr std::uint64_t kAllocatedMax = std::uint64_t{16} << 20;
+// Space that is allocated ahead stays a small part of a full segment.
+constexpr std::int64_t kAllocationSteps = 8;
 constexpr char kWriterName[] = "gneiss";
 
 std::uint64_t SecondsNow() {
@@ -78,7 +79,7 @@ Result<SegmentDirectory::WritableFile> Segment::Writable() {
   return writable_;
 }
 
-// The disk's blocks are taken ahead of the data, at least as many as there are: the kernel then
+// Disk blocks are allocated ahead of the data, in steps that double up to a limit: the kernel then
 // copies into large pages, for a fifth of the CPU time.
 rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
   SegmentDirectory::WritableFile file;
@@ -89,9 +90,9 @@ rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
     file = std::move(*open);
   }
   if (written_ > allocated_) {
-    const std::uint64_t ahead =
-        std::clamp(allocated_, directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin,
-                   kAllocatedMax);
+    const std::uint64_t least = directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
+    const auto most = static_cast<std::uint64_t>(directory_->SegmentBytesMax() / kAllocationSteps);
+    const std::uint64_t ahead = std::max(least, std::min(allocated_, most));
     const std::uint64_t end = std::max(written_, allocated_ + ahead);
     // Where it cannot be done, appending does it.
     file->Allocate(allocated_, end - allocated_, rocksdb::IOOptions(), nullptr)
@@ -206,6 +207,20 @@ void Segment::BeginSync() {
   if (writable_ == nullptr || synced_ == contents_.end) return;  // Sync opens it
   writable_->RangeSync(synced_, contents_.end - synced_, rocksdb::IOOptions(), nullptr)
       .PermitUncheckedError();
+}
+
+void Segment::StartWriteback() {
+  SegmentDirectory::WritableFile file;
+  std::uint64_t begin = 0, end = 0;
+  {
+    const MutexLock lock(mutex_);
+    begin = std::max(synced_, written_back_);
+    end = contents_.end - (contents_.end % kWritebackBytes);
+    if (writable_ == nullptr || end <= begin) return;
+    file = writable_;
+    written_back_ = end;
+  }
+  file->RangeSync(begin, end - begin, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
 }
 
 void Segment::NoteNameSynced() {

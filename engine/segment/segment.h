@@ -91,6 +91,10 @@ class Segment {
   void NoteNameSynced() EXCLUDES(mutex_);
   // Has the kernel begin to write, and does not wait.
   void BeginSync() EXCLUDES(mutex_);
+  // The same in whole units, so that the page which the next append needs is not locked. It waits
+  // while the disk's queue is full. The next Sync reports a failure.
+  static constexpr std::uint64_t kWritebackBytes = std::uint64_t{512} << 10;
+  void StartWriteback() EXCLUDES(mutex_);
 
   // Makes it a whole SST, fsynced, under its final name. After a failure it is as before.
   // REQUIRES: nothing is appended any more.
@@ -242,6 +246,7 @@ class Segment {
   SegmentDirectory::WritableFile writable_ GUARDED_BY(mutex_);
   Contents contents_ GUARDED_BY(mutex_);
   std::uint64_t synced_ GUARDED_BY(mutex_) = 0;  // so much of it
+  std::uint64_t written_back_ GUARDED_BY(mutex_) = 0;
   std::uint64_t indexed_ GUARDED_BY(mutex_) = 0;
   Offset recovered_facts_end_ GUARDED_BY(mutex_) = begin_;
   bool is_retired_ GUARDED_BY(mutex_) = false;

@@ -95,6 +95,17 @@ TEST_F(SegmentIndexTest, RetentionDoesNotReadTheBatchesOfAnOpenSegment) {
   EXPECT_EQ(log_->offsets().log_start, Offset(3));
 }
 
+TEST_F(SegmentIndexTest, WriteBehindCoversWholeUnitsOnceAndIsNoFsync) {
+  const std::uint64_t synced = First()->file_bytes();
+  Next(std::string(Segment::kWritebackBytes, 'x'));
+  WriteBehind({Partition()});
+  Next("c");
+  WriteBehind({Partition()});
+  EXPECT_EQ(disk().segment_writeback_bytes(), Segment::kWritebackBytes - synced);
+  disk().FailSyncs(On::kSegments, rocksdb::IOStatus::IOError("injected"));
+  EXPECT_FALSE(First()->WriteIndex());
+}
+
 TEST_F(SegmentIndexTest, FreeingPageTablesKeepsMappingsReadable) {
   constexpr std::size_t kBytes = std::size_t{256} << 20, kStep = std::size_t{2} << 20;
   const std::filesystem::path path = dir_ / "sparse";

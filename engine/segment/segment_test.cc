@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstddef>
@@ -182,6 +183,19 @@ TEST_F(SegmentTest, ASealedOneIsReadBackAsItWas) {
   const auto recovered = Recover();
   EXPECT_TRUE(recovered->file().sealed);
   ExpectHolds(*recovered, 5);
+}
+
+TEST_F(SegmentTest, LittleIsAllocatedAheadOfASmallSegment) {
+  constexpr int kFullBytes = 2 << 20;
+  directory_->SetOpenBytesMax(kFullBytes);
+  const auto segment = Make(1);
+  while (segment->file_bytes() <= kFullBytes) {
+    Append(*segment, segment->end());
+    segment->Publish();
+  }
+  struct stat file{};
+  ASSERT_EQ(::stat(directory_->PathOf(segment->file()).c_str(), &file), 0);
+  EXPECT_LT(file.st_blocks * S_BLKSIZE, kFullBytes * 5 / 4);
 }
 
 }  // namespace

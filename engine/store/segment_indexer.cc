@@ -63,6 +63,12 @@ Status IndexOpenSegments(const SegmentDirectory& directory,
                          [&directory] { return directory.needs_indexing(); });
 }
 
+void WriteBehind(const std::vector<std::shared_ptr<Family>>& families) {
+  for (const UnindexedPartition& partition : ListUnindexed(families)) {
+    for (const auto& segment : *partition.segments) segment->StartWriteback();
+  }
+}
+
 Status IndexAllSegments(const std::vector<std::shared_ptr<Family>>& families,
                         std::uint64_t bytes_left, std::size_t threads) {
   std::vector<UnindexedPartition> partitions = ListUnindexed(families);

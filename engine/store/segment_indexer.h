@@ -18,6 +18,10 @@ namespace gneiss::engine {
 Status IndexOpenSegments(const SegmentDirectory& directory,
                          const std::vector<std::shared_ptr<Family>>& families);
 
+// Starts the writeback of all segments. With few dirty pages, an fsync or the kernel's own
+// writeback holds up appends only briefly.
+void WriteBehind(const std::vector<std::shared_ptr<Family>>& families);
+
 // For a shutdown: indexes all partitions but the smallest, with up to `bytes_left` together.
 Status IndexAllSegments(const std::vector<std::shared_ptr<Family>>& families,
                         std::uint64_t bytes_left, std::size_t threads);

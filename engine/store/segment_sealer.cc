@@ -140,6 +140,7 @@ void SegmentSealer::RunIndexer() {
       wake_.NotifyAll();
     }
     Report(Tell(IndexOpenSegments(*directory_, families)));
+    WriteBehind(families);
   }
   directory_->SetUnindexedShared(true);
 }

@@ -67,6 +67,13 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
     return status;
   }
 
+  rocksdb::IOStatus RangeSync(std::uint64_t at, std::uint64_t bytes,
+                              const rocksdb::IOOptions& options,
+                              rocksdb::IODebugContext* debug) override {
+    if (KindOf(name_) == On::kSegments) fs_->segment_writeback_bytes_ += bytes;
+    return target()->RangeSync(at, bytes, options, debug);
+  }
+
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,
                          rocksdb::IODebugContext* debug) override {
     return SyncWith([&] { return target()->Sync(options, debug); });

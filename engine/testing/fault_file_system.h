@@ -39,6 +39,7 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   // Runs before each fsync of the WAL; may block.
   void BeforeWalSync(std::function<void()> hook) EXCLUDES(mutex_);
   int writes_refused() const { return writes_refused_; }
+  std::uint64_t segment_writeback_bytes() const { return segment_writeback_bytes_; }
 
   // From now on nothing can be written, renamed or deleted.
   void CutPower() EXCLUDES(mutex_);
@@ -98,6 +99,7 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
                          std::unique_ptr<rocksdb::FSWritableFile>* file) EXCLUDES(mutex_);
 
   std::atomic<int> writes_refused_ = 0;
+  std::atomic<std::uint64_t> segment_writeback_bytes_ = 0;
   Mutex mutex_;
   bool HasPower() REQUIRES(mutex_);
   bool power_cut_ GUARDED_BY(mutex_) = false;
