@@ -158,6 +158,7 @@ class FaultInjectionTest : public ::testing::Test {
     options.data_dirs = testing::FaultDataDirs(directory);
     options.metadata_dir = directory;
     options.disk_reserve_bytes = testing::kDiskReserveBytes;
+    options.disk_free_bytes_min = testing::kDiskReserveBytes;
     auto opened = RocksEngine::Open(std::move(options), rocksdb::FileSystem::Default());
     EXPECT_TRUE(opened.has_value()) << opened.error().detail;
     return opened ? std::move(*opened) : nullptr;
@@ -372,7 +373,8 @@ TEST_F(FaultInjectionTest, KilledAtAnyPointItLosesNothingAcknowledged) {
     }
     const auto& [name, count] = points[i];
     const int passing = 1 + static_cast<int>(random() % static_cast<unsigned>(count));
-    SCOPED_TRACE(name + " at passing " + std::to_string(passing));
+    SCOPED_TRACE(name + " at passing " + std::to_string(passing) + ", seed " +
+                 std::to_string(seed));
     // A life may differ from the first one by a flush or a group; the first passing always comes.
     if (!Live(dir->path(), {name, std::to_string(passing)})) {
       ASSERT_TRUE(Live(dir->path(), {name, "1"})) << "not killed";

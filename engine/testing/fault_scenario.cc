@@ -55,8 +55,10 @@ constexpr std::size_t kBatchesCutOff = 2;     // the producer of the rest is sti
 constexpr int kLooksMax = 1000;
 constexpr std::chrono::milliseconds kMoveRetry{1};
 // Of each load the first batches go into memtables and the rest into segments, until the next look.
-constexpr SegmentOptions kSegments{
-    .busy_bytes = 1000, .look_interval = std::chrono::milliseconds(10), .full_bytes_max = 0};
+constexpr SegmentOptions kSegments{.busy_bytes = 1000,
+                                   .look_interval = std::chrono::milliseconds(10),
+                                   .full_bytes_max = 0,
+                                   .unindexed_bytes_max = 20'000};
 
 // Writes a whole line at once; what was written outlives the process.
 void Say(const std::string& words) {
@@ -100,6 +102,7 @@ class Scenario {
     options.data_dirs = FaultDataDirs(directory_);
     options.metadata_dir = directory_;
     options.disk_reserve_bytes = kDiskReserveBytes;
+    options.disk_free_bytes_min = kDiskReserveBytes;
     options.cleaner.enabled = false;  // CleanAll decides when
     options.segments = kSegments;
     auto opened = RocksEngine::Open(std::move(options), disk_);
@@ -379,8 +382,9 @@ class Scenario {
       const rocksdb::Status flushed = family->db().Flush(rocksdb::FlushOptions(), family->handle());
       CHECK(flushed.ok()) << flushed.ToString();
     }
-    for (int i = 0; i < kLooksMax && !PassedFaultPoints().contains("merge.after_rewrite"); ++i) {
-      engine_->housekeeper().LookAtAll();
+    for (int i = 0; i < kLooksMax; ++i) {
+      engine_->housekeeper().LookAtAll();  // at least once, for retention
+      if (PassedFaultPoints().contains("merge.after_rewrite")) break;
       ::usleep(1000);
     }
   }
