@@ -19,6 +19,8 @@ NOTE = re.compile(r"^(skipped|excused): (.*)$", re.MULTILINE)
 GOOGLETEST_SKIP = re.compile(
     r"^\S+: Skipped\n(.*)\n+\[  SKIPPED \] (\S+).* \(\d+ ms\)$", re.MULTILINE
 )
+FAILURE = re.compile(r"^(\S+: Failure$|F\d+ |FAIL: |ERROR: |.*Sanitizer: )", re.MULTILINE)
+EXCERPT_CHARACTERS = 1200
 
 
 def notes(report: str) -> Iterator[str]:
@@ -33,6 +35,17 @@ def notes(report: str) -> Iterator[str]:
             yield f"{kind}: {name}: {text}"
 
 
+def failures(report: str) -> Iterator[str]:
+    """Where each failed entry first says so: a reader may have only the end of a long log."""
+    for entry in ElementTree.fromstring(report).iter("testcase"):
+        if entry.find("failure") is None:
+            continue
+        output = entry.findtext("system-out") or ""
+        found = FAILURE.search(output)
+        excerpt = output[found.start() :] if found else output[-EXCERPT_CHARACTERS:]
+        yield f"failed: {entry.get('name')}:\n{excerpt[:EXCERPT_CHARACTERS]}"
+
+
 def main() -> int:
     report = pathlib.Path(sys.argv[1]).resolve()
     report.unlink(missing_ok=True)
@@ -41,8 +54,9 @@ def main() -> int:
         command += [f"--test-output-size-{outcome}", str(OUTPUT_BYTES_MAX)]
     code = subprocess.run([*command, *sys.argv[2:]], check=False).returncode
     if report.exists():
-        lines = sorted(notes(report.read_text(encoding="utf-8", errors="replace")))
-        print("", *lines or ["Nothing was skipped or excused."], sep="\n")
+        text = report.read_text(encoding="utf-8", errors="replace")
+        lines = sorted(notes(text)) or ["Nothing was skipped or excused."]
+        print("", *lines, *failures(text), sep="\n")
     return code
 
 
