@@ -1,25 +1,28 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What deleted topics and idle groups cost a broker; all in turn.
+"""What deleted topics, idle groups and aborted transactions cost a broker; all in turn.
 
     bench/accumulation.py --only gneiss --load topics --count 2000
     bench/accumulation.py --only gneiss --load groups --count 50000
 
 `topics` creates a topic of 5 partitions, writes to each and deletes it. `groups` commits 20 offsets
-for each group. The broker is then killed and started again.
+for each group. `aborted` aborts transactions that have each written to 500 partitions. The broker
+is then killed and started again.
 """
 
 import argparse
 import os
-import struct
+import sys
 from functools import partial
+from typing import Any
 
 from brokers import Broker, Command, Figures, flag_parser, print_spreads, run_in_turn, size_mb
+from harness import records
 from harness.waiting import wait_until
-from raw_client import GIVE_UP, Client, one_record_batch, produce_all, text
+from raw_client import GIVE_UP, Client, one_record_batch, produce_all
 
 TOPIC, OFFSETS = "a-topic-with-a-name-of-usual-length", 20
-OFFSET_COMMIT = 8
+TRANSACTION_PARTITIONS = 500
 
 
 def churn_topics(client: Client, count: int) -> None:
@@ -34,17 +37,39 @@ def churn_topics(client: Client, count: int) -> None:
 def commit_offsets(client: Client, count: int) -> None:
     client.create({TOPIC: OFFSETS})
     client.wait_for_coordinator("group-0")
-    body = struct.pack(">ihqi", -1, 0, -1, 1) + text(TOPIC) + struct.pack(">i", OFFSETS)
-    body += b"".join(struct.pack(">iqh", index, 1, 0) for index in range(OFFSETS))
-
-    def commit(group: str) -> bool:
-        return client.call_encoded(OFFSET_COMMIT, 2, text(group) + body).endswith(b"\0\0")
-
     for number in range(count):
-        wait_until(partial(commit, f"group-{number}"), "a commit", GIVE_UP)
+        wait_until(partial(client.commit, f"group-{number}", TOPIC, OFFSETS), "a commit", GIVE_UP)
 
 
-LOADS = {"topics": churn_topics, "groups": commit_offsets}
+def abort_transactions(client: Client, count: int) -> None:
+    def call(api: str, **fields: Any) -> Any:
+        def succeed() -> Any:
+            response: Any = client.call(api, 1, **fields)
+            topics = response.get("ResultsByTopicV3AndBelow")
+            if topics:  # all partitions are added, or none
+                return not topics[0]["ResultsByPartition"][0]["PartitionErrorCode"]
+            return not response["ErrorCode"] and response
+
+        return wait_until(succeed, api, GIVE_UP, 0.001)
+
+    indexes = list(range(TRANSACTION_PARTITIONS))
+    client.create({TOPIC: len(indexes)})
+    client.wait_for_coordinator(TOPIC, key_type=1)
+    given = call("InitProducerId", TransactionalId=TOPIC, TransactionTimeoutMs=60_000)
+    number, epoch = given["ProducerId"], given["ProducerEpoch"]
+    producer = {"TransactionalId": TOPIC, "ProducerId": number, "ProducerEpoch": epoch}
+    added = producer | {"Topics": [{"Name": TOPIC, "Partitions": indexes}]}
+    for sequence in range(count):
+        call("AddPartitionsToTxn", **{f"V3AndBelow{key}": value for key, value in added.items()})
+        batch = records.batch(
+            [b"value"], records.BEGAN_MS, number, epoch, sequence, records.TRANSACTIONAL
+        )
+        if client.produce([(TOPIC, index) for index in indexes], batch, transactional_id=TOPIC):
+            sys.exit("a transactional batch was refused")
+        call("EndTxn", **producer, Committed=False)
+
+
+LOADS = {"topics": churn_topics, "groups": commit_offsets, "aborted": abort_transactions}
 
 
 def costs(broker: Broker, phase: str) -> Figures:

@@ -24,6 +24,7 @@ from brokers import Broker, Command, Figures, load, proc_value
 from raw_client import Client, list_offsets, one_record_batch, produce_all
 
 TOPIC = "bench"
+RESTARTS = (("kill -9", Broker.kill), ("a stop", Broker.stop))
 DRAWN = (
     "start after kill -9 (s)",
     "read after kill -9 (MB)",
@@ -70,7 +71,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
             "p99 (ms)": ran["p99_ms"],
             "private memory (MB)": peak.mb,
         }
-        for after, end in (("kill -9", Broker.kill), ("a stop", Broker.stop)):
+        for after, end in () if flags.no_restarts else RESTARTS:
             ends = list_offsets(broker.port, TOPIC, flags.partitions) or sys.exit("no offsets")
             end(broker)
             broker, started = start_cold(command, data, ends, after)
@@ -89,7 +90,9 @@ def main() -> None:
     parser.add_argument("--partitions", type=int, default=500)
     parser.add_argument("--records", type=int, default=16, help="of 1 KB, in each batch")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE")
-    parser.add_argument("--picture", type=pathlib.Path, help="an SVG file to write")
+    either = parser.add_mutually_exclusive_group()
+    either.add_argument("--no_restarts", action="store_true", help="a JVM then stays warm")
+    either.add_argument("--picture", type=pathlib.Path, help="an SVG file to write")
     flags = parser.parse_args()
     what = f"{flags.partitions} partitions, batches of {flags.records} KB"
     runs = brokers.run_in_turn(flags, one_run, what)

@@ -14,12 +14,16 @@ import contextlib
 import os
 import statistics
 import time
+from functools import partial
 from typing import Any
 
 from brokers import Command, Figures, flag_parser, print_spreads, run_in_turn
 from combined_nodes import CombinedNodes, ScriptedBroker, repeat
+from raw_client import Client
 
 TOPICS = 100
+OFFSETS_PER_GROUP = 20
+GROUPS_IN_ALL_PARTITIONS = 200  # of __consumer_offsets
 IDLE_SECONDS = 10
 PARTITIONS_PER_TOPIC = 5000
 
@@ -66,6 +70,30 @@ def failover(cluster: CombinedNodes, _: argparse.Namespace) -> Figures:
     return figures
 
 
+def offsets(cluster: CombinedNodes, flags: argparse.Namespace) -> Figures:
+    order = cluster.active_first()
+    name = cluster.create_topic(order[0], [[1, 2, 3]] * OFFSETS_PER_GROUP)
+    clients = [Client(node.place.port) for node in order]
+    clients[0].wait_for_coordinator("group-0")
+
+    def commit(group: str) -> bool:
+        return any(client.commit(group, name, OFFSETS_PER_GROUP) for client in clients)
+
+    def commit_all(groups: int) -> None:
+        for number in range(groups):
+            repeat(partial(commit, f"group-{number}"), "a commit")
+
+    commit_all(flags.groups)
+    clients.pop().close()
+    began = time.monotonic()
+    order[-1].kill()
+    commit_all(GROUPS_IN_ALL_PARTITIONS)
+    seconds = time.monotonic() - began
+    order[-1].start()
+    cluster.wait_until_in_sync()
+    return {f"{flags.groups} groups: kill -9 of a coordinator until all commit again (s)": seconds}
+
+
 def large(cluster: CombinedNodes, flags: argparse.Namespace) -> Figures:
     active, _, standby = cluster.active_first()
     ids = [101, 102, 103]
@@ -99,7 +127,7 @@ def large(cluster: CombinedNodes, flags: argparse.Namespace) -> Figures:
     }
 
 
-ROWS = {row.__name__: row for row in (idle, failover, topic, large)}
+ROWS = {row.__name__: row for row in (idle, failover, topic, offsets, large)}
 
 
 def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
@@ -126,6 +154,7 @@ def main() -> None:
     parser = flag_parser(__doc__ or "", rounds=1)
     parser.add_argument("--rows", nargs="*", choices=list(ROWS), default=list(ROWS))
     parser.add_argument("--partitions", type=int, default=100_000)
+    parser.add_argument("--groups", type=int, default=5000)
     flags = parser.parse_args()
     os.environ.setdefault("COMPAT_WORK_DIR", flags.work_dir)
     print_spreads(run_in_turn(flags, one_run, "three combined nodes"))

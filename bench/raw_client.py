@@ -14,6 +14,7 @@ from harness.wire import WireClient
 
 ROUND_PARTITIONS = 500  # per Produce request
 TOPIC_RESOURCE = 2
+OFFSET_COMMIT = 8
 GIVE_UP = 120  # seconds
 LATEST, EARLIEST = -1, -2  # timestamps of ListOffsets
 
@@ -61,12 +62,22 @@ class Client(WireClient):
             GIVE_UP,
         )
 
-    def produce(self, partitions: list[Partition], batch: bytes) -> list[Partition]:
+    def commit(self, group: str, topic: str, partitions: int) -> bool:
+        """An offset for each partition, without membership. Returns whether it was accepted."""
+        body = text(group) + struct.pack(">ihqi", -1, 0, -1, 1)
+        body += text(topic) + struct.pack(">i", partitions)
+        body += b"".join(struct.pack(">iqh", index, 1, 0) for index in range(partitions))
+        return self.call_encoded(OFFSET_COMMIT, 2, body).endswith(b"\0\0")
+
+    def produce(
+        self, partitions: list[Partition], batch: bytes, transactional_id: str = ""
+    ) -> list[Partition]:
         """`partitions`: [(topic, index)], topic by topic. Returns what was refused."""
         by_topic: dict[str, list[int]] = {}
         for topic, index in partitions:
             by_topic.setdefault(topic, []).append(index)
-        body = [struct.pack(">hhii", -1, -1, 30_000, len(by_topic))]
+        body = [text(transactional_id) if transactional_id else struct.pack(">h", -1)]
+        body.append(struct.pack(">hii", -1, 30_000, len(by_topic)))
         for topic, indexes in by_topic.items():
             body.append(text(topic) + struct.pack(">i", len(indexes)))
             for index in indexes:
