@@ -56,7 +56,7 @@ def main() -> int:
     if report.exists():
         text = report.read_text(encoding="utf-8", errors="replace")
         lines = sorted(notes(text)) or ["Nothing was skipped or excused."]
-        print("", *lines, *failures(text), sep="\n")
+        print(*failures(text), "", *lines, sep="\n")
     return code
 
 
