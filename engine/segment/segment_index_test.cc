@@ -104,6 +104,7 @@ TEST_F(SegmentIndexTest, WriteBehindCoversWholeUnitsOnceAndIsNoFsync) {
   EXPECT_EQ(disk().segment_writeback_bytes(), Segment::kWritebackBytes - synced);
   disk().FailSyncs(On::kSegments, rocksdb::IOStatus::IOError("injected"));
   EXPECT_FALSE(First()->WriteIndex());
+  Abandon();  // no clean shutdown follows a failed fsync
 }
 
 TEST_F(SegmentIndexTest, FreeingPageTablesKeepsMappingsReadable) {
