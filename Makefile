@@ -113,7 +113,7 @@ asan tsan: deps-test
 SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test upstream_client_test \
   upstream_proxy_test dead_letters_test compat_cluster_fast_failover compat_cluster_quorum_short \
   compat_upstream_short compat_share_short compat_exactly_once_librdkafka compat_registry_topic \
-  compat_upstream_proxy compat_tiered
+  compat_upstream_proxy
 SHORT_asan = base_test frame_test wire_test fuzz_frame fuzz_record_batch fuzz_compressed_block
 tsan-short: SUITE_PROGRAMS = gneiss gneiss-tools gneiss_raft compat_faulty_disk
 asan-short tsan-short: %-short: deps-test

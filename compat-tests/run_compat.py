@@ -44,7 +44,6 @@ SUITES = [
     "exactly-once",
     "share",
     "streams",
-    "tiered",
     "crash",
     "cluster",
     "controller",
@@ -72,7 +71,6 @@ STARTS_ITS_OWN_BROKER = {
     "share",
     "streams",
     "test-packages",
-    "tiered",
     "upstream",
 }
 SKIPPED = 77

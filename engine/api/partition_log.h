@@ -28,14 +28,6 @@ struct LogOffsets {
   // Changes when a truncation removes records below the high watermark. 0: none has, since the log
   // was opened.
   std::int64_t rewind_id = 0;
-  Offset local_start = log_start;  // records below it are only in tiered storage
-  Offset tiered_end = kNoOffset;   // all below it are uploaded; kNoOffset: the log is not tiered
-};
-
-enum class Tiering : std::uint8_t {
-  kOff,  // what is remote is deleted
-  kOn,
-  kNoUploads  // remote.log.copy.disable
 };
 
 // The part of a topic's configuration that the log acts on. May change at any time.
@@ -70,10 +62,6 @@ struct LogConfig {
   // committed although the leader lacks them, so a truncation sets them aside, as it does those
   // below the high watermark.
   LeaderEpoch clean_since = kNoLeaderEpoch;
-  // With tiering, retention_* apply to both tiers together, and these to uploaded local records.
-  Tiering tiering = Tiering::kOff;
-  std::int64_t local_retention_ms = -1;
-  std::int64_t local_retention_bytes = -1;
   bool operator==(const LogConfig&) const = default;
 };
 
@@ -157,20 +145,11 @@ struct ReadLimits {
   ReadTier tier = ReadTier::kAll;
 };
 
-// A transaction that was aborted; read_committed consumers drop its records.
-struct AbortedTransaction {
-  ProducerId producer_id;
-  Offset first_offset;
-  Offset last_offset = kNoOffset;  // of its marker; a Fetch response does not have it
-};
-
 // Whole batches as they are stored, oldest first. They keep the files and memtables alive that they
 // point into, so hold them no longer than the socket needs.
 struct ReadView {
   BatchList batches;
   std::size_t bytes = 0;
-  // Only from tiered storage: those that overlap the batches. The log has forgotten them.
-  std::optional<std::vector<AbortedTransaction>> aborted = std::nullopt;
 };
 
 struct TimestampOffset {
@@ -182,6 +161,12 @@ struct TimestampOffset {
 struct EpochEnd {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   Offset end_offset = kNoOffset;
+};
+
+// A transaction that was aborted; read_committed consumers drop its records.
+struct AbortedTransaction {
+  ProducerId producer_id;
+  Offset first_offset;
 };
 
 // What DescribeProducers tells of one producer.
@@ -207,7 +192,7 @@ class PartitionLog {
   virtual const Uuid& topic_id() const = 0;
   virtual LogOffsets offsets() const = 0;
   virtual LeaderEpoch leader_epoch() const = 0;
-  virtual std::int64_t size_bytes() const = 0;  // of the local batches
+  virtual std::int64_t size_bytes() const = 0;  // batches from the log start to the end
   virtual int log_dir_index() const = 0;        // into EngineOptions::data_dirs
   virtual RetentionStatus retention_status() const = 0;
 
@@ -277,14 +262,8 @@ class PartitionLog {
 
   // Reads whole batches from the one that holds `from`. An empty view at the end of the log or at
   // the upper bound. Errors: kOutOfRange (below the log start or above the log end), kWouldBlock,
-  // kCorrupt, kStorage. Blocks only with ReadTier::kAll, and never for tiered storage: this and the
-  // lookups by time start a download and fail with kRemotePending.
+  // kCorrupt, kStorage. Blocks only with ReadTier::kAll.
   virtual Result<ReadView> Read(Offset from, const ReadLimits& limits) const = 0;
-  // After kRemotePending. False if that is over. Otherwise `wake` runs, on any thread, when the
-  // download ends; but not if none could start, so wait with a timeout.
-  virtual bool WatchRemote(Offset /*from*/, const std::function<void()>& /*wake*/) const {
-    return false;
-  }
 
   // The first record below `upper_bound` with a timestamp of at least `target`. May block.
   virtual Result<std::optional<TimestampOffset>> FindTimestamp(TimestampMs target,
@@ -303,8 +282,8 @@ class PartitionLog {
   virtual void AdvanceLogStart(Offset to, std::move_only_function<void(Result<Offset>)> done) = 0;
 
   // Transactions that were aborted and overlap [from, to). They are forgotten together with their
-  // records. For those of a view ask offsets() before the read and after this: if meanwhile
-  // local_start has passed `from`, or clean_end has moved, the view may hold records of others.
+  // records. For those of a view ask offsets() before the read and after this: if meanwhile the log
+  // start has passed `from`, or clean_end has moved, the view may hold records of others.
   virtual std::vector<AbortedTransaction> AbortedTransactions(Offset from, Offset to) const = 0;
   virtual std::vector<ActiveProducer> ActiveProducers() const = 0;
 
@@ -319,9 +298,7 @@ class PartitionLog {
   virtual void WakeAll() = 0;
 };
 
-// Whether a batch of `view`, read from `log`, holds records of an aborted transaction. See
-// AbortedTransactions.
-bool IsAbortedBatch(const PartitionLog& log, const ReadView& view,
-                    const records::BatchHeader& header);
+// Whether a batch of `log` holds records of an aborted transaction. See AbortedTransactions.
+bool IsAbortedBatch(const PartitionLog& log, const records::BatchHeader& header);
 
 }  // namespace gneiss::engine

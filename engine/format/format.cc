@@ -344,17 +344,6 @@ Result<Offset> DecodeFirstDirty(std::string_view value) {
   return DecodeOffset(value, "first dirty offset");
 }
 
-std::string TierKey(const PartitionRef& ref) { return FactKeyOf(ref, FactKind::kTier); }
-std::string EncodeTier(const Tier& tier) {
-  return EncodeOffset(tier.end) + EncodeLogStart(tier.log_start);
-}
-Result<Tier> DecodeTier(std::string_view value) {
-  constexpr std::size_t kEndBytes = 9;
-  GNEISS_ASSIGN_OR_RETURN(const Offset end, DecodeOffset(value.substr(0, kEndBytes), "tiered end"));
-  GNEISS_ASSIGN_OR_RETURN(const LogStart log_start, DecodeLogStart(value.substr(kEndBytes)));
-  return Tier{log_start, end};
-}
-
 std::string HoleKey(const PartitionRef& ref) { return FactKeyOf(ref, FactKind::kHole); }
 std::string EncodeHole(Offset first_lost) { return EncodeOffset(first_lost); }
 Result<Offset> DecodeHole(std::string_view value) {

@@ -183,10 +183,6 @@ std::weak_ptr<Store> RocksPartitionLog::store() const {
 LogOffsets RocksPartitionLog::offsets() const {
   MutexLock lock(mutex_);
   LogOffsets offsets = OffsetsLocked();
-  if (const auto& tier = state_.tier()) {
-    offsets.log_start = tier->log_start.offset;
-    offsets.tiered_end = tier->end;
-  }
   // A follower vouches for all up to its end, and asks for what comes behind.
   if (const std::optional<Offset> hole = state_.hole(); hole && follows_) {
     for (Offset* const end : {&offsets.last_stable, &offsets.high_watermark, &offsets.log_end}) {
@@ -251,9 +247,7 @@ Result<RocksPartitionLog::ReadBounds> RocksPartitionLog::BoundsForRead() const {
                     .log_start = state_.log_start(),
                     .log_end = log_end_,
                     .earlier = earlier.value_or(format::EarlierEpochs()),
-                    .truncations = CompletedTruncations(),
-                    .tier = state_.tier(),
-                    .remote = remote_};
+                    .truncations = CompletedTruncations()};
 }
 
 std::optional<std::uint64_t> RocksPartitionLog::CompletedTruncations() const {
@@ -263,7 +257,6 @@ std::optional<std::uint64_t> RocksPartitionLog::CompletedTruncations() const {
 
 Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) const {
   GNEISS_ASSIGN_OR_RETURN(const ReadBounds bounds, BoundsForRead());
-  if (bounds.IsRemote(from)) return ReadRemote(bounds, from, limits);
   if (from < bounds.log_start || from > bounds.log_end) {
     return Fail(Errc::kOutOfRange, options_.tp.ToString() +
                                        " offset=" + std::to_string(from.value()) +
@@ -273,12 +266,7 @@ Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) 
   ReadLimits bounded = limits;
   bounded.upper_bound = std::min(limits.upper_bound, bounds.log_end);
   if (bounds.family == nullptr || from >= bounded.upper_bound) return ReadView{};
-  Result<ReadView> local = ReadStored(bounds, from, bounded);
-  // Files that local retention has dropped meanwhile would look like a gap.
-  if (bounds.remote != nullptr && from < offsets().local_start) return Read(from, limits);
-  if (bounds.IsUploaded(from) && LacksRecords(local, from, bounds.tier->end))
-    return ReadRemote(bounds, from, limits);
-  GNEISS_ASSIGN_OR_RETURN(ReadView view, std::move(local));
+  GNEISS_ASSIGN_OR_RETURN(ReadView view, ReadStored(bounds, from, bounded));
   if (!view.batches.empty()) BeginGapAt(from, view.batches);
   if (from < bounds.earlier.end) RestampEarlierBatches(view, bounds.earlier);
   return view;
@@ -335,16 +323,15 @@ RocksPartitionLog::FoundTime RocksPartitionLog::LookUpTime(
 
 Result<std::optional<TimestampOffset>> RocksPartitionLog::FindTimestamp(TimestampMs target,
                                                                         Offset upper_bound) const {
-  const auto first = [](TimeLookup& lookup, TimestampMs at) { return lookup.FirstAtOrAfter(at); };
-  return PreferRemote({.to = upper_bound, .target = target},
-                      LookUpTime(upper_bound, first, target));
+  return LookUpTime(
+      upper_bound, [](TimeLookup& lookup, TimestampMs time) { return lookup.FirstAtOrAfter(time); },
+      target);
 }
 
 Result<std::optional<TimestampOffset>> RocksPartitionLog::FindMaxTimestamp(
     Offset upper_bound) const {
-  const auto greatest = [](TimeLookup& lookup, TimestampMs) { return lookup.Greatest(); };
-  return PreferRemote({.to = upper_bound, .wants_greatest = true},
-                      LookUpTime(upper_bound, greatest, kNoTimestamp));
+  return LookUpTime(
+      upper_bound, [](TimeLookup& lookup, TimestampMs) { return lookup.Greatest(); }, kNoTimestamp);
 }
 
 TimeLookup::Cost RocksPartitionLog::lookup_cost() const {
@@ -407,8 +394,8 @@ std::vector<AbortedTransaction> RocksPartitionLog::AbortedTransactions(Offset fr
   MutexLock lock(mutex_);
   const auto earlier = state_.earlier_epochs().value_or(format::EarlierEpochs());
   for (const format::AbortedTxn& txn : state_.transactions().AbortedIn(from, to)) {
-    aborted.push_back({ServedProducerId(earlier, txn.producer_id, txn.first_offset),
-                       txn.first_offset, txn.last_offset});
+    aborted.push_back(
+        {ServedProducerId(earlier, txn.producer_id, txn.first_offset), txn.first_offset});
   }
   return aborted;
 }

@@ -13,7 +13,6 @@
 #include "engine/log/attention_list.h"
 #include "engine/log/log_size.h"
 #include "engine/log/read_failures.h"
-#include "engine/log/remote_log.h"
 #include "engine/log/replica_waits.h"
 #include "engine/log/time_lookup.h"
 #include "engine/log/watermark_watchers.h"
@@ -84,7 +83,6 @@ class RocksPartitionLog final : public PartitionLog,
   TransactionTicket BeginTransaction(const records::BatchHeader& batch,
                                      FirstSequence first) override;
   Result<ReadView> Read(Offset from, const ReadLimits& limits) const override;
-  bool WatchRemote(Offset from, const std::function<void()>& wake) const override;
   Result<std::optional<TimestampOffset>> FindTimestamp(TimestampMs target,
                                                        Offset upper_bound) const override;
   Result<std::optional<TimestampOffset>> FindMaxTimestamp(Offset upper_bound) const override;
@@ -112,8 +110,6 @@ class RocksPartitionLog final : public PartitionLog,
     bool expires;            // by retention: a follower's records go when its leader's do
     std::uint64_t cuts = 0;  // another number: what was known of the log's end may be wrong
     std::optional<Offset> keep_from = std::nullopt;
-    // With tiered storage `config` has the local retention, which stops here.
-    std::optional<Offset> uploaded_end = std::nullopt;
   };
   // Nothing when nothing was written yet, or nothing may be done any more.
   std::optional<View> GetView() const EXCLUDES(mutex_);
@@ -123,7 +119,6 @@ class RocksPartitionLog final : public PartitionLog,
     Offset to;
     LogStartReason reason = LogStartReason::kDeleteRecords;
     std::int64_t bytes = -1;  // of the batches between; -1: not known, so they are counted anew
-    bool is_local = false;    // moves only the local log start, and not beyond the tiered end
   };
   // As AdvanceLogStart. When `done` runs the filter may already act on the move.
   void MoveLogStart(const Move& move, std::move_only_function<void(Result<Offset>)> done)
@@ -182,27 +177,6 @@ class RocksPartitionLog final : public PartitionLog,
   // nothing to write or no way to.
   bool WriteCheckpoint(std::move_only_function<void(const Status&)> done) EXCLUDES(mutex_);
 
-  // ---- For tiered storage. ----
-
-  void SetRemoteLog(std::shared_ptr<RemoteLog> remote) EXCLUDES(mutex_);
-
-  struct TierView {
-    std::shared_ptr<Family> family;
-    LogConfig config;
-    LogOffsets local;
-    std::optional<format::Tier> tier;
-    LeaderEpoch leader_epoch;
-    std::int64_t written_bytes = 0;  // since Open
-  };
-  // Nothing when nothing was written yet, or this broker does not lead.
-  std::optional<TierView> GetTierView() const EXCLUDES(mutex_);
-
-  // Replaces the state entry, and blocks until that is fsynced. `change` runs under the mutex, and
-  // gets the entry and the local log start.
-  using TierChange = std::function<std::optional<format::Tier>(const std::optional<format::Tier>&,
-                                                               const format::LogStart&)>;
-  Status ChangeTier(const TierChange& change) EXCLUDES(mutex_);
-
  private:
   friend class FileRefetch;
   friend class JointWrite;
@@ -226,22 +200,7 @@ class RocksPartitionLog final : public PartitionLog,
     format::EarlierEpochs earlier{};
     // How often the log was truncated. Nothing while SSTs may still hold truncated batches.
     std::optional<std::uint64_t> truncations{};
-    std::optional<format::Tier> tier{};
-    std::shared_ptr<RemoteLog> remote{};
-
-    bool IsRemote(Offset offset) const {
-      return tier && tier->log_start.offset <= offset && offset < log_start;
-    }
-    bool IsUploaded(Offset offset) const {
-      return remote != nullptr && tier && tier->log_start.offset <= offset && offset < tier->end;
-    }
   };
-  // Whether a local read has met damage or a gap below `end`.
-  static bool LacksRecords(const Result<ReadView>& local, Offset from, Offset end);
-  Result<ReadView> ReadRemote(const ReadBounds& bounds, Offset from, ReadLimits limits) const
-      EXCLUDES(mutex_);
-  bool UsesLocalRetention() const REQUIRES(mutex_);
-  StateFacts ApplyMove(const Move& move) REQUIRES(mutex_);
   Result<ReadView> ReadStored(const ReadBounds& bounds, Offset from, const ReadLimits& limits) const
       EXCLUDES(mutex_);
   std::optional<std::uint64_t> CompletedTruncations() const REQUIRES(mutex_);
@@ -268,7 +227,7 @@ class RocksPartitionLog final : public PartitionLog,
   Status CheckThere() const REQUIRES(mutex_);  // the same for what may be done during a cut
   Status CheckLeads(LeaderEpoch as) const REQUIRES(mutex_);
   Status AwaitCut() REQUIRES(mutex_);
-  LogOffsets OffsetsLocked() const REQUIRES(mutex_);  // of the local log
+  LogOffsets OffsetsLocked() const REQUIRES(mutex_);
   std::optional<Result<AppendResult>> AnswerDuplicate(const ProducerState::Duplicate& duplicate,
                                                       Acks acks, AppendDone& done) REQUIRES(mutex_);
   Commit MakeCommit(records::ValidatedBatch batch, const Marker& marker, const Admission& admission)
@@ -333,7 +292,6 @@ class RocksPartitionLog final : public PartitionLog,
   using FoundTime = Result<std::optional<TimestampOffset>>;
   FoundTime LookUpTime(Offset upper_bound, FoundTime (*ask)(TimeLookup&, TimestampMs),
                        TimestampMs target) const EXCLUDES(mutex_);
-  FoundTime PreferRemote(RemoteLog::TimeQuery query, FoundTime local) const EXCLUDES(mutex_);
   void AskForAttention(AttentionList::Look look) const;
 
   Options options_;  // but for the place, which is place_; never changes
@@ -347,7 +305,6 @@ class RocksPartitionLog final : public PartitionLog,
   Place place_ GUARDED_BY(mutex_);
   LogConfig config_ GUARDED_BY(mutex_);
   std::shared_ptr<Family> family_ GUARDED_BY(mutex_);
-  std::shared_ptr<RemoteLog> remote_ GUARDED_BY(mutex_);
   PartitionState state_ GUARDED_BY(mutex_);
   Offset log_end_ GUARDED_BY(mutex_);  // behind the last committed batch
   Offset high_watermark_ GUARDED_BY(mutex_);

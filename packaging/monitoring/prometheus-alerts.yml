@@ -63,13 +63,6 @@ groups:
         annotations:
           summary: 'Store {{ $labels.store }} on {{ $labels.instance }} is offline or read-only'
           runbook: docs/troubleshooting.md#producing-or-fetching-fails
-      - alert: GneissTieredStorageFailing
-        expr: gneiss_remote_failing_partitions > 0 or gneiss_remote_writable == 0
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.instance }} cannot upload to tiered storage, so its disk fills'
-          runbook: docs/tiered-storage.md#when-the-store-fails
       - alert: GneissRecordsSetAside
         expr: gneiss_set_aside_entries > 0
         labels: {severity: warning}

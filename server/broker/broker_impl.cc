@@ -34,14 +34,12 @@
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
-#include "server/config/tiering_rules.h"
 #include "server/internal_client/internal_client.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/topic_link.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/service/schemas_leader.h"
-#include "server/remote/tiered_storage.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/share/dead_letters/dead_letter_producer.h"
 #include "server/upstream/client/upstream_client.h"
@@ -299,14 +297,7 @@ Status BrokerImpl::OpenPartitions() {
     cluster_->Watch(*engine_, *partitions_);
     return {};
   }
-  engine::MetadataLog& log = engine_->metadata_log();
-  const bool is_tiered = HasTieredStorage(config_);
-  if (!is_tiered) GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(log, *metadata_->image()));
   partitions_ = OpenStandalonePartitions(*engine_, *local_, config_);
-  if (!is_tiered) return {};
-  GNEISS_ASSIGN_OR_RETURN(
-      remote_tier_,
-      remote::OpenTieredStorage({config_, log, *metadata_, *partitions_, memory_plan_.downloads}));
   return {};
 }
 
@@ -542,7 +533,6 @@ std::string BrokerImpl::MetricsText() const {
   if (data_is_open_) {
     metrics_->AddTo(families);
     set_aside_->AddMetricsTo(families);
-    remote::AddTieredStorageMetrics(remote_tier_.get(), families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
     AddDiskMetrics(cluster_ != nullptr ? cluster_->disks().stats() : DiskStats(), families);
     ControllerContact contact;
@@ -720,7 +710,6 @@ Status BrokerImpl::Stop() {
   }
   if (cluster_ != nullptr) cluster_->Stop();
   if (registry_ != nullptr) registry_->Join();
-  remote_tier_.reset();
   if (local_ != nullptr) local_->Stop();
   if (storage_ != nullptr) storage_->Join();
   handshakes_.Join();

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "engine/api/remote_tier.h"
 #include "engine/stores/found_data.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
@@ -197,7 +196,6 @@ class BrokerImpl final : public Broker {
   MetadataSource* metadata_ = nullptr;  // its parts
   Controller* controller_ = nullptr;
   std::unique_ptr<PartitionTable> partitions_;
-  std::unique_ptr<engine::RemoteTier> remote_tier_;  // null: off
   std::unique_ptr<KeyIndexer> key_indexer_;
   std::unique_ptr<FetchSessionCache> fetch_sessions_;
   std::unique_ptr<ProducerIdAllocator> producer_ids_;

@@ -11,7 +11,6 @@
 #include "server/config/broker_rules.h"
 #include "server/config/client_metrics_config.h"
 #include "server/config/log_levels.h"
-#include "server/config/tiering_rules.h"
 
 namespace gneiss::server {
 namespace {
@@ -313,15 +312,6 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.min_insync_replicas = values.Int("min.insync.replicas");
   config.retention_bytes = values.Long("retention.bytes");
   config.retention_ms = values.Long("retention.ms");
-  const auto local = [&](const char* name, std::int64_t total) {
-    constexpr std::int64_t kAsTotal = -2;
-    const std::int64_t value = values.Long(name);
-    return value == kAsTotal ? total : value;
-  };
-  config.remote_storage = WantsTiering(overrides) && HasTieredStorage(broker);
-  config.remote_copy_disable = ConfigBoolean(values.Text("remote.log.copy.disable"));
-  config.local_retention_bytes = local("local.retention.bytes", config.retention_bytes);
-  config.local_retention_ms = local("local.retention.ms", config.retention_ms);
   config.segment_bytes = values.Int("segment.bytes");
   config.segment_ms = values.Long("segment.ms");
   config.leader_throttled =

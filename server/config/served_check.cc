@@ -69,12 +69,9 @@ Status CheckQuorum(const Properties& properties, BrokerId self) {
 
 Status CheckServed(const Properties& properties, BrokerId self) {
   GNEISS_RETURN_IF_ERROR(CheckQuorum(properties, self));
-  const bool is_in_cluster = IsQuorumController(properties) ||
-                             (properties.Find("process.roles") && !HasControllerRole(properties));
-  if (is_in_cluster &&
-      ConfigBoolean(properties.Text("remote.log.storage.system.enable", "false"))) {
+  if (ConfigBoolean(properties.Text("remote.log.storage.system.enable", "false"))) {
     return WrongSetting("remote.log.storage.system.enable", "true",
-                        "only a standalone broker has tiered storage");
+                        "tiered storage is not supported");
   }
   return {};
 }

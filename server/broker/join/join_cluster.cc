@@ -132,7 +132,6 @@ Status Joining::MakeTopics() {
   GNEISS_ASSIGN_OR_RETURN(const MetadataSnapshots::Replayed replayed, ReplayLog(log));
   local_ = replayed.image;
   if (state_.step == Step::kNone) {
-    GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(log, *local_));
     GNEISS_RETURN_IF_ERROR(CheckData());
     // Before any step is recorded: a join that is resumed does not open the partitions.
     GNEISS_RETURN_IF_ERROR(engine_->FlushSegments());

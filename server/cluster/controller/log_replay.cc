@@ -6,7 +6,6 @@
 #include <string>
 #include <variant>
 
-#include "engine/api/remote_tier.h"
 #include "server/config/config_records.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_records.h"
@@ -36,19 +35,6 @@ Result<MetadataSnapshots::Replayed> ReplayLog(engine::MetadataLog& log, LeaderEp
   fold.RaiseLeaderEpochs(leader_epoch);
   replayed.image = fold.Publish();
   return replayed;
-}
-
-Status CheckHasNoTieredTopics(engine::MetadataLog& log, const MetadataImage& image) {
-  GNEISS_ASSIGN_OR_RETURN(const engine::ListedTopics listed, engine::ReadListedTopics(log));
-  for (const auto& [id, topic] : listed) {
-    if (image.FindTopic(id) == nullptr) continue;
-    return Fail(
-        Errc::kInvalidArgument,
-        "topic " + topic.name +
-            " is tiered, which needs a standalone broker with "
-            "remote.log.storage.system.enable=true; delete it or disable its tiering there");
-  }
-  return {};
 }
 
 }  // namespace gneiss::server

@@ -14,7 +14,4 @@ namespace gneiss::server {
 Result<MetadataSnapshots::Replayed> ReplayLog(engine::MetadataLog& log,
                                               LeaderEpoch leader_epoch = LeaderEpoch(0));
 
-// For whoever opens a broker's data without tiered storage, and would lack the remote records.
-Status CheckHasNoTieredTopics(engine::MetadataLog& log, const MetadataImage& image);
-
 }  // namespace gneiss::server

@@ -74,7 +74,6 @@ Result<SourceLog> ReadBrokerLog(engine::MetadataLog& log, TimestampMs now) {
   }
   GNEISS_ASSIGN_OR_RETURN(const LeaderEpoch seconds, BeginLeaderEpoch(log, now));
   GNEISS_ASSIGN_OR_RETURN(const auto replayed, ReplayLog(log, seconds));
-  GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(log, *replayed.image));
   const MetadataImage& image = *replayed.image;
   if (image.brokers().empty()) {
     return Fail(Errc::kInvalidArgument, "the data directory has no cluster metadata");

@@ -89,7 +89,6 @@ ErrorCode CoordinatorWriteError(Errc code) {
     case Errc::kInvalidArgument:
     case Errc::kAlreadyExists:
     case Errc::kOutOfRange:
-    case Errc::kRemotePending:
     case Errc::kWouldBlock:
     case Errc::kCorrupt:
     case Errc::kInvalidRecord:

@@ -63,12 +63,6 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   config.uses_keep_from = topic.link.IsForward();
   config.is_mirrored = topic.link.IsCopy();
   config.clean_since = partition.history.clean_since;
-  if (topic.remote_storage && !IsInternalTopic(name)) {
-    config.tiering = topic.remote_copy_disable ? engine::Tiering::kNoUploads : engine::Tiering::kOn;
-    config.local_retention_ms = topic.local_retention_ms;
-    config.local_retention_bytes = topic.local_retention_bytes;
-    config.cleanup_compact = false;  // the broker's default may have changed since the validation
-  }
   return config;
 }
 
