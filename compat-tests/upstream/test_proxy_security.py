@@ -2,6 +2,7 @@
 """SASL and TLS on both sides of --proxy."""
 
 import random
+import signal
 import ssl
 import struct
 import time
@@ -142,6 +143,19 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         self.assertTrue(proxy.log_lines("whoever connects uses the proxy's credentials"))
         refused = proxy.call("SaslHandshake", 1, Mechanism="PLAIN")
         self.assertEqual(refused["ErrorCode"], KafkaError.ILLEGAL_SASL_STATE)
+
+    def test_client_is_not_idle_while_the_proxy_connects_for_it(self) -> None:
+        proxy = self.start_linked(self.link() | {"connections.max.idle.ms": 1000})
+        self.await_equal(lambda: proxy.page("/readyz"), "ready\n")
+        upstream = self.upstream.process.process
+        upstream.send_signal(signal.SIGSTOP)
+        self.addCleanup(upstream.send_signal, signal.SIGCONT)
+        waiting = self.connect(proxy.bootstrap)
+        waiting.send("Metadata", 12, {"Topics": []})
+        for _ in range(2):  # two idle times pass
+            self.assertRaises(EOFError, self.connect(proxy.bootstrap).read_frame)
+        upstream.send_signal(signal.SIGCONT)
+        self.assertTrue(waiting.receive("Metadata", 12)["Brokers"])
 
     def test_wrong_password_is_reported(self) -> None:
         proxy = self.start_linked(self.link(password="mistyped"))

@@ -211,7 +211,8 @@ void RelayConnection::End(Direction& direction, const Error& error) {
   WatchIdleTime();
 }
 
-// A request in flight is for the client to time out, as long as we would notice that.
+// A request in flight is for the client to time out, as long as we would notice that. The proxy's
+// own calls to upstream have their own timeouts.
 void RelayConnection::WatchIdleTime() {
   const bool awaits_response = responses_.is_running && !session_.is_idle();
   auto limit = services_.limits.idle_max;
@@ -220,7 +221,8 @@ void RelayConnection::WatchIdleTime() {
                                                                                : kLingerMax;
   if (limit.count() < 0) return;
   const TimePoint now = Clock::System().Now();
-  if (!ending_ && !is_blocked() && !are_requests_held_ && awaits_response) active_at_ = now;
+  const bool is_waiting = is_link_in_use_ || (awaits_response && !are_requests_held_);
+  if (!ending_ && is_waiting && !is_blocked()) active_at_ = now;
   if (now - active_at_ > limit)
     return Close(ending_.value_or(is_blocked() ? CloseReason::kSlowReader : CloseReason::kIdle));
   idle_timer_.expires_at(
