@@ -1,18 +1,19 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What deleted topics, idle groups and aborted transactions cost a broker; all in turn.
+"""What deleted topics, idle groups, aborted transactions and leader epochs cost; brokers in turn.
 
     bench/accumulation.py --only gneiss --load topics --count 2000
     bench/accumulation.py --only gneiss --load groups --count 50000
 
 `topics` creates a topic of 5 partitions, writes to each and deletes it. `groups` commits 20 offsets
-for each group. `aborted` aborts transactions that have each written to 500 partitions. The broker
-is then killed and started again.
+for each group. `aborted` aborts transactions that have each written to 500 partitions. `epochs`
+writes to as many after each restart. The broker is then killed and started again.
 """
 
 import argparse
 import os
 import sys
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -22,7 +23,7 @@ from harness.waiting import wait_until
 from raw_client import GIVE_UP, Client, one_record_batch, produce_all
 
 TOPIC, OFFSETS = "a-topic-with-a-name-of-usual-length", 20
-TRANSACTION_PARTITIONS = 500
+PARTITIONS = 500
 
 
 def churn_topics(client: Client, count: int) -> None:
@@ -52,7 +53,7 @@ def abort_transactions(client: Client, count: int) -> None:
 
         return wait_until(succeed, api, GIVE_UP, 0.001)
 
-    indexes = list(range(TRANSACTION_PARTITIONS))
+    indexes = list(range(PARTITIONS))
     client.create({TOPIC: len(indexes)})
     client.wait_for_coordinator(TOPIC, key_type=1)
     given = call("InitProducerId", TransactionalId=TOPIC, TransactionTimeoutMs=60_000)
@@ -69,6 +70,16 @@ def abort_transactions(client: Client, count: int) -> None:
         call("EndTxn", **producer, Committed=False)
 
 
+def change_epochs(broker: Broker, start: Callable[[], Broker], count: int) -> Broker:
+    Client(broker.port).create({TOPIC: PARTITIONS})
+    partitions = [(TOPIC, index) for index in range(PARTITIONS)]
+    for _ in range(count):
+        broker.stop()
+        broker = start()
+        produce_all(Client(broker.port), partitions, one_record_batch(100))
+    return broker
+
+
 LOADS = {"topics": churn_topics, "groups": commit_offsets, "aborted": abort_transactions}
 
 
@@ -83,7 +94,10 @@ def costs(broker: Broker, phase: str) -> Figures:
 def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
     data = os.path.join(directory, "data")
     broker = Broker(command, data)
-    LOADS[flags.load](Client(broker.port), flags.count)
+    if flags.load == "epochs":
+        broker = change_epochs(broker, partial(Broker, command, data), flags.count)
+    else:
+        LOADS[flags.load](Client(broker.port), flags.count)
     figures = costs(broker, "load") | {"disk (MB)": size_mb(data)}
     broker.kill()
     broker = Broker(command, data)
@@ -94,7 +108,7 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
 
 def main() -> None:
     parser = flag_parser(__doc__)
-    parser.add_argument("--load", choices=LOADS, default="topics")
+    parser.add_argument("--load", choices=[*LOADS, "epochs"], default="topics")
     parser.add_argument("--count", type=int, default=2000)
     flags = parser.parse_args()
     print_spreads(run_in_turn(flags, one_run, f"{flags.count} {flags.load}"))
