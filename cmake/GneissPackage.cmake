@@ -50,6 +50,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, passwd")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libexpat1")  # for S3
 # They have programs of the same names.
 set(CPACK_DEBIAN_PACKAGE_CONFLICTS "confluent-kafka, confluent-server")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA

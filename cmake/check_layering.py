@@ -46,7 +46,7 @@ FOLDERS = {
         "net/dispatch security config base/loops <boost/asio>",
     "server/broker":
         "registry/rest registry/service "
-        "seed set_aside cluster/migration "
+        "seed set_aside remote cluster/migration "
         "share "
         "coordinator/share "
         "share/dead_letters internal_client replica/disks "
@@ -55,6 +55,9 @@ FOLDERS = {
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
+    "server/remote":
+        "admin/metrics coordinator/group/records coordinator/runtime replica/partitions "
+        "cluster/member cluster/controller config metadata engine/format <boost/json> <openssl>",
     "server/set_aside":
         "seed/format internal_client admin/metrics net/http metadata net/client net/client/calls",
     "server/seed":
@@ -227,6 +230,7 @@ FOLDERS = {
     "engine": "move snapshot clone cleaner housekeeping log stores store metadata files format "
               "set_aside refetch <rocksdb>",
     "engine/plugin": "repair state segment files rocks format <rocksdb>",
+    "engine/tier": "cleaner housekeeping log state database files rocks format",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
     "engine/refetch": "housekeeping log database files format <rocksdb>",
     "engine/key_index": "cleaner rocks format <rocksdb>",

@@ -59,10 +59,18 @@ gneiss_library(gneiss_engine
     quorum/rocks_quorum_store.cc
     key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
     log/partition_producers.cc log/producer_history.cc state/producer_cache.cc
-    state/stored_producers.cc
+    state/stored_producers.cc log/partition_tier.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
+
+gneiss_library(gneiss_engine_tier
+  SOURCES
+    tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc tier/bucket_restore.cc
+    tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc tier/object_format.cc
+    tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
+    tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc
+  DEPS gneiss_engine)
 
 add_subdirectory(plugin)
 
@@ -121,6 +129,11 @@ gneiss_test(engine_cut_test
     set_aside/set_aside_test.cc store/store_families_test.cc stores/lost_directory_test.cc
     state/producer_cache_test.cc
   DEPS gneiss_engine_testing)
+
+gneiss_test(engine_tier_test
+  SOURCES tier/adoption_test.cc tier/bucket_owner_test.cc tier/bucket_restore_test.cc
+          tier/download_cache_test.cc tier/remote_reader_test.cc tier/tiered_partition_test.cc
+  DEPS gneiss_engine_tier gneiss_engine_testing)
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)
 

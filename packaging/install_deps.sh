@@ -9,6 +9,7 @@ boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev'  # brings
 jdk='openjdk-21-jdk-headless|openjdk-17-jdk-headless'
 build=(
   ca-certificates ccache cmake git "$boost"
+  'libcurl4-openssl-dev|libcurl4-gnutls-dev' libexpat1-dev
   libgflags-dev libgoogle-glog-dev libprotobuf-dev libprotoc-dev libyaml-dev
   libisal-dev liblz4-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev

@@ -3,7 +3,7 @@
 gneiss_library(gneiss_server
   DEPS gneiss_engine gneiss_messages gneiss_frame gneiss_records gneiss_base Boost::boost glog::glog
        Threads::Threads ${GNEISS_RE2})
-gneiss_library(gneiss_server_cold COLD DEPS gneiss_server)
+gneiss_library(gneiss_server_cold COLD DEPS gneiss_server gneiss_engine_tier)
 target_link_libraries(gneiss_server PUBLIC gneiss_server_cold)
 set_target_properties(gneiss_server PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)  # for GNU ld
 target_compile_definitions(gneiss_server PUBLIC ${GNEISS_ASIO_DEFINITIONS})
@@ -34,6 +34,7 @@ add_subdirectory(registry)
 add_subdirectory(admin)
 add_subdirectory(seed)
 add_subdirectory(set_aside)
+add_subdirectory(remote)
 add_subdirectory(broker)
 add_subdirectory(commands)
 add_subdirectory(tools)

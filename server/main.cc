@@ -383,6 +383,11 @@ int Main(int argc, char** argv) {
     return Refuse({Errc::kInvalidArgument,
                    "--seed needs a standalone broker, and these settings are those of a cluster"});
   }
+  if (line->restore && (parsed->config.quorum || parsed->config.controller)) {
+    return Refuse({Errc::kInvalidArgument,
+                   "--restore makes a standalone broker, and these settings are those of a "
+                   "cluster: add --standalone"});
+  }
   if (line->join && !parsed->config.quorum) {
     return Refuse({Errc::kInvalidArgument,
                    "--join needs process.roles=broker and controller.quorum.bootstrap.servers in "
@@ -416,7 +421,8 @@ int Main(int argc, char** argv) {
               // A copy must not take the addresses of its original, which its data may name.
               .listeners_are_final = line->names_listeners || !line->from.empty(),
               .join_mode = JoinModeOf(*line),
-              .seed = {.path = line->seed, .is_on_copy = !line->from.empty()}},
+              .seed = {.path = line->seed, .is_on_copy = !line->from.empty()},
+              .restore = line->restore},
              std::move(copy), *line);
 }
 

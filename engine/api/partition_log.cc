@@ -21,8 +21,15 @@ const char* ToText(LogStartReason reason) {
   return "unknown";
 }
 
-bool IsAbortedBatch(const PartitionLog& log, const records::BatchHeader& header) {
+bool IsAbortedBatch(const PartitionLog& log, const ReadView& view,
+                    const records::BatchHeader& header) {
   if (!header.is_transactional() || header.is_control()) return false;
+  if (view.aborted) {
+    return std::ranges::any_of(*view.aborted, [&](const AbortedTransaction& txn) {
+      return txn.producer_id == header.producer_id && txn.first_offset <= header.base_offset &&
+             header.base_offset < txn.last_offset;
+    });
+  }
   const auto aborted = log.AbortedTransactions(header.base_offset, header.next_offset());
   return std::ranges::find(aborted, header.producer_id, &AbortedTransaction::producer_id) !=
          aborted.end();

@@ -28,6 +28,14 @@ struct LogOffsets {
   // Changes when a truncation removes records below the high watermark. 0: none has, since the log
   // was opened.
   std::int64_t rewind_id = 0;
+  Offset local_start = log_start;  // records below it are only in tiered storage
+  Offset tiered_end = kNoOffset;   // all below it are uploaded; kNoOffset: the log is not tiered
+};
+
+enum class Tiering : std::uint8_t {
+  kOff,
+  kOn,
+  kNoUploads  // remote.log.copy.disable
 };
 
 // The part of a topic's configuration that the log acts on. May change at any time.
@@ -62,6 +70,14 @@ struct LogConfig {
   // committed although the leader lacks them, so a truncation sets them aside, as it does those
   // below the high watermark.
   LeaderEpoch clean_since = kNoLeaderEpoch;
+  // With tiering, retention_* apply to both tiers together, and these to uploaded local records.
+  Tiering tiering = Tiering::kOff;
+  std::int64_t local_retention_ms = -1;
+  std::int64_t local_retention_bytes = -1;
+  std::int64_t copy_lag_ms = 0;  // -1: not by time
+  std::int64_t copy_lag_bytes = -1;
+  // Rises when a topic gives up its objects. The log then starts with its local records.
+  std::int32_t tier_epoch = 0;
   bool operator==(const LogConfig&) const = default;
 };
 
@@ -145,11 +161,20 @@ struct ReadLimits {
   ReadTier tier = ReadTier::kAll;
 };
 
+// A transaction that was aborted; read_committed consumers drop its records.
+struct AbortedTransaction {
+  ProducerId producer_id;
+  Offset first_offset;
+  Offset last_offset = kNoOffset;  // of its marker; a Fetch response does not have it
+};
+
 // Whole batches as they are stored, oldest first. They keep the files and memtables alive that they
 // point into, so hold them no longer than the socket needs.
 struct ReadView {
   BatchList batches;
   std::size_t bytes = 0;
+  // Only from tiered storage: those that overlap the batches. The log has forgotten them.
+  std::optional<std::vector<AbortedTransaction>> aborted = std::nullopt;
 };
 
 struct TimestampOffset {
@@ -161,12 +186,6 @@ struct TimestampOffset {
 struct EpochEnd {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   Offset end_offset = kNoOffset;
-};
-
-// A transaction that was aborted; read_committed consumers drop its records.
-struct AbortedTransaction {
-  ProducerId producer_id;
-  Offset first_offset;
 };
 
 // What DescribeProducers tells of one producer.
@@ -192,7 +211,7 @@ class PartitionLog {
   virtual const Uuid& topic_id() const = 0;
   virtual LogOffsets offsets() const = 0;
   virtual LeaderEpoch leader_epoch() const = 0;
-  virtual std::int64_t size_bytes() const = 0;  // batches from the log start to the end
+  virtual std::int64_t size_bytes() const = 0;  // of the local batches
   virtual int log_dir_index() const = 0;        // into EngineOptions::data_dirs
   virtual RetentionStatus retention_status() const = 0;
 
@@ -262,8 +281,29 @@ class PartitionLog {
 
   // Reads whole batches from the one that holds `from`. An empty view at the end of the log or at
   // the upper bound. Errors: kOutOfRange (below the log start or above the log end), kWouldBlock,
-  // kCorrupt, kStorage. Blocks only with ReadTier::kAll.
+  // kCorrupt, kStorage. Blocks only with ReadTier::kAll, and never for tiered storage: this and the
+  // lookups by time start a download and fail with kRemotePending.
   virtual Result<ReadView> Read(Offset from, const ReadLimits& limits) const = 0;
+  // After kRemotePending. False if that is over. Otherwise `wake` runs, on any thread, when the
+  // download ends; but not if none could start, so wait with a timeout.
+  virtual bool WatchRemote(Offset /*from*/, const std::function<void()>& /*wake*/) const {
+    return false;
+  }
+
+  // Of tiered storage, if that is known without a download: an estimate of a record's timestamp,
+  // and the size of all objects.
+  virtual std::optional<TimestampMs> RemoteTimestampNear(Offset /*offset*/) const { return {}; }
+  virtual std::optional<std::uint64_t> RemoteBytes() const { return {}; }
+
+  // For a follower that has got OFFSET_MOVED_TO_TIERED_STORAGE: in the background the log restarts
+  // at the tiered end. Its leader holds the local log start for some seconds, to let it follow.
+  virtual void AdoptTier(LeaderEpoch /*as*/) {}
+  virtual void HoldLocalStart() {}
+  // For a replica that is to lead in `as` and may lack tiered records. Whether it has them all; if
+  // not, it gets them in the background, while it follows in that epoch.
+  virtual bool CheckAgainstTier(LeaderEpoch /*as*/) { return true; }
+  // Records that the log is known to have had, and had no more when it was opened.
+  virtual std::int64_t records_lost_at_open() const { return 0; }
 
   // The first record below `upper_bound` with a timestamp of at least `target`. May block.
   virtual Result<std::optional<TimestampOffset>> FindTimestamp(TimestampMs target,
@@ -282,8 +322,8 @@ class PartitionLog {
   virtual void AdvanceLogStart(Offset to, std::move_only_function<void(Result<Offset>)> done) = 0;
 
   // Transactions that were aborted and overlap [from, to). They are forgotten together with their
-  // records. For those of a view ask offsets() before the read and after this: if meanwhile the log
-  // start has passed `from`, or clean_end has moved, the view may hold records of others.
+  // records. For those of a view ask offsets() before the read and after this: if meanwhile
+  // local_start has passed `from`, or clean_end has moved, the view may hold records of others.
   virtual std::vector<AbortedTransaction> AbortedTransactions(Offset from, Offset to) const = 0;
   virtual std::vector<ActiveProducer> ActiveProducers() const = 0;
 
@@ -298,7 +338,9 @@ class PartitionLog {
   virtual void WakeAll() = 0;
 };
 
-// Whether a batch of `log` holds records of an aborted transaction. See AbortedTransactions.
-bool IsAbortedBatch(const PartitionLog& log, const records::BatchHeader& header);
+// Whether a batch of `view`, read from `log`, holds records of an aborted transaction. See
+// AbortedTransactions.
+bool IsAbortedBatch(const PartitionLog& log, const ReadView& view,
+                    const records::BatchHeader& header);
 
 }  // namespace gneiss::engine

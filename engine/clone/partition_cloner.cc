@@ -100,6 +100,8 @@ Status TakeFact(const format::FactKey& key, std::string_view value, Source& sour
     case FactKind::kEarlierEpochs:
     case FactKind::kHole:
       return {};
+    case FactKind::kTier:
+      return Fail(Errc::kInvalidArgument, "A tiered topic cannot be cloned.");
   }
   return Fail(Errc::kUnsupportedVersion,
               "state entry kind " + std::to_string(static_cast<int>(key.kind)));
@@ -203,6 +205,7 @@ Result<std::optional<std::string>> FactAt(const format::FactKey& key, const std:
     case FactKind::kSegmented:   // the clone is all RocksDB's
     case FactKind::kCut:
     case FactKind::kHole:
+    case FactKind::kTier:
     case FactKind::kProducersAt:  // the clone has no other copies
       return std::nullopt;
     case FactKind::kProducer:

@@ -140,6 +140,33 @@ std::string PairsBlock(const std::map<std::string, std::string>& pairs, Restarts
   return block;
 }
 
+// The reverse, for a block within the bytes of a table from `end_at` on.
+std::optional<Properties> ReadPairs(std::string_view end, std::uint64_t end_at, BlockHandle block) {
+  constexpr std::size_t kWord = sizeof(std::uint32_t);
+  if (block.at < end_at || block.at - end_at > end.size()) return std::nullopt;
+  std::string_view rest = end.substr(block.at - end_at);
+  if (block.bytes < kWord || block.bytes + kTrailerBytes > rest.size()) return std::nullopt;
+  const std::uint32_t crc = MaskedCrc(Crc32c(AsBytes(rest.substr(0, block.bytes + 1))));
+  const std::uint64_t restarts = ReadFixed32(rest.substr(block.bytes - kWord));
+  if (crc != ReadFixed32(rest.substr(block.bytes + 1)) || restarts >= block.bytes / kWord)
+    return std::nullopt;
+  rest = rest.substr(0, block.bytes - (restarts + 1) * kWord);
+  constexpr std::size_t kPairsMax = 1000, kKeyBytesMax = 1000;
+  Properties pairs;
+  for (std::string key; !rest.empty() && pairs.size() < kPairsMax;) {
+    const auto shared = TakeVarint64(rest), own = TakeVarint64(rest), value = TakeVarint64(rest);
+    if (!shared || !own || !value || *shared > key.size() || *shared + *own > kKeyBytesMax ||
+        *own + *value > rest.size()) {
+      return std::nullopt;
+    }
+    key.resize(*shared);
+    key += rest.substr(0, *own);
+    pairs[key] = rest.substr(*own, *value);
+    rest.remove_prefix(*own + *value);
+  }
+  return pairs;
+}
+
 template <class T>
 std::string Fixed(T value) {
   std::string text;
@@ -239,6 +266,16 @@ std::string TableEnd(std::span<const DataBlock> blocks, std::uint64_t end,
   const BlockHandle meta_index =
       writer.AddBlock(PairsBlock({{"rocksdb.properties", handle}}, Restarts::kEach));
   return writer.Finish(meta_index, index);
+}
+
+std::optional<Properties> ReadProperties(std::string_view end, std::uint64_t end_at) {
+  if (end.size() < kFooterBytes) return std::nullopt;
+  const auto footer = ReadFooter(end.substr(end.size() - kFooterBytes), end_at + end.size());
+  auto meta_index = footer ? ReadPairs(end, end_at, footer->meta_index) : std::nullopt;
+  if (!meta_index) return std::nullopt;
+  std::string_view handle = (*meta_index)["rocksdb.properties"];
+  const auto at = TakeVarint64(handle), bytes = TakeVarint64(handle);
+  return at && bytes ? ReadPairs(end, end_at, {*at, *bytes}) : std::nullopt;
 }
 
 std::optional<Footer> ReadFooter(std::string_view text, std::uint64_t file_bytes) {

@@ -91,6 +91,11 @@ struct Footer {
 };
 std::optional<Footer> ReadFooter(std::string_view text, std::uint64_t file_bytes);
 
+// The properties of a table that TableEnd has written, from its bytes from `end_at` on. Nothing if
+// they are damaged.
+using Properties = std::map<std::string, std::string>;
+std::optional<Properties> ReadProperties(std::string_view end, std::uint64_t end_at);
+
 // One data block of an unfinished table, read back.
 struct ReadBlock {
   struct Entry {

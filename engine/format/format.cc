@@ -344,6 +344,22 @@ Result<Offset> DecodeFirstDirty(std::string_view value) {
   return DecodeOffset(value, "first dirty offset");
 }
 
+std::string TierKey(const PartitionRef& ref) { return FactKeyOf(ref, FactKind::kTier); }
+std::string EncodeTier(const Tier& tier) {
+  std::string out = EncodeOffset(tier.end);
+  Put(out, tier.epoch);
+  PutSized(out, EncodeLogStart(tier.log_start));
+  return out;
+}
+Result<Tier> DecodeTier(std::string_view value) {
+  ValueReader in(value);
+  GNEISS_RETURN_IF_ERROR(in.ReadVersion("tier"));
+  Tier tier{{}, Offset(in.Read<std::int64_t>()), in.Read<std::int32_t>()};
+  GNEISS_ASSIGN_OR_RETURN(tier.log_start, DecodeLogStart(in.ReadSized()));
+  GNEISS_RETURN_IF_ERROR(in.Finish("tier"));
+  return tier;
+}
+
 std::string HoleKey(const PartitionRef& ref) { return FactKeyOf(ref, FactKind::kHole); }
 std::string EncodeHole(Offset first_lost) { return EncodeOffset(first_lost); }
 Result<Offset> DecodeHole(std::string_view value) {

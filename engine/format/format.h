@@ -92,6 +92,7 @@ enum class FactKind : std::uint8_t {
   kProducersAt = 9,  // one key per offset
   kEarlierEpochs = 10,
   kHole = 11,  // only after damage
+  kTier = 12,  // only with tiered storage
 };
 
 // Whose family it is. The topic's name is not proof: a topic may be deleted and made again.
@@ -148,6 +149,17 @@ struct LogStart {
 std::string LogStartKey(const PartitionRef& ref);
 std::string EncodeLogStart(const LogStart& log_start);
 Result<LogStart> DecodeLogStart(std::string_view value);
+
+// tier: [log_start, end) is in tiered storage. The entry above is then the local log start.
+struct Tier {
+  LogStart log_start;
+  Offset end;
+  std::int32_t epoch = 0;  // LogConfig::tier_epoch
+  bool empty() const { return log_start.offset >= end; }
+};
+std::string TierKey(const PartitionRef& ref);
+std::string EncodeTier(const Tier& tier);
+Result<Tier> DecodeTier(std::string_view value);
 
 // checkpoint: where the log ended at a clean shutdown. A log that ends before it has lost records.
 struct Checkpoint {

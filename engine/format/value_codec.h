@@ -29,6 +29,11 @@ void Put(std::string& out, Int value) {
   out.append(bytes, sizeof bytes);
 }
 
+inline void PutSized(std::string& out, std::string_view bytes) {
+  Put(out, static_cast<std::uint32_t>(bytes.size()));
+  out += bytes;
+}
+
 inline void PutUuid(std::string& out, const Uuid& id) {
   out.append(reinterpret_cast<const char*>(id.bytes.data()), kUuidBytes);
 }
@@ -63,6 +68,14 @@ class ValueReader {
     std::int64_t value = 0;
     if (at_ != nullptr) at_ = records::ReadVarlong(at_, end_, value);
     return at_ != nullptr ? value : 0;
+  }
+
+  std::string ReadSized() {
+    const auto size = Read<std::uint32_t>();
+    if (at_ != nullptr && static_cast<std::size_t>(end_ - at_) < size) at_ = nullptr;
+    if (at_ == nullptr) return {};
+    at_ += size;
+    return {reinterpret_cast<const char*>(at_ - size), size};
   }
 
   Uuid ReadUuid() {

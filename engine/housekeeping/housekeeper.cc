@@ -184,6 +184,7 @@ std::vector<Housekeeper::Moved> Housekeeper::MoveLogStarts(
     const Result<Offset> moved = answers[i].get();
     if (!moved || *moved != move.to) continue;  // the store refuses, or a client was ahead
     keepers[i]->NoteMove(move.to);
+    if (move.is_local) continue;  // nothing has expired
     ++counting_.log_starts_moved;
     counting_.bytes_expired += static_cast<std::uint64_t>(move.bytes);
     moves.push_back({keepers[i]->topic_partition(), move.from, move.to, move.reason, move.bytes});

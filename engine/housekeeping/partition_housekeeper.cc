@@ -95,7 +95,8 @@ std::optional<RocksPartitionLog::Move> PartitionHousekeeper::Decide(
   return RocksPartitionLog::Move{.from = view->log_start.offset,
                                  .to = answer.log_start,
                                  .reason = answer.reason,
-                                 .bytes = answer.bytes};
+                                 .bytes = answer.bytes,
+                                 .is_local = view->uploaded_end.has_value()};
 }
 
 // About the files alone: most logs need no look at what is in memory.
@@ -115,7 +116,7 @@ RetentionQuestion PartitionHousekeeper::Ask(RocksPartitionLog& log, const View& 
   return {.parts = parts_,
           .visible_bytes = view.config.retention_bytes >= 0 ? log.size_bytes() : 0,
           .log_start = view.log_start.offset,
-          .high_watermark = view.high_watermark,
+          .high_watermark = view.uploaded_end.value_or(view.high_watermark),
           .now = now,
           .keep_from = view.keep_from};
 }

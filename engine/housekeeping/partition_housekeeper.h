@@ -24,7 +24,7 @@ namespace gneiss::engine {
 class PartitionHousekeeper {
  public:
   explicit PartitionHousekeeper(const std::shared_ptr<RocksPartitionLog>& log)
-      : log_(log), tp_(log->topic_partition()), log_start_seen_(log->offsets().log_start) {}
+      : log_(log), tp_(log->topic_partition()), log_start_seen_(log->offsets().local_start) {}
 
   const TopicPartition& topic_partition() const { return tp_; }
   bool log_is_gone() const { return log_.expired(); }

@@ -43,7 +43,7 @@ Result<Offset> ScanCommitted(const PartitionLog& log, Offset from, Offset to, Sc
     for (const SharedBytes stored : view.batches) {
       GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(stored.view()));
       std::size_t bytes = 0;
-      if (!batch.header().is_control() && !IsAbortedBatch(log, batch.header())) {
+      if (!batch.header().is_control() && !IsAbortedBatch(log, view, batch.header())) {
         GNEISS_ASSIGN_OR_RETURN(bytes, VisitKeyedRecords(batch, from, to, visit));
       }
       position = std::min(batch.header().next_offset(), to);
@@ -52,8 +52,8 @@ Result<Offset> ScanCommitted(const PartitionLog& log, Offset from, Offset to, Sc
     }
   }
   const LogOffsets after = log.offsets();
-  if (after.log_start > from || after.clean_end != before.clean_end ||
-      after.rewind_id != before.rewind_id) {
+  if (after.log_start > from || after.local_start > std::max(from, before.local_start) ||
+      after.clean_end != before.clean_end || after.rewind_id != before.rewind_id) {
     return Fail(Errc::kOutOfRange, "records were removed during the read");
   }
   return position;

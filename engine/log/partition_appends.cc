@@ -96,7 +96,7 @@ CommittedBatch RocksPartitionLog::WillCommit(const records::ValidatedBatch& batc
                                              Acks acks) const {
   return {.result = {.base_offset = state_.next_offset(),
                      .last_offset = state_.next_offset() + batch.header.last_offset_delta,
-                     .log_start_offset = state_.log_start(),
+                     .log_start_offset = state_.visible_start().offset,
                      .log_append_time = batch.log_append_time},
           .bytes = batch.size_in_bytes(),
           .max_timestamp = batch.header.max_timestamp,
@@ -153,7 +153,7 @@ std::optional<Result<AppendResult>> RocksPartitionLog::AnswerDuplicate(
     const ProducerState::Duplicate& duplicate, Acks acks, AppendDone& done) {
   const AppendResult result{.base_offset = duplicate.base_offset,
                             .last_offset = duplicate.last_offset,
-                            .log_start_offset = state_.log_start(),
+                            .log_start_offset = state_.visible_start().offset,
                             .log_append_time = duplicate.timestamp,
                             .duplicate = true};
   if (duplicate.last_offset >= log_end_) {

@@ -318,7 +318,7 @@ Status RocksPartitionLog::WriteFetched(const records::BatchHeader& header, const
   ScheduleSync(header, commit);
   const CommittedBatch committed{.result = {.base_offset = header.base_offset,
                                             .last_offset = header.last_offset(),
-                                            .log_start_offset = state_.log_start()},
+                                            .log_start_offset = state_.visible_start().offset},
                                  .bytes = bytes,
                                  .max_timestamp = header.max_timestamp};
   write->Begin();

@@ -14,13 +14,21 @@ namespace gneiss::engine {
 std::optional<RocksPartitionLog::View> RocksPartitionLog::GetView() const {
   MutexLock lock(mutex_);
   if (family_ == nullptr || !CheckOpen() || state_.has_cut_files()) return std::nullopt;
-  return View{.family = family_,
-              .config = config_,
-              .log_start = state_.log_start_fact(),
-              .high_watermark = high_watermark_,
-              .expires = !follows_,
-              .cuts = cuts_,
-              .keep_from = KeptFrom()};
+  View view{.family = family_,
+            .config = config_,
+            .log_start = state_.log_start_fact(),
+            .high_watermark = high_watermark_,
+            .expires = !follows_,
+            .cuts = cuts_,
+            .keep_from = KeptFrom()};
+  if (!UsesLocalRetention()) return view;
+  view.config.cleanup_delete = true;
+  view.config.retention_ms = config_.local_retention_ms;
+  view.config.retention_bytes = config_.local_retention_bytes;
+  view.expires = true;
+  const bool is_held = options_.clock->Now() < tier_waits_.local_start_held_until;
+  view.uploaded_end = state_.tier() && !is_held ? state_.tier()->end : state_.log_start();
+  return view;
 }
 
 void RocksPartitionLog::KeepFrom(Offset offset) {
@@ -44,17 +52,17 @@ void RocksPartitionLog::ForgetSize() {
 
 RetentionStatus RocksPartitionLog::retention_status() const {
   MutexLock lock(mutex_);
-  const format::LogStart& start = state_.log_start_fact();
-  RetentionStatus status{.log_start = start.offset,
-                         .reason = start.reason,
-                         .moved_at = start.moved_at,
-                         .next_log_start = size_.forecast().next_log_start,
-                         .next_expiry = size_.forecast().next_expiry};
+  const format::LogStart& start = state_.visible_start();
+  RetentionStatus status{
+      .log_start = start.offset, .reason = start.reason, .moved_at = start.moved_at};
   if (family_ == nullptr) {
     status.size_bytes = 0;
   } else if (const std::optional<std::int64_t> known = size_.bytes()) {
     status.size_bytes = *known;
   }
+  if (UsesLocalRetention()) return status;  // the forecast is that of the local files
+  status.next_log_start = size_.forecast().next_log_start;
+  status.next_expiry = size_.forecast().next_expiry;
   if (const auto left = size_.bytes_until_expiry()) status.bytes_until_expiry = *left;
   return status;
 }
@@ -74,6 +82,8 @@ void RocksPartitionLog::MoveLogStart(const Move& move,
     MutexLock lock(mutex_);
     if (Status open = CheckOpen(); !open) return std::unexpected(std::move(open.error()));
     if (move.to > high_watermark_) return Fail(Errc::kOutOfRange, "above the high watermark");
+    if (move.is_local && (!state_.tier() || move.to > state_.tier()->end))
+      return Fail(Errc::kOutOfRange, "above the tiered end");
     Result<Admission> admission = committer().Admit(0);
     if (!admission) return std::unexpected(std::move(admission.error()));
 
@@ -84,17 +94,13 @@ void RocksPartitionLog::MoveLogStart(const Move& move,
     commit.syncs_segments = config_.is_mirrored;
     // One that moves nothing waits for its fsync as well: the log start in memory may be ahead of
     // the disk.
-    if (move.to > state_.log_start()) {
-      const bool known = move.from == state_.log_start() && move.bytes >= 0;
-      size_.Shrink(known ? std::optional(move.bytes) : std::nullopt);
-      commit.facts = state_.AdvanceLogStart(
-          {.offset = move.to, .reason = move.reason, .moved_at = options_.clock->WallMs()});
-    }
-    commit.done = [self = shared_from_this(), to = state_.log_start(),
+    commit.facts = ApplyMove(move);
+    commit.done = [self = shared_from_this(), local = state_.log_start(),
+                   to = move.is_local ? state_.log_start() : state_.visible_start().offset,
                    done = std::move(done)](const Status& status) mutable {
       if (status) {
         GNEISS_FAULT_POINT("log_start.before_filter");
-        self->LetGoBelow(to);
+        self->LetGoBelow(local);
         done(to);
       } else {
         done(std::unexpected(status.error()));
@@ -104,6 +110,19 @@ void RocksPartitionLog::MoveLogStart(const Move& move,
     return std::nullopt;
   }();
   if (answer) done(std::move(*answer));
+}
+
+StateFacts RocksPartitionLog::ApplyMove(const Move& move) {
+  const format::LogStart to{move.to, move.reason, options_.clock->WallMs()};
+  StateFacts facts;
+  if (state_.tier() && !move.is_local && move.to > state_.visible_start().offset)
+    facts = state_.SetTier(
+        format::Tier{to, std::max(state_.tier()->end, move.to), state_.tier()->epoch});
+  if (move.to <= state_.log_start()) return facts;
+  const bool known = move.from == state_.log_start() && move.bytes >= 0;
+  size_.Shrink(known ? std::optional(move.bytes) : std::nullopt);
+  std::ranges::move(state_.AdvanceLogStart(to), std::back_inserter(facts));
+  return facts;
 }
 
 void RocksPartitionLog::LetGoBelow(Offset log_start) {
@@ -116,12 +135,14 @@ RocksPartitionLog::CleaningView RocksPartitionLog::cleaning_view() const {
   const LogOffsets now = OffsetsLocked();
   // A first dirty offset outside the log is of another time: the records above it were lost.
   const bool known = state_.first_dirty() >= now.log_start && state_.first_dirty() <= now.log_end;
-  return {.family = moving_.cleaning_paused || state_.has_cut_files() ? nullptr : family_,
-          .config = config_,
-          .offsets = now,
-          .first_dirty = known ? state_.first_dirty() : now.log_start,
-          .cuts = cuts_,
-          .keep_from = KeptFrom()};
+  const bool is_held = family_ != nullptr && family_->rules()->is_cleaning_held();
+  return {
+      .family = is_held || moving_.cleaning_paused || state_.has_cut_files() ? nullptr : family_,
+      .config = config_,
+      .offsets = now,
+      .first_dirty = known ? state_.first_dirty() : now.log_start,
+      .cuts = cuts_,
+      .keep_from = KeptFrom()};
 }
 
 std::uint64_t RocksPartitionLog::cuts() const {

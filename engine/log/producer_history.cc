@@ -27,13 +27,7 @@ Status ProducerHistory::Replay(Offset from, Offset to, const Filter& is_wanted,
     header.producer_id = ServedProducerId(earlier_, header.producer_id, header.base_offset);
     if (is_wanted(header)) {
       GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
-      if (marker) {
-        producers.EndTransaction(header, marker->coordinator_epoch, now_);
-      } else if (header.is_control()) {
-        producers.TakeEmptiedMarker(header, now_);
-      } else {
-        producers.Append(header, now_);
-      }
+      producers.Replay(header, marker, now_);
     }
     GNEISS_RETURN_IF_ERROR(cursor->Next());
   }

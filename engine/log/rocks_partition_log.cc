@@ -82,6 +82,7 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
       GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at));
     }
     log->records_lost_at_open_ = config.is_mirrored ? 0 : log->state_.lost_at_end();
+    log->end_at_open_ = log->log_end_;
     log->FillGap();
     store.Register(log);  // here, or the end of a full disk could be missed
   }
@@ -97,6 +98,7 @@ Status RocksPartitionLog::ReadBackLocked(Offset ended_at, ProducerCache* replaye
   damaged_ = !loaded;
   if (!loaded) return std::unexpected(std::move(loaded.error()));
   state_ = std::move(*loaded);
+  ForgetEarlierTier();
   if (replication_ == Replication::kReplicated || config_.is_mirrored) state_.EndWhereFound();
   // An epoch in which nothing was written yet is in memory only.
   if (!follows_) state_.BeginEpoch(role_epoch_);
@@ -116,7 +118,9 @@ Status RocksPartitionLog::ReadBackLocked(Offset ended_at, ProducerCache* replaye
 // What lies below it readers get at once, also while too few other copies are there to go on. If
 // the log was cut since it may be that of records that are gone.
 Offset RocksPartitionLog::KnownHighWatermark() const {
-  const Offset known = std::max(state_.known_high_watermark(), state_.log_start());
+  const Offset known = std::max(
+      state_.known_high_watermark(),
+      state_.tier() ? std::max(state_.tier()->end, state_.log_start()) : state_.log_start());
   if (state_.cut() && options_.ended_at <= state_.cut()->ended_at) return known;
   return std::max(known, options_.high_watermark);
 }
@@ -183,6 +187,10 @@ std::weak_ptr<Store> RocksPartitionLog::store() const {
 LogOffsets RocksPartitionLog::offsets() const {
   MutexLock lock(mutex_);
   LogOffsets offsets = OffsetsLocked();
+  if (const auto& tier = state_.tier()) {
+    offsets.log_start = tier->log_start.offset;
+    offsets.tiered_end = tier->end;
+  }
   // A follower vouches for all up to its end, and asks for what comes behind.
   if (const std::optional<Offset> hole = state_.hole(); hole && follows_) {
     for (Offset* const end : {&offsets.last_stable, &offsets.high_watermark, &offsets.log_end}) {
@@ -211,6 +219,7 @@ void RocksPartitionLog::SetConfig(const LogConfig& config) {
     MutexLock lock(mutex_);
     if (config == config_) return;
     config_ = config;
+    ForgetEarlierTier();
     if (family_ != nullptr) FitSegments();
   }
   AskForAttention(AttentionList::Look::kRetention);
@@ -247,7 +256,9 @@ Result<RocksPartitionLog::ReadBounds> RocksPartitionLog::BoundsForRead() const {
                     .log_start = state_.log_start(),
                     .log_end = log_end_,
                     .earlier = earlier.value_or(format::EarlierEpochs()),
-                    .truncations = CompletedTruncations()};
+                    .truncations = CompletedTruncations(),
+                    .tier = state_.tier(),
+                    .remote = remote_};
 }
 
 std::optional<std::uint64_t> RocksPartitionLog::CompletedTruncations() const {
@@ -257,6 +268,7 @@ std::optional<std::uint64_t> RocksPartitionLog::CompletedTruncations() const {
 
 Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) const {
   GNEISS_ASSIGN_OR_RETURN(const ReadBounds bounds, BoundsForRead());
+  if (bounds.IsRemote(from)) return ReadRemote(bounds, from, limits);
   if (from < bounds.log_start || from > bounds.log_end) {
     return Fail(Errc::kOutOfRange, options_.tp.ToString() +
                                        " offset=" + std::to_string(from.value()) +
@@ -266,7 +278,12 @@ Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) 
   ReadLimits bounded = limits;
   bounded.upper_bound = std::min(limits.upper_bound, bounds.log_end);
   if (bounds.family == nullptr || from >= bounded.upper_bound) return ReadView{};
-  GNEISS_ASSIGN_OR_RETURN(ReadView view, ReadStored(bounds, from, bounded));
+  Result<ReadView> local = ReadStored(bounds, from, bounded);
+  // Files that local retention has dropped meanwhile would look like a gap.
+  if (bounds.remote != nullptr && from < offsets().local_start) return Read(from, limits);
+  if (bounds.IsUploaded(from) && LacksRecords(local, from, bounds.tier->end))
+    return ReadRemote(bounds, from, limits);
+  GNEISS_ASSIGN_OR_RETURN(ReadView view, std::move(local));
   if (!view.batches.empty()) BeginGapAt(from, view.batches);
   if (from < bounds.earlier.end) RestampEarlierBatches(view, bounds.earlier);
   return view;
@@ -323,15 +340,16 @@ RocksPartitionLog::FoundTime RocksPartitionLog::LookUpTime(
 
 Result<std::optional<TimestampOffset>> RocksPartitionLog::FindTimestamp(TimestampMs target,
                                                                         Offset upper_bound) const {
-  return LookUpTime(
-      upper_bound, [](TimeLookup& lookup, TimestampMs time) { return lookup.FirstAtOrAfter(time); },
-      target);
+  const auto first = [](TimeLookup& lookup, TimestampMs at) { return lookup.FirstAtOrAfter(at); };
+  return PreferRemote({.to = upper_bound, .target = target},
+                      LookUpTime(upper_bound, first, target));
 }
 
 Result<std::optional<TimestampOffset>> RocksPartitionLog::FindMaxTimestamp(
     Offset upper_bound) const {
-  return LookUpTime(
-      upper_bound, [](TimeLookup& lookup, TimestampMs) { return lookup.Greatest(); }, kNoTimestamp);
+  const auto greatest = [](TimeLookup& lookup, TimestampMs) { return lookup.Greatest(); };
+  return PreferRemote({.to = upper_bound, .wants_greatest = true},
+                      LookUpTime(upper_bound, greatest, kNoTimestamp));
 }
 
 TimeLookup::Cost RocksPartitionLog::lookup_cost() const {
@@ -394,8 +412,8 @@ std::vector<AbortedTransaction> RocksPartitionLog::AbortedTransactions(Offset fr
   MutexLock lock(mutex_);
   const auto earlier = state_.earlier_epochs().value_or(format::EarlierEpochs());
   for (const format::AbortedTxn& txn : state_.transactions().AbortedIn(from, to)) {
-    aborted.push_back(
-        {ServedProducerId(earlier, txn.producer_id, txn.first_offset), txn.first_offset});
+    aborted.push_back({ServedProducerId(earlier, txn.producer_id, txn.first_offset),
+                       txn.first_offset, txn.last_offset});
   }
   return aborted;
 }

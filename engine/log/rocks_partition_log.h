@@ -13,6 +13,7 @@
 #include "engine/log/attention_list.h"
 #include "engine/log/log_size.h"
 #include "engine/log/read_failures.h"
+#include "engine/log/remote_log.h"
 #include "engine/log/replica_waits.h"
 #include "engine/log/time_lookup.h"
 #include "engine/log/watermark_watchers.h"
@@ -41,8 +42,7 @@ class RocksPartitionLog final : public PartitionLog,
                                 public AppendListener,
                                 public std::enable_shared_from_this<RocksPartitionLog> {
  public:
-  // Records that the log is known to have had, and had no more when it was opened.
-  std::int64_t records_lost_at_open() const { return records_lost_at_open_; }
+  std::int64_t records_lost_at_open() const override { return records_lost_at_open_; }
 
   struct Options {
     TopicPartition tp;
@@ -83,6 +83,12 @@ class RocksPartitionLog final : public PartitionLog,
   TransactionTicket BeginTransaction(const records::BatchHeader& batch,
                                      FirstSequence first) override;
   Result<ReadView> Read(Offset from, const ReadLimits& limits) const override;
+  bool WatchRemote(Offset from, const std::function<void()>& wake) const override;
+  std::optional<TimestampMs> RemoteTimestampNear(Offset offset) const override;
+  std::optional<std::uint64_t> RemoteBytes() const override;
+  void AdoptTier(LeaderEpoch as) override;
+  void HoldLocalStart() override;
+  bool CheckAgainstTier(LeaderEpoch as) override;
   Result<std::optional<TimestampOffset>> FindTimestamp(TimestampMs target,
                                                        Offset upper_bound) const override;
   Result<std::optional<TimestampOffset>> FindMaxTimestamp(Offset upper_bound) const override;
@@ -110,6 +116,8 @@ class RocksPartitionLog final : public PartitionLog,
     bool expires;            // by retention: a follower's records go when its leader's do
     std::uint64_t cuts = 0;  // another number: what was known of the log's end may be wrong
     std::optional<Offset> keep_from = std::nullopt;
+    // With tiered storage `config` has the local retention, which stops here.
+    std::optional<Offset> uploaded_end = std::nullopt;
   };
   // Nothing when nothing was written yet, or nothing may be done any more.
   std::optional<View> GetView() const EXCLUDES(mutex_);
@@ -119,6 +127,7 @@ class RocksPartitionLog final : public PartitionLog,
     Offset to;
     LogStartReason reason = LogStartReason::kDeleteRecords;
     std::int64_t bytes = -1;  // of the batches between; -1: not known, so they are counted anew
+    bool is_local = false;    // moves only the local log start, and not beyond the tiered end
   };
   // As AdvanceLogStart. When `done` runs the filter may already act on the move.
   void MoveLogStart(const Move& move, std::move_only_function<void(Result<Offset>)> done)
@@ -177,6 +186,33 @@ class RocksPartitionLog final : public PartitionLog,
   // nothing to write or no way to.
   bool WriteCheckpoint(std::move_only_function<void(const Status&)> done) EXCLUDES(mutex_);
 
+  // ---- For tiered storage. ----
+
+  void SetRemoteLog(std::shared_ptr<RemoteLog> remote) EXCLUDES(mutex_);
+
+  enum class TierNeed : std::uint8_t { kNone, kAdoption, kCheck };  // see AdoptTier and after
+  struct TierView {
+    bool is_open = false;
+    std::shared_ptr<Family> family;  // null: nothing was written yet
+    LogConfig config;
+    LogOffsets local;
+    std::optional<format::Tier> tier;
+    bool leads = false;
+    LeaderEpoch leader_epoch;
+    TierNeed need = TierNeed::kNone;
+    std::uint64_t cuts = 0;
+    Offset end_at_open;
+    std::int64_t written_bytes = 0;  // since Open
+  };
+  TierView GetTierView() const EXCLUDES(mutex_);
+  void EndTierNeed(const TierView& served) EXCLUDES(mutex_);
+  std::vector<format::EpochStart> EpochStarts() const EXCLUDES(mutex_);
+  // The bucket has these records of the log. Blocks until that and the log are fsynced.
+  // kWouldBlock: the log was truncated since there were `cuts`, or has another tier epoch.
+  Status RaiseTieredEnd(const format::Tier& uploaded, std::uint64_t cuts) EXCLUDES(mutex_);
+  // As AppendFetched, but it blocks, and keeps what lies behind a hole.
+  Status AppendRecovered(LeaderEpoch as, std::vector<SharedBytes> batches) EXCLUDES(mutex_);
+
  private:
   friend class FileRefetch;
   friend class JointWrite;
@@ -200,7 +236,24 @@ class RocksPartitionLog final : public PartitionLog,
     format::EarlierEpochs earlier{};
     // How often the log was truncated. Nothing while SSTs may still hold truncated batches.
     std::optional<std::uint64_t> truncations{};
+    std::optional<format::Tier> tier{};
+    std::shared_ptr<RemoteLog> remote{};
+
+    bool IsRemote(Offset offset) const {
+      return tier && tier->log_start.offset <= offset && offset < log_start;
+    }
+    bool IsUploaded(Offset offset) const {
+      return remote != nullptr && tier && tier->log_start.offset <= offset && offset < tier->end;
+    }
   };
+  // Whether a local read has met damage or a gap below `end`.
+  static bool LacksRecords(const Result<ReadView>& local, Offset from, Offset end);
+  Result<ReadView> ReadRemote(const ReadBounds& bounds, Offset from, ReadLimits limits) const
+      EXCLUDES(mutex_);
+  bool UsesLocalRetention() const REQUIRES(mutex_);
+  void NeedTier(TierNeed need, LeaderEpoch as) REQUIRES(mutex_);
+  void ForgetEarlierTier() REQUIRES(mutex_);
+  StateFacts ApplyMove(const Move& move) REQUIRES(mutex_);
   Result<ReadView> ReadStored(const ReadBounds& bounds, Offset from, const ReadLimits& limits) const
       EXCLUDES(mutex_);
   std::optional<std::uint64_t> CompletedTruncations() const REQUIRES(mutex_);
@@ -227,7 +280,7 @@ class RocksPartitionLog final : public PartitionLog,
   Status CheckThere() const REQUIRES(mutex_);  // the same for what may be done during a cut
   Status CheckLeads(LeaderEpoch as) const REQUIRES(mutex_);
   Status AwaitCut() REQUIRES(mutex_);
-  LogOffsets OffsetsLocked() const REQUIRES(mutex_);
+  LogOffsets OffsetsLocked() const REQUIRES(mutex_);  // of the local log
   std::optional<Result<AppendResult>> AnswerDuplicate(const ProducerState::Duplicate& duplicate,
                                                       Acks acks, AppendDone& done) REQUIRES(mutex_);
   Commit MakeCommit(records::ValidatedBatch batch, const Marker& marker, const Admission& admission)
@@ -292,11 +345,13 @@ class RocksPartitionLog final : public PartitionLog,
   using FoundTime = Result<std::optional<TimestampOffset>>;
   FoundTime LookUpTime(Offset upper_bound, FoundTime (*ask)(TimeLookup&, TimestampMs),
                        TimestampMs target) const EXCLUDES(mutex_);
+  FoundTime PreferRemote(RemoteLog::TimeQuery query, FoundTime local) const EXCLUDES(mutex_);
   void AskForAttention(AttentionList::Look look) const;
 
   Options options_;  // but for the place, which is place_; never changes
   const format::PartitionRef ref_;
   std::int64_t records_lost_at_open_ = 0;
+  Offset end_at_open_{0};
   WatermarkWatchers watchers_;
   WatermarkWatchers end_watchers_;
   mutable ReadFailures read_failures_;
@@ -305,6 +360,7 @@ class RocksPartitionLog final : public PartitionLog,
   Place place_ GUARDED_BY(mutex_);
   LogConfig config_ GUARDED_BY(mutex_);
   std::shared_ptr<Family> family_ GUARDED_BY(mutex_);
+  std::shared_ptr<RemoteLog> remote_ GUARDED_BY(mutex_);
   PartitionState state_ GUARDED_BY(mutex_);
   Offset log_end_ GUARDED_BY(mutex_);  // behind the last committed batch
   Offset high_watermark_ GUARDED_BY(mutex_);
@@ -343,6 +399,13 @@ class RocksPartitionLog final : public PartitionLog,
   };
   Moving moving_ GUARDED_BY(mutex_);
 
+  struct TierWaits {
+    TierNeed need = TierNeed::kNone;
+    LeaderEpoch need_epoch = kNoLeaderEpoch;
+    LeaderEpoch checked_epoch = kNoLeaderEpoch;
+    TimePoint local_start_held_until = TimePoint::min();
+  };
+  TierWaits tier_waits_ GUARDED_BY(mutex_);
   bool is_being_cut_ GUARDED_BY(mutex_) = false;  // by Truncation
   bool cut_is_final_ GUARDED_BY(mutex_) = false;  // it is being written, whatever comes
   CondVar cut_is_over_;

@@ -136,6 +136,9 @@ Status Truncation::Hold() {
 // The cut is what a leader has told; in another epoch the log may lead, and what was to go is
 // what others are to have.
 Status Truncation::CheckFollows() const {
+  if (aim_.adopted != nullptr &&
+      (aim_.adopted->cuts != log_->cuts_ || aim_.adopted->tier.epoch < log_->config_.tier_epoch))
+    return Fail(Errc::kWouldBlock, "the log has changed since the manifest was read");
   const bool follows_other_cluster = aim_.kind == Kind::kRestart && log_->config_.is_mirrored;
   if ((log_->follows_ || follows_other_cluster) && log_->role_epoch_ == aim_.as) return {};
   return Fail(Errc::kNotLeader, "this replica is not a follower in that epoch");
@@ -210,7 +213,8 @@ Status Truncation::SetAsideFrom(Offset begin) {
   {
     const MutexLock lock(log_->mutex_);
     GNEISS_RETURN_IF_ERROR(CheckFollows());
-    if (begin >= log_->log_end_) return {};  // the leader's retention or a client has deleted all
+    // The leader's retention or a client has deleted all, or the bucket has it.
+    if (begin >= log_->log_end_ && !aim_.has_diverged) return {};
     if (begins_anew_) {
       begin = log_->state_.log_start();
       if (log_->config_.is_mirrored && begin == log_->log_end_) return {};  // an emptied cache
@@ -297,13 +301,15 @@ Result<Truncation::End> Truncation::RangeFrom(Offset begin) const {
 Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) const {
   if (end.producers.empty() && !end.is_range) return PartitionState::ProducersThen();
   GNEISS_ASSIGN_OR_RETURN(auto known, ProducersBefore(end.begin));
-  auto& [producers, known_at] = known;
-  const ProducerHistory history(family_, log_->earlier_epochs(), log_->offsets().log_start,
+  auto& [producers, known_at, is_partial] = known;
+  const ProducerHistory history(family_, log_->earlier_epochs(), log_->offsets().local_start,
                                 log_->options_.clock->WallMs());
-  if (const ProducerState::Entry* const cold = producers.Find(PartitionState::kColdProducers)) {
+  if (const ProducerState::Entry* const cold = producers.Find(PartitionState::kColdProducers);
+      cold != nullptr || is_partial) {
     std::set<ProducerId> missing;
     for (const ProducerId id : end.producers) {
-      if (id.value() <= cold->last_update && producers.Find(id) == nullptr) missing.insert(id);
+      if ((is_partial || id.value() <= cold->last_update) && producers.Find(id) == nullptr)
+        missing.insert(id);
     }
     GNEISS_RETURN_IF_ERROR(history.AddCold(
         std::move(missing), known_at, {store_->state(), family_.get(), log_->ref()}, producers));
@@ -336,6 +342,7 @@ Result<Truncation::KnownProducers> Truncation::ProducersBefore(Offset end) const
       // One cannot be brought up to date if batches behind it are deleted or compacted.
       if (at >= std::max(known.at, log_->state_.first_dirty()) && at <= end) remembered = at;
     }
+    known.is_partial = !remembered && log_->state_.tier();
   }
   if (!remembered) return known;
   known.at = *remembered;
@@ -347,6 +354,14 @@ Result<Truncation::KnownProducers> Truncation::ProducersBefore(Offset end) const
 
 // All goes, whatever its offset.
 Status Truncation::BeginAnew(Offset start) {
+  PartitionState::ProducersThen none;
+  if (aim_.adopted != nullptr) {  // an erased prefix would take the adopted ones along
+    const auto note = [&none](ProducerId id, const auto&) { none[id] = std::nullopt; };
+    GNEISS_RETURN_IF_ERROR(log_->VisitProducers({.count_max = SIZE_MAX}, INT64_MIN, note));
+  } else if (const LogOffsets own = log_->offsets(); start <= own.local_start) {
+    // As a leader it would expire the tiered records below its log start. It adopts them again.
+    start = std::min(start, own.log_start);
+  }
   GNEISS_RETURN_IF_ERROR(SetAsideFrom(start));
   constexpr Offset kAll{0};
   Commit commit;
@@ -355,13 +370,15 @@ Status Truncation::BeginAnew(Offset start) {
   {
     const MutexLock lock(log_->mutex_);
     GNEISS_RETURN_IF_ERROR(BeginWrite());
-    PartitionState::ProducersThen none;
     for (const auto& [id, entry] : log_->state_.producers().entries()) none[id] = std::nullopt;
     commit.facts = log_->state_.CutAt(kAll, none);
-    if (log_->state_.producers().has_cold())
+    if (aim_.adopted != nullptr) AddAdopted(commit.facts);
+    if (aim_.adopted == nullptr && log_->state_.producers().has_cold())
       commit.erase_prefix = StoredProducers::KeyPrefix(log_->ref());
     const format::LogStart log_start{.offset = start,
-                                     .reason = LogStartReason::kDeleteRecords,
+                                     .reason = aim_.adopted != nullptr
+                                                   ? LogStartReason::kRetentionBytes
+                                                   : LogStartReason::kDeleteRecords,
                                      .moved_at = log_->options_.clock->WallMs()};
     commit.facts.push_back({format::LogStartKey(log_->ref()), format::EncodeLogStart(log_start)});
     if (!log_->state_.bound()) log_->AddBinding(commit);
@@ -379,6 +396,15 @@ Status Truncation::BeginAnew(Offset start) {
   GNEISS_RETURN_IF_ERROR(CutFiles());
   family_->rules()->BeginAnew(start);
   return {};
+}
+
+void Truncation::AddAdopted(StateFacts& facts) const {
+  const format::PartitionRef& ref = log_->ref();
+  facts.push_back({format::TierKey(ref), format::EncodeTier(aim_.adopted->tier)});
+  for (const auto& [epoch, start] : aim_.adopted->epochs)
+    facts.push_back({format::LeaderEpochKey(ref, epoch), format::EncodeEpochStart(start)});
+  for (const auto& [id, fact] : aim_.adopted->producers)
+    facts.push_back({format::ProducerKey(ref, id), format::EncodeProducer(fact)});
 }
 
 // A diverged tail cannot be repaired, since no other replica has it. After an unclean election this

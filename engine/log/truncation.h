@@ -28,10 +28,19 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
     kCut,      // PartitionLog::Truncate
     kRestart,  // PartitionLog::TruncateFullyAndStartAt
   };
+  // What precedes a log that restarts at the tiered end.
+  struct Adopted {
+    format::Tier tier;
+    std::vector<format::EpochStart> epochs;
+    format::Producers producers;
+    std::uint64_t cuts = 0;  // after another truncation the log may have caught up without it
+  };
   struct Aim {
     Kind kind;
     Offset offset;                    // where the log is to end, or to begin anew
     LeaderEpoch as = kNoLeaderEpoch;  // in which it follows
+    std::shared_ptr<const Adopted> adopted = nullptr;
+    bool has_diverged = false;  // so its records are set aside also if they end below `offset`
   };
 
   // `done` runs on the store's work thread, or here if there is nothing to do.
@@ -51,7 +60,8 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
 
   struct KnownProducers {
     ProducerState producers{};
-    Offset at{0};  // as they were when the log ended there
+    Offset at{0};             // as they were when the log ended there
+    bool is_partial = false;  // any producer may have written to records that are only tiered
   };
 
   Truncation(std::shared_ptr<RocksPartitionLog> log, std::shared_ptr<Store> store, const Aim& aim)
@@ -73,6 +83,7 @@ class Truncation : public std::enable_shared_from_this<Truncation> {
   Result<PartitionState::ProducersThen> ProducersAt(const End& end) const;
   Result<KnownProducers> ProducersBefore(Offset end) const;
   Status BeginAnew(Offset start);
+  void AddAdopted(StateFacts& facts) const;
   Status ResetDamaged(const Error& error);
 
   Status WriteCut(Commit commit, const format::Cut& cut);

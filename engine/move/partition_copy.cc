@@ -116,7 +116,7 @@ Result<bool> PartitionCopy::CatchUp() {
 
 // The next batches, up to `to` at most.
 Result<std::int64_t> PartitionCopy::CopyPiece(Offset to) {
-  const Offset from = std::max(progress_.end.load(), log_->offsets().log_start);
+  const Offset from = std::max(progress_.end.load(), log_->offsets().local_start);
   if (from >= to) {  // it was deleted before it was copied
     progress_.end = to;
     return 0;
@@ -201,7 +201,7 @@ Result<std::chrono::microseconds> PartitionCopy::HandOver(
     const std::function<Switched()>& relocate) {
   if (source_ != nullptr) {
     GNEISS_RETURN_IF_ERROR(
-        CopyCheck::FindEachFile(*source_, family_, log_->offsets().log_start, progress_.end));
+        CopyCheck::FindEachFile(*source_, family_, log_->offsets().local_start, progress_.end));
   }
   GNEISS_RETURN_IF_ERROR(CopyFacts());
   GNEISS_FAULT_POINT("move.facts_copied");

@@ -50,6 +50,8 @@ std::string FactKeyText(const FactKey& key) {
       return partition + " first-dirty";
     case FactKind::kHole:
       return partition + " hole";
+    case FactKind::kTier:
+      return partition + " tier";
     case FactKind::kSegmented:
       return partition + " segmented";
     case FactKind::kCut:
@@ -119,6 +121,10 @@ std::string FactText(const FactKey& key, std::string_view value) {
       return Words<Offset>(format::DecodeFirstDirty(value), OffsetText);
     case FactKind::kHole:
       return Words<Offset>(format::DecodeHole(value), OffsetText);
+    case FactKind::kTier:
+      return Words<format::Tier>(format::DecodeTier(value), [](const auto& tier) {
+        return "log_start=" + OffsetText(tier.log_start.offset) + " end=" + OffsetText(tier.end);
+      });
     case FactKind::kSegmented:
       return Words<format::Segmented>(format::DecodeSegmented(value), [](const auto& segmented) {
         return "begin=" + OffsetText(segmented.begin) +

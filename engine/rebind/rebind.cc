@@ -121,6 +121,8 @@ class StoreRebinding {
       case FactKind::kHole:
       case FactKind::kProducersAt:  // for cuts of what was written before
         return false;
+      case FactKind::kTier:
+        return Fail(Errc::kInvalidArgument, "a tiered partition cannot get another topic id");
       case FactKind::kSegmented:
         break;
     }

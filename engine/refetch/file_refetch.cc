@@ -38,6 +38,7 @@ Status RefetchDamaged(const std::shared_ptr<PartitionLog>& log,
                       const std::vector<ReplicaReader>& replicas) {
   const auto own = std::dynamic_pointer_cast<RocksPartitionLog>(log);
   const auto read_at = [&log](Offset offset) -> Status {
+    if (offset < log->offsets().local_start) return {};
     const auto view = log->Read(offset, {.bytes_max = 1, .upper_bound = log->offsets().log_end});
     if (view || view.error().code == Errc::kOutOfRange) return {};
     return std::unexpected(view.error());
@@ -46,7 +47,7 @@ Status RefetchDamaged(const std::shared_ptr<PartitionLog>& log,
   for (const Offset offset : own->read_failures().offsets()) {
     // One that can be read now may follow a damaged block that a replacement covers.
     const LogOffsets offsets = log->offsets();
-    const bool is_readable = offset >= offsets.log_start && read_at(offset);
+    const bool is_readable = offset >= offsets.local_start && read_at(offset);
     FileRefetch refetch(own, replicas);
     Status repaired =
         is_readable ? refetch.Run(offset - 1, offset) : refetch.Run(offset, offsets.log_end);

@@ -49,11 +49,24 @@ class FilterRules {
   // While log compaction is paused nobody sets a cleaner: the family is being copied, and what is
   // in the copy has to go with what is known about it. Looked at by whoever holds the FamilyClaim.
   void PauseCleaning(bool paused) { cleaning_paused_ = paused; }
-  bool cleaning_paused() const { return cleaning_paused_; }
+  bool cleaning_paused() const { return cleaning_paused_ || is_cleaning_held(); }
+  // The same for a backup, which may overlap a move.
+  class CleaningHold {
+   public:
+    explicit CleaningHold(FilterRules& rules) : rules_(rules) { ++rules_.cleaning_holds_; }
+    ~CleaningHold() { --rules_.cleaning_holds_; }
+    CleaningHold(const CleaningHold&) = delete;
+    CleaningHold& operator=(const CleaningHold&) = delete;
+
+   private:
+    FilterRules& rules_;
+  };
+  bool is_cleaning_held() const { return cleaning_holds_ > 0; }
 
  private:
   std::atomic<Offset> drop_below_{Offset(0)};
   std::atomic<bool> cleaning_paused_ = false;
+  std::atomic<int> cleaning_holds_ = 0;
   mutable Mutex mutex_;
   std::shared_ptr<const BatchCleaner> cleaner_ GUARDED_BY(mutex_);
 };

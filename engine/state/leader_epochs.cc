@@ -20,6 +20,12 @@ void LeaderEpochs::TruncateFrom(Offset end) {
   }
 }
 
+std::vector<format::EpochStart> LeaderEpochs::Starts() const {
+  std::vector<format::EpochStart> starts;
+  for (const Entry& entry : epochs_) starts.push_back(entry.start);
+  return starts;
+}
+
 LeaderEpoch LeaderEpochs::latest() const {
   return epochs_.empty() ? kNoLeaderEpoch : epochs_.back().start.epoch;
 }

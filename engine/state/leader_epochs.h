@@ -19,6 +19,7 @@ class LeaderEpochs {
   // ignored; older epochs in which nothing was written are forgotten.
   void Begin(LeaderEpoch epoch, Offset start);
 
+  std::vector<format::EpochStart> Starts() const;
   LeaderEpoch latest() const;
   LeaderEpoch At(Offset offset) const;
   // Where the records of this epoch and of older ones end: the greatest known epoch that is not

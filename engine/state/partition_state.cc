@@ -120,11 +120,19 @@ StateFacts PartitionState::AdvanceLogStart(const format::LogStart& to) {
   StateFacts facts;
   log_start_ = to;
   facts.push_back(Put(format::LogStartKey(ref_), format::EncodeLogStart(to)));
-  epochs_.TruncateBelow(to.offset);
+  epochs_.TruncateBelow(visible_start().offset);
   AddEpochFacts(facts);
   for (const format::AbortedTxn& txn : transactions_.TruncateBelow(to.offset)) {
     facts.push_back(Erase(format::AbortedTxnKey(ref_, txn.last_offset, txn.producer_id)));
   }
+  return facts;
+}
+
+StateFacts PartitionState::SetTier(const std::optional<format::Tier>& tier) {
+  StateFacts facts{{format::TierKey(ref_), tier.transform(format::EncodeTier)}};
+  tier_ = tier;
+  epochs_.TruncateBelow(visible_start().offset);
+  AddEpochFacts(facts);
   return facts;
 }
 
@@ -199,6 +207,12 @@ StateFacts PartitionState::CutAt(Offset end, const ProducersThen& producers) con
     facts.push_back(Erase(format::AbortedTxnKey(ref_, txn.last_offset, txn.producer_id)));
   }
   if (hole_ && end <= *hole()) facts.push_back(Erase(format::HoleKey(ref_)));
+  if (tier_ && end <= tier_->log_start.offset) {
+    facts.push_back(Erase(format::TierKey(ref_)));
+  } else if (tier_ && end < tier_->end) {
+    facts.push_back(
+        Put(format::TierKey(ref_), format::EncodeTier({tier_->log_start, end, tier_->epoch})));
+  }
   if (first_dirty_ > end) {
     facts.push_back(Put(format::FirstDirtyKey(ref_), format::EncodeFirstDirty(end)));
   }
@@ -306,6 +320,7 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
   loaded.found_end_ = loaded.next_offset_;
   if (loaded.cut_ && ended_at <= loaded.cut_->ended_at) ended_at = Offset(0);
   if (loaded.checkpoint_) ended_at = std::max(ended_at, loaded.checkpoint_->log_end);
+  if (loaded.tier_) ended_at = std::max(ended_at, loaded.tier_->end);
   if (ended_at > loaded.next_offset_) {
     LOG(ERROR) << "records are lost family=" << (family != nullptr ? family->name() : "none")
                << " topic_id=" << ref.topic_id << " partition=" << ref.partition
@@ -424,6 +439,10 @@ Status PartitionState::TakeFact(std::string_view key_text, std::string_view valu
       // After a truncation 0.2.0 writes the lower end under the key without a producer id.
       if (earlier_epochs_) earlier.end = std::min(earlier.end, earlier_epochs_->end);
       earlier_epochs_ = earlier;
+      return {};
+    }
+    case FactKind::kTier: {
+      GNEISS_ASSIGN_OR_RETURN(tier_, format::DecodeTier(value));
       return {};
     }
     case FactKind::kHole: {

@@ -56,8 +56,12 @@ class PartitionState {
   PartitionState() = default;
   explicit PartitionState(const format::PartitionRef& ref) : ref_(ref) {}
 
-  Offset log_start() const { return log_start_.offset; }
+  Offset log_start() const { return log_start_.offset; }  // the local one
   const format::LogStart& log_start_fact() const { return log_start_; }
+  // The log start offset that clients see: it includes what is only in tiered storage.
+  const format::LogStart& visible_start() const { return tier_ ? tier_->log_start : log_start_; }
+  const std::optional<format::Tier>& tier() const { return tier_; }
+  StateFacts SetTier(const std::optional<format::Tier>& tier);
   // Where the batches end that Load found; below next_offset() when records were lost.
   Offset found_end() const { return found_end_; }
   Offset next_offset() const { return next_offset_; }  // the one that the next append gets
@@ -153,6 +157,7 @@ class PartitionState {
 
   format::PartitionRef ref_;
   format::LogStart log_start_;
+  std::optional<format::Tier> tier_;
   Offset next_offset_;
   Offset first_dirty_;
   ProducerCache producers_;

@@ -135,6 +135,18 @@ const ProducerState::Entry& ProducerState::TakeEmptiedMarker(const BatchHeader& 
   return entry;
 }
 
+void ProducerState::Replay(const BatchHeader& batch,
+                           const std::optional<records::TransactionMarker>& marker,
+                           TimestampMs now) {
+  if (marker) {
+    EndTransaction(batch, marker->coordinator_epoch, now);
+  } else if (batch.is_control()) {
+    TakeEmptiedMarker(batch, now);
+  } else {
+    Append(batch, now);
+  }
+}
+
 ProducerState::Entry& ProducerState::Change(const BatchHeader& batch) {
   TrackedEntry& entry = entries_[batch.producer_id];
   entry.changed_until = batch.next_offset();

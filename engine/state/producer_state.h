@@ -55,6 +55,10 @@ class ProducerState {
   // Takes a marker that log compaction has emptied: only the producer epoch is left of it.
   const Entry& TakeEmptiedMarker(const records::BatchHeader& marker, TimestampMs now);
 
+  // Takes any stored batch that has a producer id. `marker` is that of a control batch.
+  void Replay(const records::BatchHeader& batch,
+              const std::optional<records::TransactionMarker>& marker, TimestampMs now);
+
   // As read from the state family.
   void Restore(ProducerId id, Entry entry) { entries_[id] = {std::move(entry)}; }
 

@@ -27,6 +27,8 @@ std::string_view ToString(Errc code) {
       return "already exists";
     case Errc::kOutOfRange:
       return "out of range";
+    case Errc::kRemotePending:
+      return "remote pending";
     case Errc::kWouldBlock:
       return "would block";
     case Errc::kCorrupt:

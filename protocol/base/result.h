@@ -37,6 +37,7 @@ enum class Errc {
   kShuttingDown,
   kTimedOut,
   kInternal,
+  kRemotePending,  // the records are being downloaded from tiered storage: ask again
 };
 
 std::string_view ToString(Errc code);

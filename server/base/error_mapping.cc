@@ -42,6 +42,7 @@ ErrorCode ToKafka(Errc code) {
     case Errc::kUnknownLeaderEpoch:
       return ErrorCode::kUnknownLeaderEpoch;
     case Errc::kStorage:
+    case Errc::kRemotePending:
     case Errc::kDiskFull:  // clients retry this code, which is what a full disk needs
       return ErrorCode::kKafkaStorageError;
     case Errc::kNotLeader:

@@ -34,12 +34,15 @@
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
+#include "server/config/tiering_rules.h"
 #include "server/internal_client/internal_client.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/topic_link.h"
 #include "server/net/dispatch/api_table.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/service/schemas_leader.h"
+#include "server/remote/restore.h"
+#include "server/remote/tiered_storage.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/share/dead_letters/dead_letter_producer.h"
 #include "server/upstream/client/upstream_client.h"
@@ -110,6 +113,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
       colocated_(options.colocated_controller),
       listeners_are_final_(options.listeners_are_final),
       join_mode_(options.join_mode),
+      restore_(std::move(options.restore)),
       waits_for_room_(options.waits_for_room),
       complaints_(Clock::System()),
       security_(config_, [this] { return metadata_->image(); }),
@@ -187,9 +191,12 @@ Status BrokerImpl::OpenData() {
   engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
   options.segments.close_time_max = limits::kEngineCloseMax;
   if (waits_for_room_) options.on_wait_for_room = [this] { lacks_room_ = true; };
+  if (restore_ && !config_.quorum)
+    GNEISS_RETURN_IF_ERROR(remote::RestoreFromBucket(config_, options, *restore_));
   const auto clean_epoch = config_.quorum ? TakeCleanStop(config_.log_dirs) : std::nullopt;
   GNEISS_ASSIGN_OR_RETURN(engine_, engine::Engine::Open(std::move(options)));
   lacks_room_ = false;
+  GNEISS_RETURN_IF_ERROR(CheckIsNotBeingRestored(engine_->metadata_log()));
   // Again under the engine's lock: another process may have begun a seed meanwhile.
   if (seeder_ == nullptr)
     GNEISS_RETURN_IF_ERROR(seed::SeedMarker::CheckAbsent(AllDataDirectories(config_)));
@@ -201,6 +208,10 @@ Status BrokerImpl::OpenData() {
     WarnOfClusterConfigs(config_, before, after);
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
+  if (HasTieredStorage(config_)) GNEISS_RETURN_IF_ERROR(OpenRemoteTier());
+  LOG_IF(WARNING, remote_tier_ == nullptr && HasRemoteOwner(*metadata_->image()))
+      << "tiered storage: this broker backs nothing up without "
+         "remote.log.storage.system.enable=true";
   set_aside_ = std::make_unique<SetAsideService>(
       SetAsideService::Parts{.engine = *engine_,
                              .metadata = *metadata_,
@@ -298,6 +309,22 @@ Status BrokerImpl::OpenPartitions() {
     return {};
   }
   partitions_ = OpenStandalonePartitions(*engine_, *local_, config_);
+  return {};
+}
+
+Status BrokerImpl::OpenRemoteTier() {
+  const auto on_checked = [this] {  // a cluster's member looks after each fetch of the metadata
+    if (local_ != nullptr) local_->Post([this] { partitions_->OpenDeferred(); });
+  };
+  GNEISS_ASSIGN_OR_RETURN(remote_tier_,
+                          remote::OpenTieredStorage({.config = config_,
+                                                     .cluster_id = cluster_id(),
+                                                     .metadata_log = engine_->metadata_log(),
+                                                     .metadata = *metadata_,
+                                                     .controller = *controller_,
+                                                     .partitions = *partitions_,
+                                                     .on_checked = on_checked,
+                                                     .cache_bytes = memory_plan_.downloads}));
   return {};
 }
 
@@ -533,6 +560,7 @@ std::string BrokerImpl::MetricsText() const {
   if (data_is_open_) {
     metrics_->AddTo(families);
     set_aside_->AddMetricsTo(families);
+    remote::AddTieredStorageMetrics(remote_tier_.get(), families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
     AddDiskMetrics(cluster_ != nullptr ? cluster_->disks().stats() : DiskStats(), families);
     ControllerContact contact;
@@ -644,6 +672,7 @@ Status BrokerImpl::Serve() {
     pause_detector_.Start();
     cluster_->Start();
   }
+  if (remote_tier_ != nullptr) remote_tier_->Start();
   if (group_move_ != nullptr) {
     GNEISS_RETURN_IF_ERROR(group_move_->Finish({.metadata = *metadata_,
                                                 .brokers = cluster_->peers(),
@@ -710,6 +739,7 @@ Status BrokerImpl::Stop() {
   }
   if (cluster_ != nullptr) cluster_->Stop();
   if (registry_ != nullptr) registry_->Join();
+  remote_tier_.reset();
   if (local_ != nullptr) local_->Stop();
   if (storage_ != nullptr) storage_->Join();
   handshakes_.Join();

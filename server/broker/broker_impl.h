@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/api/remote_tier.h"
 #include "engine/stores/found_data.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
@@ -67,6 +68,8 @@ struct BrokerOptions {
   bool listeners_are_final = false;
   JoinMode join_mode = JoinMode::kNone;
   seed::SeedOptions seed{};  // for a standalone broker
+  // First restore these topics from the bucket; empty: all.
+  std::optional<std::vector<std::string>> restore{};
   // The start waits on a full disk. Only for who can end the process meanwhile.
   bool waits_for_room = false;
   const ColocatedController* colocated_controller = nullptr;  // outlives the broker
@@ -139,6 +142,7 @@ class BrokerImpl final : public Broker {
   Status JoinOthers(std::optional<std::int64_t> clean_epoch);
   void AwaitQuorum();
   Status OpenPartitions();
+  Status OpenRemoteTier();
   void OpenCoordinators();
   void OpenShareCoordinator();
   void OpenSharePartitions();
@@ -167,6 +171,7 @@ class BrokerImpl final : public Broker {
   const ColocatedController* const colocated_;  // null unless this is a combined node
   const bool listeners_are_final_;
   const JoinMode join_mode_;
+  const std::optional<std::vector<std::string>> restore_;
   const bool waits_for_room_;
   std::atomic<bool> lacks_room_ = false;  // for the start
   std::atomic<bool> has_lost_metadata_log_ = false;
@@ -196,6 +201,7 @@ class BrokerImpl final : public Broker {
   MetadataSource* metadata_ = nullptr;  // its parts
   Controller* controller_ = nullptr;
   std::unique_ptr<PartitionTable> partitions_;
+  std::unique_ptr<engine::RemoteTier> remote_tier_;  // null: off
   std::unique_ptr<KeyIndexer> key_indexer_;
   std::unique_ptr<FetchSessionCache> fetch_sessions_;
   std::unique_ptr<ProducerIdAllocator> producer_ids_;

@@ -22,7 +22,8 @@ MemoryPlan PlanMemory(std::size_t bytes) {
           .answers = std::min(limits::kResponseCopyBytes, bytes / 4),
           .memtables = std::clamp(bytes / 8, kMemtablesMin, kMemtablesMax),
           .memtables_max = std::clamp(bytes / 5, kMemtablesMin, 200 * kMegabyte),
-          .key_map = std::min(bytes / 8, 128 * kMegabyte)};
+          .key_map = std::min(bytes / 8, 128 * kMegabyte),
+          .downloads = std::max(bytes / 8, 16 * kMegabyte)};
 }
 
 std::size_t DefaultMemory() { return std::min(ProcessMemory::Own().limit() / 2, kDefaultMax); }

@@ -14,6 +14,7 @@ struct MemoryPlan {
   std::size_t memtables = 0;      // records and offsets that lie in no file yet
   std::size_t memtables_max = 0;  // the same with thousands of partitions
   std::size_t key_map = 0;        // beyond all that, while a partition is compacted
+  std::size_t downloads = 0;      // likewise, while tiered storage is read
 };
 MemoryPlan PlanMemory(std::size_t bytes);
 

@@ -68,6 +68,12 @@ DEFINE_bool(found, false,
 DEFINE_string(found_from, "",
               "as --found, from the metadata directories of stopped Kafka controllers, "
               "comma-separated, or from the snapshot of a broker");
+DEFINE_bool(restore, false,
+            "fill an empty or detached data directory from the bucket of gneiss.remote.url, and "
+            "take that over; no effect on any other");
+DEFINE_string(restore_topics, "",
+              "as --restore, but only read the bucket, and only these topics, also deleted ones; "
+              "names or ids, comma-separated");
 DEFINE_bool(as_kafka, false, "print Kafka's startup log lines, for programs that wait for them");
 DEFINE_string(store, "", "the store to check, e.g. store-00; default: all of them");
 DEFINE_bool(dry_run, false, "only report what is damaged and what would be lost");
@@ -100,15 +106,16 @@ const std::vector<CommandInfo>& Commands() {
       {"run",
        kRun,
        "[run] [FILE.properties]  start a broker",
-       {"data_dir",       "listeners",    "config",      "set",        "add_scram",
-        "add_scram_file", "http_address", "event_loops", "seed",       "from",
-        "scratch_dir",    "cluster_id",   "join",        "standalone", "found",
-        "found_from",     "upstream",     "proxy",       "as_kafka",   "print_api_table"}},
+       {"data_dir",       "listeners",      "config",         "set",        "add_scram",
+        "add_scram_file", "http_address",   "event_loops",    "seed",       "from",
+        "scratch_dir",    "cluster_id",     "join",           "standalone", "found",
+        "found_from",     "restore",        "restore_topics", "upstream",   "proxy",
+        "as_kafka",       "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
        {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "seed", "from",
-        "scratch_dir", "found", "found_from", "upstream", "proxy"}},
+        "scratch_dir", "found", "found_from", "restore", "restore_topics", "upstream", "proxy"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker responds",
@@ -386,6 +393,26 @@ Status AddFound(ConfigMap variables, CommandLine& line) {
   return {};
 }
 
+Status AddRestore(CommandLine& line) {
+  using enum CommandLine::Command;
+  if (!FLAGS_restore && !WasGiven("restore_topics")) return {};
+  if ((line.command != kRun && line.command != kContainer) || line.join || line.found ||
+      !line.from.empty() || !line.seed.empty() || WasGiven("proxy")) {
+    return Fail(Errc::kInvalidArgument,
+                "--restore is only valid with run and container, and without --join, --found, "
+                "--from, --seed and --proxy");
+  }
+  line.restore.emplace();
+  line.properties["remote.log.storage.system.enable"] = "true";
+  if (!WasGiven("restore_topics")) return {};
+  for (const std::string_view topic : SplitList(FLAGS_restore_topics))
+    line.restore->emplace_back(topic);
+  if (line.restore->empty())
+    return Fail(Errc::kInvalidArgument, "--restore_topics needs a list of topics");
+  line.properties["gneiss.remote.read.only"] = "true";
+  return {};
+}
+
 Status AddImageSettings(const ConfigMap& environment, CommandLine& line) {
   if (const std::string file = JaasFileOfVariables(environment); FLAGS_as_kafka && !file.empty()) {
     line.properties.try_emplace(kJaasFileKey, file);
@@ -461,6 +488,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
   GNEISS_RETURN_IF_ERROR(AddRepair(line));
   GNEISS_RETURN_IF_ERROR(AddPassage(line));
   GNEISS_RETURN_IF_ERROR(AddFound(variables, line));
+  GNEISS_RETURN_IF_ERROR(AddRestore(line));
   if (!FLAGS_http_address.empty() && !ParseHostAndPort(FLAGS_http_address)) {
     return Fail(Errc::kInvalidArgument,
                 "--http_address=" + FLAGS_http_address + ": expected host:port");

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,7 +44,8 @@ struct CommandLine {
   std::string seed;         // a seed file or a directory of them; empty: none
   bool join = false;        // first take the data into the cluster
   bool standalone = false;  // or out of it
-  bool found = false;       // first bootstrap a quorum from existing metadata
+  std::optional<std::vector<std::string>> restore;  // first restore these topics; empty: all
+  bool found = false;                             // first bootstrap a quorum from existing metadata
   std::vector<std::filesystem::path> found_from;  // directories of Kafka's controllers
   bool as_kafka = false;                          // say that it has started in Kafka's words
   SetAsideArguments set_aside;

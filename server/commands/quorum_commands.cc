@@ -14,6 +14,7 @@
 #include "server/cluster/migration/initial_snapshot.h"
 #include "server/cluster/migration/kafka_log.h"
 #include "server/cluster/migration/seed_quorum.h"
+#include "server/config/tiering_rules.h"
 
 namespace gneiss::server {
 
@@ -50,7 +51,9 @@ Status ExportMetadata(BrokerConfig config, const std::filesystem::path& to, std:
                     (read ? found.metadata_dir.string() + " has no quorum store with a log"
                           : read.error().detail));
   }
-  const SourceLog& log = **read;
+  SourceLog log = **read;
+  GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(*log.image));
+  log.is_copy = true;
   GNEISS_ASSIGN_OR_RETURN(const RaftSnapshot snapshot, MigrationSnapshot(log));
   std::error_code error;
   std::filesystem::create_directories(to, error);

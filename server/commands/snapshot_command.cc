@@ -2,9 +2,11 @@
 #include "server/commands/snapshot_command.h"
 
 #include <filesystem>
+#include <iostream>
 #include <system_error>
 #include <utility>
 
+#include "engine/api/bucket.h"
 #include "engine/snapshot/directory_copy.h"
 #include "server/admin/pages.h"
 #include "server/broker/data_at_start.h"
@@ -22,6 +24,9 @@ Result<std::string> TakeSnapshotOf(BrokerConfig config, const std::string& to) {
   if (error) return Fail(Errc::kInvalidArgument, "--to=" + to + ": " + error.message());
   if (target.size() > 1 && target.ends_with('/')) target.pop_back();
   GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, FindDataOf(config));
+  if (std::filesystem::exists(found.metadata_dir / engine::kRemoteOwnerFile, error))
+    std::cerr << "gneiss: the snapshot has no tiered records; it reads them from the bucket until "
+                 "they expire there\n";
   Result<HttpResponse> answer =
       AskBroker(found.metadata_dir, "POST", "/snapshot?to=" + EncodeForQuery(target));
   if (answer && answer->status == 200) return std::move(answer->body);

@@ -12,6 +12,8 @@
 #include "server/config/client_metrics_config.h"
 #include "server/config/config_schema.h"
 #include "server/config/group_config.h"
+#include "server/config/tiering_rules.h"
+#include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
 namespace {
@@ -43,7 +45,8 @@ std::int64_t TopicInteger(const ConfigMap& configs, std::string_view name,
                                                           : *key.default_value);
 }
 
-ConfigResult<void> CheckTopicConfigs(const ConfigMap& configs, const BrokerConfig& broker) {
+ConfigResult<void> CheckTopicConfigs(const ConfigMap& before, const ConfigMap& configs,
+                                     const BrokerConfig& broker) {
   for (const auto& [name, value] : configs) {
     const ConfigKey* key = FindTopicKey(name);
     if (key == nullptr) {
@@ -58,12 +61,7 @@ ConfigResult<void> CheckTopicConfigs(const ConfigMap& configs, const BrokerConfi
     return RefuseConfig(ErrorCode::kInvalidConfig,
                         "min.compaction.lag.ms must not be above max.compaction.lag.ms");
   }
-  if (const auto it = configs.find("remote.storage.enable");
-      it != configs.end() && ConfigBoolean(it->second)) {
-    return RefuseConfig(ErrorCode::kInvalidConfig,
-                        "remote.storage.enable must stay false: this broker has no tiered storage");
-  }
-  return {};
+  return CheckTiering(before, configs, broker);
 }
 
 // They may stay and go, but not come or change.
@@ -95,7 +93,7 @@ ConfigResult<void> CheckChange(const ChangedResource& resource, const ConfigMap&
   switch (resource.type) {
     case ConfigResourceType::kTopic:
       if (auto created = CheckCreationKeys(resource.current, after); !created) return created;
-      if (auto valid = CheckTopicConfigs(after, broker); !valid) return valid;
+      if (auto valid = CheckTopicConfigs(resource.current, after, broker); !valid) return valid;
       return CheckTopicLink(ReadTopicLink(resource.current), ReadTopicLink(after));
     case ConfigResourceType::kBroker:
       if (resource.on_controller) return {};
@@ -207,7 +205,7 @@ ConfigResult<ConfigMap> ConfigsOfNewTopic(std::span<const NamedConfig> configs,
     }
     result[config.name] = *config.value;
   }
-  if (const ConfigResult<void> valid = CheckTopicConfigs(result, broker); !valid) {
+  if (const ConfigResult<void> valid = CheckTopicConfigs({}, result, broker); !valid) {
     return std::unexpected(valid.error());
   }
   return result;
@@ -242,7 +240,8 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
   ConfigMap after;
   for (const auto& config : resource.current) {
     const bool is_topic = resource.type == ConfigResourceType::kTopic;
-    if (is_topic && IsTopicLinkConfig(config.first)) after.insert(config);
+    if (is_topic ? IsTopicLinkConfig(config.first) : IsRemoteStateConfig(config.first))
+      after.insert(config);
   }
   for (const NamedConfig& config : configs) {
     if (!config.value) {

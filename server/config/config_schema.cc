@@ -15,6 +15,7 @@
 #include "server/config/disk_keys.h"
 #include "server/config/process_roles.h"
 #include "server/config/registry_keys.h"
+#include "server/config/remote_keys.h"
 #include "server/config/share_keys.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/schema_ids_config.h"
@@ -264,6 +265,7 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (const ConfigKey* share = Find(GneissShareKeys(), name)) return *share;
   if (const ConfigKey* console = Find(kConsoleKeys, name)) return *console;
   if (const ConfigKey* registry = Find(kRegistryKeys, name)) return *registry;
+  if (const ConfigKey* remote = Find(kRemoteKeys, name)) return *remote;
   // Rates that have no default and that Kafka describes only when they are set: bytes per second.
   constexpr std::string_view kReplicationRates[] = {
       "follower.replication.throttled.rate",
@@ -303,6 +305,7 @@ std::string_view NearestBrokerKey(std::string_view name) {
   for (const ConfigKey& key : GneissShareKeys()) names.push_back(key.name);
   for (const ConfigKey& key : kConsoleKeys) names.push_back(key.name);
   for (const ConfigKey& key : kRegistryKeys) names.push_back(key.name);
+  for (const ConfigKey& key : kRemoteKeys) names.push_back(key.name);
   return NearestName(name, names);
 }
 

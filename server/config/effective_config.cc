@@ -11,6 +11,8 @@
 #include "server/config/broker_rules.h"
 #include "server/config/client_metrics_config.h"
 #include "server/config/log_levels.h"
+#include "server/config/tiering_rules.h"
+#include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
 namespace {
@@ -96,7 +98,7 @@ class Layers {
     std::set<std::string_view> names;
     for (const ConfigMap* values : {&node_, &cluster_, &file_}) {
       for (const auto& [name, value] : *values) {
-        if (ParseLinkAlias(name)) continue;
+        if (ParseLinkAlias(name) || IsRemoteStateConfig(name)) continue;
         if (FindBrokerKey(name) == nullptr && !IsInternalBrokerKey(name)) names.insert(name);
       }
     }
@@ -234,6 +236,18 @@ class TopicValues {
   const ConfigMap& overrides_;
 };
 
+void ReadTiering(const TopicValues& values, TopicConfig& config) {
+  const auto read = [&](const char* name, std::int64_t derives, std::int64_t from) {
+    const std::int64_t value = values.Long(name);
+    return value == derives ? from : value;
+  };
+  config.remote_copy_disable = ConfigBoolean(values.Text("remote.log.copy.disable"));
+  config.local_retention_bytes = read("local.retention.bytes", -2, config.retention_bytes);
+  config.local_retention_ms = read("local.retention.ms", -2, config.retention_ms);
+  config.copy_lag_bytes = read("remote.copy.lag.bytes", -1, config.local_retention_bytes);
+  config.copy_lag_ms = read("remote.copy.lag.ms", -1, config.local_retention_ms);
+}
+
 SchemaValidation ReadSchemaValidation(const ConfigMap& overrides, const std::string& prefix) {
   const auto enabled = overrides.find(prefix + "schema.validation");
   if (enabled == overrides.end() || !ConfigBoolean(enabled->second)) return {};
@@ -312,6 +326,12 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.min_insync_replicas = values.Int("min.insync.replicas");
   config.retention_bytes = values.Long("retention.bytes");
   config.retention_ms = values.Long("retention.ms");
+  const bool has_bucket = HasTieredStorage(broker) && HasRemoteOwner(image);
+  config.remote_storage = has_bucket && WantsTiering(overrides);
+  config.remote_backup = has_bucket && ConfigBoolean(values.Text(kRemoteBackupConfig));
+  config.remote_detached = has_bucket && IsDetachedFromBucket(image);
+  config.tier_epoch = TierEpochOf(overrides);
+  if (WantsTiering(overrides)) ReadTiering(values, config);
   config.segment_bytes = values.Int("segment.bytes");
   config.segment_ms = values.Long("segment.ms");
   config.leader_throttled =
@@ -343,7 +363,7 @@ std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
         MakeEntry(key, TopicSynonyms(key, layers, overrides), DefaultValue(key, layers)));
   }
   for (const ConfigKey& key : GneissTopicKeys()) {
-    if (!overrides.contains(std::string(key.name))) continue;
+    if (!overrides.contains(std::string(key.name)) || key.name == kRemoteEpochConfig) continue;
     entries.push_back(MakeEntry(key, TopicSynonyms(key, layers, overrides)));
   }
   return entries;
@@ -379,7 +399,7 @@ std::vector<ConfigEntry> DescribeBrokerConfigs(const BrokerConfig& broker,
 std::vector<ConfigEntry> DescribeClusterDefaults(const MetadataImage& image) {
   std::vector<ConfigEntry> entries;
   for (const auto& [name, value] : image.Configs(ConfigResourceType::kBroker, "")) {
-    if (ParseLinkAlias(name)) continue;
+    if (ParseLinkAlias(name) || IsRemoteStateConfig(name)) continue;
     entries.push_back(
         MakeEntry(BrokerKeyOf(name), {{name, value, ConfigSource::kDynamicDefaultBroker}}));
   }

@@ -69,9 +69,14 @@ Status CheckQuorum(const Properties& properties, BrokerId self) {
 
 Status CheckServed(const Properties& properties, BrokerId self) {
   GNEISS_RETURN_IF_ERROR(CheckQuorum(properties, self));
-  if (ConfigBoolean(properties.Text("remote.log.storage.system.enable", "false"))) {
+  const bool is_in_cluster = IsQuorumController(properties) ||
+                             (properties.Find("process.roles") && !HasControllerRole(properties));
+  const bool is_broker =
+      !properties.Find("process.roles") || properties.Find("process.roles")->contains("broker");
+  if (is_in_cluster && is_broker && !properties.Find("gneiss.remote.url") &&
+      ConfigBoolean(properties.Text("remote.log.storage.system.enable", "false"))) {
     return WrongSetting("remote.log.storage.system.enable", "true",
-                        "tiered storage is not supported");
+                        "a cluster also needs gneiss.remote.url, the same on all brokers");
   }
   return {};
 }

@@ -10,8 +10,10 @@
 #include "server/broker/data_at_start.h"
 #include "server/broker/part_options.h"
 #include "server/broker/standalone_partitions.h"
+#include "server/cluster/controller/log_replay.h"
 #include "server/config/broker_config_parser.h"
 #include "server/config/config_schema.h"
+#include "server/config/tiering_rules.h"
 
 namespace gneiss::server {
 namespace {
@@ -98,8 +100,11 @@ Result<std::shared_ptr<EmbeddedStorage>> EmbeddedStorage::Open(const std::string
   auto parts = std::make_unique<Parts>();
   GNEISS_ASSIGN_OR_RETURN(parts->config, EmbeddedConfig(directory, settings));
   const BrokerConfig& config = parts->config;
+  if (HasTieredStorage(config))
+    return Fail(Errc::kInvalidArgument, "The library has no tiered storage.");
   GNEISS_ASSIGN_OR_RETURN(parts->engine,
                           engine::Engine::Open(EngineOptionsOf(config, PlanOf(config))));
+  GNEISS_RETURN_IF_ERROR(CheckIsNotBeingRestored(parts->engine->metadata_log()));
   GNEISS_ASSIGN_OR_RETURN(parts->controller,
                           LocalController::Open(parts->engine->metadata_log(), config));
   parts->partitions = OpenStandalonePartitions(*parts->engine, *parts->controller, config);

@@ -14,6 +14,8 @@
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/config/config_schema.h"
+#include "server/config/effective_config.h"
 #include "server/config/setting_hints.h"
 #include "server/handlers/fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
@@ -204,6 +206,10 @@ bool WatchAll(const Look& look, FetchBound bound, FetchWaiter& waiter) {
     any = true;
     if (look.items[i].error != ErrorCode::kNone) continue;  // a cache whose log was not read
     const FetchedPartition& answer = look.answers[i];
+    if (answer.awaits_download) {
+      waiter.WatchRemote(*look.items[i].partition->log, look.items[i].target->fetch_offset);
+      continue;
+    }
     const bool is_committed = bound == FetchBound::kLastStableOffset;
     waiter.Watch(look.items[i].partition->log, answer.high_watermark,
                  is_committed ? std::optional(answer.last_stable_offset) : std::nullopt);
@@ -221,12 +227,18 @@ bool IsOfNow(const PartitionTable& partitions, const Look& look) {
   });
 }
 
+std::chrono::milliseconds RemoteFetchWait(const Broker& broker) {
+  return std::chrono::milliseconds(ConfigInteger(BrokerSettingInForce(
+      broker.config(), *broker.metadata().image(), "remote.fetch.max.wait.ms")));
+}
+
 // Reads until there is enough, or something that cannot wait, or the time is over.
 // `access` is renewed after a wait, whose length the client chooses: READ may have been revoked.
 asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, const Terms& terms,
                              const FetchScope& scope) {
   bool last = false;
   std::optional<CopyFetch> copies;
+  std::optional<TimePoint> remote_deadline;
   while (true) {
     Look look = LookUp(ctx.broker(), *access, scope, terms);
     if (look.has_copies && !copies) copies.emplace(ctx, terms.limits);
@@ -242,8 +254,18 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     }
     look.answers = pass.TakeAnswers();
     if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);
-    last = last || pass.must_answer() || pass.readable_bytes() >= terms.bytes_min;
-    if (last || ctx.broker().clock().Now() >= terms.deadline || ctx.closed()) {
+    // Whatever the client's limits are, an empty response waits for a download.
+    const bool awaits_download =
+        pass.readable_bytes() == 0 &&
+        std::ranges::any_of(look.answers, &FetchedPartition::awaits_download);
+    if (awaits_download && !remote_deadline) {
+      remote_deadline =
+          std::max(terms.deadline, ctx.broker().clock().Now() + RemoteFetchWait(ctx.broker()));
+    }
+    const TimePoint deadline = awaits_download ? *remote_deadline : terms.deadline;
+    last = last || pass.must_answer() ||
+           (!awaits_download && pass.readable_bytes() >= terms.bytes_min);
+    if (last || ctx.broker().clock().Now() >= deadline || ctx.closed()) {
       if (copies) copies->Finish(look.items, look.answers);
       co_return look;
     }
@@ -252,7 +274,7 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     for (FetchedPartition& answer : look.answers) answer.view = {};  // parked, nothing is pinned
     if (!WatchAll(look, terms.limits.bound, waiter)) co_return look;
     if (!IsOfNow(ctx.broker().partitions(), look)) continue;
-    const TimePoint until = copies ? std::min(terms.deadline, copies->NextPoll()) : terms.deadline;
+    const TimePoint until = copies ? std::min(deadline, copies->NextPoll()) : deadline;
     const FetchWaiter::Wake wake =
         co_await waiter.Wait(terms.bytes_min - pass.readable_bytes(), until);
     last = wake == FetchWaiter::Wake::kLost;

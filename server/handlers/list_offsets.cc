@@ -10,11 +10,15 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/clock.h"
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/config/config_schema.h"
+#include "server/config/effective_config.h"
+#include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -76,6 +80,7 @@ struct Search {
   Offset upper_bound;
   ErrorCode error_if_none = ErrorCode::kNone;
   OffsetAnswer* answer = nullptr;  // in the response under way
+  bool awaits_download = false;
 };
 
 // Versions that have no leader epochs do not take one either.
@@ -85,12 +90,14 @@ void DropLeaderEpochs(ListOffsetsResponse& response) {
   }
 }
 
-void Run(const Search& search) {
+void Run(Search& search) {
   const engine::PartitionLog& log = *search.partition->log;
   // The greatest timestamp is that of the whole log: one that the asker may not see counts as none.
   const Result<std::optional<engine::TimestampOffset>> found =
       search.timestamp == kMaxTimestamp ? log.FindMaxTimestamp(log.offsets().log_end)
                                         : log.FindTimestamp(search.timestamp, search.upper_bound);
+  search.awaits_download = !found && found.error().code == Errc::kRemotePending;
+  if (search.awaits_download) return;
   if (!found) {
     search.answer->error_code = ToWire(ToKafka(found.error().code));
     return;
@@ -106,12 +113,41 @@ void Run(const Search& search) {
 
 // Searches on from `next`, as long as others can wait for a storage thread. Returns where it
 // stopped.
-std::size_t RunSome(const std::vector<Search>& searches, std::size_t next) {
+std::size_t RunSome(std::vector<Search>& searches, std::size_t next) {
   const TimePoint stop = Clock::System().Now() + limits::kStorageTurn;
   do {
     Run(searches[next++]);
   } while (next < searches.size() && Clock::System().Now() < stop);
   return next;
+}
+
+std::chrono::milliseconds RemoteLookupWait(const Broker& broker, std::int32_t asked_ms) {
+  if (asked_ms > 0) return std::chrono::milliseconds(asked_ms);
+  const std::int64_t set = ConfigInteger(BrokerSettingInForce(
+      broker.config(), *broker.metadata().image(), "remote.list.offsets.request.timeout.ms"));
+  return std::chrono::milliseconds(std::min<std::int64_t>(set, INT32_MAX));
+}
+
+// No storage thread waits for tiered storage: a search is repeated until its downloads are there.
+asio::awaitable<void> RunSearches(RequestContext& ctx, std::vector<Search> searches,
+                                  std::int32_t timeout_ms) {
+  Broker& broker = ctx.broker();
+  const TimePoint began = broker.clock().Now();
+  Backoff backoff(std::chrono::milliseconds(5), std::chrono::milliseconds(200));
+  while (true) {
+    for (std::size_t done = 0; done < searches.size();) {
+      auto work = [&searches, &done] { return RunSome(searches, done); };
+      done = co_await broker.storage().Run(std::move(work));
+    }
+    std::erase_if(searches, std::not_fn(&Search::awaits_download));
+    const TimePoint now = broker.clock().Now();
+    if (searches.empty() || ctx.closed() || now - began >= RemoteLookupWait(broker, timeout_ms))
+      break;
+    const auto wakeup = std::make_shared<RequestWakeup>();
+    co_await wakeup->Wait(ctx, now + backoff.Next());
+  }
+  for (const Search& search : searches)
+    search.answer->error_code = ToWire(ErrorCode::kRequestTimedOut);
 }
 
 void AnswerMark(Offset offset, LeaderEpoch epoch, OffsetAnswer& answer) {
@@ -181,11 +217,17 @@ class PartitionQuery {
         AnswerMark(upper_bound, EpochOfLatest(*partition, upper_bound), answer);
         return std::nullopt;
       case kEarliest:
-      case kEarliestLocal:
-        AnswerMark(offsets.log_start, partition->log->EpochAt(offsets.log_start), answer);
+      case kEarliestLocal: {
+        const Offset start = timestamp == kEarliest ? offsets.log_start : offsets.local_start;
+        AnswerMark(start, partition->log->EpochAt(start), answer);
         return std::nullopt;
+      }
       case kLatestTiered:
       case kEarliestPendingUpload:
+        if (offsets.tiered_end > offsets.log_start) {
+          const Offset mark = offsets.tiered_end - (timestamp == kLatestTiered ? 1 : 0);
+          AnswerMark(mark, partition->log->EpochAt(mark), answer);
+        }
         return std::nullopt;
       default:
         return Search{partition, timestamp, upper_bound, error_if_late, &answer};
@@ -344,10 +386,7 @@ asio::awaitable<ListOffsetsHandler::Response> ListOffsetsHandler::Handle(Request
                                broker.config().node_id, access, AclOperation::kDescribe);
   const PartitionQuery query(ctx, request, finder);
   std::vector<Search> searches = Answers(query, request, response);
-  for (std::size_t done = 0; done < searches.size();) {
-    auto work = [&searches, &done] { return RunSome(searches, done); };
-    done = co_await broker.storage().Run(std::move(work));
-  }
+  if (!searches.empty()) co_await RunSearches(ctx, std::move(searches), request.timeout_ms);
   if (request.replica_id != kAnyReplica && MayAskUpstream(ctx)) {
     co_await AskUpstream(ctx, request, response);
   }

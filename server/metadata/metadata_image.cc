@@ -5,6 +5,7 @@
 
 #include "server/base/internal_topic_names.h"
 #include "server/metadata/metadata_records.h"
+#include "server/metadata/remote_configs.h"
 #include "server/metadata/schema_ids_config.h"
 
 namespace gneiss::server {
@@ -124,7 +125,9 @@ std::vector<ConfigResource> ChangedConfigs(const MetadataImage& before,
   if (&before.all_configs() == &after.all_configs()) return changed;
   const auto settings = [](const ConfigMap* configs) {
     ConfigMap kept = configs != nullptr ? *configs : ConfigMap();
-    std::erase_if(kept, [](const auto& config) { return IsSchemaIdsConfig(config.first); });
+    std::erase_if(kept, [](const auto& config) {
+      return IsSchemaIdsConfig(config.first) || config.first.starts_with(kRemoteDeletedPrefix);
+    });
     return kept;
   };
   Merge(before.all_configs(), after.all_configs(),

@@ -65,6 +65,15 @@ struct TopicConfig {
   std::int64_t min_compaction_lag_ms = 0;
   std::int64_t retention_bytes = -1;
   std::int64_t retention_ms = 604'800'000;
+  bool remote_storage = false;  // and the broker has it enabled
+  bool remote_copy_disable = false;
+  bool remote_backup = false;
+  bool remote_detached = false;  // the bucket goes on with its owner's records, not with these
+  std::int32_t tier_epoch = 0;
+  std::int64_t copy_lag_ms = 0;
+  std::int64_t copy_lag_bytes = -1;
+  std::int64_t local_retention_bytes = -1;  // -2 is resolved, in both
+  std::int64_t local_retention_ms = 604'800'000;
   std::int32_t segment_bytes = 1'073'741'824;
   std::int64_t segment_ms = 604'800'000;
   ThrottledPartitions leader_throttled;    // leader.replication.throttled.replicas

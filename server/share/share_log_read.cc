@@ -25,13 +25,13 @@ Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const Sh
   for (const SharedBytes batch : read.view.batches) {
     GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
     // An empty batch may span 2^31 offsets, which a client would acknowledge one by one.
-    const bool is_skipped =
-        header.record_count == 0 || (range.read_committed && IsAbortedBatch(log, header));
+    const bool is_skipped = header.record_count == 0 ||
+                            (range.read_committed && IsAbortedBatch(log, read.view, header));
     read.batches.push_back({header.base_offset.value(), header.last_offset().value(), is_skipped});
   }
-  if (!range.read_committed) return read;
+  if (!range.read_committed || read.view.aborted) return read;
   const engine::LogOffsets after = log.offsets();
-  if (after.log_start > range.from || after.clean_end != clean_end) {
+  if (after.local_start > range.from || after.clean_end != clean_end) {
     return Fail(Errc::kOutOfRange, "aborted transactions were removed during the read");
   }
   return read;

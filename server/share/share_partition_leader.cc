@@ -204,13 +204,17 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
       SetMiss(Miss::kWaiting);  // for an upstream, or for a reload as a local topic
       break;
     }
-    if (was_cache) SetMiss(Miss::kNone);
+    if (was_cache || has_awaited_download_.exchange(false)) SetMiss(Miss::kNone);
     if (range.from >= range.readable_end) break;
     range.wanted_end = std::min(range.wanted_end, range.readable_end);
     Result<ShareLogRead> read = ReadForShareFetch(log, range, limits.bytes_max, tier);
     if (!read) {
       const Errc code = read.error().code;
       if (code == Errc::kWouldBlock) return std::nullopt;
+      if (code == Errc::kRemotePending) {
+        AwaitDownload(range.from);
+        break;
+      }
       if (code != Errc::kOutOfRange) {
         LOG_BURST(WARNING, "a share group cannot read its next record")
             << LogFields() << " offset=" << range.from << ": " << read.error().detail;
@@ -270,6 +274,21 @@ std::optional<ShareLogRead> SharePartitionLeader::ReadMiss(CopySource& source,
   if (read->batches.empty()) return std::nullopt;
   SetMiss(Miss::kReady);
   return ReadForShareFetch(*read, range, bytes_max);
+}
+
+void SharePartitionLeader::AwaitDownload(Offset from) {
+  SetMiss(Miss::kWaiting);
+  has_awaited_download_ = true;
+  // Not kReady: that would keep waking fetches if it came after the last record was read.
+  const auto wake = [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    const MutexLock lock(self->mutex_);
+    self->miss_ = Miss::kNone;
+    self->waiters_.NoteChange();
+    self->WakeOrWatch();
+  };
+  if (!partition_->log->WatchRemote(from, wake)) wake();
 }
 
 void SharePartitionLeader::SetMiss(Miss miss) {

@@ -140,6 +140,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   std::optional<ShareLogRead> ReadMiss(CopySource& source, const ShareReadRange& range,
                                        std::size_t bytes_max, ShareFetchResult& result)
       EXCLUDES(mutex_);
+  void AwaitDownload(Offset from) EXCLUDES(mutex_);  // from tiered storage
   void SetMiss(Miss miss) EXCLUDES(mutex_);
   void SkipBelow(Offset log_start) EXCLUDES(mutex_);
   void Acquire(const ShareFetchLimits& limits, const ShareReadRange& range,
@@ -174,6 +175,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   bool is_checking_ GUARDED_BY(mutex_) = false;
   TimePoint checked_at_ GUARDED_BY(mutex_);  // a successful write counts too
   Miss miss_ GUARDED_BY(mutex_) = Miss::kNone;
+  std::atomic<bool> has_awaited_download_ = false;  // the next read resets miss_
   ShareWaitQueue waiters_ GUARDED_BY(mutex_);
   engine::PartitionLog::WatchId watch_ GUARDED_BY(mutex_) = 0;
   std::unique_ptr<LoopAlarm> alarm_ GUARDED_BY(mutex_);  // made on first use

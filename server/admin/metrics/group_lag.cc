@@ -29,9 +29,14 @@ std::optional<double> AgeReader::AgeAt(const engine::PartitionLog& log, Offset o
     ++unread_;
     return std::nullopt;
   }
-  const auto batch = ReadBatchHeader(log, offset, offsets);
-  if (!batch || batch->TimeOf(0) == kNoTimestamp) return std::nullopt;
-  return static_cast<double>(std::max<TimestampMs>(0, now_ms_ - batch->TimeOf(0))) / 1000;
+  TimestampMs time = kNoTimestamp;
+  if (const Offset next = std::max(offset, offsets.log_start); next < offsets.local_start) {
+    time = log.RemoteTimestampNear(next).value_or(kNoTimestamp);
+  } else if (const auto batch = ReadBatchHeader(log, offset, offsets)) {
+    time = batch->TimeOf(0);
+  }
+  if (time == kNoTimestamp) return std::nullopt;
+  return static_cast<double>(std::max<TimestampMs>(0, now_ms_ - time)) / 1000;
 }
 
 GroupLag ReadGroupLag(const GroupCoordinator& coordinator, const PartitionTable& partitions,

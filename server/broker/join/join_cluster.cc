@@ -30,6 +30,7 @@
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/config/config_change.h"
+#include "server/config/tiering_rules.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/schema_ids_config.h"
 #include "server/net/client/active_controller.h"
@@ -132,6 +133,8 @@ Status Joining::MakeTopics() {
   GNEISS_ASSIGN_OR_RETURN(const MetadataSnapshots::Replayed replayed, ReplayLog(log));
   local_ = replayed.image;
   if (state_.step == Step::kNone) {
+    GNEISS_RETURN_IF_ERROR(CheckIsNotBeingRestored(log));
+    GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(*local_));
     GNEISS_RETURN_IF_ERROR(CheckData());
     // Before any step is recorded: a join that is resumed does not open the partitions.
     GNEISS_RETURN_IF_ERROR(engine_->FlushSegments());
@@ -297,7 +300,8 @@ client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic,
   for (const auto& [name, value] : settings) {
     // Where a clone came from is nobody else's business.
     if (name == kCloneSourceConfig || name == kCloneAtConfig) continue;
-    if (IsTopicLinkConfig(name)) continue;  // see CopyLink
+    if (name.starts_with("gneiss.remote.")) continue;  // the cluster has its own bucket, if any
+    if (IsTopicLinkConfig(name)) continue;             // see CopyLink
     request.configs.push_back({name, value});
   }
   return request;

@@ -20,6 +20,7 @@
 #include "server/cluster/controller/log_replay.h"
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/controller/snapshot_records.h"
+#include "server/cluster/controller/tiering_plan.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/metadata_checkpoint.h"
 #include "server/cluster/migration/preserved_checkpoint.h"
@@ -172,7 +173,7 @@ Status MakeLogOfOneAlone(engine::MetadataLog& log, const LeaveOptions& options) 
   }
   GNEISS_ASSIGN_OR_RETURN(const MetadataImagePtr alone, ImageOfOneAlone(*cluster, self));
   TellWhatIsLeftOut(*cluster, self);
-  return ReplaceLog(log, *alone);
+  return ReplaceLog(log, *DetachedFromBucket(alone));
 }
 
 // The broker may later join a cluster with another id.

@@ -12,6 +12,7 @@
 
 #include "server/base/text.h"
 #include "server/cluster/controller/features.h"
+#include "server/cluster/controller/tiering_plan.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/broker_config_parser.h"
 #include "server/config/config_change.h"
@@ -216,6 +217,10 @@ Plan<Response> PlanChanges(const MetadataImage& image, const PlanContext& contex
     }
     if (std::optional<Refusal> refusal = CheckEligibleLeaders(image, resource, wire, *after)) {
       Refuse(result, std::move(*refusal));
+      continue;
+    }
+    if (Checked<void> planned = PlanRemoteConfigs(image, context, resource, *after); !planned) {
+      Refuse(result, std::move(planned.error()));
       continue;
     }
     if (context.IsQuorum()) {

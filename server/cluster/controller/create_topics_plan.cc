@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "server/cluster/controller/replica_placement.h"
+#include "server/cluster/controller/tiering_plan.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/config_change.h"
 #include "server/config/effective_config.h"
@@ -194,6 +195,9 @@ Checked<TopicDraft> DraftTopic(const MetadataImage& image, const PlanContext& co
   for (const auto& given : topic.configs) named.push_back({given.name, given.value});
   ConfigResult<ConfigMap> configs = ConfigsOfNewTopic(named, context.config);
   if (!configs) return Reject(configs.error().code, std::move(configs.error().message));
+  Checked<void> tiering =
+      PlanRemoteConfigs(image, context, {ConfigResourceType::kTopic, topic.name}, *configs);
+  if (!tiering) return std::unexpected(std::move(tiering.error()));
 
   if (context.IsQuorum() && configs->contains(kCloneSourceConfig)) {
     return Reject(ErrorCode::kInvalidConfig,

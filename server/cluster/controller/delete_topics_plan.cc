@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/controller/delete_topics_plan.h"
+#include "server/cluster/controller/tiering_plan.h"
 
 #include <cstddef>
 #include <functional>
@@ -133,6 +134,7 @@ Plan<protocol::DeleteTopicsResponse> PlanDeleteTopics(
       protocol::RemoveTopicRecord record;
       record.topic_id = answer.topic->id;
       plan.records.emplace_back(record);
+      PlanPurge(image, context, record.topic_id, plan.records);
       answer.result.name = answer.topic->name;
       answer.result.topic_id = answer.topic->id;
     }

@@ -41,4 +41,9 @@ Result<LeaderEpoch> BeginLeaderEpoch(engine::MetadataLog& log, TimestampMs now) 
   return LeaderEpoch(static_cast<std::int32_t>(epoch));
 }
 
+Status SkipLeaderEpochs(engine::MetadataLog& log, LeaderEpoch last) {
+  GNEISS_ASSIGN_OR_RETURN(const std::int32_t own, LastEpoch(log));
+  return log.SetProperty(kLeaderEpochProperty, std::to_string(std::max(own, last.value())));
+}
+
 }  // namespace gneiss::server

@@ -17,5 +17,7 @@ namespace gneiss::server {
 // the last when that is more: thus a data directory that is brought back from a backup begins with
 // an epoch that no client has seen, however often the broker had been started since.
 Result<LeaderEpoch> BeginLeaderEpoch(engine::MetadataLog& log, TimestampMs now);
+// The next one is above `last`.
+Status SkipLeaderEpochs(engine::MetadataLog& log, LeaderEpoch last);
 
 }  // namespace gneiss::server

@@ -19,6 +19,8 @@
 #include "server/cluster/controller/registration.h"
 #include "server/cluster/controller/request_plans.h"
 #include "server/cluster/controller/standalone_responses.h"
+#include "server/cluster/controller/tiering_plan.h"
+#include "server/config/tiering_rules.h"
 
 // One change of the metadata:
 //
@@ -158,8 +160,10 @@ Status LocalController::Replay() {
 }
 
 Status LocalController::Register() {
-  GNEISS_ASSIGN_OR_RETURN(const std::vector<MetadataRecord> records,
+  if (!HasTieredStorage(config_)) GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(*image()));
+  GNEISS_ASSIGN_OR_RETURN(std::vector<MetadataRecord> records,
                           RegistrationRecords(*image(), config_, log_.log_end()));
+  if (HasTieredStorage(config_)) PlanRemoteOwner(*image(), config_.node_id, records);
   GNEISS_RETURN_IF_ERROR(WriteAtStart(records));
   const std::vector<Uuid> log_dirs = image()->brokers().at(config_.node_id).log_dirs;
   // With several directories the engine decides where a partition goes; Kafka's records then say

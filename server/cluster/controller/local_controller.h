@@ -64,6 +64,9 @@ class LocalController final : public MetadataSource, public Controller {
   using Cloner = std::function<Status(const TopicClone&)>;
   void SetCloner(Cloner cloner) { cloner_ = std::move(cloner); }
 
+  // Runs `work` on the thread of the subscribers, unless the controller has stopped.
+  void Post(Worker::Task work) { worker_.Start(std::move(work)); }
+
   // Takes settings of this node back that were made while it ran. Before the first change.
   Status ForgetOwnSettings(std::span<const char* const> names);
 

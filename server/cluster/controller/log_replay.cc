@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "server/cluster/controller/node_properties.h"
 #include "server/config/config_records.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_records.h"
@@ -35,6 +36,13 @@ Result<MetadataSnapshots::Replayed> ReplayLog(engine::MetadataLog& log, LeaderEp
   fold.RaiseLeaderEpochs(leader_epoch);
   replayed.image = fold.Publish();
   return replayed;
+}
+
+Status CheckIsNotBeingRestored(engine::MetadataLog& log) {
+  const std::string flags = log.GetProperty(kRestoringProperty).value_or("");
+  if (flags.empty()) return {};
+  return Fail(Errc::kInvalidArgument,
+              "the restore of this data directory is incomplete: run it again with " + flags);
 }
 
 }  // namespace gneiss::server

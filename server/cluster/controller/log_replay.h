@@ -14,4 +14,7 @@ namespace gneiss::server {
 Result<MetadataSnapshots::Replayed> ReplayLog(engine::MetadataLog& log,
                                               LeaderEpoch leader_epoch = LeaderEpoch(0));
 
+// The error is a sentence for an operator.
+Status CheckIsNotBeingRestored(engine::MetadataLog& log);
+
 }  // namespace gneiss::server

@@ -27,4 +27,7 @@ inline constexpr const char* kCheckpointOffsetProperty = "checkpoint.offset";
 // Likewise: the log directories of other brokers (server/cluster/member/peer_directories.h).
 inline constexpr const char* kPeerDirectoriesProperty = "peer.directories";
 
+// The flags of a restore that is under way; empty when it is complete.
+inline constexpr const char* kRestoringProperty = "remote.restoring";
+
 }  // namespace gneiss::server

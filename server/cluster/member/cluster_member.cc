@@ -16,6 +16,7 @@
 #include "server/cluster/member/unclean_recovery.h"
 #include "server/config/effective_config.h"
 #include "server/config/log_dirs.h"
+#include "server/config/tiering_rules.h"
 #include "server/metadata/broker_address.h"
 #include "server/net/client/calls/metadata.h"
 
@@ -96,6 +97,8 @@ Result<std::unique_ptr<ClusterMember>> ClusterMember::Join(Parts parts) {
   if (const auto why = WhyNotToBeTaken(*member->image())) {
     return Fail(Errc::kUnsupportedVersion, *why);
   }
+  if (!HasTieredStorage(own.config))
+    GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(*member->image()));
   if (own.admit) GNEISS_RETURN_IF_ERROR(own.admit(member->cluster_id_, *member->image()));
   GNEISS_ASSIGN_OR_RETURN(member->directory_ids_, DirectoryIds(own.log, own.config.log_dirs));
   GNEISS_RETURN_IF_ERROR(member->Register());

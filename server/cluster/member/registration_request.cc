@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "server/cluster/controller/features.h"
+#include "server/cluster/controller/tiering_plan.h"
 #include "server/config/listener_config.h"
+#include "server/config/tiering_rules.h"
 
 namespace gneiss::server {
 
@@ -29,6 +31,8 @@ protocol::BrokerRegistrationRequest DescribeSelf(const BrokerConfig& config,
   for (const Feature& feature : MemberFeatures()) {
     request.features.push_back({std::string(feature.name), feature.min, feature.max});
   }
+  if (HasTieredStorage(config))
+    request.features.push_back({std::string(kTieredStorageFeature), 0, 1});
   return request;
 }
 

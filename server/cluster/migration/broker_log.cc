@@ -72,6 +72,7 @@ Result<SourceLog> ReadBrokerLog(engine::MetadataLog& log, TimestampMs now) {
     return Fail(Errc::kInvalidArgument, "the data directory is being migrated to cluster " +
                                             joining.cluster_id + ": resume with gneiss run --join");
   }
+  GNEISS_RETURN_IF_ERROR(CheckIsNotBeingRestored(log));
   GNEISS_ASSIGN_OR_RETURN(const LeaderEpoch seconds, BeginLeaderEpoch(log, now));
   GNEISS_ASSIGN_OR_RETURN(const auto replayed, ReplayLog(log, seconds));
   const MetadataImage& image = *replayed.image;

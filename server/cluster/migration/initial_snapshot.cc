@@ -13,6 +13,7 @@
 #include "protocol/base/clock.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/snapshot_records.h"
+#include "server/cluster/controller/tiering_plan.h"
 #include "server/cluster/controller/topic_clone.h"
 #include "server/cluster/raft/snapshot_builder.h"
 #include "server/config/broker_config_parser.h"
@@ -40,7 +41,8 @@ Result<RaftSnapshot> BuildInitialSnapshot(const SourceLog& source, const RecordR
   }
   SnapshotBuilder snapshot(source.end_offset + 1, source.last_epoch + kEpochGap,
                            Clock::System().WallMs());
-  GNEISS_RETURN_IF_ERROR(VisitSnapshotRecords(*source.image, [&](MetadataRecord record) -> Status {
+  const MetadataImagePtr image = source.is_copy ? DetachedFromBucket(source.image) : source.image;
+  GNEISS_RETURN_IF_ERROR(VisitSnapshotRecords(*image, [&](MetadataRecord record) -> Status {
     const auto* const feature = std::get_if<protocol::FeatureLevelRecord>(&record);
     if (feature != nullptr && feature->name == kKraftVersionFeature) return {};
     // The new controllers register themselves.

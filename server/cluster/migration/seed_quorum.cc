@@ -10,6 +10,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/bucket.h"
 #include "engine/api/membership.h"
 #include "engine/api/quorum_store.h"
 #include "engine/stores/data_directory.h"
@@ -63,6 +64,12 @@ Status AdoptNewestCheckpoint(const ControllerSurvey& survey, SourceLog& source) 
               << " end_offset=" << source.end_offset;
   }
   return {};
+}
+
+Result<SourceLog> ReadSource(engine::MetadataLog& log, const engine::FoundData& data) {
+  GNEISS_ASSIGN_OR_RETURN(SourceLog source, ReadBrokerLog(log, Clock::System().WallMs()));
+  GNEISS_ASSIGN_OR_RETURN(source.is_copy, engine::IsDetachedCopy(log, data.metadata_dir));
+  return source;
 }
 
 class QuorumSeeder {
@@ -133,7 +140,7 @@ Status QuorumSeeder::FromStandalone() const {
     return CannotSeed("cannot bootstrap a quorum from this standalone broker's data: " + *why);
   }
   GNEISS_ASSIGN_OR_RETURN(const auto log, engine::OpenFoundMetadata(options_.data));
-  GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadBrokerLog(*log, Clock::System().WallMs()));
+  GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadSource(*log, options_.data));
   GNEISS_RETURN_IF_ERROR(CheckNodeId(source));
   GNEISS_RETURN_IF_ERROR(CheckClusterId(source));
   GNEISS_ASSIGN_OR_RETURN(const RaftSnapshot snapshot, StandaloneSnapshot(source));
@@ -228,7 +235,7 @@ Status QuorumSeeder::FromBackup() const {
     GNEISS_RETURN_IF_ERROR(
         log->SetProperty(kNodeIdProperty, std::to_string(config_.node_id.value())));
   }
-  GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadBrokerLog(*log, Clock::System().WallMs()));
+  GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadSource(*log, options_.data));
   GNEISS_RETURN_IF_ERROR(CheckNodeId(source));
   return Recover(source, survey);
 }
@@ -248,7 +255,7 @@ Status QuorumSeeder::FromSnapshot(const std::filesystem::path& snapshot) const {
   if (const auto why = WhyQuorumMayExist(survey)) return StartUnchanged(*why);
   survey.empty.insert(config_.node_id);
   survey.checkpoints.push_back(own);
-  GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadBrokerLog(*log, Clock::System().WallMs()));
+  GNEISS_ASSIGN_OR_RETURN(const SourceLog source, ReadSource(*log, found));
   return Recover(source, survey);
 }
 

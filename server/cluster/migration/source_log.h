@@ -25,6 +25,7 @@ struct SourceLog {
   std::vector<RaftEpochEnd> epoch_ends{};
   std::set<BrokerId> voters{};
   LeaderEpoch clock_epoch{0};  // by which a checkpoint was advanced; see ReadBrokerLog
+  bool is_copy = false;        // of a snapshot, whose original may still own a bucket
 };
 
 // Reads the quorum store in `metadata_dir`. Nothing if there is none, or it has no log.

@@ -7,6 +7,7 @@
 #include "server/config/config_schema.h"
 #include "server/config/console_keys.h"
 #include "server/config/registry_keys.h"
+#include "server/config/remote_keys.h"
 #include "server/config/share_keys.h"
 
 namespace {
@@ -30,5 +31,6 @@ int main() {
   PrintKeys("Broker", gneiss::server::GneissShareKeys());
   PrintKeys("Broker", gneiss::server::kConsoleKeys);
   PrintKeys("Broker", gneiss::server::kRegistryKeys);
+  PrintKeys("Broker", gneiss::server::kRemoteKeys);
   PrintKeys("Group", gneiss::server::GroupKeys());
 }

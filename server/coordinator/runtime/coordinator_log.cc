@@ -89,6 +89,7 @@ ErrorCode CoordinatorWriteError(Errc code) {
     case Errc::kInvalidArgument:
     case Errc::kAlreadyExists:
     case Errc::kOutOfRange:
+    case Errc::kRemotePending:
     case Errc::kWouldBlock:
     case Errc::kCorrupt:
     case Errc::kInvalidRecord:

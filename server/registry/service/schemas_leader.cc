@@ -39,7 +39,7 @@ Result<SchemasLeader::Response> ReadSchemas(const engine::PartitionLog& log, Off
     for (const SharedBytes& batch : view.batches) {
       GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
       next = header.next_offset();
-      if (header.is_control() || engine::IsAbortedBatch(log, header)) continue;
+      if (header.is_control() || engine::IsAbortedBatch(log, view, header)) continue;
       response.batches.emplace_back().data = batch;
     }
   }

@@ -129,8 +129,8 @@ void DiskMonitor::ScanAll(const PartitionTable& partitions) {
 bool DiskMonitor::Scan(const engine::PartitionLog& log) {
   const Offset end = log.offsets().log_end;
   std::int64_t step = 1;  // over damage, whose extent is not known
-  for (Offset next = log.offsets().log_start; next < end;
-       next = std::max(next, log.offsets().log_start)) {
+  for (Offset next = log.offsets().local_start; next < end;
+       next = std::max(next, log.offsets().local_start)) {
     std::size_t bytes = 0;
     if (const auto view = log.Read(next, {.bytes_max = kScanReadBytes, .upper_bound = end})) {
       if (view->batches.empty()) break;

@@ -111,6 +111,15 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
     Refuse(ErrorCode::kOffsetOutOfRange, answer);
     return Outcome::kRead;
   }
+  if (limits_.follower >= BrokerId(0) && !answer.diverging_epoch &&
+      from < std::min(offsets.local_start, offsets.tiered_end) &&
+      !item.partition->config->remote_detached) {
+    item.partition->log->HoldLocalStart();
+    Refuse(ErrorCode::kOffsetMovedToTieredStorage, answer);
+    answer.high_watermark = offsets.high_watermark;
+    answer.log_start_offset = offsets.log_start;
+    return Outcome::kRead;
+  }
   // A log that has parted from ours says nothing of how much of ours is there.
   if (limits_.replica != nullptr && !answer.diverging_epoch) {
     if (const ErrorCode error = TellProgress(item); error != ErrorCode::kNone) {
@@ -233,6 +242,8 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   Result<engine::ReadView> view = item.partition->log->Read(item.target->fetch_offset, read);
   if (!view) {
     if (view.error().code == Errc::kWouldBlock) return Outcome::kWouldBlock;
+    answer.awaits_download = view.error().code == Errc::kRemotePending;
+    if (answer.awaits_download) return Outcome::kRead;
     answer = FetchedPartition();
     // Another replica will repair it or lead, and consumers do not retry after CORRUPT_MESSAGE.
     const bool is_replicated = item.partition->replicas != nullptr || !item.partition->leads;
@@ -262,11 +273,15 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
 bool FetchPass::ListAborted(const FetchItem& item, const engine::LogOffsets& before,
                             FetchedPartition& answer) {
   if (answer.view.batches.empty()) return true;
+  if (answer.view.aborted) {
+    answer.aborted = std::move(answer.view.aborted);
+    return true;
+  }
   const Offset from = item.target->fetch_offset;
   const engine::PartitionLog& log = *item.partition->log;
   answer.aborted = log.AbortedTransactions(from, OffsetBehind(answer.view.batches.back()));
   const engine::LogOffsets now = log.offsets();
-  return now.log_start <= from && now.clean_end == before.clean_end;
+  return now.local_start <= from && now.clean_end == before.clean_end;
 }
 
 void FetchPass::Refuse(ErrorCode error, FetchedPartition& answer) {

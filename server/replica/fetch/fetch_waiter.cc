@@ -81,6 +81,13 @@ void FetchWaiter::Watch(std::shared_ptr<engine::PartitionLog> log, Offset seen,
   }
 }
 
+void FetchWaiter::WatchRemote(const engine::PartitionLog& log, Offset from) {
+  const auto wake = [weak = std::weak_ptr(signal_)] {
+    if (const auto signal = weak.lock()) signal->Call(kDownloaded);
+  };
+  if (!log.WatchRemote(from, wake)) wake();
+}
+
 void FetchWaiter::Register(std::size_t index) {
   Watched& watched = watched_[index];
   auto wake = [signal = signal_, index] { signal->Call(index); };
@@ -107,6 +114,7 @@ asio::awaitable<FetchWaiter::Wake> FetchWaiter::Wait(std::size_t bytes, TimePoin
 
 std::optional<FetchWaiter::Wake> FetchWaiter::TakeCalls(std::size_t bytes) {
   for (const std::size_t index : signal_->TakeCalled()) {
+    if (index == kDownloaded) return Wake::kRead;
     watched_[index].id = 0;
     if (const std::optional<Wake> wake = CountGrowth(watched_[index], bytes)) return wake;
     Register(index);

@@ -34,6 +34,9 @@ class FetchWaiter {
   void Watch(std::shared_ptr<engine::PartitionLog> log, Offset seen,
              std::optional<Offset> stable = std::nullopt);
 
+  // Adds a log whose read at `from` has to wait for tiered storage. That ends with kRead.
+  void WatchRemote(const engine::PartitionLog& log, Offset from);
+
   enum class Wake {
     kRead,    // the logs grew by `bytes` at least, or by what cannot be counted upon the loop
     kLost,    // a log was closed or deleted: its watch would be called at once, for ever; or
@@ -44,6 +47,7 @@ class FetchWaiter {
 
  private:
   class Signal;
+  static constexpr std::size_t kDownloaded = SIZE_MAX;  // in place of an index of watched_
   struct Watched {
     std::shared_ptr<engine::PartitionLog> log;
     Offset seen;                           // it calls when its high watermark is above

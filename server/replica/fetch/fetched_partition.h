@@ -28,6 +28,7 @@ struct FetchedPartition {
   std::size_t readable_bytes = 0;
   // Of a replica that is out of sync: so long it gets no records, which others have had enough of.
   std::chrono::milliseconds pause{0};
+  bool awaits_download = false;  // from tiered storage
 };
 
 }  // namespace gneiss::server

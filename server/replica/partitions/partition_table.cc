@@ -12,6 +12,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/bucket.h"
 #include "engine/api/engine.h"
 #include "protocol/base/mutex.h"
 #include "server/config/broker_config.h"
@@ -23,6 +24,7 @@
 #include "server/replica/partitions/cache_limit.h"
 #include "server/replica/partitions/copied_transactions.h"
 #include "server/replica/partitions/replica_roles.h"
+#include "server/replica/partitions/tier_gate.h"
 
 namespace gneiss::server {
 namespace {
@@ -63,7 +65,24 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   config.uses_keep_from = topic.link.IsForward();
   config.is_mirrored = topic.link.IsCopy();
   config.clean_since = partition.history.clean_since;
+  config.tier_epoch = topic.tier_epoch;
+  if (topic.remote_storage && !IsInternalTopic(name)) {
+    config.tiering = topic.remote_copy_disable ? engine::Tiering::kNoUploads : engine::Tiering::kOn;
+    config.local_retention_ms = topic.local_retention_ms;
+    config.local_retention_bytes = topic.local_retention_bytes;
+    config.copy_lag_ms = topic.copy_lag_ms;
+    config.copy_lag_bytes = topic.copy_lag_bytes;
+    config.cleanup_compact = false;  // the broker's default may have changed since the validation
+  }
   return config;
+}
+
+TierGate::Origin OriginAtStart(const BrokerConfig& config) {
+  if (!config.quorum || !config.metadata_log_dir) return TierGate::Origin::kOwn;
+  std::error_code ignored;
+  const bool is_known =
+      std::filesystem::exists(*config.metadata_log_dir / engine::kRemoteOwnerFile, ignored);
+  return is_known ? TierGate::Origin::kStart : TierGate::Origin::kUnknown;
 }
 
 // OwnPartitions is the table of a node and what keeps it up to date.
@@ -124,6 +143,7 @@ class OwnPartitions {
       }
     }
     Refresh(after, touched);
+    origin_ = TierGate::Origin::kOwn;
   }
 
   std::uint64_t OpenDeferred(const MetadataImage& image) {
@@ -199,10 +219,15 @@ class OwnPartitions {
       Partitions fresh(draft.topic->partitions.size());
       std::vector<std::size_t> gone;  // to other brokers
       for (std::size_t i = 0; i < fresh.size(); ++i) {
-        if (draft.IsAsBefore(i)) {
+        const auto is_held_back = [&](const PartitionPtr& one) {
+          return one != nullptr && !one->leads &&
+                 draft.topic->partitions[i].leader == config_.node_id;
+        };
+        if (draft.IsAsBefore(i) && !is_held_back(draft.old[i])) {
           fresh[i] = draft.old[i];
         } else if (IsHere(draft.topic->partitions[i])) {
           fresh[i] = MakePartition(draft, i, next);
+          if (is_held_back(fresh[i])) deferred.insert(fresh[i]->tp);
         } else if (const auto log = draft.KnownLog(i)) {
           // Producers that wait are to hear who leads, not that the partition was deleted.
           static_cast<void>(log->BecomeFollower(draft.topic->partitions[i].leader_epoch));
@@ -313,7 +338,7 @@ class OwnPartitions {
 
   // `next` is the result of opening for the next partition that had no log.
   template <class Iterator>
-  PartitionPtr MakePartition(const Draft& draft, std::size_t index, Iterator& next) const {
+  PartitionPtr MakePartition(const Draft& draft, std::size_t index, Iterator& next) {
     const PartitionImage& image = draft.topic->partitions[index];
     auto partition = std::make_shared<Partition>();
     partition->tp = {draft.topic->name, PartitionId(static_cast<std::int32_t>(index))};
@@ -329,7 +354,12 @@ class OwnPartitions {
       const auto& opened = *next++;
       if (!opened) return nullptr;
       partition->log = *opened;
+      tier_gate_.NoteOpened(*partition, image, origin_);
     }
+    const Partition* const led = draft.Led(index) ? draft.old[index].get() : nullptr;
+    const bool is_held_back = !IsInternalTopic(draft.topic->name) &&
+                              tier_gate_.HoldsBack(*partition, image, led, config_.node_id);
+    if (is_held_back) partition->leads = false;
     const Status begun = partition->leads ? Lead(*partition->log, image)
                                           : partition->log->BecomeFollower(image.leader_epoch);
     if (!begun) {
@@ -340,15 +370,15 @@ class OwnPartitions {
     }
     if (roles_ != nullptr && partition->leads) {
       partition->replicas = roles_->BecomeLeader(*partition, image);
-    } else if (roles_ != nullptr &&
-               (HasFailedStore(*partition) || (draft.config->cleanup_compact &&
-                                               outdated_.contains({partition->topic_id, index})))) {
+    } else if (roles_ != nullptr && (is_held_back || HasFailedStore(*partition) ||
+                                     (draft.config->cleanup_compact &&
+                                      outdated_.contains({partition->topic_id, index})))) {
       // It would fetch in vain, or be taken for in sync while nobody writes.
       roles_->Forget(partition->tp, partition->topic_id);
     } else if (roles_ != nullptr) {
       roles_->BecomeFollower(partition, image);
     }
-    AbortCopiedTransactions(*partition, draft.Led(index) ? draft.old[index].get() : nullptr);
+    AbortCopiedTransactions(*partition, led);
     return partition;
   }
 
@@ -413,6 +443,7 @@ class OwnPartitions {
 
   void Drop(const TopicImage& topic, std::size_t index) {
     outdated_.erase({topic.id, index});
+    tier_gate_.Forget(topic.id, PartitionId(static_cast<std::int32_t>(index)));
     const TopicPartition tp{topic.name, PartitionId(static_cast<std::int32_t>(index))};
     if (roles_ != nullptr) roles_->Forget(tp, topic.id);
     engine_.DropPartition(tp, topic.id);
@@ -452,6 +483,8 @@ class OwnPartitions {
   std::set<TopicPartition> deferred_ GUARDED_BY(mutex_);  // see PartitionTable::OpenDeferred
   std::set<std::pair<Uuid, std::size_t>> outdated_;  // by topic id and index; see DiscardOutdated
   std::uint64_t deferrals_ended_ = 0;
+  TierGate tier_gate_;
+  TierGate::Origin origin_ = OriginAtStart(config_);
 };
 
 // The table shares its contents with its subscription, so either may go first.

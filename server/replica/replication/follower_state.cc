@@ -67,6 +67,8 @@ LogWork FollowerState::Refused(ErrorCode error, TimePoint now) {
     case ErrorCode::kOffsetOutOfRange:
       phase_ = Phase::kLookingForEnds;
       return {};
+    case ErrorCode::kOffsetMovedToTieredStorage:
+      return Pause({}, now);  // while the log adopts the tier
     default:
       return Pause("the leader returned " + std::string(ToString(error)), now);
   }

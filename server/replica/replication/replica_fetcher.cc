@@ -349,6 +349,15 @@ void ReplicaFetcher::TakeAnswer(const PartitionKey& key, const LeaderAnswer& ans
       slot.progress->throttle() != FollowProgress::Throttle::kNone) {
     options_.throttle->Count(answer.bytes(), now);
   }
+  if (answer.error == ErrorCode::kOffsetMovedToTieredStorage) {
+    if (slot.partition->config->remote_storage) {
+      slot.partition->log->AdoptTier(slot.state.epoch());
+    } else {
+      LOG_EVERY_T(ERROR, 60) << "a replica cannot follow: the records that it needs are in tiered "
+                                "storage that this broker cannot read partition="
+                             << slot.partition->tp << " leader=" << options_.leader;
+    }
+  }
   slot.leader_high_watermark = answer.high_watermark;
   Perform(key, slot, slot.state.Answered(answer, log, now));
 }

@@ -159,10 +159,11 @@ std::optional<ProbedBatch> ClusterReader::BatchAt(const TopicPartition& tp, cons
   if (!request_.access.AllowsTopic(AclOperation::kRead, tp.topic)) return std::nullopt;
   // A local read copies nothing, and does not count as the topic's traffic.
   const PartitionPtr local = request_.broker.partitions().Find(tp.topic, tp.partition);
-  if (local == nullptr) return FetchBatch(tp, log, offset);
+  if (local == nullptr || Offset(offset) < local->log->offsets().local_start)
+    return FetchBatch(tp, log, offset);
   const auto header = ReadBatchHeader(*local->log, Offset(offset), local->log->offsets());
   if (!header) return std::nullopt;
-  return ProbedBatch{*header, engine::IsAbortedBatch(*local->log, *header)};
+  return ProbedBatch{*header, engine::IsAbortedBatch(*local->log, {}, *header)};
 }
 
 std::optional<ProbedBatch> ClusterReader::FetchBatch(const TopicPartition& tp, const LogBounds& log,

@@ -5,7 +5,9 @@
 #include "protocol/messages/describe_configs.h"
 #include "server/admin/console/overview/listing.h"
 #include "server/admin/console/overview/resources.h"
+#include "server/config/tiering_rules.h"
 #include "server/net/client/calls/create_topics.h"
+#include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server::console {
 namespace {
@@ -55,6 +57,21 @@ void AddTopicSums(const TopicImage& topic, const TopicFigures& figures, boost::j
   }
   out["records"] = OrNull(count);
   out["size_bytes"] = OrNull(bytes);
+}
+
+// No Kafka API has it, so it is known only for this broker's replicas, and to who gets the local
+// size.
+std::optional<std::int64_t> RemoteSize(ClusterReader& reader, const TopicFigures& figures,
+                                       const PartitionSet& partitions) {
+  std::int64_t sum = 0;
+  for (const TopicPartition& tp : partitions) {
+    const PartitionPtr replica =
+        reader.request().broker.partitions().FindReplica(tp.topic, tp.partition);
+    const auto bytes = replica != nullptr ? replica->log->RemoteBytes() : std::nullopt;
+    if (!bytes || !figures.sizes.contains(tp)) return std::nullopt;
+    sum += static_cast<std::int64_t>(*bytes);
+  }
+  return sum;
 }
 
 boost::json::object TopicSummary(const TopicImage& topic, const TopicFigures& figures,
@@ -174,16 +191,20 @@ JsonResult GetTopic(ClusterReader& reader, const History& history) {
                           reader.FindTopic(request.http.path_parameters.at("topic")));
   const TopicFigures figures = ReadTopicFigures(reader, std::array{topic.get()}, std::nullopt);
   const PartitionSet all = PartitionsOf(*topic);
+  const bool is_tiered =
+      WantsTiering(reader.image()->Configs(ConfigResourceType::kTopic, topic->name));
   std::vector<TopicPartition> ordered(all.begin(), all.end());
   boost::json::array partitions;
   for (const TopicPartition& tp : paging.PageOf(ordered)) {
     boost::json::object row{{"partition", tp.partition.value()},
                             {"size_bytes", OrNull(ValueAt(figures.sizes, tp))}};
+    if (is_tiered) row["remote_size_bytes"] = OrNull(RemoteSize(reader, figures, {tp}));
     AddReplicas(*reader.FindPartition(tp), row);
     AddBounds(ValueAt(figures.bounds, tp), row);
     partitions.emplace_back(std::move(row));
   }
   boost::json::object out = TopicSummary(*topic, figures, request.access, history);
+  if (is_tiered) out["remote_size_bytes"] = OrNull(RemoteSize(reader, figures, all));
   out["protected"] = reader.IsProtected(topic->name);
   out["id"] = topic->id.ToString();
   out["partitions"] = std::move(partitions);

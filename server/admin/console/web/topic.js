@@ -14,25 +14,34 @@ import { button, card, heading, link, paged, stats, table, tabs } from "./widget
 
 const TABS = ["records", "groups", "partitions", "configs"];
 
+function sizeFields(topic) {
+  if (!("remote_size_bytes" in topic)) return [["Size", "size_bytes"]];
+  return [
+    ["Local size", "size_bytes"],
+    ["Remote size", "remote_size_bytes"],
+  ];
+}
+
 function summary(topic) {
   return stats({
     Partitions: count(topic.partition_count),
     Records: count(topic.records),
-    Size: bytes(topic.size_bytes),
+    ...Object.fromEntries(sizeFields(topic).map(([label, field]) => [label, bytes(topic[field])])),
     "Records in": rate(topic.records_in_per_second),
     "Bytes in": byteRate(topic.bytes_in_per_second),
     "Bytes out": byteRate(topic.bytes_out_per_second),
   });
 }
 
-function partitionTable({ name, partitions }) {
+function partitionTable(topic) {
+  const { name, partitions } = topic;
   const columns = [
     ["Partition", ({ partition }) => link(partition, ["topics", name], { partition })],
     ...REPLICA_COLUMNS,
     ["Log start offset", (row) => count(row.log_start_offset), ".number"],
     ["Last stable offset", (row) => count(row.last_stable_offset), ".number"],
     ["High watermark", (row) => count(row.high_watermark), ".number"],
-    ["Size", (row) => bytes(row.size_bytes), ".number"],
+    ...sizeFields(topic).map(([label, field]) => [label, (row) => bytes(row[field]), ".number"]),
   ];
   return table(columns, partitions, "No partitions on this page.");
 }

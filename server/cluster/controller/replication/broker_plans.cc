@@ -13,6 +13,8 @@
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replication/node_registration.h"
 #include "server/cluster/controller/replication/partition_planner.h"
+#include "server/cluster/controller/tiering_plan.h"
+#include "server/config/tiering_rules.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_fold.h"
 
@@ -77,6 +79,8 @@ ErrorCode CheckBrokerFeatures(const MetadataImage& image,
   for (const auto& [name, level] : image.features()) {
     if (SupportedRange(request, name).max < level) return ErrorCode::kUnsupportedVersion;
   }
+  if (SupportedRange(request, kTieredStorageFeature).max == 0 && !CheckHasNoTieredTopics(image))
+    return ErrorCode::kUnsupportedVersion;
   return ErrorCode::kNone;
 }
 
@@ -192,6 +196,8 @@ Plan<protocol::BrokerRegistrationResponse> PlanBrokerRegistration(
   record.rack = request.rack;
   if (image.metadata_version() >= kDirectoryAssignmentSince) record.log_dirs = request.log_dirs;
   const BrokerId id(request.broker_id);
+  if (SupportedRange(request, kTieredStorageFeature).max > 0)
+    PlanRemoteOwner(image, id, plan.records);
   const BrokerImage* const known = image.FindBroker(id);
   if (known != nullptr && known->incarnation_id == request.incarnation_id) {
     record.broker_epoch = known->epoch;

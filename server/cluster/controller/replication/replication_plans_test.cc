@@ -18,11 +18,14 @@
 #include "server/cluster/controller/replication/election_plans.h"
 #include "server/cluster/controller/replication/partition_plans.h"
 #include "server/cluster/controller/snapshot_records.h"
+#include "server/cluster/controller/tiering_plan.h"
 #include "server/cluster/controller/update_features_plan.h"
+#include "server/config/tiering_rules.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_fold.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/recovery_plan.h"
+#include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
 namespace {
@@ -95,6 +98,7 @@ class ReplicationPlansTest : public ::testing::Test {
     for (const Feature& feature : id == java_broker_ ? QuorumFeatures() : MemberFeatures()) {
       request.features.push_back({std::string(feature.name), feature.min, feature.max});
     }
+    if (registers_tiering_) request.features.push_back({std::string(kTieredStorageFeature), 0, 1});
     return PlanBrokerRegistration(image(), context_, {"", image().offset() + 1}, request);
   }
 
@@ -172,6 +176,7 @@ class ReplicationPlansTest : public ::testing::Test {
   ReportedLogEnds log_ends_;
   std::vector<BrokerId> absent_;
   int java_broker_ = -1;
+  bool registers_tiering_ = false;
 };
 
 TEST_F(ReplicationPlansTest, OnlyACleanShutdownKeepsAReplicaEligible) {
@@ -439,6 +444,38 @@ TEST_F(ReplicationPlansTest, AnUpgradeNeedsEveryVoterAndSnapshotsKeepTheirRegist
   ASSERT_TRUE(VisitSnapshotRecords(image(), load).has_value());
   Commit(PlanUpdateFeatures(loaded.image(), context_, 2, upgrade));
   EXPECT_EQ(image().metadata_version(), kMetadataVersion);
+}
+
+TEST_F(ReplicationPlansTest, TieringNeedsAllBrokersFromThenOn) {
+  const ConfigResource topic{ConfigResourceType::kTopic, "t"},
+      cluster{ConfigResourceType::kBroker, ""};
+  const auto alter = [this](const ConfigResource& resource, ConfigMap after) {
+    if (!PlanRemoteConfigs(image(), context_, resource, after)) return false;
+    for (const auto& [name, value] : after) {
+      auto record = ClusterConfigRecord(name, value);
+      record.resource_type = std::to_underlying(resource.first);
+      record.resource_name = resource.second;
+      Replay({record});
+    }
+    return true;
+  };
+  registers_tiering_ = true;
+  for (const int id : {1, 2, 3, 4}) {
+    Start(id, Restart::kClean);
+    EXPECT_EQ(alter(topic, {{"remote.storage.enable", "true"}, {kRemoteEpochConfig, "5"}}),
+              id == 4);
+  }
+  registers_tiering_ = false;
+  EXPECT_NE(Registration(5, Restart::kEmptyDisk).response.error_code, 0);
+  EXPECT_FALSE(alter(cluster, {{kRemoteOwnerConfig, "new"}}));
+  EXPECT_FALSE(alter(cluster, {{kRemoteOwnerConfig, "mine"}}));
+  EXPECT_FALSE(
+      alter(cluster, {{std::string(kRemoteDeletedPrefix) + topic_id().ToString(), "true"}}));
+
+  EXPECT_TRUE(alter(topic, {{"remote.storage.enable", "false"}}));
+  EXPECT_EQ(TierEpochOf(image().Configs(topic.first, topic.second)), 1);
+  EXPECT_EQ(Registration(5, Restart::kEmptyDisk).response.error_code, 0);
+  EXPECT_TRUE(alter(cluster, {{kRemoteOwnerConfig, "new"}}));
 }
 
 }  // namespace

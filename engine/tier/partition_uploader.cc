@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/tier/partition_uploader.h"
+
+#include "engine/api/await_log.h"
+
+namespace gneiss::engine::tier {
+namespace {
+
+constexpr std::int64_t kSmallObjectBytes = 1 << 20;
+
+// A power cut must not take back a record that is uploaded, nor the marker that decides it.
+Status SyncForUpload(PartitionLog& log) {
+  return AwaitLog([&log](auto done) { log.Sync(std::move(done)); });
+}
+
+}  // namespace
+
+Result<std::int64_t> PartitionUploader::Extend(const UploadBacklog& backlog,
+                                               std::chrono::milliseconds interval) {
+  std::int64_t uploaded = 0;
+  while (uploaded < kObjectBytesMax && backlog.IsDue(view_.config, interval, uploaded)) {
+    GNEISS_ASSIGN_OR_RETURN(const bool has_batch, HasBatchBefore(backlog.eligible_end()));
+    if (!has_batch) break;
+    if (uploaded == 0) {
+      GNEISS_RETURN_IF_ERROR(SyncForUpload(log_));
+      GNEISS_RETURN_IF_ERROR(LoadProducers());
+    }
+    GNEISS_ASSIGN_OR_RETURN(const auto bytes, AddObject(backlog.eligible_end(),
+                                                        uploaded == 0 && ReplacesLast(backlog)));
+    uploaded += bytes;
+  }
+  if (uploaded > 0) GNEISS_RETURN_IF_ERROR(Commit());
+  return uploaded;
+}
+
+// Otherwise a tombstone could go after the record that it deletes was uploaded.
+Status PartitionUploader::ReplaceAll() {
+  const Offset stable = view_.local.last_stable;
+  GNEISS_ASSIGN_OR_RETURN(bool has_batch, HasBatchBefore(stable));
+  if (!has_batch) return {};
+  const FilterRules::CleaningHold hold(*view_.family->rules());
+  if (!FamilyClaim::Try(view_.family) || log_.offsets().clean_end > stable)
+    return Fail(Errc::kWouldBlock, "its files are being rewritten");
+  GNEISS_RETURN_IF_ERROR(SyncForUpload(log_));
+  next_.Clear(view_.local.log_start);
+  while (has_batch) {
+    GNEISS_RETURN_IF_ERROR(AddObject(stable, false));
+    GNEISS_ASSIGN_OR_RETURN(has_batch, HasBatchBefore(stable));
+  }
+  return Commit();
+}
+
+Result<bool> PartitionUploader::HasBatchBefore(Offset end) const {
+  GNEISS_ASSIGN_OR_RETURN(const ReadView read,
+                          log_.Read(next_.end(), {.bytes_max = 1, .upper_bound = end}));
+  return !read.batches.empty();
+}
+
+Status PartitionUploader::LoadProducers() {
+  if (next_.is_backup) return {};
+  GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket_.ReadLastTail());
+  if (!tail) return {};  // a producer is known again from its next batch
+  GNEISS_ASSIGN_OR_RETURN(producers_, format::DecodeProducers(tail->producers));
+  return {};
+}
+
+// A slow partition would otherwise get an object for each upload interval. Retention expires only
+// whole objects, so one spans a small part of it.
+bool PartitionUploader::ReplacesLast(const UploadBacklog& backlog) const {
+  constexpr std::int64_t kObjectsPerRetention = 8;
+  if (next_.objects.empty()) return false;
+  const RemoteObject& last = next_.objects.back();
+  const LogConfig& config = view_.config;
+  const auto fits = [](std::int64_t value, std::int64_t retention) {
+    return retention < 0 || value < retention / kObjectsPerRetention;
+  };
+  const std::int64_t span = now_ - last.begun_at, bytes = last.batch_bytes + backlog.bytes();
+  return last.begin >= view_.local.log_start &&
+         last.batch_bytes < std::min(kSmallObjectBytes, ObjectBytesOf(config)) &&
+         span < config.segment_ms && fits(span, config.retention_ms) &&
+         fits(bytes, config.retention_bytes) && fits(bytes, config.local_retention_bytes);
+}
+
+Result<std::int64_t> PartitionUploader::AddObject(Offset bound, bool replaces_last) {
+  ObjectWriter::Plan plan{
+      .object = {.begin = next_.end(),
+                 .end = bound,
+                 .nonce = Uuid::Random(),
+                 .begun_at = now_,
+                 .uploaded_at = now_},
+      .batch_bytes_max = ObjectBytesOf(view_.config),
+      .producers = std::move(producers_),
+      .producers_at = next_.is_backup ? bound : next_.end(),  // a download derives them
+      .idle_since = now_ - view_.config.producer_id_expiration_ms};
+  std::int64_t repeated = 0;
+  if (replaces_last) {
+    plan.object.begin = next_.objects.back().begin;
+    plan.object.begun_at = next_.objects.back().begun_at;
+    repeated = next_.objects.back().batch_bytes;
+    next_.objects.pop_back();
+  }
+  std::optional<ObjectWriter> writer;
+  GNEISS_RETURN_IF_ERROR(bucket_.Put(plan.object, [&] {
+    writer.emplace(log_, plan);
+    return [&writer] { return writer->Next(); };
+  }));
+  producers_ = writer->Producers();
+  return std::max<std::int64_t>(next_.objects.emplace_back(writer->object()).batch_bytes - repeated,
+                                1);
+}
+
+Status PartitionUploader::Commit() {
+  for (const format::EpochStart& start : log_.EpochStarts()) {
+    const bool is_new = next_.epochs.empty() || start.epoch > next_.epochs.back().epoch;
+    if (is_new && start.start_offset < next_.end()) next_.epochs.push_back(start);
+  }
+  const View now = log_.GetTierView();
+  if (!now.leads || now.leader_epoch != view_.leader_epoch || now.family != view_.family ||
+      now.config.cleanup_compact != view_.config.cleanup_compact) {
+    return Fail(Errc::kWouldBlock, "the partition has changed during its upload");
+  }
+  return bucket_.Commit(std::move(next_));
+}
+
+}  // namespace gneiss::engine::tier

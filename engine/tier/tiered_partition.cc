@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/tier/tiered_partition.h"
+
+#include <algorithm>
+
+#include <glog/logging.h>
+
+#include "engine/api/await_log.h"
+#include "engine/housekeeping/retention_plan.h"
+#include "engine/tier/adoption.h"
+#include "engine/tier/partition_uploader.h"
+
+namespace gneiss::engine::tier {
+namespace {
+
+using TierNeed = RocksPartitionLog::TierNeed;
+
+// Sweeps what a deposed leader has put after the last claim, and could not delete itself.
+constexpr int kUploadsPerClaim = 256;
+
+Result<bool> NothingMore(const Status& status) {
+  GNEISS_RETURN_IF_ERROR(status);
+  return false;
+}
+
+}  // namespace
+
+RemoteRole RemoteRoleOf(const RocksPartitionLog& log, const RocksPartitionLog::TierView& view) {
+  const bool is_tiered = view.tier || view.config.tiering != Tiering::kOff;
+  return {{log.topic_id(), view.tier ? view.tier->epoch : view.config.tier_epoch},
+          is_tiered ? RemoteUse::kTiered : RemoteUse::kBackup};
+}
+
+TieredPartition::TieredPartition(Services services, std::shared_ptr<RocksPartitionLog> log,
+                                 RemoteRole role)
+    : services_(std::move(services)),
+      log_(std::move(log)),
+      role_(role),
+      bucket_(*services_.store, PartitionPrefix(log_->topic_partition(), role.topic)),
+      reader_(std::make_shared<RemoteReader>(services_.store, services_.cache, bucket_.prefix(),
+                                             services_.wake)),
+      backlog_(services_.clock) {
+  if (!is_backup()) log_->SetRemoteLog(reader_);
+}
+
+RemoteUsage TieredPartition::usage() const {
+  const View view = log_->GetTierView();
+  if (!view.leads) return {.waiting_partitions = view.need != TierNeed::kNone ? 1U : 0U};
+  const bool uploads = view.config.tiering != Tiering::kNoUploads;
+  return {
+      .bytes = manifest().StoredBytes(),
+      .objects = manifest().objects.size(),
+      .lag_bytes = static_cast<std::uint64_t>(backlog_.bytes()),
+      .lag_seconds = uploads ? static_cast<std::uint64_t>(backlog_.waited().count() / 1000) : 0};
+}
+
+bool TieredPartition::IsUrgent() const {
+  return reader_->has_missed() || log_->GetTierView().need != TierNeed::kNone;
+}
+
+Result<bool> TieredPartition::Run(TimestampMs now) {
+  Result<bool> ran = Fail(Errc::kResourceExhausted, "out of memory");
+  try {
+    ran = RunOn(log_->GetTierView(), now);
+    std::ignore = bucket_.DeleteUncommitted();  // or the next turn does
+  } catch (const std::bad_alloc&) {             // as any other failure
+  }
+  if (bucket_.has_manifest()) reader_->SetManifest(bucket_.manifest());
+  if (ran) return ran;
+  claimed_in_.reset();
+  const Errc code = ran.error().code;
+  const bool was_overtaken = code == Errc::kWouldBlock || code == Errc::kOutOfRange ||
+                             code == Errc::kRemotePending || code == Errc::kNotLeader;
+  return was_overtaken || !log_->GetTierView().is_open ? false : ran;
+}
+
+Result<bool> TieredPartition::RunOn(const View& view, TimestampMs now) {
+  const bool has_missed = reader_->TakeMissing();
+  if (!view.is_open || RemoteRoleOf(*log_, view) != role_) return false;
+  if (view.need == TierNeed::kCheck) return NothingMore(Recover(view));
+  if (view.need == TierNeed::kAdoption) return NothingMore(AdoptAsFollower(view));
+  if (view.family == nullptr) return false;
+  const Offset from =
+      view.tier ? view.tier->end
+                : std::max(view.local.log_start, is_backup() ? manifest().end() : Offset(0));
+  const bool writes = view.leads && !services_.owner.is_detached();
+  if (is_backup() && !writes) return false;
+  if (!is_backup() || bucket_.has_manifest())
+    GNEISS_RETURN_IF_ERROR(backlog_.Update(*log_, view, from, now));
+  if (has_missed || !writes) claimed_in_.reset();
+  if (!writes) {
+    const bool lacks_tier = view.tier && !view.tier->empty() && manifest().end() < view.tier->end;
+    if (has_missed || lacks_tier) GNEISS_RETURN_IF_ERROR(Load());
+    return NothingMore(services_.owner.is_detached() ? FollowOwner(view) : FollowLeader(view));
+  }
+  if (claimed_in_ != view.leader_epoch) {
+    GNEISS_RETURN_IF_ERROR(Claim(view));
+    if (!is_backup()) GNEISS_RETURN_IF_ERROR(RecordTieredEnd());
+    return RunOn(log_->GetTierView(), now);
+  }
+  return is_backup() ? BackUp(view, now) : Tier(view, now);
+}
+
+// ---- The manifest ----
+
+Status TieredPartition::Load() {
+  claimed_in_.reset();
+  GNEISS_RETURN_IF_ERROR(bucket_.Load());
+  if (bucket_.has_manifest()) reader_->SetManifest(bucket_.manifest());
+  return {};
+}
+
+// The catalog is read last: without it a missing manifest may be that of an unmounted volume.
+Status TieredPartition::Claim(const View& view) {
+  BucketOwner& owner = services_.owner;
+  if (!owner.is_attached()) return Fail(Errc::kStorage, "the catalog was not reached yet");
+  GNEISS_RETURN_IF_ERROR(Load());
+  GNEISS_RETURN_IF_ERROR(owner.Verify());
+  if (!owner.Lists(role_.topic, role_.use))
+    return Fail(Errc::kWouldBlock, "the catalog does not list the topic yet");
+  Manifest next = manifest();
+  const std::string key = ManifestKey(bucket_.prefix());
+  if (is_backup() && bucket_.has_manifest() && !next.is_backup)
+    return Fail(Errc::kStorage, key + " is tiered: set remote.storage.enable=true");
+  if (!is_backup()) {
+    GNEISS_RETURN_IF_ERROR(CheckHasTier(view));
+    if (view.leads && !Covers(*log_, next))
+      return Fail(Errc::kStorage, key + " has records that the local log does not");
+    // A backup becomes the tier, unless it has records that compaction has removed since.
+    if (next.is_backup && view.local.clean_end > view.local.log_start) next.Clear(Offset(0));
+    if (next.is_backup) next.DropBelow(std::max(next.log_start, view.local.log_start));
+  }
+  if (next.objects.empty())
+    next.Clear(std::max(is_backup() ? Offset(0) : next.log_start, log_->offsets().log_start));
+  next.is_backup = is_backup();
+  next.tier_epoch = role_.topic.epoch;
+  GNEISS_RETURN_IF_ERROR(bucket_.Claim(std::move(next), owner.owner(), view.leader_epoch));
+  claimed_in_ = view.leader_epoch;
+  return {};
+}
+
+Status TieredPartition::CheckHasTier(const View& view) const {
+  if (!view.tier || view.tier->empty()) return {};
+  if (!manifest().is_backup && manifest().end() >= view.tier->end) return {};
+  return Fail(Errc::kStorage, ManifestKey(bucket_.prefix()) +
+                                  " is missing or outdated: put it back, or disable tiering to "
+                                  "give up its records");
+}
+
+// A replica's high watermark may be behind the manifest, so it vouches only for what is stable.
+Status TieredPartition::RecordTieredEnd() {
+  const View view = log_->GetTierView();
+  // A follower's ends at a hole, but who is to lead serves that from the bucket.
+  const LogOffsets own = view.need == TierNeed::kCheck ? view.local : log_->offsets();
+  const Offset end = std::min(manifest().end(), own.last_stable);
+  if (view.tier && end <= view.tier->end) return {};
+  const bool has_local = end > std::max(manifest().log_start, view.local.log_start);
+  if (has_local && log_->EpochAt(end - 1) != manifest().EpochAt(end - 1))
+    return Fail(Errc::kStorage, ManifestKey(bucket_.prefix()) + " has another history");
+  reader_->SetManifest(bucket_.manifest());
+  return log_->RaiseTieredEnd({{manifest().log_start}, end, role_.topic.epoch}, view.cuts);
+}
+
+// ---- A replica that does not write ----
+
+Status TieredPartition::Recover(const View& view) {
+  if (!services_.owner.is_detached()) {
+    GNEISS_RETURN_IF_ERROR(Claim(view));
+    reader_->SetManifest(bucket_.manifest());
+    LOG_IF(WARNING, !Covers(*log_, manifest()))
+        << "tiered storage: the new leader lacks tiered records and adopts them partition="
+        << log_->topic_partition() << " tiered_end=" << manifest().end();
+    GNEISS_RETURN_IF_ERROR(CatchUpToLead(log_, bucket_, view.leader_epoch));
+    if (view.family != nullptr) GNEISS_RETURN_IF_ERROR(RecordTieredEnd());
+  }
+  log_->EndTierNeed(view);
+  services_.on_checked();
+  return {};
+}
+
+Status TieredPartition::AdoptAsFollower(const View& view) {
+  GNEISS_RETURN_IF_ERROR(Load());
+  if (manifest().owner != services_.owner.owner() || manifest().is_backup) {
+    return Fail(Errc::kStorage, ManifestKey(bucket_.prefix()) +
+                                    " is missing or another's: check gneiss.remote.url");
+  }
+  if (manifest().end() > log_->offsets().log_end)
+    GNEISS_RETURN_IF_ERROR(Adopt(log_, bucket_, view.leader_epoch));
+  log_->EndTierNeed(view);
+  return {};
+}
+
+// A detached broker no longer has what the owner has expired.
+Status TieredPartition::FollowOwner(const View& view) {
+  GNEISS_RETURN_IF_ERROR(CheckHasTier(view));
+  const Offset start = std::min(manifest().log_start, view.local.log_start);
+  if (view.tier && start > view.tier->log_start.offset)
+    GNEISS_RETURN_IF_ERROR(MoveLogStart(start, LogStartReason::kMissing));
+  return {};
+}
+
+Status TieredPartition::FollowLeader(const View& view) {
+  const bool has_expired = view.tier && view.tier->log_start.offset > manifest().log_start;
+  if (has_expired || backlog_.IsDue(view.config, services_.upload_interval))
+    GNEISS_RETURN_IF_ERROR(Load());
+  GNEISS_RETURN_IF_ERROR(CheckHasTier(view));
+  if (manifest().owner != services_.owner.owner() || manifest().is_backup) return {};
+  return RecordTieredEnd();
+}
+
+// ---- The leader ----
+
+Result<bool> TieredPartition::Tier(const View& view, TimestampMs now) {
+  if (!view.tier || view.tier->end < manifest().end()) return NothingMore(RecordTieredEnd());
+  GNEISS_RETURN_IF_ERROR(Expire(view, now));
+  if (manifest().end() != view.tier->end) return false;
+  GNEISS_ASSIGN_OR_RETURN(const bool has_more, Extend(view, now));
+  GNEISS_RETURN_IF_ERROR(RecordTieredEnd());
+  return has_more;
+}
+
+Result<bool> TieredPartition::BackUp(const View& view, TimestampMs now) {
+  const LogOffsets& local = view.local;
+  GNEISS_ASSIGN_OR_RETURN(const bool has_lost, HasLostBackup(*log_, manifest()));
+  if (has_lost) {
+    return Fail(Errc::kStorage,
+                "the backup has records that the log has lost: read them with --restore_topics, "
+                "then begin anew by setting the topic's gneiss.remote.backup to false and back");
+  }
+  if (local.log_start > manifest().log_start &&
+      log_->retention_status().reason != LogStartReason::kMissing)
+    GNEISS_RETURN_IF_ERROR(DeleteBelow(local.log_start, LogStartReason::kDeleteRecords));
+  if (!view.config.cleanup_compact && local.clean_end <= manifest().end() &&
+      Covers(*log_, manifest())) {
+    return Extend(view, now);
+  }
+  const auto intervals = 1 + static_cast<std::int64_t>(manifest().StoredBytes()) / kObjectBytesMax;
+  if (backlog_.HasWaited(services_.upload_interval * intervals))
+    GNEISS_RETURN_IF_ERROR(PartitionUploader(*log_, view, bucket_, now).ReplaceAll());
+  return false;
+}
+
+// Only a full turn calls for another at once: a busy partition always has something new.
+Result<bool> TieredPartition::Extend(const View& view, TimestampMs now) {
+  if (!backlog_.IsDue(view.config, services_.upload_interval)) return false;
+  PartitionUploader uploader(*log_, view, bucket_, now);
+  GNEISS_ASSIGN_OR_RETURN(const auto bytes, uploader.Extend(backlog_, services_.upload_interval));
+  backlog_.NoteUploaded(manifest().end(), bytes);
+  if (bytes > 0 && ++uploads_ % kUploadsPerClaim == 0) claimed_in_.reset();
+  return bytes >= kObjectBytesMax;
+}
+
+Status TieredPartition::Expire(const View& view, TimestampMs now) {
+  const Offset own_start = view.tier->log_start.offset;
+  const Offset log_start = std::max(own_start, manifest().log_start);
+  std::vector<LogPart> parts;
+  std::int64_t bytes = backlog_.bytes();
+  for (const RemoteObject& object : manifest().From(log_start)) {
+    const bool has_times = object.max_timestamp >= 0;
+    parts.push_back({.max_offset = object.end - 1,
+                     .newest = has_times ? object.max_timestamp : object.uploaded_at,
+                     .bytes = object.batch_bytes});
+    bytes += object.batch_bytes;
+  }
+  const RetentionAnswer answer = DecideRetention({.parts = parts,
+                                                  .visible_bytes = bytes,
+                                                  .log_start = log_start,
+                                                  .high_watermark = view.local.high_watermark,
+                                                  .now = now},
+                                                 view.config);
+  if (answer.log_start == std::min(own_start, manifest().log_start)) return {};
+  LOG_IF(INFO, answer.parts > 0) << "tiered storage: objects have expired partition="
+                                 << log_->topic_partition() << " log_start=" << answer.log_start
+                                 << " reason=" << ToText(answer.reason);
+  return DeleteBelow(answer.log_start, answer.reason);
+}
+
+// The log start is written also after DeleteRecords, whose write may not be durable yet.
+Status TieredPartition::DeleteBelow(Offset log_start, LogStartReason reason) {
+  GNEISS_ASSIGN_OR_RETURN(const Offset durable, MoveLogStart(log_start, reason));
+  if (durable <= manifest().log_start) return {};
+  Manifest next = manifest();
+  next.DropBelow(durable);
+  return bucket_.Commit(std::move(next));
+}
+
+Result<Offset> TieredPartition::MoveLogStart(Offset to, LogStartReason reason) {
+  return AwaitLog<Offset>([&](auto done) {
+    log_->MoveLogStart({.from = kNoOffset, .to = to, .reason = reason}, std::move(done));
+  });
+}
+
+}  // namespace gneiss::engine::tier

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "server/config/config_schema.h"
+
+namespace gneiss::server {
+
+// Sorted by name.
+inline constexpr ConfigKey kRemoteKeys[] = {
+    {"gneiss.remote.backup", ConfigType::kBoolean, "false", "", kDynamic, "",
+     "Back up all topics that are not tiered"},
+    {"gneiss.remote.delete.delay.ms", ConfigType::kLong, "86400000", "0..", !kDynamic, "",
+     "How long the objects of a deleted topic stay"},
+    {"gneiss.remote.read.only", ConfigType::kBoolean, "false", "", !kDynamic, "",
+     "Never write to the bucket"},
+    {"gneiss.remote.s3.access.key.id", ConfigType::kPassword, std::nullopt, "", !kDynamic, "",
+     "Access key; else AWS_ACCESS_KEY_ID"},
+    {"gneiss.remote.s3.ca.location", ConfigType::kString, std::nullopt, "", !kDynamic, "",
+     "PEM file of trusted certificates; else the system's"},
+    {"gneiss.remote.s3.credentials", ConfigType::kString, "keys",
+     "keys|web-identity|container|instance", !kDynamic, "", "Where the keys come from"},
+    {"gneiss.remote.s3.endpoint", ConfigType::kString, std::nullopt, "", !kDynamic, "",
+     "http(s)://HOST[:PORT] of a server with path-style URLs; else AWS"},
+    {"gneiss.remote.s3.region", ConfigType::kString, "us-east-1", "", !kDynamic, "",
+     "Region of the bucket"},
+    {"gneiss.remote.s3.secret.access.key", ConfigType::kPassword, std::nullopt, "", !kDynamic, "",
+     "Secret key; else AWS_SECRET_ACCESS_KEY"},
+    {"gneiss.remote.upload.interval.ms", ConfigType::kLong, "600000", "0..", !kDynamic, "",
+     "How long a stable record may wait for a full object"},
+    {"gneiss.remote.url", ConfigType::kString, std::nullopt, "", !kDynamic, "",
+     "file:///DIR or s3://BUCKET/PREFIX; else remote/ in the data directory"},
+};
+
+}  // namespace gneiss::server

@@ -1,0 +1,16 @@
+# Tiered storage: settings, catalog, restore and S3. libcurl and Expat are loaded at run time.
+target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/catalog_metadata.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/restore.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/restored_logs.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/s3_client.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/s3_credentials.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/s3_store.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/store_settings.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/tiered_storage.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/xml_texts.cc)
+target_link_libraries(gneiss_server_cold PRIVATE OpenSSL::Crypto)
+
+gneiss_test(remote_test
+  SOURCES catalog_metadata_test.cc s3_credentials_test.cc store_settings_test.cc
+  DEPS gneiss_server)

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/remote/store_settings.h"
+
+#include <re2/re2.h>
+
+#include <sys/stat.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "protocol/base/text.h"
+#include "server/config/config_schema.h"
+#include "server/remote/s3_store.h"
+
+namespace gneiss::server::remote {
+namespace {
+
+std::string Variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value != nullptr ? std::string(Trim(value)) : std::string();
+}
+
+Result<CredentialsSource> ReadCredentials(const ConfigMap& settings, const std::string& region) {
+  const std::string kind = LowerCase(StaticSetting(settings, "gneiss.remote.s3.credentials"));
+  if (kind != "keys") return MakeCredentialsSource(kind, region, Variable);
+  S3Keys keys{StaticSetting(settings, "gneiss.remote.s3.access.key.id"),
+              StaticSetting(settings, "gneiss.remote.s3.secret.access.key")};
+  if (keys.access_key_id.empty() && keys.secret_access_key.empty())
+    keys = {Variable("AWS_ACCESS_KEY_ID"), Variable("AWS_SECRET_ACCESS_KEY"),
+            Variable("AWS_SESSION_TOKEN")};
+  if (keys.IsValid()) return [keys](const CredentialsCall&) -> Result<S3Keys> { return keys; };
+  return Fail(Errc::kInvalidArgument,
+              "S3 needs gneiss.remote.s3.access.key.id and gneiss.remote.s3.secret.access.key, or "
+              "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or gneiss.remote.s3.credentials");
+}
+
+}  // namespace
+
+std::string StaticSetting(const ConfigMap& settings, const char* name) {
+  const auto found = settings.find(name);
+  return std::string(found != settings.end() ? Trim(found->second)
+                                             : BrokerKeyOf(name).default_value.value_or(""));
+}
+
+std::filesystem::path MetadataDirOf(const BrokerConfig& config) {
+  return config.metadata_log_dir.value_or(config.log_dirs.front());
+}
+
+// A snapshot has no objects of its own, and reads those of its original.
+Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog& metadata) {
+  const ConfigMap& settings = config.static_values;
+  if (std::string url = StaticSetting(settings, "gneiss.remote.url"); !url.empty()) return url;
+  if (!StaticSetting(settings, "remote.log.storage.manager.class.name").empty()) {
+    return Fail(Errc::kInvalidArgument,
+                "remote.log.storage.manager.class.name: Java plugins are not loaded; set "
+                "gneiss.remote.url to file:///DIR or s3://BUCKET/PREFIX");
+  }
+  GNEISS_ASSIGN_OR_RETURN(const std::string last, engine::LastRemoteUrl(metadata));
+  std::error_code ignored;  // the store reports a directory that is missing
+  const auto own =
+      std::filesystem::absolute(MetadataDirOf(config) / engine::kRemoteDirectory, ignored);
+  if (last.empty()) ::mkdir(own.c_str(), 0700);
+  const bool has_own = std::filesystem::exists(own, ignored);
+  return !has_own && last.starts_with("file:") ? last : "file://" + own.string();
+}
+
+Result<S3Options> ReadS3Options(const std::string& url, const ConfigMap& settings) {
+  S3Options options;
+  std::string bucket, path;
+  if (!RE2::FullMatch(url, R"(s3://(\w[\w.-]*)((?:/\w[\w.-]*)*)/?)", &bucket, &path)) {
+    return Fail(Errc::kInvalidArgument,
+                "gneiss.remote.url must be file:///DIR or s3://BUCKET/PREFIX, with only letters, "
+                "digits and ._-/ in bucket and prefix");
+  }
+  if (!path.empty()) options.prefix = path.substr(1) + "/";
+  options.region = StaticSetting(settings, "gneiss.remote.s3.region");
+  if (!RE2::FullMatch(options.region, R"([\w-]{1,63})")) {
+    return Fail(Errc::kInvalidArgument, "gneiss.remote.s3.region=" + options.region +
+                                            ": only letters, digits, - and _ are allowed");
+  }
+  const std::string endpoint = StaticSetting(settings, "gneiss.remote.s3.endpoint");
+  const std::string aws = "s3." + options.region + ".amazonaws.com";
+  if (endpoint.empty()) {
+    // AWS's certificates do not cover a bucket with a dot as a part of the host.
+    options.bucket_url =
+        "https://" + (bucket.contains('.') ? aws + "/" + bucket : bucket + "." + aws);
+  } else if (RE2::FullMatch(endpoint, R"((https?://[\w.:\[\]-]+)/?)", &options.bucket_url)) {
+    options.bucket_url += "/" + bucket;
+  } else {
+    return Fail(Errc::kInvalidArgument,
+                "gneiss.remote.s3.endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
+  }
+  options.ca_file = StaticSetting(settings, "gneiss.remote.s3.ca.location");
+  GNEISS_ASSIGN_OR_RETURN(options.credentials, ReadCredentials(settings, options.region));
+  return options;
+}
+
+Result<std::shared_ptr<engine::ObjectStore>> MakeStore(const std::string& url,
+                                                       const ConfigMap& settings) {
+  constexpr std::string_view kRoot = "file:///";
+  if (url.starts_with(kRoot)) return engine::MakeDirectoryStore(url.substr(kRoot.size() - 1));
+  GNEISS_ASSIGN_OR_RETURN(S3Options options, ReadS3Options(url, settings));
+  return MakeS3Store(std::move(options));
+}
+
+}  // namespace gneiss::server::remote

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "engine/api/bucket.h"
+#include "engine/api/object_store.h"
+#include "server/config/broker_config.h"
+#include "server/remote/s3_client.h"
+
+// From the static settings gneiss.remote.* to a store. Errors are sentences for an operator. They
+// do not repeat a URL, which might hold a password.
+namespace gneiss::server::remote {
+
+// The value or the default; empty if there is neither.
+std::string StaticSetting(const ConfigMap& settings, const char* name);
+
+std::filesystem::path MetadataDirOf(const BrokerConfig& config);
+// Creates the default directory of a broker that has no bucket yet.
+Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog& metadata);
+
+// Without keys in the settings, it takes AWS's environment variables.
+Result<S3Options> ReadS3Options(const std::string& url, const ConfigMap& settings);
+
+Result<std::shared_ptr<engine::ObjectStore>> MakeStore(const std::string& url,
+                                                       const ConfigMap& settings);
+
+}  // namespace gneiss::server::remote
