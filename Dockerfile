@@ -9,16 +9,17 @@ COPY packaging/install_deps.sh packaging/install_deps.sh
 RUN packaging/install_deps.sh build raft
 COPY . .
 RUN make build-raft && strip build/bin/* build/lib/gneiss/libgneiss_raft.so \
- && packaging/library_packages.sh build/bin/* >build/packages
+ && packaging/library_packages.sh build/bin/* /usr/lib/*/libcurl.so.4 >build/packages
 
 # What the image has of Debian: the programs' libraries, a shell and its everyday commands, the
-# public certificate authorities, and nc, which health checks call.
+# public certificate authorities, libcurl and Expat for S3, and nc, which health checks call.
 # What only a package manager and a login need goes. The user has the name
 # of that of other images as well, for files that are built on them.
 FROM debian:${DEBIAN}-slim AS debian
 COPY --from=build /src/build/packages /tmp/packages
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates netcat-openbsd $(cat /tmp/packages) \
+ && apt-get install -y --no-install-recommends ca-certificates netcat-openbsd libexpat1 \
+      "$(apt-cache pkgnames libcurl4 | grep -xE 'libcurl4(t64)?')" $(cat /tmp/packages) \
  && useradd --uid 10001 --no-create-home --home-dir /var/lib/gneiss gneiss \
  && groupadd --non-unique --gid "$(id -g gneiss)" appuser \
  && useradd --non-unique --uid 10001 --gid appuser --no-create-home \
@@ -56,7 +57,7 @@ COPY --from=build /src/build/bin/ /usr/local/bin/
 COPY --from=build /src/build/lib/gneiss/libgneiss_raft.so /usr/local/lib/gneiss/
 COPY --from=build /src/build/THIRD_PARTY_NOTICES /usr/local/share/gneiss/
 COPY LICENSE /usr/local/share/gneiss/
-RUN ! ldd /usr/local/bin/gneiss* /usr/local/lib/gneiss/* | grep 'not found' \
+RUN ! ldd /usr/local/bin/gneiss* /usr/local/lib/gneiss/* /usr/lib/*/libcurl.so.4 | grep 'not found' \
  && ln -s /opt/kafka /opt/bitnami/kafka \
  && ln -s cub /usr/local/bin/ub && ln -s cub /usr/local/bin/dub \
  && ln -s /opt/bitnami/scripts/kafka/entrypoint.sh /opt/bitnami/scripts/kafka/run.sh / \

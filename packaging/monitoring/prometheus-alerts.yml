@@ -63,6 +63,26 @@ groups:
         annotations:
           summary: 'Store {{ $labels.store }} on {{ $labels.instance }} is offline or read-only'
           runbook: docs/troubleshooting.md#producing-or-fetching-fails
+      - alert: GneissTieredStorageBlocksReplicas
+        expr: gneiss_remote_waiting_partitions > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Replicas of {{ $labels.topic }} on {{ $labels.instance }} wait for the bucket'
+          runbook: docs/tiered-storage.md#in-a-cluster
+      - alert: GneissTieredStorageBehind
+        expr: gneiss_remote_copy_lag_seconds > 6 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: 'A restore would lose over six hours of {{ $labels.topic }}'
+          runbook: docs/backup.md#back-up
+      - alert: GneissTieredStorageFailing
+        expr: gneiss_remote_failing_partitions > 0 or gneiss_remote_writable == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot upload to tiered storage, so its disk fills'
+          runbook: docs/tiered-storage.md#when-the-store-fails
       - alert: GneissRecordsSetAside
         expr: gneiss_set_aside_entries > 0
         labels: {severity: warning}
