@@ -95,6 +95,7 @@ soak: deps-test
 	export COMPAT_SECONDS=$(SOAK_SECONDS); $(RUN_CLUSTER) test_volumes.RandomVolumesTest & \
 	  COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
 	  $(RUN_CLUSTER) test_trouble; failed=$$?; wait $$! && exit $$failed
+	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 2)) $(RUN_CLUSTER) test_tiered.TieredTroubleTest
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test
@@ -113,7 +114,7 @@ asan tsan: deps-test
 SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test upstream_client_test \
   upstream_proxy_test dead_letters_test compat_cluster_fast_failover compat_cluster_quorum_short \
   compat_upstream_short compat_share_short compat_exactly_once_librdkafka compat_registry_topic \
-  compat_upstream_proxy
+  compat_upstream_proxy compat_tiered
 SHORT_asan = base_test frame_test wire_test fuzz_frame fuzz_record_batch fuzz_compressed_block
 tsan-short: SUITE_PROGRAMS = gneiss gneiss-tools gneiss_raft compat_faulty_disk
 asan-short tsan-short: %-short: deps-test

@@ -62,6 +62,7 @@ compat_suite(registry 10 SANITIZED PART topic ARGUMENTS test_topic)
 compat_suite(registry 15 SANITIZED PART seeds ARGUMENTS test_seed_values test_export)
 compat_suite(registry 30 SANITIZED PART rest ARGUMENTS test_rest test_rest_access)
 compat_suite(released 90)
+compat_suite(tiered 30 SANITIZED ARGUMENTS test_directory test_restore test_s3_faults test_credentials)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
   test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files)
@@ -80,6 +81,9 @@ compat_suite(share 130 LONG ARGUMENTS test_kills.KillsTest.test_all_clients_in_o
   test_joining)
 compat_suite(streams 200 LONG)
 compat_suite(crash 40 LONG)
+compat_suite(tiered 20 LONG PART minio ARGUMENTS test_minio)
+compat_suite(cluster 20 LONG SANITIZED PART tiered ARGUMENTS test_tiered.TieredReplicasTest
+  test_tiered.TieredDisksTest)
 compat_suite(cluster 700 LONG)
 compat_suite(cluster 350 LONG PART operations ARGUMENTS test_operations test_secured
   ENVIRONMENT COMPAT_IPV6=1)

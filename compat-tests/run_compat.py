@@ -44,6 +44,7 @@ SUITES = [
     "exactly-once",
     "share",
     "streams",
+    "tiered",
     "crash",
     "cluster",
     "controller",
@@ -71,6 +72,7 @@ STARTS_ITS_OWN_BROKER = {
     "share",
     "streams",
     "test-packages",
+    "tiered",
     "upstream",
 }
 SKIPPED = 77

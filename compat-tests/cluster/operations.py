@@ -272,9 +272,9 @@ class Operations:
         if place.second:
             second = dataclasses.replace(place.second, port=0, network=None)
             place = dataclasses.replace(place, second=second)
-            twin = nodes.gneiss_controller(place, self._cluster.voters)
+            twin = nodes.gneiss_controller(place, self._cluster.voters, self._cluster.settings)
         else:
-            twin = nodes.gneiss_broker(place, self._cluster.quorum)
+            twin = nodes.gneiss_broker(place, self._cluster.quorum, self._cluster.settings)
 
         def is_refused() -> bool:
             log = twin.log.read_text(errors="replace")

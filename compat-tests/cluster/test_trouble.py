@@ -8,7 +8,7 @@ import math
 import os
 import random
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from compacted import Keys
 from harness.cluster_case import ClusterCase
@@ -23,6 +23,8 @@ ROUND_SECONDS_MAX = 1200
 
 
 class TroubleCase(ClusterCase):
+    configs: Mapping[str, str] | None = None  # of the topics that are not compacted
+
     def prepare(self) -> Trouble:
         seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
         self.say(f"COMPAT_SEED={seed}")
@@ -34,10 +36,12 @@ class TroubleCase(ClusterCase):
 
     def run_round(self, trouble: Trouble, faults: Iterable[Callable[[], str]]) -> None:
         excuses = Excuses()
-        records = self.run_beside(Records(self.cluster, self.unique("records")))
+        records = self.run_beside(
+            Records(self.cluster, self.unique("records"), configs=self.configs)
+        )
         groups = self.run_beside(Groups(self.cluster, records, excuses))
         transactions = self.run_beside(
-            Transactions(self.cluster, self.unique("transactions"), excuses)
+            Transactions(self.cluster, self.unique("transactions"), excuses, self.configs)
         )
         keys = self.run_beside(Keys(self.cluster, self.unique("keys")))
         records.wait_for_progress()

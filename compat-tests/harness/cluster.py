@@ -62,7 +62,7 @@ class Cluster:
         self._cluster_id = cluster_id
         self._held_ports: list[socket.socket] = []
         self.folder = folder
-        self._settings = settings
+        self.settings = settings
         self._controller_settings = controller_settings
         self.controller_kind = controller_kind or default_controller_kind()
         self.network = Network()
@@ -148,7 +148,7 @@ class Cluster:
         # A Java broker can use bootstrap servers only with a dynamic quorum.
         needs_voters = kind == "java" and self.controller_kind == "java-static"
         quorum = self.voters if needs_voters else self.quorum
-        broker = nodes.BROKERS[kind](place, quorum, {**self._settings, **settings})
+        broker = nodes.BROKERS[kind](place, quorum, {**self.settings, **settings})
         self.brokers[place.node] = broker
         return broker
 
@@ -305,7 +305,7 @@ class Cluster:
         quorum = nodes.voters(voters)
         if self.controller_kind == "java":
             quorum = ",".join(one.relay for one in voters)
-        settings = {**(self._settings if self.is_combined else {}), **self._controller_settings}
+        settings = {**(self.settings if self.is_combined else {}), **self._controller_settings}
         if self.has_java_controllers:
             node = nodes.java_controller(place, quorum, settings)
         else:

@@ -39,10 +39,16 @@ def create_topic(
 class Records:
     """Two idempotent producers. Threads: the test's."""
 
-    def __init__(self, cluster: Cluster, topic: str, copies: int = 3) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        topic: str,
+        copies: int = 3,
+        configs: Mapping[str, str] | None = None,
+    ) -> None:
         self.topic = topic
         self._cluster = cluster
-        create_topic(cluster.bootstrap, topic, copies=copies)
+        create_topic(cluster.bootstrap, topic, copies=copies, configs=configs)
         self.writers = [
             Writer(
                 name,
@@ -99,10 +105,16 @@ class Records:
 class Transactions:
     """A producer of transactions, and a reader that follows. Threads: the test's."""
 
-    def __init__(self, cluster: Cluster, topic: str, excuses: Excuses) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        topic: str,
+        excuses: Excuses,
+        configs: Mapping[str, str] | None = None,
+    ) -> None:
         self.topic = topic
         self._cluster = cluster
-        create_topic(cluster.bootstrap, topic)
+        create_topic(cluster.bootstrap, topic, configs=configs)
         self._writer = load.Writer(
             cluster.bootstrap,
             topic,
