@@ -100,6 +100,16 @@ class TieredTopicCase(TieredClusterCase):
         response = self.cluster.ask("ListOffsets", 11, node.id, ReplicaId=replica_id, Topics=topics)
         return response["Topics"][0]["Partitions"][0]
 
+    def elect_uncleanly(self, broker: Node) -> None:
+        """A replaced disk is not elected until its broker has reported its log end."""
+        wanted = [{"Topic": self.topic, "Partitions": [0]}]
+
+        def is_elected() -> bool:
+            self.cluster.ask("ElectLeaders", 2, ElectionType=UNCLEAN, TopicPartitions=wanted)
+            return bool(self.cluster.partitions(self.topic)[0]["LeaderId"] == broker.id)
+
+        self.cluster.wait_for(is_elected, "the unclean election")
+
     def write(self, *dropped_on: Node) -> None:
         """Waits until these brokers have the records only in the bucket."""
         values = [os.urandom(1000) for _ in range(20)]
@@ -144,9 +154,7 @@ class TieredReplicasTest(TieredTopicCase):
     def elect_a_stale_replica(self) -> None:
         self.first.stop()
         self.cluster.start_and_wait(self.second)
-        wanted = [{"Topic": self.topic, "Partitions": [0]}]
-        self.cluster.ask("ElectLeaders", 2, ElectionType=UNCLEAN, TopicPartitions=wanted)
-        self.assertEqual(self.cluster.leader(self.topic), self.second.id)
+        self.elect_uncleanly(self.second)
         waiting = f'waiting_partitions{{topic="{self.topic}"}}'
         self.cluster.wait_for(lambda: self.metric(self.second, waiting), "it to wait")
         self.assertEqual(self.look_up(self.second, -1)["ErrorCode"], NOT_LEADER)
@@ -202,8 +210,7 @@ class TieredDisksTest(TieredTopicCase):
         self.first.kill()
         self.cluster.replace_disk(self.first)
         self.cluster.start_and_wait(self.first)
-        wanted = [{"Topic": self.topic, "Partitions": [0]}]
-        self.cluster.ask("ElectLeaders", 2, ElectionType=UNCLEAN, TopicPartitions=wanted)
+        self.elect_uncleanly(self.first)
         self.write(self.first)
         self.assert_has_all()
         for node in self.cluster.everyone():
