@@ -137,7 +137,7 @@ class TierScheduler final : public RemoteTier {
       scheduler_->Wake();
     }
     if (!update) return {};
-    const Status noted = host.OnCatalog(owner_.owner(), update->deleted);
+    Status noted = host.OnCatalog(owner_.owner(), update->deleted);
     GNEISS_RETURN_IF_ERROR(writer_.Purge(now));
     return noted;
   }
