@@ -11,6 +11,7 @@
 #include <system_error>
 #include <vector>
 
+#include "engine/base/descriptor.h"
 #include "engine/base/fault_point.h"
 #include "engine/base/sync_directory.h"
 
@@ -31,23 +32,6 @@ std::unexpected<Error> FailWithErrno(const char* doing, const fs::path& path) {
   return Fail(code, std::string(doing) + " " + path.string() + ": " +
                         std::generic_category().message(error));
 }
-
-class Descriptor {
- public:
-  Descriptor(const fs::path& path, int flags)
-      : fd_(::open(path.c_str(), flags | O_CLOEXEC, 0644)) {}
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-
-  int get() const { return fd_; }
-  bool ok() const { return fd_ >= 0; }
-
- private:
-  const int fd_;
-};
 
 // Another volume, a file system without links, too many links, or a file of somebody else, which
 // Linux does not let us link: a copy does as well.

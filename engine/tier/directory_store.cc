@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "engine/api/object_store.h"
+#include "engine/base/descriptor.h"
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
 #include "protocol/base/backoff.h"
@@ -25,39 +26,24 @@ std::unexpected<Error> FailedCall(const char* doing, const fs::path& path) {
   return FromSystem(error, doing + (" " + path.string()));
 }
 
-class OpenFile {
- public:
-  OpenFile(const fs::path& path, int flags) : fd_(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
-  ~OpenFile() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  OpenFile(const OpenFile&) = delete;
-  OpenFile& operator=(const OpenFile&) = delete;
-
-  int fd() const { return fd_; }
-
- private:
-  const int fd_;
-};
-
 std::string ETagOf(std::string_view bytes) {
   return std::to_string(std::hash<std::string_view>()(bytes));
 }
 
 Status WriteAndSync(const fs::path& path, const ObjectStore::Pieces& next) {
-  const OpenFile file(path, O_WRONLY | O_CREAT | O_EXCL);
-  if (file.fd() < 0) return FailedCall("create", path);
+  const Descriptor file(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+  if (!file.ok()) return FailedCall("create", path);
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(std::string_view piece, next());
     if (piece.empty()) break;
     while (!piece.empty()) {
-      const ssize_t written = ::write(file.fd(), piece.data(), piece.size());
+      const ssize_t written = ::write(file.get(), piece.data(), piece.size());
       if (written < 0) return FailedCall("write", path);
       piece.remove_prefix(static_cast<std::size_t>(written));
     }
   }
-  if (::fsync(file.fd()) != 0) return FailedCall("fsync", path);
-  ::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_DONTNEED);  // the page cache is for the local log
+  if (::fsync(file.get()) != 0) return FailedCall("fsync", path);
+  ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);  // the page cache is for the local log
   return {};
 }
 
@@ -67,18 +53,18 @@ class DirectoryStore final : public ObjectStore {
 
   Result<Object> Get(const std::string& key, std::optional<Range> range) override {
     const fs::path path = root_ / key;
-    const OpenFile file(path, O_RDONLY);
-    if (file.fd() < 0 && errno == ENOENT) {
+    const Descriptor file(path, O_RDONLY);
+    if (!file.ok() && errno == ENOENT) {
       GNEISS_RETURN_IF_ERROR(CheckRoot());
       return Fail(Errc::kNotFound, path.string() + " is missing");
     }
     struct stat about{};
-    if (file.fd() < 0 || ::fstat(file.fd(), &about) != 0) return FailedCall("open", path);
+    if (!file.ok() || ::fstat(file.get(), &about) != 0) return FailedCall("open", path);
     const Range wanted = range.value_or(Range{0, static_cast<std::uint64_t>(about.st_size)});
     if (wanted.bytes > kGetBytesMax) return Fail(Errc::kStorage, path.string() + " is too large");
     Object object{std::string(wanted.bytes, '\0')};
     for (std::uint64_t done = 0; done < wanted.bytes;) {
-      const ssize_t read = ::pread(file.fd(), object.bytes.data() + done, wanted.bytes - done,
+      const ssize_t read = ::pread(file.get(), object.bytes.data() + done, wanted.bytes - done,
                                    static_cast<off_t>(wanted.at + done));
       if (read < 0) return FailedCall("read", path);
       if (read == 0) return Fail(Errc::kCorrupt, path.string() + " is truncated");
@@ -103,11 +89,11 @@ class DirectoryStore final : public ObjectStore {
                             const std::string& etag) override {
     GNEISS_RETURN_IF_ERROR(MakeParents(key));
     const fs::path path = root_ / key;
-    const OpenFile lock(path.parent_path(), O_RDONLY | O_DIRECTORY);
+    const Descriptor lock(path.parent_path(), O_RDONLY | O_DIRECTORY);
     // Its holder may be a broker that is paused.
     const TimePoint deadline = Clock::System().Now() + std::chrono::seconds(5);
     Backoff backoff(std::chrono::milliseconds(1), std::chrono::milliseconds(100));
-    while (lock.fd() < 0 || ::flock(lock.fd(), LOCK_EX | LOCK_NB) != 0) {
+    while (!lock.ok() || ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
       if (errno != EWOULDBLOCK || !backoff.Sleep(deadline)) return FailedCall("lock", path);
     }
     const Result<Object> present = Get(key, std::nullopt);
