@@ -95,10 +95,8 @@ Result<RaftSnapshot> RecoverySnapshot(const SourceLog& source) {
   protocol::ProducerIdsRecord ids;
   ids.next_producer_id = source.image->next_producer_id() + kProducerIdGap;
   GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, ids));
-  protocol::ConfigRecord recovery;
-  recovery.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
-  recovery.name = kRecoveryKey;
-  recovery.value = std::to_string(source.end_offset.value());
+  const auto recovery =
+      ClusterConfigRecord(kRecoveryKey, std::to_string(source.end_offset.value()));
   GNEISS_RETURN_IF_ERROR(fold.Apply(source.end_offset, recovery));
   SourceLog advanced = source;
   advanced.image = fold.Publish();
