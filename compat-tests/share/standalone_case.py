@@ -1,18 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """A new standalone broker for each test. Its folder is kept if the test fails."""
 
-import contextlib
 import os
 import pathlib
 import shlex
 import shutil
 import tempfile
 import unittest
-from typing import Any
 
 from harness import records, share
 from harness.broker_process import BrokerProcess
-from harness.case import CompatCase
+from harness.own_broker_case import OwnBrokerCase
 from harness.share import ShareMember, checked
 from harness.wire import WireClient
 from work_queue import SETTINGS
@@ -21,7 +19,7 @@ GROUP, TOPIC, LETTERS = "workers", "jobs", "dlq.jobs"
 beyond_kafka = unittest.skipIf("run_kafka.py" in os.environ["COMPAT_BROKER"], "Kafka differs")
 
 
-class StandaloneCase(CompatCase):
+class StandaloneCase(OwnBrokerCase):
     launcher: tuple[str, ...] = ()  # a program that runs the broker
     flags: tuple[str, ...] = ()  # of the broker
     settings = SETTINGS
@@ -45,15 +43,6 @@ class StandaloneCase(CompatCase):
         self.broker.start()
         self.addCleanup(lambda: self.assertEqual(self.broker.stop(), 0, self.broker.log_tail()))
         self.bootstrap = self.broker.bootstrap
-
-    def crash(self) -> None:
-        self.assertTrue(self.broker.running, self.broker.log_tail())
-        self.broker.kill()
-        self.broker.start()
-
-    def call(self, api: str, version: int, **fields: Any) -> Any:
-        with contextlib.closing(WireClient(self.bootstrap, "test")) as client:
-            return client.call(api, version, **fields)
 
 
 class RawMemberCase(StandaloneCase):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A standalone broker with tiered storage for each test, and what holds on any store."""
 
-import contextlib
 import os
 import pathlib
 import re
@@ -14,6 +13,7 @@ from typing import Any
 from harness import records, share
 from harness.broker_process import BrokerProcess
 from harness.clients import ClientCase, Record
+from harness.own_broker_case import OwnBrokerCase
 from harness.page import DOCS, Page
 from harness.wire import WireClient
 
@@ -45,7 +45,7 @@ def s3_settings(endpoint: str) -> dict[str, str]:
     }
 
 
-class TieredCase(ClientCase):
+class TieredCase(OwnBrokerCase, ClientCase):
     data_dirs = ""  # in place of one that is named after the broker
 
     @classmethod
@@ -79,15 +79,6 @@ class TieredCase(ClientCase):
     def snapshot(self, name: str) -> None:
         places = [f"--data_dir={self.folder}/data", f"--to={self.folder / name}"]
         subprocess.run([self.program[0], "snapshot", *places], check=True, capture_output=True)
-
-    def crash(self) -> None:
-        self.assertTrue(self.broker.running, self.broker.log_tail())
-        self.broker.kill()
-        self.broker.start()
-
-    def call(self, api: str, version: int, **fields: Any) -> Any:
-        with contextlib.closing(WireClient(self.bootstrap, "test")) as client:
-            return client.call(api, version, **fields)
 
     def create(self) -> None:
         self.topic_id = share.create_topic(self.call, TOPIC, 1, TIERED)
