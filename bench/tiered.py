@@ -114,7 +114,7 @@ def hang(flags: argparse.Namespace, broker: Broker, s3: S3Mock) -> Figures:
 
 def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
     with contextlib.closing(S3Mock()) as s3:
-        s3.verifies = False  # on the broker's own cores
+        s3.verified_bytes_max = 100  # on the broker's own cores
         command = brokers.with_settings(
             command, [*SETTINGS, f"gneiss.remote.s3.endpoint={s3.endpoint}"]
         )

@@ -11,6 +11,8 @@ import time
 import urllib.parse
 from collections.abc import Callable
 
+from harness.records import crc32c
+
 PAGE_KEYS = 3
 Response = tuple[int, bytes]
 
@@ -35,7 +37,9 @@ class S3Mock(http.server.ThreadingHTTPServer):
         self.fault: Callable[[], str] = str
         self.refusal = error(503, "SlowDown")
         self.session_tokens: set[str | None] = set()
-        self.verifies = True
+        self.verified_bytes_max = 1 << 30
+        self.knows_crc32c = True
+        self.unverified: set[str] = set()
         self.delay_seconds = 0.0
         self.requests: collections.Counter[str] = collections.Counter()  # by method
         self.sent_bytes = 0
@@ -111,11 +115,18 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             text += f"<NextContinuationToken>{keys[PAGE_KEYS - 1]}</NextContinuationToken>"
         return 200, f"<ListBucketResult>{text}</ListBucketResult>".encode()
 
+    def _is_intact(self, body: bytes) -> bool:
+        if md5 := self.headers["Content-MD5"]:
+            return base64.b64decode(md5) == hashlib.md5(body, usedforsecurity=False).digest()
+        if self.server.knows_crc32c:
+            crc = base64.b64decode(self.headers["x-amz-checksum-crc32c"])
+            return int.from_bytes(crc) == crc32c(body)
+        self.server.unverified.add(self.path)
+        return True
+
     def _put(self, body: bytes) -> Response:
-        if self.server.verifies:
-            digest = hashlib.md5(body, usedforsecurity=False).digest()
-            if base64.b64decode(self.headers["Content-MD5"]) != digest:
-                return error(400, "BadDigest")
+        if len(body) <= self.server.verified_bytes_max and not self._is_intact(body):
+            return error(400, "BadDigest")
         present = self.server.objects.get(self.path)
         if "If-None-Match" in self.headers and present is not None:
             return error(412, "PreconditionFailed")

@@ -50,6 +50,7 @@ class MinioTest(TieredCase):
 
     def test_restore(self) -> None:
         self.start_with_history(3000)
+        self.wait_for_log("verifies uploads by CRC32C")
         self.start({}, "restored", "--restore")
         self.write(10)
         self.wait_until_remote()

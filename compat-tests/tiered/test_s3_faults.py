@@ -23,6 +23,12 @@ class S3FaultsTest(TieredCase):
         self.check_life_of_a_topic()
         self.assertEqual(list(self.s3.objects), ["/bucket/a/prefix/catalog"])
 
+    def test_a_store_that_ignores_crc32c_gets_md5(self) -> None:
+        self.s3.knows_crc32c = False
+        self.start_with_history()
+        self.assertEqual(self.s3.unverified, {"/bucket/a/prefix/checksum-probe"})
+        self.assertFalse(self.s3.unverified & set(self.s3.objects))
+
     def test_a_hanging_store_holds_up_neither_local_records_nor_a_start_or_stop(self) -> None:
         self.start_with_history()
         share.create_topic(self.call, "local", 1)

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/remote/s3_store.h"
 
+#include <arpa/inet.h>
 #include <openssl/evp.h>
 #include <re2/re2.h>
 
 #include <array>
+#include <atomic>
 #include <utility>
 
+#include <glog/logging.h>
+
 #include "protocol/base/base64.h"
+#include "protocol/base/crc32c.h"
 #include "protocol/base/shared_bytes.h"
 #include "server/remote/xml_texts.h"
 
@@ -18,21 +23,36 @@ constexpr std::uint64_t kListPageBytesMax = 4 << 20;
 constexpr std::size_t kListedKeysMax = 2'000'000;
 constexpr std::size_t kListPagesMax = 10'000;
 
-// Reads the body once, for its length and its MD5.
-Result<S3Client::Request> PutRequest(std::string target, const engine::ObjectStore::Body& body) {
+enum class Checksum : std::uint8_t { kUnknown, kMd5, kCrc32c };
+
+std::string Crc32cHeader(std::uint32_t crc) {
+  const std::array big_endian{htonl(crc)};
+  return "x-amz-checksum-crc32c: " + Base64(AsText(std::as_bytes(std::span(big_endian))));
+}
+
+// Reads the body once, for its length and its checksum.
+Result<S3Client::Request> PutRequest(std::string target, const engine::ObjectStore::Body& body,
+                                     Checksum checksum = Checksum::kMd5) {
   S3Client::Request request{.method = "PUT", .target = std::move(target), .body = body};
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> md5(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   if (md5 == nullptr || EVP_DigestInit(md5.get(), EVP_md5()) != 1)
     return Fail(Errc::kStorage, "OpenSSL does not offer MD5, which uploads need");
+  std::uint32_t crc = 0;
   for (const auto next = body();;) {
     GNEISS_ASSIGN_OR_RETURN(const std::string_view piece, next());
     if (piece.empty()) break;
-    EVP_DigestUpdate(md5.get(), piece.data(), piece.size());
+    if (checksum == Checksum::kCrc32c) {
+      crc = Crc32c(AsBytes(piece), crc);
+    } else {
+      EVP_DigestUpdate(md5.get(), piece.data(), piece.size());
+    }
     request.body_bytes += piece.size();
   }
   std::array<unsigned char, 16> digest{};
   EVP_DigestFinal(md5.get(), digest.data(), nullptr);
-  request.headers = {"Content-MD5: " + Base64(AsText(std::as_bytes(std::span(digest))))};
+  request.headers = {checksum == Checksum::kCrc32c
+                         ? Crc32cHeader(crc)
+                         : "Content-MD5: " + Base64(AsText(std::as_bytes(std::span(digest))))};
   return request;
 }
 
@@ -74,7 +94,8 @@ class S3Store final : public engine::ObjectStore {
   }
 
   Status Put(const std::string& key, const Body& body) override {
-    GNEISS_ASSIGN_OR_RETURN(const auto request, PutRequest(TargetOf(key), body));
+    if (checksum_ == Checksum::kUnknown) GNEISS_RETURN_IF_ERROR(ProbeChecksum());
+    GNEISS_ASSIGN_OR_RETURN(const auto request, PutRequest(TargetOf(key), body, checksum_));
     GNEISS_RETURN_IF_ERROR(Expect(200, request));
     return {};
   }
@@ -142,7 +163,26 @@ class S3Store final : public engine::ObjectStore {
     return Fail(Errc::kStorage, what + ": " + AdviceFor(code, response.status));
   }
 
+  // MD5 is over half of an upload's CPU time, but some servers ignore or refuse CRC32C. It is used
+  // only with a server that was seen to refuse a wrong one.
+  Status ProbeChecksum() {
+    const std::string key = "checksum-probe";
+    GNEISS_ASSIGN_OR_RETURN(auto request, PutRequest(TargetOf(key), engine::BodyOf(key)));
+    request.headers = {Crc32cHeader(~Crc32c(AsBytes(key)))};
+    GNEISS_ASSIGN_OR_RETURN(const auto response, client_.Send(request));
+    if (response.status == 200) GNEISS_RETURN_IF_ERROR(Delete(key));
+    if (response.status >= 500 && response.status != 501) return {};  // the next upload asks again
+    const std::string code = S3ErrorCode(response);
+    const bool verifies = code == "BadDigest" || code == "XAmzContentChecksumMismatch";
+    const Checksum chosen = verifies ? Checksum::kCrc32c : Checksum::kMd5;
+    if (checksum_.exchange(chosen) != chosen)
+      LOG(INFO) << "tiered storage: the store verifies uploads by "
+                << (verifies ? "CRC32C" : "MD5");
+    return {};
+  }
+
   S3Client client_;
+  std::atomic<Checksum> checksum_ = Checksum::kUnknown;
 };
 
 }  // namespace
