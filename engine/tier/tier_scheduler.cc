@@ -62,10 +62,15 @@ class TierScheduler final : public RemoteTier {
 
   void Start() override {
     Repeat(*scheduler_, kScheduleGap, [this](bool is_due) { Schedule(is_due); });
-    Repeat(*keeper_, kCatalogGap, [this](bool) {
+    Repeat(*keeper_, kCatalogGap, [this, kept_at = Clock::System().Now()](bool) mutable {
       const Status kept = KeepCatalog();
       has_catalog_failed_ = !kept;
+      const TimePoint now = Clock::System().Now();
+      if (kept) kept_at = now;
       if (kept || keeper_->is_stopping()) return;
+      // A broker's metadata lag behind another's for a moment after each change.
+      if (kept.error().code == Errc::kWouldBlock && now - kept_at < std::chrono::seconds(30))
+        return;
       LOG_EVERY_T(ERROR, 60) << "tiered storage: " << kept.error().detail;
     });
   }

@@ -15,6 +15,7 @@
 #include "server/config/setting_hints.h"
 #include "server/handlers/common/audit_log.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/remote_configs.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/request_context.h"
 
@@ -73,7 +74,7 @@ void LogBrokerChanges(const RequestContext& ctx, const Resources& asked, const R
       if (!kIsBrokerResource(resource) || resource.resource_name != result.resource_name) continue;
       for (const auto& config : resource.configs) {
         names += (names.empty() ? "" : ",") + Quotable(config.name);
-        if (!config.value) continue;
+        if (!config.value || IsRemoteStateConfig(config.name)) continue;
         for (const std::string& hint : SettingHints({{config.name, *config.value}})) {
           LOG_BURST(WARNING, "broker config") << ": " << hint;
         }
