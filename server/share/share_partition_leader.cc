@@ -204,7 +204,8 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
       SetMiss(Miss::kWaiting);  // for an upstream, or for a reload as a local topic
       break;
     }
-    if (was_cache || has_awaited_download_.exchange(false)) SetMiss(Miss::kNone);
+    if (was_cache || (has_awaited_download_ && has_awaited_download_.exchange(false)))
+      SetMiss(Miss::kNone);
     if (range.from >= range.readable_end) break;
     range.wanted_end = std::min(range.wanted_end, range.readable_end);
     Result<ShareLogRead> read = ReadForShareFetch(log, range, limits.bytes_max, tier);
