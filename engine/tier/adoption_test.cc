@@ -125,7 +125,9 @@ TEST_F(AdoptionTest, AnUncleanLeaderEndsTransactionsAsTheyHadEnded) {
   other_.LeadUncleanly(2);
   other_.AppendTiered({"new"});
   EXPECT_EQ(other_.ReadCommitted(), (Values{"committed", "new"}));
-  EXPECT_EQ(other_.ReadAt(Offset(2)).value().aborted->at(0).producer_id, ProducerId(7));
+  ASSERT_TRUE(testing::ComesTrue(
+      [this] { return other_.TryTier() && other_.log()->offsets().local_start > Offset(2); }));
+  EXPECT_EQ(other_.ReadAt(Offset(2)).value().aborted.value().at(0).producer_id, ProducerId(7));
 }
 
 TEST_F(AdoptionTest, AFollowerGoesOnWithOpenTransactions) {
