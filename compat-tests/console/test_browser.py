@@ -62,6 +62,23 @@ class BrowserTest(BrowserCase):
         self.page.click("Compare with 1")
         self.page.expect_all("del", ['"type": "int"'])
 
+    def test_a_tiered_topic_shows_both_sizes_and_its_remote_records(self) -> None:
+        self.start(
+            {
+                **ALL_CHANGES,
+                "remote.log.storage.system.enable": "true",
+                "remote.log.manager.task.interval.ms": "50",
+                "log.retention.check.interval.ms": "200",
+                "log.local.retention.bytes": "0",
+            }
+        )
+        self.api("/topics", {"name": "history", "configs": {"remote.storage.enable": "true"}})
+        self.api("/topics/history/records", {"value": "old"})
+        self.open("topics/history")
+        self.page.expect("main", r"(?i)Local size 0 B Remote size [1-9]")
+        self.page.reload()
+        self.page.expect(".record", "old")
+
     def test_filters_survive_a_reload(self) -> None:
         self.open("topics/numbers")
         self.page.fill("Contains", "V7" + ENTER)
