@@ -119,6 +119,9 @@ WatchedMapping& TakeWatched() {
   return *made;
 }
 
+// Callers read mapped bytes and then ask whether those were real. Arm may reorder the two loads.
+void FinishEarlierReads() { std::atomic_thread_fence(std::memory_order_acquire); }
+
 }  // namespace
 
 LostPages::LostPages(std::span<const std::byte> mapping) : watched_(TakeWatched()) {
@@ -146,11 +149,18 @@ void LostPages::ForEachIntact(void (*visit)(std::uintptr_t begin, std::size_t by
   }
 }
 
-bool LostPages::any() const { return watched_.first_lost != kNoLostPage; }
+bool LostPages::any() const {
+  FinishEarlierReads();
+  return watched_.first_lost != kNoLostPage;
+}
 
-bool LostPages::AnyInProcess() { return mappings_with_lost_pages > 0; }
+bool LostPages::AnyInProcess() {
+  FinishEarlierReads();
+  return mappings_with_lost_pages > 0;
+}
 
 bool LostPages::Overlap(std::span<const std::byte> bytes) {
+  FinishEarlierReads();
   const auto begin = reinterpret_cast<std::uintptr_t>(bytes.data());
   for (const WatchedMapping* it = all_ever_lost; it != nullptr; it = it->next_ever_lost) {
     if (begin - it->begin < it->bytes && begin + bytes.size() > it->first_lost) return true;
