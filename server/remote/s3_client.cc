@@ -8,7 +8,7 @@
 #include <new>
 
 #include "protocol/base/backoff.h"
-#include "server/remote/shared_library.h"
+#include "server/base/shared_library.h"
 
 namespace gneiss::server::remote {
 namespace {
@@ -20,7 +20,10 @@ constexpr long kS3BufferBytes = 256 << 10;
 constexpr std::uint64_t kS3ErrorBytesMax = 64 << 10;
 
 struct CurlLibrary : SharedLibrary {
-  CurlLibrary() : SharedLibrary("libcurl.so.4", "libcurl 7.88 or later: install libcurl4") {
+  CurlLibrary()
+      : SharedLibrary(
+            "libcurl.so.4",
+            "an s3:// URL in gneiss.remote.url needs libcurl 7.88 or later: install libcurl4") {
     if (Check()) global_init(CURL_GLOBAL_DEFAULT);
   }
   GNEISS_LIBRARY_FUNCTION(global_init, curl_global_init);

@@ -6,13 +6,15 @@
 #include <memory>
 #include <utility>
 
-#include "server/remote/shared_library.h"
+#include "server/base/shared_library.h"
 
 namespace gneiss::server::remote {
 namespace {
 
 struct ExpatLibrary : SharedLibrary {
-  ExpatLibrary() : SharedLibrary("libexpat.so.1", "Expat: install libexpat1") {}
+  ExpatLibrary()
+      : SharedLibrary("libexpat.so.1",
+                      "an s3:// URL in gneiss.remote.url needs Expat: install libexpat1") {}
   GNEISS_LIBRARY_FUNCTION(create, XML_ParserCreate);
   GNEISS_LIBRARY_FUNCTION(destroy, XML_ParserFree);
   GNEISS_LIBRARY_FUNCTION(set_data, XML_SetUserData);

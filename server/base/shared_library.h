@@ -3,23 +3,20 @@
 
 #include <dlfcn.h>
 
-#include <string>
-
 #include "protocol/base/result.h"
 
-namespace gneiss::server::remote {
+namespace gneiss::server {
 
-// The base of a table of functions from a library that only S3 needs. It stays loaded.
+// The base of a table of functions from a library that only one feature needs. It stays loaded.
 class SharedLibrary {
  public:
-  SharedLibrary(const char* file, const char* package)
-      : handle_(::dlopen(file, RTLD_NOW | RTLD_LOCAL)), package_(package) {}
+  SharedLibrary(const char* file, const char* if_missing)
+      : handle_(::dlopen(file, RTLD_NOW | RTLD_LOCAL)), if_missing_(if_missing) {}
 
   // OK if all functions were found.
   Status Check() const {
     if (is_complete_) return {};
-    return Fail(Errc::kInvalidArgument,
-                std::string("an s3:// URL in gneiss.remote.url needs ") + package_);
+    return Fail(Errc::kInvalidArgument, if_missing_);
   }
 
  protected:
@@ -32,11 +29,11 @@ class SharedLibrary {
 
  private:
   void* const handle_;
-  const char* const package_;
+  const char* const if_missing_;
   bool is_complete_ = true;
 };
 
 #define GNEISS_LIBRARY_FUNCTION(member, name) \
   decltype(name)* const member = Find<decltype(name)>(#name)
 
-}  // namespace gneiss::server::remote
+}  // namespace gneiss::server
