@@ -12,13 +12,13 @@ RUN make build-raft && strip build/bin/* build/lib/gneiss/libgneiss_raft.so \
  && packaging/library_packages.sh build/bin/* /usr/lib/*/libcurl.so.4 >build/packages
 
 # What the image has of Debian: the programs' libraries, a shell and its everyday commands, the
-# public certificate authorities, libcurl and Expat for S3, and nc, which health checks call.
+# public certificate authorities, libcurl and Expat for S3, Kerberos, and nc for health checks.
 # What only a package manager and a login need goes. The user has the name
 # of that of other images as well, for files that are built on them.
 FROM debian:${DEBIAN}-slim AS debian
 COPY --from=build /src/build/packages /tmp/packages
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates netcat-openbsd libexpat1 \
+ && apt-get install -y --no-install-recommends ca-certificates netcat-openbsd libexpat1 libgssapi-krb5-2 \
       "$(apt-cache pkgnames libcurl4 | grep -xE 'libcurl4(t64)?')" $(cat /tmp/packages) \
  && useradd --uid 10001 --no-create-home --home-dir /var/lib/gneiss gneiss \
  && groupadd --non-unique --gid "$(id -g gneiss)" appuser \

@@ -1,15 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# install_deps.sh build [raft] [package] [test] [long]: installs what these need from the packages
-# that apt offers. Does nothing, and needs no root, when all are there. Of names that are joined by
-# "|" it takes one that is installed, or else the first that is offered.
+# install_deps.sh build [raft] [package] [test] [long] [arm64]: installs what these need from
+# the packages that apt offers. Does nothing, and needs no root, when all are there. Of names that
+# are joined by "|" it takes one that is installed, or else the first that is offered.
+# After --list, it only prints those that are installed.
 set -euo pipefail
 
 boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev'  # brings Boost's headers
 jdk='openjdk-21-jdk-headless|openjdk-17-jdk-headless'
 build=(
   ca-certificates ccache cmake git "$boost"
-  'libcurl4-openssl-dev|libcurl4-gnutls-dev' libexpat1-dev
+  'libcurl4-openssl-dev|libcurl4-gnutls-dev' libexpat1-dev libkrb5-dev
   libgflags-dev libgoogle-glog-dev libprotobuf-dev libprotoc-dev libyaml-dev
   libisal-dev liblz4-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
   libzstd-dev make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
@@ -31,9 +32,15 @@ test=(
 )
 # For the console's browser tests.
 long=(chromium chromium-driver)
+# A KDC and kinit, and GSSAPI for librdkafka.
+long+=(krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit)
 # For KafkaJS and Biome. Node from elsewhere serves as well, and Debian's npm conflicts with some.
 command -v npm >/dev/null || long+=(nodejs npm)
+# To cross-compile, and to run the result.
+arm64=(binutils-aarch64-linux-gnu clang-19 lld-19 qemu-user)
 
+only_lists=false
+if [ "${1:-}" = --list ]; then only_lists=true && shift; fi
 wanted=()
 for group in "$@"; do
   declare -n packages=$group
@@ -53,6 +60,11 @@ first_that() {
   done
   return 1
 }
+
+if $only_lists; then
+  for names in "${wanted[@]}"; do first_that is_installed "$names" || true; done
+  exit 0
+fi
 
 missing=()
 for names in "${wanted[@]}"; do

@@ -149,7 +149,7 @@ asio::awaitable<void> Connection::ReadLoop(std::shared_ptr<Connection> self) {
       co_await EndInput(self);
       co_return;
     }
-    if (frame && c.sasl_ != nullptr && c.sasl_->expects_bare_token()) {
+    if (frame && c.sasl_ != nullptr && c.sasl_->TakesAsBareToken(frame->text())) {
       co_await ServeBareToken(self, std::move(*frame));
       continue;
     }

@@ -93,6 +93,8 @@ asio::awaitable<void> Connection::ServeBareToken(std::shared_ptr<Connection> sel
   }
   c.info_.principal.name = c.sasl_->is_unknown() ? c.info_.principal.name : c.sasl_->user();
   c.LimitFrames();
+  c.reader_.set_allows_empty(c.sasl_->expects_bare_token());
+  if (c.sasl_->omits_bare_response()) co_return;
   wire::Writer out;
   out.WriteInt32(static_cast<std::int32_t>(progress.token.size()));
   out.WriteRaw(AsBytes(progress.token));

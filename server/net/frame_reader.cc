@@ -13,6 +13,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "protocol/base/big_endian.h"
 #include "protocol/frame.h"
 #include "server/net/foreign_protocol.h"
 
@@ -108,6 +109,7 @@ asio::awaitable<Result<SharedBytes>> FrameReader::Next() {
 
 Result<std::size_t> FrameReader::CheckSize(std::span<const std::byte, 4> prefix) const {
   Result<std::size_t> size = protocol::ParseFrameSize(prefix, frame_bytes_max_);
+  if (!size && allows_empty_ && LoadBigEndian<std::int32_t>(prefix.data()) == 0) return 0;
   const std::string_view guess = size ? std::string_view() : GuessProtocol(prefix);
   if (guess.empty()) return size;
   return Fail(Errc::kMalformed, "the peer speaks " + std::string(guess) +

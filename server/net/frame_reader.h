@@ -48,6 +48,7 @@ class FrameReader {
 
   // Holds from the next frame on.
   void set_frame_bytes_max(std::size_t bytes) { frame_bytes_max_ = bytes; }
+  void set_allows_empty(bool allows) { allows_empty_ = allows; }  // a bare SASL token may be
 
   // When the peer last sent anything.
   TimePoint last_read() const { return last_read_; }
@@ -70,6 +71,7 @@ class FrameReader {
   asio::ip::tcp::socket& socket_;
   TlsStream* const tls_;
   std::size_t frame_bytes_max_;
+  bool allows_empty_ = false;
   const std::shared_ptr<MemoryBudget> budget_;
   TimePoint last_read_;
   std::optional<TimePoint> frame_began_;

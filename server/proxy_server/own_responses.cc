@@ -82,6 +82,7 @@ OwnResponse CheckBareToken(std::string_view token, SaslSession& sasl) {
   const SaslSession::Progress progress = sasl.Authenticate(token);
   if (progress.error != ErrorCode::kNone)
     return {"", "SASL authentication failed: " + progress.message};
+  if (sasl.omits_bare_response()) return {};
   wire::Writer out;
   out.WriteBytes(wire::Form::kClassic, SharedBytes::CopyOf(progress.token));
   return {out.TakeString()};

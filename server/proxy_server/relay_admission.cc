@@ -120,6 +120,9 @@ Result<Need> RelayConnection::OnRequests(Input& in) {
     if (need != Need::kOwner || interlude_ != Interlude::kRespond) return need;
   }
   if (in.size() < protocol::kFrameSizeBytes) return Need::kInput;
+  if (sasl_ != nullptr && sasl_->expects_bare_token() &&
+      LoadBigEndian<std::int32_t>(in.data()) == 0)
+    return Need::kOwner;  // GSSAPI has an empty token
   GNEISS_ASSIGN_OR_RETURN(
       const std::size_t bytes,
       protocol::ParseFrameSize(in.first<protocol::kFrameSizeBytes>(),

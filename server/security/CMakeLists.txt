@@ -6,6 +6,8 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/authentication_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/bearer_tokens.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/distinguished_name.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/kerberos_name_rules.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/kerberos_service.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_security.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/principal_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_exchange.cc
@@ -18,10 +20,11 @@ target_sources(gneiss_server_cold PRIVATE
 gneiss_library(gneiss_json SOURCES json_library.cc DEPS Boost::boost)
 target_link_libraries(gneiss_server PRIVATE gneiss_json OpenSSL::SSL OpenSSL::Crypto)
 
-# Key stores, JAAS and SCRAM, for listeners and clients.
+# Key stores, JAAS, SCRAM and Kerberos, for listeners and clients. MIT's library is loaded at run time.
 gneiss_library(gneiss_credentials COLD
   SOURCES first_users.cc hashes.cc jaas_config.cc java_key_store.cc key_store.cc scram.cc
           scram_user.cc tls_settings_reader.cc tls_setup.cc
+          gss_context.cc kerberos_client.cc kerberos_login.cc
   DEPS gneiss_config_schema gneiss_common gneiss_messages gneiss_frame OpenSSL::SSL OpenSSL::Crypto)
 target_link_libraries(gneiss_server PUBLIC gneiss_credentials)
 
@@ -29,6 +32,7 @@ gneiss_test(security_test
   SOURCES bearer_tokens_test.cc distinguished_name_test.cc first_users_test.cc jaas_config_test.cc
           key_store_test.cc principal_rules_test.cc sasl_exchange_test.cc sasl_session_test.cc
           sasl_settings_test.cc scram_test.cc scram_user_test.cc tls_context_test.cc
+          kerberos_login_test.cc kerberos_name_rules_test.cc
   DEPS gneiss_server_testing)
 if(NOT GNEISS_SANITIZE STREQUAL "thread")  # readers have no threads
   gneiss_fuzzer(fuzz_sasl

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <sstream>
 #include <utility>
 
@@ -183,6 +184,24 @@ std::string JavaPropertyIn(const std::string& java_options, std::string_view nam
     if (option.starts_with(property)) value = option.substr(property.size());
   }
   return value;
+}
+
+void ExpandJavaProperties(const std::string& java_options, std::string& value) {
+  for (std::size_t at = 0; (at = value.find("${", at)) != value.npos;) {
+    const std::size_t end = value.find('}', at);
+    if (end == value.npos) return;
+    const std::string found = JavaPropertyIn(java_options, value.substr(at + 2, end - at - 2));
+    if (!found.empty()) value.replace(at, end + 1 - at, found);
+    at = found.empty() ? end : at + found.size();
+  }
+}
+
+std::string JavaOptionsOfBroker() {
+  std::string options;
+  for (const char* const name : kBrokerJavaVariables) {
+    if (const char* const value = std::getenv(name)) options.append(value) += ' ';
+  }
+  return options;
 }
 
 std::string JaasFileIn(const std::string& java_options) {

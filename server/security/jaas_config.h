@@ -29,6 +29,16 @@ Result<std::map<std::string, std::vector<JaasEntry>>> ParseJaasFile(std::string_
 // The value of -Dname=value among Java's options; or "".
 std::string JavaPropertyIn(const std::string& java_options, std::string_view name);
 
+// In a JAAS file, ${name} stands for a system property.
+void ExpandJavaProperties(const std::string& java_options, std::string& value);
+
+// The variables with options for a broker's JVM, in the order in which it gets them.
+inline constexpr const char* kBrokerJavaVariables[] = {
+    "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS",
+    "KAFKA_JMX_OPTS",    "KAFKA_OPTS",       "EXTRA_ARGS",      "_JAVA_OPTIONS"};
+// Their values in this process.
+std::string JavaOptionsOfBroker();
+
 // The file that Java's options, as in KAFKA_OPTS, name by -Djava.security.auth.login.config; or "".
 std::string JaasFileIn(const std::string& java_options);
 

@@ -15,6 +15,7 @@ ConfigMap TrustSettings(const ListenerSettings& own, SecurityProtocol protocol) 
   for (const char* const key :
        {"ssl.client.auth", "ssl.truststore.location", "ssl.truststore.certificates",
         "ssl.principal.mapping.rules", "sasl.enabled.mechanisms", "plain.sasl.jaas.config",
+        "gssapi.sasl.jaas.config", "sasl.kerberos.principal.to.local.rules",
         "sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.expected.audience"}) {
     trust[key] = own.FindFor("OAUTHBEARER", key).value_or("");
     trust[own.OwnName(key)] = own.FindOwn(key).value_or("");

@@ -10,6 +10,7 @@
 #include "protocol/base/base64.h"
 #include "server/base/text.h"
 #include "server/security/hashes.h"
+#include "server/security/kerberos_service.h"
 #include "server/security/scram.h"
 
 namespace gneiss::server {
@@ -17,11 +18,6 @@ namespace {
 
 std::unexpected<Error> Refused(std::string text) {
   return Fail(Errc::kInvalidArgument, "Authentication failed" + std::move(text));
-}
-
-std::unexpected<Error> WrongCredentials(SaslMechanism mechanism) {
-  return Refused(" during authentication due to invalid credentials with SASL mechanism " +
-                 std::string(ToString(mechanism)));
 }
 
 // Kafka lets nobody act for somebody else.
@@ -195,6 +191,11 @@ class BearerExchange final : public SaslExchange {
 
 }  // namespace
 
+std::unexpected<Error> SaslExchange::WrongCredentials(SaslMechanism mechanism) {
+  return Refused(" during authentication due to invalid credentials with SASL mechanism " +
+                 std::string(ToString(mechanism)));
+}
+
 std::unique_ptr<SaslExchange> SaslExchange::Begin(SaslMechanism mechanism,
                                                   const SaslSettings& settings,
                                                   const ScramAccounts& accounts,
@@ -202,6 +203,7 @@ std::unique_ptr<SaslExchange> SaslExchange::Begin(SaslMechanism mechanism,
   if (mechanism == SaslMechanism::kOauthBearer) {
     return std::make_unique<BearerExchange>(*settings.tokens, clock);
   }
+  if (mechanism == SaslMechanism::kGssapi) return settings.kerberos->Begin();
   if (mechanism == SaslMechanism::kPlain) return std::make_unique<PlainExchange>(settings);
   return std::make_unique<ScramExchange>(mechanism, accounts, clock);
 }

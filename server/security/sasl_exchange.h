@@ -39,8 +39,12 @@ class SaslExchange {
   // may disconnect upon that refusal, before Answer returns an error.
   const std::string& claimed_user() const { return claimed_user_; }
   const std::string& token_refusal() const { return token_refusal_; }
+  // For the log: why Answer has failed, if the client is not told.
+  const std::string& failure() const { return failure_; }
 
  protected:
+  static std::unexpected<Error> WrongCredentials(SaslMechanism mechanism);
+  void NoteFailure(std::string reason) { failure_ = std::move(reason); }
   void NoteClaim(std::string_view user) { claimed_user_ = Quotable(user); }
   void NoteTokenRefusal(std::string reason) { token_refusal_ = std::move(reason); }
   void Succeed(std::string user, std::chrono::milliseconds lifetime = {}) {
@@ -54,6 +58,7 @@ class SaslExchange {
   std::string user_;
   std::string claimed_user_;
   std::string token_refusal_;
+  std::string failure_;
   bool is_by_token_ = false;
   bool is_provisional_ = false;
   std::chrono::milliseconds lifetime_{0};

@@ -46,6 +46,15 @@ Status SaslSession::CheckRequest(ApiKey api) {
                                           " before it was authenticated");
 }
 
+bool SaslSession::TakesAsBareToken(std::string_view frame) {
+  constexpr char kGssTokenTag = 0x60;  // no API key begins with it
+  if ((stage_ == Stage::kNew || stage_ == Stage::kVersionsTold) &&
+      frame.starts_with(kGssTokenTag) && settings_->mechanisms.contains(SaslMechanism::kGssapi)) {
+    Choose("GSSAPI", 0);
+  }
+  return expects_bare_token();
+}
+
 SaslSession::Choice SaslSession::Choose(std::string_view name, std::int16_t version) {
   const bool is_renewal = stage_ == Stage::kReady;
   if (is_renewal) {
@@ -94,7 +103,8 @@ SaslSession::Progress SaslSession::Authenticate(std::string_view token) {
 }
 
 SaslSession::Progress SaslSession::Refuse(ErrorCode error, std::string message) {
-  if (exchange_->token_refusal().empty()) LogFailedAuthentication(Attempt(), message);
+  const std::string& reason = exchange_->failure().empty() ? message : exchange_->failure();
+  if (exchange_->token_refusal().empty()) LogFailedAuthentication(Attempt(), reason);
   stage_ = Stage::kFailed;
   exchange_.reset();
   return {.error = error, .message = std::move(message), .token = ""};

@@ -43,6 +43,12 @@ class SaslSession {
 
   // After a handshake of version 0 the next frames are tokens without a header.
   bool expects_bare_token() const { return stage_ == Stage::kBareTokens; }
+  // Likewise, but a GSSAPI token may also stand in place of the handshake, as before Kafka 4.
+  bool TakesAsBareToken(std::string_view frame);
+  // The last token of GSSAPI gets no response in that form.
+  bool omits_bare_response() const {
+    return stage_ == Stage::kReady && mechanism_ == SaslMechanism::kGssapi;
+  }
   // No login comes of it. ApiVersions that is admitted then is to be answered with
   // kIllegalSaslState, and the connection to be closed.
   bool has_failed() const { return stage_ == Stage::kFailed; }

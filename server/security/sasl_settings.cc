@@ -7,16 +7,19 @@
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/security/jaas_config.h"
+#include "server/security/kerberos_client.h"
+#include "server/security/kerberos_service.h"
 #include "server/security/key_store.h"
 
 namespace gneiss::server {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, SaslMechanism>, 4> kMechanisms = {
+constexpr std::array<std::pair<std::string_view, SaslMechanism>, 5> kMechanisms = {
     {{"PLAIN", SaslMechanism::kPlain},
      {"SCRAM-SHA-256", SaslMechanism::kScramSha256},
      {"SCRAM-SHA-512", SaslMechanism::kScramSha512},
-     {"OAUTHBEARER", SaslMechanism::kOauthBearer}}};
+     {"OAUTHBEARER", SaslMechanism::kOauthBearer},
+     {"GSSAPI", SaslMechanism::kGssapi}}};
 
 constexpr std::string_view kPlainModule = "PlainLoginModule";
 constexpr std::string_view kScramModule = "ScramLoginModule";
@@ -34,6 +37,11 @@ Result<std::vector<JaasEntry>> ReadJaasFile(const ListenerSettings& settings,
   for (const std::string& name :
        {LowerCase(listener) + ".KafkaServer", std::string("KafkaServer")}) {
     if (const auto section = sections->find(name); section != sections->end()) {
+      for (JaasEntry& entry : section->second) {
+        if (!entry.module.ends_with("Krb5LoginModule")) continue;  // passwords stay as written
+        for (auto& [option, value] : entry.options)
+          ExpandJavaProperties(JavaOptionsOfBroker(), value);
+      }
       return std::move(section->second);
     }
   }
@@ -188,6 +196,46 @@ Result<std::shared_ptr<const BearerTokens>> ReadTokenKeys(const ListenerSettings
   return std::move(*tokens);
 }
 
+std::unexpected<Error> WrongKrb5Module(const ListenerSettings& settings, const std::string& why) {
+  const std::string name = JaasConfigOf(SaslMechanism::kGssapi);
+  return settings.Wrong(settings.FindOwn(name) ? name : kJaasFileKey, why);
+}
+
+// GSSAPI is the default of `mechanism_key`, so a missing module may mean that it was not set.
+Result<KerberosLogin> ReadKrb5Module(const ListenerSettings& settings, std::string_view listener,
+                                     std::string_view mechanism_key, WatchedFiles& files) {
+  GNEISS_ASSIGN_OR_RETURN(const std::vector<JaasEntry> entries,
+                          ReadModules(settings, listener, SaslMechanism::kGssapi, files));
+  auto login =
+      ReadKerberosLogin(entries, settings.FindFor("GSSAPI", kKerberosServiceKey).value_or(""));
+  if (login) return login;
+  if (login.error().code != Errc::kNotFound) return WrongKrb5Module(settings, login.error().detail);
+  return settings.Wrong(
+      mechanism_key,
+      login.error().detail + " in " + settings.OwnName(JaasConfigOf(SaslMechanism::kGssapi)) +
+          "; other mechanisms are PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER");
+}
+
+Result<std::shared_ptr<const KerberosService>> ReadKerberosService(const ListenerSettings& settings,
+                                                                   std::string_view listener,
+                                                                   WatchedFiles& files,
+                                                                   const SaslRenewal* renewal) {
+  constexpr const char* kRules = "sasl.kerberos.principal.to.local.rules";
+  GNEISS_ASSIGN_OR_RETURN(const auto login, ReadKrb5Module(settings, listener, kEnabled, files));
+  if (login.keytab.empty()) return WrongKrb5Module(settings, "a listener needs useKeyTab=true");
+  const Result<std::string> realm = DefaultRealm();
+  if (!realm) return settings.Wrong(kEnabled, realm.error().detail);
+  auto rules = KerberosNameRules::Parse(settings.Text(kRules), *realm);
+  if (!rules) return settings.Wrong(kRules, rules.error().detail);
+  const Result<std::string> keys = files.Read(login.keytab);
+  if (!keys)
+    return WrongKrb5Module(settings,
+                           "keytab " + Quotable(login.keytab) + ": " + keys.error().detail);
+  const Status has_key = renewal != nullptr ? Status() : CheckKeytab(login.keytab, login.principal);
+  if (!has_key) return WrongKrb5Module(settings, has_key.error().detail);
+  return KerberosService::Make(login.principal, *keys, std::move(*rules));
+}
+
 }  // namespace
 
 std::string_view ToString(SaslMechanism mechanism) {
@@ -216,9 +264,10 @@ Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::str
     const std::optional<SaslMechanism> mechanism = SaslMechanismNamed(name);
     if (!mechanism) {
       return settings.Wrong(
-          kEnabled, "the listener " + std::string(listener) +
-                        " can have PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER, not " +
-                        std::string(name));
+          kEnabled,
+          "the listener " + std::string(listener) +
+              " can have PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI, not " +
+              std::string(name));
     }
     const auto lifetime = settings.FindFor(name, "connections.max.reauth.ms");
     sasl.mechanisms[*mechanism] = std::chrono::milliseconds(ConfigInteger(lifetime.value_or("0")));
@@ -241,6 +290,10 @@ Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::str
     GNEISS_RETURN_IF_ERROR(take(SaslMechanism::kOauthBearer, &SaslSettings::tokens,
                                 ReadTokenKeys(settings, files, fetch, renewal)));
   }
+  if (sasl.mechanisms.contains(SaslMechanism::kGssapi)) {
+    GNEISS_RETURN_IF_ERROR(take(SaslMechanism::kGssapi, &SaslSettings::kerberos,
+                                ReadKerberosService(settings, listener, files, renewal)));
+  }
   const std::int64_t bytes = ConfigInteger(settings.Text("sasl.server.max.receive.size"));
   if (bytes <= 0) return settings.Wrong("sasl.server.max.receive.size", "it must be above 0");
   sasl.token_bytes_max = static_cast<std::size_t>(bytes);
@@ -251,9 +304,15 @@ Result<SaslLogin> ReadSaslLogin(const ListenerSettings& settings, std::string_vi
                                 std::string_view mechanism_key, WatchedFiles& files) {
   const std::optional<SaslMechanism> mechanism = SaslMechanismNamed(settings.Text(mechanism_key));
   if (!mechanism || *mechanism == SaslMechanism::kOauthBearer) {
-    return settings.Wrong(
-        mechanism_key,
-        "brokers can authenticate with PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER");
+    return settings.Wrong(mechanism_key,
+                          "brokers can authenticate with PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, "
+                          "OAUTHBEARER and GSSAPI");
+  }
+  if (*mechanism == SaslMechanism::kGssapi) {
+    GNEISS_ASSIGN_OR_RETURN(auto kerberos,
+                            ReadKrb5Module(settings, listener, mechanism_key, files));
+    Result<SaslLogin> login = GssapiLogin(std::move(kerberos));
+    return login ? std::move(login) : WrongKrb5Module(settings, login.error().detail);
   }
   GNEISS_ASSIGN_OR_RETURN(const std::vector<JaasEntry> entries,
                           ReadModules(settings, listener, *mechanism, files));

@@ -21,7 +21,9 @@
 
 namespace gneiss::server {
 
-enum class SaslMechanism { kPlain, kScramSha256, kScramSha512, kOauthBearer };
+class KerberosService;
+
+enum class SaslMechanism { kPlain, kScramSha256, kScramSha512, kOauthBearer, kGssapi };
 std::string_view ToString(SaslMechanism mechanism);  // "SCRAM-SHA-256"
 std::optional<SaslMechanism> SaslMechanismNamed(std::string_view name);
 
@@ -31,6 +33,7 @@ struct SaslSettings {
   std::map<SaslMechanism, std::chrono::milliseconds> mechanisms;
   std::map<std::string, std::string> plain_passwords;  // by user
   std::shared_ptr<const BearerTokens> tokens{};        // of OAUTHBEARER
+  std::shared_ptr<const KerberosService> kerberos{};   // of GSSAPI
   std::size_t token_bytes_max = 0;
 
   std::vector<std::string> MechanismNames() const;

@@ -55,7 +55,10 @@ TEST(SaslSettingsTest, UsersOfPlainMayStandInAFile) {
 }
 
 TEST(SaslSettingsTest, WhatCannotWorkIsRefusedInASentence) {
-  EXPECT_THAT(Refusal({}), HasSubstr("sasl.enabled.mechanisms=GSSAPI: the listener IN can have"));
+  EXPECT_THAT(Refusal({}),
+              HasSubstr("sasl.enabled.mechanisms=GSSAPI: GSSAPI needs Krb5LoginModule"));
+  EXPECT_THAT(Refusal({{"sasl.enabled.mechanisms", "NTLM"}}),
+              HasSubstr("the listener IN can have"));
   EXPECT_THAT(Refusal({{"sasl.enabled.mechanisms", "PLAIN"}}),
               HasSubstr("listener.name.in.plain.sasl.jaas.config: PLAIN needs users"));
   // Kafka ignores it without the prefix, too.

@@ -11,6 +11,8 @@
 #include <string_view>
 
 #include "server/commands/tool_command.h"
+#include "server/net/client/client_properties.h"
+#include "server/security/kerberos_login.h"
 #include "server/tools/failure.h"
 #include "server/tools/text.h"
 #include "server/tools/tool_scripts.h"
@@ -94,6 +96,7 @@ void HideSecrets(int argc, char** argv) {
 int Main(int argc, char** argv) {
   std::ios::sync_with_stdio(false);
   std::signal(SIGPIPE, SIG_IGN);
+  server::UseKrb5ConfOf(server::JavaOptionsOfEnvironment());
   const Tool* tool = ToolCalled(argv[0]);
   if (tool == nullptr && argc == 3 && std::string_view(argv[1]) == "--make-links") {
     return WriteToolScripts(argv[2]);

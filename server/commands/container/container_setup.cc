@@ -3,6 +3,7 @@
 
 #include <fstream>
 #include <map>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -18,6 +19,7 @@
 #include "server/config/config_schema.h"
 #include "server/config/properties.h"
 #include "server/config/properties_file.h"
+#include "server/security/jaas_config.h"
 
 namespace gneiss::server {
 namespace {
@@ -29,16 +31,23 @@ constexpr const char* kOnlyForBitnami =
     "it takes a KAFKA_CFG_ variable to enable the conventions of Bitnami's image";
 
 void LogSetup(std::ostream& log, const std::string& text) {
-  log << "gneiss: " << PrintableText(text) << std::endl;
+  log << "gneiss: " << PrintableText(text) << '\n';
 }
 
 void LogIgnored(std::ostream& log, const std::string& what, const std::string& why) {
   LogSetup(log, "ignoring " + what + ": " + why);
 }
 
-bool NamesOnlyJaasFile(const std::string& name, const std::string& value) {
-  return !JaasFileOfVariables({{name, value}}).empty() &&
-         Trim(value).find_first_of(" \t\n") == std::string_view::npos;
+bool NamesOnlySecurityFiles(const std::string& name, const std::string& value) {
+  const bool is_read = std::ranges::count(kBrokerJavaVariables, std::string_view(name)) > 0;
+  std::istringstream options(value);
+  for (std::string option; options >> option;) {
+    if (JaasFileOfVariables({{name, option}}).empty() &&
+        !(is_read && option.starts_with("-Djava.security.krb5.conf="))) {
+      return false;
+    }
+  }
+  return true;
 }
 
 // The paths that kafka-env.sh exports.
@@ -85,8 +94,9 @@ std::string WhyVariableIsIgnored(const std::string& name, const ConfigMap& varia
     case VariableUse::kTls:
       return IsBitnami(variables, root) ? "" : kOnlyForBitnami;
     case VariableUse::kJvmOptions:
-      if (NamesOnlyJaasFile(name, value)) return "";
-      return "there is no JVM; of its options only -D" + std::string(kJaasFileKey) + " is read";
+      if (NamesOnlySecurityFiles(name, value)) return "";
+      return "there is no JVM; of its options only -D" + std::string(kJaasFileKey) +
+             " and -Djava.security.krb5.conf are read";
     case VariableUse::kHeap:
       return "there is no Java heap; the setting " + std::string(kMemoryMaxBytes) +
              " limits memory";
@@ -133,6 +143,7 @@ Status RunInitScripts(ConfigMap variables, std::ostream& log, const fs::path& ro
       continue;
     }
     LogSetup(log, "running " + script.string() + "; the broker starts after it");
+    log.flush();  // the script may hang
     const Status ran = RunBash({"-ec", kRunner, script.string(), library.string()}, variables);
     if (!ran) return Fail(ran.error().code, script.string() + " failed: " + ran.error().detail);
     has_run = true;

@@ -199,10 +199,7 @@ fs::path MountedConfigDir(const ConfigMap& variables, const fs::path& root) {
 
 std::string JaasFileOfVariables(const ConfigMap& variables) {
   std::string options;
-  // In the order in which the JVM gets them.
-  for (const char* const name :
-       {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS",
-        "KAFKA_JMX_OPTS", "KAFKA_OPTS", "EXTRA_ARGS", "_JAVA_OPTIONS"}) {
+  for (const char* const name : kBrokerJavaVariables) {
     options.append(Properties(variables).Text(name, "")).append(" ");
   }
   return JaasFileIn(options);

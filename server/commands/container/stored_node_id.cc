@@ -47,7 +47,7 @@ void KeepStoredNodeId(const ConfigMap& environment, ConfigMap& settings, std::os
   const std::string stored = ReadStoredNodeId(properties, earlier).value_or("");
   if (stored.empty() || stored == given) return;
   log << "gneiss: warning: ignoring node.id=" << given
-      << " of a file, script or command: the data belongs to node " << stored << std::endl;
+      << " of a file, script or command: the data belongs to node " << stored << '\n';
   settings["node.id"] = stored;
   settings.erase("broker.id");
   if (is_controller && voters.starts_with(given + "@"))

@@ -112,11 +112,14 @@ Result<BlockingClient> BlockingClient::Connect(const std::string& host, std::uin
     fd = ConnectTo(*address, After(timeout), remote);
   }
   if (!fd) return std::unexpected(fd.error());
-  return BlockingClient(*fd, timeout, remote);
+  BlockingClient client(*fd, timeout, remote);
+  client.host_ = host;
+  return client;
 }
 
 BlockingClient::BlockingClient(BlockingClient&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)),
+      host_(std::move(other.host_)),
       remote_(other.remote_),
       channel_(std::move(other.channel_)),
       timeout_(other.timeout_),
@@ -126,6 +129,7 @@ BlockingClient::BlockingClient(BlockingClient&& other) noexcept
 
 BlockingClient& BlockingClient::operator=(BlockingClient&& other) noexcept {
   std::swap(fd_, other.fd_);
+  std::swap(host_, other.host_);
   std::swap(remote_, other.remote_);
   std::swap(channel_, other.channel_);
   timeout_ = other.timeout_;

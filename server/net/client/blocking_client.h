@@ -109,6 +109,9 @@ class BlockingClient {
   std::int32_t last_sent_correlation_id() const { return sent_correlation_id_; }
   // Whether input is waiting that polling the socket does not show.
   bool HasBufferedInput() const { return channel_ && channel_->HasBufferedInput(); }
+  // The peer's name for Kerberos, also if the socket was connected by address.
+  const std::string& host() const { return host_; }
+  void set_host(std::string host) { host_ = std::move(host); }
   int fd() const { return fd_; }
   const RemoteOptions* remote() const { return remote_; }
   std::optional<HostPort> PeerAddress() const;  // numeric; none if the connection was reset
@@ -124,6 +127,7 @@ class BlockingClient {
   Status ReceiveExactly(std::span<std::byte> into);
 
   int fd_ = -1;
+  std::string host_;
   const RemoteOptions* remote_ = nullptr;
   std::unique_ptr<Channel> channel_;  // none: the socket itself
   std::chrono::milliseconds timeout_;

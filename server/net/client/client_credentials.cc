@@ -8,6 +8,7 @@
 #include "server/base/read_file.h"
 #include "server/base/text.h"
 #include "server/security/jaas_config.h"
+#include "server/security/kerberos_client.h"
 
 namespace gneiss::server {
 namespace {
@@ -19,17 +20,6 @@ struct ClientModules {
 
 std::unexpected<Error> InvalidCredentials(const std::string& source, const std::string& reason) {
   return Fail(Errc::kInvalidArgument, source + ": " + reason);
-}
-
-// In a JAAS file, ${name} stands for a system property.
-void ExpandJavaProperties(const std::string& java_options, std::string& value) {
-  for (std::size_t at = 0; (at = value.find("${", at)) != value.npos;) {
-    const std::size_t end = value.find('}', at);
-    if (end == value.npos) return;
-    const std::string found = JavaPropertyIn(java_options, value.substr(at + 2, end - at - 2));
-    if (!found.empty()) value.replace(at, end + 1 - at, found);
-    at = found.empty() ? end : at + found.size();
-  }
 }
 
 Result<ClientModules> ModulesOfJaasFile() {
@@ -46,6 +36,21 @@ Result<ClientModules> ModulesOfJaasFile() {
   return modules;
 }
 
+ClientModules ModulesOfLibrdkafkaKerberos(const ClientProperties& properties) {
+  const std::string keytab = ClientProperty(properties, "sasl.kerberos.keytab");
+  if (keytab.empty())
+    return {"sasl.mechanism=GSSAPI", {{"Krb5LoginModule", {{"useTicketCache", "true"}}}}};
+  const std::string principal =
+      ClientProperty(properties, "sasl.kerberos.principal", "kafkaclient");
+  return {
+      "sasl.kerberos.keytab",
+      {{"Krb5LoginModule", {{"useKeyTab", "true"}, {"keyTab", keytab}, {"principal", principal}}}}};
+}
+
+std::string ClientMechanism(const ClientProperties& properties) {
+  return ClientProperty(properties, "sasl.mechanism", "GSSAPI");
+}
+
 Result<ClientModules> FindClientModules(const ClientProperties& properties) {
   const std::string key = "sasl.jaas.config";
   if (const std::string text = ClientProperty(properties, key); !text.empty()) {
@@ -56,6 +61,7 @@ Result<ClientModules> FindClientModules(const ClientProperties& properties) {
   }
   GNEISS_ASSIGN_OR_RETURN(ClientModules modules, ModulesOfJaasFile());
   if (!modules.entries.empty()) return modules;
+  if (ClientMechanism(properties) == "GSSAPI") return ModulesOfLibrdkafkaKerberos(properties);
   if (properties.contains("sasl.username")) {
     const JaasEntry entry{"PlainLoginModule",
                           {{"username", ClientProperty(properties, "sasl.username")},
@@ -83,15 +89,33 @@ Result<SaslLogin> ReadBearerCredentials(const ClientProperties& properties,
   return InvalidCredentials(modules.source, "OAUTHBEARER needs OAuthBearerLoginModule");
 }
 
+Result<SaslLogin> ReadKerberosCredentials(const ClientProperties& properties) {
+  if (properties.contains("sasl.username") && !properties.contains("sasl.mechanism"))
+    return InvalidCredentials(
+        "sasl.mechanism=GSSAPI",
+        "sasl.username needs sasl.mechanism=PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
+  GNEISS_ASSIGN_OR_RETURN(const ClientModules modules, FindClientModules(properties));
+  auto kerberos =
+      ReadKerberosLogin(modules.entries, ClientProperty(properties, kKerberosServiceKey));
+  if (!kerberos && kerberos.error().code == Errc::kNotFound)
+    return InvalidCredentials("sasl.mechanism=GSSAPI",
+                              "it needs Krb5LoginModule in " + modules.source);
+  if (!kerberos) return InvalidCredentials(modules.source, kerberos.error().detail);
+  Result<SaslLogin> login = GssapiLogin(std::move(*kerberos));
+  return login ? std::move(login) : InvalidCredentials(modules.source, login.error().detail);
+}
+
 }  // namespace
 
 Result<SaslLogin> ReadClientCredentials(const ClientProperties& properties,
                                         const LoginWarning& warn) {
-  const std::string mechanism = ClientProperty(properties, "sasl.mechanism", "GSSAPI");
+  const std::string mechanism = ClientMechanism(properties);
+  if (mechanism == "GSSAPI") return ReadKerberosCredentials(properties);
   if (mechanism == "OAUTHBEARER") return ReadBearerCredentials(properties, warn);
   if (mechanism != "PLAIN" && !ScramHashOf(mechanism)) {
-    return InvalidCredentials("sasl.mechanism=" + Quotable(mechanism),
-                              "it must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
+    return InvalidCredentials(
+        "sasl.mechanism=" + Quotable(mechanism),
+        "it must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI");
   }
   GNEISS_ASSIGN_OR_RETURN(const ClientModules modules, FindClientModules(properties));
   const auto entry = std::ranges::find_if(modules.entries, [](const JaasEntry& one) {

@@ -49,6 +49,7 @@ Result<std::unique_ptr<PeerConnection>> PeerConnection::Handshake(BlockingClient
                                                                   const HostPort& address,
                                                                   const PeerOptions& options) {
   client.set_timeout(options.timeout);
+  client.set_host(address.host);
   client.set_client_id(options.client_id);
   std::unique_ptr<PeerConnection> connection(new PeerConnection(std::move(client), options));
   if (options.secure.begin) {

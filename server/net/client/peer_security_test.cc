@@ -190,7 +190,7 @@ TEST_F(PeerSecurityTest, SettingsThatCannotWorkAreNamed) {
   const auto refusal = [this](ConfigMap more) {
     return SpeakTo(0, "SASL_SSL", Settings("SASL_SSL", std::move(more)));
   };
-  EXPECT_THAT(refusal({}), HasSubstr("sasl.mechanism.inter.broker.protocol=GSSAPI: brokers can"));
+  EXPECT_THAT(refusal({}), HasSubstr("sasl.mechanism.inter.broker.protocol=GSSAPI: GSSAPI needs"));
   EXPECT_THAT(
       refusal({{kMechanism, "SCRAM-SHA-256"}}),
       HasSubstr("listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config: this broker needs"));

@@ -245,15 +245,18 @@ TEST(PeerConnectionTest, ALoginThatEndsIsRenewedBeforeTheNextCall) {
   node.On<DescribeClusterRequest, DescribeClusterResponse>(
       [](const auto&, std::int16_t) { return DescribeClusterResponse(); });
   int renewals = 0;
-  const auto connection = PeerConnection::Open(
-      node.address(),
-      {.secure = {.begin = [](BlockingClient&, const std::string&) -> Result<milliseconds> {
-                    return milliseconds(1);
-                  },
-                  .renew_login = [&renewals](BlockingClient&) -> Result<milliseconds> {
-                    if (++renewals == 2) return Fail(Errc::kInvalidArgument, "another password");
-                    return milliseconds(1);
-                  }}});
+  PeerOptions options{
+      .secure = {.begin = [](BlockingClient&, const std::string&) -> Result<milliseconds> {
+                   return milliseconds(1);
+                 },
+                 .renew_login = [&renewals](BlockingClient& client) -> Result<milliseconds> {
+                   EXPECT_EQ(client.host(),
+                             "localhost");  // not the address: Kerberos needs the name
+                   if (++renewals == 2) return Fail(Errc::kInvalidArgument, "another password");
+                   return milliseconds(1);
+                 }}};
+  options.quick_connect_to = node.address();
+  const auto connection = PeerConnection::Open({"localhost", node.address().port}, options);
   ASSERT_TRUE(connection.has_value()) << connection.error().detail;
   const auto call = [&connection] {
     return (*connection)->Call<DescribeClusterResponse>(DescribeClusterRequest());

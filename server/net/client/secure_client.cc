@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <limits>
+#include <map>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -16,11 +17,13 @@
 #include <poll.h>
 
 #include "protocol/base/base64.h"
+#include "protocol/base/mutex.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
 #include "server/base/text.h"
 #include "server/net/client/interrupter.h"
 #include "server/security/hashes.h"
+#include "server/security/kerberos_client.h"
 #include "server/security/scram.h"
 #include "server/security/tls_setup.h"
 
@@ -218,6 +221,53 @@ Result<LoginAnswer> SendBearerToken(BlockingClient& client, std::int16_t version
   return Denied(std::string(response.auth_bytes.text()));
 }
 
+// The library waits half a minute for a KDC that does not respond. Retries must not fill the
+// threads that DNS lookups share. One call may hang in a refresh while the ticket is still valid.
+class AbandonedKdcCalls {
+ public:
+  void Add(const std::string& host, const std::shared_ptr<KerberosClient>& caller) {
+    const MutexLock lock(mutex_);
+    callers_.emplace(host, caller);
+  }
+  bool AreTooMany(const std::string& host) {
+    const MutexLock lock(mutex_);
+    std::erase_if(callers_, [](const auto& one) { return one.second.expired(); });
+    return callers_.count(host) > 1;
+  }
+
+ private:
+  Mutex mutex_;
+  std::multimap<std::string, std::weak_ptr<KerberosClient>> callers_ GUARDED_BY(mutex_);
+};
+
+Result<std::string> AwaitKerberosTicket(const BlockingClient& client,
+                                        const std::shared_ptr<KerberosClient>& kerberos) {
+  static auto& abandoned = *new AbandonedKdcCalls;
+  if (abandoned.AreTooMany(client.host()))
+    return Fail(Errc::kTimedOut, "the Kerberos KDC does not respond");
+  Interrupter own;
+  Interrupter& interrupter = client.remote() != nullptr ? client.remote()->interrupter : own;
+  const auto token = std::make_shared<Result<std::string>>();
+  const Status ran =
+      interrupter.Run([token, kerberos] { *token = kerberos->FirstToken(); }, client.timeout());
+  if (ran) return *token;
+  abandoned.Add(client.host(), kerberos);
+  return Fail(ran.error().code, "waiting for the Kerberos KDC: " + ran.error().detail);
+}
+
+Result<LoginAnswer> SendKerberosTicket(BlockingClient& client, std::int16_t version,
+                                       const KerberosLogin& login) {
+  const auto kerberos = std::make_shared<KerberosClient>(login, client.host());
+  Result<std::string> token = AwaitKerberosTicket(client, kerberos);
+  while (token) {
+    GNEISS_ASSIGN_OR_RETURN(const SaslAnswer response, Say(client, version, *token));
+    if (response.error_code != 0) kerberos->ForgetTickets();
+    if (response.error_code != 0 || kerberos->is_complete()) return Told(response);
+    token = kerberos->NextToken(response.auth_bytes.text());
+  }
+  return Denied(token.error().detail);
+}
+
 }  // namespace
 
 bool IsTlsRefusal(const Error& error) { return error.os_error == EPROTO; }
@@ -254,6 +304,7 @@ Result<LoginAnswer> LogIn(BlockingClient& client, const SaslLogin& login, std::i
                                   Join(known.mechanisms, ", ") + "] (" +
                                   std::string(ToString(code)) + ")"};
   }
+  if (login.kerberos != nullptr) return SendKerberosTicket(client, version, *login.kerberos);
   if (login.bearer_message) return SendBearerToken(client, version, login);
   if (const auto hash = ScramHashOf(login.mechanism))
     return SayScram(client, version, login, *hash);

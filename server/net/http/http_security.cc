@@ -70,6 +70,19 @@ std::string AuthenticateHeader(const std::string& listener, const HttpPeer& peer
   return is_right ? user : fail("Basic", user, "invalid username or password");
 }
 
+// There is no SPNEGO, so the port has the other mechanisms.
+Result<ConfigMap> WithoutGssapi(ConfigMap settings, const ListenerConfig& port) {
+  constexpr char kKey[] = "sasl.enabled.mechanisms";
+  const ListenerSettings own(settings, port.name);
+  std::vector<std::string_view> mechanisms = SplitList(own.Text(kKey));
+  if (!UsesSasl(port.protocol) || std::erase(mechanisms, "GSSAPI") == 0) return settings;
+  if (mechanisms.empty())
+    return own.Wrong(kKey, "the " + port.name +
+                               " port needs PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
+  settings[own.OwnName(kKey)] = Join(mechanisms, ",");
+  return settings;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<HttpSecurity>> HttpSecurity::Read(Parts parts) {
@@ -107,7 +120,8 @@ Result<ListenerConfig> HttpSecurity::PortIn(const ConfigMap& settings) const {
 
 Result<ListenerSecurity> HttpSecurity::ReadFrom(const ConfigMap& settings) const {
   GNEISS_ASSIGN_OR_RETURN(const ListenerConfig port, PortIn(settings));
-  return ReadListenerSecurity(port, settings, parts_.fetch_tokens);
+  GNEISS_ASSIGN_OR_RETURN(const ConfigMap own, WithoutGssapi(settings, port));
+  return ReadListenerSecurity(port, own, parts_.fetch_tokens);
 }
 
 Status HttpSecurity::Check(const ConfigMap& settings) const {
@@ -144,7 +158,8 @@ std::future<void> HttpSecurity::StartRenewalIfDue() {
 void HttpSecurity::Renew(ConfigMap settings) {
   const auto renew = [&]() -> Result<ListenerSecurity> {
     GNEISS_ASSIGN_OR_RETURN(const ListenerConfig port, PortIn(settings));
-    ListenerSecurity wanted = RenewListenerSecurity(Current(), port, settings, parts_.fetch_tokens);
+    const ConfigMap own = WithoutGssapi(settings, port).value_or(settings);
+    ListenerSecurity wanted = RenewListenerSecurity(Current(), port, own, parts_.fetch_tokens);
     GNEISS_RETURN_IF_ERROR(CheckKeepsAuthentication(Current(), wanted));
     return wanted;
   };

@@ -32,6 +32,8 @@ std::string_view ConnectAdvice(const Error& error) {
   if (error.detail.contains("sasl.oauthbearer.")) {
     return "check the token endpoint, and the client id and secret in upstream.sasl.*";
   }
+  if (error.detail.contains(" with GSSAPI: "))
+    return "check the KDC, the keytab in upstream.sasl.jaas.config, and upstream's log";
   if (error.code == Errc::kInvalidArgument) {
     return "check the user name and password in upstream.sasl.jaas.config, and "
            "upstream.sasl.mechanism";

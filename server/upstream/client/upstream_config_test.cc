@@ -50,7 +50,7 @@ TEST(UpstreamConfigTest, AnErrorNamesKeyAndValue) {
                                             {"upstream.forward.topics", "a,b"},
                                             {"upstream.mirror.topics", "*"},
                                             {"upstream.refresh.ms", "0"},
-                                            {"upstream.sasl.mechanism", "GSSAPI"},
+                                            {"upstream.sasl.mechanism", "NTLM"},
                                             {"upstream.security.protocol", "SASL_SSL"}}) {
     EXPECT_THAT(UpstreamError({{key, value}}), HasSubstr(key + "=" + value + ": "));
   }

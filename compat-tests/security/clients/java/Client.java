@@ -66,6 +66,11 @@ public final class Client {
     String mechanism = given.getProperty("mechanism");
     if (mechanism == null) return settings;
     settings.put("sasl.mechanism", mechanism);
+    if (mechanism.equals("GSSAPI")) {
+      settings.put("sasl.jaas.config", given.getProperty("jaas"));
+      settings.put("sasl.kerberos.service.name", "kafka");
+      return settings;
+    }
     if (token != null) {
       settings.put("sasl.login.callback.handler.class", TokenHandler.class.getName());
       settings.put(

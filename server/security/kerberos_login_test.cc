@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/security/kerberos_login.h"
+
+#include <gtest/gtest.h>
+
+namespace gneiss::server {
+namespace {
+
+Result<KerberosLogin> Krb5Module(const std::string& options, std::string_view service = "") {
+  const auto text = "com.sun.security.auth.module.Krb5LoginModule required " + options + ";";
+  return ReadKerberosLogin(ParseJaasConfig(text).value(), service);
+}
+
+TEST(KerberosLoginTest, AKeytabIsUsedOnlyIfAskedFor) {
+  EXPECT_EQ(Krb5Module(R"(useKeyTab=TRUE keyTab="file:/k" principal="a")").value().keytab, "/k");
+  EXPECT_EQ(Krb5Module(R"(useTicketCache=true keyTab="/k")").value().keytab, "");
+  EXPECT_FALSE(Krb5Module(R"(keyTab="/k" principal="a")"));
+  EXPECT_FALSE(Krb5Module(R"(useKeyTab=true keyTab="/k")"));
+}
+
+TEST(KerberosLoginTest, TheServiceNamesMustAgree) {
+  EXPECT_EQ(Krb5Module("useTicketCache=true").value().service, "kafka");
+  EXPECT_EQ(Krb5Module("useTicketCache=true", "a").value().service, "a");
+  EXPECT_EQ(Krb5Module("useTicketCache=true serviceName=b").value().service, "b");
+  EXPECT_FALSE(Krb5Module("useTicketCache=true serviceName=b", "a"));
+}
+
+}  // namespace
+}  // namespace gneiss::server
