@@ -12,6 +12,7 @@
 #include <memory>
 #include <new>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -44,11 +45,13 @@
 #include "server/commands/tool_command.h"
 #include "server/config/broker_config_parser.h"
 #include "server/config/log_dirs.h"
+#include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
 #include "server/controller_server/controller_server.h"
 #include "server/controller_server/join_listener.h"
 #include "server/net/dispatch/api_table_text.h"
 #include "server/proxy_server/proxy_server.h"
+#include "server/security/kerberos_login.h"
 
 namespace gneiss::server {
 namespace {
@@ -62,7 +65,7 @@ constexpr int kMallocKeptBytes = 16 << 20;
 constexpr int kSignalled = 128;  // added to the signal, as shells have it
 
 int Refuse(const Error& error) {
-  std::cerr << "gneiss: " << PrintableText(error.detail) << '\n';
+  PrintToStderr("ERROR", "gneiss: " + PrintableText(error.detail) + "\n");
   return EXIT_FAILURE;
 }
 
@@ -327,16 +330,42 @@ Status CheckHealthOf(BrokerConfig config, const CommandLine& line) {
   return CheckHealth(config, line.health_address);
 }
 
+// Other commands read the same file, but print for a person.
+bool LogsAsJson(const CommandLine& line) {
+  const bool serves = line.command == CommandLine::Command::kRun ||
+                      line.command == CommandLine::Command::kContainer;
+  const auto format = line.properties.find(std::string(kLogFormatKey.name));
+  return serves && format != line.properties.end() &&
+         EqualsIgnoringCase(Trim(format->second), "json");
+}
+
+// Holds lines until the log's format is known, or until they are flushed.
+class StartupNotes final : public std::stringbuf {
+  int sync() override {
+    PrintToStderr("WARN", view());
+    str("");
+    return 0;
+  }
+};
+
 int Main(int argc, char** argv) {
   FLAGS_logtostderr = true;
-  Result<CommandLine> line = ParseCommandLine(argc, argv);
+  StartupNotes pending;
+  std::ostream notes(&pending);
+  Result<CommandLine> line = ParseCommandLine(argc, argv, notes);
+  google::InitGoogleLogging(argv[0]);
+  if (line && LogsAsJson(*line)) {
+    LogMessagesAsJson();
+  } else {
+    LogMessagesOnOneLine();
+  }
+  notes.flush();
   if (!line) return Refuse(line.error());
   if (line->command == CommandLine::Command::kPrintApiTable) {
     std::cout << ApiTableText(ServedApis());
     return EXIT_SUCCESS;
   }
-  google::InitGoogleLogging(argv[0]);
-  LogMessagesOnOneLine();
+  UseKrb5ConfOf(JavaOptionsOfBroker());
   if (line->found && IsStandaloneVoter(Properties(line->properties)))
     line->properties[kQuorumEnableKey] = "true";
   Result<ParsedBrokerConfig> parsed =
@@ -451,10 +480,10 @@ std::string ShortageIn(const std::exception& error) {
   } catch (const std::exception& error) {
     const std::string shortage = ShortageIn(error);
     const std::string cause = shortage.empty() ? error.what() : shortage;
-    std::cerr << "gneiss: the process ends: " + PrintableText(cause) + "\n";
+    PrintToStderr("FATAL", "gneiss: the process ends: " + PrintableText(cause) + "\n");
     if (!shortage.empty()) std::_Exit(EXIT_FAILURE);
   } catch (...) {
-    std::cerr << "gneiss: the process ends for an unknown reason\n";
+    PrintToStderr("FATAL", "gneiss: the process ends for an unknown reason\n");
   }
   std::abort();
 }

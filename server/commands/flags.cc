@@ -263,14 +263,14 @@ Status ReadWords(Arguments& arguments, CommandLine& line) {
 bool WasGiven(const char* flag) { return !gflags::GetCommandLineFlagInfoOrDie(flag).is_default; }
 
 // Who has taken a file over from Kafka would look for the data where the file says.
-void TellWhereDataIs(const ConfigMap& properties) {
+void TellWhereDataIs(const ConfigMap& properties, std::ostream& notes) {
   if (!WasGiven("data_dir")) return;
   for (const char* const name : {"log.dirs", "log.dir"}) {
     const auto other = properties.find(name);
     if (other == properties.end()) continue;
     if (Trim(other->second) != FLAGS_data_dir) {
-      std::cerr << "gneiss: the data is in --data_dir=" << FLAGS_data_dir << ", which overrides "
-                << name << "=" << Quotable(other->second) << "\n";
+      notes << "gneiss: the data is in --data_dir=" << FLAGS_data_dir << ", which overrides "
+            << name << "=" << Quotable(other->second) << "\n";
     }
     return;
   }
@@ -413,7 +413,7 @@ Status AddRestore(CommandLine& line) {
   return {};
 }
 
-Status AddImageSettings(const ConfigMap& environment, CommandLine& line) {
+Status AddImageSettings(const ConfigMap& environment, CommandLine& line, std::ostream& notes) {
   if (const std::string file = JaasFileOfVariables(environment); FLAGS_as_kafka && !file.empty()) {
     line.properties.try_emplace(kJaasFileKey, file);
   }
@@ -423,15 +423,15 @@ Status AddImageSettings(const ConfigMap& environment, CommandLine& line) {
                                SayHowToListen(environment);
   if (!is_health_check && line.command != CommandLine::Command::kContainer) return {};
   if (!FLAGS_config.empty())
-    std::cerr << "gneiss: ignoring " << FLAGS_config << ": `container` takes no file, `run` does\n";
+    notes << "gneiss: ignoring " << FLAGS_config << ": `container` takes no file, `run` does\n";
   // At the start, a command may wait for the names of other nodes to resolve.
   const std::chrono::seconds command_timeout(is_health_check ? 2 : 300);
   GNEISS_ASSIGN_OR_RETURN(const ConfigMap variables,
                           ResolveImageVariables(environment, command_timeout));
   GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check ? ContainerSettings(variables)
-                                                           : SetUpContainer(variables, std::cerr));
+                                                           : SetUpContainer(variables, notes));
   if (is_health_check) return {};
-  KeepStoredNodeId(environment, line.properties, std::cerr);
+  KeepStoredNodeId(environment, line.properties, notes);
   line.first_cluster_id = ContainerClusterId(variables);
   if (line.first_cluster_id.empty()) line.first_cluster_id = FormattedClusterId(line.properties);
   GNEISS_ASSIGN_OR_RETURN(std::vector<ScramUser> users, ContainerUsers(variables, line.properties));
@@ -451,7 +451,7 @@ Status AddRepair(CommandLine& line) {
 
 }  // namespace
 
-Result<CommandLine> ParseCommandLine(int argc, char** argv) {
+Result<CommandLine> ParseCommandLine(int argc, char** argv, std::ostream& notes) {
   CommandLine line;
   gflags::SetVersionString(kVersion);
   GNEISS_ASSIGN_OR_RETURN(Arguments arguments, SortArguments(argc, argv, FlagNames()));
@@ -465,17 +465,17 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
 
   if (FLAGS_print_api_table) line.command = CommandLine::Command::kPrintApiTable;
   if (WasGiven("config") && FLAGS_config.empty()) {
-    std::cerr << "gneiss: --config is empty, so all settings are the defaults\n";
+    notes << "gneiss: --config is empty, so all settings are the defaults\n";
   }
   if (!FLAGS_config.empty()) {
     GNEISS_ASSIGN_OR_RETURN(line.properties, ReadPropertiesFile(FLAGS_config));
   }
   const ConfigMap variables = Variables();
-  GNEISS_RETURN_IF_ERROR(AddImageSettings(variables, line));
+  GNEISS_RETURN_IF_ERROR(AddImageSettings(variables, line, notes));
   if (!FLAGS_cluster_id.empty()) line.first_cluster_id = FLAGS_cluster_id;
   OverrideListeners(settings, line);
   for (const auto& [name, value] : settings) line.properties[name] = value;
-  if (line.command == CommandLine::Command::kRun) TellWhereDataIs(line.properties);
+  if (line.command == CommandLine::Command::kRun) TellWhereDataIs(line.properties, notes);
   if (WasGiven("proxy") && WasGiven("upstream"))
     return Fail(Errc::kInvalidArgument, "--proxy and --upstream are mutually exclusive");
   AddFlags(line.properties);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <iosfwd>
 #include <optional>
 #include <string>
 #include <vector>
@@ -53,6 +54,7 @@ struct CommandLine {
 
 // Parses `gneiss [run|health|snapshot|repair] [server.properties] FLAGS`, in any order. An error is
 // one sentence. Help and version end the process here.
-Result<CommandLine> ParseCommandLine(int argc, char** argv);
+// `notes` gets warnings, as whole lines.
+Result<CommandLine> ParseCommandLine(int argc, char** argv, std::ostream& notes);
 
 }  // namespace gneiss::server

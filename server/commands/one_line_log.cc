@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/commands/one_line_log.h"
 
+#include <array>
 #include <cstddef>
 #include <cstdio>
 #include <ctime>
@@ -8,8 +9,11 @@
 #include <string_view>
 
 #include <glog/logging.h>
+#include <unistd.h>
 
+#include "protocol/base/json_string.h"
 #include "protocol/base/utf8.h"
+#include "server/base/text.h"
 
 namespace gneiss::server {
 namespace {
@@ -36,18 +40,70 @@ class SilentLogger final : public google::base::Logger {
   google::uint32 LogSize() override { return 0; }
 };
 
-}  // namespace
+bool logs_as_json = false;  // set before there are other threads
 
-void LogMessagesOnOneLine() {
-  if (!FLAGS_logtostderr || FLAGS_colorlogtostderr) return;
+std::string UtcTimeText() {
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME, &now);
+  std::tm parts{};
+  std::array<char, 32> text{};
+  std::strftime(text.data(), text.size(), "%FT%T.", ::gmtime_r(&now.tv_sec, &parts));
+  return text.data() + std::to_string(1'000'000 + now.tv_nsec / 1000).substr(1) + "Z";
+}
+
+// The message is spelled out as in the text format, since it is shown again after parsing.
+void WriteJsonLine(std::string_view level, std::string_view source, std::string_view message) {
+  std::string line = R"({"time":")" + UtcTimeText() + R"(","level":)";
+  AppendJsonString(level, line);
+  line += R"(,"thread":)" + std::to_string(::gettid()) + R"(,"source":)";
+  AppendJsonString(source, line);
+  line += R"(,"message":)";
+  AppendJsonString(PrintableText(message), line);
+  line += "}\n";
+  std::fwrite(line.data(), 1, line.size(), stderr);
+}
+
+class JsonLogSink final : public google::LogSink {
+ public:
+  using google::LogSink::send;
+  void send(google::LogSeverity level, const char*, const char* file, int line,
+            const google::LogMessageTime&, const char* message, std::size_t size) override {
+    WriteJsonLine(level == google::GLOG_WARNING ? "WARN" : google::GetLogSeverityName(level),
+                  std::string(file) + ":" + std::to_string(line), {message, size});
+  }
+};
+
+// The loggers belong to glog from here on.
+void LogOnlyTo(google::base::Logger* logger) {
   FLAGS_logtostderr = false;  // or the loggers are not asked
   FLAGS_alsologtostderr = false;
   FLAGS_stderrthreshold = google::NUM_SEVERITIES;
-  // They belong to glog from here on.
-  google::base::SetLogger(google::GLOG_INFO, new OneLineLogger);
+  google::base::SetLogger(google::GLOG_INFO, logger);
   for (const google::LogSeverity level :
        {google::GLOG_WARNING, google::GLOG_ERROR, google::GLOG_FATAL}) {
     google::base::SetLogger(level, new SilentLogger);
+  }
+}
+
+}  // namespace
+
+void LogMessagesOnOneLine() {
+  if (FLAGS_logtostderr && !FLAGS_colorlogtostderr) LogOnlyTo(new OneLineLogger);
+}
+
+void LogMessagesAsJson() {
+  logs_as_json = true;
+  LogOnlyTo(new SilentLogger);
+  google::AddLogSink(new JsonLogSink);  // threads may log until the process ends
+}
+
+void PrintToStderr(std::string_view level, std::string_view lines) {
+  if (!logs_as_json) {
+    std::fwrite(lines.data(), 1, lines.size(), stderr);
+    return;
+  }
+  for (const std::string_view line : Split(lines, '\n')) {
+    if (!line.empty()) WriteJsonLine(level, "main.cc", line);
   }
 }
 

@@ -13,6 +13,7 @@
 #include "server/base/text.h"
 #include "server/config/console_keys.h"
 #include "server/config/disk_keys.h"
+#include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
 #include "server/config/registry_keys.h"
 #include "server/config/remote_keys.h"
@@ -279,6 +280,7 @@ ConfigKey BrokerKeyOf(std::string_view name) {
     const char* const allowed = name == kStallTimeoutKey ? "1000.." : "0..";
     return {.name = name, .type = ConfigType::kLong, .allowed = allowed, .dynamic = false};
   }
+  if (name == kLogFormatKey.name) return kLogFormatKey;
   if (name == kMemoryMaxBytes) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "67108864..", .dynamic = false};
   }

@@ -11,6 +11,7 @@
 #include "server/config/config_schema.h"
 #include "server/config/console_keys.h"
 #include "server/config/disk_keys.h"
+#include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
 #include "server/config/share_keys.h"
 
@@ -26,7 +27,7 @@ constexpr std::string_view kUnlistedKeys[] = {
     kShareSparseWindowKey,  kConsoleAccessKey,
     kConsoleAllowKey,       kQuorumEnableKey,
     kStallTimeoutKey,       kScanRateKey,
-    kScanIntervalKey};
+    kScanIntervalKey,       kLogFormatKey.name};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

@@ -1,7 +1,8 @@
 # libgneiss_raft.so, from Debian's Go and its sources of etcd. Nothing is downloaded. Without them
 # there is no target gneiss_raft, and only a controller refuses to start.
 find_program(GNEISS_GO go HINTS /usr/bin)
-find_path(GNEISS_GOPATH src/go.etcd.io/etcd/raft/rawnode.go PATHS /usr/share/gocode NO_DEFAULT_PATH)
+find_path(GNEISS_GOPATH src/go.etcd.io/etcd/raft/rawnode.go PATHS /usr/share/gocode NO_DEFAULT_PATH
+  NO_CMAKE_FIND_ROOT_PATH)
 if(NOT EXISTS "${GNEISS_GO}" OR NOT EXISTS "${GNEISS_GOPATH}/src/go.etcd.io/etcd/raft")
   message(STATUS "No controller quorum: it needs golang-go and golang-etcd-server-dev")
   return()
@@ -9,9 +10,14 @@ endif()
 
 set(GNEISS_RAFT_LIBRARY ${PROJECT_BINARY_DIR}/lib/gneiss/libgneiss_raft.so CACHE INTERNAL "")
 set(sources library.go node.go seed.go validate.go)
+set(go_target CC=${CMAKE_C_COMPILER})
+if(GNEISS_CROSS_ARCH)
+  set(go_target GOARCH=${GNEISS_CROSS_ARCH}
+    "${go_target} --target=${CMAKE_C_COMPILER_TARGET} '--sysroot=${CMAKE_SYSROOT}'")
+endif()
 set(go ${CMAKE_COMMAND} -E env --unset=GOROOT GO111MODULE=off GOENV=off GOFLAGS= GOPROXY=off
   GOTOOLCHAIN=local GOPATH=${GNEISS_GOPATH} GOCACHE=${PROJECT_BINARY_DIR}/go-cache CGO_ENABLED=1
-  CC=${CMAKE_C_COMPILER} ${GNEISS_GO})
+  ${go_target} ${GNEISS_GO})
 
 # Go writes a header beside the library, so it builds elsewhere.
 set(built ${CMAKE_CURRENT_BINARY_DIR}/libgneiss_raft.so)
