@@ -35,7 +35,8 @@ PROGRAMS = gneiss gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin 
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
-  asan-short tsan-short cluster build-raft deps-build deps-test deps-long
+  asan-short tsan-short cluster build-raft deps-build deps-test deps-long package-native \
+  package-arm64 sysroot-arm64 test-arm64
 
 run: build
 	exec build/bin/gneiss $(RUN_FLAGS) $(if $(findstring -http_address,$(RUN_FLAGS)),,$(HTTP_FLAG))
@@ -62,11 +63,32 @@ build-raft:
 	$(MAKE) build OPTIMIZE_ALL=$(OPTIMIZE_ALL)
 	$(BUILD) build -j $(JOBS) --target gneiss_raft go_notices
 
-# build/packages: a .deb, a tar.gz, and the wheel and the jar for tests
-package: build-raft
+# build/packages: a .deb, a tar.gz, and the wheel and the jar for tests.
+# make package ARCH=arm64 cross-compiles them into build-arm64/packages.
+package: $(if $(filter-out $(shell dpkg --print-architecture 2>/dev/null) $(shell uname -m),$(ARCH)), \
+  package-$(ARCH),package-native)
+
+package-native: build-raft
 	@packaging/install_deps.sh package
 	cpack --config build/CPackConfig.cmake -B build/packages
 	packaging/testing/build_packages.py
+
+sysroot-arm64:
+	@packaging/install_deps.sh build raft package test arm64
+	packaging/arm64/sysroot.sh build-arm64/sysroot
+
+package-arm64: sysroot-arm64
+	cmake --preset arm64 -DGNEISS_TESTS=OFF
+	$(BUILD) build-arm64 -j $(JOBS) --target $(PROGRAMS) gneiss_raft go_notices
+	cpack --config build-arm64/CPackConfig.cmake -B build-arm64/packages
+	packaging/testing/build_packages.py --build_dir=build-arm64 --arm64_sysroot=build-arm64/sysroot
+
+# The tests of the engine and the protocol, and real clients, under qemu-user. Not part of CI.
+test-arm64: sysroot-arm64
+	cmake --preset arm64 -DGNEISS_TESTS=ON
+	$(BUILD) build-arm64 -j $(JOBS) --target $(PROGRAMS) gneiss_raft engine/all protocol/all
+	packaging/arm64/emulate.sh cmake/run_tests.py build-arm64/test.xml --test-dir build-arm64 -j $(JOBS) \
+	  -R '^((engine.*|base|frame|wire|records|messages)_test|compat_(kcat|released))$$'
 
 test: deps-test
 	$(CONFIGURE) -DGNEISS_TESTS=ON

@@ -37,6 +37,9 @@ else()
   add_compile_options(-Wall -Werror=switch
     -Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-array-bounds)
 endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  add_compile_options(-fsigned-char -ffp-contract=off)  # as on x86-64, where CI runs
+endif()
 if(GNEISS_WERROR)
   add_compile_options(-Werror)
 endif()

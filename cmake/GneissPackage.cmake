@@ -5,7 +5,9 @@ install(TARGETS gneiss gneiss-tools gneiss-ldb gneiss-sst-dump RUNTIME COMPONENT
 # kafka-topics.sh and the others; it knows their names itself.
 install(CODE "
   set(bin \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_BINDIR}\")
-  execute_process(COMMAND \"\${bin}/gneiss-tools\" --make-links \"\${bin}\" COMMAND_ERROR_IS_FATAL ANY)"
+  set(emulator \"${CMAKE_CROSSCOMPILING_EMULATOR}\")
+  execute_process(COMMAND \${emulator} \"\${bin}/gneiss-tools\" --make-links \"\${bin}\"
+    COMMAND_ERROR_IS_FATAL ANY)"
   COMPONENT programs)
 install(TARGETS gneiss_rocksdb_plugin LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT programs)
 if(TARGET gneiss_raft)
@@ -50,7 +52,14 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, passwd")
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libexpat1")  # for S3
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libexpat1, libgssapi-krb5-2")  # S3 and Kerberos
+if(GNEISS_CROSS_ARCH)
+  set(CPACK_SYSTEM_NAME Linux-${CMAKE_SYSTEM_PROCESSOR})
+  set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE ${GNEISS_CROSS_ARCH})
+  set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS OFF)
+  set(CPACK_GNEISS_PRINT_DEPENDS
+    ${PROJECT_SOURCE_DIR}/packaging/arm64/depends.sh ${CMAKE_SYSROOT} ${PROJECT_BINARY_DIR})
+endif()
 # They have programs of the same names.
 set(CPACK_DEBIAN_PACKAGE_CONFLICTS "confluent-kafka, confluent-server")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA

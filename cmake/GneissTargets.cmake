@@ -47,7 +47,7 @@ endfunction()
 # instrumented; the file says which reports that explains. A report ends the process at once: what a
 # test kills would not come to tell of it.
 function(gneiss_sanitized_test name)
-  if(GNEISS_SANITIZE)
+  if(GNEISS_SANITIZE OR CMAKE_CROSSCOMPILING)
     set_tests_properties(${name} PROPERTIES TIMEOUT 1800)
   endif()
   if(GNEISS_SANITIZE MATCHES "thread")

@@ -5,7 +5,6 @@
 import argparse
 import base64
 import hashlib
-import platform
 import stat
 import sys
 import tempfile
@@ -53,8 +52,8 @@ def digest(content: bytes) -> str:
     return base64.urlsafe_b64encode(hashlib.sha256(content).digest()).decode().rstrip("=")
 
 
-def build_wheel(native: Path, version: str, target: Path) -> None:
-    tag = f"py3-none-manylinux_2_{bundle.oldest_glibc(native)}_{platform.machine()}"
+def build_wheel(system: bundle.System, native: Path, version: str, target: Path) -> None:
+    tag = f"py3-none-manylinux_2_{bundle.oldest_glibc(native)}_{system.machine}"
     info = f"pytest_gneiss-{version}.dist-info"
     wheel = f"Wheel-Version: 1.0\nGenerator: gneiss\nRoot-Is-Purelib: false\nTag: {tag}\n"
     files = {
@@ -77,8 +76,10 @@ def compile_java(work_dir: Path, version: str) -> Files:
         return read_tree(Path(classes))
 
 
-def build_jar(native: Path, version: str, target: Path, classes: Files) -> None:
-    prefix = f"gneiss/junit/linux-{platform.machine()}/"
+def build_jar(
+    system: bundle.System, native: Path, version: str, target: Path, classes: Files
+) -> None:
+    prefix = f"gneiss/junit/linux-{system.machine}/"
     contents = read_tree(native)
     index = "\n".join([digest(b"".join(contents.values()))[:16], *contents])
     pom = (JUNIT / "pom.xml").read_text().replace("${revision}", version)
@@ -90,22 +91,32 @@ def build_jar(native: Path, version: str, target: Path, classes: Files) -> None:
         prefix + "index": index.encode(),  # read by NativeBundle.java
         **{prefix + name: content for name, content in contents.items()},
     }
-    write_archive(target / f"gneiss-junit-{version}.jar", files)
+    classifier = f"-linux-{system.machine}" if system.emulator else ""
+    write_archive(target / f"gneiss-junit-{version}{classifier}.jar", files)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build_dir", type=Path, default=bundle.ROOT / "build")
     parser.add_argument("--to", type=Path, help="default: BUILD_DIR/packages")
+    parser.add_argument("--arm64_sysroot", type=Path, help="of a cross-compiled build")
     flags = parser.parse_args()
+    sysroot = flags.arm64_sysroot
+    system = bundle.System.arm64(sysroot.resolve()) if sysroot else bundle.System()
     target = flags.to or flags.build_dir / "packages"
     target.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as directory:
         native = Path(directory)
-        bundle.assemble(flags.build_dir / "bin", native)
-        version = bundle.output(native / "bin/gneiss", "version").split()[2]
-        build_wheel(native, version, target)
-        build_jar(native, version, target, compile_java(flags.build_dir / "compat", version))
+        bundle.assemble(flags.build_dir / "bin", native, system)
+        version = bundle.output(*system.emulator, native / "bin/gneiss", "version").split()[2]
+        build_wheel(system, native, version, target)
+        build_jar(
+            system,
+            native,
+            version,
+            target,
+            compile_java(flags.build_dir.resolve() / "compat", version),
+        )
 
 
 if __name__ == "__main__":

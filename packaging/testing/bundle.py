@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The broker with its shared libraries and their licenses, as a directory that runs anywhere."""
 
+import dataclasses
+import platform
 import re
 import shutil
 import subprocess
@@ -21,10 +23,28 @@ def output(*command: str | Path) -> str:
     return subprocess.check_output(command, text=True)
 
 
-def libraries(programs: list[Path]) -> dict[str, Path]:
-    """What the loader finds for the programs, by soname, without the system's runtime."""
-    found = re.findall(r"(\S+) => (/.*) \(0x", output("ldd", *programs))
-    return {name: Path(path) for name, path in found if not SYSTEM_LIBRARY.match(name)}
+@dataclasses.dataclass(frozen=True)
+class System:
+    """The system that the programs were built for; by default this one."""
+
+    machine: str = platform.machine()
+    root: Path = Path("/")
+    emulator: tuple[str, ...] = ()
+    strip: str = "strip"
+
+    @classmethod
+    def arm64(cls, root: Path) -> "System":
+        return cls("aarch64", root, ("qemu-aarch64", "-L", str(root)), "aarch64-linux-gnu-strip")
+
+    def libraries(self, programs: list[Path]) -> dict[str, Path]:
+        """What the loader finds for the programs, by soname, without the system's runtime."""
+        ldd = [*self.emulator, "-E", "LD_TRACE_LOADED_OBJECTS=1"] if self.emulator else ["ldd"]
+        listed = "".join(output(*ldd, program) for program in programs)
+        return {
+            name: self.root / path if (self.root / path).exists() else Path("/", path)
+            for name, path in re.findall(r"(\S+) => /(.*) \(0x", listed)
+            if not SYSTEM_LIBRARY.match(name)
+        }
 
 
 def oldest_glibc(bundle: Path) -> int:
@@ -36,32 +56,34 @@ def oldest_glibc(bundle: Path) -> int:
     return max(glibc, MANYLINUX_OF_GLIBCXX[glibcxx])
 
 
-def copy_licenses(library_files: list[Path], target: Path) -> None:
+def copy_licenses(library_files: list[Path], target: Path, root: Path) -> None:
     shutil.copyfile(ROOT / "LICENSE", target / "gneiss")
     # A package may list under /lib what the loader finds under /usr/lib, and the reverse.
     patterns = [f"*/{file.parent.name}/{file.name}" for file in library_files]
-    owners = output("dpkg-query", "--search", *patterns, *COMPILED_IN)
+    owners = output(
+        "dpkg-query", f"--admindir={root}/var/lib/dpkg", "--search", *patterns, *COMPILED_IN
+    )
     for package in re.findall(r"^([^\s:]+):", owners, re.MULTILINE):
-        notice = Path("/usr/share/doc", package, "copyright")
+        notice = Path(root, "usr/share/doc", package, "copyright")
         shutil.copyfile(notice, target / package)
         for common in re.findall(r"/usr/share/common-licenses/[\w.-]*\w", notice.read_text()):
             shutil.copy(common, target)
 
 
-def assemble(bin_dir: Path, bundle: Path) -> None:
+def assemble(bin_dir: Path, bundle: Path, system: System) -> None:
     """Fills the new directory `bundle` from the programs in `bin_dir`."""
     for name in ("bin", "lib", "licenses"):
         (bundle / name).mkdir(parents=True)
-    needed = libraries([bin_dir / name for name in PROGRAMS])
+    needed = system.libraries([bin_dir / name for name in PROGRAMS])
     for name, path in needed.items():
         shutil.copyfile(path, bundle / "lib" / name)
-    copy_licenses(list(needed.values()), bundle / "licenses")
+    copy_licenses(list(needed.values()), bundle / "licenses", system.root)
     shutil.copy(HERE / "test-broker", bundle / "bin")
     programs = [bundle / "bin" / name for name in PROGRAMS]
     for program in programs:
-        output("strip", "-o", program, bin_dir / program.name)
+        output(system.strip, "-o", program, bin_dir / program.name)
         # Unlike RUNPATH, RPATH applies to indirect dependencies and precedes LD_LIBRARY_PATH.
         output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", program)
-    for name, path in libraries(programs).items():
+    for name, path in system.libraries(programs).items():
         if not path.resolve().is_relative_to(bundle.resolve()):
             raise SystemExit(f"{name} is loaded from {path}, outside the bundle")
