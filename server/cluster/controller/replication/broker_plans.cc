@@ -265,6 +265,14 @@ Plan<protocol::UnregisterBrokerResponse> PlanUnregisterBroker(
   };
   PartitionPlanner planner(image, context.config, plan.records);
   planner.ChangeAll(is_member, [&](PartitionChange& change) { change.RemoveFromIsr(broker->id); });
+  // The cordon of a drained broker must not keep replicas off the next one that has its id.
+  protocol::ConfigRecord uncordon;
+  uncordon.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
+  uncordon.resource_name = std::to_string(request.broker_id);
+  uncordon.name = "cordoned.log.dirs";
+  uncordon.value = std::nullopt;
+  if (image.Configs(ConfigResourceType::kBroker, uncordon.resource_name).contains(uncordon.name))
+    plan.records.emplace_back(std::move(uncordon));
   protocol::UnregisterBrokerRecord record;
   record.broker_id = request.broker_id;
   record.broker_epoch = broker->epoch;
