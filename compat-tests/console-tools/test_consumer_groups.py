@@ -6,7 +6,7 @@ import tempfile
 import time
 import unittest
 
-from harness.tools import CLASSIC, ToolCase, nothing_done, table
+from harness.tools import CLASSIC, ToolCase, native_program, nothing_done, table
 
 
 class GroupCase(ToolCase):
@@ -54,6 +54,19 @@ class GroupCase(ToolCase):
         self.addCleanup(end)
         self.assertNotEqual(member.stdout.readline(), b"")
         return member
+
+
+class ApplicationResetTest(GroupCase):
+    def test_a_member_that_has_not_left_needs_force(self) -> None:
+        topic, group = self.filled_topic(), self.unique("application")
+        self.start_member(topic, group).kill()
+        reset = ["streams-application-reset", "--application-id", group, "--input-topics", topic]
+        if native_program():  # Kafka's tool removes members even then
+            self.run_tool(*reset, "--force", "--dry-run")
+        self.run_tool(*reset, expect=1)
+        self.assertIn("is still active", self.stderr)
+        self.run_tool(*reset, "--force", "--to-offset", "3")
+        self.assertEqual(self.offsets(group), {(topic, 0): "3"})
 
 
 class ListTest(GroupCase):

@@ -18,6 +18,7 @@ TOOLS += ("get-offsets", "delete-records", "broker-api-versions", "cluster", "st
 TOOLS += ("features", "groups", "log-dirs", "metadata-quorum", "transactions")
 TOOLS += ("leader-election", "reassign-partitions", "producer-perf-test", "consumer-perf-test")
 TOOLS += ("share-groups", "streams-groups", "console-share-consumer", "dead-letters")
+TOOLS += ("streams-application-reset",)
 
 
 class ImageTest(ExchangeCase):

@@ -706,6 +706,8 @@ def _streams_groups() -> Iterator[Step]:
         "--delete --group app",
         before=join_streams_group,
     )
+    application = f"streams-application-reset{ADDRESS}--application-id app --dry-run"
+    yield Step("with a streams member", application, before=join_streams_group)
     yield Step("list empty", run + "--list --state empty", before=leave_streams_group)
     yield from _each(
         run,
@@ -726,7 +728,35 @@ def _streams_groups() -> Iterator[Step]:
     yield Step("list without the changelog", "topics" + ADDRESS + "--list --topic 'jobs|app-.*'")
 
 
+def _application_reset() -> Iterator[Step]:
+    run = "streams-application-reset" + ADDRESS + "--application-id sums "
+    for topic in ("sums-in", "sums-a-changelog", "sums-b-repartition", "sumsx-a-changelog"):
+        yield Step(f"create {topic}", f"topics{ADDRESS}--create --topic {topic} --partitions 1")
+    yield Step("fill sums-in", f"console-producer{ADDRESS}--topic sums-in", stdin="a\nb\nc\nd\n")
+    source = "--input-topics sums-in "
+    yield from _each(
+        run,
+        "--internal-topics sums-in",
+        "--input-topics sums-a-changelog --dry-run",
+        "--internal-topics sums-b-repartition",
+        source + "--shift-by -1",
+        source + "--to-offset 9 --dry-run",
+        source + "--shift-by -1 --force",
+        source + "--shift-by -9",
+        source + "--to-latest",
+        source + "--by-duration PT1H",
+        source + "--to-datetime 2999-01-01T00:00:00.000",
+        source + "--to-datetime soon",
+        source + "--to-latest --to-earliest",
+        "--input-topics sums-in,absent",
+        "--intermediate-topics sums-in,absent",
+    )
+    yield Step("from a file", run + source + "--from-file FILE", file="sums-in,0,1\n")
+    yield Step("old option", run + source + "--shift-by 1 --config-file FILE", file="client.id=a\n")
+    yield Step("list after the reset", "topics" + ADDRESS + "--list --topic 'sums.*'")
+
+
 STEPS = [*_topics(), *_configs(), *_quotas(), *_data(), *_groups(), *_cluster(), *_load()]
 # Of the tools that Gneiss has too.
 NATIVE_STEPS = [*_transactions(), *_moves(), *_mistakes()]
-NATIVE_STEPS += [*_share_consumer(), *_share_groups(), *_streams_groups()]
+NATIVE_STEPS += [*_share_consumer(), *_share_groups(), *_streams_groups(), *_application_reset()]

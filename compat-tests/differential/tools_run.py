@@ -32,7 +32,7 @@ EXCLUDED = {
     "ShareConsumerPerformance": "share groups",
     "VerifiableShareConsumer": "share groups",
     "StreamsGroupCommand": "in NATIVE_STEPS",
-    "StreamsResetter": "streams groups",
+    "StreamsResetter": "in NATIVE_STEPS",
     "DumpLogSegments": "reads Kafka's files",
     "StorageTool": "formats Kafka's directories",
     "JmxTool": "asks a JVM",

@@ -30,6 +30,7 @@ inline constexpr std::string_view kToolNames[] = {
     "reassign-partitions",
     "share-groups",
     "storage",
+    "streams-application-reset",
     "streams-groups",
     "topics",
     "transactions",

@@ -19,7 +19,7 @@ gneiss_library(gneiss_kafka_tools COLD
     stop_signal.cc storage.cc subcommands.cc table.cc text.cc time_text.cc topic_calls.cc
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
     dead_letters.cc group_command.cc record_calls.cc share_groups.cc streams_groups.cc
-    streams_groups_describe.cc typed_groups.cc
+    streams_application_reset.cc streams_groups_describe.cc typed_groups.cc
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client_cold gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records gneiss_http_client)

@@ -37,6 +37,7 @@ std::vector<TopicPartition> PartitionsNamed(Cluster& cluster,
 // What --topic or --all-topics select; nothing with --from-file alone.
 ResetScope ChosenScope(Cluster& cluster, const Options& options, const std::string& group,
                        CurrentOffsets current);
+std::int64_t TimeAskedFor(const Options& options);  // by --to-datetime or --by-duration
 ResetPlan PlanInFile(const Options& options);
 std::map<TopicPartition, std::int64_t> NewOffsets(Cluster& cluster, const Options& options,
                                                   const ResetPlan& plan, const ResetScope& scope);

@@ -93,23 +93,6 @@ Offsets AtTime(Cluster& cluster, const std::vector<TopicPartition>& partitions, 
   return offsets;
 }
 
-std::int64_t TimeAskedFor(const Options& options) {
-  if (const std::optional<std::string> text = options.Find("to-datetime")) {
-    const std::optional<std::int64_t> time = ParseDateTime(*text);
-    if (!time) {
-      throw Failure("java.text.ParseException", "Unparseable date: \"" + *text + "\"");
-    }
-    return *time;
-  }
-  const std::string text = options.Get("by-duration");
-  const std::optional<std::chrono::milliseconds> duration = ParseLenientDuration(text);
-  if (!duration) {
-    throw Failure("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration");
-  }
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count() - duration->count();
-}
-
 Offsets Shifted(Cluster& cluster, const std::map<TopicPartition, Committed>& committed,
                 const std::vector<TopicPartition>& partitions, std::int64_t by) {
   Offsets offsets;
@@ -264,6 +247,23 @@ ResetPlan PlanInFile(const Options& options) {
   if (!options.Has("from-file")) return {};
   return ReadResetPlan(ReadFile(options.Get("from-file")),
                        options.All("group").size() == 1 ? options.Find("group") : std::nullopt);
+}
+
+std::int64_t TimeAskedFor(const Options& options) {
+  if (const std::optional<std::string> text = options.Find("to-datetime")) {
+    const std::optional<std::int64_t> time = ParseDateTime(*text);
+    if (!time) {
+      throw Failure("java.text.ParseException", "Unparseable date: \"" + *text + "\"");
+    }
+    return *time;
+  }
+  const std::string text = options.Get("by-duration");
+  const std::optional<std::chrono::milliseconds> duration = ParseLenientDuration(text);
+  if (!duration) {
+    throw Failure("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration");
+  }
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count() - duration->count();
 }
 
 Offsets NewOffsets(Cluster& cluster, const Options& options, const ResetPlan& plan,

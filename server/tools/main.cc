@@ -49,6 +49,7 @@ constexpr Tool kTools[] = {
     {"reassign-partitions", RunReassignPartitions},
     {"share-groups", RunShareGroups},
     {"storage", RunStorage},
+    {"streams-application-reset", RunStreamsApplicationReset},
     {"streams-groups", RunStreamsGroups},
     {"topics", RunTopics},
     {"transactions", RunTransactions},

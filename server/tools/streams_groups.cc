@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <iostream>
 
+#include <re2/re2.h>
+
 #include "server/tools/text.h"
 #include "server/tools/tools.h"
 
@@ -37,20 +39,6 @@ void CheckStreamsGroupsOptions(const Options& options) {
     options.Refuse("One of the reset scopes should be defined: --all-input-topics, --input-topic.");
 }
 
-DescribedStreamsGroup DescribeStreamsGroup(Cluster& cluster, const std::string& group) {
-  return DescribeAtCoordinator<protocol::StreamsGroupDescribeResponse>(
-      cluster, group, protocol::StreamsGroupDescribeRequest());
-}
-
-bool IsStreamsInternalName(const std::string& topic, const std::string& group) {
-  const std::string name = LowerCase(topic);
-  const bool is_of_join =
-      name.ends_with("-topic") &&
-      (name.contains("-subscription-registration-") || name.contains("-subscription-response-"));
-  return topic.starts_with(group + "-") &&
-         (topic.ends_with("-changelog") || topic.ends_with("-repartition") || is_of_join);
-}
-
 // Includes those of earlier topologies for which the group still has offsets.
 std::set<std::string> InputTopicsOf(Cluster& cluster, const DescribedStreamsGroup& group) {
   StreamsTopics topics = TopicsOfStreamsGroup(group);
@@ -79,16 +67,6 @@ std::vector<std::string> ChosenInternalTopics(const Options& options,
                           "'.");
   }
   return named;
-}
-
-void DeleteInternalTopics(Cluster& cluster, const std::vector<std::string>& topics) {
-  for (const std::string& topic : topics) {
-    try {
-      DeleteTopics(cluster, {topic});
-    } catch (const Failure& failure) {
-      if (failure.code() != protocol::ErrorCode::kUnknownTopicOrPartition) throw;
-    }
-  }
 }
 
 bool DeleteStreamsGroups(Cluster& cluster, const Options& options,
@@ -152,6 +130,28 @@ bool DeleteStreamsOffsets(Cluster& cluster, const Options& options,
 }
 
 }  // namespace
+
+DescribedStreamsGroup DescribeStreamsGroup(Cluster& cluster, const std::string& group) {
+  return DescribeAtCoordinator<protocol::StreamsGroupDescribeResponse>(
+      cluster, group, protocol::StreamsGroupDescribeRequest());
+}
+
+bool IsStreamsInternalName(const std::string& topic, const std::string& group) {
+  static const RE2 suffix(
+      "-(changelog|repartition|subscription-(registration|response)-topic|"
+      "KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-[0-9]+-topic)$");
+  return topic.starts_with(group + "-") && RE2::PartialMatch(topic, suffix);
+}
+
+void DeleteInternalTopics(Cluster& cluster, const std::vector<std::string>& topics) {
+  for (const std::string& topic : topics) {
+    try {
+      DeleteTopics(cluster, {topic});
+    } catch (const Failure& failure) {
+      if (failure.code() != protocol::ErrorCode::kUnknownTopicOrPartition) throw;
+    }
+  }
+}
 
 StreamsTopics TopicsOfStreamsGroup(const DescribedStreamsGroup& group) {
   StreamsTopics topics;

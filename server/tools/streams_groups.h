@@ -13,6 +13,11 @@ namespace gneiss::tools {
 
 using DescribedStreamsGroup = protocol::StreamsGroupDescribeResponse::DescribedGroup;
 
+DescribedStreamsGroup DescribeStreamsGroup(Cluster& cluster, const std::string& group);
+bool IsStreamsInternalName(const std::string& topic, const std::string& group);
+// A topic that does not exist is no error.
+void DeleteInternalTopics(Cluster& cluster, const std::vector<std::string>& topics);
+
 struct StreamsTopics {
   std::set<std::string> input;
   std::set<std::string> repartition;

@@ -30,6 +30,7 @@ int RunProducerPerfTest(const Arguments& arguments);
 int RunReassignPartitions(const Arguments& arguments);
 int RunShareGroups(const Arguments& arguments);
 int RunStorage(const Arguments& arguments);
+int RunStreamsApplicationReset(const Arguments& arguments);
 int RunStreamsGroups(const Arguments& arguments);
 int RunTopics(const Arguments& arguments);
 int RunTransactions(const Arguments& arguments);
