@@ -52,4 +52,19 @@ protocol::DescribeClusterResponse DescribeCluster(Cluster& cluster, Endpoints en
   return response;
 }
 
+protocol::DescribeQuorumResponse DescribeQuorum(Cluster& cluster) {
+  protocol::DescribeQuorumRequest request;
+  request.topics.push_back({"__cluster_metadata", {{0}}});
+  return cluster.Retry([&] {
+    auto response = cluster.Call<protocol::DescribeQuorumResponse>(request);
+    Check(response.error_code, response.error_message);
+    if (response.topics.size() != 1 || response.topics.front().partitions.size() != 1) {
+      throw KafkaError("UnknownServerException", "The response has no quorum information.");
+    }
+    const auto& quorum = response.topics.front().partitions.front();
+    Check(quorum.error_code, quorum.error_message);
+    return response;
+  });
+}
+
 }  // namespace gneiss::tools

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/describe_quorum.h"
 #include "server/tools/cluster.h"
 #include "server/tools/options.h"
 
@@ -29,5 +30,13 @@ Cluster ClusterOf(const Options& options, const std::string& config);
 
 protocol::DescribeClusterResponse DescribeCluster(Cluster& cluster, Endpoints endpoints,
                                                   bool fenced);
+
+// The response has exactly one topic and partition.
+protocol::DescribeQuorumResponse DescribeQuorum(Cluster& cluster);
+
+// Whether it may pass by itself, as after a failover.
+inline bool IsTransient(const Failure& failure) {
+  return failure.is_no_response() || IsRetriable(failure.code());
+}
 
 }  // namespace gneiss::tools

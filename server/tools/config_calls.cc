@@ -70,6 +70,26 @@ std::vector<ConfigEntry> DescribeConfig(Cluster& cluster, ConfigKind kind, const
   throw KafkaError("UnknownServerException", "the broker has left out " + name);
 }
 
+std::map<std::string, Settings> DescribeTopicConfigs(Cluster& cluster,
+                                                     const std::vector<std::string>& topics,
+                                                     const std::vector<std::string>& keys) {
+  constexpr std::size_t kTopicsPerRequest = 1000;
+  std::map<std::string, Settings> configs;
+  for (auto topic = topics.begin(); topic != topics.end();) {
+    DescribeConfigsRequest request;
+    while (topic != topics.end() && request.resources.size() < kTopicsPerRequest)
+      request.resources.push_back({static_cast<std::int8_t>(ConfigKind::kTopic), *topic++, keys});
+    for (const auto& result : cluster.Call<DescribeConfigsResponse>(request).results) {
+      if (result.error_code == ToWire(protocol::ErrorCode::kUnknownTopicOrPartition)) continue;
+      Check(result.error_code,
+            "Cannot describe the configs of topic " + result.resource_name + ".");
+      for (const ConfigEntry& entry : result.configs)
+        configs[result.resource_name][entry.name] = entry.value.value_or("");
+    }
+  }
+  return configs;
+}
+
 void AlterConfig(Cluster& cluster, ConfigKind kind, const std::string& name,
                  std::vector<ConfigChange> changes) {
   IncrementalAlterConfigsRequest request;

@@ -47,10 +47,15 @@ enum class Synonyms { kWithout, kWith };
 std::vector<ConfigEntry> DescribeConfig(Cluster& cluster, ConfigKind kind, const std::string& name,
                                         Synonyms synonyms);
 
+// The values of `keys` for those `topics` that exist.
+std::map<std::string, Settings> DescribeTopicConfigs(Cluster& cluster,
+                                                     const std::vector<std::string>& topics,
+                                                     const std::vector<std::string>& keys);
+
 void AlterConfig(Cluster& cluster, ConfigKind kind, const std::string& name,
                  std::vector<ConfigChange> changes);
 
-// Of client metrics and groups: the names of those that have a configuration.
+// The names of all topics, or of the client metrics or groups that have a configuration.
 std::vector<std::string> ListConfigured(Cluster& cluster, ConfigKind kind);
 
 }  // namespace gneiss::tools

@@ -22,7 +22,6 @@
 namespace gneiss::tools {
 namespace {
 
-using protocol::DescribeQuorumRequest;
 using protocol::DescribeQuorumResponse;
 using QuorumState = DescribeQuorumResponse::PartitionData;
 using QuorumReplica = DescribeQuorumResponse::ReplicaState;
@@ -64,21 +63,6 @@ constexpr Subcommand kQuorumSubcommands[] = {
      "bootstrap-server|bootstrap-controller controller-id controller-directory-id",
      "i=controller-id d=controller-directory-id"},
 };
-
-DescribeQuorumResponse DescribeQuorum(Cluster& cluster) {
-  DescribeQuorumRequest request;
-  request.topics.push_back({"__cluster_metadata", {{0}}});
-  return cluster.Retry([&] {
-    auto response = cluster.Call<DescribeQuorumResponse>(request);
-    Check(response.error_code, response.error_message);
-    if (response.topics.size() != 1 || response.topics.front().partitions.size() != 1) {
-      throw KafkaError("UnknownServerException", "The response has no quorum information.");
-    }
-    const QuorumState& quorum = response.topics.front().partitions.front();
-    Check(quorum.error_code, quorum.error_message);
-    return response;
-  });
-}
 
 const QuorumReplica& LeaderOf(const QuorumState& quorum) {
   const auto leader =

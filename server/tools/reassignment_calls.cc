@@ -17,6 +17,7 @@ void AddLogDirs(std::int32_t broker, const protocol::DescribeLogDirsResponse& re
         const auto replica = replicas.find({broker, {topic.name, log.partition_index}});
         if (replica == replicas.end()) continue;
         (log.is_future_key ? replica->second.future : replica->second.current) = directory.log_dir;
+        if (!log.is_future_key) replica->second.bytes = log.partition_size;
       }
     }
   }

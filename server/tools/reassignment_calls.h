@@ -46,6 +46,7 @@ std::map<TopicPartition, Failure> AlterReassignments(Cluster& cluster,
 struct ReplicaLogDirs {
   std::optional<std::string> current;  // nothing: in no online log directory
   std::optional<std::string> future;   // while it is being moved
+  std::int64_t bytes = 0;              // in the current one
 };
 
 // Has an entry for each of `replicas`.

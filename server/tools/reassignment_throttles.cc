@@ -11,12 +11,6 @@
 namespace gneiss::tools {
 namespace {
 
-constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
-constexpr const char* kFollowerRate = "follower.replication.throttled.rate";
-constexpr const char* kLogDirRate = "replica.alter.log.dirs.io.max.bytes.per.second";
-constexpr const char* kLeaderReplicas = "leader.replication.throttled.replicas";
-constexpr const char* kFollowerReplicas = "follower.replication.throttled.replicas";
-
 void AlterBrokerConfigs(Cluster& cluster, const std::set<std::int32_t>& brokers,
                         const std::vector<ConfigChange>& changes) {
   for (const std::int32_t broker : brokers) {

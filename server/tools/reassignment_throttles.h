@@ -12,6 +12,12 @@ namespace gneiss::tools {
 
 // The replication throttles of kafka-reassign-partitions.
 
+inline constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
+inline constexpr const char* kFollowerRate = "follower.replication.throttled.rate";
+inline constexpr const char* kLogDirRate = "replica.alter.log.dirs.io.max.bytes.per.second";
+inline constexpr const char* kLeaderReplicas = "leader.replication.throttled.replicas";
+inline constexpr const char* kFollowerReplicas = "follower.replication.throttled.replicas";
+
 struct ThrottledReplicas {
   struct OfTopic {
     std::set<std::string> leaders;    // "partition:broker" of the replicas that have the data

@@ -28,6 +28,7 @@ class ArgumentExpander {
   ArgumentExpander(const Subcommand& command, std::span<const std::string> arguments)
       : specs_(command.options.begin(), command.options.end()),
         letters_(std::string(command.letters) + " h=help"),
+        operand_(command.operand),
         rest_(arguments) {
     specs_.push_back({"help", Takes::kNothing, "", ""});
   }
@@ -37,8 +38,10 @@ class ArgumentExpander {
       const std::string_view argument = Next();
       if (argument == "--" && rest_.empty()) break;
       if (argument.empty()) continue;  // an unset variable in quotes
-      if (argument.size() < 2 || !argument.starts_with('-')) throw Unrecognized(argument);
-      if (argument.starts_with("--")) {
+      if (argument.size() < 2 || !argument.starts_with('-')) {
+        if (operand_.empty()) throw Unrecognized(argument);
+        Add(ByName(operand_), argument);
+      } else if (argument.starts_with("--")) {
         AddLongOption(argument.substr(2));
       } else if (IsLongOption(argument.substr(1))) {
         AddLongOption(argument.substr(1));
@@ -119,6 +122,7 @@ class ArgumentExpander {
 
   std::vector<OptionSpec> specs_;
   std::string letters_;
+  std::string_view operand_;
   std::span<const std::string> rest_;
   Arguments expanded_;
 };

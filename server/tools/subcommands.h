@@ -17,8 +17,9 @@ struct Subcommand {
   std::string_view name;
   std::string_view help;
   std::span<const OptionSpec> options;
-  std::string_view required;  // names with blanks between them; "a|b": exactly one of the two
-  std::string_view letters;   // "c=config t=cluster-id"
+  std::string_view required;   // names with blanks between them; "a|b": exactly one of the two
+  std::string_view letters;    // "c=config t=cluster-id"
+  std::string_view operand{};  // the option whose values may also stand alone
 };
 
 // For tools whose connection's options stand before the command.

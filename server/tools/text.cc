@@ -44,4 +44,12 @@ void Log(LogLevel level, std::string_view message, std::string_view logger) {
   std::cerr << line;
 }
 
+std::string SizeText(std::int64_t bytes) {
+  if (bytes < 1024) return std::to_string(bytes) + " B";
+  const char* prefix = "KMGTPE";
+  for (; bytes / 1024 >= 1024; bytes /= 1024) ++prefix;
+  return std::to_string(bytes / 1024) + "." + std::to_string(bytes % 1024 * 10 / 1024) + " " +
+         *prefix + "iB";
+}
+
 }  // namespace gneiss::tools

@@ -24,6 +24,9 @@ std::string ForTerminal(std::string_view text);
 // printf's %-Ns, of ForTerminal(text).
 std::string Padded(std::string_view text, std::size_t width);
 
+// "512 B", "1.5 GiB"
+std::string SizeText(std::int64_t bytes);
+
 // A line to stderr as Kafka's tools log: "[2026-01-31 10:00:00,123] WARN message (logger)".
 enum class LogLevel { kWarn, kError };
 void Log(LogLevel level, std::string_view message, std::string_view logger);
