@@ -7,7 +7,7 @@ gneiss_library(gneiss_kafka_tools COLD
     acl_calls.cc acls.cc broker_api_versions.cc client_config.cc
     client_keys.cc client_settings.cc metadata_client.cc
     cluster.cc cluster_calls.cc
-    cluster_tool.cc config_calls.cc configs.cc configs_options.cc configs_quotas.cc
+    config_calls.cc configs.cc configs_options.cc configs_quotas.cc
     consumer_groups.cc
     consumer_groups_describe.cc consumer_groups_offsets.cc connector.cc delete_records.cc
     delimiter.cc metrics_table.cc
@@ -28,6 +28,14 @@ set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
+
+gneiss_library(gneiss_cluster_tool COLD
+  SOURCES
+    cluster_health.cc cluster_moves.cc cluster_state.cc cluster_status.cc cluster_tool.cc cordon.cc
+    move_throttle.cc replica_balancer.cc replica_layout.cc replica_mover.cc replica_plans.cc
+  DEPS gneiss_kafka_tools)
+gneiss_test(cluster_tool_test SOURCES cluster_health_test.cc replica_plans_test.cc
+  DEPS gneiss_cluster_tool)
 
 gneiss_library(gneiss_consumer_tools COLD
   SOURCES
@@ -55,7 +63,8 @@ gneiss_library(gneiss_producer_tools
 gneiss_test(producer_tools_test SOURCES producer/producer_test.cc DEPS gneiss_producer_tools)
 
 add_executable(gneiss-tools main.cc tool_scripts.cc)
-target_link_libraries(gneiss-tools PRIVATE gneiss_consumer_tools gneiss_producer_tools)
+target_link_libraries(gneiss-tools PRIVATE
+  gneiss_cluster_tool gneiss_consumer_tools gneiss_producer_tools)
 gneiss_use_headers(gneiss-tools libraries "")
 
 gneiss_test(tools_test

@@ -7,6 +7,8 @@
 #include "protocol/messages/unregister_broker.h"
 #include "protocol/messages/unregister_controller.h"
 #include "server/tools/cluster_calls.h"
+#include "server/tools/cluster_commands.h"
+#include "server/tools/cluster_health.h"
 #include "server/tools/kafka_apis.h"
 #include "server/tools/subcommands.h"
 #include "server/tools/text.h"
@@ -24,11 +26,13 @@ using protocol::UnregisterControllerResponse;
 constexpr OptionSpec kConfig = {"config", Takes::kValue, "file", "Old name of --command-config."};
 
 constexpr OptionSpec kPlain[] = {kBootstrapServer, kBootstrapController, kCommandConfig, kConfig};
-constexpr OptionSpec kWithId[] = {kBootstrapServer,
-                                  kBootstrapController,
-                                  kCommandConfig,
-                                  kConfig,
-                                  {"id", Takes::kValue, "id", "The id to unregister."}};
+constexpr OptionSpec kId = {"id", Takes::kValue, "id", "The id to unregister."};
+constexpr OptionSpec kForce = {"force", Takes::kNothing, "",
+                               "Even if it may have the only replica of a partition."};
+constexpr OptionSpec kWithId[] = {kBootstrapServer, kBootstrapController, kCommandConfig, kConfig,
+                                  kId};
+constexpr OptionSpec kWithForce[] = {
+    kBootstrapServer, kBootstrapController, kCommandConfig, kConfig, kId, kForce};
 constexpr OptionSpec kWithFenced[] = {
     kBootstrapServer,
     kBootstrapController,
@@ -36,11 +40,49 @@ constexpr OptionSpec kWithFenced[] = {
     kConfig,
     {"include-fenced-brokers", Takes::kNothing, "", "List them too."}};
 
+constexpr OptionSpec kIds = {"id", Takes::kValue, "id,...", "The nodes. --id may be left out."};
+constexpr OptionSpec kWait = {"wait", Takes::kValue, "seconds",
+                              "Wait this long for a good result."};
+constexpr OptionSpec kDryRun = {"dry-run", Takes::kNothing, "",
+                                "Print the plan, and change nothing."};
+constexpr OptionSpec kThrottle = {"throttle", Takes::kValue, "bytes/s",
+                                  "The replication throttle of each broker. Default: 100000000."};
+constexpr OptionSpec kBatchSize = {"batch-size", Takes::kValue, "number",
+                                   "The partitions that move at a time. Default: 100."};
+constexpr OptionSpec kTimeout = {"timeout", Takes::kValue, "seconds",
+                                 "Cancel the unfinished moves after this time."};
+
+constexpr OptionSpec kStatusOptions[] = {kBootstrapServer, kCommandConfig, kWait};
+constexpr OptionSpec kOkToStopOptions[] = {
+    kBootstrapServer,
+    kCommandConfig,
+    kIds,
+    kWait,
+    {"ignore-unreplicated", Takes::kNothing, "",
+     "Ignore partitions with no more replicas than min.insync.replicas."}};
+constexpr OptionSpec kDrainOptions[] = {kBootstrapServer, kCommandConfig, kIds,    kDryRun,
+                                        kThrottle,        kBatchSize,     kTimeout};
+constexpr OptionSpec kUncordonOptions[] = {kBootstrapServer, kCommandConfig, kIds};
+constexpr OptionSpec kBalanceOptions[] = {kBootstrapServer, kCommandConfig, kDryRun,
+                                          kThrottle,        kBatchSize,     kTimeout};
+constexpr OptionSpec kSetReplicationOptions[] = {
+    kBootstrapServer,
+    kCommandConfig,
+    kDryRun,
+    kThrottle,
+    kBatchSize,
+    kTimeout,
+    {"replication-factor", Takes::kValue, "number",
+     "The new factor. --replication-factor may be left out."},
+    {"topic", Takes::kValue, "name", "A topic to change. May be repeated."},
+    {"all-topics", Takes::kNothing, "", "Change all topics, including the internal ones."}};
+
+constexpr std::string_view kServerLetters = "b=bootstrap-server c=command-config i=id";
 constexpr std::string_view kLetters = "b=bootstrap-server C=bootstrap-controller c=command-config";
 
 constexpr Subcommand kClusterSubcommands[] = {
     {"cluster-id", "Print the id of the cluster.", kPlain, kConnection, kLetters},
-    {"unregister", "Unregister a decommissioned broker.", kWithId,
+    {"unregister", "Unregister a decommissioned broker.", kWithForce,
      "bootstrap-server|bootstrap-controller id",
      "b=bootstrap-server C=bootstrap-controller c=command-config i=id"},
     {"unregister-controller", "Unregister a removed controller.", kWithId,
@@ -48,7 +90,45 @@ constexpr Subcommand kClusterSubcommands[] = {
      "b=bootstrap-server C=bootstrap-controller c=command-config i=id"},
     {"list-endpoints", "List the endpoints of brokers.", kWithFenced, kConnection, kLetters},
     {"api-versions", "Print the API versions of each broker.", kPlain, kConnection, kLetters},
+    {"status", "Show nodes and problems. Exit code 0: healthy.", kStatusOptions, "bootstrap-server",
+     kServerLetters},
+    {"ok-to-stop", "Check that nodes ID... can be stopped. Exit code 0: safe.", kOkToStopOptions,
+     "bootstrap-server id", kServerLetters, "id"},
+    {"drain", "Cordon brokers ID... and move all replicas off them.", kDrainOptions,
+     "bootstrap-server id", kServerLetters, "id"},
+    {"uncordon", "Let brokers ID... take new replicas again.", kUncordonOptions,
+     "bootstrap-server id", kServerLetters, "id"},
+    {"balance", "Spread replicas and leaders evenly over the brokers.", kBalanceOptions,
+     "bootstrap-server", kServerLetters},
+    {"set-replication", "Change the replication factor of topics to N.", kSetReplicationOptions,
+     "bootstrap-server replication-factor topic|all-topics", kServerLetters, "replication-factor"},
 };
+
+constexpr std::pair<std::string_view, int (*)(Cluster&, const Options&)> kOwnCommands[] = {
+    {"status", RunClusterStatus}, {"ok-to-stop", RunOkToStop},
+    {"drain", RunDrain},          {"uncordon", RunUncordon},
+    {"balance", RunBalance},      {"set-replication", RunSetReplication}};
+
+// Without Java's class names, which only the scripts of Kafka's commands look for.
+std::string PlainText(const Failure& failure) {
+  if (failure.code() == protocol::ErrorCode::kNone) return failure.message();
+  return failure.message() + " (" + std::string(ToString(failure.code())) + ")";
+}
+
+void RequireOtherReplicas(Cluster& cluster, std::int32_t id) {
+  const std::string broker = "Broker " + std::to_string(id);
+  try {
+    if (cluster.is_of_controllers()) throw CommandFailed("That needs --bootstrap-server.");
+    const Findings sole = FindSoleReplicas(
+        cluster.Retry({cluster.call_time()}, [&] { return ReadClusterState(cluster); }), id);
+    if (sole.empty()) return;
+    GiveUp(FindingsText(sole) + broker +
+           " may have the only copy of these partitions. Drain it first, or use --force.");
+  } catch (const Failure& failure) {
+    GiveUp(broker + " stays registered, because its replicas cannot be checked. " +
+           PlainText(failure) + "\nUse --force to skip the check.");
+  }
+}
 
 // `what` is a broker or a controller, which `request` names.
 template <class Response, class Request>
@@ -122,16 +202,44 @@ std::string CommandConfig(const Options& options) {
 
 }  // namespace
 
+NodeSet ChosenNodes(const Options& options) {
+  NodeSet nodes;
+  for (const std::string& list : options.All("id")) {
+    for (const std::string_view text : Split(list, ',')) {
+      const std::optional<std::int32_t> id = ParseInt(text);
+      if (!id || *id < 0) throw CommandFailed("'" + std::string(text) + "' is not a node id.");
+      nodes.insert(*id);
+    }
+  }
+  return nodes;
+}
+
+std::optional<std::int64_t> FindPositive(const Options& options, std::string_view name,
+                                         std::int64_t max) {
+  const std::optional<std::int64_t> value = options.FindLong(name);
+  if (!value || (*value >= 1 && *value <= max)) return value;
+  throw CommandFailed("--" + std::string(name) + " must be from 1 to " + std::to_string(max) + ".");
+}
+
 int RunCluster(const Arguments& arguments) {
   const SubcommandLine line("kafka-cluster", "The Kafka cluster tool.", kClusterSubcommands,
                             arguments);
   const Options& options = line.options();
   const Endpoints endpoints = EndpointsOf(options);
   Cluster cluster = ClusterOf(options, CommandConfig(options));
+  for (const auto& [name, run] : kOwnCommands) {
+    try {
+      if (line.command() == name) return run(cluster, options);
+    } catch (const Failure& failure) {
+      GiveUp("Error: " + PlainText(failure));
+    }
+  }
   if (line.command() == "cluster-id") {
     std::cout << "Cluster ID: " << DescribeCluster(cluster, endpoints, false).cluster_id << "\n";
   } else if (line.command() == "unregister") {
-    UnregisterBroker(cluster, options.FindInt("id").value_or(-1));
+    const std::int32_t id = options.FindInt("id").value_or(-1);
+    if (!options.Has("force")) RequireOtherReplicas(cluster, id);
+    UnregisterBroker(cluster, id);
   } else if (line.command() == "unregister-controller") {
     UnregisterController(cluster, options.FindInt("id").value_or(-1));
   } else if (line.command() == "api-versions") {

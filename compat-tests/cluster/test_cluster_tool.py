@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`gneiss cluster` with interruptions, dead brokers, other people's changes and ACLs."""
+
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+from harness.cluster import SETTLE_SECONDS, Cluster, broker_kinds, links
+from harness.cluster_case import ClusterCase
+from harness.stored import read_partitions
+
+VALUES = [b"%d" % number + bytes(100_000) for number in range(100)]
+CRAWL = "--throttle 1000"  # a copy of VALUES would outlast the test
+NOT_OK = 2
+SETTINGS = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": "true",
+    "min.insync.replicas": 1,
+}
+
+
+class ClusterToolTest(ClusterCase):
+    def setUp(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]))
+        self.cluster = self.enterContext(
+            Cluster(pathlib.Path(folder), broker_kinds(), 1, SETTINGS, SETTINGS)
+        )
+        super().setUp()
+
+    def spawn(self, command: str) -> subprocess.Popen[str]:
+        program = os.environ["COMPAT_BUILD_DIR"] + "/bin/gneiss-tools"
+        words = [program, *command.split(), "--bootstrap-server", self.bootstrap]
+        process = self.enterContext(
+            subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        )
+        self.addCleanup(process.kill)
+        return process
+
+    def finish(self, process: subprocess.Popen[str], expect: int = 0) -> str:
+        out = process.communicate(timeout=SETTLE_SECONDS)[0]
+        self.assertEqual(process.returncode, expect, out)
+        return out
+
+    def tool(self, command: str, expect: int = 0) -> str:
+        return self.finish(self.spawn(command), expect)
+
+    def create(self, topic: str, assignment: str) -> None:
+        self.tool(f"topics --create --topic {topic} --replica-assignment {assignment}")
+        self.write_to(topic, *VALUES)
+
+    def replicas(self, topic: str) -> set[int]:
+        return set(self.cluster.partitions(topic)[0]["ReplicaNodes"])
+
+    def start_slow_drain(self, topic: str) -> subprocess.Popen[str]:
+        """REQUIRES: the topic is only on broker 3."""
+        process = self.spawn(f"cluster drain 3 {CRAWL}")
+        self.cluster.wait_for(lambda: len(self.replicas(topic)) == 2, "the move to begin")
+        return process
+
+    def throttles(self) -> list[str]:
+        out = "".join(
+            self.tool(f"configs --describe --entity-type {kind}") for kind in ("topics", "brokers")
+        )
+        return sorted(line.split()[0] for line in out.splitlines() if "throttled" in line)
+
+    def await_throttles(self, *expected: str) -> None:
+        self.cluster.wait_for(
+            lambda: self.throttles() == list(expected), lambda: str(self.throttles())
+        )
+
+    def assert_intact(self, topic: str) -> None:
+        stored = [value for _, value in read_partitions(self.bootstrap, topic, 1)[0]]
+        self.assertTrue(stored == VALUES)
+
+    def test_an_interrupted_drain_cleans_up_and_a_killed_one_is_taken_over(self) -> None:
+        self.create("t", "3")
+        self.assertIn("t-0: 3 -> 1 (9.", self.tool("cluster drain --id 3 --dry-run"))
+        self.assertNotIn("cordoned", self.tool("cluster status"))
+        theirs = "leader.replication.throttled.rate=77", "leader.replication.throttled.replicas=0:3"
+        self.tool(f"configs --alter --broker 2 --add-config {theirs[0]}")
+        self.tool(f"configs --alter --topic t --add-config {theirs[1]}")
+
+        drain = self.start_slow_drain("t")
+        drain.terminate()
+        self.assertIn("Cancelled: t-0", self.finish(drain, 128 + signal.SIGTERM))
+        self.await_throttles(*theirs)
+        self.assertEqual(self.replicas("t"), {3})
+        self.assertIn("cordoned", self.tool("topics --create --topic u --replication-factor 3", 1))
+
+        self.start_slow_drain("t").kill()
+        self.assertIn("leader.replication.throttled.replicas=0:3,00:3", self.throttles())
+        self.tool("cluster drain 3")
+        self.await_throttles(*theirs)
+        self.assertEqual(self.replicas("t"), {1})
+        self.assert_intact("t")
+        self.tool("cluster uncordon 3")
+        self.tool("topics --create --topic u --replication-factor 3")
+
+    def test_a_drain_outlives_its_target_and_its_topic(self) -> None:
+        self.create("t", "3")
+        drain = self.start_slow_drain("t")
+        self.cluster.brokers[1].kill()  # also the tool's bootstrap broker
+        self.cluster.wait_for(lambda: self.replicas("t") == {2, 3}, "another target")
+        self.assert_intact("t")
+        self.tool("topics --delete --topic t")
+        self.assertIn("No replica is left on broker 3.", self.finish(drain))
+        self.cluster.mend()
+        self.tool("cluster status --wait 90")
+        self.tool("cluster balance")
+        self.await_throttles()
+
+    def test_a_dead_broker_is_replaced_but_its_only_replica_is_protected(self) -> None:
+        self.create("two", "3:1")
+        self.create("one", "3")
+        self.assertIn("one-0", self.tool("cluster ok-to-stop 3", NOT_OK))
+        self.tool("cluster ok-to-stop 3 --ignore-unreplicated")
+        self.tool("cluster ok-to-stop 1 2")
+        self.assertIn("majority", self.tool("cluster ok-to-stop 3001", NOT_OK))
+        self.cluster.brokers[3].kill()
+        self.assertIn("Would be offline: two-0", self.tool("cluster ok-to-stop 1", NOT_OK))
+        self.assertIn("because offline: one-0", self.tool("cluster drain 3", NOT_OK))
+        self.assertEqual((self.replicas("one"), self.replicas("two")), ({3}, {1, 2}))
+        self.assert_intact("two")
+        self.assertIn("No other replica: one-0", self.tool("cluster unregister --id 3", 1))
+        self.tool("cluster unregister --id 3 --force")
+        self.assertIn("Offline partitions: one-0", self.tool("cluster status", NOT_OK))
+
+    def test_a_reassignment_of_someone_else_is_awaited(self) -> None:
+        self.create("t", "1")
+        self.cluster.network.cut(links(2, [1]))
+        self.cluster.reassign("t", [2])
+        out = self.tool("cluster set-replication 3 --topic t --timeout 1", NOT_OK)
+        self.assertIn("Waiting for other reassignments", out)
+        self.assertEqual(self.replicas("t"), {1, 2})
+        self.cluster.network.heal()
+        for factor in (3, 1):
+            self.tool(f"cluster set-replication {factor} --all-topics")
+            self.assertEqual(len(self.replicas("t")), factor)
+        self.assert_intact("t")
+
+    def test_mistakes_and_hidden_topics_are_errors(self) -> None:
+        self.create("t", "1:2:3")
+        for command, text in {
+            "drain 3": "Too few brokers",
+            "drain 9": "no broker 9",
+            "ok-to-stop 9": "no node 9",
+            "ok-to-stop x": "not a node id",
+            "balance --throttle 0": "must be from 1",
+            "balance 3": "unrecognized",
+            "set-replication 2": "is required",
+            "set-replication 2 --topic t 1": "one replication factor",
+        }.items():
+            self.assertIn(text, self.tool(f"cluster {command}", 1))
+        self.assertNotIn("cordoned", self.tool("cluster status"))
+        self.tool("acls --add --allow-principal User:alice --topic t")
+        self.cluster.wait_for(lambda: not self.cluster.partitions("t"), "the topic to be hidden")
+        for command in ("status", "ok-to-stop 1", "drain 1", "balance", "unregister --id 1"):
+            self.assertIn("TOPIC_AUTHORIZATION_FAILED", self.tool(f"cluster {command}", 1))

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "server/tools/cluster_state.h"
+
+// Pure checks of a cluster's state.
+namespace gneiss::tools {
+
+// A phrase, and the partitions or nodes to which it applies.
+using Findings = std::map<std::string, std::vector<std::string>>;
+// A line for each phrase, with the first few names.
+std::string FindingsText(const Findings& findings);
+
+std::string LivenessText(Liveness liveness);
+
+Findings FindProblems(const ClusterState& state, const ControllerQuorum& quorum);
+
+// Partitions with no more replicas than min.insync.replicas survive no stop at all.
+enum class Unreplicated { kProtect, kIgnore };
+// What would be unavailable without all of `nodes`.
+Findings FindStopObstacles(const ClusterState& state, const ControllerQuorum& quorum,
+                           const NodeSet& nodes, Unreplicated unreplicated);
+
+// The partitions whose committed records may be on no other broker.
+Findings FindSoleReplicas(const ClusterState& state, std::int32_t broker);
+
+// Whether cancelling its reassignment leaves the partition as available as it is. With unclean
+// leader election enabled, a controller would even remove the last in-sync replica.
+bool IsSafeToCancel(const PartitionState& partition);
+
+}  // namespace gneiss::tools

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+// gneiss cluster drain, uncordon, balance and set-replication
+
+#include <functional>
+#include <iostream>
+
+#include "server/tools/cluster_calls.h"
+#include "server/tools/cluster_commands.h"
+#include "server/tools/cordon.h"
+#include "server/tools/lists.h"
+#include "server/tools/replica_mover.h"
+#include "server/tools/stop_signal.h"
+#include "server/tools/text.h"
+
+namespace gneiss::tools {
+namespace {
+
+constexpr std::int64_t kDefaultThrottle = 100'000'000;
+constexpr std::int64_t kDefaultBatchSize = 100;
+constexpr std::int64_t kBatchSizeMax = 500;  // keeps a topic's throttled replicas below 32 KB
+constexpr int kRoundsMax = 20;
+
+struct MoveCommand {
+  std::function<ReplicaPlan(const ClusterState&)> plan;
+  std::string success;
+  NodeSet to_cordon{};
+  // For a goal that shifts as partitions grow. Others are planned until nothing is left.
+  bool ends_with_first_plan = false;
+};
+
+MoveLimits LimitsOf(const Options& options) {
+  const auto timeout = FindPositive(options, "timeout");
+  return {FindPositive(options, "throttle", INT64_MAX - 1).value_or(kDefaultThrottle),
+          static_cast<std::size_t>(
+              FindPositive(options, "batch-size", kBatchSizeMax).value_or(kDefaultBatchSize)),
+          timeout ? Clock::System().Now() + std::chrono::seconds(*timeout) : TimePoint::max()};
+}
+
+ReplicaPlan PlanOrThrow(const MoveCommand& command, const ClusterState& state) {
+  ReplicaPlan plan = command.plan(state);
+  if (plan.refusals.empty()) return plan;
+  throw CommandFailed(std::string(Trim(FindingsText(plan.refusals))));
+}
+
+void PrintPlanSummary(const ReplicaPlan& plan) {
+  std::cout << FindingsText(plan.warnings);
+  if (plan.moves.empty()) return;
+  std::int64_t copies = 0;
+  std::int64_t bytes = 0;
+  for (const auto& [name, move] : plan.moves) {
+    copies += move.copies();
+    bytes += move.copies() * move.bytes;
+  }
+  std::cout << "Partitions to change: " << plan.moves.size() << ", replicas to copy: " << copies
+            << " (" << SizeText(bytes) << ").\n";
+}
+
+int DryRun(Cluster& cluster, const MoveCommand& command) {
+  const ClusterState state = ReadClusterState(cluster);
+  if (state.reassignments > 0) {
+    std::cout << "Reassignments are in progress. A run would wait for them before it plans.\n";
+    return kExitNotOk;
+  }
+  const ReplicaPlan plan = PlanOrThrow(command, state);
+  for (const auto& [name, move] : plan.moves) {
+    std::cout << name.ToString() + ": " + Join(move.from, ",") + " -> " + Join(move.to, ",") +
+                     (move.copies() > 0 ? " (" + SizeText(move.copies() * move.bytes) + ")\n"
+                                        : "\n");
+  }
+  PrintPlanSummary(plan);
+  std::cout << FindingsText(plan.skipped)
+            << (plan.moves.empty() ? "Nothing to move.\n" : "Dry run: nothing was changed.\n");
+  return plan.skipped.empty() ? 0 : kExitNotOk;
+}
+
+// Plans and executes once. Returns what was skipped, or nothing if another round is needed.
+std::optional<Findings> MoveRound(Cluster& cluster, ReplicaMover& mover, MoveCommand& command) {
+  mover.Resume();
+  const ClusterState state = ReadClusterState(cluster);
+  if (state.reassignments > 0) return std::nullopt;
+  for (const auto& [id, broker] : state.brokers) {
+    if (broker.liveness == Liveness::kUnreachable)  // if it is down, it will soon be fenced
+      throw Failure::NoResponse("Broker " + std::to_string(id) + " does not respond.");
+  }
+  const ReplicaPlan plan = PlanOrThrow(command, state);
+  bool has_cordoned = false;
+  for (const auto& [id, broker] : state.brokers) {
+    if (!broker.is_up() || !command.to_cordon.contains(id)) continue;
+    CordonBroker(cluster, id);
+    command.to_cordon.erase(id);
+    has_cordoned = true;
+  }
+  if (has_cordoned) return std::nullopt;  // topics may have been created meanwhile
+  PrintPlanSummary(plan);
+  if (plan.moves.empty() || (mover.Execute(plan.moves) && command.ends_with_first_plan))
+    return plan.skipped;
+  return std::nullopt;
+}
+
+Findings MoveUntilDone(Cluster& cluster, ReplicaMover& mover, MoveCommand command) {
+  Backoff backoff(std::chrono::milliseconds(200), std::chrono::seconds(2));
+  for (int round = 1; round <= kRoundsMax; ++round) {
+    try {
+      if (auto skipped = MoveRound(cluster, mover, command)) return std::move(*skipped);
+    } catch (const Failure& failure) {
+      if (!IsTransient(failure) || round == kRoundsMax) throw;
+      std::cout << "Retrying. " << failure.message() << "\n";
+      backoff.Sleep();
+    }
+  }
+  throw CommandFailed("The cluster keeps changing. Is another tool reassigning partitions?");
+}
+
+void TryCleanUp(ReplicaMover& mover) {
+  try {
+    mover.CleanUp();
+  } catch (const Failure& failure) {
+    std::cerr << "Moves and their throttle may remain until the next run. " << failure.message()
+              << "\n";
+  }
+}
+
+int RunMoves(Cluster& cluster, const Options& options, const MoveCommand& command) {
+  ReplicaMover mover(cluster, LimitsOf(options));
+  if (options.Has("dry-run")) return DryRun(cluster, command);
+  cluster.Nodes();  // a wrong address fails here, without further rounds
+  std::cout << std::unitbuf;
+  CatchStopSignals();
+  try {
+    const Findings skipped = MoveUntilDone(cluster, mover, command);
+    mover.CleanUp();
+    std::cout << FindingsText(skipped) << (skipped.empty() ? command.success : "Not finished.")
+              << "\n";
+    return skipped.empty() ? 0 : kExitNotOk;
+  } catch (const ReplicaMover::Interrupted&) {
+    TryCleanUp(mover);
+    std::cout << "Not finished. Run the command again to continue.\n";
+    return StopSignalReceived() != 0 ? 128 + StopSignalReceived() : kExitNotOk;
+  } catch (const Failure&) {
+    TryCleanUp(mover);
+    throw;
+  }
+}
+
+}  // namespace
+
+int RunDrain(Cluster& cluster, const Options& options) {
+  const NodeSet brokers = ChosenNodes(options);
+  const ClusterState before = ReadClusterState(cluster);
+  for (const std::int32_t id : brokers) {
+    if (!before.brokers.contains(id))
+      throw CommandFailed("There is no broker " + std::to_string(id) + ".");
+  }
+  return RunMoves(cluster, options,
+                  {.plan = [&](const ClusterState& state) { return PlanDrain(state, brokers); },
+                   .success = "No replica is left on broker" + PluralSuffix(brokers) + " " +
+                              Join(brokers, ", ") + ".",
+                   .to_cordon = brokers});
+}
+
+int RunUncordon(Cluster& cluster, const Options& options) {
+  for (const std::int32_t id : ChosenNodes(options)) UncordonBroker(cluster, id);
+  return 0;
+}
+
+int RunBalance(Cluster& cluster, const Options& options) {
+  return RunMoves(
+      cluster, options,
+      {.plan = PlanBalance, .success = "The cluster is balanced.", .ends_with_first_plan = true});
+}
+
+int RunSetReplication(Cluster& cluster, const Options& options) {
+  if (options.All("replication-factor").size() > 1)
+    throw CommandFailed("Give one replication factor, and each topic with --topic.");
+  const auto factor =
+      static_cast<std::size_t>(FindPositive(options, "replication-factor").value_or(0));
+  const std::vector<std::string> topics = options.All("topic");
+  const auto plan = [&](const ClusterState& state) {
+    return PlanReplicationFactor(state, {topics.begin(), topics.end()}, factor);
+  };
+  return RunMoves(cluster, options,
+                  {plan, "The replication factor is " + std::to_string(factor) + "."});
+}
+
+}  // namespace gneiss::tools

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/tools/cluster_state.h"
+
+#include <chrono>
+
+#include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/list_config_resources.h"
+#include "server/tools/cluster_calls.h"
+#include "server/tools/config_calls.h"
+#include "server/tools/reassignment_calls.h"
+
+namespace gneiss::tools {
+namespace {
+
+// Long enough to replace a connection that has closed since the last call.
+constexpr std::chrono::milliseconds kReconnectTime{200};
+// Kafka's voters fetch twice a second.
+constexpr std::chrono::seconds kVoterSilenceMax{2};
+
+// Unlike Metadata, ListConfigResources includes the topics that the client may not describe.
+std::vector<std::string> AllTopicNames(Cluster& cluster) {
+  if (!cluster.Serves(protocol::ListConfigResourcesRequest::kApiKey, 1)) {
+    throw CommandFailed("Brokers before Kafka 4.1 cannot list the topics that ACLs hide.");
+  }
+  return ListConfigured(cluster, ConfigKind::kTopic);
+}
+
+void AddLogDir(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory,
+               BrokerState& broker, ClusterState& state) {
+  if (directory.error_code != 0) broker.offline_dirs.push_back(directory.log_dir);
+  if (directory.error_code != 0 || directory.is_cordoned) {
+    broker.free_bytes = broker.free_bytes.value_or(0);
+  } else if (directory.usable_bytes >= 0) {
+    broker.free_bytes = broker.free_bytes.value_or(0) + directory.usable_bytes;
+  }
+  for (const auto& topic : directory.topics) {
+    for (const auto& log : topic.partitions) {
+      broker.bytes += log.partition_size;
+      const auto found = state.partitions.find({topic.name, log.partition_index});
+      if (found == state.partitions.end()) continue;
+      found->second.bytes = std::max(found->second.bytes.value_or(0), log.partition_size);
+    }
+  }
+}
+
+void ReadLogDirs(Cluster& cluster, std::int32_t id, ClusterState& state) {
+  BrokerState& broker = state.brokers.at(id);
+  protocol::DescribeLogDirsRequest request;
+  request.topics.reset();
+  try {
+    const auto response = cluster.Retry({kReconnectTime}, [&] {
+      return cluster.Call<protocol::DescribeLogDirsResponse>(request, id);
+    });
+    Check(response.error_code);
+    broker.is_cordoned =
+        std::ranges::all_of(response.results, [](const auto& one) { return one.is_cordoned; });
+    for (const auto& directory : response.results) AddLogDir(directory, broker, state);
+  } catch (const Failure& failure) {
+    if (!IsTransient(failure)) throw;
+    broker.liveness = Liveness::kUnreachable;
+  }
+}
+
+}  // namespace
+
+std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,
+                                                        const std::vector<std::string>& topics) {
+  const auto configs = DescribeTopicConfigs(cluster, topics, {"min.insync.replicas"});
+  std::map<TopicPartition, PartitionState> partitions;
+  for (const auto& topic : cluster.Metadata(topics).topics) {
+    const std::string name = topic.name.value_or("");
+    const bool is_deleted =
+        topic.error_code == ToWire(protocol::ErrorCode::kUnknownTopicOrPartition);
+    if (is_deleted || !configs.contains(name)) continue;
+    Check(topic.error_code, "Cannot describe topic " + name + ".");
+    const std::int32_t min_isr = ParseIntOrThrow(configs.at(name).at("min.insync.replicas"));
+    for (const auto& one : topic.partitions) {
+      partitions[{name, one.partition_index}] = {.leader = one.leader_id,
+                                                 .replicas = one.replica_nodes,
+                                                 .isr = one.isr_nodes,
+                                                 .min_isr = static_cast<std::size_t>(min_isr)};
+    }
+  }
+  return partitions;
+}
+
+ClusterState ReadClusterState(Cluster& cluster) {
+  // A broker that is cut off from the controllers, and so has old metadata, fails here.
+  const Reassignments moving = ListReassignments(cluster, std::nullopt);
+  ClusterState state{{}, ReadPartitions(cluster, AllTopicNames(cluster)), moving.size()};
+  for (auto& [name, partition] : state.partitions) {
+    if (moving.contains(name)) partition.adding = moving.at(name).adding_replicas;
+    for (const std::int32_t id : partition.replicas) state.brokers.try_emplace(id);
+  }
+  for (const auto& node : DescribeCluster(cluster, Endpoints::kBrokers, true).brokers) {
+    state.brokers[node.broker_id] = {node.is_fenced ? Liveness::kFenced : Liveness::kUp,
+                                     node.rack.value_or("")};
+    if (!node.is_fenced) ReadLogDirs(cluster, node.broker_id, state);
+  }
+  return state;
+}
+
+// A voter that has just stopped still has a recent timestamp, so this waits for a newer one.
+ControllerQuorum ReadControllerQuorum(Cluster& cluster) {
+  const auto describe = [&] {
+    try {
+      return DescribeQuorum(cluster).topics.front().partitions.front();
+    } catch (const Failure& failure) {
+      if (!IsRetriable(failure.code())) throw;
+      throw Failure::NoResponse("No active controller responds. Is a majority of the voters up?");
+    }
+  };
+  const auto first = describe();
+  std::int64_t began = -1;
+  for (const auto& voter : first.current_voters)
+    began = std::max(began, voter.last_fetch_timestamp);
+  const TimePoint deadline = Clock::System().Now() + kVoterSilenceMax;
+  Backoff backoff(std::chrono::milliseconds(50), std::chrono::milliseconds(200));
+  for (auto now = first;; now = describe()) {
+    ControllerQuorum quorum{.leader = now.leader_id, .caught_up = {now.leader_id}};
+    for (const auto& observer : now.observers) quorum.observers.insert(observer.replica_id);
+    for (const auto& voter : now.current_voters) {
+      quorum.voters.insert(voter.replica_id);
+      if (voter.last_fetch_timestamp > began && voter.log_end_offset >= first.high_watermark)
+        quorum.caught_up.insert(voter.replica_id);
+    }
+    if (quorum.caught_up == quorum.voters || !backoff.Sleep(deadline)) return quorum;
+  }
+}
+
+}  // namespace gneiss::tools
