@@ -20,6 +20,7 @@ class Procedures:
             self.replace_node,
             self.restart_in_turn,
             self.change_voters,
+            self.grow_and_shrink,
             self.recover_from_survivor,
             self.recover_from_backup,
         ]
@@ -29,7 +30,9 @@ class Procedures:
         return self._end("node 3 was replaced")
 
     def restart_in_turn(self) -> str:
-        self._begin("rolling-upgrade.md").follow("Steps", slice(1))
+        page = self._begin("rolling-upgrade.md")
+        page.words["ok-to-stop"] = "ok-to-stop --ignore-unreplicated"  # topics of earlier tests
+        page.follow("Steps", slice(1))
         return self._end("all nodes were restarted in turn")
 
     def change_voters(self) -> str:
@@ -40,6 +43,16 @@ class Procedures:
         self._cluster.remove(fourth)
         shutil.rmtree(fourth.place.folder)
         return self._end("a voter was added and removed")
+
+    def grow_and_shrink(self) -> str:
+        page = self._begin("resize.md")
+        added = [self._cluster.add_controller() for _ in range(2)]
+        page.follow("Grow")
+        page.follow("Shrink")
+        for node in added:
+            self._cluster.remove(node)
+            shutil.rmtree(node.place.folder)
+        return self._end("the cluster grew to five nodes and shrank again")
 
     def recover_from_survivor(self) -> str:
         page = self._begin("lost-majority.md")

@@ -2,8 +2,8 @@
 """Runs a page of docs/cluster/ against a test cluster.
 
 A code block that begins with "# on node 3" or "# on nodes 2 and 3" runs once for each of them, with
-that node's paths. Lines that start or stop a server act on the cluster's process; the shell gets
-the rest.
+that node's paths and $ID. Lines that start or stop a server act on the cluster's process; the shell
+gets the rest.
 """
 
 import os
@@ -25,7 +25,6 @@ NATIVE_TOOLS = [
     "features",
     "leader-election",
     "metadata-quorum",
-    "reassign-partitions",
     "topics",
 ]
 
@@ -62,7 +61,9 @@ class Runbook(Page):
         for language, block in self.blocks(heading)[steps]:
             where = ON_NODES.match(block)
             for number in re.findall(r"\d+", where[1]) if where else ["1"]:
-                self._run_on(nodes[int(number)], language, SUDO.sub("", block))
+                self._run_on(
+                    nodes[int(number)], language, SUDO.sub("", block).replace("$ID", number)
+                )
 
     def _run_on(self, node: Node, language: str, block: str) -> None:
         folder = node.place.folder

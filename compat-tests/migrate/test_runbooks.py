@@ -114,7 +114,7 @@ class RunbookCase(unittest.TestCase):
 
 
 class MaintenanceTest(RunbookCase):
-    def test_a_disk_is_replaced_voters_change_and_all_nodes_restart(self) -> None:
+    def test_a_disk_is_replaced_nodes_come_and_go_and_all_nodes_restart(self) -> None:
         self.make_cluster()
         self.start_under_load()
         Runbook(self.cluster, "replace-node.md").follow("Steps")
@@ -127,10 +127,26 @@ class MaintenanceTest(RunbookCase):
         self.assertEqual(self.voters(), [1, 2, 3, 4])
         page.follow("Remove a voter")
         self.cluster.remove(fourth)
+        shutil.rmtree(fourth.place.folder)
+        self.grow_and_shrink()  # with a new node 4, which must not inherit the cordon
 
         Runbook(self.cluster, "rolling-upgrade.md").follow("Steps")
         self.records.wait_for_progress()
         self.assert_nothing_lost()
+
+    def grow_and_shrink(self) -> None:
+        page = Runbook(self.cluster, "resize.md")
+        added = [self.cluster.add_controller() for _ in range(2)]
+        for heading, ids in (("Grow", [1, 2, 3, 4, 5]), ("Shrink", [1, 2, 3])):
+            page.follow(heading)
+            self.assertEqual(self.voters(), ids)
+            for topic in ("orders", "__consumer_offsets"):
+                replicas = [one["ReplicaNodes"] for one in self.cluster.partitions(topic).values()]
+                self.assertEqual(set().union(*replicas), set(ids))
+                self.assertEqual(set(map(len, replicas)), {3})
+            self.records.wait_for_progress()
+        for node in added:
+            self.cluster.remove(node)
 
 
 class RotationTest(RunbookCase):
