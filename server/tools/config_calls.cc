@@ -99,6 +99,18 @@ void AlterConfig(Cluster& cluster, ConfigKind kind, const std::string& name,
   for (const auto& result : response.responses) Check(result.error_code, result.error_message);
 }
 
+void AlterTopicConfigs(Cluster& cluster,
+                       const std::map<std::string, std::vector<ConfigChange>>& changes) {
+  if (changes.empty()) return;
+  IncrementalAlterConfigsRequest request;
+  for (const auto& [topic, configs] : changes)
+    request.resources.push_back({static_cast<std::int8_t>(ConfigKind::kTopic), topic, configs});
+  for (const auto& result : cluster.Call<IncrementalAlterConfigsResponse>(request).responses) {
+    if (result.error_code != ToWire(protocol::ErrorCode::kUnknownTopicOrPartition))
+      Check(result.error_code, result.error_message);
+  }
+}
+
 std::vector<std::string> ListConfigured(Cluster& cluster, ConfigKind kind) {
   ListConfigResourcesRequest request;
   // Version 0 knows client metrics only.

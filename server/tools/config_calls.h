@@ -55,6 +55,10 @@ std::map<std::string, Settings> DescribeTopicConfigs(Cluster& cluster,
 void AlterConfig(Cluster& cluster, ConfigKind kind, const std::string& name,
                  std::vector<ConfigChange> changes);
 
+// In one request. A topic that does not exist is no error.
+void AlterTopicConfigs(Cluster& cluster,
+                       const std::map<std::string, std::vector<ConfigChange>>& changes);
+
 // The names of all topics, or of the client metrics or groups that have a configuration.
 std::vector<std::string> ListConfigured(Cluster& cluster, ConfigKind kind);
 

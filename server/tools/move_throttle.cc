@@ -46,16 +46,13 @@ std::set<TopicPartition> MoveThrottle::Adopt() {
 void MoveThrottle::SetReplicas(const ThrottledReplicas& replicas) {
   auto wanted = replicas.topics;
   for (const auto& [topic, lists] : wanted) topics_.insert(topic);
+  std::map<std::string, std::vector<ConfigChange>> changes;
   for (const auto& [topic, configs] : DescribeTopicConfigs(
            cluster_, {topics_.begin(), topics_.end()}, {kLeaderReplicas, kFollowerReplicas})) {
-    try {
-      AlterConfig(cluster_, ConfigKind::kTopic, topic,
-                  {WithMarked(kLeaderReplicas, configs, wanted[topic].leaders),
-                   WithMarked(kFollowerReplicas, configs, wanted[topic].followers)});
-    } catch (const Failure& failure) {
-      if (failure.code() != protocol::ErrorCode::kUnknownTopicOrPartition) throw;
-    }
+    changes[topic] = {WithMarked(kLeaderReplicas, configs, wanted[topic].leaders),
+                      WithMarked(kFollowerReplicas, configs, wanted[topic].followers)};
   }
+  AlterTopicConfigs(cluster_, changes);
   std::erase_if(topics_, [&](const auto& topic) { return !replicas.topics.contains(topic); });
 }
 
