@@ -1,0 +1,92 @@
+{{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- /* What values.schema.json cannot say. Renders nothing. */}}
+
+{{- $name := include "gneiss.name" . }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,48}$" $name) }}
+  {{- fail (printf "the name %s must begin with a letter and have no dot and at most 49 characters: set fullnameOverride" $name) }}
+{{- end }}
+{{- if lt (int .Values.replicas) (int .Values.controllers) }}
+  {{- fail "replicas must be at least controllers: for a single node, set both to 1" }}
+{{- end }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- $wanted := include "gneiss.quorum" $ }}
+  {{- $running := dig "metadata" "annotations" "gneiss/quorum" $wanted . }}
+  {{- if ne $running $wanted }}
+    {{- fail (printf "a rolling update cannot go from %q to %q: see \"Changes that need a new StatefulSet\" in docs/kubernetes.md" $running $wanted) }}
+  {{- end }}
+{{- end }}
+{{- $claim := printf "data-%s-%d" $name (int .Values.controllers) }}
+{{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
+  {{- $voters := dig "metadata" "annotations" "gneiss/quorum" "" . | regexFind "[0-9]+" | int }}
+  {{- if gt $voters (int $.Values.controllers) }}
+    {{- fail (printf "the volume %s belongs to a voter: set controllers to %d, or use another name for a new cluster" $claim $voters) }}
+  {{- end }}
+{{- end }}
+
+{{- if and .Values.tls.clientAuth (not (and .Values.tls.secret .Values.sasl.secret)) }}
+  {{- fail "tls.clientAuth needs tls.secret, and sasl.secret for the nodes and the HTTP ports" }}
+{{- end }}
+{{- if has "node" .Values.sasl.users }}
+  {{- fail "sasl.users: the name node is reserved for the brokers and controllers" }}
+{{- end }}
+{{- if and (without .Values.sasl.users "admin") (not .Values.sasl.secret) }}
+  {{- fail "sasl.users needs sasl.secret, without which nobody has to authenticate" }}
+{{- end }}
+{{- if and .Values.podMonitor.enabled .Values.sasl.secret (not .Values.podMonitor.secret) }}
+  {{- fail "with SASL, /metrics needs a login: set podMonitor.secret" }}
+{{- end }}
+
+{{- with .Values.external }}
+  {{- if and .type (not (or $.Values.sasl.secret .allowAnonymous)) }}
+    {{- fail "external.type would admit anyone who reaches the port: set sasl.secret or external.allowAnonymous" }}
+  {{- end }}
+  {{- if eq .type "LoadBalancer" }}
+    {{- if not (or (contains "{id}" .host) (and .host (eq (int $.Values.replicas) 1))) }}
+      {{- fail "each load balancer needs its own name: set external.host, as in kafka-{id}.example.com" }}
+    {{- end }}
+  {{- else if .sourceRanges }}
+    {{- fail "external.sourceRanges needs external.type=LoadBalancer" }}
+  {{- end }}
+{{- end }}
+
+{{- with .Values.tieredStorage }}
+  {{- if hasPrefix "s3:" .url }}
+    {{- if and (eq .credentials "keys") (not .secret) }}
+      {{- fail "S3 needs tieredStorage.secret, or other tieredStorage.credentials than keys" }}
+    {{- end }}
+  {{- else if or .secret .region .endpoint }}
+    {{- fail "tieredStorage.secret, region and endpoint need an s3:// tieredStorage.url" }}
+  {{- else if .url }}
+    {{- $directory := print (trimPrefix "file://" .url) "/" }}
+    {{- $mounted := false }}
+    {{- range $.Values.extraVolumeMounts }}
+      {{- $mounted = or $mounted (hasPrefix (print (clean .mountPath) "/") $directory) }}
+    {{- end }}
+    {{- if not $mounted }}
+      {{- fail "a file:// tieredStorage.url must be in one of extraVolumeMounts" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- $fixed := concat (include "gneiss.fixedSettings" . | fromYaml | keys) (list
+  "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "log.dir" "ssl.client.auth"
+  "controller.quorum.voters" "controller.quorum.bootstrap.servers" "schema.registry.listeners") }}
+{{- range $key, $value := .Values.config }}
+  {{- if has $key $fixed }}
+    {{- fail (printf "config: the chart derives %s from its other values" $key) }}
+  {{- end }}
+  {{- $literal := regexReplaceAll `\$\{(env|dir):[^}]+\}` (toString $value) "" }}
+  {{- $isSecret := and $literal (regexMatch `(password|secret|(secret|access|keystore)\.key)$` $key) }}
+  {{- $hasSecret := and (hasSuffix "jaas.config" $key) (regexMatch `(?i)(password|secret|user_[^\s=]+)\s*=\s*["']?[^"'\s;]` $literal) }}
+  {{- if or $isSecret $hasSecret }}
+    {{- fail (printf "config: %s would put a secret into a ConfigMap: write ${env:NAME}, and take NAME from a Secret in extraEnv" $key) }}
+  {{- end }}
+  {{- if and (regexMatch `(replication\.factor|min\.insync\.replicas|min\.isr)$` $key) (gt (int $value) (int $.Values.replicas)) }}
+    {{- fail (printf "config: %s is greater than replicas" $key) }}
+  {{- end }}
+{{- end }}
+{{- range .Values.extraEnv }}
+  {{- if hasPrefix "KAFKA_CFG_" .name }}
+    {{- fail (printf "extraEnv: %s would have no effect: put settings into config" .name) }}
+  {{- end }}
+{{- end }}
