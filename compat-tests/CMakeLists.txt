@@ -107,6 +107,7 @@ compat_suite(security 380 LONG ARGUMENTS test_security test_admin_tools test_tok
 compat_suite(security 45 LONG SANITIZED PART kerberos ARGUMENTS test_kerberos)
 compat_suite(test-packages 60 LONG)
 compat_suite(containers 400 LONG)
+compat_suite(helm 30 LONG)
 compat_suite(differential 900 LONG)
 
 # Chromium cancels its requests (ERR_NETWORK_CHANGED) when a container adds a network interface.

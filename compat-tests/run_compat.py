@@ -55,6 +55,7 @@ SUITES = [
     "test-packages",
     "upstream",
     "containers",
+    "helm",
 ]
 STARTS_ITS_OWN_BROKER = {
     "cluster",
@@ -65,6 +66,7 @@ STARTS_ITS_OWN_BROKER = {
     "differential",
     "exactly-once",
     "groups",
+    "helm",
     "migrate",
     "registry",
     "released",

@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import subprocess
+from collections.abc import Sequence
 
 PASSWORD = "store-secret"
 
@@ -55,11 +56,14 @@ class Authority:
             str(self.certificate),
         )
 
-    def issue(self, name: str, subject: str, days: int = 1) -> pathlib.Path:
+    def issue(
+        self, name: str, subject: str, days: int = 1, alt_names: Sequence[str] = ()
+    ) -> pathlib.Path:
         """For 127.0.0.1, so that clients accept it of a broker there; -1 days: expired."""
         key, request = self.folder / f"{name}.key", self.folder / f"{name}.csr"
         signed, extensions = self.folder / f"{name}.crt", self.folder / f"{name}.ext"
-        extensions.write_text("subjectAltName=IP:127.0.0.1,DNS:localhost\n")
+        names = ",".join(["IP:127.0.0.1", "DNS:localhost", *alt_names])
+        extensions.write_text(f"subjectAltName={names}\n")
         openssl(
             "req",
             "-new",

@@ -4,7 +4,7 @@
 import collections
 import itertools
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Protocol
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, TopicPartition
@@ -24,7 +24,9 @@ class Acknowledged(Protocol):
     acknowledged: dict[int, dict[int, int]]  # partition -> sequence -> offset
 
 
-def read_partitions(bootstrap: str, topic: str, partitions: int) -> dict[int, Stored]:
+def read_partitions(
+    bootstrap: str, topic: str, partitions: int, security: Mapping[str, str] | None = None
+) -> dict[int, Stored]:
     """Every message of the topic up to its ends: partition -> list of (offset, value)."""
     consumer = Consumer(
         {
@@ -34,6 +36,7 @@ def read_partitions(bootstrap: str, topic: str, partitions: int) -> dict[int, St
             "enable.partition.eof": True,
             "fetch.wait.max.ms": 50,
             "auto.offset.reset": "error",
+            **(security or {}),
         }
     )
     consumer.assign([TopicPartition(topic, p, OFFSET_BEGINNING) for p in range(partitions)])

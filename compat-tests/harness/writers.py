@@ -8,6 +8,7 @@ import collections
 import random
 import threading
 import time
+from collections.abc import Mapping
 
 from confluent_kafka import (
     Consumer,
@@ -64,6 +65,7 @@ class Writer:
         codec: str,
         pause: float = PAUSE_SECONDS,
         in_flight_max: int = 5,
+        security: Mapping[str, str] | None = None,
     ) -> None:
         self.name = name
         self.idempotent = idempotent
@@ -94,6 +96,7 @@ class Writer:
                 "error_cb": self._failed_for_good,
                 **RECONNECT,
                 **settings,
+                **(security or {}),
             }
         )
         self._thread = threading.Thread(target=self._run, name=name)
