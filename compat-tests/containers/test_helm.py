@@ -11,7 +11,7 @@ import ssl
 import tempfile
 import urllib.error
 import urllib.request
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import Any
 
 import yaml
@@ -127,19 +127,6 @@ class ChartTest(ExchangeCase):
             self.space.deploy(self.values | changes)
         self.assertIn(reason, "".join(self.kubelet.all_logs()))
 
-    def move_orders(self, brokers: Sequence[int]) -> None:
-        moves = [
-            {
-                "topic": "orders",
-                "partition": one,
-                "replicas": [*brokers, *brokers, *brokers][one : one + 3],
-            }
-            for one in range(PARTITIONS)
-        ]
-        plan = json.dumps({"version": 1, "partitions": moves})
-        self.admin(f"reassign-partitions --execute --reassignment-json-file /dev/stdin <<<'{plan}'")
-        self.wait_until(lambda: "No partition" in self.admin("reassign-partitions --list"), "moves")
-
     def http(self, port: str, path: str, user: str = "", body: object = None) -> int:
         headers = {"Content-Type": "application/json"}
         if user:
@@ -237,17 +224,20 @@ class ChartTest(ExchangeCase):
         self.assert_stored(writer)
 
     def test_three_brokers_become_five_and_three_again(self) -> None:
+        self.use_tls()
+        self.use_sasl()
         self.deploy()
         with self.load():
             self.deploy(replicas=5)
-            self.move_orders(range(5))
+            self.admin("cluster balance")
             self.assert_voters(3)
             self.assert_upgrade_is_refused("broker 4 would be removed", replicas=3)
-            self.move_orders(range(3))
+            self.admin("cluster drain 3 4")
             self.deploy(replicas=3)
             self.wait_until(lambda: len(self.restarts()) >= 2, "the end of two pods")
             for node in (3, 4):
                 self.admin(f"cluster unregister --id {node}")
+            self.admin("cluster status --wait 30")
         self.assertCountEqual(self.restarts(), [("gneiss-3", 0), ("gneiss-4", 0)])
 
     def test_no_upgrade_begins_until_a_lost_volume_is_replaced(self) -> None:
@@ -292,7 +282,8 @@ class ChartTest(ExchangeCase):
         with self.load():
             self.space.run("kubectl", "delete", "statefulset/gneiss", "--cascade=orphan")
             self.deploy(replicas=3, controllers=3)
-            self.move_orders(range(3))
+            self.admin("cluster set-replication 3 --all-topics")
+            self.admin("configs --alter --broker-defaults --add-config min.insync.replicas=2")
         self.assertEqual(self.restarts(), [("gneiss-0", 0)])
         self.assert_voters(3)
 
