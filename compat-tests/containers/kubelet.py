@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the pods of a namespace as plain containers, and reports their status as a kubelet does.
 
-An external Service becomes a port on loopback. Nothing is restarted: a crash stays visible.
+An external Service becomes a port on loopback. Nothing restarts unasked: a crash stays visible.
 """
 
 import base64
@@ -20,6 +20,7 @@ from docker.models.containers import Container
 
 import image
 from harness.control_plane import Namespace
+from harness.waiting import wait_until
 
 ADDRESS_ANNOTATION = "test/address"  # of a LoadBalancer
 PERIOD_SECONDS = 0.5
@@ -33,6 +34,7 @@ class Pod:
     spec: Any
     container: Container
     state: tuple[str, bool] = ("Pending", False)
+    restarting: bool = False  # set by the test's thread
 
     def address(self, port_name: str) -> str:
         ports = self.spec["containers"][0]["ports"]
@@ -63,6 +65,7 @@ class Kubelet:
         self._space = space
         self._folder = folder
         self._volumes: dict[str, Any] = {}  # by the uid of the claim
+        self._removal = threading.Lock()  # keeps a container while its log is read
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._run)
         self._thread.start()
@@ -77,13 +80,23 @@ class Kubelet:
         self.network.remove()
 
     def all_logs(self) -> list[str]:
-        return self.logs + [pod.container.logs().decode() for pod in list(self.pods.values())]
+        with self._removal:
+            return self.logs + [pod.container.logs().decode() for pod in list(self.pods.values())]
+
+    def restart(self, name: str) -> None:
+        """Gives a pod a new container, as after a crash or a reboot."""
+        old = self.pods[name]
+        old.restarting = True
+        wait_until(lambda: self.pods.get(name, old) is not old, f"the restart of {name}", 180)
 
     def project(self, path: str) -> pathlib.Path:
         """Brings the files of `secrets/NAME` or `configmaps/NAME` up to date."""
+        return self._write(path, self._data(path))
+
+    def _write(self, path: str, files: dict[str, str]) -> pathlib.Path:
         folder = self._folder / path
         folder.mkdir(parents=True, exist_ok=True)
-        for key, text in self._data(path).items():
+        for key, text in files.items():
             new = folder / f".{key}"
             new.write_text(text)
             new.chmod(0o555)
@@ -95,13 +108,14 @@ class Kubelet:
             items = self._space.call("GET", "pods")["items"]
             wanted = {one["metadata"]["uid"]: one for one in items}
             self._stop([name for name, pod in self.pods.items() if pod.uid not in wanted])
+            self._stop([name for name, pod in self.pods.items() if pod.restarting])
             for uid, one in wanted.items():
                 name = one["metadata"]["name"]
                 try:
                     if name in self.pods:
                         self._report(name)
                     elif name not in self.held:
-                        self.pods[name] = Pod(uid, one["spec"], self._start(name, one["spec"]))
+                        self.pods[name] = Pod(uid, one["spec"], self._start(one))
                 except urllib.error.HTTPError as error:
                     if error.code not in (404, 409, 422):  # deleted or replaced meanwhile
                         raise
@@ -114,8 +128,9 @@ class Kubelet:
             pod = self.pods[name]
             end = pod.container.wait(timeout=pod.spec["terminationGracePeriodSeconds"])
             self.exit_codes.append((name, end["StatusCode"]))
-            self.logs.append(pod.container.logs().decode())
-            del self.pods[name]
+            with self._removal:
+                self.logs.append(pod.container.logs().decode())
+                del self.pods[name]
             pod.container.remove(force=True, v=True)
 
     def _report(self, name: str) -> None:
@@ -132,7 +147,8 @@ class Kubelet:
             self._space.call("PATCH", f"pods/{name}/status", patch)
             pod.state = state
 
-    def _start(self, name: str, spec: Any) -> Container:
+    def _start(self, pod: Any) -> Container:
+        name, spec = pod["metadata"]["name"], pod["spec"]
         (main,) = spec["containers"]
         volumes = {one["name"]: one for one in spec["volumes"]}
         mounts = {one["mountPath"]: volumes[one["name"]] for one in main["volumeMounts"]}
@@ -149,7 +165,7 @@ class Kubelet:
             cap_drop=main["securityContext"]["capabilities"]["drop"],
             tmpfs={path: "mode=1777" for path, one in mounts.items() if "emptyDir" in one},
             volumes=[
-                f"{self._source(one)}:{path}"
+                f"{self._source(pod, one)}:{path}"
                 for path, one in mounts.items()
                 if "emptyDir" not in one
             ],
@@ -177,7 +193,11 @@ class Kubelet:
                 )
         return ports
 
-    def _source(self, volume: Any) -> pathlib.Path | str:
+    def _source(self, pod: Any, volume: Any) -> pathlib.Path | str:
+        if "downwardAPI" in volume:
+            (item,) = volume["downwardAPI"]["items"]
+            text = pod["metadata"]["annotations"][item["fieldRef"]["fieldPath"].split("'")[1]]
+            return self._write(f"pods/{pod['metadata']['uid']}", {item["path"]: text})
         if "secret" in volume:
             return self.project(f"secrets/{volume['secret']['secretName']}")
         if "configMap" in volume:

@@ -265,8 +265,25 @@ class ChartTest(ExchangeCase):
             self.wait_until(
                 lambda: "num.partitions" in "".join(self.kubelet.all_logs()), "an error"
             )
+            self.kubelet.restart("gneiss-1")
+            self.wait_until(lambda: self.ready_pods() == {"gneiss-0", "gneiss-1"}, "the quorum")
             self.deploy()
-        self.assertEqual(self.restarts(), [("gneiss-2", 0), ("gneiss-2", 1)])
+        self.assertEqual(self.restarts(), [("gneiss-2", 0), ("gneiss-1", 0), ("gneiss-2", 1)])
+
+    def test_an_update_that_stopped_at_the_middle_pod_is_repaired(self) -> None:
+        self.deploy()
+        with self.load():
+            self.kubelet.held = {"gneiss-1"}
+            self.space.deploy(self.values | {"podLabels": {"a": "bad"}})
+            self.wait_until(lambda: len(self.restarts()) == 2, "the end of the second pod")
+            self.values["podLabels"] = {"a": "good"}
+            self.space.deploy(self.values | {"updateStrategy": "OnDelete"})
+            self.space.run("kubectl", "delete", "pod/gneiss-1")
+            self.kubelet.held = set()
+            self.wait_for_pods()
+            self.assertEqual(len(self.restarts()), 2)
+            self.deploy()
+        self.assertEqual(self.restarts(), [(f"gneiss-{node}", 0) for node in (2, 1, 2, 0)])
 
     def test_two_brokers_become_voters(self) -> None:
         self.deploy(replicas=5)

@@ -33,6 +33,8 @@ EVERYTHING: Values = {
         "host": "kafka-{id}.example.com",
         "annotations": {"hostname": "kafka-{id}.example.com"},
         "sourceRanges": ["192.0.2.0/24"],
+        "allocateLoadBalancerNodePorts": False,
+        "externalTrafficPolicy": "Local",
     },
     "schemaRegistry": {"enabled": True},
     "tieredStorage": {"url": "s3://bucket/a", "region": "eu-west-1", "secret": "keys"},
@@ -60,6 +62,7 @@ REFUSED: list[tuple[Values, str]] = [
     ({"replicaCount": 3}, "replicaCount"),
     ({"controllers": 2}, "controllers"),
     ({"replicas": 1}, "set both to 1"),
+    ({"controllers": 1, "persistence": {"enabled": False}}, "would be lost"),
     ({"fullnameOverride": "a" * 50}, "at most 49"),
     ({"tls": {"secret": "a", "clientAuth": True}}, "clientAuth needs"),
     ({"sasl": {"secret": "a", "users": ["node"]}}, "reserved"),
@@ -73,8 +76,8 @@ REFUSED: list[tuple[Values, str]] = [
     ({"tieredStorage": {"url": "file:///a"}}, "extraVolumeMounts"),
     ({"config": {"controller.quorum.voters": "0@a:1"}}, "derives"),
     ({"config": {"listener.security.protocol.map": "HTTP:PLAINTEXT"}}, "derives"),
-    ({"config": {"delegation.token.secret.key": "hush"}}, "into a ConfigMap"),
-    ({"config": {"upstream.sasl.jaas.config": 'M required password="hush";'}}, "into a ConfigMap"),
+    ({"config": {"delegation.token.secret.key": "hush"}}, "put a secret"),
+    ({"config": {"upstream.sasl.jaas.config": 'M required password="hush";'}}, "put a secret"),
     ({"config": {"default.replication.factor": 4}}, "greater than replicas"),
     ({"extraEnv": [{"name": "KAFKA_CFG_NUM_PARTITIONS", "value": "2"}]}, "no effect"),
 ]
@@ -90,7 +93,8 @@ def resource(kind: str, values: Values) -> Any:
 
 
 def settings(values: Values) -> dict[str, str]:
-    text = resource("ConfigMap", values)["data"]["server.properties"]
+    pod = resource("StatefulSet", values)["spec"]["template"]
+    text = pod["metadata"]["annotations"]["gneiss/settings"]
     return dict(line.split("=", 1) for line in text.splitlines())
 
 
@@ -164,15 +168,25 @@ class ApiServerTest(unittest.TestCase):
         with self.assertRaisesRegex(CommandError, "violate PodSecurity"):
             self.apply({"podSecurityContext": {"runAsUser": 0}}, "--dry-run=server")
 
+    def test_a_load_balancer_can_do_without_a_node_port(self) -> None:
+        self.apply(EVERYTHING)
+        service = self.space.call("GET", "services/gneiss-0-external")["spec"]
+        self.assertNotIn("nodePort", service["ports"][0])
+        self.assertEqual(service["externalTrafficPolicy"], "Local")
+
     def test_helm_scales_but_keeps_voters_and_protocol(self) -> None:
         self.space.deploy({})
+        self.space.deploy({"updateStrategy": "OnDelete"})
         self.space.deploy({"replicas": 5})
         for change in ({"controllers": 5}, TLS):
             with self.assertRaisesRegex(CommandError, "a rolling update cannot"):
                 self.space.deploy({"replicas": 5, **change})
         shrink = ["helm", "upgrade", "gneiss", str(CHART), "--set=replicas=3", "--dry-run=server"]
+        shrink.append("--set=updateStrategy=OnDelete,podAnnotations.mesh=none")
         (hook,) = json.loads(self.space.run(*shrink, "--output=json"))["hooks"]
         self.space.run("kubectl", "create", "-f-", "--warnings-as-errors", stdin=hook["manifest"])
+        pod = yaml.safe_load(hook["manifest"])["spec"]["template"]
+        self.assertEqual(pod["metadata"]["annotations"], {"mesh": "none"})
 
     def test_the_api_server_keeps_the_voters_without_helm(self) -> None:
         self.apply({})

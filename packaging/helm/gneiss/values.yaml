@@ -30,7 +30,7 @@ sasl:
   # A Secret with a password under the key `node`, and one under the name of each user.
   # It turns authentication on for all ports.
   secret: ""
-  users: [admin]
+  users: [admin]  # remove a user here, and upgrade, before you delete its key
   acls: true  # false: every authenticated user may do everything
   superUsers: [admin]
 
@@ -43,6 +43,9 @@ external:
   firstNodePort: 30940  # a broker's node port is this plus its id
   annotations: {}  # {id} is replaced here too
   sourceRanges: []  # the networks that the load balancers admit
+  # sourceRanges does not filter these ports. Only load balancers that route to pods work without.
+  allocateLoadBalancerNodePorts: true
+  externalTrafficPolicy: Cluster  # Local: only a broker's own worker node forwards to it
   allowAnonymous: false
 
 schemaRegistry:
@@ -63,6 +66,7 @@ podMonitor:
 
 # Before `helm upgrade`, a Job checks that replicas are in sync and removed brokers are drained.
 upgradeCheck: true
+updateStrategy: RollingUpdate  # OnDelete: a pod is updated only when you delete it
 # Time for clients to return to a restarted broker before the next one stops.
 minReadySeconds: 30
 terminationGracePeriodSeconds: 120
@@ -79,7 +83,7 @@ topologySpreadConstraints: []  # the default labelSelector selects the brokers
 priorityClassName: ""
 
 podLabels: {}
-podAnnotations: {}
+podAnnotations: {}  # like podLabels, also for the upgrade check
 serviceAccountAnnotations: {}
 # Where the platform assigns the ids, set the three numbers to null.
 podSecurityContext:

@@ -8,6 +8,9 @@
 {{- if lt (int .Values.replicas) (int .Values.controllers) }}
   {{- fail "replicas must be at least controllers: for a single node, set both to 1" }}
 {{- end }}
+{{- if and (not .Values.persistence.enabled) (eq (int .Values.controllers) 1) (gt (int .Values.replicas) 1) }}
+  {{- fail "the cluster would be lost with its only controller's pod: set persistence.enabled, or controllers to 3" }}
+{{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- $wanted := include "gneiss.quorum" $ }}
   {{- $running := dig "metadata" "annotations" "gneiss/quorum" $wanted . }}
@@ -79,7 +82,7 @@
   {{- $isSecret := and $literal (regexMatch `(password|secret|(secret|access|keystore)\.key)$` $key) }}
   {{- $hasSecret := and (hasSuffix "jaas.config" $key) (regexMatch `(?i)(password|secret|user_[^\s=]+)\s*=\s*["']?[^"'\s;]` $literal) }}
   {{- if or $isSecret $hasSecret }}
-    {{- fail (printf "config: %s would put a secret into a ConfigMap: write ${env:NAME}, and take NAME from a Secret in extraEnv" $key) }}
+    {{- fail (printf "config: %s would put a secret into a pod annotation: write ${env:NAME}, and take NAME from a Secret in extraEnv" $key) }}
   {{- end }}
   {{- if and (regexMatch `(replication\.factor|min\.insync\.replicas|min\.isr)$` $key) (gt (int $value) (int $.Values.replicas)) }}
     {{- fail (printf "config: %s is greater than replicas" $key) }}

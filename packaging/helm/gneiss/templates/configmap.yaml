@@ -5,8 +5,6 @@ metadata:
   name: {{ include "gneiss.name" . }}
   {{- include "gneiss.metadata" . | nindent 2 }}
 data:
-  server.properties: |
-    {{- include "gneiss.serverProperties" . | trim | nindent 4 }}
   admin.properties: |
     {{- include "gneiss.adminSettings" . | fromYaml | include "gneiss.properties" | trim | nindent 4 }}
   {{- (.Files.Glob "files/*").AsConfig | nindent 2 }}

@@ -42,6 +42,10 @@ metadata:
   {{- end }}
 spec:
   type: {{ $external.type }}
+  externalTrafficPolicy: {{ $external.externalTrafficPolicy }}
+  {{- if eq $external.type "LoadBalancer" }}
+  allocateLoadBalancerNodePorts: {{ $external.allocateLoadBalancerNodePorts }}
+  {{- end }}
   # A broker can lead some partitions while it catches up on others.
   publishNotReadyAddresses: true
   {{- with $external.sourceRanges }}

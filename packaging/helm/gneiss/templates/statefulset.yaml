@@ -15,16 +15,30 @@ spec:
   replicas: {{ .Values.replicas }}
   # The first start needs all voters, and every later one a majority.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: {{ .Values.updateStrategy }}
+    {{- if eq .Values.updateStrategy "RollingUpdate" }}
+    # Without it, `kubectl rollout status` does not wait for the update of adopted pods.
+    rollingUpdate: {partition: 0}
+    {{- end }}
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector: {{ toJson $selector }}
   template:
     metadata:
       labels: {{ merge (dict) $labels .Values.podLabels | toJson }}
       annotations:
-        gneiss/config-checksum: {{ print (include "gneiss.serverProperties" .) (.Files.Get "files/start") | sha256sum | quote }}
+        gneiss/start-checksum: {{ .Files.Get "files/start" | sha256sum | quote }}
+        # Not in the ConfigMap, where a bad setting would reach pods that the update has not.
+        gneiss/settings: |
+          {{- include "gneiss.serverProperties" . | trim | nindent 10 }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "gneiss.pod" . | nindent 6 }}
+        - name: settings
+          downwardAPI:
+            items:
+              - path: server.properties
+                fieldRef: {fieldPath: "metadata.annotations['gneiss/settings']"}
         - {name: tmp, emptyDir: {}}
         {{- if not .Values.persistence.enabled }}
         - {name: data, emptyDir: {}}
@@ -50,6 +64,7 @@ spec:
       containers:
         - name: gneiss
           {{- include "gneiss.container" . | nindent 10 }}
+            - {name: settings, mountPath: /etc/gneiss-settings, readOnly: true}
             - {name: tmp, mountPath: /tmp}
             - {name: data, mountPath: /var/lib/gneiss}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}

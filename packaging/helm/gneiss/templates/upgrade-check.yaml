@@ -3,7 +3,8 @@
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $shrinks := lt (int .Values.replicas) (dig "spec" "replicas" 0 $running | int) }}
 {{- /* A cluster without a ready pod cannot be asked, and the upgrade may be its repair. */}}
-{{- if and .Values.upgradeCheck (or $shrinks (dig "status" "readyReplicas" 0 $running)) -}}
+{{- $rolls := and (eq .Values.updateStrategy "RollingUpdate") (dig "status" "readyReplicas" 0 $running) }}
+{{- if and .Values.upgradeCheck (or $shrinks $rolls) -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -20,6 +21,9 @@ spec:
   template:
     metadata:
       labels: {{ merge (dict "app.kubernetes.io/name" "gneiss-upgrade-check") .Values.podLabels | toJson }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "gneiss.pod" . | nindent 6 }}
       restartPolicy: Never
