@@ -99,7 +99,8 @@ test: deps-test
 test-long: deps-long
 	$(CONFIGURE) -DGNEISS_TESTS=ON
 	$(BUILD) build -j $(JOBS) --target all long_test_programs
-	$(RUN_TESTS) -L long
+	$(RUN_TESTS) -L long $(if $(OMIT),-E "^($$(tr ' ' '|' <<<'$(OMIT)'))$$")
+	@for entry in $(OMIT); do echo "skipped: $$entry: it is named in OMIT"; done
 
 # The suite with real clients against any broker: BOOTSTRAP=host:port make compat
 compat: deps-long
