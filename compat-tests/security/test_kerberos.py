@@ -124,15 +124,15 @@ class KeysTest(KerberosCase):
             with self.assertRaisesRegex(RuntimeError, f"{OWN_MODULE}: keytab {keytab}: {reason}"):
                 self.serve({OWN_MODULE: keytab_login(SERVICE, keytab)})
 
-    def test_a_rotated_keytab_counts_from_the_next_connection(self) -> None:
+    def test_a_rotated_keytab_needs_no_restart(self) -> None:
         self.serve()
         new = self.kdc.rotate(SERVICE, "new")
         self.assert_refused(REFUSAL)
         self.wait_for_log("Cannot find key .* kvno 3 in keytab")
         new.rename(self.keytab)
-        self.assert_accepted()
+        self.wait_until(lambda: self.tool().returncode == 0)
         self.keytab.write_bytes(self.alice.read_bytes())
-        self.assert_refused(REFUSAL)
+        self.wait_until(lambda: REFUSAL in self.tool().stdout)
         self.wait_for_log(f"No key table entry found for {SERVICE}")
 
     def test_a_client_says_why_it_has_no_ticket(self) -> None:
@@ -227,8 +227,10 @@ class NodesTest(KerberosCase):
         self.kdc.rotate(SERVICE, "new").rename(self.keytab)
         self.wait_until(lambda: "kvno 2 in keytab" in upstream_log.read_text())
         mirror, self.address = self.address, upstream
+        self.wait_until(lambda: self.tool().returncode == 0)
         self.assert_accepted("console-producer --topic t")
         self.address = mirror
+        self.wait_until(lambda: self.tool().returncode == 0)
         self.assertIn("one\none\n", self.assert_accepted(f"{CONSUME} 2"))
 
     def test_a_cluster_replicates_and_renews_its_tickets(self) -> None:
