@@ -113,7 +113,10 @@ TEST_F(SegmentIndexTest, FreeingPageTablesKeepsMappingsReadable) {
   std::ofstream(path) << 'x';
   std::filesystem::resize_file(path, kBytes);
   const auto mapping = FileMapping::OpenWhole(path).value();
-  for (std::size_t at = 0; at < kBytes; at += kStep) ASSERT_TRUE(mapping->Load(at, 1));
+  for (std::size_t at = 0; at < kBytes; at += kStep) {
+    ASSERT_TRUE(mapping->Load(at, 1));
+    ASSERT_EQ(AsText(mapping->Slice(at, 1))[0], at == 0 ? 'x' : 0);  // qemu-user ignores the load
+  }
   std::filesystem::remove(path);
   const std::size_t before = PageTableBytes();
   FreePageTables();
