@@ -18,6 +18,7 @@ SETTINGS = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "allow.everyone.if.no.acl.found": "true",
     "min.insync.replicas": 1,
+    "metadata.log.max.record.bytes.between.snapshots": 1000,
 }
 
 
@@ -31,7 +32,9 @@ class ClusterToolTest(ClusterCase):
 
     def spawn(self, command: str) -> subprocess.Popen[str]:
         program = os.environ["COMPAT_BUILD_DIR"] + "/bin/gneiss-tools"
-        words = [program, *command.split(), "--bootstrap-server", self.bootstrap]
+        words = [program, *command.split()]
+        if "--bootstrap-controller" not in words:
+            words += ["--bootstrap-server", self.bootstrap]
         process = self.enterContext(
             subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         )
@@ -156,5 +159,41 @@ class ClusterToolTest(ClusterCase):
         self.assertNotIn("cordoned", self.tool("cluster status"))
         self.tool("acls --add --allow-principal User:alice --topic t")
         self.cluster.wait_for(lambda: not self.cluster.partitions("t"), "the topic to be hidden")
-        for command in ("status", "ok-to-stop 1", "drain 1", "balance", "unregister --id 1"):
+        for command in ("status", "ok-to-stop 1", "drain 1", "balance"):
             self.assertIn("TOPIC_AUTHORIZATION_FAILED", self.tool(f"cluster {command}", 1))
+        self.assertIn("TopicAuthorizationException", self.tool("cluster unregister --id 1", 1))
+
+    def test_unregister_checks_through_controllers(self) -> None:
+        for topic, assignment in (("two", "3:1"), ("moved", "3"), ("deleted", "3")):
+            self.create(topic, assignment)
+        unregister = f"cluster unregister --id 3 --bootstrap-controller {self.cluster.quorum}"
+        self.assertIn("No other replica: deleted-0, moved-0\n", self.tool(unregister, 1))
+        self.cluster.move_leader("moved", [2])
+        self.cluster.brokers[3].stop()
+        self.assertIn("No other replica: deleted-0\n", self.tool(unregister, 1))
+        self.tool("topics --delete --topic deleted")
+        self.assertEqual(self.tool(unregister), "Broker 3 is no longer registered.\n")
+
+    def test_unregister_needs_no_access_to_configs(self) -> None:
+        """It then lists topics as it does before Kafka 4.1."""
+        self.create("two", "2:1")
+        self.create("one", "3")
+        everything = "--cluster --topic *"
+        self.tool(f"acls --add --allow-principal User:* {everything}")
+        self.tool(f"acls --add --deny-principal User:* --operation DescribeConfigs {everything}")
+        self.cluster.brokers[2].stop()
+        self.assertIn("AUTHORIZATION_FAILED", self.tool("cluster status --wait 60", 1))
+        self.tool("cluster unregister --id 2")
+        self.assertIn("No other replica: one-0", self.tool("cluster unregister --id 3", 1))
+        self.tool("acls --add --deny-principal User:* --topic on --resource-pattern-type prefixed")
+        self.cluster.wait_for(lambda: not self.cluster.partitions("one"), "the topic to be hidden")
+        self.assertIn("ACLs may hide a topic", self.tool("cluster unregister --id 3", 1))
+
+    def test_ok_to_stop_sees_a_failure_while_it_waits_for_a_hung_broker(self) -> None:
+        self.create("t", "1:2")
+        self.cluster.brokers[3].sleep()
+        check = self.spawn("cluster ok-to-stop 1")
+        self.cluster.wait_for(lambda: len(self.cluster.metadata(1)["Brokers"]) == 2, "fencing")
+        self.cluster.brokers[2].kill()
+        self.cluster.brokers[3].kill()  # ends the wait
+        self.assertIn("Would be offline: t-0", self.finish(check, NOT_OK))

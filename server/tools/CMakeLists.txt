@@ -23,9 +23,9 @@ gneiss_library(gneiss_kafka_tools COLD
     ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client_cold gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
        gneiss_records gneiss_http_client)
-# An object of its own, so that a program can link the server's copy too.
-set_source_files_properties(../metadata/striped_placement.cc PROPERTIES
-  SKIP_UNITY_BUILD_INCLUSION ON)
+# Objects of their own, so that a program can link the server's copies too.
+set_source_files_properties(../metadata/metadata_records.cc ../metadata/striped_placement.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 
@@ -33,6 +33,7 @@ gneiss_library(gneiss_cluster_tool COLD
   SOURCES
     cluster_health.cc cluster_moves.cc cluster_state.cc cluster_status.cc cluster_tool.cc cordon.cc
     move_throttle.cc replica_balancer.cc replica_layout.cc replica_mover.cc replica_plans.cc
+    controller_log.cc ../metadata/metadata_records.cc
   DEPS gneiss_kafka_tools)
 gneiss_test(cluster_tool_test SOURCES cluster_health_test.cc replica_plans_test.cc
   DEPS gneiss_cluster_tool)

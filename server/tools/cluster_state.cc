@@ -5,8 +5,10 @@
 
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/list_config_resources.h"
+#include "server/tools/acl_calls.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/config_calls.h"
+#include "server/tools/controller_log.h"
 #include "server/tools/reassignment_calls.h"
 
 namespace gneiss::tools {
@@ -17,12 +19,54 @@ constexpr std::chrono::milliseconds kReconnectTime{200};
 // Kafka's voters fetch twice a second.
 constexpr std::chrono::seconds kVoterSilenceMax{2};
 
-// Unlike Metadata, ListConfigResources includes the topics that the client may not describe.
-std::vector<std::string> AllTopicNames(Cluster& cluster) {
-  if (!cluster.Serves(protocol::ListConfigResourcesRequest::kApiKey, 1)) {
-    throw CommandFailed("Brokers before Kafka 4.1 cannot list the topics that ACLs hide.");
+// Metadata for a name is denied even if there is no such topic. So if it is allowed for a name of
+// each ACL pattern, and for one that has no ACL, then no topic is hidden.
+void RequireNoHiddenTopics(Cluster& cluster) {
+  const std::string unused = "gneiss-acl-check";
+  std::vector<std::string> names{unused};
+  try {
+    for (const auto& [resource, entries] : DescribeAcls(cluster, std::nullopt)) {
+      if (resource.type != AclResourceType::kTopic || resource.name == "*") continue;
+      names.push_back(resource.name + (resource.pattern == AclPatternType::kLiteral ? "" : unused));
+    }
+  } catch (const Failure& failure) {
+    if (failure.code() != protocol::ErrorCode::kSecurityDisabled) throw;
   }
-  return ListConfigured(cluster, ConfigKind::kTopic);
+  for (const auto& topic : cluster.Metadata(names).topics) {
+    if (topic.error_code == ToWire(protocol::ErrorCode::kTopicAuthorizationFailed))
+      Check(topic.error_code, "ACLs may hide a topic. This needs Describe on all topics.");
+  }
+}
+
+// Unlike Metadata, ListConfigResources includes the topics that the client may not describe. It
+// needs Kafka 4.1, and DescribeConfigs on the cluster.
+std::vector<std::string> AllTopicNames(Cluster& cluster) {
+  try {
+    if (cluster.Serves(protocol::ListConfigResourcesRequest::kApiKey, 1))
+      return ListConfigured(cluster, ConfigKind::kTopic);
+  } catch (const Failure& failure) {
+    if (failure.code() != protocol::ErrorCode::kClusterAuthorizationFailed) throw;
+  }
+  RequireNoHiddenTopics(cluster);
+  std::vector<std::string> names;
+  for (const auto& topic : cluster.Metadata(std::nullopt).topics)
+    names.push_back(topic.name.value_or(""));
+  return names;
+}
+
+std::map<TopicPartition, PartitionState> ReadReplicas(Cluster& cluster,
+                                                      const std::vector<std::string>& topics) {
+  std::map<TopicPartition, PartitionState> partitions;
+  for (const auto& topic : cluster.Metadata(topics).topics) {
+    const std::string name = topic.name.value_or("");
+    if (topic.error_code == ToWire(protocol::ErrorCode::kUnknownTopicOrPartition)) continue;
+    Check(topic.error_code, "Cannot describe topic " + name + ".");
+    for (const auto& one : topic.partitions) {
+      partitions[{name, one.partition_index}] = {
+          .leader = one.leader_id, .replicas = one.replica_nodes, .isr = one.isr_nodes};
+    }
+  }
+  return partitions;
 }
 
 void AddLogDir(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory,
@@ -66,25 +110,33 @@ void ReadLogDirs(Cluster& cluster, std::int32_t id, ClusterState& state) {
 std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,
                                                         const std::vector<std::string>& topics) {
   const auto configs = DescribeTopicConfigs(cluster, topics, {"min.insync.replicas"});
-  std::map<TopicPartition, PartitionState> partitions;
-  for (const auto& topic : cluster.Metadata(topics).topics) {
-    const std::string name = topic.name.value_or("");
-    const bool is_deleted =
-        topic.error_code == ToWire(protocol::ErrorCode::kUnknownTopicOrPartition);
-    if (is_deleted || !configs.contains(name)) continue;
-    Check(topic.error_code, "Cannot describe topic " + name + ".");
-    const std::int32_t min_isr = ParseIntOrThrow(configs.at(name).at("min.insync.replicas"));
-    for (const auto& one : topic.partitions) {
-      partitions[{name, one.partition_index}] = {.leader = one.leader_id,
-                                                 .replicas = one.replica_nodes,
-                                                 .isr = one.isr_nodes,
-                                                 .min_isr = static_cast<std::size_t>(min_isr)};
-    }
+  auto partitions = ReadReplicas(cluster, topics);
+  std::erase_if(partitions, [&](const auto& one) { return !configs.contains(one.first.topic); });
+  for (auto& [name, partition] : partitions) {
+    partition.min_isr =
+        static_cast<std::size_t>(ParseIntOrThrow(configs.at(name.topic).at("min.insync.replicas")));
   }
   return partitions;
 }
 
+ClusterState ReadReplicasOn(Cluster& cluster, std::int32_t broker) {
+  ClusterState state{{},
+                     cluster.is_of_controllers() ? ReadPartitionsFromLog(cluster)
+                                                 : ReadReplicas(cluster, AllTopicNames(cluster))};
+  std::erase_if(state.partitions,
+                [&](const auto& one) { return !HasReplica(one.second.replicas, broker); });
+  for (const auto& [name, partition] : state.partitions) {
+    for (const std::int32_t id : partition.isr) state.brokers[id].liveness = Liveness::kUp;
+  }
+  for (const auto& [id, other] : state.brokers) {
+    if (id != broker && !cluster.is_of_controllers()) ReadLogDirs(cluster, id, state);
+  }
+  return state;
+}
+
 ClusterState ReadClusterState(Cluster& cluster) {
+  if (!cluster.Serves(protocol::ListConfigResourcesRequest::kApiKey, 1))
+    throw CommandFailed("This needs brokers of Kafka 4.1 or later.");
   // A broker that is cut off from the controllers, and so has old metadata, fails here.
   const Reassignments moving = ListReassignments(cluster, std::nullopt);
   ClusterState state{{}, ReadPartitions(cluster, AllTopicNames(cluster)), moving.size()};

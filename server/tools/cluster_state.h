@@ -66,6 +66,10 @@ struct ControllerQuorum {
 ClusterState ReadClusterState(Cluster& cluster);
 ControllerQuorum ReadControllerQuorum(Cluster& cluster);
 
+// Enough for FindSoleReplicas, with fewer permissions, from older brokers, or from controllers.
+// Asking controllers, it takes all members of an ISR to be up.
+ClusterState ReadReplicasOn(Cluster& cluster, std::int32_t broker);
+
 // Without sizes and `adding`. Topics that no longer exist are left out.
 std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,
                                                         const std::vector<std::string>& topics);

@@ -20,6 +20,15 @@ struct Verdict {
   Findings findings{};
 };
 
+// A broker that hangs holds up the first reading for a request timeout, in which others may fail.
+// By the second it is fenced, and no longer asked.
+Verdict ReadFreshState(Cluster& cluster) {
+  Verdict first{ReadControllerQuorum(cluster), ReadClusterState(cluster)};
+  const auto hangs = [](const auto& one) { return one.second.liveness == Liveness::kUnreachable; };
+  if (std::ranges::none_of(first.state.brokers, hangs)) return first;
+  return {ReadControllerQuorum(cluster), ReadClusterState(cluster)};
+}
+
 // Repeats the check until it finds nothing, for as long as --wait allows.
 Verdict AwaitVerdict(
     Cluster& cluster, const Options& options,
@@ -31,7 +40,7 @@ Verdict AwaitVerdict(
   while (true) {
     std::string reason;
     try {
-      Verdict verdict{ReadControllerQuorum(cluster), ReadClusterState(cluster)};
+      Verdict verdict = ReadFreshState(cluster);
       verdict.findings = check(verdict.state, verdict.quorum);
       if (verdict.findings.empty() || !backoff.Sleep(deadline)) return verdict;
       reason = FindingsText(verdict.findings);

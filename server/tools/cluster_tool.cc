@@ -118,15 +118,16 @@ std::string PlainText(const Failure& failure) {
 void RequireOtherReplicas(Cluster& cluster, std::int32_t id) {
   const std::string broker = "Broker " + std::to_string(id);
   try {
-    if (cluster.is_of_controllers()) throw CommandFailed("That needs --bootstrap-server.");
     const Findings sole = FindSoleReplicas(
-        cluster.Retry({cluster.call_time()}, [&] { return ReadClusterState(cluster); }), id);
+        cluster.Retry({cluster.call_time()}, [&] { return ReadReplicasOn(cluster, id); }), id);
     if (sole.empty()) return;
     GiveUp(FindingsText(sole) + broker +
            " may have the only copy of these partitions. Drain it first, or use --force.");
-  } catch (const Failure& failure) {
-    GiveUp(broker + " stays registered, because its replicas cannot be checked. " +
-           PlainText(failure) + "\nUse --force to skip the check.");
+  } catch (const Failure&) {
+    std::cerr << broker
+              << " stays registered, because its replicas cannot be checked. Use --force to skip "
+                 "the check.\n";
+    throw;
   }
 }
 
