@@ -80,6 +80,7 @@ class Runbook(Page):
             return
         if not settings.exists():
             settings.write_text(f"log.dirs={folder / 'data'}\n")
+        block = block.replace(" &&\n", "\n")  # a failure ends the test anyway
         for part in SERVER.split(self.localize(block)):
             if part.startswith("gneiss run "):
                 node.start(*self.run(f"printf '%s\\n' {part}").splitlines()[1:])
