@@ -20,8 +20,9 @@ def long_name(number: int) -> str:
 class StateLimitTest(StandaloneCase):
     launcher = ("prlimit", f"--rss={128 << 20}")
     settings = StandaloneCase.settings | {
-        "group.consumer.max.session.timeout.ms": 600_000,
-        "group.consumer.session.timeout.ms": 600_000,
+        f"group.{kind}.{limit}session.timeout.ms": 600_000  # an expired member may be replaced
+        for kind in ("consumer", "share", "streams")
+        for limit in ("", "max.")
     }
 
     def setUp(self) -> None:
