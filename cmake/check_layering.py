@@ -26,7 +26,8 @@ FOLDERS = {
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
         "net/http engine/format net/client/calls",
     "server":
-        "commands commands/container controller_server proxy_server broker net/dispatch config",
+        "commands commands/container controller_server proxy_server broker net/dispatch config "
+        "security",
     "server/commands":
         "commands/container seed set_aside cluster/controller net/client/calls "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
