@@ -7,6 +7,7 @@
 #include <rocksdb/sst_file_reader.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -235,11 +236,13 @@ TEST(FileMappingTest, ShowsZerosBehindTheEndAndSaysSo) {
   ASSERT_TRUE(mapping.has_value());
   EXPECT_EQ((*mapping)->Slice(9'999, 1)[0], std::byte{'x'});
   EXPECT_FALSE((*mapping)->lost());
-  EXPECT_FALSE((*mapping)->Load(50'000, 1).has_value());
-  EXPECT_EQ((*mapping)->Slice(50'000, 1)[0], std::byte{0});
+  const bool has_loaded = (*mapping)->Load(70'000, 1).has_value();  // beyond a 64 KB page too
+  EXPECT_EQ((*mapping)->Slice(70'000, 1)[0], std::byte{0});
   EXPECT_TRUE((*mapping)->lost());
-  EXPECT_TRUE(LostPages::Overlap((*mapping)->Slice(50'000, 1))) << "nobody is to trust it";
+  EXPECT_TRUE(LostPages::Overlap((*mapping)->Slice(70'000, 1))) << "nobody is to trust it";
   EXPECT_EQ((*mapping)->Slice(0, 1)[0], std::byte{'x'});
+  if (std::getenv("QEMU_LD_PREFIX") != nullptr) GTEST_SKIP() << "qemu-user ignores madvise";
+  EXPECT_FALSE(has_loaded);
 }
 
 }  // namespace
