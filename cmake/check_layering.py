@@ -26,8 +26,7 @@ FOLDERS = {
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
         "net/http engine/format net/client/calls",
     "server":
-        "commands commands/container controller_server proxy_server broker net/dispatch config "
-        "security",
+        "commands commands/container controller_server proxy_server broker net/dispatch config",
     "server/commands":
         "commands/container seed set_aside cluster/controller net/client/calls "
         "broker admin cluster/member net/client net/http security config metadata engine/format "

@@ -51,7 +51,6 @@
 #include "server/controller_server/join_listener.h"
 #include "server/net/dispatch/api_table_text.h"
 #include "server/proxy_server/proxy_server.h"
-#include "server/security/kerberos_login.h"
 
 namespace gneiss::server {
 namespace {
@@ -365,7 +364,6 @@ int Main(int argc, char** argv) {
     std::cout << ApiTableText(ServedApis());
     return EXIT_SUCCESS;
   }
-  UseKrb5ConfOf(JavaOptionsOfBroker());
   if (line->found && IsStandaloneVoter(Properties(line->properties)))
     line->properties[kQuorumEnableKey] = "true";
   Result<ParsedBrokerConfig> parsed =

@@ -30,6 +30,7 @@
 #include "server/config/listener_config.h"
 #include "server/config/process_roles.h"
 #include "server/config/properties_file.h"
+#include "server/security/kerberos_login.h"
 #include "server/security/scram_user.h"
 
 DEFINE_string(data_dir, "./gneiss-data", "directory of the data; may be a list, as log.dirs");
@@ -497,6 +498,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv, std::ostream& notes)
   line.event_loops = FLAGS_event_loops;
   line.as_kafka = line.command == CommandLine::Command::kContainer || FLAGS_as_kafka;
   line.health_address = FLAGS_address;
+  UseKrb5ConfOf(JavaOptionsOfBroker());  // there are no other threads yet
   return line;
 }
 
