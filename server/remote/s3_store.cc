@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/remote/s3_store.h"
 
-#include <arpa/inet.h>
 #include <openssl/evp.h>
 #include <re2/re2.h>
 
@@ -12,6 +11,7 @@
 #include <glog/logging.h>
 
 #include "protocol/base/base64.h"
+#include "protocol/base/big_endian.h"
 #include "protocol/base/crc32c.h"
 #include "protocol/base/shared_bytes.h"
 #include "server/remote/xml_texts.h"
@@ -26,8 +26,9 @@ constexpr std::size_t kListPagesMax = 10'000;
 enum class Checksum : std::uint8_t { kUnknown, kMd5, kCrc32c };
 
 std::string Crc32cHeader(std::uint32_t crc) {
-  const std::array big_endian{htonl(crc)};
-  return "x-amz-checksum-crc32c: " + Base64(AsText(std::as_bytes(std::span(big_endian))));
+  std::string bytes(sizeof crc, '\0');
+  StoreBigEndian(bytes.data(), crc);
+  return "x-amz-checksum-crc32c: " + Base64(bytes);
 }
 
 // Reads the body once, for its length and its checksum.
