@@ -174,6 +174,7 @@ class ReleasedTest(FeaturesCase):
         """The offset that a new record gets."""
         offsets = []
         producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True})
+        producer.list_topics("plain", SECONDS)  # or it waits 500 ms to request its producer id
         producer.produce(
             "plain",
             b"new",

@@ -54,7 +54,7 @@ def what_is_read(bootstrap, with_security=True):
             "enable.auto.commit": False,
             "enable.partition.eof": True,
             "auto.offset.reset": "error",
-            "fetch.wait.max.ms": 10,
+            "fetch.wait.max.ms": 1,
         }
     )
     for name, topic in cluster.topics.items():
@@ -135,7 +135,7 @@ def read_records(reader, topic, partition, start):
     reader.assign([TopicPartition(topic, partition, start)])
     records, deadline = [], time.monotonic() + SECONDS
     while time.monotonic() < deadline:
-        for message in reader.consume(5000, 0.02):
+        for message in reader.consume(5000, 0.002):
             if message.error() is None:
                 records.append(message)
             elif message.error().code() == KafkaError._PARTITION_EOF:
