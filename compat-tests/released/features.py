@@ -13,6 +13,7 @@ import shlex
 import sys
 import tempfile
 import urllib.request
+from collections.abc import Callable
 from typing import Any
 
 from harness import records, share
@@ -121,16 +122,16 @@ class FeaturesCase(CompatCase):
         self.assertEqual(self.broker.stop(), 0)
 
 
-def main(archive: str) -> None:
-    case = FeaturesCase()
+def store_both(case: CompatCase, store: Callable[[pathlib.Path, str], None], archive: str) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         try:
             for name in ("clean", "killed"):
-                case.store_features(pathlib.Path(scratch), name)
+                store(pathlib.Path(scratch), name)
         finally:
             case.doCleanups()
         pack(pathlib.Path(scratch), archive)
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    case = FeaturesCase()
+    store_both(case, case.store_features, *sys.argv[1:])

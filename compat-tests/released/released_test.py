@@ -15,13 +15,15 @@ import tempfile
 
 from confluent_kafka import Producer
 
-from features import FeaturesCase, http_json
+from bucket import BucketCase
+from features import http_json
 from harness import share
 from harness.broker_process import BrokerProcess
 from harness.cluster import Cluster
 from harness.ports import reserve_port
 from harness.wire import WireClient
 from harness.workload import differences
+from producers import ProducersCase
 from store import stored_cluster
 from what_is_read import AUTHORIZER, AUTHORIZER_FLAGS, SECONDS, what_is_read
 
@@ -32,7 +34,7 @@ WITH_REGISTRY = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,REGISTRY:PLAINTEXT"
 UNSUPPORTED_VERSION, GROUP_ID_NOT_FOUND = 35, 69
 
 
-class ReleasedTest(FeaturesCase):
+class ReleasedTest(BucketCase, ProducersCase):
     maxDiff = 4000
 
     def extract(self, archive: pathlib.Path) -> pathlib.Path:
@@ -123,6 +125,21 @@ class ReleasedTest(FeaturesCase):
     def check_stored_features(self, archive: pathlib.Path, name: str) -> None:
         self.check_features(self.extract(archive), name)
 
+    def check_bucket(self, archive: pathlib.Path, name: str) -> None:
+        folder, expected = self.unpack(archive, name)
+        owner = self.start_on(folder / f"{name}-bucket", name)
+        self.check_tiers(owner, expected)
+        self.check_set_aside(owner, folder / name, expected)
+        self.assertEqual(owner.stop(), 0)
+
+        folder, expected = self.unpack(archive, name)  # the bucket as the release left it
+        restored = self.start_on(folder / f"{name}-bucket", "empty", "--restore")
+        self.check_tiers(restored, expected)
+        self.assertEqual(restored.stop(), 0)
+
+    def check_stored_producers(self, archive: pathlib.Path, name: str) -> None:
+        self.check_producers(self.extract(archive) / name)
+
     def upgrade(self, bootstrap: str, is_old: bool) -> None:
         """A start alone leaves the features as they were."""
         present, newest = self.feature_levels(bootstrap)
@@ -196,7 +213,13 @@ def add_tests():
         if not kind:
             test = functools.partialmethod(ReleasedTest.check_grown, archive)
             setattr(ReleasedTest, f"test_{commit}_grown", test)
-        check = {"": "check", "quorum": "check_quorum", "features": "check_stored_features"}[kind]
+        check = {
+            "": "check",
+            "quorum": "check_quorum",
+            "features": "check_stored_features",
+            "bucket": "check_bucket",
+            "producers": "check_stored_producers",
+        }[kind]
         for name in ("clean", "killed"):
             test = functools.partialmethod(getattr(ReleasedTest, check), archive, name)
             setattr(ReleasedTest, f"test_{commit}_{name}", test)

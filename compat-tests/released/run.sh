@@ -10,7 +10,9 @@ python=$(python3 -c 'import sys; from harness import packages; print(packages.py
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
 if [ "${1:-}" = store ]; then
-  case $2 in *-features.tar.xz) exec "$python" features.py "$2" ;; esac
+  for kind in features bucket producers; do
+    case $2 in *-$kind.tar.xz) exec "$python" $kind.py "$2" ;; esac
+  done
   exec "$python" store.py "$2"
 fi
 exec "$python" -m harness.unit "${@:-released_test}"

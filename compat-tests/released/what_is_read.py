@@ -112,7 +112,7 @@ def committed_offsets(admin, group):
 def read_partition(reader, topic, partition, config):
     start, end = reader.get_watermark_offsets(TopicPartition(topic, partition), SECONDS)
     found = {"start": start, "end": end}
-    if "retention.bytes" in config:
+    if config.get("retention.bytes", "-1") != "-1":
         return found
     records = read_records(reader, topic, partition, start)
     if config.get("cleanup.policy") == "compact":
