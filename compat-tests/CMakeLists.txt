@@ -62,6 +62,7 @@ compat_suite(registry 10 SANITIZED PART topic ARGUMENTS test_topic)
 compat_suite(registry 15 SANITIZED PART seeds ARGUMENTS test_seed_values test_export)
 compat_suite(registry 30 SANITIZED PART rest ARGUMENTS test_rest test_rest_access)
 compat_suite(released 90)
+compat_suite(interface 20)
 compat_suite(tiered 30 SANITIZED ARGUMENTS test_directory test_restore test_s3_faults test_credentials)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
@@ -108,6 +109,7 @@ compat_suite(security 45 LONG SANITIZED PART kerberos ARGUMENTS test_kerberos)
 compat_suite(test-packages 60 LONG)
 compat_suite(containers 400 LONG)
 compat_suite(helm 30 LONG)
+compat_suite(interface 5 LONG PART chart ARGUMENTS test_chart)
 compat_suite(differential 900 LONG)
 
 # Chromium cancels its requests (ERR_NETWORK_CHANGED) when a container adds a network interface.

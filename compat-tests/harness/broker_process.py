@@ -53,6 +53,7 @@ class BrokerProcess(Process):
         self._data_dir = data_dir
         self.ports = dict.fromkeys(listeners, 0)
         self.http_port = 0  # 0: none
+        self.ready_line = ""
 
     @property
     def port(self) -> int:
@@ -72,7 +73,7 @@ class BrokerProcess(Process):
         if listeners:
             arguments.append(f"--listeners={listeners}")
         self.spawn(*arguments, pipes_stdout=True)
-        line = _read_line(self.process)
+        line = self.ready_line = _read_line(self.process)
         match = READY.match(line)
         if match is None:
             self.kill()
