@@ -146,20 +146,24 @@ class RecordSerializer {
     const Result<Chosen> chosen = Choose(choice);
     if (!chosen) return record.source.Refuse(field + "_schema", chosen.error().detail);
     const registry::Entry& entry = *chosen->entry;
-    const auto serialize = [&](bool decimal_strings_are_bytes) {
-      return SerializeText(*chosen->schema, entry.id, *bytes, how,
-                           {choice.message, decimal_strings_are_bytes});
+    const auto serialize = [&](registry::PayloadOptions options) {
+      options.message = choice.message;
+      return SerializeText(*chosen->schema, entry.id, *bytes, how, options);
+    };
+    const auto warn = [&](std::string_view problem) {
+      LOG_BURST(WARNING, "seed") << ": " << record.source.Refuse(field, problem).error().detail;
     };
     const bool is_old_export = IsOldExport(record, how, *bytes, entry);
-    Result<std::string> serialized = serialize(is_old_export);
-    if (is_old_export && serialized && serialize(false).value_or(*serialized) != *serialized) {
-      LOG_BURST(WARNING, "seed") << ": "
-                                 << record.source
-                                        .Refuse(field,
-                                                "a quoted decimal is read as bytes, as export "
-                                                "0.3.0 wrote it; for a number, remove the quotes")
-                                        .error()
-                                        .detail;
+    Result<std::string> serialized = serialize({.decimal_strings_are_bytes = is_old_export});
+    if (is_old_export && serialized && serialize({}).value_or(*serialized) != *serialized) {
+      warn(
+          "a quoted decimal is read as bytes, as export 0.3.0 wrote it; for a number, remove the "
+          "quotes");
+    }
+    if (!serialized && !is_old_export) {
+      const std::string problem = serialized.error().detail;
+      serialized = serialize({.text_may_be_bytes = true});
+      if (serialized) warn(problem + "; its characters are stored as bytes, as in Avro's JSON");
     }
     if (!serialized) {
       return record.source.Refuse(field, "does not match version " + std::to_string(entry.version) +
