@@ -17,6 +17,7 @@
 #include "server/config/process_roles.h"
 #include "server/config/registry_keys.h"
 #include "server/config/remote_keys.h"
+#include "server/config/seed_format_key.h"
 #include "server/config/share_keys.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/schema_ids_config.h"
@@ -281,6 +282,7 @@ ConfigKey BrokerKeyOf(std::string_view name) {
     return {.name = name, .type = ConfigType::kLong, .allowed = allowed, .dynamic = false};
   }
   if (name == kLogFormatKey.name) return kLogFormatKey;
+  if (name == kSeedFormatKey) return kSeedFormat;
   if (name == kMemoryMaxBytes) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "67108864..", .dynamic = false};
   }

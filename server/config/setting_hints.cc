@@ -13,6 +13,7 @@
 #include "server/config/disk_keys.h"
 #include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
+#include "server/config/seed_format_key.h"
 #include "server/config/share_keys.h"
 
 namespace gneiss::server {
@@ -27,7 +28,8 @@ constexpr std::string_view kUnlistedKeys[] = {
     kShareSparseWindowKey,  kConsoleAccessKey,
     kConsoleAllowKey,       kQuorumEnableKey,
     kStallTimeoutKey,       kScanRateKey,
-    kScanIntervalKey,       kLogFormatKey.name};
+    kScanIntervalKey,       kLogFormatKey.name,
+    kSeedFormatKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

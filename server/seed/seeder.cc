@@ -45,10 +45,10 @@ std::size_t MoveSchemasTopicFirst(Seed& seed, const std::string& name) {
 
 }  // namespace
 
-Result<std::unique_ptr<Seeder>> Seeder::Prepare(const SeedOptions& options,
+Result<std::unique_ptr<Seeder>> Seeder::Prepare(const SeedOptions& options, SeedFormat format,
                                                 const Directories& directories) {
   auto seeder = std::make_unique<Seeder>();
-  GNEISS_ASSIGN_OR_RETURN(seeder->seed_, ReadSeed(options.path));
+  GNEISS_ASSIGN_OR_RETURN(seeder->seed_, ReadSeed(options.path, format));
   for (const std::string& warning : seeder->seed_.warnings)
     LOG_BURST(WARNING, "seed") << ": " << warning;
   if (!options.is_on_copy) {

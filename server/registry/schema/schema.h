@@ -44,6 +44,8 @@ struct PayloadOptions {
   bool decimal_strings_are_bytes = false;
   // Other text, such as "LK@", holds the bytes of a logical type if they are a valid value of it.
   bool text_may_be_bytes = false;
+  // Avro ignores logical types, converts nothing, and takes the first branch of a union that fits.
+  bool is_plain_avro = false;
 };
 
 // A parsed and valid schema, which keeps alive what it refers to. The detail of each error is

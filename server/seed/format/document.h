@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "protocol/base/result.h"
+#include "server/seed/format/seed.h"
 
 // YAML and JSON as one kind of tree, which keeps line numbers and the spelling of numbers.
 namespace gneiss::seed {
@@ -39,8 +40,9 @@ using DocumentSink = std::function<Status(const Node&)>;
 // Assembles a parser's events and passes each complete document to the sink. Threads: one.
 class DocumentBuilder {
  public:
-  DocumentBuilder(std::string file, DocumentSink sink, std::vector<std::string>& warnings)
-      : file_(std::move(file)), sink_(std::move(sink)), warnings_(warnings) {}
+  DocumentBuilder(std::string file, DocumentSink sink, std::vector<std::string>& warnings,
+                  SeedFormat format)
+      : file_(std::move(file)), sink_(std::move(sink)), warnings_(warnings), format_(format) {}
 
   Status Open(Node::Kind kind, int line);
   // The innermost open collection, which the caller then adds. Refuses duplicate names.
@@ -64,6 +66,7 @@ class DocumentBuilder {
   const std::string file_;
   const DocumentSink sink_;
   std::vector<std::string>& warnings_;
+  const SeedFormat format_;
   std::vector<OpenCollection> open_;
   std::size_t node_count_ = 0;
 };
