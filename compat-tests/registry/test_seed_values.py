@@ -102,6 +102,14 @@ class SeedValuesTest(RecordsCase):
         with self.assertRaisesRegex(RuntimeError, r"gneiss.seed.format=0\.2.*0\.3\|0\.4"):
             self.start_registry({"gneiss.seed.format": "0.2"}, seed)
 
+    def test_an_export_without_logical_types_seeds_the_same_bytes(self) -> None:
+        schema = json.dumps(record_of(MONEY, logical("int", "date")))
+        payload = self.seeded("AVRO", schema, "{f0: 125.94, f1: 2026-01-31}")
+        exported = self.tool("export --schemas --plain-avro --format jsonl")
+        self.assertIn(json.dumps('{"f0":"12","f1":20484}'), exported)
+        self.start_registry({}, self.seed(exported))
+        self.assertEqual(self.stored("t"), [framed(1, payload)])
+
     def test_protobuf(self) -> None:
         schema = """syntax = "proto3"; import "google/protobuf/timestamp.proto";
             message M { repeated string s = 1; int32 i = 2; google.protobuf.Timestamp t = 3; }"""

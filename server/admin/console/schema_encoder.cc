@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "server/admin/console/json_api.h"
+#include "server/admin/console/record_decoder.h"
 #include "server/admin/console/schema_routes.h"
 #include "server/base/text.h"
+#include "server/registry/schema/json.h"
 #include "server/registry/serde/schema_id.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/store/parsing.h"
@@ -43,12 +45,15 @@ Result<ChosenSchema> ChooseSchema(const ConsoleRequest& request, const std::stri
 
 // `text` is JSON, or a string without its quotes.
 Result<std::string> SerializeTypedText(const registry::Schema& schema, std::int32_t id,
-                                       std::string_view text, std::string_view message) {
-  Result<std::string> as_json = registry::SerializeJson(schema, id, text, message);
+                                       std::string_view text,
+                                       const registry::PayloadOptions& options) {
+  const Result<registry::Json> value = registry::ParseJson(text);
+  Result<std::string> as_json = value ? registry::SerializeValue(schema, id, *value, options)
+                                      : std::unexpected(value.error());
   // Data is not validated against a JSON Schema, so a syntax error would pass as a string.
   if (as_json || schema.type() == registry::SchemaType::kJson) return as_json;
-  const Result<std::string> as_string = registry::SerializeJson(
-      schema, id, registry::WriteJson(registry::Json::String(text)), message);
+  const Result<std::string> as_string =
+      registry::SerializeValue(schema, id, registry::Json::String(text), options);
   return as_string ? as_string : as_json;
 }
 
@@ -72,8 +77,9 @@ Result<std::string> EncodeWithSchema(const ConsoleRequest& request, const std::s
       ChooseSchema(request, subject.value_or(topic + "-" + name),
                    static_cast<std::int32_t>(version.value_or(registry::kLatestVersion))));
   const registry::Entry& entry = *chosen.entry;
-  auto bytes = SerializeTypedText(*chosen.schema, entry.id, field["data"].get_string(),
-                                  message.value_or(""));
+  auto bytes = SerializeTypedText(
+      *chosen.schema, entry.id, field["data"].get_string(),
+      {.message = message.value_or(""), .is_plain_avro = UsesPlainAvro(request)});
   if (bytes) return bytes;
   return Fail(Errc::kInvalidArgument, name + " does not match version " +
                                           std::to_string(entry.version) + " of " + entry.subject +

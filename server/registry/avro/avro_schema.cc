@@ -42,7 +42,11 @@ class AvroSchema final : public Schema {
   }
 
   Result<std::string> PayloadToJson(std::string_view payload) const override {
-    return avro::DecodePayload(root(), payload);
+    return avro::DecodePayload(root(), payload, avro::LogicalTypes::kConvert);
+  }
+
+  Result<std::string> PayloadToPlainJson(std::string_view payload) const override {
+    return avro::DecodePayload(root(), payload, avro::LogicalTypes::kIgnore);
   }
 
   Result<std::string> ValueToPayload(const Json& value,

@@ -78,6 +78,10 @@ class Schema {
   virtual Result<std::string> PayloadToJson(std::string_view payload) const = 0;
   virtual Result<std::string> ValueToPayload(const Json& value,
                                              const PayloadOptions& options) const = 0;
+  // Without Avro's logical types: times are numbers, and decimals are strings of bytes.
+  virtual Result<std::string> PayloadToPlainJson(std::string_view payload) const {
+    return PayloadToJson(payload);
+  }
   // `message` as in PayloadOptions.
   Result<std::string> JsonToPayload(std::string_view json, std::string_view message) const;
 };
