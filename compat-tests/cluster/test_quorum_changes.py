@@ -157,6 +157,27 @@ class SoleVoterTest(ChangeCase):
         self.assertNotIn("wants to join", first.log.read_text())
 
 
+class AddControllerTest(ChangeCase):
+    def test_a_bootstrap_server_that_votes_already_is_added_once(self) -> None:
+        self.make_nodes(1, 1, "gneiss")
+        self.start()
+        new = self.cluster.add_controller()
+        self.start(
+            "--set=controller.quorum.voters=",
+            f"--set=controller.quorum.bootstrap.servers={self.cluster.quorum}",
+        )
+        self.assertEqual(len(self.cluster.describe_quorum()["CurrentVoters"]), 2)
+        config = self.cluster.folder / "new.properties"
+        config.write_text(
+            f"node.id={new.id}\nprocess.roles=controller\nlog.dirs={data_of(new)}\n"
+            f"controller.listener.names=CONTROLLER\nlisteners=CONTROLLER://{new.place.relay}\n"
+        )
+        server = f"--bootstrap-server={self.cluster.bootstrap}"
+        add = ["metadata-quorum", server, f"--command-config={config}", "add-controller"]
+        gneiss(*add)
+        self.assertRaises(subprocess.CalledProcessError, gneiss, *add)
+
+
 class RecoveryTest(ChangeCase):
     def test_a_stale_survivor_takes_the_checkpoint_of_another_node(self) -> None:
         first, *others = self.make_nodes(3, 3)

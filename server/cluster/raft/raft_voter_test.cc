@@ -18,11 +18,12 @@ class RaftVoterTest : public RaftFixture {
  protected:
   void SetUp() override { StartAll(); }
 
-  ErrorCode AddVoter(int node) {
+  ErrorCode AddVoter(int node, Uuid directory_id = {}) {
     protocol::AddRaftVoterRequest request;
     request.cluster_id = StatusOf(leader()).cluster_id;
     request.timeout_ms = 3000;
     request.voter_id = node;
+    request.voter_directory_id = directory_id;
     request.listeners.emplace_back().name = "CONTROLLER";
     return protocol::ErrorCodeFromWire(
         Call<protocol::AddRaftVoterResponse>(leader(), request).error_code);
@@ -229,6 +230,16 @@ TEST_F(RaftVoterTest, AnErrorOfTheListenerStopsTheVoterAndKeepsItsStore) {
   Commit("a");
   EXPECT_EQ(cluster_.voter(node).failure().value().detail, "why");
   EXPECT_FALSE(cluster_.store(node).was_set_aside);
+}
+
+TEST_F(RaftVoterTest, AVoterThatJoinedByItselfCanBeAddedOnce) {
+  cluster_.options(4).auto_join = true;
+  ASSERT_TRUE(cluster_.Start(4));
+  ASSERT_TRUE(AwaitReady());
+  ASSERT_THAT(Voters(), ElementsAre(1, 2, 3, 4));
+  EXPECT_EQ(AddVoter(4, StatusOf(1).directory_id), ErrorCode::kDuplicateVoter);
+  EXPECT_EQ(AddVoter(4, StatusOf(4).directory_id), ErrorCode::kNone);
+  EXPECT_EQ(AddVoter(4), ErrorCode::kDuplicateVoter);
 }
 
 TEST_F(RaftVoterTest, AddsAndRemovesVoters) {

@@ -37,7 +37,10 @@ void VoterChanges::Add(const protocol::AddRaftVoterRequest& request,
   if (std::ranges::none_of(request.listeners, [&](const auto& l) { return l.name == name; })) {
     return respond({ErrorCode::kInvalidRequest, "The new voter needs the listener " + name + "."});
   }
-  if (FindRaftVoter(membership(), request.voter_id) != nullptr) {
+  // A script that starts a node and then adds it must not fail because the node was faster.
+  const RaftMember* const voter = FindRaftVoter(membership(), request.voter_id);
+  if (voter != nullptr && !(HasJoinedByItself(*voter) &&
+                            MatchesDirectory(request.voter_directory_id, voter->directory_id))) {
     return respond({ErrorCode::kDuplicateVoter,
                     "Node " + std::to_string(request.voter_id) + " is already a voter."});
   }
@@ -63,6 +66,14 @@ void VoterChanges::Remove(const protocol::RemoveRaftVoterRequest& request,
                     node + " cannot be removed: no majority of the other voters is running."});
   }
   request_ = Request{false, request.voter_id, Uuid(), kVoterChangeTicksMax, std::move(respond)};
+}
+
+// The log does not record why a node votes, so this goes by what the node asks for.
+bool VoterChanges::HasJoinedByItself(const RaftMember& voter) const {
+  if (added_by_request_.contains(voter.node_id)) return false;
+  if (RaftIdOf(voter) == driver_.replica()->node().id()) return driver_.self().auto_join;
+  const RaftPeer* const peer = driver_.peers().Find(RaftIdOf(voter));
+  return peer != nullptr && peer->sender.auto_join;
 }
 
 bool VoterChanges::HasMajorityWithout(std::int32_t node_id) const {
@@ -115,6 +126,8 @@ std::optional<VoterChanges::Outcome> VoterChanges::OutcomeOfRequest() const {
 
 bool VoterChanges::Advance() {
   if (const auto outcome = request_ ? OutcomeOfRequest() : std::nullopt) {
+    if (request_->adds && outcome->code == ErrorCode::kNone)
+      added_by_request_.insert(request_->node_id);
     std::exchange(request_, std::nullopt)->respond(*outcome);
   }
   if (!driver_.leader().is_self) {
