@@ -14,6 +14,7 @@ from harness.stored import read_partitions
 VALUES = [b"%d" % number + bytes(100_000) for number in range(100)]
 CRAWL = "--throttle 1000"  # a copy of VALUES would outlast the test
 NOT_OK = 2
+CLUSTER_AUTHORIZATION_FAILED = 31
 SETTINGS = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "allow.everyone.if.no.acl.found": "true",
@@ -188,6 +189,34 @@ class ClusterToolTest(ClusterCase):
         self.tool("acls --add --deny-principal User:* --topic on --resource-pattern-type prefixed")
         self.cluster.wait_for(lambda: not self.cluster.partitions("one"), "the topic to be hidden")
         self.assertIn("ACLs may hide a topic", self.tool("cluster unregister --id 3", 1))
+
+    def test_unregister_with_hidden_topics(self) -> None:
+        self.create("two", "2:1")
+        self.create("one", "3")
+        empty = self.cluster.add("gneiss")
+        self.cluster.start_and_wait(empty)
+        for broker in (empty, self.cluster.brokers[2], self.cluster.brokers[3]):
+            broker.stop()
+        self.tool("acls --add --allow-principal User:alice --topic *")
+        self.cluster.wait_for(lambda: not self.cluster.partitions("one"), "the topic to be hidden")
+        self.tool(f"cluster unregister --id {empty.id}")
+        self.tool("cluster unregister --id 2")
+        self.assertIn("stays registered", self.tool("cluster unregister --id 3", 1))
+
+        def error() -> int:
+            return int(self.cluster.ask("DescribeCluster", 1, 1, EndpointType=100)["ErrorCode"])
+
+        self.tool("acls --add --allow-principal User:* --operation ClusterAction --cluster")
+        self.cluster.wait_for(lambda: error() == CLUSTER_AUTHORIZATION_FAILED, "a denial")
+
+    def test_unregister_through_controllers_needs_only_alter(self) -> None:
+        self.create("one", "3")
+        for broker in self.cluster.brokers.values():
+            broker.stop()
+        quorum = f"--bootstrap-controller {self.cluster.quorum}"
+        self.tool(f"acls --add --allow-principal User:* --operation Alter --cluster {quorum}")
+        self.tool(f"cluster unregister --id 2 {quorum}")
+        self.assertIn("stays registered", self.tool(f"cluster unregister --id 3 {quorum}", 1))
 
     def test_ok_to_stop_sees_a_failure_while_it_waits_for_a_hung_broker(self) -> None:
         self.create("t", "1:2")

@@ -8,6 +8,7 @@
 #include "server/cluster/controller/replication/controller_plans.h"
 #include "server/controller_server/controller_apis.h"
 #include "server/controller_server/controller_server.h"
+#include "server/handlers/common/removable_brokers.h"
 #include "server/handlers/common/unauthorized.h"
 
 namespace gneiss::server {
@@ -75,6 +76,8 @@ ApiVersionsHandler::Response ControllerApiVersionsHandler::Describe(
 asio::awaitable<DescribeClusterHandler::Response> DescribeControllersHandler::Handle(
     RequestContext& ctx, Request request) {
   if (!AccessOf(ctx).MayCluster(AclOperation::kAlter)) co_return UnauthorizedForCluster<Response>();
+  if (request.endpoint_type == protocol::kRemovableBrokerEndpoints)
+    co_return DescribeRemovableBrokers(*ctx.server().metadata().image());
   if (auto refusal = RefuseOtherType(request, kControllerEndpoints)) {
     if (ctx.version() == 0) refusal->error_code = ToWire(protocol::ErrorCode::kInvalidRequest);
     co_return std::move(*refusal);

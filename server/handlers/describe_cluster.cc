@@ -4,6 +4,7 @@
 #include <string>
 
 #include "protocol/error_codes.h"
+#include "server/handlers/common/removable_brokers.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -31,6 +32,11 @@ std::optional<DescribeClusterHandler::Response> DescribeClusterHandler::RefuseOt
 
 boost::asio::awaitable<DescribeClusterHandler::Response> DescribeClusterHandler::Handle(
     RequestContext& ctx, Request request) {
+  if (request.endpoint_type == protocol::kRemovableBrokerEndpoints) {
+    if (!AccessOf(ctx).MayCluster(AclOperation::kAlter))
+      co_return UnauthorizedForCluster<Response>();
+    co_return DescribeRemovableBrokers(*ctx.broker().metadata().image());
+  }
   if (auto refusal = RefuseOtherType(request, kBrokerEndpoints)) co_return std::move(*refusal);
   Response response;
   const KnownBrokers brokers(ctx, *ctx.broker().metadata().image());

@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "protocol/endpoint_types.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/list_config_resources.h"
 #include "server/tools/acl_calls.h"
@@ -105,6 +106,25 @@ void ReadLogDirs(Cluster& cluster, std::int32_t id, ClusterState& state) {
   }
 }
 
+// False if that is unknown, too.
+bool IsConfirmedRemovable(Cluster& cluster, std::int32_t broker) {
+  protocol::DescribeClusterRequest request;
+  if (!cluster.Serves(protocol::DescribeClusterRequest::kApiKey, 1)) return false;
+  request.endpoint_type = protocol::kRemovableBrokerEndpoints;
+  const auto response = cluster.Call<protocol::DescribeClusterResponse>(request);
+  NodeSet removable;
+  for (const auto& node : response.brokers) removable.insert(node.broker_id);
+  if (response.endpoint_type != request.endpoint_type || !removable.contains(broker)) return false;
+  if (cluster.is_of_controllers()) return true;
+  // A broker that has just died is still in its ISRs. This throws until it is fenced.
+  for (const auto& node : DescribeCluster(cluster, Endpoints::kBrokers, false).brokers) {
+    if (!removable.contains(node.broker_id))
+      cluster.Call<protocol::DescribeClusterResponse>(protocol::DescribeClusterRequest(),
+                                                      node.broker_id);
+  }
+  return true;
+}
+
 }  // namespace
 
 std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,
@@ -120,9 +140,15 @@ std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,
 }
 
 ClusterState ReadReplicasOn(Cluster& cluster, std::int32_t broker) {
-  ClusterState state{{},
-                     cluster.is_of_controllers() ? ReadPartitionsFromLog(cluster)
-                                                 : ReadReplicas(cluster, AllTopicNames(cluster))};
+  ClusterState state;
+  try {
+    state.partitions = cluster.is_of_controllers() ? ReadPartitionsFromLog(cluster)
+                                                   : ReadReplicas(cluster, AllTopicNames(cluster));
+  } catch (const Failure& failure) {
+    const bool is_denied = failure.code() == protocol::ErrorCode::kTopicAuthorizationFailed ||
+                           failure.code() == protocol::ErrorCode::kClusterAuthorizationFailed;
+    if (!is_denied || !IsConfirmedRemovable(cluster, broker)) throw;
+  }
   std::erase_if(state.partitions,
                 [&](const auto& one) { return !HasReplica(one.second.replicas, broker); });
   for (const auto& [name, partition] : state.partitions) {

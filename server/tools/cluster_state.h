@@ -68,6 +68,7 @@ ControllerQuorum ReadControllerQuorum(Cluster& cluster);
 
 // Enough for FindSoleReplicas, with fewer permissions, from older brokers, or from controllers.
 // Asking controllers, it takes all members of an ISR to be up.
+// If ACLs hide partitions, it is empty provided that the cluster confirms that none needs `broker`.
 ClusterState ReadReplicasOn(Cluster& cluster, std::int32_t broker);
 
 // Without sizes and `adding`. Topics that no longer exist are left out.
