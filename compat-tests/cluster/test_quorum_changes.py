@@ -13,6 +13,7 @@ import unittest
 
 from confluent_kafka import Producer
 
+from harness.broker_process import BrokerProcess
 from harness.cluster import CLUSTER_ID, SETTLE_SECONDS, Cluster
 from harness.control import page, why_not_ready
 from harness.nodes import Node, scram_flags, stop_together
@@ -146,6 +147,36 @@ class SoleVoterTest(ChangeCase):
         (ports,) = re.findall(r"ready listeners=\S+:(\d+) http=\S+:(\d+)", first.log.read_text())
         for port in ports:
             socket.create_connection(("127.0.0.1", int(port))).close()
+
+    def test_its_controller_port_goes_to_a_broker_that_needs_it(self) -> None:
+        (first,) = self.make_nodes(1, 1)
+        self.start()
+        self.await_log(first, "ready listeners=")
+        address = first.place.controller.address
+
+        def start_other(name: str, *flags: str) -> BrokerProcess:
+            home = self.cluster.folder / name
+            command = [*shlex.split(os.environ["COMPAT_BROKER"]), *flags]
+            other = BrokerProcess(command, home, f"{home}.log", [])
+            other.start()
+            self.addCleanup(other.kill)
+            return other
+
+        sole_voter = start_other(
+            "sole-voter",
+            f"--listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://{address}",
+            "--set=process.roles=broker,controller",
+            "--set=controller.listener.names=CONTROLLER",
+            f"--set=controller.quorum.voters=1@{address}",
+        )
+        self.assertIn("the port is in use", sole_voter.log_tail())
+        start_other("second", f"--listeners=PLAINTEXT://{address}")
+        self.await_log(first, "another process needs the controller port")
+        for server in (address, first.place.relay):
+            create_topic(server, "on-both", 1, 1)
+        with self.assertRaisesRegex(RuntimeError, "the port is in use"):
+            start_other("third", f"--listeners=PLAINTEXT://{address}")
+        first.stop()
 
     def test_joining_needs_cluster_action(self) -> None:
         first, second = self.make_nodes(2, 1)

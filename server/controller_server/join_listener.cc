@@ -25,6 +25,18 @@ ConnectionQuotas JoinQuotasOf(const BrokerConfig& config) {
   return quotas;
 }
 
+void ReleaseJoinPort(const std::shared_ptr<Listener>& listener,
+                     const asio::ip::tcp::endpoint& wanted) {
+  const asio::ip::tcp::endpoint every_interface(asio::ip::tcp::v6(), wanted.port());
+  if (!wanted.address().is_unspecified() && !listener->ListensOn(wanted) &&
+      !listener->ListensOn(every_interface))
+    return;
+  listener->StopAccepting();
+  LOG(WARNING) << "another process needs the controller port: no node can join this broker until "
+                  "it restarts with a free port listener="
+               << listener->Uri();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<JoinListener>> JoinListener::Start(BrokerConfig config, BrokerImpl& broker,
@@ -32,6 +44,7 @@ Result<std::unique_ptr<JoinListener>> JoinListener::Start(BrokerConfig config, B
   std::unique_ptr<JoinListener> self(
       new JoinListener(std::move(config), broker, std::move(on_join)));
   const std::vector<ListenerConfig>& wanted = self->config_.controller->listeners;
+  for (const ListenerConfig& one : wanted) self->offers_.try_emplace(one.name, one.port);
   GNEISS_ASSIGN_OR_RETURN(const auto bound,
                           self->listeners_.Bind(wanted, self->config_.static_values));
   if (std::ranges::any_of(bound, &Listener::IsOpenToAnyone) &&
@@ -46,6 +59,8 @@ Result<std::unique_ptr<JoinListener>> JoinListener::Start(BrokerConfig config, B
   self->loop_.connections.StartSweeping(self->loop_.loop.context(), self->connection_services_);
   self->loop_.loop.Start();
   self->listeners_.Start();
+  for (const auto& listener : bound)
+    self->offers_.at(listener->config().name).Start(std::bind_front(&ReleaseJoinPort, listener));
   return self;
 }
 
@@ -74,6 +89,7 @@ JoinListener::JoinListener(BrokerConfig config, BrokerImpl& broker, std::functio
                   .binds_only_at_first = true}) {}
 
 JoinListener::~JoinListener() {
+  offers_.clear();
   if (serving_) {
     listeners_.Close();
     asio::post(loop_.loop.context(), [this] { loop_.connections.CloseAll(); });

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "server/broker/broker_impl.h"
 #include "server/broker/node_security.h"
 #include "server/net/listener_set.h"
+#include "server/net/port_offer.h"
 
 namespace gneiss::server {
 
@@ -53,6 +55,7 @@ class JoinListener final : public ApiServer {
   ConnectionServices connection_services_;
   LoopWithConnections loop_;
   ListenerSet listeners_;
+  std::map<std::string, PortOffer> offers_;  // by listener name
   bool serving_ = false;
 };
 

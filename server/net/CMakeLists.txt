@@ -13,6 +13,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_set.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listening_sockets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_budget.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/port_offer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/response_queue.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/work_loops.cc)
 

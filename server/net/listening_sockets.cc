@@ -6,6 +6,8 @@
 
 #include <boost/asio/ip/v6_only.hpp>
 
+#include "server/net/port_offer.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -18,6 +20,14 @@ using boost::system::error_code;
 void AvoidPacing(tcp::acceptor& acceptor) {
   constexpr std::string_view kReno = "reno";
   ::setsockopt(acceptor.native_handle(), IPPROTO_TCP, TCP_CONGESTION, kReno.data(), kReno.size());
+}
+
+error_code ListenOrClaim(tcp::acceptor& acceptor, int backlog) {
+  error_code error;
+  acceptor.listen(backlog, error);
+  if (error == asio::error::address_in_use && ClaimOfferedPort(acceptor.local_endpoint()))
+    acceptor.listen(backlog, error);
+  return error;
 }
 
 error_code Bind(tcp::acceptor& acceptor, const tcp::endpoint& endpoint,
@@ -34,7 +44,9 @@ error_code Bind(tcp::acceptor& acceptor, const tcp::endpoint& endpoint,
   if (!error && options.shares_port) SetPortSharing(acceptor.native_handle(), true);
   if (!error && endpoint.address().is_loopback()) AvoidPacing(acceptor);
   if (!error) acceptor.bind(endpoint, error);
-  if (!error && !options.binds_only) acceptor.listen(options.backlog, error);
+  if (error == asio::error::address_in_use && ClaimOfferedPort(endpoint))
+    acceptor.bind(endpoint, error);
+  if (!error && !options.binds_only) error = ListenOrClaim(acceptor, options.backlog);
   return error;
 }
 
@@ -95,8 +107,7 @@ Result<ListeningSockets> ListenOn(asio::io_context& loop, std::vector<tcp::endpo
 
 Status Listen(const ListeningSockets& sockets, int backlog) {
   for (const std::unique_ptr<tcp::acceptor>& socket : sockets) {
-    error_code error;
-    socket->listen(backlog, error);
+    const error_code error = ListenOrClaim(*socket, backlog);
     if (error) return std::unexpected(WhyNot(error));
   }
   return {};
