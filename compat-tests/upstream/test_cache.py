@@ -7,6 +7,8 @@ from harness.records import batch
 from harness.relay import FETCH
 from upstream_case import UpstreamCase
 
+EARLIEST = -2
+
 
 class CacheTest(UpstreamCase):
     def test_readers_share_one_fetch_and_go_on_without_upstream(self) -> None:
@@ -30,6 +32,25 @@ class CacheTest(UpstreamCase):
             self.assertEqual(error, KafkaError.NOT_ENOUGH_REPLICAS)
         local.write(self.topic, [b"upstream is back"])
         self.assert_copied(local)
+
+    def test_whole_partitions_outlast_an_outage_after_a_read_of_the_last_record(self) -> None:
+        self.create_upstream()
+        values = [b"%010000d" % number for number in range(300)]
+        self.upstream.write(self.topic, values)
+        settings = {"upstream.cache.whole.partitions": "true", "upstream.cache.max.bytes": 100_000}
+        local = self.start("cache", settings)
+        self.await_mode(local, "cache")
+
+        def fetch(offset: int) -> dict[str, object]:
+            wanted = [{"Partition": 0, "FetchOffset": offset, "PartitionMaxBytes": 1}]
+            response = local.call("Fetch", 11, Topics=[{"Topic": self.topic, "Partitions": wanted}])
+            return dict(response["Responses"][0]["Partitions"][0])
+
+        self.wait_until(lambda: fetch(299)["Records"], "the last record")
+        self.assertEqual(local.offset(self.topic, which=EARLIEST), 0)
+        self.await_equal(lambda: fetch(999)["ErrorCode"], KafkaError.OFFSET_OUT_OF_RANGE)
+        with self.relay.outage():
+            self.assert_same(local.read(self.topic), self.upstream.read(self.topic))
 
     def test_creation_goes_upstream_and_deletion_does_not(self) -> None:
         local = self.start("cache")

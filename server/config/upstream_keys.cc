@@ -13,6 +13,8 @@ constexpr ConfigKey kUpstreamKeys[] = {
      "Age of the oldest records in a cache that is not compacted; -1: as upstream"},
     {"upstream.cache.topics", ConfigType::kString, std::nullopt, "", !kDynamic, "",
      "Pattern of topics to cache; all if no topic pattern is set"},
+    {"upstream.cache.whole.partitions", ConfigType::kBoolean, "false", "", !kDynamic, "",
+     "Whether caches hold whole partitions, without a size limit"},
     {"upstream.forward.topics", ConfigType::kString, std::nullopt, "", !kDynamic, "",
      "Pattern of topics to store and forward"},
     {"upstream.groups", ConfigType::kString, ".*", "", !kDynamic, "",

@@ -140,6 +140,7 @@ Result<std::optional<UpstreamConfig>> ReadUpstreamConfig(const ConfigMap& settin
   std::chrono::milliseconds retention{-1};
   properties.Read("upstream.cache.retention.ms", retention);
   if (retention.count() >= 0) config.cache_retention = retention;
+  properties.Read("upstream.cache.whole.partitions", config.caches_whole_partitions);
   properties.Read("upstream.read.only", config.read_only);
   properties.Read("upstream.refresh.ms", config.refresh_interval);
   properties.Read("upstream.max.request.size", config.request_bytes_max);

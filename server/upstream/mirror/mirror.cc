@@ -27,7 +27,8 @@ Mirror::Mirror(UpstreamClient& client, OffsetsClient& offsets, const MetadataSou
     : client_(client),
       replace_cache_(std::move(replace_cache)),
       checkpoints_(client, offsets, metadata),
-      space_(client, engine, metadata, cache_bytes_max) {
+      space_(client, engine, metadata,
+             client.config().caches_whole_partitions ? INT64_MAX : cache_bytes_max) {
   client_.Subscribe([this] {
     const MutexLock lock(mutex_);
     Route();
@@ -68,7 +69,10 @@ bool Mirror::NoteRead(const Partition& cache, Offset from, std::int8_t isolation
   Entry& entry = found->second;
   MirroredPartition& mirrored = *entry.assignment.mirrored;
   const TimePoint now = Clock::System().Now();
-  const bool is_hit = mirrored.demand().OnRead(from, end, log, now);
+  // With whole partitions a reader waits for the copy, so that all before its offset is cached.
+  const bool is_hit = mirrored.demand().OnRead(from, end, log, now) ||
+                      (client_.config().caches_whole_partitions && from > log.log_end &&
+                       mirrored.report().status().is_behind);
   const bool may_rewind = from < log.log_start && !std::exchange(entry.was_read_below_start, true);
   if (!std::exchange(entry.is_started, true) || may_rewind) {
     entry.assignment.leader = {};            // a new assignment ends the fetcher's long poll

@@ -104,7 +104,7 @@ void MirroredPartition::OnCacheBounds(const MirrorAssignment& as, const CacheBou
   const Partition& cache = *as.partition;
   const engine::LogOffsets offsets = cache.log->offsets();
   if (!Admit(as) || !restart_at_ || !space_.IsStillCache(cache)) return;
-  const Offset wanted = *restart_at_;
+  const Offset wanted = client_.config().caches_whole_partitions ? Offset(0) : *restart_at_;
   restart_at_.reset();
   const Offset first = CacheRetentionOf(cache) ? bounds.first_recent : bounds.log_start;
   // Not above the last stable offset, so that the log knows of every open transaction.
