@@ -48,11 +48,17 @@ class TopicIdTest {
         ADMIN.describeTopics(TopicCollection.ofTopicIds(List.of(id))).allTopicIds());
   }
 
-  /** The consumer's fetch session holds the old id; it must find the new topic, from its start. */
+  /**
+   * The consumer's fetch session holds the old id; it must find the new topic, from its start.
+   *
+   * <p>The new topic gets the same leader. With another one the client validates its position by
+   * leader epoch, takes the shorter log for a truncation and resumes at its end, with Kafka too.
+   */
   @Test
   void aConsumerNoticesThatItsTopicWasMadeAnew() {
     String topic = createTopic(1);
-    Uuid before = describe(topic).topicId();
+    TopicDescription before = describe(topic);
+    int leader = before.partitions().get(0).leader().id();
     produce(numbered(topic, 5));
     try (KafkaConsumer<byte[], byte[]> consumer = Clients.consumer(Map.of(
         "auto.offset.reset", "earliest", "metadata.max.age.ms", 500))) {
@@ -63,9 +69,9 @@ class TopicIdTest {
       });
       get(ADMIN.deleteTopics(List.of(topic)).all());
       waitUntil("the topic to go", () -> !exists(topic));
-      get(ADMIN.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all());
+      get(ADMIN.createTopics(List.of(new NewTopic(topic, Map.of(0, List.of(leader))))).all());
       waitUntil("the new topic", () -> exists(topic));
-      assertNotEquals(before, describe(topic).topicId());
+      assertNotEquals(before.topicId(), describe(topic).topicId());
       produce(numbered(topic, 2));
       boolean[] fromStart = {false};
       waitUntil("the first record of the new topic", () -> {
