@@ -5,6 +5,9 @@
 
 It ends when it does not know how to go on; that fails the run. Each record says in a header
 which transaction it is of, and how many records that has.
+
+The group must have committed offsets. If a seek overtakes librdkafka's lookup of the earliest
+offset, it repeats the lookup half a second later and reads the partition again, with any broker.
 """
 
 import random
@@ -12,7 +15,6 @@ import sys
 import uuid
 
 from confluent_kafka import (
-    OFFSET_BEGINNING,
     Consumer,
     KafkaException,
     Message,
@@ -50,7 +52,7 @@ class Copier:
                 "group.id": group,
                 "isolation.level": "read_committed",
                 "enable.auto.commit": False,
-                "auto.offset.reset": "earliest",
+                "auto.offset.reset": "error",
                 "session.timeout.ms": 3000,
                 "heartbeat.interval.ms": 300,
                 **RECONNECT,
@@ -112,9 +114,8 @@ class Copier:
     def _rewind(self) -> None:
         """To what is committed."""
         for one in retried(self._consumer.committed, self._consumer.assignment(), TIMEOUT_SECONDS):
-            offset = one.offset if one.offset >= 0 else OFFSET_BEGINNING
             try:
-                self._consumer.seek(TopicPartition(one.topic, one.partition, offset))
+                self._consumer.seek(TopicPartition(one.topic, one.partition, one.offset))
             except KafkaException as error:
                 # Not fetched yet: the client is still asking for the committed offset itself.
                 if error.args[0].name() != "_STATE":

@@ -7,6 +7,7 @@ COMPAT_KILLS says how often something is killed, COMPAT_BROKER_SHARE how much of
 and COMPAT_SEED repeats the order of an earlier run.
 """
 
+import contextlib
 import functools
 import os
 import pathlib
@@ -18,7 +19,7 @@ import tempfile
 import time
 from collections.abc import Callable
 
-from confluent_kafka import KafkaException
+from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from copiers import SOURCE, Client, Copier, Java, Librdkafka, MessageCopier
@@ -51,6 +52,11 @@ class Run:
         )
         for future in made.values():
             future.result(60)
+        starts = [TopicPartition(SOURCE, partition, 0) for partition in range(PARTITIONS)]
+        settings = {"bootstrap.servers": broker.bootstrap, "group.id": f"group-{Librdkafka.name}"}
+        with contextlib.closing(Consumer(settings)) as consumer:  # copier.py says why
+            consumer.committed(starts, 60)  # waits for the coordinator
+            consumer.commit(offsets=starts, asynchronous=False)
         self._excuses = Excuses()
         self._writer = Writer(broker.bootstrap, SOURCE, PARTITIONS, seed, self._excuses)
         self._reader = committed.Follower(broker.bootstrap, [SOURCE, *self._topics], PARTITIONS)
