@@ -157,8 +157,13 @@ class OurBrokersTest(OperationsCase):
         for topic in (short, healthy):
             producer.produce(topic, b"record", partition=0)
         self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
+        ask = self.cluster.ask
+        described = ask("DescribeTransactions", 0, coordinator.id, TransactionalIds=["markers"])
+        (state,) = described["TransactionStates"]
+        ids = {name: state[name] for name in ("TransactionalId", "ProducerId", "ProducerEpoch")}
         dying.kill()
-        retried(producer.commit_transaction, SETTLE_SECONDS)
+        # Exactly one request: a client's retry gets CONCURRENT_TRANSACTIONS while a marker is due.
+        self.assertEqual(ask("EndTxn", 3, coordinator.id, Committed=True, **ids)["ErrorCode"], 0)
         reader = committed.Follower(other.place.relay, [healthy], 1)
         self.addCleanup(reader.stop)
         self.cluster.wait_for(lambda: reader.got[healthy], "the committed record")
