@@ -13,6 +13,10 @@ from harness.tools import table
 from harness.workload import Records, differences
 from operations import create_with_retries
 
+# A Java broker with a new disk may assign directories before it has read its new epoch from the
+# metadata log. Kafka's controller rejects that request too.
+EARLY_ASSIGNMENT = re.compile(r".*AssignmentsManager.*STALE_BROKER_EPOCH\. Retrying\.")
+
 
 class JavaTest(ClusterCase):
     @classmethod
@@ -26,7 +30,9 @@ class JavaTest(ClusterCase):
                 f"broker {broker.id}: {line}"
                 for broker in self.cluster.brokers.values()
                 if broker.is_java
-                for line in re.findall(r".*\] ERROR .*", broker.log.read_text())
+                for line in re.findall(
+                    r".*\] ERROR .*", EARLY_ASSIGNMENT.sub("", broker.log.read_text(), 1)
+                )
             ]
         )
 
