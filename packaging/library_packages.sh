@@ -3,7 +3,9 @@
 # library_packages.sh PROGRAM...: the packages of this Debian that have the programs' libraries.
 set -euo pipefail
 libraries=$(ldd "$@" | sed -nE 's/.* => (\/\S+) .*/\1/p' | sort -u)
+# The loader may say /lib where the package says /usr/lib, so one of the two is not found.
+owners=$(dpkg-query -S $libraries $(printf '/usr%s\n' $libraries) 2>/dev/null || [ $? = 1 ])
 for library in $libraries; do
-  # The loader may say /lib where the package says /usr/lib.
-  dpkg-query -S "$library" 2>/dev/null || dpkg-query -S "/usr$library"
+  grep -F -e ": $library" -e ": /usr$library" <<<"$owners" ||
+    { echo "no package has $library" >&2 && exit 1; }
 done | grep -v '^diversion ' | cut -d: -f1 | sort -u

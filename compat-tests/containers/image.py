@@ -49,7 +49,8 @@ def put_programs(built: pathlib.Path, folder: pathlib.Path) -> None:
     shutil.copy(built / "THIRD_PARTY_NOTICES", folder)
     with (folder / "packages").open("w", encoding="utf-8") as packages:
         script = ROOT / "packaging" / "library_packages.sh"
-        subprocess.run([script, *programs], check=True, stdout=packages)
+        curl = pathlib.Path("/usr/lib").glob("*/libcurl.so.4")  # loaded at run time
+        subprocess.run([script, *programs, *curl], check=True, stdout=packages)
 
 
 @functools.cache
