@@ -50,6 +50,7 @@ def run(version, folders):
             "execute",
             "--disable-banner",
             "--disable-ansi-colors",
+            "--fail-if-no-tests",
             "--details=summary",
             f"--scan-classpath={classes}",
             *(f"--config={name}={value}" for name, value in JUNIT.items()),

@@ -14,7 +14,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ClassicGroupDescription;
 import org.apache.kafka.clients.admin.DescribeProducersResult.PartitionProducerState;
@@ -27,8 +26,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /** What only the newest admin client can ask. */
@@ -88,13 +85,8 @@ class NewerAdminTest {
   @Test
   void activeProducersAreDescribed() throws Exception {
     produce(numbered(topic, 3), Map.of("enable.idempotence", true));
-    PartitionProducerState state;
-    try {
-      state = ADMIN.describeProducers(List.of(partition)).partitionResult(partition).get();
-    } catch (ExecutionException error) {
-      Assumptions.assumeFalse(error.getCause() instanceof UnsupportedVersionException);
-      throw error;
-    }
+    PartitionProducerState state =
+        ADMIN.describeProducers(List.of(partition)).partitionResult(partition).get();
     assertEquals(List.of(2), state.activeProducers().stream().map(ProducerState::lastSequence)
         .collect(Collectors.toList()));
   }
