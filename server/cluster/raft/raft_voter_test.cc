@@ -242,6 +242,15 @@ TEST_F(RaftVoterTest, AVoterThatJoinedByItselfCanBeAddedOnce) {
   EXPECT_EQ(AddVoter(4), ErrorCode::kDuplicateVoter);
 }
 
+TEST_F(RaftVoterTest, AFoundingVoterWithAutoJoinIsADuplicate) {
+  const int node = leader() % 3 + 1;
+  cluster_.Kill(node);
+  cluster_.options(node).auto_join = true;
+  ASSERT_TRUE(cluster_.Start(node));
+  ASSERT_TRUE(AwaitReady());
+  EXPECT_EQ(AddVoter(node), ErrorCode::kDuplicateVoter);
+}
+
 TEST_F(RaftVoterTest, AddsAndRemovesVoters) {
   EXPECT_EQ(AddVoter(4), ErrorCode::kRequestTimedOut);
   EXPECT_EQ(AddVoter(2), ErrorCode::kDuplicateVoter);

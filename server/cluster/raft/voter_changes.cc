@@ -39,7 +39,7 @@ void VoterChanges::Add(const protocol::AddRaftVoterRequest& request,
   }
   // A script that starts a node and then adds it must not fail because the node was faster.
   const RaftMember* const voter = FindRaftVoter(membership(), request.voter_id);
-  if (voter != nullptr && !(HasJoinedByItself(*voter) &&
+  if (voter != nullptr && !(auto_joined_.contains(request.voter_id) &&
                             MatchesDirectory(request.voter_directory_id, voter->directory_id))) {
     return respond({ErrorCode::kDuplicateVoter,
                     "Node " + std::to_string(request.voter_id) + " is already a voter."});
@@ -68,12 +68,14 @@ void VoterChanges::Remove(const protocol::RemoveRaftVoterRequest& request,
   request_ = Request{false, request.voter_id, Uuid(), kVoterChangeTicksMax, std::move(respond)};
 }
 
-// The log does not record why a node votes, so this goes by what the node asks for.
-bool VoterChanges::HasJoinedByItself(const RaftMember& voter) const {
-  if (added_by_request_.contains(voter.node_id)) return false;
-  if (RaftIdOf(voter) == driver_.replica()->node().id()) return driver_.self().auto_join;
-  const RaftPeer* const peer = driver_.peers().Find(RaftIdOf(voter));
-  return peer != nullptr && peer->sender.auto_join;
+// The log does not record why a node votes, so only the leader that promoted it knows.
+void VoterChanges::NoteAutoJoins(const RaftMembership& next) {
+  for (const RaftMember& member : next.members) {
+    if (!member.is_voter || std::ranges::count(membership().voter_nodes, member.node_id) > 0)
+      continue;
+    const RaftPeer* const peer = driver_.peers().Find(RaftIdOf(member));
+    if (peer != nullptr && peer->sender.auto_join) auto_joined_.insert(member.node_id);
+  }
 }
 
 bool VoterChanges::HasMajorityWithout(std::int32_t node_id) const {
@@ -126,8 +128,7 @@ std::optional<VoterChanges::Outcome> VoterChanges::OutcomeOfRequest() const {
 
 bool VoterChanges::Advance() {
   if (const auto outcome = request_ ? OutcomeOfRequest() : std::nullopt) {
-    if (request_->adds && outcome->code == ErrorCode::kNone)
-      added_by_request_.insert(request_->node_id);
+    if (outcome->code == ErrorCode::kNone) auto_joined_.erase(request_->node_id);
     std::exchange(request_, std::nullopt)->respond(*outcome);
   }
   if (!driver_.leader().is_self) {
@@ -138,8 +139,10 @@ bool VoterChanges::Advance() {
   RaftReplica& replica = *driver_.replica();
   if (!replica.can_change_membership() || !replica.is_voter()) return false;
   const std::optional<RaftMembership> next = NextMembership();
-  if (next) replica.ChangeMembership(*next);
-  return next.has_value();
+  if (!next) return false;
+  NoteAutoJoins(*next);
+  replica.ChangeMembership(*next);
+  return true;
 }
 
 std::optional<RaftMembership> VoterChanges::NextMembership() const {

@@ -51,7 +51,7 @@ class VoterChanges {
                                       std::int32_t node_id) const;
   std::optional<Outcome> OutcomeOfRequest() const;
   bool HasMajorityWithout(std::int32_t node_id) const;
-  bool HasJoinedByItself(const RaftMember& voter) const;
+  void NoteAutoJoins(const RaftMembership& next);
   bool IsCaughtUp(RaftId id) const;
   bool IsAbandoned(const RaftMember& learner) const;
   std::optional<RaftMembership> NextMembership() const;
@@ -59,7 +59,7 @@ class VoterChanges {
 
   RaftDriver& driver_;
   std::optional<Request> request_;
-  std::set<std::int32_t> added_by_request_;  // node ids
+  std::set<std::int32_t> auto_joined_;  // node ids, until a request names them
   std::int64_t ticks_as_leader_ = 0;
   std::uint64_t index_at_last_tick_ = 0;
   std::map<RaftId, TimestampMs> caught_up_;
