@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A quorum is joined, recovered, reduced, and given other credentials."""
 
+import contextlib
 import os
 import pathlib
 import re
@@ -17,6 +18,7 @@ from harness.broker_process import BrokerProcess
 from harness.cluster import CLUSTER_ID, SETTLE_SECONDS, Cluster
 from harness.control import page, why_not_ready
 from harness.nodes import Node, scram_flags, stop_together
+from harness.wire import WireClient
 from harness.workload import create_topic
 
 AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
@@ -170,12 +172,17 @@ class SoleVoterTest(ChangeCase):
             f"--set=controller.quorum.voters=1@{address}",
         )
         self.assertIn("the port is in use", sole_voter.log_tail())
-        start_other("second", f"--listeners=PLAINTEXT://{address}")
+        second = start_other("second", f"--listeners=PLAINTEXT://{address}")
         self.await_log(first, "another process needs the controller port")
         for server in (address, first.place.relay):
             create_topic(server, "on-both", 1, 1)
         with self.assertRaisesRegex(RuntimeError, "the port is in use"):
             start_other("third", f"--listeners=PLAINTEXT://{address}")
+        second.kill()
+        self.await_log(first, "] listening on CONTROLLER")
+        with contextlib.closing(WireClient(address, "test")) as client:
+            self.assertEqual(client.call("ApiVersions", 0)["ErrorCode"], 0)
+        start_other("fourth", f"--listeners=PLAINTEXT://{address}")
         first.stop()
 
     def test_joining_needs_cluster_action(self) -> None:

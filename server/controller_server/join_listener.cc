@@ -25,16 +25,25 @@ ConnectionQuotas JoinQuotasOf(const BrokerConfig& config) {
   return quotas;
 }
 
-void ReleaseJoinPort(const std::shared_ptr<Listener>& listener,
-                     const asio::ip::tcp::endpoint& wanted) {
+void ReleaseJoinPort(ListenerSet* listeners, const asio::ip::tcp::endpoint& wanted) {
   const asio::ip::tcp::endpoint every_interface(asio::ip::tcp::v6(), wanted.port());
-  if (!wanted.address().is_unspecified() && !listener->ListensOn(wanted) &&
-      !listener->ListensOn(every_interface))
-    return;
-  listener->StopAccepting();
-  LOG(WARNING) << "another process needs the controller port: no node can join this broker until "
-                  "it restarts with a free port listener="
-               << listener->Uri();
+  for (const std::shared_ptr<Listener>& listener : listeners->open()) {
+    const bool conflicts =
+        wanted.address().is_unspecified()
+            ? listener->port() == wanted.port()
+            : listener->ListensOn(wanted) || listener->ListensOn(every_interface);
+    if (!conflicts) continue;
+    listeners->Remove(listener);
+    LOG(WARNING) << "another process needs the controller port: no node can join this broker until "
+                    "the port is free again listener="
+                 << listener->Uri();
+  }
+}
+
+bool ReopenJoinPorts(ListenerSet* listeners, const BrokerConfig* config) {
+  const auto bound = listeners->Bind(config->controller->listeners, config->static_values);
+  if (bound) listeners->Become(config->controller->listeners, config->static_values);
+  return bound.has_value();
 }
 
 }  // namespace
@@ -59,8 +68,10 @@ Result<std::unique_ptr<JoinListener>> JoinListener::Start(BrokerConfig config, B
   self->loop_.connections.StartSweeping(self->loop_.loop.context(), self->connection_services_);
   self->loop_.loop.Start();
   self->listeners_.Start();
-  for (const auto& listener : bound)
-    self->offers_.at(listener->config().name).Start(std::bind_front(&ReleaseJoinPort, listener));
+  for (auto& [name, offer] : self->offers_) {
+    offer.Start(std::bind_front(&ReleaseJoinPort, &self->listeners_),
+                std::bind_front(&ReopenJoinPorts, &self->listeners_, &self->config_));
+  }
   return self;
 }
 

@@ -112,6 +112,11 @@ void ListenerSet::Become(const std::vector<ListenerConfig>& wanted, const Config
   }
 }
 
+void ListenerSet::Remove(const std::shared_ptr<Listener>& listener) {
+  MutexLock lock(mutex_);
+  if (std::erase(open_, listener) > 0) Retire(listener);
+}
+
 void ListenerSet::Retire(const std::shared_ptr<Listener>& listener) {
   LOG(INFO) << "no longer listening on " << listener->Uri();
   listener->StopAccepting();

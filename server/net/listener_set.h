@@ -42,6 +42,9 @@ class ListenerSet {
   // changes: a broker must stay within reach.
   void Become(const std::vector<ListenerConfig>& wanted, const ConfigMap& settings = {});
 
+  // Closes one of open(), even the last. Its port is free when this returns.
+  void Remove(const std::shared_ptr<Listener>& listener);
+
   // Settings of TLS and logins have changed.
   void RereadSecurity();
 

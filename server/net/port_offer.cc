@@ -52,16 +52,21 @@ PortOffer::~PortOffer() {
   if (socket_ >= 0) ::close(socket_);
 }
 
-void PortOffer::Start(Release release) {
+void PortOffer::Start(Release release, Reopen reopen) {
   if (!is_open_) return;
-  worker_.Start([this, on_claim = std::move(release)] {
+  worker_.Start([this, on_claim = std::move(release), try_reopen = std::move(reopen)] {
+    bool is_released = false;
     do {
+      // The timeout gives the other process time to bind.
+      while (is_released && !AwaitPortOfferPeer(socket_)) is_released = !try_reopen();
       const int claim = ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC);
       if (claim < 0) continue;
       boost::asio::ip::tcp::endpoint wanted;
       if (PortOfferPeer(claim).uid == ::geteuid() && AwaitPortOfferPeer(claim) &&
-          ::recv(claim, wanted.data(), wanted.capacity(), 0) > 0)
+          ::recv(claim, wanted.data(), wanted.capacity(), 0) > 0) {
         on_claim(wanted);
+        is_released = true;
+      }
       ::close(claim);
     } while (worker_.Sleep(std::chrono::milliseconds(10)));  // accept4 may keep failing
   });

@@ -17,12 +17,14 @@ class PortOffer {
  public:
   // Stops listening if that frees `wanted`. Runs on the offer's thread.
   using Release = std::function<void(const boost::asio::ip::tcp::endpoint& wanted)>;
+  // Runs there every few seconds after a claim, until it returns that it has the port again.
+  using Reopen = std::function<bool()>;
 
   // To be made before the port is bound: a process does not claim a port that it offers.
   explicit PortOffer(std::uint16_t port);
   ~PortOffer();
 
-  void Start(Release release);  // claims wait until then
+  void Start(Release release, Reopen reopen);  // claims wait until then
 
  private:
   const int socket_;
