@@ -32,15 +32,15 @@ Result<std::vector<std::string>> ListFamilies(const rocksdb::DBOptions& options,
 }
 
 // What lies in the directory of a database.
-struct Contents {
+struct DatabaseContents {
   std::string manifest;  // that CURRENT names
   std::set<std::filesystem::path> files;
 };
 
-std::optional<Contents> ContentsOf(const std::filesystem::path& path) {
+std::optional<DatabaseContents> ContentsOf(const std::filesystem::path& path) {
   const std::optional<std::string> manifest = CurrentManifest(path);
   if (!manifest) return std::nullopt;
-  Contents contents{.manifest = *manifest, .files = {}};
+  DatabaseContents contents{.manifest = *manifest, .files = {}};
   std::error_code error;
   for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
        it.increment(error)) {
@@ -52,9 +52,9 @@ std::optional<Contents> ContentsOf(const std::filesystem::path& path) {
 // RocksDB cleans up only when it has opened. Until then what each attempt has made would take the
 // room that comes, and an empty log would have the torn end of the one before it look like damage.
 // It opens with a new MANIFEST, so while CURRENT names the old one no new file is needed.
-void RemoveFilesOfFailedOpen(const std::filesystem::path& path, const Contents& before,
+void RemoveFilesOfFailedOpen(const std::filesystem::path& path, const DatabaseContents& before,
                              rocksdb::FileSystem& files) {
-  const std::optional<Contents> after = ContentsOf(path);
+  const std::optional<DatabaseContents> after = ContentsOf(path);
   if (!after || after->manifest != before.manifest) return;
   for (const std::filesystem::path& file : after->files) {
     if (before.files.contains(file)) continue;
@@ -104,7 +104,7 @@ Result<std::shared_ptr<Database>> Database::Open(
   }
   GNEISS_ASSIGN_OR_RETURN(const LeftFiles left, PrepareLeftFiles(path, base));
   database->log_was_damaged_ = left.log_was_damaged;
-  const std::optional<Contents> before = ContentsOf(path);
+  const std::optional<DatabaseContents> before = ContentsOf(path);
   // A start replays the MANIFEST, which by default grows to 1 GB. If the live files alone filled
   // it, RocksDB would rewrite it at each edit.
   constexpr std::uint64_t kManifestBytes = std::uint64_t{16} << 20, kBytesPerFile = 256;

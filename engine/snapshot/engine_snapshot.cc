@@ -35,7 +35,7 @@ using Stores = std::vector<std::shared_ptr<Store>>;
 // RocksDB keeps the files of a cut, unless a full disk is over just then: it deletes files again
 // once it has resumed, whoever keeps them. A MANIFEST may be replaced as well while it is looked
 // at.
-constexpr int kAttempts = 3;
+constexpr int kSnapshotAttempts = 3;
 
 std::chrono::microseconds Since(steady_clock::time_point start) {
   return std::chrono::duration_cast<std::chrono::microseconds>(steady_clock::now() - start);
@@ -199,7 +199,7 @@ Result<SnapshotReport> TakeSnapshot(const SnapshotSources& sources, const fs::pa
     GNEISS_RETURN_IF_ERROR(CheckPlace(sources, to));
   }
   Result<SnapshotReport> report = TryToTakeSnapshot(sources, to);
-  for (int i = 1; !report && report.error().code == Errc::kNotFound && i < kAttempts; ++i) {
+  for (int i = 1; !report && report.error().code == Errc::kNotFound && i < kSnapshotAttempts; ++i) {
     LOG(WARNING) << "retrying a snapshot path=" << to.string()
                  << " error=" << report.error().detail;
     report = TryToTakeSnapshot(sources, to);

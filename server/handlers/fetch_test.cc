@@ -298,7 +298,7 @@ TEST_F(FetchTest, AClosedConnectionAndAStoppingBrokerReleaseParkedFetches) {
 
 // --- sessions ---
 
-class FetchSessionTest : public FetchTest, public ::testing::WithParamInterface<std::int16_t> {
+class SessionFetchTest : public FetchTest, public ::testing::WithParamInterface<std::int16_t> {
  protected:
   std::int16_t version() const { return GetParam(); }
 
@@ -335,11 +335,11 @@ class FetchSessionTest : public FetchTest, public ::testing::WithParamInterface<
   std::int32_t epoch_ = 0;
 };
 
-INSTANTIATE_TEST_SUITE_P(Versions, FetchSessionTest,
+INSTANTIATE_TEST_SUITE_P(Versions, SessionFetchTest,
                          ::testing::Values(std::int16_t{7}, std::int16_t{12}, std::int16_t{13},
                                            std::int16_t{18}));
 
-TEST_P(FetchSessionTest, OnlyChangesAreSent) {
+TEST_P(SessionFetchTest, OnlyChangesAreSent) {
   Open();
   EXPECT_TRUE(Next().responses.empty());
   Append("t", {"a"}, 1);
@@ -351,7 +351,7 @@ TEST_P(FetchSessionTest, OnlyChangesAreSent) {
   EXPECT_TRUE(Next().responses.empty());
 }
 
-TEST_P(FetchSessionTest, PartitionsComeAndGo) {
+TEST_P(SessionFetchTest, PartitionsComeAndGo) {
   Open();
   const FetchResponse added = Next({{2, 0}});
   ASSERT_EQ(added.responses.at(0).partitions.size(), 1u);
@@ -362,7 +362,7 @@ TEST_P(FetchSessionTest, PartitionsComeAndGo) {
   EXPECT_EQ(Next().error_code, Code(ErrorCode::kFetchSessionIdNotFound));
 }
 
-TEST_P(FetchSessionTest, ErrorsAreRepeated) {
+TEST_P(SessionFetchTest, ErrorsAreRepeated) {
   Open();
   for (int i = 0; i < 3; ++i) {
     const FetchResponse response = i == 0 ? Next({{9, 0}}) : Next();
@@ -372,7 +372,7 @@ TEST_P(FetchSessionTest, ErrorsAreRepeated) {
   }
 }
 
-TEST_P(FetchSessionTest, AWrongEpochLeavesTheSessionAlive) {
+TEST_P(SessionFetchTest, AWrongEpochLeavesTheSessionAlive) {
   Open();
   epoch_ = 2;
   const FetchResponse wrong = Next();
@@ -385,7 +385,7 @@ TEST_P(FetchSessionTest, AWrongEpochLeavesTheSessionAlive) {
   EXPECT_EQ(Next().error_code, Code(ErrorCode::kFetchSessionIdNotFound));
 }
 
-TEST_P(FetchSessionTest, TheFinalEpochClosesTheSession) {
+TEST_P(SessionFetchTest, TheFinalEpochClosesTheSession) {
   Open();
   FetchRequest request = Request({{0, 0}}, version());
   request.session_id = session_;
@@ -396,7 +396,7 @@ TEST_P(FetchSessionTest, TheFinalEpochClosesTheSession) {
   EXPECT_EQ(Next().error_code, Code(ErrorCode::kFetchSessionIdNotFound));
 }
 
-TEST_P(FetchSessionTest, ASessionKeepsToNamesOrIds) {
+TEST_P(SessionFetchTest, ASessionKeepsToNamesOrIds) {
   Open();
   const std::int16_t other = version() >= 13 ? 12 : 13;
   FetchRequest request = Request({}, other);

@@ -31,8 +31,8 @@ constexpr OptionSpec kConsumerGroupsOptions[] = {
     {"validate-regex", Takes::kValue, "regex", "Check an expression for subscriptions."},
 };
 
-constexpr std::string_view kActions[] = {"list",          "describe",       "delete",
-                                         "reset-offsets", "delete-offsets", "validate-regex"};
+constexpr std::string_view kGroupActions[] = {"list",          "describe",       "delete",
+                                              "reset-offsets", "delete-offsets", "validate-regex"};
 
 void CheckReset(const Options& options) {
   if (!options.Has("dry-run") && !options.Has("execute")) {
@@ -74,7 +74,7 @@ void CheckConsumerGroupsOptions(const Options& options) {
   if (options.Has("reset-offsets")) CheckReset(options);
   options.Forbid("group", {"all-groups", "list"});
   options.Forbid("topic", {"list", "describe"});
-  RequireOneAction(options, kActions);
+  RequireOneAction(options, kGroupActions);
 }
 
 // Share and streams groups have tools of their own.

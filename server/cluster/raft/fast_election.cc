@@ -9,8 +9,8 @@ namespace {
 
 // All in fast ticks.
 constexpr int kElectionTurn = 3;
-constexpr int kReconnectGrace = 4;  // a live leader closes idle connections too
-constexpr int kVoteGrace = 10;      // for an election that is under way
+constexpr int kReconnectGraceTicks = 4;  // a live leader closes idle connections too
+constexpr int kVoteGrace = 10;           // for an election that is under way
 
 int TurnsBefore(const RaftReplica& replica, const RaftPeers& peers) {
   return static_cast<int>(
@@ -35,7 +35,7 @@ void FastElection::FastTick(RaftReplica* replica, const RaftPeers& peers) {
       fast_ticks_left_ = leaderless_ticks_ = 0;
       return;
     }
-    if (!link->is_refusing) grace = kReconnectGrace;
+    if (!link->is_refusing) grace = kReconnectGraceTicks;
   } else if (term_before != 0 && term_before != term_) {
     leaderless_ticks_ = -kVoteGrace;
   }

@@ -244,7 +244,7 @@ TEST_F(GroupShardWritesTest, ANewGroupTakesAwayWhatTheOldOneCouldNot) {
 }
 
 // A full disk may have taken the new group's records and refused the old one's tombstones.
-TEST(GroupReplayTest, AGroupIsOfTheKindThatWasWrittenLast) {
+TEST(GroupShardReplayTest, AGroupIsOfTheKindThatWasWrittenLast) {
   const auto replay = [](const std::vector<Result<CoordinatorRecord>>& records) {
     records::BatchBuilder builder;
     for (const auto& record : records) builder.Add(record->key, record->value);

@@ -237,13 +237,13 @@ std::set<std::int16_t> StreamsRecordTypes() {
 // coordinator requires this order of the tombstones.
 EncodedChanges EncodeStreamsRecords(const std::string& group, const StreamsGroupData* data,
                                     const GroupRecordKeys& keys, std::size_t record_bytes_max) {
-  using Kind = StreamsRecord;
+  using enum StreamsRecord;
   using Part = StreamsRecordEncoder::Part;
   StreamsRecordEncoder out{group, data, keys, record_bytes_max, {}};
-  out.Add(Part::kValues, {Kind::kTopology, Kind::kMetadata});
-  out.Add(Part::kTombstones, {Kind::kAssignment, Kind::kTarget, Kind::kMember,
-                              Kind::kTargetMetadata, Kind::kMetadata, Kind::kTopology});
-  out.Add(Part::kValues, {Kind::kMember, Kind::kTarget, Kind::kTargetMetadata, Kind::kAssignment});
+  out.Add(Part::kValues, {kTopology, kMetadata});
+  out.Add(Part::kTombstones,
+          {kAssignment, kTarget, kMember, kTargetMetadata, kMetadata, kTopology});
+  out.Add(Part::kValues, {kMember, kTarget, kTargetMetadata, kAssignment});
   return std::move(out.encoded);
 }
 
