@@ -6,9 +6,8 @@
 #include <string_view>
 #include <vector>
 
-// The other end of GNEISS_FAULT_POINT, for programs linked with the fault-injection build of the
-// engine: counts how often each point is passed, and kills the process at one of the passings, as
-// kill -9 would. Threads: any.
+// The other end of GNEISS_FAULT_POINT: counts how often each point is passed, and kills the process
+// at one of the passings, as kill -9 would. Threads: any.
 namespace gneiss::engine::testing {
 
 // From now on the `passing`th time (from 1) that `name` is passed is the last thing that happens.

@@ -4,7 +4,7 @@
 // to do: makes topics, appends, fsyncs, flushes, compacts, clones, deletes records and topics,
 // moves partitions between its two data directories, starts anew, takes snapshots, finds the disk
 // full, closes. Meanwhile partitions get segments and lose them again all the time. With a point it
-// dies there. Links with the fault-injection build of the engine.
+// dies there.
 //
 // What was acknowledged goes to stdout at once, one line each (engine/fault_injection_test.cc
 // compares it with what is found afterwards):
