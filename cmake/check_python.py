@@ -24,7 +24,6 @@ TASKS = {
     "types": ["mypy"],
     "format": ["ruff check --fix", "ruff format"],
 }
-SKIPPED = 77
 
 
 def main() -> int:
@@ -35,11 +34,7 @@ def main() -> int:
     parser.add_argument("tasks", nargs="+", choices=TASKS, metavar="TASK")
     flags = parser.parse_args()
     work_dir = flags.build_dir.resolve() / "compat"
-    try:
-        python = packages.python_with(work_dir, ROOT / "cmake" / "requirements.txt")
-    except packages.UnreachableError as error:
-        print(f"skipped: {error}")
-        return SKIPPED
+    python = packages.python_with(work_dir, ROOT / "cmake" / "requirements.txt")
     failed = False
     for command in [command for task in flags.tasks for command in TASKS[task]]:
         tool, *arguments = command.split()

@@ -37,7 +37,7 @@ def folder_with(files: Sequence[str], *commands: Sequence[str]) -> pathlib.Path:
         for name in files:
             shutil.copy(STARTERS / name, folder)
         for command in commands:
-            subprocess.run(command, cwd=folder, check=True, stdout=sys.stderr)
+            packages.download(command[0], command, folder)
         (folder / "complete").touch()
     return folder
 

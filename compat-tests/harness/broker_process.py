@@ -13,12 +13,14 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
+from harness.packages import UnreachableError
 from harness.ports import reserve_port
 from harness.process import Process
 from harness.wire import WireClient
 
 READY = re.compile(r"^ready listeners=(\S+)")
 LISTENER = re.compile(r"([A-Z_]+)://[^,]+:(\d+)")
+SKIPPED = re.compile(r"^skipped: (Maven .*)", re.MULTILINE)
 HTTP = re.compile(r" http=\S+:(\d+)")
 
 # JVM brokers need a minute on a very busy machine; Gneiss needs milliseconds.
@@ -77,6 +79,9 @@ class BrokerProcess(Process):
         match = READY.match(line)
         if match is None:
             self.kill()
+            if skipped := SKIPPED.search(self.log_tail()):  # Kafka could not be downloaded
+                print(f"\n{skipped[0]}", flush=True)
+                raise UnreachableError(skipped[1])
             raise RuntimeError(f"the broker did not become ready:\n{self.log_tail()}")
         self.ports = {name: int(port) for name, port in LISTENER.findall(match.group(1))}
         http = HTTP.search(line)

@@ -15,14 +15,30 @@ import re
 import shutil
 import subprocess
 import sys
+import unittest
 import venv
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 
 DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
+# For JVMs that start often and share a small machine.
+FRUGAL_JVM = ("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+SKIPPED = 77
+# What each client prints after a network error. A pin that the index lacks stays a failure.
+NETWORK_ERRORS = {
+    "Maven": "Could not transfer (artifact|metadata)|in offline mode",
+    "pip": r"Retry\(total=0.*connection broken|Max retries exceeded|Read timed out",
+    "npm": "ECONNREFUSED|ECONNRESET|ENETUNREACH|ENOTFOUND|EAI_AGAIN|ETIMEDOUT",
+    "go": "dial tcp|i/o timeout|GOPROXY=off",
+    "cargo": "spurious network error",
+}
 
 
-class UnreachableError(Exception):
-    """The index of the packages does not answer."""
+class UnreachableError(SystemExit, unittest.SkipTest):
+    """A package index does not respond. It skips a test, and ends a program as skipped."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason)
+        self.code = SKIPPED
 
 
 class TooOldError(Exception):
@@ -36,14 +52,16 @@ def classpath(work_dir: str | pathlib.Path, pom: str | pathlib.Path, **propertie
     """
     pom = pathlib.Path(pom)
     definitions = [f"-D{name}={value}" for name, value in properties.items()]
-    with _locked(work_dir, "maven"):
-        digest = _digest(pom.read_bytes() + " ".join(definitions).encode())
-        cached = pathlib.Path(work_dir, "classpath-" + digest).resolve()  # Maven runs elsewhere
+    digest = _digest(pom.read_bytes() + " ".join(definitions).encode())
+    cached = pathlib.Path(work_dir, "classpath-" + digest).resolve()  # Maven runs elsewhere
+    with locked(work_dir, cached.name):
         if not cached.exists() or not _all_exist(cached.read_text()):
             written = cached.with_suffix(".new")
             maven = ["mvn", "-q", "-B", "-f", str(pom), *definitions]
             goal = [DEPENDENCY_PLUGIN + ":build-classpath", f"-Dmdep.outputFile={written}"]
-            subprocess.run([*maven, *goal], check=True, stdout=sys.stderr)
+            options = " ".join([*FRUGAL_JVM, os.environ.get("MAVEN_OPTS", "")])
+            with locked(work_dir, "maven"):  # its local repository has no lock
+                download("Maven", [*maven, *goal], variables={"MAVEN_OPTS": options})
             written.rename(cached)
         return cached.read_text().strip()
 
@@ -52,13 +70,14 @@ def python_with(work_dir: str | pathlib.Path, requirements: str | pathlib.Path) 
     """The interpreter of a virtual environment that has the packages of `requirements`."""
     requirements = pathlib.Path(requirements)
     pins = requirements.read_bytes() + sys.version.encode()
-    with _locked(work_dir, "python"):
-        root = pathlib.Path(work_dir, "python-" + _digest(pins))
+    root = pathlib.Path(work_dir, "python-" + _digest(pins))
+    with locked(work_dir, root.name):
         python = root / "bin" / "python3"
         stamp = root / "complete"
         if not stamp.exists():
-            venv.create(root, clear=True, with_pip=True)
-            _install(python, requirements)
+            venv.create(root, clear=True)
+            install = ["install", "--only-binary=:all:", "-r", str(requirements)]
+            download("pip", [*pip_for(work_dir, python), *install])
             stamp.touch()
         return str(python)
 
@@ -66,15 +85,15 @@ def python_with(work_dir: str | pathlib.Path, requirements: str | pathlib.Path) 
 def node_modules(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.Path:
     """The folder with what the package-lock.json in `source` names, for NODE_PATH."""
     pins = [source / "package.json", source / "package-lock.json"]
-    with _locked(work_dir, "node"):
+    with locked(work_dir, "node"):
         root = pathlib.Path(work_dir, "node-" + _digest(b"".join(pin.read_bytes() for pin in pins)))
         stamp = root / "complete"
         if not stamp.exists():
             root.mkdir(exist_ok=True)
             for pin in pins:
                 shutil.copy(pin, root)
-            npm = ["npm", "ci", "--silent", "--ignore-scripts", "--no-audit", "--no-fund"]
-            subprocess.run(npm, cwd=root, check=True, stdout=sys.stderr)
+            npm = ["npm", "ci", "--loglevel=error", "--ignore-scripts", "--no-audit", "--no-fund"]
+            download("npm", npm, root)
             stamp.touch()
         return root / "node_modules"
 
@@ -82,7 +101,7 @@ def node_modules(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.
 def go_program(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.Path:
     """The program of the module in `source`, compiled. A compiler that is too old for go.mod takes
     the pins of another *.mod there, if there is one for it."""
-    with _locked(work_dir, "go"):
+    with locked(work_dir, "go"):
         program = pathlib.Path(work_dir).resolve() / f"go-{_digest(str(source).encode())}"
         environment = {**os.environ, "GOTOOLCHAIN": "local"}  # or it would fetch another compiler
         version = subprocess.check_output(["go", "version"], env=environment, text=True)
@@ -95,8 +114,39 @@ def go_program(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.Pa
             wanted = "%d.%d" % needs[source / "go.mod"]
             print(f"\nskipped: the pins of go.mod need Go {wanted}; those of {chosen.name} run")
         build = ["go", "build", f"-modfile={chosen.name}", "-o", str(program), "."]
-        subprocess.run(build, cwd=source, env=environment, check=True, stdout=sys.stderr)
+        download("go", build, source, environment)
         return program
+
+
+def download(
+    client: str,
+    command: Sequence[str],
+    cwd: pathlib.Path | None = None,
+    variables: Mapping[str, str] | None = None,
+) -> None:
+    """Runs a command of a client in NETWORK_ERRORS. Suites that share a COMPAT_RUN_DIR wait only
+    once for an index that is unreachable."""
+    run_dir = os.environ.get("COMPAT_RUN_DIR")
+    marker = pathlib.Path(run_dir, f"{client}.unreachable") if run_dir else None
+    if marker is None or not marker.exists():
+        done = subprocess.run(
+            command,
+            cwd=cwd,
+            env={**os.environ, **(variables or {})},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            errors="replace",
+            check=False,
+        )
+        sys.stderr.write(done.stdout)
+        if done.returncode == 0 or not re.search(NETWORK_ERRORS[client], done.stdout):
+            done.check_returncode()
+            return
+        if marker:
+            marker.touch()
+    reason = f"{client} cannot reach its package index: check the network, or configure a mirror"
+    print(f"\nskipped: {reason}", file=sys.stderr, flush=True)
+    raise UnreachableError(reason)
 
 
 def _go_version(text: str) -> tuple[int, int]:
@@ -106,18 +156,15 @@ def _go_version(text: str) -> tuple[int, int]:
     return int(found[1]), int(found[2])
 
 
-def _install(python: pathlib.Path, requirements: pathlib.Path) -> None:
-    pip = [str(python), "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
-    done = subprocess.run(
-        [*pip, "--only-binary=:all:", "-r", str(requirements)],
-        check=False,
-        stderr=subprocess.PIPE,
-        text=True,
-    )
-    sys.stderr.write(done.stderr)
-    if done.returncode != 0 and "connection broken" in done.stderr:
-        raise UnreachableError("pip cannot reach the index of packages")
-    done.check_returncode()
+def pip_for(work_dir: str | pathlib.Path, python: str | pathlib.Path) -> list[str]:
+    """One pip serves all environments: installing it takes longer than most of their packages."""
+    root = pathlib.Path(work_dir, "pip-" + _digest(sys.version.encode()))
+    with locked(work_dir, "pip"):
+        if not (root / "complete").exists():
+            venv.create(root, clear=True, with_pip=True)
+            (root / "complete").touch()
+    options = [f"--python={python}", "--quiet", "--disable-pip-version-check"]
+    return [str(root / "bin" / "python3"), "-m", "pip", *options]
 
 
 def _digest(content: bytes) -> str:
@@ -129,7 +176,7 @@ def _all_exist(path_list: str) -> bool:
 
 
 @contextlib.contextmanager
-def _locked(work_dir: str | pathlib.Path, name: str) -> Iterator[None]:
+def locked(work_dir: str | pathlib.Path, name: str) -> Iterator[None]:
     """Holds the lock `name` of this build directory; processes wait for one another."""
     pathlib.Path(work_dir).mkdir(parents=True, exist_ok=True)
     with open(pathlib.Path(work_dir, f"{name}.lock"), "w", encoding="utf-8") as lock:

@@ -50,7 +50,8 @@ class PackagesTest(unittest.TestCase):
     def test_wheel(self) -> None:
         python = packages.python_with(WORK_DIR, HERE / "requirements.txt")
         (wheel,) = self.root.glob("*.whl")
-        self.call(python, "-m", "pip", "install", "--no-index", "--no-deps", "--target=site", wheel)
+        pip = packages.pip_for(WORK_DIR, python)
+        self.call(*pip, "install", "--no-index", "--no-deps", "--target=site", wheel)
         self.call(python, "-m", "pytest", "-p", "pytester", "-W", "error", "pytest_project")
 
     def test_junit(self) -> None:
