@@ -18,6 +18,7 @@ Exit code: 0 all passed, 77 the only suite was skipped, 1 otherwise.
 """
 
 import argparse
+import compileall
 import os
 import pathlib
 import shlex
@@ -28,6 +29,7 @@ import tempfile
 import time
 
 from harness.broker_process import BrokerProcess
+from harness.packages import FRUGAL_JVM
 
 ROOT = pathlib.Path(__file__).resolve().parent
 SUITES = [
@@ -80,8 +82,6 @@ STARTS_ITS_OWN_BROKER = {
     "upstream",
 }
 SKIPPED = 77
-# Suites start Kafka more often than they keep it busy: this takes two thirds of the processor time.
-FRUGAL_JVM = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 
 # Without the first every test with a group would wait three seconds for members who are not to
 # come; without the others it would take minutes until something is cleaned up.
@@ -131,9 +131,11 @@ def main():
     flags = parse_flags()
     work_dir = pathlib.Path(flags.build_dir).resolve() / "compat"
     work_dir.mkdir(parents=True, exist_ok=True)
+    compileall.compile_dir(ROOT / "harness", quiet=2)  # once, and not in each client process
     results = {suite: run_checked(suite, flags, work_dir) for suite in flags.suites}
     for suite, code in results.items():
         print(f"{suite}: {describe(code)}")
+    print(f"CPU seconds: {sum(os.times()[:4]):.1f}")
     if list(results.values()) == [SKIPPED]:
         return SKIPPED
     return 0 if all(code in (0, SKIPPED) for code in results.values()) else 1
@@ -184,7 +186,7 @@ def run_suite(suite, flags, work_dir, variables):
         PYTHONPATH=str(ROOT),
         COMPAT_BUILD_DIR=str(pathlib.Path(flags.build_dir).resolve()),
     )
-    environment.setdefault("KAFKA_JVM_PERFORMANCE_OPTS", FRUGAL_JVM)
+    environment.setdefault("KAFKA_JVM_PERFORMANCE_OPTS", " ".join(FRUGAL_JVM))
     external = os.environ.get("BOOTSTRAP")
     if suite in {"containers", "migrate", "released", "upstream"} and flags.broker == "kafka":
         print(f"skipped: {suite}: its data or settings are Gneiss's")
@@ -226,7 +228,7 @@ def run_with_broker(suite, arguments, environment, command, work_dir):
     finally:
         if broker.running:
             broker.kill()
-    if code == 0:
+    if code in (0, SKIPPED):
         shutil.rmtree(folder)
     else:
         print(f"{suite}: end of {folder}/broker.log:\n{broker.log_tail()}")

@@ -280,6 +280,7 @@ def run_program(name, folder, work_dir, kept):
 def main():
     chosen = sys.argv[1:] or list(PROGRAMS)
     work_dir = os.environ["COMPAT_WORK_DIR"]
+    java_programs.kafka_options(work_dir)  # here and not in a thread, where a skip would be lost
     folder = pathlib.Path(tempfile.mkdtemp(prefix="differential-", dir=work_dir))
     allowed = comparison.Allowed(HERE / "differences.txt")
     documents = KafkaDocuments(work_dir)

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The programs that copy a topic by transactions."""
 
-import os
 import pathlib
 import sys
 from typing import Protocol
@@ -56,7 +55,7 @@ class Java:
         archives = packages.classpath(work_dir, HERE.parent / "kafka" / "pom.xml")
         classes = pathlib.Path(work_dir, "exactly-once-classes")
         java_programs.compile_into(classes, archives, [HERE / "Copier.java"])
-        self._jvm = [*JVM, "-cp", f"{classes}{os.pathsep}{archives}"]
+        self._jvm = [*JVM, *java_programs.kafka_options(work_dir, classes)]
 
     def command(self, bootstrap: str, number: int) -> list[str]:
         return [
@@ -78,8 +77,7 @@ class MessageCopier:
     finishes = True
 
     def __init__(self, work_dir: str) -> None:
-        archives = packages.classpath(work_dir, HERE.parent / "kafka" / "pom.xml")
-        self._jvm = [*JVM, "-cp", archives]
+        self._jvm = [*JVM, *java_programs.kafka_options(work_dir)]
 
     def command(self, bootstrap: str, number: int) -> list[str]:
         return [

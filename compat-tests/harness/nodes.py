@@ -12,19 +12,17 @@ import subprocess
 import uuid
 from collections.abc import Collection, Mapping, Sequence
 
-from harness import packages
+from harness import java_programs
 from harness.network import Address, Network
+from harness.packages import FRUGAL_JVM
 from harness.process import WITH_PARENT, Process
 
-HERE = pathlib.Path(__file__).resolve().parent
 STOP_SECONDS = 60
 IN_ORDER = (0, 128 + signal.SIGTERM)  # the latter is a JVM's
 SESSION_MS = 3000
 SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
 PROGRAMS = {"gneiss": "COMPAT_BROKER", "other": "COMPAT_OTHER_BROKER"}
 
-# Of JVMs that start fast and share a small machine.
-FRUGAL_JVM = ("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 CONTROLLER_JVM = ("-Xmx128m", *FRUGAL_JVM)
 BROKER_JVM = ("-Xmx320m", *FRUGAL_JVM)
 
@@ -337,13 +335,11 @@ def _kafka(place: Place, settings: Mapping[str, object], jvm: Sequence[str]) -> 
 
 
 def _java(jvm: Sequence[str]) -> list[str]:
-    archives = packages.classpath(os.environ["COMPAT_WORK_DIR"], HERE.parent / "kafka" / "pom.xml")
     return [
         "java",
         *jvm,
         f"-Dorg.slf4j.simpleLogger.defaultLogLevel={os.environ.get('COMPAT_KAFKA_LOG', 'warn')}",
         "-Dorg.slf4j.simpleLogger.showDateTime=true",
         "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
-        "-cp",
-        archives,
+        *java_programs.kafka_options(os.environ["COMPAT_WORK_DIR"]),
     ]

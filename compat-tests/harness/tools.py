@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from harness import packages
+from harness import java_programs
 from harness.case import CompatCase
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -94,15 +94,13 @@ def command_of(tool: str) -> list[str]:
 
 def java_command() -> list[str]:
     """The JVM with Kafka's tools on its class path."""
-    archives = packages.classpath(os.environ["COMPAT_WORK_DIR"], HERE.parent / "kafka" / "pom.xml")
     return [
         "java",
         "-Xmx512m",
         "-XX:TieredStopAtLevel=1",
         "-XX:+UseSerialGC",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-        "-cp",
-        archives,
+        *java_programs.kafka_options(os.environ["COMPAT_WORK_DIR"]),
     ]
 
 

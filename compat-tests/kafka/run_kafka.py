@@ -22,7 +22,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-from harness import packages
+from harness import java_programs, packages
 from harness.ports import reserve_port
 from harness.process import WITH_PARENT
 
@@ -51,16 +51,18 @@ def main():
         data_dir.mkdir(parents=True, exist_ok=True)
     listeners = [with_port(listener) for listener in flags.listeners.split(",")]
     properties = write_properties(data_dirs, listeners, flags.set)
-    version = {"kafka.version": flags.kafka_version} if flags.kafka_version else {}
-    archives = packages.classpath(
-        flags.work_dir or data_dirs[0], ROOT / "kafka" / "pom.xml", **version
-    )
+    work_dir = flags.work_dir or data_dirs[0]
+    if flags.kafka_version:
+        version = {"kafka.version": flags.kafka_version}
+        classes = ["-cp", packages.classpath(work_dir, ROOT / "kafka" / "pom.xml", **version)]
+    else:
+        classes = java_programs.kafka_options(work_dir)
     options = [  # as for Kafka's own scripts
         option
         for name in ("KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_OPTS")
         for option in shlex.split(os.environ.get(name, ""))
     ]
-    java = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", *options, "-cp", archives]
+    java = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", *options, *classes]
     if not (data_dirs[0] / "log" / "meta.properties").exists():
         subprocess.run(
             java + ["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(properties)],

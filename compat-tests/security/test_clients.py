@@ -140,7 +140,8 @@ class JavaTest(Cases.Case):
         classes = pathlib.Path(WORK_DIR, "security-classes")
         java_programs.compile_into(classes, archives, [CLIENTS / "java" / "Client.java"])
         quiet = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
-        cls.command = ("java", quiet, "-cp", f"{classes}:{archives}", "Client")
+        options = java_programs.kafka_options(WORK_DIR, classes)
+        cls.command = ("java", quiet, *packages.FRUGAL_JVM, *options, "Client")
 
 
 class NodeTest(Cases.Case):

@@ -13,7 +13,7 @@ from confluent_kafka import KafkaError, Message, Producer
 
 from harness import committed, java_programs, packages, share
 from harness.child import Child
-from harness.nodes import FRUGAL_JVM
+from harness.packages import FRUGAL_JVM
 from journal import Journal, Position
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -60,7 +60,7 @@ def java_command() -> list[str]:
     classes = pathlib.Path(work_dir, "share-classes")
     java_programs.compile_into(classes, archives, HERE.glob("*.java"))
     options = ["-Xmx96m", *FRUGAL_JVM, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
-    return ["java", *options, "-cp", f"{classes}{os.pathsep}{archives}"]
+    return ["java", *options, *java_programs.kafka_options(work_dir, classes)]
 
 
 def dead_letters(bootstrap: str, topic: str) -> dict[Position, int]:
