@@ -2,17 +2,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """run_tests.py with the real ctest, on entries that are shell scripts."""
 
+import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 GOOGLETEST = """\
 [ RUN      ] NetTest.Ipv6
 net_test.cc:42: Skipped
 no IPv6
+a log line of the fixture's destructor
 [  SKIPPED ] NetTest.Ipv6 (0 ms)
 [  SKIPPED ] 1 test, listed below:
 [  SKIPPED ] NetTest.Ipv6
@@ -26,7 +29,7 @@ class GoTest(unittest.TestCase):
 
 
 class RunTestsTest(unittest.TestCase):
-    def run_entries(self, **scripts: str) -> tuple[int, list[str]]:
+    def run_entries(self, *options: str, **scripts: str) -> tuple[int, list[str]]:
         """The exit code, and the lines after those of ctest."""
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "clients.py").write_text(UNITTEST)
@@ -36,6 +39,7 @@ class RunTestsTest(unittest.TestCase):
                 entries.write(f"add_test({name} sh {name})\n")
                 entries.write(f"set_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77)\n")
         command = [ROOT / "cmake" / "run_tests.py", folder / "report.xml", "--test-dir", folder]
+        command += options
         done = subprocess.run(command, capture_output=True, errors="replace", check=False)
         return done.returncode, done.stdout.rpartition("\n\n")[2].splitlines()
 
@@ -63,6 +67,31 @@ class RunTestsTest(unittest.TestCase):
         code, lines = self.run_entries(good="true", bad="printf '\\377\\001'; false")
         self.assertNotEqual(code, 0)
         self.assertEqual(lines, ["Nothing was skipped or excused."])
+
+    def allow_skips(self, patterns: str) -> None:
+        path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "allowed")
+        path.write_text(patterns)
+        self.enterContext(mock.patch.dict(os.environ, GNEISS_ALLOWED_SKIPS=str(path)))
+
+    def test_in_ci_only_listed_cases_may_be_skipped(self) -> None:
+        self.allow_skips("# why\n\nnet: NetTest.Ipv6: *\n")
+        script = f"cat <<'END'\n{GOOGLETEST}END\n"
+        self.assertEqual(self.run_entries(net=script)[0], 0)
+        code, lines = self.run_entries(other=script)
+        self.assertNotEqual(code, 0)
+        self.assertIn("does not allow skipping other: NetTest.Ipv6", lines[-1])
+
+    def test_in_ci_no_pattern_allows_a_skipped_entry(self) -> None:
+        self.allow_skips("*\n")
+        code, lines = self.run_entries(helm="exit 77")
+        self.assertNotEqual(code, 0)
+        self.assertEqual(lines[-1], "failed: helm did not run")
+
+    def test_each_selected_name_has_to_exist(self) -> None:
+        self.assertEqual(self.run_entries("--only=g.*d", good="true", bad="false")[0], 0)
+        code, lines = self.run_entries("--only=good renamed", good="true")
+        self.assertNotEqual(code, 0)
+        self.assertEqual(lines[-1], "failed: no entry matches renamed")
 
     def test_no_entry_fails_the_run(self) -> None:
         self.assertNotEqual(self.run_entries()[0], 0)
