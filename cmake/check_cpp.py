@@ -9,9 +9,14 @@ Nearly all of clang-tidy's time goes into the headers of libraries, so it reads 
 That some names are there twice then is no fault. But clang passes over what it does not understand
 for that, such as the second class of a name, so such sources are read once more without the others.
 Those of which nothing was compiled since their last good check are left out.
+
+With --since=COMMIT, which must have passed, it reads only the sources that differ from that commit,
+and one that includes each header that differs. It reads all if .clang-tidy differs, or if git does
+not have the commit.
 """
 
 import argparse
+import functools
 import json
 import os
 import pathlib
@@ -22,6 +27,7 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
@@ -66,7 +72,9 @@ class Compiled:
     @staticmethod
     def _sources(path: pathlib.Path) -> list[str]:
         joined = path.name.startswith("unity_")
-        return re.findall(r'#include "(.+)"', path.read_text()) if joined else [str(path)]
+        return (
+            re.findall(r'#(?:include|line 1) "(/.+)"', path.read_text()) if joined else [str(path)]
+        )
 
 
 def hides_code(finding: re.Match[str]) -> bool:
@@ -128,15 +136,57 @@ class Reader:
         return (not again or self._read(again)) and not ours
 
 
-def check_tidy(build_dir: pathlib.Path, jobs: int) -> bool:
+def changed_files(commit: str) -> set[str] | None:
+    """Those of the working tree, new ones too. None if that is unknown."""
+    names = []
+    for arguments in (
+        ["diff", "-z", "--name-only", "--relative", "--diff-filter=d", commit, "--"],
+        ["ls-files", "-z", "--others", "--exclude-standard"],
+    ):
+        done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, check=False)
+        if done.returncode != 0:
+            return None
+        names += os.fsdecode(done.stdout).split("\0")
+    return {str(ROOT / name) for name in names if name}
+
+
+@functools.cache
+def direct_includes(path: str) -> list[str]:
+    file = pathlib.Path(path)
+    names = re.findall(r'^#include ["<](.+\.h)[">]', file.read_text(), re.MULTILINE)
+    folders = (ROOT, file.parent, file.parent / "include")
+    return [str(folder / name) for name in names for folder in folders if (folder / name).exists()]
+
+
+def included_files(source: str) -> set[str]:
+    found, pending = {source}, [source]
+    while pending:
+        new = set(direct_includes(pending.pop())) - found
+        found |= new
+        pending += new
+    return found
+
+
+def affected_sources(sources: Collection[str], commit: str) -> Collection[str]:
+    changed = changed_files(commit)
+    if changed is None or str(ROOT / SETTINGS.name) in changed:
+        return sources
+    stems = {path.rpartition(".")[0] for path in changed}
+    chosen = []
+    # Changed sources come first, then those of changed headers.
+    for source in sorted(sources, key=lambda s: (s not in changed, s[:-3] not in stems, s)):
+        if covered := changed & included_files(os.path.normpath(source)):
+            chosen.append(source)
+            changed -= covered
+    return chosen
+
+
+def check_tidy(build_dir: pathlib.Path, jobs: int, since: str | None = None) -> bool:
     compiled = Compiled(build_dir)
     reader = Reader(build_dir / "tidy", list(compiled.flags.values()))
-    due = sorted(
-        source
-        for source, built in compiled.objects.items()
-        if built > reader.good_at.get(source, 0)
-    )
-    print(f"{len(due)} of {len(compiled.objects)} sources were compiled since", flush=True)
+    sources = affected_sources(compiled.objects, since) if since else compiled.objects
+    due = sorted(one for one in sources if compiled.objects[one] > reader.good_at.get(one, 0))
+    print(f"{len(due)} of {len(compiled.objects)} sources have to be checked", flush=True)
     groups = [due[i : i + SOURCES_AT_ONCE] for i in range(0, len(due), SOURCES_AT_ONCE)]
     with ThreadPoolExecutor(jobs) as pool:
         return all(list(pool.map(reader.check, groups)))
@@ -148,10 +198,13 @@ def main() -> int:
     )
     parser.add_argument("--build_dir", type=pathlib.Path, default=ROOT / "build")
     parser.add_argument("--jobs", type=int, default=1)
+    parser.add_argument("--since", metavar="COMMIT")
     parser.add_argument("tasks", nargs="+", choices=("lint", "tidy"), metavar="TASK")
     flags = parser.parse_args()
     results = [
-        check_form() if task == "lint" else check_tidy(flags.build_dir.resolve(), flags.jobs)
+        check_form()
+        if task == "lint"
+        else check_tidy(flags.build_dir.resolve(), flags.jobs, flags.since)
         for task in flags.tasks
     ]
     return 0 if all(results) else 1
