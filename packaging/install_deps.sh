@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# install_deps.sh build [raft] [package] [test] [long] [arm64]: installs what these need from
-# the packages that apt offers. Does nothing, and needs no root, when all are there. Of names that
-# are joined by "|" it takes one that is installed, or else the first that is offered.
+# install_deps.sh GROUP...: installs the packages of the groups below with apt. Does nothing, and
+# needs no root, when all are there or with DEPS=no. Of names that are joined by "|" it takes one
+# that is installed, or else the first that is offered.
 # After --list, it only prints those that are installed.
 set -euo pipefail
 
@@ -25,11 +25,15 @@ raft=(golang-go golang-etcd-server-dev)
 package=(dpkg-dev file)
 # For the wheel and the jar.
 package+=(patchelf maven "$jdk")
-# Real clients, sanitizers, linters; libbz2 and friends come with librocksdb-dev.
+# Real clients and linters; libbz2 and friends come with librocksdb-dev.
 test=(
-  clang-format-19 clang-tidy-19 kcat libbenchmark-dev libclang-rt-19-dev libgmock-dev libgtest-dev
-  librdkafka-dev llvm-19 maven "$jdk" procps python3-venv rocksdb-tools
+  clang-format-19 clang-tidy-19 kcat libbenchmark-dev libgmock-dev libgtest-dev
+  librdkafka-dev maven "$jdk" procps python3-venv rocksdb-tools
 )
+# Not in `test`: the runtime needs the newest C library, whose upgrade recompiles everything.
+sanitizers=(libclang-rt-19-dev llvm-19)
+# A container engine, and a base image without a registry. crun refuses mixed cgroup versions.
+containers=(aardvark-dns buildah conmon iptables mmdebstrap netavark podman runc)
 # For the console's browser tests.
 long=(chromium chromium-driver)
 # A KDC and kinit, and GSSAPI for librdkafka.
@@ -66,31 +70,52 @@ if $only_lists; then
   exit 0
 fi
 
+case ${DEPS:-yes} in
+  yes) ;;
+  no) exit 0 ;;
+  *) echo "DEPS=$DEPS is invalid: it must be yes or no" >&2 && exit 1 ;;
+esac
+
 missing=()
 for names in "${wanted[@]}"; do
   first_that is_installed "$names" >/dev/null || missing+=("$names")
 done
 [ ${#missing[@]} -eq 0 ] && exit 0
 
-command -v apt-get >/dev/null || {
-  echo "apt-get is missing. Use docker build, or run CMake yourself with this system's" \
-    "equivalents of: ${missing[*]}" >&2
+# fail LINE...
+fail() {
+  printf '%s\n' "$@" "If you have these from another source, run make with DEPS=no, and name their" \
+    "directories in CMAKE_PREFIX_PATH and PATH (docs/building.md)." >&2
   exit 1
 }
+
+command -v apt-get >/dev/null ||
+  fail "This system has no apt-get. Use docker build, or install its equivalents of:" "  ${missing[*]}"
 sudo=()
 if [ "$(id -u)" -ne 0 ]; then
-  command -v sudo >/dev/null || { echo "root or sudo is needed to install packages" >&2; exit 1; }
+  if ! command -v sudo >/dev/null || ! sudo apt-get --version >/dev/null; then
+    # `satisfy` takes alternatives, between which only a current package index can decide.
+    list=$(printf '%s, ' "${missing[@]}")
+    fail "Packages are missing, and installing them needs root. Have an administrator run:" \
+      "  apt-get update && apt-get satisfy --no-install-recommends '${list%, }'"
+  fi
   sudo=(sudo)
 fi
-"${sudo[@]}" apt-get update -q
+# One unreachable source need not matter: another may have the packages.
+cause="Check apt's message above, and that this system offers them."
+"${sudo[@]}" apt-get update -q --error-on=any ||
+  cause="apt could not update its package index: check the network, and apt's sources and proxy."
 chosen=() unavailable=()
 for names in "${missing[@]}"; do
-  if name=$(first_that is_offered "$names"); then chosen+=("$name"); else unavailable+=("$names"); fi
+  if [[ $names != *'|'* ]]; then  # apt-cache can take a second for each name
+    chosen+=("$names")
+  elif name=$(first_that is_offered "$names"); then
+    chosen+=("$name")
+  else
+    unavailable+=("$names")
+  fi
 done
-if [ ${#unavailable[@]} -gt 0 ]; then
-  echo "nothing was installed, because this system does not offer: ${unavailable[*]}" >&2
-  exit 1
-fi
+[ ${#unavailable[@]} -eq 0 ] || fail "Nothing was installed. Not available: ${unavailable[*]}" "$cause"
 echo "installing: ${chosen[*]}"
 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
-  "${chosen[@]}"
+  "${chosen[@]}" || fail "Could not install: ${chosen[*]}" "$cause"
