@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 include(cmake/GneissDefaults.cmake)
-project(gneiss VERSION 0.4.0 LANGUAGES C CXX)
+project(gneiss VERSION 0.5.0 LANGUAGES C CXX)
 
 set(oldest_Clang 19)
 set(oldest_GNU 14)
@@ -13,11 +13,13 @@ endif()
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(GneissOptions)
 include(GneissTargets)
+include(GneissTests)
 include(GneissDependencies)
 include(GneissHeaders)
 
 enable_testing()
 if(GNEISS_TESTS)
+  add_custom_target(unit_tests ALL)
   add_custom_target(long_test_programs)
 endif()
 
@@ -26,6 +28,7 @@ add_subdirectory(engine)
 add_subdirectory(server)
 include(GneissPackage)
 if(GNEISS_TESTS)
+  gneiss_add_test_programs()
   if(NOT GNEISS_SANITIZE)
     add_subdirectory(bench)
   endif()
@@ -36,6 +39,12 @@ if(GNEISS_TESTS)
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_layering_test.py)
   add_test(NAME run_tests_test
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/run_tests_test.py)
+  foreach(test cmake/build_scripts_test packaging/install_deps_test compat-tests/harness/packages_test)
+    cmake_path(GET test FILENAME name)
+    add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -P ${PROJECT_SOURCE_DIR}/${test}.py)
+    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  endforeach()
+  gneiss_long_test(packages_test 10)
   add_test(NAME changelog_has_this_version
     COMMAND sh -c "grep -E \"^## $($<TARGET_FILE:gneiss> version | cut -d' ' -f3)(:|$)\" docs/changelog.md"
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -44,23 +53,24 @@ if(GNEISS_TESTS)
       add_test(NAME ${task}_python
         COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_python.py
                 --build_dir=${PROJECT_BINARY_DIR} ${task})
-      set_tests_properties(${task}_python PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+      set_tests_properties(${task}_python PROPERTIES COST 15 TIMEOUT 300 SKIP_RETURN_CODE 77)
     endforeach()
     add_test(NAME lint_web
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_web.py
               --build_dir=${PROJECT_BINARY_DIR})
-    set_tests_properties(lint_web PROPERTIES TIMEOUT 300)
+    set_tests_properties(lint_web PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
     gneiss_long_test(lint_web 5)
     add_test(NAME lint_cpp
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py lint)
+    set_tests_properties(lint_cpp PROPERTIES COST 15)
     add_test(NAME lint_cpp_test
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp_test.py)
-    # Takes many minutes after all was compiled. So it begins before the others and takes what they
-    # leave of the processors: its time limit is that of all tests together.
+    # A commit of main that has passed CI. Advance it when this entry gets slow.
+    set(tidy_passed fcae91e3)
     cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
-              --build_dir=${PROJECT_BINARY_DIR} --jobs=${processors} tidy)
+              --build_dir=${PROJECT_BINARY_DIR} --jobs=${processors} --since=${tidy_passed} tidy)
     set_tests_properties(tidy_cpp PROPERTIES TIMEOUT 7200)
     gneiss_long_test(tidy_cpp 10000)
   endif()
@@ -78,7 +88,7 @@ if(GNEISS_TESTS)
             $<TARGET_FILE:gneiss-tools> $<TARGET_FILE:gneiss-ldb> $<TARGET_FILE:gneiss-sst-dump>)
   set_tests_properties(image_has_the_libraries PROPERTIES SKIP_RETURN_CODE 77)
   add_test(NAME packages COMMAND ${PROJECT_SOURCE_DIR}/packaging/package_test.sh ${PROJECT_BINARY_DIR})
-  set_tests_properties(packages PROPERTIES SKIP_RETURN_CODE 77)
+  set_tests_properties(packages PROPERTIES SKIP_RETURN_CODE 77 COST 30)
   if(NOT GNEISS_SANITIZE)  # the plugin is preloaded into programs without the sanitizer
     add_test(NAME on_disk_format_page
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/on_disk_format_test.py

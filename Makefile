@@ -6,9 +6,13 @@
 #   make test-long  the others: clang-tidy, and the long suites with real clients and with Kafka
 #   make build      a fully optimized build, for production
 # Others: build-raft, package, compat, soak, bench, format, lint, asan, tsan, fuzz, clean.
+# docs/building.md describes the variables JOBS, DEPS, UNITY and ONLY.
 
 SHELL := /bin/bash
-JOBS ?= $(shell nproc)
+# Each command asks anew: an earlier one may have waited for a build that held memory.
+JOBS ?= $$(cmake/jobs.sh)
+UNITY ?= $(or $(shell sed -n 's/^GNEISS_UNITY:STRING=//p' build/CMakeCache.txt 2>/dev/null),large)
+ONLY ?=
 RUN_FLAGS ?=
 # The console's port, or any free one if that is in use.
 HTTP_FLAG = --http_address=127.0.0.1:$(shell python3 -c \
@@ -24,21 +28,30 @@ WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debia
 # measured. A build directory that is fully optimized stays so.
 OPTIMIZE_ALL ?= $(if $(or $(filter build build-raft package bench,$(MAKECMDGOALS)), \
   $(shell grep -s '^GNEISS_OPTIMIZE_ALL:BOOL=ON' build/CMakeCache.txt)),ON,OFF)
-CONFIGURE = cmake --preset release -DGNEISS_WERROR=$(WERROR) -DGNEISS_OPTIMIZE_ALL=$(OPTIMIZE_ALL)
+LOCKED = cmake/with_lock.sh build
+SELECTION = -DGNEISS_UNITY=$(UNITY) '-DGNEISS_ONLY_TESTS=$(ONLY)'
+CONFIGURE = $(LOCKED) cmake --preset release $(SELECTION) -DGNEISS_WERROR=$(WERROR) \
+  -DGNEISS_OPTIMIZE_ALL=$(OPTIMIZE_ALL)
 # Huge pages for the compiler, and no run of the preprocessor for ccache: a seventh of a first build.
-BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1 cmake --build
-# Tests wait about half of their time, so two run on each processor.
-RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $$((2 * $(JOBS)))
+BUILD_ENV = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1
+BUILD = $(BUILD_ENV) cmake --build
+BUILD_RELEASE = $(BUILD_ENV) $(LOCKED) cmake --build build -j $(JOBS)
+# Tests wait about half of their time, so more of them run than there are processors.
+TEST_JOBS ?= $$((2 * $(JOBS) + 1))
+RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $(TEST_JOBS) '--only=$(ONLY)'
 RUN_CLUSTER = COMPAT_WORK_DIR=$(CURDIR)/build/compat COMPAT_BROKER=$(CURDIR)/build/bin/gneiss \
   compat-tests/cluster/run.sh
-PROGRAMS = gneiss gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin gneiss_embed
+TOOLS = gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin gneiss_embed
+PROGRAMS = gneiss $(TOOLS)
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
   asan-short tsan-short cluster build-raft deps-build deps-test deps-long package-native \
-  package-arm64 sysroot-arm64 test-arm64
+  package-arm64 sysroot-arm64 test-arm64 deps-sanitizers build-broker build-test build-test-long \
+  build-asan-short build-tsan-short
 
-run: build
+run: build-broker
+	@$(BUILD_ENV) cmake/build_later.sh build $(JOBS) $(TOOLS)
 	exec build/bin/gneiss $(RUN_FLAGS) $(if $(findstring -http_address,$(RUN_FLAGS)),,$(HTTP_FLAG))
 
 cluster: build-raft
@@ -53,15 +66,23 @@ deps-test:
 deps-long:
 	@packaging/install_deps.sh build raft package test long
 
+deps-sanitizers:
+	@packaging/install_deps.sh build raft package test sanitizers
+
+build-broker: deps-build
+	@cmake/build_later.sh --stop build
+	$(CONFIGURE) -DGNEISS_TESTS=OFF
+	$(BUILD_RELEASE) --target gneiss
+
 build: deps-build
 	$(CONFIGURE) -DGNEISS_TESTS=OFF
-	$(BUILD) build -j $(JOBS) --target $(PROGRAMS)
+	$(BUILD_RELEASE) --target $(PROGRAMS)
 
 # Adds the Raft library, which only controllers load and which alone needs Go.
 build-raft:
 	@packaging/install_deps.sh build raft
 	$(MAKE) build OPTIMIZE_ALL=$(OPTIMIZE_ALL)
-	$(BUILD) build -j $(JOBS) --target gneiss_raft go_notices
+	$(BUILD_RELEASE) --target gneiss_raft go_notices
 
 # build/packages: a .deb, a tar.gz, and the wheel and the jar for tests.
 # make package ARCH=arm64 cross-compiles them into build-arm64/packages.
@@ -90,29 +111,30 @@ test-arm64: sysroot-arm64
 	packaging/arm64/emulate.sh cmake/run_tests.py build-arm64/test.xml --test-dir build-arm64 -j $(JOBS) \
 	  -R '^((engine.*|base|frame|wire|records|messages)_test|compat_(kcat|released))$$'
 
-test: deps-test
+build-test: deps-test
 	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS)
+	$(BUILD_RELEASE)
+
+test: build-test
 	$(RUN_TESTS) -LE long
 	@echo "not run: the $$(ctest --test-dir build -N -L long | sed -n 's/^Total Tests: //p') entries of make test-long"
 
-test-long: deps-long
+build-test-long: deps-long
 	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target all long_test_programs
-	$(RUN_TESTS) -L long $(if $(OMIT),-E "^($$(tr ' ' '|' <<<'$(OMIT)'))$$")
-	@for entry in $(OMIT); do echo "skipped: $$entry: it is named in OMIT"; done
+	$(BUILD_RELEASE) --target all long_test_programs
+
+# Fewer at once: their loads run by the clock, so waiting for a processor adds work.
+test-long: TEST_JOBS = $$((2 * $(JOBS)))
+test-long: build-test-long
+	$(RUN_TESTS) -L long
 
 # The suite with real clients against any broker: BOOTSTRAP=host:port make compat
-compat: deps-long
-	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target all long_test_programs
+compat: build-test-long
 	$(RUN_TESTS) -L compat -j 1
 
 # The simulations from fresh seeds, then fault injection in a cluster of this build:
 # make soak SOAK_SECONDS=600. Each prints the variables that repeat it.
-soak: deps-test
-	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS)
+soak: build-test
 	GNEISS_FRESH_SEEDS=10 GTEST_FILTER='*SimulationTest.*' \
 	  ctest --test-dir build -j $(JOBS) --verbose --no-tests=error -L simulation
 	export COMPAT_SECONDS=$(SOAK_SECONDS); $(RUN_CLUSTER) test_volumes.RandomVolumesTest & \
@@ -123,36 +145,46 @@ soak: deps-test
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test
 	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target gneiss gneiss_raft raw_load broker_bench
+	$(BUILD_RELEASE) --target gneiss gneiss_raft raw_load broker_bench
 	@bench/warm.py $(BENCH_FLAGS)
 	@bench/compare.py $(BENCH_FLAGS)
 
 # Sanitizer runs: all C++ tests, and the suites that compat-tests/CMakeLists.txt marks SANITIZED.
-asan tsan: deps-test
-	cmake --preset $@ -DGNEISS_TESTS=ON
+asan tsan build-asan-short build-tsan-short: export JOB_MIB = 3000
+asan tsan: deps-sanitizers
+	cmake --preset $@ $(SELECTION) -DGNEISS_SERVER_OPTIONS= -DGNEISS_TESTS=ON
 	$(BUILD) build-$@ -j $(JOBS) --target all long_test_programs
-	ctest --test-dir build-$@ --output-on-failure -j $(JOBS) -LE compat
+	cmake/run_tests.py build-$@/test.xml --test-dir build-$@ -j $(JOBS) -LE compat '--only=$(ONLY)'
 
-# The part of them for which CI has time: the concurrent code, and the decoders of the protocol.
+# The part of them for which CI has time: the concurrent code; the protocol, the engine and a broker.
 SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test upstream_client_test \
   upstream_proxy_test dead_letters_test compat_cluster_fast_failover compat_cluster_quorum_short \
   compat_upstream_short compat_share_short compat_exactly_once_librdkafka compat_registry_topic \
-  compat_upstream_proxy compat_tiered
-SHORT_asan = base_test frame_test wire_test fuzz_frame fuzz_record_batch fuzz_compressed_block
-tsan-short: SUITE_PROGRAMS = gneiss gneiss-tools gneiss_raft compat_faulty_disk
-asan-short tsan-short: %-short: deps-test
-	cmake --preset $* -DGNEISS_TESTS=ON
-	$(BUILD) build-$* -j $(JOBS) --target $(filter-out compat_%,$(SHORT_$*)) $(SUITE_PROGRAMS)
-	cmake/run_tests.py build-$*/short.xml --test-dir build-$* -j $(JOBS) \
-	  -R "^($$(tr ' ' '|' <<<'$(SHORT_$*)'))$$"
+  compat_upstream_proxy compat_tiered port_offer_test
+SHORT_asan = base_test frame_test wire_test records_test fuzz_frame fuzz_record_batch \
+  fuzz_compressed_block fuzz_log_model engine_test $(patsubst %,engine_%_test,cleaner cut damage \
+  full_disk memory move plugin power_cut quorum read refetch repair segment tier unreadable) \
+  compat_librdkafka compat_kcat compat_cleanup_topics compat_exactly_once_librdkafka \
+  compat_cluster_fast_failover
+build-asan-short: SUITE_PROGRAMS = compat_librdkafka
+build-asan-short: SERVER_OPTIONS = -fno-sanitize=undefined
+build-tsan-short: SUITE_PROGRAMS = gneiss-tools
+build-asan-short build-tsan-short: build-%-short: deps-sanitizers
+	cmake --preset $* -DGNEISS_TESTS=ON -DGNEISS_UNITY=$(UNITY) '-DGNEISS_ONLY_TESTS=$(SHORT_$*)' \
+	  -DGNEISS_SERVER_OPTIONS=$(SERVER_OPTIONS)
+	$(BUILD) build-$* -j $(JOBS) --target unit_tests $(filter fuzz_%,$(SHORT_$*)) \
+	  gneiss gneiss_raft compat_faulty_disk $(SUITE_PROGRAMS)
 
-fuzz: deps-test
+asan-short tsan-short: %-short: build-%-short
+	cmake/run_tests.py build-$*/short.xml --test-dir build-$* -j $$((2 * $(JOBS))) '--only=$(SHORT_$*)'
+
+fuzz: deps-sanitizers
 	cmake --preset fuzz -DGNEISS_TESTS=ON
 	$(BUILD) build-fuzz -j $(JOBS)
 
 docs: deps-test
 	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target gneiss print_settings
+	$(BUILD_RELEASE) --target gneiss print_settings
 	docs/settings.py build/tests/print_settings
 	docs/protocol_support.py build/bin/gneiss
 
@@ -161,12 +193,11 @@ format:
 	cmake/check_python.py format
 	cmake/check_web.py --write
 
-lint: deps-long
-	$(CONFIGURE) -DGNEISS_TESTS=ON
-	$(BUILD) build -j $(JOBS) --target all long_test_programs
+lint: build-test-long
 	cmake/check_python.py lint types
 	cmake/check_web.py
 	cmake/check_cpp.py --jobs $(JOBS) lint tidy
 
 clean:
-	rm -rf build build-*
+	@cmake/build_later.sh --stop build
+	$(LOCKED) rm -rf build build-*

@@ -1,4 +1,5 @@
-# Everything comes from packages of Debian 12 or 13; the Makefile installs them.
+# Everything comes from packages of Debian 12 or 13; the Makefile installs them. Libraries from
+# elsewhere are found through CMAKE_PREFIX_PATH.
 
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 find_package(Threads REQUIRED)
@@ -22,3 +23,12 @@ if(GNEISS_TESTS)
   find_package(GTest REQUIRED)
   find_package(benchmark REQUIRED)
 endif()
+
+# For all targets, since precompiled headers have to see the same copy as the sources. A missing
+# header stops the configuration, and not the build many minutes later.
+foreach(header boost/asio.hpp curl/curl.h expat.h google/protobuf/compiler/parser.h isa-l/crc.h
+    krb5.h lz4frame.h openssl/ssl.h re2/re2.h rocksdb/db.h yaml.h)
+  string(MAKE_C_IDENTIFIER GNEISS_INCLUDE_${header} directory)
+  find_path(${directory} ${header} HINTS ${Boost_INCLUDE_DIRS} REQUIRED)
+  include_directories(SYSTEM ${${directory}})
+endforeach()

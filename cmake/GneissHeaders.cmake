@@ -6,11 +6,18 @@
 # Lets the sources of `target` have the headers of its `kind`: libraries, cold_libraries or tests.
 # `deps`: what it links.
 function(gneiss_use_headers target kind deps)
+  if(kind STREQUAL "libraries" AND (GNEISS_OPTIMIZE_ALL OR NOT CMAKE_BUILD_TYPE STREQUAL "Release"))
+    set(kind cold_libraries)  # which have the same options then
+  endif()
   set(owner gneiss_headers_of_${kind})
   if("${target};${deps}" MATCHES "gneiss_server")
     string(APPEND owner _with_server)
   elseif("${target};${deps}" MATCHES "gneiss_engine")
     string(APPEND owner _with_engine)
+  endif()
+  if(GNEISS_UNITY STREQUAL "large" AND target MATCHES "^gneiss_(engine|engine_cold|server|embed)$"
+     AND NOT owner MATCHES "cold_libraries_with_server")
+    set(owner gneiss_headers_of_${kind})  # a larger one would have only this user
   endif()
   if(NOT TARGET ${owner})
     return()
@@ -38,16 +45,19 @@ if(NOT CMAKE_UNITY_BUILD)
 endif()
 
 # Clang refuses compiled headers when one of them has changed, and an upgraded package may bring
-# files that are older than the build: `make test` upgrades the C library behind `make run`. So all
-# of them include an empty file that is as new as the list of installed packages. Where nothing
-# else has changed, ccache has the results.
+# files that are older than the build. So all of them include an empty file, which is touched when a
+# development package was upgraded or removed. Installing another package recompiles nothing.
 set(packages_stamp ${PROJECT_BINARY_DIR}/installed_packages.h)
-set(installed_packages /var/lib/dpkg/status)
-if(EXISTS ${installed_packages})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${installed_packages})
+set(replaced_packages ${GNEISS_DEV_PACKAGES})
+if(EXISTS /var/lib/dpkg/status)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS /var/lib/dpkg/status)
+  execute_process(COMMAND dpkg-query --show *-dev OUTPUT_VARIABLE dev_packages ERROR_QUIET)
+  string(REGEX MATCHALL "[^\n\t]+\t[^\n]+" dev_packages "${dev_packages}")  # those with a version
+  list(REMOVE_ITEM replaced_packages ${dev_packages})
+  set(GNEISS_DEV_PACKAGES ${dev_packages} CACHE INTERNAL "")
 endif()
-if(NOT EXISTS ${packages_stamp}
-   OR (EXISTS ${installed_packages} AND ${installed_packages} IS_NEWER_THAN ${packages_stamp}))
+# CMake gives its list of headers the time of the first one, which would hide a change of the list.
+if(replaced_packages OR ${CMAKE_CURRENT_LIST_FILE} IS_NEWER_THAN ${packages_stamp})
   file(TOUCH ${packages_stamp})
 endif()
 
@@ -92,8 +102,14 @@ set(server_headers
   <protocol/records/batch_builder.h> <protocol/records/record_iterator.h>)
 set(server_headers_of_cold_libraries
   <boost/json/value.hpp> <server/cluster/controller/api_list.h>
-  <server/coordinator/group/group_coordinator.h> <server/replica/replication/replica_set.h>)
-set(server_headers_of_tests ${server_headers_of_cold_libraries})
+  <server/coordinator/group/group_coordinator.h> <server/replica/replication/replica_set.h>
+  <server/cluster/controller/plan.h> <server/cluster/member/cluster_member.h>
+  <server/config/effective_config.h> <server/coordinator/transaction/transaction_coordinator.h>
+  <server/net/listener_set.h> <server/security/token_logins.h>
+  <server/share/share_partition_manager.h> <server/upstream/upstream.h>)
+set(server_headers_of_tests ${server_headers_of_cold_libraries} <server/broker/broker_impl.h>
+  <server/testing/data_test.h> <server/testing/fake_metadata.h> <server/testing/group_calls.h>
+  <server/testing/in_process_broker.h> <server/testing/topic_calls.h>)
 set(kinds libraries cold_libraries)
 if(GNEISS_TESTS)
   list(APPEND kinds tests)

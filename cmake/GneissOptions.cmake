@@ -6,6 +6,20 @@ option(GNEISS_OPTIMIZE_ALL "In a release build, also optimize libraries off the 
 option(GNEISS_WERROR "Treat every warning as an error" OFF)
 option(GNEISS_LIBFUZZER "Build the fuzzers as libFuzzer programs" OFF)
 set(GNEISS_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined or thread")
+set(GNEISS_SERVER_OPTIONS "" CACHE STRING "More compiler options for server/")
+set(GNEISS_ONLY_TESTS "" CACHE STRING "Compile only the GoogleTest entries that match these regexes")
+set(GNEISS_UNITY large CACHE STRING "large, or small: a slower build that needs less memory")
+
+# The most sources in one unity file.
+if(GNEISS_UNITY STREQUAL "large")
+  set(GNEISS_LIBRARY_BATCH_SIZE 100)
+  set(GNEISS_TEST_BATCH_SIZE 55)
+elseif(GNEISS_UNITY STREQUAL "small")
+  set(GNEISS_LIBRARY_BATCH_SIZE 10)
+  set(GNEISS_TEST_BATCH_SIZE 5)
+else()
+  message(FATAL_ERROR "GNEISS_UNITY=${GNEISS_UNITY} is invalid: it must be large or small")
+endif()
 
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)  # clang-tidy reads them
 set(CMAKE_CXX_STANDARD 23)

@@ -5,72 +5,63 @@
 add_library(gneiss_rocksdb_crc32c OBJECT rocks/rocksdb_file_locks.cc rocks/rocksdb_crc32c.cc)
 target_link_libraries(gneiss_rocksdb_crc32c PUBLIC gneiss_base)
 
+# What runs for each batch or record.
 gneiss_library(gneiss_engine
   SOURCES
-    rocks_engine.cc
-    api/batch_list.cc api/headroom_policy.cc
-    api/commit_burst.cc api/log_gaps.cc api/partition_log.cc api/shipped_batches.cc
-    base/rocks_status.cc base/sync_directory.cc
-    cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/cleaning_judge.cc cleaner/key_hash.cc
-    cleaner/key_map.cc cleaner/log_cleaner.cc cleaner/throttle.cc cleaner/transaction_scan.cc
-    clone/partition_cloner.cc
-    database/batch_cursor.cc database/database.cc database/file_cut.cc database/full_disk.cc
-    database/left_files.cc database/merge_failures.cc database/partition_reader.cc
-    database/direct_reader.cc database/table_list.cc
-    files/data_blocks.cc files/store_directories.cc files/table_mappings.cc
-    files/current_file.cc files/disk_faults.cc files/failed_sync.cc files/file_mapping.cc
-    files/keep_damaged.cc files/log_frame.cc files/manifest_scan.cc
-    files/mapped_table.cc files/passing_errors.cc
-    files/rocks_file_system.cc files/sst_format.cc files/unreadable_table.cc files/wal_scan.cc
-    format/format.cc format/metadata_format.cc
-    housekeeping/file_check.cc housekeeping/file_rewrite.cc housekeeping/housekeeper.cc
-    housekeeping/log_files.cc housekeeping/partition_housekeeper.cc housekeeping/merge_plan.cc
-    housekeeping/retention_clock.cc housekeeping/retention_plan.cc
-    log/attention_list.cc log/earlier_epochs.cc log/joint_write.cc log/log_size.cc
-    log/partition_appends.cc log/partition_roles.cc log/partition_upkeep.cc log/read_failures.cc
-    log/replica_waits.cc
-    log/rocks_partition_log.cc log/time_lookup.cc log/truncation.cc
-    log/watermark_watchers.cc
-    metadata/log_end_writer.cc metadata/move_table.cc metadata/placement_table.cc
-    metadata/rocks_metadata_log.cc
-    move/copy_check.cc move/log_move.cc move/partition_copy.cc move/partition_mover.cc
-    rebind/rebind.cc
-    repair/cut_manifest.cc repair/repair.cc repair/store_salvage.cc repair/store_salvage_report.cc
-    repair/store_salvage_segments.cc repair/table_scan.cc
-    rocks/batch_properties.cc rocks/log_filter.cc rocks/rocks_logger.cc rocks/rocks_options.cc
-    rocks/time_marks.cc
-    segment/segment.cc segment/segment_directory.cc segment/segment_list.cc
-    segment/segment_index.cc store/segment_indexer.cc
-    segment/segment_reads.cc segment/segment_rewrite.cc segment/segment_scan.cc
-    snapshot/database_cut.cc snapshot/directory_copy.cc snapshot/engine_snapshot.cc
-    snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
-    state/holes.cc state/leader_epochs.cc state/partition_state.cc state/pending_transactions.cc
-    state/producer_state.cc state/transaction_index.cc
-    store/busy_limit.cc store/committer.cc store/disk_guard.cc store/family_maker.cc
-    store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc store/pending_clones.cc
-    store/segment_recovery.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
-    store/store_counters.cc store/store_families.cc store/store_shutdown.cc
-    store/store_stats.cc
-    stores/data_directory.cc stores/descriptors.cc stores/found_data.cc stores/store_set.cc
-    stores/membership.cc files/small_files.cc stores/write_ahead_logs.cc
-    set_aside/entry_directory.cc set_aside/entry_reader.cc store/store_set_aside.cc
-    repair/wal_cuts.cc
-    files/write_timer.cc refetch/batch_source.cc refetch/file_refetch.cc segment/segment_restore.cc
-    quorum/rocks_quorum_store.cc
-    key_index/committed_scan.cc key_index/key_store.cc key_index/rocks_key_index.cc
-    log/partition_producers.cc log/producer_history.cc state/producer_cache.cc
-    state/stored_producers.cc log/partition_tier.cc
+    api/batch_list.cc api/commit_burst.cc api/headroom_policy.cc api/log_gaps.cc
+    api/partition_log.cc api/shipped_batches.cc base/rocks_status.cc cleaner/cleaning_judge.cc
+    cleaner/key_hash.cc cleaner/key_map.cc cleaner/transaction_scan.cc database/batch_cursor.cc
+    database/direct_reader.cc database/partition_reader.cc database/table_list.cc
+    files/data_blocks.cc files/disk_faults.cc files/file_mapping.cc files/log_frame.cc
+    files/mapped_table.cc files/passing_errors.cc files/rocks_file_system.cc files/sst_format.cc
+    files/table_mappings.cc files/write_timer.cc format/format.cc log/attention_list.cc
+    log/joint_write.cc log/log_size.cc log/partition_appends.cc log/partition_producers.cc
+    log/partition_roles.cc log/partition_tier.cc log/producer_history.cc log/read_failures.cc
+    log/replica_waits.cc log/rocks_partition_log.cc log/watermark_watchers.cc
+    rocks/batch_properties.cc rocks/log_filter.cc rocks/time_marks.cc segment/segment.cc
+    segment/segment_index.cc segment/segment_list.cc segment/segment_reads.cc
+    segment/segment_scan.cc state/holes.cc state/leader_epochs.cc state/partition_state.cc
+    state/pending_transactions.cc state/producer_cache.cc state/producer_state.cc
+    state/stored_producers.cc state/transaction_index.cc store/busy_limit.cc store/committer.cc
+    store/disk_guard.cc store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc
+    store/segment_indexer.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
+    store/store_counters.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
 
-gneiss_library(gneiss_engine_tier
+# Startup, maintenance and tiered storage. The two libraries need each other.
+gneiss_library(gneiss_engine_cold COLD
   SOURCES
-    tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc tier/bucket_restore.cc
-    tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc tier/object_format.cc
-    tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
+    base/sync_directory.cc cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/log_cleaner.cc
+    cleaner/throttle.cc clone/partition_cloner.cc database/database.cc database/file_cut.cc
+    database/full_disk.cc database/left_files.cc database/merge_failures.cc files/current_file.cc
+    files/failed_sync.cc files/keep_damaged.cc files/manifest_scan.cc files/small_files.cc
+    files/store_directories.cc files/unreadable_table.cc files/wal_scan.cc format/metadata_format.cc
+    housekeeping/file_check.cc housekeeping/file_rewrite.cc housekeeping/housekeeper.cc
+    housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
+    housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/committed_scan.cc
+    key_index/key_store.cc key_index/rocks_key_index.cc log/earlier_epochs.cc
+    log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc metadata/log_end_writer.cc
+    metadata/move_table.cc metadata/placement_table.cc metadata/rocks_metadata_log.cc
+    move/copy_check.cc move/log_move.cc move/partition_copy.cc move/partition_mover.cc
+    quorum/rocks_quorum_store.cc rebind/rebind.cc refetch/batch_source.cc refetch/file_refetch.cc
+    repair/cut_manifest.cc repair/repair.cc repair/store_salvage.cc repair/store_salvage_report.cc
+    repair/store_salvage_segments.cc repair/table_scan.cc repair/wal_cuts.cc rocks/rocks_logger.cc
+    rocks/rocks_options.cc rocks_engine.cc segment/segment_directory.cc segment/segment_restore.cc
+    segment/segment_rewrite.cc set_aside/entry_directory.cc set_aside/entry_reader.cc
+    snapshot/database_cut.cc snapshot/directory_copy.cc snapshot/engine_snapshot.cc
+    snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
+    store/family_maker.cc store/pending_clones.cc store/segment_recovery.cc store/store_families.cc
+    store/store_set_aside.cc store/store_shutdown.cc store/store_stats.cc stores/data_directory.cc
+    stores/descriptors.cc stores/found_data.cc stores/membership.cc stores/store_set.cc
+    stores/write_ahead_logs.cc tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc
+    tier/bucket_restore.cc tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc
+    tier/object_format.cc tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
     tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc
   DEPS gneiss_engine)
+target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
+set_target_properties(gneiss_engine PROPERTIES LINK_INTERFACE_MULTIPLICITY 3)  # for GNU ld
 
 add_subdirectory(plugin)
 
@@ -78,11 +69,14 @@ if(NOT GNEISS_TESTS)
   return()
 endif()
 
-gneiss_library(gneiss_engine_testing
+gneiss_library(gneiss_engine_testing COLD
   SOURCES
     testing/batches.cc testing/fault_file_system.cc testing/log_fixture.cc testing/model_log.cc
     testing/model_run.cc testing/model_traffic.cc testing/quota_file_system.cc testing/temp_dir.cc
   DEPS gneiss_engine GTest::gtest)
+
+# Eviction of producers has to meet crashes, truncation, moves and compaction.
+set(eviction GNEISS_TINY_PRODUCER_CACHE=1)
 
 gneiss_test(engine_test
   SOURCES
@@ -103,7 +97,8 @@ gneiss_test(engine_test
     state/producer_state_test.cc state/transaction_index_test.cc
     store/committer_test.cc store/disk_guard_test.cc store/family_maker_test.cc
     stores/found_data_test.cc stores/store_set_test.cc log/partition_roles_test.cc
-  DEPS gneiss_engine_testing)
+  DEPS gneiss_engine_testing
+  ENVIRONMENT ${eviction})
 
 gneiss_test(engine_memory_test
   SOURCES
@@ -133,7 +128,7 @@ gneiss_test(engine_cut_test
 gneiss_test(engine_tier_test
   SOURCES tier/adoption_test.cc tier/bucket_owner_test.cc tier/bucket_restore_test.cc
           tier/download_cache_test.cc tier/remote_reader_test.cc tier/tiered_partition_test.cc
-  DEPS gneiss_engine_tier gneiss_engine_testing)
+  DEPS gneiss_engine_testing)
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)
 
@@ -153,12 +148,10 @@ string(JOIN ":" segmented_engine_tests
   CloneTest.* SnapshotTest.* DiskGuardTest.* PartitionLogTest.* TimeLookupTest.*
   -CloneTest.CutWithinAFileItKeepsAndFindsWhatIsAppendedThere
   PartitionLogTest.ALogWithoutItsFirstBatchesStartsWhereTheyEnd)
-add_test(NAME engine_segmented_test COMMAND engine_test --gtest_filter=${segmented_engine_tests})
-add_test(NAME engine_segmented_move_test COMMAND engine_move_test)
-set_tests_properties(engine_segmented_test engine_segmented_move_test
-  PROPERTIES TIMEOUT 300 ENVIRONMENT GNEISS_SEGMENTS=1)
-gneiss_sanitized_test(engine_segmented_test)
-gneiss_sanitized_test(engine_segmented_move_test)
+gneiss_test_variant(engine_segmented_test OF engine_test
+  FILTER ${segmented_engine_tests} ENVIRONMENT GNEISS_SEGMENTS=1)
+gneiss_test_variant(engine_segmented_move_test OF engine_move_test
+  ENVIRONMENT GNEISS_SEGMENTS=1 ${eviction})
 
 gneiss_test(engine_cleaner_test
   SOURCES
@@ -176,11 +169,8 @@ string(JOIN ":" segmented_cleaner_tests
   *Cleaner* -LogCleanerTest.FilesInWhichNothingChangesAreNotWrittenAgain
   LogCleanerTest.WhatHasBeenInMemoryForSegmentMsIsFlushedAndCleaned
   LogCleanerTest.WhatIsInMemoryOnlyCountsAsTheActiveSegment)
-add_test(NAME engine_segmented_cleaner_test
-  COMMAND engine_cleaner_test --gtest_filter=${segmented_cleaner_tests})
-set_tests_properties(engine_segmented_cleaner_test
-  PROPERTIES TIMEOUT 300 ENVIRONMENT GNEISS_SEGMENTS=1)
-gneiss_sanitized_test(engine_segmented_cleaner_test)
+gneiss_test_variant(engine_segmented_cleaner_test OF engine_cleaner_test
+  FILTER ${segmented_cleaner_tests} ENVIRONMENT GNEISS_SEGMENTS=1 ${eviction})
 
 # Killing needs a process of its own to kill.
 gneiss_test_program(crash_writer SOURCES testing/crash_writer.cc DEPS gneiss_engine_testing)
@@ -189,32 +179,23 @@ gneiss_test_program(transaction_writer
   DEPS gneiss_engine_testing)
 gneiss_test(engine_crash_test
   SOURCES crash_test.cc transaction_crash_test.cc
-  DEPS gneiss_engine_testing)
-target_compile_definitions(engine_crash_test
-  PRIVATE GNEISS_CRASH_WRITER="$<TARGET_FILE:crash_writer>"
-          GNEISS_TRANSACTION_WRITER="$<TARGET_FILE:transaction_writer>")
-add_dependencies(engine_crash_test crash_writer transaction_writer)
+  DEPS gneiss_engine_testing
+  DEFINITIONS GNEISS_CRASH_WRITER="$<TARGET_FILE:crash_writer>"
+              GNEISS_TRANSACTION_WRITER="$<TARGET_FILE:transaction_writer>"
+  NEEDS crash_writer transaction_writer
+  ENVIRONMENT ${eviction})
 
-# The engine once more, with the fault points in it (fault_point.h), for a program that dies at them.
-get_target_property(engine_sources gneiss_engine SOURCES)
-get_target_property(engine_deps gneiss_engine LINK_LIBRARIES)
-gneiss_test_library(gneiss_engine_fault_injection SOURCES ${engine_sources} DEPS ${engine_deps})
-set_target_properties(gneiss_engine_fault_injection PROPERTIES
-  UNITY_BUILD_BATCH_SIZE ${GNEISS_LIBRARY_BATCH_SIZE})
-target_compile_definitions(gneiss_engine_fault_injection PUBLIC GNEISS_FAULT_INJECTION)
-target_sources(gneiss_engine_fault_injection
-  INTERFACE $<TARGET_OBJECTS:gneiss_rocksdb_crc32c>)
+# A program that dies at the fault points (base/fault_point.h).
 gneiss_test_program(fault_scenario
   SOURCES
     testing/batches.cc testing/fault_points.cc testing/fault_scenario.cc testing/fault_topics.cc
     testing/killing_file_system.cc
-  DEPS gneiss_engine_fault_injection)
+  DEPS gneiss_engine)
 gneiss_test(engine_fault_injection_test
   SOURCES fault_injection_test.cc testing/fault_topics.cc
-  DEPS gneiss_engine_testing)
-target_compile_definitions(engine_fault_injection_test
-  PRIVATE GNEISS_FAULT_SCENARIO="$<TARGET_FILE:fault_scenario>")
-add_dependencies(engine_fault_injection_test fault_scenario)
+  DEPS gneiss_engine_testing
+  DEFINITIONS GNEISS_FAULT_SCENARIO="$<TARGET_FILE:fault_scenario>"
+  NEEDS fault_scenario)
 gneiss_test(engine_damage_test
   SOURCES
     database/left_files_test.cc database/unreadable_pages_test.cc housekeeping/damaged_files_test.cc
@@ -226,13 +207,7 @@ gneiss_test(engine_power_cut_test
   SOURCES epochs_after_power_cut_test.cc power_cut_test.cc
   DEPS gneiss_engine_testing)
 
-# Eviction of producers has to meet crashes, truncation, moves and compaction.
-set_property(TEST engine_test engine_crash_test engine_segmented_move_test engine_segmented_cleaner_test
-  APPEND PROPERTY ENVIRONMENT GNEISS_TINY_PRODUCER_CACHE=1)
-add_test(NAME engine_cold_cut_test COMMAND engine_cut_test --gtest_filter=*NeverHadMore*)
-set_tests_properties(engine_cold_cut_test
-  PROPERTIES TIMEOUT 300 ENVIRONMENT GNEISS_TINY_PRODUCER_CACHE=1)
-gneiss_sanitized_test(engine_cold_cut_test)
+gneiss_test_variant(engine_cold_cut_test OF engine_cut_test FILTER *NeverHadMore* ENVIRONMENT ${eviction})
 
 gneiss_fuzzer(fuzz_log_model
   SOURCES fuzz/fuzz_log_model.cc

@@ -21,6 +21,10 @@ gneiss_test(frame_test
   SOURCES frame_test.cc
   DEPS gneiss_frame)
 
+if(GNEISS_TESTS)
+  gneiss_library(gneiss_fuzz_replay SOURCES fuzz/replay_main.cc)
+endif()
+
 add_subdirectory(wire)
 add_subdirectory(gen)
 add_subdirectory(records)

@@ -1,12 +1,19 @@
-# The broker, in two libraries that need each other; each folder adds its own sources. Records pass
-# through gneiss_server. gneiss_server_cold has the rest: startup, administration and controllers.
+add_compile_options(${GNEISS_SERVER_OPTIONS})
+
+# The broker, in two libraries that need each other; each folder adds its own sources. Produce and
+# Fetch pass through gneiss_server. gneiss_server_cold has the rest.
 gneiss_library(gneiss_server
   DEPS gneiss_engine gneiss_messages gneiss_frame gneiss_records gneiss_base Boost::boost glog::glog
        Threads::Threads ${GNEISS_RE2})
-gneiss_library(gneiss_server_cold COLD DEPS gneiss_server gneiss_engine_tier)
+gneiss_library(gneiss_server_cold COLD DEPS gneiss_server)
 target_link_libraries(gneiss_server PUBLIC gneiss_server_cold)
 set_target_properties(gneiss_server PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)  # for GNU ld
 target_compile_definitions(gneiss_server PUBLIC ${GNEISS_ASIO_DEFINITIONS})
+
+# These compile small libraries together; see PART_OF. The tools link them too.
+foreach(library client_support schemas state_machines)
+  gneiss_library(gneiss_${library} COLD)
+endforeach()
 
 add_subdirectory(security/authorizer)
 add_subdirectory(base)
@@ -52,8 +59,9 @@ add_subdirectory(replica/disks)
 if(GNEISS_TESTS)
   add_subdirectory(testing)
 endif()
-gneiss_unity_by_folder(gneiss_server)
-gneiss_unity_by_folder(gneiss_server_cold)
+gneiss_unity_groups(gneiss_server_cold
+  "handlers|controller_server" "cluster|metadata|replica" "coordinator|share|upstream"
+  "admin|net|registry|internal_client")
 
 gneiss_test(deleted_topics_test
   SOURCES deleted_topics_test.cc
@@ -65,25 +73,23 @@ gneiss_library(gneiss_command_line COLD
   DEPS gneiss_server gflags)
 add_executable(gneiss main.cc)
 target_link_libraries(gneiss PRIVATE gneiss_command_line gneiss_proxy)
-gneiss_use_headers(gneiss libraries gneiss_server)
+gneiss_use_headers(gneiss cold_libraries gneiss_server)
 gneiss_link_optimized_first(gneiss)
 gneiss_link_optimized_first(gneiss-tools)
 
 gneiss_test(process_test
   SOURCES process_test.cc
-  DEPS gneiss_server_testing)
+  DEPS gneiss_server_testing
+  NEEDS gneiss)
 gneiss_test(process_limits_test
   SOURCES idle_clients_test.cc memory_budget_test.cc
-  DEPS gneiss_server_testing)
+  DEPS gneiss_server_testing
+  NEEDS gneiss)
 gneiss_test(snapshot_process_test
   SOURCES snapshot_process_test.cc
-  DEPS gneiss_server_testing)
+  DEPS gneiss_server_testing
+  NEEDS gneiss)
 gneiss_test(data_at_start_test
   SOURCES broker/data_at_start_test.cc
-  DEPS gneiss_server_testing)
-if(GNEISS_TESTS)
-  foreach(test process_limits_test process_test snapshot_process_test data_at_start_test)
-    target_compile_definitions(${test} PRIVATE GNEISS_BINARY="$<TARGET_FILE:gneiss>")
-    add_dependencies(${test} gneiss)
-  endforeach()
-endif()
+  DEPS gneiss_server_testing
+  NEEDS gneiss)

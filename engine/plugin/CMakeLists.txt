@@ -17,13 +17,11 @@ foreach(tool ldb sst-dump)
   string(REPLACE "-" "_" source gneiss_${tool}.cc)
   add_executable(gneiss-${tool} ${source})
   target_link_libraries(gneiss-${tool} PRIVATE gneiss_tools)
-  gneiss_use_headers(gneiss-${tool} libraries gneiss_engine)
+  gneiss_use_headers(gneiss-${tool} cold_libraries gneiss_engine)
 endforeach()
 
 gneiss_test(engine_plugin_test
   SOURCES gneiss_ldb_test.cc output_decoder_test.cc plugin_test.cc
-  DEPS gneiss_tools gneiss_engine_testing)
-if(GNEISS_TESTS)
-  target_compile_definitions(engine_plugin_test PRIVATE GNEISS_LDB="$<TARGET_FILE:gneiss-ldb>")
-  add_dependencies(engine_plugin_test gneiss-ldb)
-endif()
+  DEPS gneiss_tools gneiss_engine_testing
+  DEFINITIONS GNEISS_LDB="$<TARGET_FILE:gneiss-ldb>"
+  NEEDS gneiss-ldb)

@@ -21,9 +21,8 @@ from functions import source_text
 from headers import header_text
 from layout import SchemaFile, load
 
-# The schema files whose code every release build optimizes: API keys, and folders of records.
-RECORD_PATH_APIS = (0, 1, 2, 3, 8, 9, 12, 22, 24, 25, 26, 27, 28, 68, 78, 79, 85)
-RECORD_PATH = (*("%03d" % key for key in RECORD_PATH_APIS), "gneiss/", "group/", "share/", "txn/")
+# The schema files whose code every release build optimizes.
+RECORD_PATH = ("000", "001", "gneiss/fetch_write_batches")
 
 
 def code_file(source: str) -> str:

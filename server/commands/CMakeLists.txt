@@ -16,13 +16,9 @@ target_sources(gneiss_server_cold PRIVATE
 gneiss_test(commands_test
   SOURCES container/container_settings_test.cc container/container_setup_test.cc
           container/host_gateway_test.cc container/image_secrets_test.cc repair_command_test.cc
-  DEPS gneiss_server gneiss_engine_testing)
+  DEPS gneiss_server gneiss_engine_testing
+  DEFINITIONS GNEISS_IMAGE_FILES="${PROJECT_SOURCE_DIR}/packaging/image")
 gneiss_test(command_line_test
   SOURCES command_line_test.cc
-  DEPS gneiss_server_testing)
-if(GNEISS_TESTS)
-  target_compile_definitions(commands_test
-    PRIVATE GNEISS_IMAGE_FILES="${PROJECT_SOURCE_DIR}/packaging/image")
-  target_compile_definitions(command_line_test PRIVATE GNEISS_BINARY="$<TARGET_FILE:gneiss>")
-  add_dependencies(command_line_test gneiss)
-endif()
+  DEPS gneiss_server_testing
+  NEEDS gneiss)

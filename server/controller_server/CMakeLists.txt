@@ -14,7 +14,6 @@ target_sources(gneiss_server_cold PRIVATE
 if(GNEISS_TESTS AND TARGET gneiss_raft)
   gneiss_test(controller_server_test
     SOURCES controller_apis_test.cc controller_server_test.cc
-    DEPS gneiss_server_testing gneiss_engine_testing)
-  target_compile_definitions(controller_server_test PRIVATE GNEISS_BINARY="$<TARGET_FILE:gneiss>")
-  add_dependencies(controller_server_test gneiss gneiss_raft)
+    DEPS gneiss_server_testing gneiss_engine_testing
+    NEEDS gneiss gneiss_raft)
 endif()

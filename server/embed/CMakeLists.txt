@@ -29,7 +29,7 @@ write_basic_package_version_file(GneissConfigVersion.cmake COMPATIBILITY AnyNewe
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/GneissConfigVersion.cmake
   DESTINATION ${package_dir} COMPONENT library)
 
-gneiss_test(embed_test SOURCES embed_test.cc DEPS gneiss::engine gneiss_engine_testing)
+gneiss_test(embed_test ALONE SOURCES embed_test.cc DEPS gneiss::engine gneiss_engine_testing)
 if(GNEISS_TESTS AND NOT GNEISS_SANITIZE)
   gneiss_test_program(embed_example LONG SOURCES example/main.cc DEPS gneiss::engine)  # for clang-tidy
   add_test(NAME installed_library

@@ -1,34 +1,34 @@
 # One pair of files per API; handlers.h is the list of them.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/add_offsets_to_txn.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/add_partitions_to_txn.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/request_wakeup.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/share_request.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_heartbeat.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/end_txn.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_path.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/heartbeat.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/init_producer_id.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/list_offsets.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/metadata.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/offset_commit.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/offset_fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_answer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_schema_ids.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_transaction.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc)
+target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/add_offsets_to_txn.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/add_partitions_to_txn.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/share_request.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/end_txn.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/list_offsets.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/metadata.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/offset_commit.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_acknowledge.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_group_state.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/txn_offset_commit.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/write_txn_markers.cc)
-target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/write_txn_markers.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/consumer_group_heartbeat.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/heartbeat.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/init_producer_id.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/offset_fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/handler_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/add_raft_voter.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_client_quotas.cc

@@ -1,21 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/complaint_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/connection_counts.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/connection_login.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_set.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/foreign_protocol.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fragment_writer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/frame_reader.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/listener.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/listener_set.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/listening_sockets.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_budget.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/port_offer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/response_queue.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/work_loops.cc)
+target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/complaint_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/connection_counts.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/connection_login.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/listener.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/foreign_protocol.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/listener_set.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/listening_sockets.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/port_offer.cc)
 
 gneiss_test(server_net_test
   SOURCES bad_input_test.cc
@@ -23,3 +24,4 @@ gneiss_test(server_net_test
           listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
           response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc
   DEPS gneiss_server_testing)
+gneiss_test(port_offer_test SOURCES port_offer_test.cc DEPS gneiss_server)

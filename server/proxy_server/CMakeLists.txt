@@ -1,13 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# `gneiss --proxy`: what each request passes through, and the rest.
-gneiss_library(gneiss_proxy
+# `gneiss --proxy`.
+gneiss_library(gneiss_proxy COLD
   SOURCES relay_admission.cc relay_connection.cc relay_session.cc relay_socket.cc relayed_apis.cc
-          request_log.cc
-  DEPS gneiss_server gneiss_proxy_cold)
-gneiss_library(gneiss_proxy_cold COLD
-  SOURCES node_listeners.cc own_responses.cc proxy_config.cc proxy_server.cc rewrite.cc
-          upstream_nodes.cc
-  DEPS gneiss_server gneiss_proxy)
+          request_log.cc node_listeners.cc own_responses.cc proxy_config.cc proxy_server.cc
+          rewrite.cc upstream_nodes.cc
+  DEPS gneiss_server)
 
 gneiss_test(proxy_server_test
   SOURCES proxy_config_test.cc relay_session_test.cc

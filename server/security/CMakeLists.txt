@@ -17,11 +17,11 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/token_logins.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/watched_files.cc)
 # Boost.JSON, for the broker and its tools.
-gneiss_library(gneiss_json SOURCES json_library.cc DEPS Boost::boost)
+gneiss_library(gneiss_json COLD SOURCES json_library.cc DEPS Boost::boost)
 target_link_libraries(gneiss_server PRIVATE gneiss_json OpenSSL::SSL OpenSSL::Crypto)
 
 # Key stores, JAAS, SCRAM and Kerberos, for listeners and clients. MIT's library is loaded at run time.
-gneiss_library(gneiss_credentials COLD
+gneiss_library(gneiss_credentials PART_OF gneiss_client_support
   SOURCES first_users.cc hashes.cc jaas_config.cc java_key_store.cc key_store.cc scram.cc
           scram_user.cc tls_settings_reader.cc tls_setup.cc
           gss_context.cc kerberos_client.cc kerberos_login.cc

@@ -1,5 +1,5 @@
 # Seed files: their format, which `gneiss export` shares, and applying one to a starting broker.
-gneiss_library(gneiss_seed_format COLD
+gneiss_library(gneiss_seed_format PART_OF gneiss_schemas
   SOURCES format/document.cc format/entries.cc format/json_document.cc format/reader.cc
           format/seed.cc format/timestamp.cc format/writer.cc format/yaml_document.cc
           format/yaml_scalar.cc

@@ -3,7 +3,7 @@ add_subdirectory(partition)
 add_subdirectory(dead_letters)
 add_subdirectory(lag)
 
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/share_fetch_pass.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_log_read.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/share_partition_leader.cc

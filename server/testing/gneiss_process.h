@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-// GNEISS_BINARY is the program's path; the test's CMake target defines it.
+// GNEISS_BINARY is the program's path; the test's entry in CMake NEEDS gneiss.
 namespace gneiss::server::testing {
 
 inline constexpr int kPatienceMs = 30'000;

@@ -20,12 +20,8 @@ gneiss_library(gneiss_kafka_tools COLD
     topics.cc topics_describe.cc transaction_calls.cc transactions.cc
     dead_letters.cc group_command.cc record_calls.cc share_groups.cc streams_groups.cc
     streams_application_reset.cc streams_groups_describe.cc typed_groups.cc
-    ../metadata/striped_placement.cc
   DEPS gneiss_groups gneiss_client_cold gneiss_credentials gneiss_properties gneiss_topic_pattern gneiss_json
-       gneiss_records gneiss_http_client)
-# Objects of their own, so that a program can link the server's copies too.
-set_source_files_properties(../metadata/metadata_records.cc ../metadata/striped_placement.cc
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+       gneiss_records gneiss_http_client gneiss_metadata_records)
 set_source_files_properties(text.cc PROPERTIES
   COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 
@@ -33,7 +29,7 @@ gneiss_library(gneiss_cluster_tool COLD
   SOURCES
     cluster_health.cc cluster_moves.cc cluster_state.cc cluster_status.cc cluster_tool.cc cordon.cc
     move_throttle.cc replica_balancer.cc replica_layout.cc replica_mover.cc replica_plans.cc
-    controller_log.cc ../metadata/metadata_records.cc
+    controller_log.cc
   DEPS gneiss_kafka_tools)
 gneiss_test(cluster_tool_test SOURCES cluster_health_test.cc replica_plans_test.cc
   DEPS gneiss_cluster_tool)
@@ -71,6 +67,6 @@ gneiss_use_headers(gneiss-tools libraries "")
 gneiss_test(tools_test
   SOURCES admin_input_test.cc client_config_test.cc
           options_test.cc reassignment_test.cc storage_test.cc streams_groups_test.cc
-          text_forms_test.cc cluster_test.cc ../testing/fake_node.cc
-  DEPS gneiss_consumer_tools gneiss_producer_tools)
+          text_forms_test.cc cluster_test.cc
+  DEPS gneiss_consumer_tools gneiss_producer_tools gneiss_server_testing)
 gneiss_test(tools_consumer_test SOURCES consumer/consumer_test.cc DEPS gneiss_consumer_tools)

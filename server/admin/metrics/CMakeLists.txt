@@ -19,9 +19,5 @@ target_link_libraries(gneiss_server_cold PRIVATE prometheus-cpp::core)
 
 gneiss_test(server_metrics_test
   SOURCES broker_metrics_test.cc request_metrics_test.cc storage_metrics_test.cc
-  DEPS gneiss_server_testing)
-if(GNEISS_TESTS)
-  target_compile_definitions(server_metrics_test PRIVATE
-    METRICS_PAGE="${PROJECT_SOURCE_DIR}/docs/metrics.md")
-  target_link_libraries(server_metrics_test PRIVATE prometheus-cpp::core)
-endif()
+  DEPS gneiss_server_testing prometheus-cpp::core
+  DEFINITIONS METRICS_PAGE="${PROJECT_SOURCE_DIR}/docs/metrics.md")

@@ -40,10 +40,9 @@ gneiss_test(raft_test
   SOURCES bootstrap_test.cc metadata_feed_test.cc raft_library_test.cc raft_service_test.cc
           raft_voter_test.cc
   DEPS gneiss_raft_testing gneiss_server_testing gneiss_engine_testing)
-gneiss_test(raft_simulation_test SOURCES raft_simulation_test.cc DEPS gneiss_raft_testing)
-set_property(TEST raft_simulation_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-*BrokenRule)
-add_test(NAME raft_broken_rules_test COMMAND raft_simulation_test --gtest_filter=*BrokenRule)
-gneiss_sanitized_test(raft_broken_rules_test)
+gneiss_test(raft_simulation_test SOURCES raft_simulation_test.cc DEPS gneiss_raft_testing
+  ENVIRONMENT GTEST_FILTER=-*BrokenRule)
+gneiss_test_variant(raft_broken_rules_test OF raft_simulation_test FILTER *BrokenRule)
 gneiss_long_test(raft_broken_rules_test 20)
 gneiss_fuzzer(fuzz_raft_packets
   SOURCES fuzz/fuzz_raft_packets.cc

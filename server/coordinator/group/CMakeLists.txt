@@ -1,5 +1,5 @@
 # The group coordinator. Its cores are pure and link neither the engine nor Asio.
-gneiss_library(gneiss_groups
+gneiss_library(gneiss_groups PART_OF gneiss_state_machines
   SOURCES
     common/group_backlog.cc
     assignor/assignor.cc assignor/load_balancer.cc assignor/partition_owners.cc
@@ -15,11 +15,12 @@ gneiss_library(gneiss_groups
     records/consumer_group_records.cc records/group_records.cc records/group_replay.cc
   DEPS gneiss_java_string gneiss_state_memory gneiss_messages gneiss_frame gneiss_records gneiss_base)
 # A library of its own, since the tools use it too.
-gneiss_library(gneiss_topic_pattern COLD SOURCES protocol/topic_pattern.cc DEPS gneiss_base ${GNEISS_RE2})
-target_link_libraries(gneiss_groups PUBLIC gneiss_topic_pattern)
+gneiss_library(gneiss_topic_pattern PART_OF gneiss_state_machines
+  SOURCES protocol/topic_pattern.cc DEPS gneiss_base ${GNEISS_RE2})
+target_link_libraries(gneiss_groups INTERFACE gneiss_topic_pattern)
 target_link_libraries(gneiss_server PUBLIC gneiss_groups)
 
-gneiss_library(gneiss_streams_groups COLD
+gneiss_library(gneiss_streams_groups PART_OF gneiss_state_machines
   SOURCES
     streams/sticky_task_assignor.cc streams/streams_group.cc streams/streams_group_checks.cc
     streams/streams_group_records.cc streams/streams_group_target.cc streams/streams_group_views.cc
@@ -27,7 +28,7 @@ gneiss_library(gneiss_streams_groups COLD
   DEPS gneiss_groups gneiss_common)
 target_link_libraries(gneiss_server PUBLIC gneiss_streams_groups)
 
-gneiss_library(gneiss_share_groups COLD
+gneiss_library(gneiss_share_groups PART_OF gneiss_state_machines
   SOURCES
     share/share_assignor.cc share/share_group.cc share/share_group_records.cc
     share/share_state_partitions.cc
@@ -35,7 +36,7 @@ gneiss_library(gneiss_share_groups COLD
 target_link_libraries(gneiss_server PUBLIC gneiss_share_groups)
 
 # The shells: storage, timers, metadata.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/classic/classic_group_type.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_journal.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_memory.cc

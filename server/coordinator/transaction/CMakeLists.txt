@@ -1,11 +1,11 @@
 # The transaction coordinator. Its core is pure and links neither the engine nor Asio.
-gneiss_library(gneiss_transactions
+gneiss_library(gneiss_transactions PART_OF gneiss_state_machines
   SOURCES state/transaction.cc state/transaction_records.cc
   DEPS gneiss_messages gneiss_frame gneiss_records gneiss_base)
 target_link_libraries(gneiss_server PUBLIC gneiss_transactions)
 
 # The shells: storage, timers, metadata.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_calls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_shard.cc

@@ -4,7 +4,7 @@ gneiss_library(gneiss_client
           secure_client.cc stall_timer.cc calls/fetch.cc calls/produce.cc
   DEPS gneiss_credentials gneiss_common gneiss_messages gneiss_frame gneiss_records)
 # Its settings, and the calls that carry no records.
-gneiss_library(gneiss_client_cold COLD
+gneiss_library(gneiss_client_cold PART_OF gneiss_client_support
   SOURCES client_credentials.cc client_properties.cc credential_source.cc metadata_cache.cc
           oauthbearer_login.cc token_endpoint.cc calls/create_topics.cc calls/find_coordinator.cc
           calls/list_offsets.cc calls/metadata.cc calls/offset_commit.cc calls/offset_fetch.cc
@@ -12,7 +12,7 @@ gneiss_library(gneiss_client_cold COLD
 target_link_libraries(gneiss_server PUBLIC gneiss_client gneiss_client_cold)
 
 # What only a broker adds: finding the active controller, credentials from listener settings.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/active_controller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_channel.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_security.cc

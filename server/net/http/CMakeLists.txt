@@ -16,7 +16,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/scram_passwords.cc)
 
 # The part that the tools need too.
-gneiss_library(gneiss_http_client COLD
+gneiss_library(gneiss_http_client PART_OF gneiss_client_support
   SOURCES http_client.cc http_stream.cc http_url.cc
   DEPS gneiss_asio gneiss_common Boost::url)
 target_link_libraries(gneiss_server_cold PRIVATE gneiss_http_client)

@@ -1,5 +1,5 @@
 # Avro schemas: parsing, canonical forms, compatibility, and payloads to JSON and back.
-gneiss_library(gneiss_registry_avro COLD
+gneiss_library(gneiss_registry_avro PART_OF gneiss_schemas
   SOURCES avro_schema.cc compatibility.cc decoder.cc encoder.cc logical_types.cc parser.cc
           printer.cc types.cc values.cc
   DEPS gneiss_registry_schema)

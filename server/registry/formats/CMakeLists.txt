@@ -1,2 +1,3 @@
-gneiss_library(gneiss_registry_formats COLD SOURCES formats.cc
+gneiss_library(gneiss_registry_formats PART_OF gneiss_schemas
+  SOURCES formats.cc
   DEPS gneiss_registry_avro gneiss_registry_json_schema gneiss_registry_protobuf)

@@ -1,4 +1,4 @@
-gneiss_library(gneiss_registry_json_schema COLD
+gneiss_library(gneiss_registry_json_schema PART_OF gneiss_schemas
   SOURCES alternatives.cc
           comparison.cc comparison_combined.cc comparison_containers.cc decimal.cc json_schema.cc
           keywords.cc loader.cc patterns.cc ref_resolver.cc

@@ -1,6 +1,6 @@
 # Protobuf schemas. Programs link libprotobuf statically, so that a broker without the registry does
 # not load it. Debian's archive cannot go into a shared library.
-gneiss_library(gneiss_registry_protobuf COLD
+gneiss_library(gneiss_registry_protobuf PART_OF gneiss_schemas
   SOURCES built_in_files.cc compatibility.cc confluent_grammar.cc
           decoder.cc descriptor_options.cc descriptor_writer.cc
           encoder.cc file_set.cc json_mapping.cc option_text.cc printer.cc proto_file.cc

@@ -1,10 +1,11 @@
 # The partitions that this broker serves, by name and by topic id.
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/copied_transactions.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/partition_lookup.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/partition_table.cc)
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/key_indexer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/marker_wait.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/partition_lookup.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/partition_table.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_markers.cc)
 
 gneiss_test(partition_table_test

@@ -4,14 +4,15 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/fetched_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/followed_partitions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/follower_state.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/isr_updates.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/leader_calls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/leader_state.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/led_partitions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/link_mailbox.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/link_session.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/replica_set.cc)
+target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/isr_updates.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/leader_calls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_ends.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/replica_set.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replication.cc)
 
 gneiss_test(replication_test

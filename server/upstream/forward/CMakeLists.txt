@@ -1,5 +1,5 @@
 # Store and forward: sends the records of local topics to the upstream cluster, once and in order.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/arrival_check.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/forward_batch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/forward_cursor.cc

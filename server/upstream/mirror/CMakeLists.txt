@@ -1,5 +1,5 @@
 # Caches and mirrors: copies upstream's batches to the same offsets of local logs.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/cache_demand.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cache_space.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/mirror.cc

@@ -1,5 +1,5 @@
 # Pass-through writes, offset lookups and group positions for caches and mirrors.
-target_sources(gneiss_server PRIVATE
+target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/lookup_workers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/offset_lookups.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/pass_through.cc

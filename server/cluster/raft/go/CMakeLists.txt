@@ -5,6 +5,11 @@ find_path(GNEISS_GOPATH src/go.etcd.io/etcd/raft/rawnode.go PATHS /usr/share/goc
   NO_CMAKE_FIND_ROOT_PATH)
 if(NOT EXISTS "${GNEISS_GO}" OR NOT EXISTS "${GNEISS_GOPATH}/src/go.etcd.io/etcd/raft")
   message(STATUS "No controller quorum: it needs golang-go and golang-etcd-server-dev")
+  if(GNEISS_TESTS)
+    add_test(NAME quorum_tests
+      COMMAND sh -c "echo 'skipped: they need golang-go and golang-etcd-server-dev'; exit 77")
+    set_tests_properties(quorum_tests PROPERTIES SKIP_RETURN_CODE 77)
+  endif()
   return()
 endif()
 
