@@ -8,23 +8,36 @@ permissions:
   contents: read
 jobs:
   test:
-    name: ${{ matrix.command }} on Debian ${{ matrix.debian }}
+    name: ${{ matrix.command }} on ${{ matrix.image }}
     runs-on: ubuntu-24.04
     container:
-      image: debian:${{ matrix.debian }}
-      options: --init
+      image: ${{ matrix.image }}
+      # .ci/run starts containers, whose storage cannot be on the overlay of this one.
+      options: --init ${{ matrix.command == '.ci/run' && '--privileged -v /var/lib/containers' || '' }}
+    env:
+      OPTIMIZE_ALL: "ON"  # as the packages are built; there is time for it here
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         include:
-          - {debian: 12, command: .ci/run}
-          - {debian: 12, command: make asan}
-          - {debian: 12, command: make tsan}
-          - {debian: 13, command: make test}
-          - {debian: 13, command: CC=gcc CXX=g++ make build}
+          - {image: "debian:12", command: .ci/run}
+          - {image: "debian:12", command: make asan}
+          - {image: "debian:12", command: make tsan}
+          - {image: "debian:13", command: make test}
+          - {image: "debian:13", command: CC=gcc CXX=g++ make build}
+          - {image: "ubuntu:24.04", command: make build}
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
+        with: {fetch-depth: 0}  # clang-tidy compares with an earlier commit
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - if: matrix.command == '.ci/run'
+        uses: mamba-org/setup-micromamba@v2
+      - if: matrix.command == '.ci/run'
+        uses: actions/setup-go@v5
+        with: {go-version: stable, cache: false}
+      - if: matrix.command == '.ci/run'
+        uses: actions/setup-node@v4
+        with: {node-version: 20}
       - run: ${{ matrix.command }}

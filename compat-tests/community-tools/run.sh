@@ -10,8 +10,5 @@ python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo "skipped
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/requirements.txt")
 cd "$here"
-if [ $# -eq 0 ]; then
-  echo "skipped: test_exporter: it fetches 282 MB, and runs only when it is named"
-  set -- test_kafka_python_cli test_kaskade
-fi
+[ $# -gt 0 ] || set -- test_kafka_python_cli test_kaskade
 exec "$python" -m harness.unit "$@"
