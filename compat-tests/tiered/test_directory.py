@@ -14,7 +14,19 @@ INVALID_CONFIG = 40
 class DirectoryTest(TieredCase):
     def test_life_of_a_topic(self) -> None:
         self.check_life_of_a_topic()
+        self.assertEqual(self.broker.stop(), 0)  # it may be replacing the catalog
         self.assertEqual([path.name for path in self.files()], ["catalog"])
+
+    def test_a_catalog_that_a_crash_left_unfinished_is_removed(self) -> None:
+        self.start()
+        self.create()
+        catalog = self.wait_until(lambda: next(self.folder.rglob("catalog"), None), "a catalog")
+        ours, foreign = catalog.with_name("gneiss-1.tmp"), catalog.with_name("other.tmp")
+        foreign.touch()
+        ours.touch()
+        self.crash()
+        self.wait_until(lambda: not ours.exists(), "the file's removal")
+        self.assertTrue(foreign.exists())
 
     def test_the_commands_of_the_manual(self) -> None:
         self.start()

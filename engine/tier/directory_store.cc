@@ -101,6 +101,7 @@ class DirectoryStore final : public ObjectStore {
       return std::unexpected(present.error());
     if (etag != (present ? present->etag : ""))
       return Fail(Errc::kAlreadyExists, path.string() + " was changed by another writer");
+    if (!key.contains('/')) RemoveTemporariesInRoot();
     GNEISS_RETURN_IF_ERROR(Replace(path, BodyOf(bytes)));
     return ETagOf(bytes);
   }
@@ -147,9 +148,23 @@ class DirectoryStore final : public ObjectStore {
     return {};
   }
 
+  static constexpr char kTemporaryPrefix[] = "gneiss-";
+
+  // No sweep covers the root, which has the catalog. REQUIRES: the root's lock.
+  void RemoveTemporariesInRoot() const {
+    std::error_code error;
+    for (fs::directory_iterator it(root_, error); !error && it != fs::end(it);
+         it.increment(error)) {
+      const std::string name = it->path().filename();
+      if (name.starts_with(kTemporaryPrefix) && name.ends_with(".tmp"))
+        ::unlink(it->path().c_str());
+    }
+  }
+
   // List shows a temporary file that a crash has left, so it is swept like any orphan.
   static Status Replace(const fs::path& path, const Body& body) {
-    const fs::path temporary = path.parent_path() / (Uuid::Random().ToString() + ".tmp");
+    const fs::path temporary =
+        path.parent_path() / (kTemporaryPrefix + Uuid::Random().ToString() + ".tmp");
     Status written = WriteAndSync(temporary, body());
     if (written && ::rename(temporary.c_str(), path.c_str()) != 0)
       written = FailedCall("rename to", path);
