@@ -20,6 +20,7 @@ class ColdProducerTest : public testing::SegmentedFixture,
  protected:
   ColdProducerTest() {
     engine_options_.segments.busy_bytes = GetParam() ? 1 : 0;
+    engine_options_.segments.full_age_max = std::chrono::hours(1);  // tests count the segments
     engine_options_.clock = &clock_;
     Reopen();
   }
