@@ -27,7 +27,7 @@ package=(dpkg-dev file)
 package+=(patchelf maven "$jdk")
 # Real clients and linters; libbz2 and friends come with librocksdb-dev.
 test=(
-  clang-format-19 clang-tidy-19 kcat libbenchmark-dev libgmock-dev libgtest-dev
+  clang-format-19 clang-tidy-19 curl kcat libbenchmark-dev libgmock-dev libgtest-dev
   librdkafka-dev maven "$jdk" procps python3-venv rocksdb-tools
 )
 # Not in `test`: the runtime needs the newest C library, whose upgrade recompiles everything.
