@@ -82,7 +82,7 @@ class DirectRead {
     for (; listed != tables->end() && !is_done_; ++listed) {
       const auto table = TableMappings::OfProcess().Get(family_->file_system(),
                                                         family_->db().GetName(), listed->number);
-      if (!table) return false;
+      if (!table || table->mapping->size() != listed->bytes) return false;
       const auto bytes = table->mapping->Slice(0, table->mapping->size());
       const auto blocks = next_ <= listed->first_key
                               ? bytes.first(table->index.at)

@@ -43,7 +43,8 @@ std::shared_ptr<const TableList::Tables> ListDisjointTables(rocksdb::DB& db,
       const Result<Offset> first = format::DecodeBatchKey(file.smallestkey);
       const Result<Offset> last = format::DecodeBatchKey(file.largestkey);
       if (!first || !last || *last >= *in_memtables) return nullptr;
-      tables.push_back({.first_key = *first, .last_key = *last, .number = file.file_number});
+      tables.push_back(
+          {.first_key = *first, .last_key = *last, .number = file.file_number, .bytes = file.size});
     }
   }
   std::ranges::sort(tables, {}, &TableList::Table::first_key);

@@ -20,6 +20,7 @@ class TableList {
     Offset first_key;
     Offset last_key;
     std::uint64_t number = 0;
+    std::uint64_t bytes = 0;
   };
   using Tables = std::vector<Table>;
 

@@ -40,6 +40,7 @@ MappedTable::MappedTable(std::unique_ptr<rocksdb::FSRandomAccessFile>&& mapped, 
 rocksdb::IOStatus MappedTable::Read(std::uint64_t offset, std::size_t size,
                                     const rocksdb::IOOptions& options, rocksdb::Slice* result,
                                     char* scratch, rocksdb::IODebugContext* debug) const {
+  if (offset > file_bytes_) return rocksdb::IOStatus::Corruption(name_ + " is truncated");
   if (lost_pages_.any()) return ReadFromDisk(offset, size, options, result, scratch, debug);
   rocksdb::IOStatus read = target()->Read(offset, size, options, result, scratch, debug);
   if (!read.ok()) return read;
