@@ -35,18 +35,22 @@ gneiss_library(gneiss_engine_cold COLD
   SOURCES
     base/sync_directory.cc cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/log_cleaner.cc
     cleaner/throttle.cc clone/partition_cloner.cc database/database.cc database/file_cut.cc
-    database/full_disk.cc database/left_files.cc database/merge_failures.cc files/current_file.cc
+    database/full_disk.cc database/left_files.cc database/log_check.cc
+    database/merge_failures.cc files/current_file.cc
     files/failed_sync.cc files/keep_damaged.cc files/manifest_scan.cc files/small_files.cc
-    files/store_directories.cc files/unreadable_table.cc files/wal_scan.cc format/metadata_format.cc
+    files/store_directories.cc files/synced_sizes.cc format/damage_format.cc
+    files/unreadable_table.cc files/wal_scan.cc format/metadata_format.cc
     housekeeping/file_check.cc housekeeping/file_rewrite.cc housekeeping/housekeeper.cc
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
     housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/committed_scan.cc
-    key_index/key_store.cc key_index/rocks_key_index.cc log/earlier_epochs.cc
+    key_index/key_store.cc key_index/rocks_key_index.cc log/earlier_epochs.cc log/in_doubt.cc
+    log/log_recovery.cc log/state_rebuild.cc
     log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc metadata/log_end_writer.cc
     metadata/move_table.cc metadata/placement_table.cc metadata/rocks_metadata_log.cc
     move/copy_check.cc move/log_move.cc move/partition_copy.cc move/partition_mover.cc
     quorum/rocks_quorum_store.cc rebind/rebind.cc refetch/batch_source.cc refetch/file_refetch.cc
-    repair/cut_manifest.cc repair/repair.cc repair/store_salvage.cc repair/store_salvage_report.cc
+    repair/cut_manifest.cc repair/metadata_salvage.cc
+    repair/repair.cc repair/store_salvage.cc repair/store_salvage_report.cc
     repair/store_salvage_segments.cc repair/table_scan.cc repair/wal_cuts.cc rocks/rocks_logger.cc
     rocks/rocks_options.cc rocks_engine.cc segment/segment_directory.cc segment/segment_restore.cc
     segment/segment_rewrite.cc set_aside/entry_directory.cc set_aside/entry_reader.cc
@@ -54,7 +58,8 @@ gneiss_library(gneiss_engine_cold COLD
     snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
     store/family_maker.cc store/pending_clones.cc store/segment_recovery.cc store/store_families.cc
     store/store_set_aside.cc store/store_shutdown.cc store/store_stats.cc stores/data_directory.cc
-    stores/descriptors.cc stores/found_data.cc stores/membership.cc stores/store_set.cc
+    stores/descriptors.cc stores/directory_repair.cc
+    stores/found_data.cc stores/membership.cc stores/store_set.cc
     stores/write_ahead_logs.cc tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc
     tier/bucket_restore.cc tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc
     tier/object_format.cc tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
@@ -71,7 +76,8 @@ endif()
 
 gneiss_library(gneiss_engine_testing COLD
   SOURCES
-    testing/batches.cc testing/fault_file_system.cc testing/log_fixture.cc testing/model_log.cc
+    testing/batches.cc testing/cleaner_fixture.cc
+    testing/fault_file_system.cc testing/log_fixture.cc testing/model_log.cc
     testing/model_run.cc testing/model_traffic.cc testing/quota_file_system.cc testing/temp_dir.cc
   DEPS gneiss_engine GTest::gtest)
 
@@ -159,7 +165,7 @@ gneiss_test(engine_cleaner_test
     cleaner/cleaning_judge_test.cc
     cleaner/formerly_compacted_test.cc log/linked_log_test.cc
     cleaner/key_map_test.cc
-    cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc testing/cleaner_fixture.cc
+    cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc
     cleaner/cut_log_cleaner_test.cc cleaner/replica_cleaner_test.cc
     key_index/key_index_test.cc
   DEPS gneiss_engine_testing)
@@ -196,10 +202,14 @@ gneiss_test(engine_fault_injection_test
   DEPS gneiss_engine_testing
   DEFINITIONS GNEISS_FAULT_SCENARIO="$<TARGET_FILE:fault_scenario>"
   NEEDS fault_scenario)
+gneiss_long_test(engine_fault_injection_test 60)
 gneiss_test(engine_damage_test
   SOURCES
     database/left_files_test.cc database/unreadable_pages_test.cc housekeeping/damaged_files_test.cc
     segment/damaged_segments_test.cc
+  DEPS gneiss_engine_testing)
+gneiss_test(engine_recovery_test
+  SOURCES log/log_recovery_test.cc stores/directory_repair_test.cc
   DEPS gneiss_engine_testing)
 gneiss_test(engine_refetch_test SOURCES refetch/file_refetch_test.cc DEPS gneiss_engine_testing)
 gneiss_test(engine_repair_test SOURCES repair/repair_test.cc DEPS gneiss_engine_testing)

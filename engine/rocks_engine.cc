@@ -139,8 +139,10 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
                            .check_interval = engine->options_.retention_check_interval});
   engine->mover_ = std::make_unique<PartitionMover>(*engine->stores_, *engine->move_table_,
                                                     *engine->housekeeper_, *engine->options_.clock);
-  engine->log_ends_ =
-      std::make_unique<LogEndWriter>(*engine->metadata_log_, engine->options_.log_end_interval);
+  engine->log_ends_ = std::make_unique<LogEndWriter>(
+      *engine->metadata_log_, engine->options_.log_end_interval, [](const PartitionLog& log) {
+        return dynamic_cast<const RocksPartitionLog&>(log).BackUpState();
+      });
   GNEISS_RETURN_IF_ERROR(engine->log_ends_->Load());
   if (engine->options_.cleaner.enabled) {
     engine->cleaner_ =
@@ -267,10 +269,20 @@ Status RocksEngine::CloseStores(Shutdown how) {
     stores[i]->Stop();
     if (how == Shutdown::kClean) synced[i] = stores[i]->Sync(deadline);
   });
+  if (how == Shutdown::kClean) RecordShutdown(std::ranges::all_of(synced, &Status::has_value));
   for (const auto& [ref, log] : logs) log->Close();
   RunInParallel(stores.size(), kClosers, [&](std::size_t i) { stores[i]->Release(); });
   for (Status& status : synced) GNEISS_RETURN_IF_ERROR(std::move(status));
   return {};
+}
+
+// What the next start lacks of these logs was taken by damage, and not by a power cut.
+void RocksEngine::RecordShutdown(bool are_stores_synced) {
+  if (!are_stores_synced && FindDamageForRestart() && !has_found_damage_) return;
+  Status recorded = log_ends_->RecordNow(/*are_synced=*/true);
+  if (recorded) recorded = metadata_log_->FlushIfWalIsDamaged();
+  LOG_IF(WARNING, !recorded) << "cannot checkpoint log end offsets error="
+                             << recorded.error().detail;
 }
 
 void RocksEngine::ForgetLostReplicas(std::span<const PartitionToOpen> partitions) {
@@ -337,32 +349,88 @@ std::vector<Engine::OpenedPartition> RocksEngine::OpenPartitions(
   return opened;
 }
 
+// kWouldBlock if it has succeeded.
+Error RocksEngine::DiscardReplica(const format::PartitionRef& ref, Store& store,
+                                  SetAsideReason reason) {
+  if (const auto kept = store.SetAside(ref, Offset(0), reason); !kept)
+    return {Errc::kStorage, "an earlier replica cannot be set aside: " + kept.error().detail};
+  if (stores_->BeginErasure(ref) != nullptr) store.Erase(ref);
+  log_ends_->Forget(ref);
+  SetDamage(ref, std::nullopt);
+  return {Errc::kWouldBlock, "an earlier replica is being erased"};
+}
+
 Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
                                              const Result<Place>& place,
-                                             std::shared_ptr<RocksPartitionLog>& log) const {
+                                             std::shared_ptr<RocksPartitionLog>& log) {
   if (!place) return std::unexpected(place.error());
   const format::PartitionRef ref{partition.topic_id, partition.tp.partition};
-  if (place->is_new && partition.can_refetch && place->store->FindFamily(ref) != nullptr) {
-    if (const auto kept = place->store->SetAside(ref, Offset(0), SetAsideReason::kOutdated);
-        !kept) {
-      return Fail(Errc::kStorage, "an earlier replica cannot be set aside: " + kept.error().detail);
-    }
-    if (stores_->BeginErasure(ref) != nullptr) place->store->Erase(ref);
-    return Fail(Errc::kWouldBlock,
-                "a replica from before its directory was missing is being erased");
+  if (place->is_new && partition.can_refetch && place->store->FindFamily(ref) != nullptr)
+    return std::unexpected(DiscardReplica(ref, *place->store, SetAsideReason::kOutdated));
+  if (const std::optional<Error> damage = DamageOf(ref)) {
+    return std::unexpected(partition.can_refetch
+                               ? DiscardReplica(ref, *place->store, SetAsideReason::kDamaged)
+                               : *damage);
   }
   const auto ended_at = log_ends_->EndOf(ref);
-  GNEISS_ASSIGN_OR_RETURN(log, RocksPartitionLog::Open({.tp = partition.tp,
-                                                        .topic_id = partition.topic_id,
-                                                        .place = *place,
-                                                        .ended_at = ended_at.log_end,
-                                                        .high_watermark = ended_at.high_watermark,
-                                                        .replication = partition.replication,
-                                                        .clock = options_.clock,
-                                                        .attention = housekeeper_->attention()},
-                                                       partition.config));
+  auto opened = RocksPartitionLog::Open(
+      {.tp = partition.tp,
+       .topic_id = partition.topic_id,
+       .place = *place,
+       .ended_at = ended_at.log_end,
+       .high_watermark = ended_at.high_watermark,
+       .replication = partition.replication,
+       .clock = options_.clock,
+       .attention = housekeeper_->attention(),
+       .recovery = {.backup = log_ends_->BackupOf(ref),
+                    .synced_end = log_ends_->were_synced() ? ended_at.log_end : Offset(0),
+                    .skips_lost_records = options_.skips_lost_records}},
+      partition.config);
+  if (!opened && opened.error().code == Errc::kCorrupt) {
+    std::string& text = opened.error().detail;
+    if (!text.contains("gneiss repair"))
+      text = partition.tp.ToString() + ": " + text + ". Stop the broker and run `gneiss repair`.";
+    LOG(ERROR) << "a damaged partition is offline: " << text;
+    SetDamage(ref, opened.error());
+    return OpenLog(partition, place, log);
+  }
+  GNEISS_ASSIGN_OR_RETURN(log, std::move(opened));
   if (options_.is_in_cluster) FileRefetch::FindInterrupted(log);
   return log;
+}
+
+std::optional<Error> RocksEngine::DamageOf(const format::PartitionRef& ref) const {
+  const MutexLock lock(damaged_mutex_);
+  const auto found = damaged_.find(ref);
+  return found == damaged_.end() ? std::nullopt : std::optional(found->second);
+}
+
+void RocksEngine::SetDamage(const format::PartitionRef& ref, std::optional<Error> damage) {
+  const MutexLock lock(damaged_mutex_);
+  damaged_.erase(ref);
+  if (damage) damaged_.emplace(ref, std::move(*damage));
+}
+
+std::vector<std::string> RocksEngine::DescribeOfflineLogs() const {
+  std::vector<std::string> lines;
+  const MutexLock lock(damaged_mutex_);
+  for (const auto& [ref, damage] : damaged_) lines.push_back(damage.detail);
+  return lines;
+}
+
+// A standalone broker has no other copy of its metadata, so it would not start again.
+Status RocksEngine::FindDamageForRestart() {
+  std::vector<Status> results;
+  for (const std::shared_ptr<Store>& store : stores()) results.push_back(store->FindDamage());
+  rocksdb::DB& metadata = metadata_log_->db();
+  if (options_.is_in_cluster)
+    results.push_back(VerifyColumnFamily(metadata, metadata.DefaultColumnFamily()));
+  for (Status& result : results) {
+    if (result || result.error().code != Errc::kCorrupt) continue;
+    has_found_damage_ = true;
+    return std::move(result);
+  }
+  return {};
 }
 
 void RocksEngine::DropPartition(const TopicPartition& tp, const Uuid& topic_id) {
@@ -386,6 +454,7 @@ void RocksEngine::DropPartition(const TopicPartition& tp, const Uuid& topic_id) 
     stores_->ForgetIfOffline(ref);
   }
   mover_->Forget(ref);
+  SetDamage(ref, std::nullopt);
   log_ends_->Forget(ref);
 }
 
@@ -496,7 +565,10 @@ Result<std::optional<SetAsideEntry>> RocksEngine::SetAside(const StoredPartition
   if (placed == stored.end() || placed->store == nullptr) return std::nullopt;
   Store::WithoutSegments ingested;
   if (const auto family = placed->store->FindFamily(ref); family && FindLog(ref)) {
-    GNEISS_ASSIGN_OR_RETURN(ingested, placed->store->TakeSegmentsOver(family));
+    // RocksDB refuses a damaged segment, which is then set aside as it is.
+    auto taken = placed->store->TakeSegmentsOver(family);
+    if (!taken && taken.error().code != Errc::kCorrupt) return std::unexpected(taken.error());
+    ingested = std::move(taken).value_or(nullptr);
   }
   return placed->store->SetAside(ref, Offset(0), reason);
 }
@@ -514,7 +586,7 @@ void RocksEngine::DropUnclaimed(const std::function<bool(const StoredPartition&)
     if (placed.store == nullptr || clones.contains({placed.store.get(), ref})) continue;
     {
       MutexLock lock(mutex_);
-      if (logs_.contains(ref)) continue;
+      if (logs_.contains(ref) || DamageOf(ref)) continue;
     }
     // Without a family nothing is left of it but where it was: a clone's removal was interrupted at
     // its very end.
@@ -621,6 +693,14 @@ std::vector<LogDirUsage> RocksEngine::LogDirs() const {
 
 std::vector<std::chrono::nanoseconds> WriteStalls(const Engine& engine) {
   return dynamic_cast<const RocksEngine&>(engine).write_timer().Stalls();
+}
+
+std::vector<std::string> DescribeOfflineLogs(const Engine& engine) {
+  return dynamic_cast<const RocksEngine&>(engine).DescribeOfflineLogs();
+}
+
+Status FindDamageForRestart(Engine& engine) {
+  return dynamic_cast<RocksEngine&>(engine).FindDamageForRestart();
 }
 
 std::vector<bool> RocksEngine::FailedLogDirs() const {

@@ -87,6 +87,10 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   const WriteTimer& write_timer() const { return *write_timer_; }
   LogEndWriter& log_ends() { return *log_ends_; }
 
+  // See engine/api/disk_health.h.
+  std::vector<std::string> DescribeOfflineLogs() const EXCLUDES(damaged_mutex_);
+  Status FindDamageForRestart();
+
  private:
   explicit RocksEngine(EngineOptions options) : options_(std::move(options)) {}
 
@@ -98,12 +102,17 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   using PartitionsInStores = std::set<std::pair<const Store*, format::PartitionRef>>;
   PartitionsInStores DropInterruptedClones();
 
+  void RecordShutdown(bool are_stores_synced);
   Status CloseStores(Shutdown how) EXCLUDES(mutex_);
   std::vector<std::shared_ptr<RocksPartitionLog>> Logs() const EXCLUDES(mutex_);
   Result<std::vector<LogDirectory>> ClaimDirectories();
   Status OpenDatabases(const std::shared_ptr<rocksdb::FileSystem>& file_system);
   OpenedPartition OpenLog(const PartitionToOpen& partition, const Result<Place>& place,
-                          std::shared_ptr<RocksPartitionLog>& log) const;
+                          std::shared_ptr<RocksPartitionLog>& log);
+  Error DiscardReplica(const format::PartitionRef& ref, Store& store, SetAsideReason reason);
+  std::optional<Error> DamageOf(const format::PartitionRef& ref) const EXCLUDES(damaged_mutex_);
+  void SetDamage(const format::PartitionRef& ref, std::optional<Error> damage)
+      EXCLUDES(damaged_mutex_);
 
   const EngineOptions options_;
   std::shared_ptr<WriteTimer> write_timer_;
@@ -118,6 +127,10 @@ class RocksEngine final : public Engine, public PartitionPlaces {
 
   std::atomic<bool> snapshot_running_ = false;
   std::atomic<bool> snapshots_have_ended_ = false;
+
+  std::atomic<bool> has_found_damage_ = false;
+  mutable Mutex damaged_mutex_;
+  std::map<format::PartitionRef, Error> damaged_ GUARDED_BY(damaged_mutex_);  // did not open
 
   mutable Mutex mutex_;
   SnapshotStats snapshots_ GUARDED_BY(mutex_);

@@ -63,6 +63,9 @@ struct EngineOptions {
   // A dropped partition may be assigned to this broker again, so one that is offline is forgotten
   // at once. If its store returns, it is among Unclaimed.
   bool is_in_cluster = false;
+  // A partition without other replicas that has lost records by damage is served at once, instead
+  // of staying offline until `gneiss repair`.
+  bool skips_lost_records = false;
 };
 
 // Engine is the facade that server/ talks to: the partitions' logs and the metadata log of one
@@ -95,7 +98,7 @@ class Engine {
     // has taken is fetched again.
     Replication replication = Replication::kNone;
     // Another broker has all committed records, and nobody counts on this replica. If its store is
-    // gone, as with a replaced disk, it begins empty in another one.
+    // gone or beyond repair, it begins empty in another one.
     bool can_refetch = false;
   };
   using OpenedPartition = Result<std::shared_ptr<PartitionLog>>;

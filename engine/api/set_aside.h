@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <vector>
+
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
@@ -25,6 +26,7 @@ enum class SetAsideReason : std::uint8_t {
   kOutdated,    // a replica from before a reassignment or a disk replacement
   kUnassigned,  // removed from a partition that has no leader
   kStray,       // the metadata do not assign it to this broker
+  kDamaged,     // fetched again after damage, or of a transaction whose marker may be lost
 };
 const char* ToText(SetAsideReason reason);
 

@@ -12,8 +12,11 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/database/left_files.h"
+#include "engine/database/log_check.h"
 #include "engine/database/merge_failures.h"
 #include "engine/files/current_file.h"
+#include "engine/files/failed_sync.h"
+#include "engine/files/unreadable_table.h"
 #include "engine/rocks/rocks_logger.h"
 #include "engine/rocks/rocks_options.h"
 #include "protocol/base/private_directory.h"
@@ -94,6 +97,8 @@ Result<std::shared_ptr<Database>> Database::Open(
   // The data directory may be a volume that is open to all.
   const std::error_code error = CreatePrivateDirectory(path, 0750);
   if (error) return FromSystem(error, "create " + path.string());
+  GNEISS_ASSIGN_OR_RETURN(LogCheck logs, CheckLogFiles(path));
+  GNEISS_RETURN_IF_ERROR(logs.ToStatus(path));
   GNEISS_RETURN_IF_ERROR(
       FromRocks(RestoreCurrent(path, *base), "write CURRENT of " + path.string()));
   GNEISS_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListFamilies(options, path));
@@ -102,8 +107,7 @@ Result<std::shared_ptr<Database>> Database::Open(
         special, [&](const auto& descriptor) { return descriptor.name == name; });
     if (!known) special.emplace_back(name, family_options);
   }
-  GNEISS_ASSIGN_OR_RETURN(const LeftFiles left, PrepareLeftFiles(path, base));
-  database->log_was_damaged_ = left.log_was_damaged;
+  GNEISS_RETURN_IF_ERROR(PrepareLeftFiles(path, base));
   const std::optional<DatabaseContents> before = ContentsOf(path);
   // A start replays the MANIFEST, which by default grows to 1 GB. If the live files alone filled
   // it, RocksDB would rewrite it at each edit.
@@ -116,6 +120,8 @@ Result<std::shared_ptr<Database>> Database::Open(
   if (!opened && before && IsFullDisk(opened.error()))
     RemoveFilesOfFailedOpen(path, *before, *base);
   GNEISS_RETURN_IF_ERROR(opened);
+  if (HasFailedSync(path)) logs.wal_sizes.clear();
+  database->file_system_->synced_sizes().Start(path, logs.wal_sizes);
   return database;
 }
 
@@ -134,6 +140,14 @@ rocksdb::Status Database::OpenPastDamage(
   return opened;
 }
 
+bool Database::HasDamagedWal() const {
+  file_system_->synced_sizes().Flush();
+  const Result<LogCheck> logs = CheckLogFiles(db_->GetName());
+  if (!logs || logs->of_wal.empty()) return false;
+  LOG(ERROR) << "flushing all memtables: " << logs->ToStatus(db_->GetName()).error().detail;
+  return true;
+}
+
 Database::~Database() {
   if (db_ == nullptr) return;
   for (rocksdb::ColumnFamilyHandle* handle : opened_) {
@@ -144,6 +158,7 @@ Database::~Database() {
     LOG(ERROR) << "close of a database failed error=" << status.ToString();
   }
   db_.reset();
+  file_system_->synced_sizes().Flush();
   ForgetIndexes();
 }
 
@@ -154,6 +169,19 @@ std::vector<std::shared_ptr<Family>> Database::TakeFamilies(
     families.push_back(std::make_shared<Family>(database, handle));
   }
   return families;
+}
+
+Status VerifyColumnFamily(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) {
+  rocksdb::ReadOptions options;
+  options.ignore_range_deletions = true;  // or files that do not open are skipped (batch_cursor.cc)
+  options.fill_cache = false;
+  const std::unique_ptr<rocksdb::Iterator> it(db.NewIterator(options, family));
+  it->SeekToFirst();
+  while (it->Valid()) it->Next();
+  Status read = FromRocks(it->status(),
+                          "read the " + family->GetName() + " column family of " + db.GetName());
+  if (TellsOfTable(it->status())) read.error().code = Errc::kCorrupt;
+  return read;
 }
 
 Family::~Family() {

@@ -28,7 +28,7 @@ class Database {
  public:
   // Opens or creates. Families on disk are opened with `family_options`, except those named in
   // `special`, which are created when missing. `base` is the file system below ours.
-  // Damage to a log or to an SST keeps only that from being read which lies there (left_files.h).
+  // A damaged SST fails only its readers. kCorrupt: a WAL file or the MANIFEST is damaged.
   static Result<std::shared_ptr<Database>> Open(
       const std::filesystem::path& path, rocksdb::DBOptions options,
       const rocksdb::ColumnFamilyOptions& family_options,
@@ -41,8 +41,8 @@ class Database {
 
   rocksdb::DB& db() const { return *db_; }
   RocksFileSystem& file_system() const { return *file_system_; }
-  // Open has found damage in what the write-ahead log held: it may lack facts.
-  bool log_was_damaged() const { return log_was_damaged_; }
+  // For a shutdown: the memtables still have all that a damaged WAL file has lost. Reads the WAL.
+  bool HasDamagedWal() const;
 
   // The families that Open found, each to be taken once.
   static std::vector<std::shared_ptr<Family>> TakeFamilies(
@@ -57,8 +57,10 @@ class Database {
   std::unique_ptr<rocksdb::Env> env_;
   std::unique_ptr<rocksdb::DB> db_;
   std::vector<rocksdb::ColumnFamilyHandle*> opened_;  // not taken yet
-  bool log_was_damaged_ = false;
 };
+
+// Reads all of a column family, with its checksums. kCorrupt: a file is damaged or missing.
+Status VerifyColumnFamily(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family);
 
 // Family is a column family of a database that it keeps open. RocksDB demands that all handles go
 // before the database does. Threads: any.
@@ -72,7 +74,6 @@ class Family {
 
   rocksdb::DB& db() const { return database_->db(); }
   RocksFileSystem& file_system() const { return database_->file_system(); }
-  bool log_was_damaged() const { return database_->log_was_damaged(); }
   rocksdb::ColumnFamilyHandle* handle() const { return handle_; }
   const std::string& name() const { return handle_->GetName(); }
   std::uint32_t id() const { return handle_->GetID(); }

@@ -10,7 +10,6 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/files/failed_sync.h"
-#include "engine/files/keep_damaged.h"
 #include "engine/files/log_frame.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/rocks_file_system.h"
@@ -24,9 +23,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// As long as it is there, what a damaged log had alone may be missing: the log that took its place
-// does not show it.
-constexpr char kDamagedLogMark[] = "DAMAGED_LOG";
 // Of a log that is being written; RocksDB takes it for none of its own.
 constexpr char kUnfinishedLog[] = ".anew";
 constexpr std::size_t kWrittenAtOnce = std::size_t{1} << 20;
@@ -59,18 +55,8 @@ Status SyncNamesIn(const fs::path& directory, rocksdb::FileSystem& files) {
   return FromRocks(SyncNames(files, directory), "sync " + directory.string());
 }
 
-Status NoteDamagedLog(const fs::path& database, rocksdb::FileSystem& files) {
-  std::unique_ptr<rocksdb::FSWritableFile> mark;
-  rocksdb::IOStatus noted =
-      files.NewWritableFile(database / kDamagedLogMark, rocksdb::FileOptions(), &mark, nullptr);
-  if (noted.ok()) noted = mark->Fsync(rocksdb::IOOptions(), nullptr);
-  GNEISS_RETURN_IF_ERROR(FromRocks(noted, "note a damaged log in " + database.string()));
-  return SyncNamesIn(database, files);
-}
-
 // Every record that can be read, into a new file: where the old one lies the disk may be bad.
-Status ReplaceLog(const fs::path& log, const std::string& anew, bool damaged,
-                  rocksdb::FileSystem& files) {
+Status ReplaceLog(const fs::path& log, const std::string& anew, rocksdb::FileSystem& files) {
   const std::string doing = "rewrite " + log.string();
   std::unique_ptr<rocksdb::FSWritableFile> file;
   GNEISS_RETURN_IF_ERROR(
@@ -90,26 +76,17 @@ Status ReplaceLog(const fs::path& log, const std::string& anew, bool damaged,
   rocksdb::IOStatus safe = file->Fsync(rocksdb::IOOptions(), nullptr);
   if (safe.ok()) safe = file->Close(rocksdb::IOOptions(), nullptr);
   GNEISS_RETURN_IF_ERROR(FromRocks(safe, doing));
-  if (damaged) {
-    KeepDamaged(log.parent_path(), log, files);
-    GNEISS_RETURN_IF_ERROR(NoteDamagedLog(log.parent_path(), files));
-  }
   GNEISS_RETURN_IF_ERROR(
       FromRocks(files.RenameFile(anew, log, rocksdb::IOOptions(), nullptr), doing));
   return SyncNamesIn(log.parent_path(), files);
 }
 
 // Half a copy would take all the room that a full disk gets.
-Status WriteLogAnew(const fs::path& log, bool damaged, rocksdb::FileSystem& files) {
+Status WriteLogAnew(const fs::path& log, rocksdb::FileSystem& files) {
   const std::string anew = log.string() + kUnfinishedLog;
-  Status written = ReplaceLog(log, anew, damaged, files);
+  Status written = ReplaceLog(log, anew, files);
   if (!written) files.DeleteFile(anew, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
   return written;
-}
-
-// What a log that is not the newest ends with was not torn by a crash: more was written later.
-bool IsDamaged(const std::vector<DamagedBytes>& damage, bool newest) {
-  return std::ranges::any_of(damage, [&](const DamagedBytes& d) { return !newest || !d.at_end; });
 }
 
 // Room is made by a broker that runs. Until a later start has written the file anew a power cut may
@@ -132,24 +109,6 @@ bool IsInDoubt(const fs::path& log, rocksdb::FileSystem& files) {
   return true;
 }
 
-enum class LogState { kSound, kWasDamaged, kInDoubt };
-
-Result<LogState> PrepareLog(const fs::path& log, bool newest, rocksdb::FileSystem& files) {
-  GNEISS_ASSIGN_OR_RETURN(const std::vector<DamagedBytes> damage,
-                          ScanWal(log, [](std::string_view) { return Status(); }));
-  const bool damaged = IsDamaged(damage, newest);
-  for (const DamagedBytes& stretch : damage) {
-    LOG_IF(ERROR, damaged) << "a write-ahead log is damaged; what was written there is lost, what "
-                              "follows is kept path="
-                           << log.string() << " damage=\"" << DamageText(stretch) << "\"";
-  }
-  if (!damaged && !IsInDoubt(log, files)) return LogState::kSound;
-  const Status written = WriteLogAnew(log, damaged, files);
-  if (!damaged && LacksRoom(written, log.parent_path())) return LogState::kInDoubt;
-  GNEISS_RETURN_IF_ERROR(written);
-  return damaged ? LogState::kWasDamaged : LogState::kSound;
-}
-
 // The last thing that the mark of a failed fsync asks for.
 Status PrepareSegments(const fs::path& database,
                        const std::shared_ptr<rocksdb::FileSystem>& files) {
@@ -163,29 +122,17 @@ Status PrepareSegments(const fs::path& database,
 
 }  // namespace
 
-Result<LeftFiles> PrepareLeftFiles(const fs::path& database,
-                                   const std::shared_ptr<rocksdb::FileSystem>& files) {
-  std::error_code error;
-  LeftFiles left{.log_was_damaged = fs::exists(database / kDamagedLogMark, error)};
+Status PrepareLeftFiles(const fs::path& database,
+                        const std::shared_ptr<rocksdb::FileSystem>& files) {
   GNEISS_ASSIGN_OR_RETURN(const std::vector<fs::path> logs, FindLogs(database, *files));
-  if (logs.empty() && !SegmentsOf(database).empty()) {
-    LOG(ERROR) << "the write-ahead log is missing; segments are kept path=" << database.string();
-    GNEISS_RETURN_IF_ERROR(NoteDamagedLog(database, *files));
-    left.log_was_damaged = true;
-  }
   bool in_doubt = false;
   for (const fs::path& log : logs) {
-    GNEISS_ASSIGN_OR_RETURN(const LogState state, PrepareLog(log, log == logs.back(), *files));
-    left.log_was_damaged = left.log_was_damaged || state == LogState::kWasDamaged;
-    in_doubt = in_doubt || state == LogState::kInDoubt;
+    if (!IsInDoubt(log, *files)) continue;
+    Status written = WriteLogAnew(log, *files);
+    if (!written && !LacksRoom(written, database)) return written;
+    in_doubt = in_doubt || !written;
   }
-  if (!in_doubt) GNEISS_RETURN_IF_ERROR(PrepareSegments(database, files));
-  return left;
-}
-
-void ForgetDamagedLog(const fs::path& database) {
-  std::error_code error;  // then the next start looks as closely as this one
-  fs::remove(database / kDamagedLogMark, error);
+  return in_doubt ? Status() : PrepareSegments(database, files);
 }
 
 }  // namespace gneiss::engine

@@ -86,6 +86,7 @@ TEST_F(LeftFilesTest, ALogThatFindsNoRoomToBeWrittenAnewLeavesNoCopy) {
 
 // RocksDB stops at the damage, and the next flush would delete what lies behind it.
 TEST_F(LeftFilesTest, DamageInsideTheNewestLogCostsARecordAndIsKept) {
+  engine_options_.skips_lost_records = true;
   Write(0, kRecords);
   const std::filesystem::path log = NewestLog();
   Abandon();
@@ -95,7 +96,7 @@ TEST_F(LeftFilesTest, DamageInsideTheNewestLogCostsARecordAndIsKept) {
   const Values left = ReadAll();
   EXPECT_EQ(left.size(), static_cast<std::size_t>(kRecords - 1));
   EXPECT_EQ(left.back(), ValueAt(kRecords - 1));
-  EXPECT_TRUE(std::filesystem::exists(StorePath() / "damaged" / log.filename()));
+  EXPECT_EQ(engine_->Stats(0).damaged_stores_kept, 1U);
   Write(kRecords, kRecords + 1);
   Flush();
   Reopen();
@@ -103,6 +104,7 @@ TEST_F(LeftFilesTest, DamageInsideTheNewestLogCostsARecordAndIsKept) {
 }
 
 TEST_F(LeftFilesTest, SoIsItWithAnOlderLog) {
+  engine_options_.skips_lost_records = true;
   Write(0, kRecords);
   const std::filesystem::path log = NewestLog();
   Abandon();
@@ -115,13 +117,14 @@ TEST_F(LeftFilesTest, SoIsItWithAnOlderLog) {
 }
 
 TEST_F(LeftFilesTest, ATornEndIsNoDamage) {
+  SetFlushMessages(1'000'000);  // a crash tears only what was not fsynced
   Write(0, kRecords);
   const std::filesystem::path log = NewestLog();
   Abandon();
   std::filesystem::resize_file(log, std::filesystem::file_size(log) - 100);
   Open();
   EXPECT_EQ(ReadAll().size(), static_cast<std::size_t>(kRecords - 1));
-  EXPECT_FALSE(std::filesystem::exists(StorePath() / "damaged"));
+  EXPECT_EQ(engine_->Stats(0).damaged_stores_kept, 0U);
 }
 
 TEST_F(LeftFilesTest, NorIsItWhereTheNewestLogHasALongerName) {
@@ -132,13 +135,14 @@ TEST_F(LeftFilesTest, NorIsItWhereTheNewestLogHasALongerName) {
   const auto logs = testing::FilesWith(StorePath(), ".log");
   ASSERT_EQ(logs.size(), 2u);
   Abandon();
+  std::filesystem::remove(StorePath() / kSyncedSizesFile);
   std::filesystem::rename(logs[0], StorePath() / "999999.log");
   std::filesystem::rename(logs[1], StorePath() / "1000000.log");
   const std::filesystem::path newest = StorePath() / "1000000.log";
   testing::FlipByteAt(newest, std::filesystem::file_size(newest) - 100);  // in its last record
   Open();
   EXPECT_EQ(ReadAll().size(), 19u);
-  EXPECT_FALSE(std::filesystem::exists(StorePath() / "damaged"));
+  EXPECT_EQ(engine_->Stats(0).damaged_stores_kept, 0U);
 }
 
 TEST_F(LeftFilesTest, WhatIsWrittenAnewIsWhatRocksWrote) {

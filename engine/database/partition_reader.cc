@@ -62,15 +62,23 @@ Result<FoundBatches> ReadBatches(std::shared_ptr<const Family> family, Offset fr
   return found;
 }
 
-Result<Offset> EndInRocks(const Family& family, rocksdb::ReadOptions options) {
-  std::unique_ptr<rocksdb::Iterator> it(family.db().NewIterator(options, family.handle()));
+Result<Offset> EndWithoutReading(const Family& family) {
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kMemtableTier;
+  const std::unique_ptr<rocksdb::Iterator> it(family.db().NewIterator(options, family.handle()));
+  it->SeekToLast();
+  if (!it->Valid()) return EndOfFiles(family);
+  GNEISS_ASSIGN_OR_RETURN(const Offset last, format::DecodeBatchKey(ToText(it->key())));
+  return last + 1;
+}
+
+Result<Offset> EndInRocks(const Family& family) {
+  const std::unique_ptr<rocksdb::Iterator> it(
+      family.db().NewIterator(rocksdb::ReadOptions(), family.handle()));
   it->SeekToLast();
   if (it->status().IsCorruption()) {  // the last file; what is in memory lies behind it
     MoveDown(family);
-    options.read_tier = rocksdb::kMemtableTier;
-    it.reset(family.db().NewIterator(options, family.handle()));
-    it->SeekToLast();
-    if (it->status().ok() && !it->Valid()) return EndOfFiles(family);
+    return EndWithoutReading(family);
   }
   GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "find the end of " + family.name()));
   if (!it->Valid()) return Offset(0);

@@ -28,8 +28,10 @@ Result<FoundBatches> ReadBatches(std::shared_ptr<const Family> family, Offset fr
 
 // The offset behind the last batch that RocksDB has, be it damaged; 0 without any. Segments may
 // follow.
-Result<Offset> EndInRocks(const Family& family,
-                          rocksdb::ReadOptions options = rocksdb::ReadOptions());
+Result<Offset> EndInRocks(const Family& family);
+// The same from the memtables and the MANIFEST. It includes truncated batches that are still in
+// SSTs.
+Result<Offset> EndWithoutReading(const Family& family);
 
 // The bytes of the batches that hold offsets in [from, to), by looking at each. What cannot be read
 // counts as 0.

@@ -3,7 +3,6 @@
 // Files that are damaged, or cut short, under a running engine and before its start. Touching a
 // page behind the end of a mapped file is to the process what a bad sector is.
 #include <gtest/gtest.h>
-
 #include <rocksdb/sst_file_reader.h>
 
 #include <algorithm>
@@ -165,6 +164,7 @@ TEST_F(UnreadablePagesTest, AStoreWithDamagedStateIsRepairedAtTheStart) {
 
 // What is left of the files is worth having.
 TEST_F(UnreadablePagesTest, SoIsOneOfWhichEachFileIsDamaged) {
+  engine_options_.skips_lost_records = true;
   Close();
   const auto files = testing::FilesWith(dir_ / "store-00", ".sst");
   ASSERT_GT(files.size(), 1u);

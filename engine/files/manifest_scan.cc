@@ -71,9 +71,10 @@ struct Edit {
   std::uint64_t family = 0;
   std::optional<std::string> added;  // the family's name
   std::uint64_t newest_family = 0;   // of all; only where a MANIFEST begins
+  std::uint64_t oldest_wal = 0, next_file = 0;
   bool dropped = false;
   struct File {
-    std::uint64_t number = 0;
+    std::uint64_t number = 0, bytes = 0;
     std::string_view smallest, largest;
   };
   std::vector<File> files;
@@ -91,6 +92,7 @@ bool TakeNewFile(Fields& fields, Edit& edit) {
   }
   if (std::min(smallest->size(), largest->size()) < kKeySuffixBytes) return false;
   edit.files.push_back({.number = *number,
+                        .bytes = *size,
                         .smallest = smallest->substr(0, smallest->size() - kKeySuffixBytes),
                         .largest = largest->substr(0, largest->size() - kKeySuffixBytes)});
   return true;
@@ -99,12 +101,16 @@ bool TakeNewFile(Fields& fields, Edit& edit) {
 bool TakeField(std::uint64_t tag, Fields& fields, Edit& edit) {
   switch (tag) {
     case kLogNumber:
-    case kNextFileNumber:
     case kLastSequence:
     case kPrevLogNumber:
-    case kMinLogNumberToKeep:
     case kInAtomicGroup:
       return fields.Number().has_value();
+    case kNextFileNumber:
+    case kMinLogNumberToKeep: {
+      const auto number = fields.Number();
+      (tag == kNextFileNumber ? edit.next_file : edit.oldest_wal) = number.value_or(0);
+      return number.has_value();
+    }
     case kMaxColumnFamily: {
       const auto newest = fields.Number();
       if (newest) edit.newest_family = *newest;
@@ -153,6 +159,10 @@ std::string TableName(std::uint64_t number) {
 
 }  // namespace
 
+std::uint64_t NextFileNumberIn(std::string_view record) {
+  return ReadEdit(record).value_or(Edit()).next_file;
+}
+
 std::vector<std::filesystem::path> ManifestsOf(const std::filesystem::path& store) {
   std::vector<std::filesystem::path> manifests;
   std::error_code error;
@@ -178,22 +188,25 @@ std::vector<std::filesystem::path> UnnamedTables(const std::filesystem::path& st
 }
 
 ManifestScan ScanManifests(const std::filesystem::path& store) {
-  std::map<std::uint64_t, std::string> names = {{kNoFamily, ""}};
+  std::map<std::uint64_t, std::string> names = {{kNoFamily, ""}, {0, "default"}};
   struct File {
     std::uint64_t family = kNoFamily;
     std::string smallest, largest;
+    std::uint64_t bytes = 0;
   };
   std::map<std::uint64_t, File> files;
-  std::uint64_t newest_family = 0;
+  std::uint64_t newest_family = 0, oldest_wal = 0;
   const std::function<Status(std::string_view)> take = [&](std::string_view record) -> Status {
     const std::optional<Edit> edit = ReadEdit(record);
     if (!edit) return {};
     if (edit->added) names[edit->family] = *edit->added;
     newest_family = std::max({newest_family, edit->newest_family, edit->added ? edit->family : 0});
+    oldest_wal = std::max(oldest_wal, edit->oldest_wal);
     if (edit->dropped) names[edit->family].clear();
     for (const std::uint64_t file : edit->deleted_files) files[file].family = kNoFamily;
     for (const Edit::File& file : edit->files) {
-      files[file.number] = {edit->family, std::string(file.smallest), std::string(file.largest)};
+      files[file.number] = {edit->family, std::string(file.smallest), std::string(file.largest),
+                            file.bytes};
     }
     return {};
   };
@@ -203,14 +216,15 @@ ManifestScan ScanManifests(const std::filesystem::path& store) {
     if (!ScanWal(manifest, take) && ManifestsOf(store) != manifests) return ScanManifests(store);
   }
   ManifestScan scan;
+  scan.oldest_wal = oldest_wal;
   scan.newest_family = static_cast<std::uint32_t>(newest_family);
   for (const auto& [number, file] : files) {
     if (const auto name = names.find(file.family); name != names.end()) {
-      scan.tables[TableName(number)] = {name->second, file.smallest, file.largest};
+      scan.tables[TableName(number)] = {name->second, file.smallest, file.largest, file.bytes};
     }
   }
   for (const auto& [id, name] : names) {
-    if (!name.empty()) scan.families.emplace(static_cast<std::uint32_t>(id), name);
+    if (!name.empty() && id != 0) scan.families.emplace(static_cast<std::uint32_t>(id), name);
   }
   return scan;
 }

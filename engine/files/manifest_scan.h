@@ -15,13 +15,17 @@ struct ManifestScan {
   struct Table {
     std::string family;  // whose it is; empty: it belongs to none any more
     std::string smallest_key, largest_key;
+    std::uint64_t bytes = 0;
   };
   std::map<std::string, Table> tables;            // SSTs by file name
   std::map<std::uint32_t, std::string> families;  // those that were not dropped, by id
   std::uint32_t newest_family = 0;                // the highest id there was, dropped or not
+  std::uint64_t oldest_wal = 0;                   // WAL files with a lower number are obsolete
 };
 ManifestScan ScanManifests(const std::filesystem::path& store);
 
+// What one record says of it; 0 if nothing.
+std::uint64_t NextFileNumberIn(std::string_view record);
 // The files themselves, oldest first.
 std::vector<std::filesystem::path> ManifestsOf(const std::filesystem::path& store);
 

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace gneiss::engine {
 
@@ -14,5 +18,27 @@ struct ByNumber {
     return first.size() != second.size() ? first.size() < second.size() : first < second;
   }
 };
+
+// Of "000012.log" or "MANIFEST-000012".
+inline std::uint64_t FileNumberOf(const std::string& name) {
+  return std::strtoull(name.c_str() + (name.find('-') + 1), nullptr, 10);
+}
+
+// Oldest first. What cannot be listed is left out.
+inline std::vector<std::filesystem::path> NumberedFiles(const std::filesystem::path& database,
+                                                        const char* extension) {
+  std::vector<std::filesystem::path> files;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(database, error), end; !error && it != end;
+       it.increment(error)) {
+    if (it->path().extension() == extension) files.push_back(it->path());
+  }
+  std::ranges::sort(files, ByNumber());
+  return files;
+}
+
+inline bool HasTablesOrWals(const std::filesystem::path& database) {
+  return !NumberedFiles(database, ".log").empty() || !NumberedFiles(database, ".sst").empty();
+}
 
 }  // namespace gneiss::engine

@@ -62,8 +62,17 @@ std::set<std::string> MissingTables(const rocksdb::Status& failure) {
 // family's Close must not close it for the others.
 class SharedDirectory : public rocksdb::FSDirectoryWrapper {
  public:
-  explicit SharedDirectory(std::shared_ptr<rocksdb::FSDirectory> shared)
-      : rocksdb::FSDirectoryWrapper(shared.get()), shared_(std::move(shared)) {}
+  SharedDirectory(std::shared_ptr<rocksdb::FSDirectory> shared, SyncedSizes& sizes)
+      : rocksdb::FSDirectoryWrapper(shared.get()), shared_(std::move(shared)), sizes_(sizes) {}
+
+  rocksdb::IOStatus FsyncWithDirOptions(const rocksdb::IOOptions& options,
+                                        rocksdb::IODebugContext* debug,
+                                        const rocksdb::DirFsyncOptions& reason) override {
+    const std::uint64_t created = sizes_.created();
+    rocksdb::IOStatus synced = shared_->FsyncWithDirOptions(options, debug, reason);
+    if (synced.ok()) sizes_.OnDirectorySynced(created);
+    return synced;
+  }
 
   rocksdb::IOStatus Close(const rocksdb::IOOptions&, rocksdb::IODebugContext*) override {
     return rocksdb::IOStatus::OK();
@@ -71,30 +80,54 @@ class SharedDirectory : public rocksdb::FSDirectoryWrapper {
 
  private:
   std::shared_ptr<rocksdb::FSDirectory> shared_;
+  SyncedSizes& sizes_;
 };
 
-// A write-ahead log. The next start has to know when an fsync of it has failed.
-class WriteAheadLog : public rocksdb::FSWritableFileOwnerWrapper {
+// A WAL file or a MANIFEST. The next start has to know how much of it was fsynced, and whether an
+// fsync of a WAL file has failed.
+class TrackedLogFile : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  WriteAheadLog(std::unique_ptr<rocksdb::FSWritableFile>&& file, std::filesystem::path database)
-      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)), database_(std::move(database)) {}
+  TrackedLogFile(std::unique_ptr<rocksdb::FSWritableFile>&& file, std::filesystem::path path,
+                 SyncedSizes& sizes)
+      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
+        path_(std::move(path)),
+        sizes_(sizes) {
+    sizes_.OnCreated(path_);
+  }
 
+  using rocksdb::FSWritableFileOwnerWrapper::Append;
+  rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
+                           rocksdb::IODebugContext* debug) override {
+    rocksdb::IOStatus appended = target()->Append(data, options, debug);
+    has_failed_ = has_failed_ || !appended.ok();
+    if (size_ == 0 && !has_failed_) sizes_.OnFirstWrite(path_, ToText(data));
+    size_ = has_failed_ ? 0 : size_ + data.size();  // a failure may leave half a record
+    return appended;
+  }
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,
                          rocksdb::IODebugContext* debug) override {
-    return Noted(target()->Sync(options, debug));
+    const std::uint64_t size = size_;
+    return Noted(target()->Sync(options, debug), size);
   }
   rocksdb::IOStatus Fsync(const rocksdb::IOOptions& options,
                           rocksdb::IODebugContext* debug) override {
-    return Noted(target()->Fsync(options, debug));
+    const std::uint64_t size = size_;
+    return Noted(target()->Fsync(options, debug), size);
   }
 
  private:
-  rocksdb::IOStatus Noted(rocksdb::IOStatus synced) const {
-    if (!synced.ok()) NoteFailedSync(database_);
+  rocksdb::IOStatus Noted(rocksdb::IOStatus synced, std::uint64_t size) {
+    if (!synced.ok()) has_failed_sync_ = true;
+    if (!synced.ok() && path_.extension() == ".log") NoteFailedSync(path_.parent_path());
+    if (!has_failed_sync_) sizes_.OnSynced(path_, size);
     return synced;
   }
 
-  const std::filesystem::path database_;
+  const std::filesystem::path path_;
+  SyncedSizes& sizes_;
+  bool has_failed_ = false;  // of the one thread that appends
+  std::atomic<bool> has_failed_sync_ = false;
+  std::atomic<std::uint64_t> size_ = 0;
 };
 
 }  // namespace
@@ -230,10 +263,8 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
   }
   rocksdb::IOStatus opened = target()->NewWritableFile(name, options, file, debug);
   if (!opened.ok() && name.ends_with(".log") && opened.GetRetryable()) is_recovering_ = true;
-  if (opened.ok() && name.ends_with(".log")) {
-    *file = std::make_unique<WriteAheadLog>(std::move(*file),
-                                            std::filesystem::path(name).parent_path());
-  }
+  if (opened.ok() && (name.ends_with(".log") || NameStartsWith(name, "MANIFEST-")))
+    *file = std::make_unique<TrackedLogFile>(std::move(*file), name, synced_sizes_);
   if (!opened.ok() || !NameStartsWith(name, "MANIFEST-")) return opened;
   std::shared_ptr<rocksdb::FSWritableFile> manifest = std::move(*file);
   const MutexLock lock(manifest_mutex_);
@@ -249,6 +280,7 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
 rocksdb::IOStatus RocksFileSystem::DeleteFile(const std::string& name,
                                               const rocksdb::IOOptions& options,
                                               rocksdb::IODebugContext* debug) {
+  synced_sizes_.OnDeleted(name);
   const rocksdb::IOStatus deleted = target()->DeleteFile(name, options, debug);
   if (name.ends_with(".sst")) {
     const std::string number = std::filesystem::path(name).stem();
@@ -270,7 +302,7 @@ rocksdb::IOStatus RocksFileSystem::NewDirectory(const std::string& name,
     shared = std::move(opened);
     directories_[name] = shared;
   }
-  *directory = std::make_unique<SharedDirectory>(std::move(shared));
+  *directory = std::make_unique<SharedDirectory>(std::move(shared), synced_sizes_);
   return rocksdb::IOStatus::OK();
 }
 

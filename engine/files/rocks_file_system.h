@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/files/disk_faults.h"
+#include "engine/files/synced_sizes.h"
 #include "protocol/base/mutex.h"
 
 namespace gneiss::engine {
@@ -40,6 +41,7 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
   const char* Name() const override { return "GneissFileSystem"; }
 
   DiskFaults& faults() const { return *faults_; }
+  SyncedSizes& synced_sizes() { return synced_sizes_; }
 
   void AllowOptionsFiles(bool allow) { options_allowed_ = allow; }
 
@@ -99,6 +101,7 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
       : rocksdb::FileSystemWrapper(faults), faults_(std::move(faults)) {}
 
   const std::shared_ptr<DiskFaults> faults_;
+  SyncedSizes synced_sizes_;
   std::atomic<bool> options_allowed_ = false;
   std::atomic<bool> fail_next_wal_ = false;
   std::atomic<bool> is_recovering_ = false;  // or was told to

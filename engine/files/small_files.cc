@@ -10,6 +10,8 @@
 #include <system_error>
 
 #include "engine/base/sync_directory.h"
+#include "protocol/base/crc32c.h"
+#include "protocol/base/shared_bytes.h"
 
 namespace gneiss::engine {
 namespace {
@@ -29,7 +31,7 @@ bool WriteDurably(const std::filesystem::path& path, const std::string& text) {
 Result<std::optional<std::string>> BeginningOf(const std::filesystem::path& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0 && errno == ENOENT) return std::nullopt;
-  std::array<char, 256> text;
+  std::array<char, 512> text;
   const ssize_t size = file < 0 ? -1 : ::read(file, text.data(), text.size());
   const std::string reason = std::generic_category().message(errno);
   if (file >= 0) ::close(file);
@@ -45,6 +47,10 @@ Status ReplaceSmallFile(const std::filesystem::path& path, const std::string& te
                                     " cannot be written to: " + reason + ".");
   }
   return SyncDirectory(path.parent_path());
+}
+
+std::string ChecksumLine(const std::string& text) {
+  return "crc32c=" + std::to_string(Crc32c(AsBytes(text))) + "\n";
 }
 
 }  // namespace gneiss::engine

@@ -16,4 +16,7 @@ Result<std::optional<std::string>> BeginningOf(const std::filesystem::path& path
 // Atomic and durable. Errors: kStorage.
 Status ReplaceSmallFile(const std::filesystem::path& path, const std::string& text);
 
+// The line that follows `text` in a file with a checksum.
+std::string ChecksumLine(const std::string& text);
+
 }  // namespace gneiss::engine

@@ -27,6 +27,7 @@ class Scan {
       : file_(file), record_(record) {}
 
   const std::optional<DamagedBytes>& seeming_end() const { return seeming_end_; }
+  std::size_t intact_end() const { return intact_end_; }
 
   Result<std::vector<DamagedBytes>> Run() {
     while (at_ < file_.size()) {
@@ -36,6 +37,7 @@ class Scan {
         at_ = end;  // what is left of a block
       } else if (const std::optional<Fragment> fragment = FragmentAt(at_, end)) {
         at_ += wal::kHeaderBytes + fragment->data.size();
+        intact_end_ = at_;
         if (seeming_end_) damage_.push_back(*std::exchange(seeming_end_, std::nullopt));
         if (!damage_.empty()) damage_.back().at_end = false;
         GNEISS_RETURN_IF_ERROR(Join(*fragment));
@@ -105,6 +107,7 @@ class Scan {
   const std::string_view file_;
   const std::function<Status(std::string_view)>& record_;
   std::size_t at_ = 0;
+  std::size_t intact_end_ = 0;
   bool joining_ = false;
   std::string joined_;
   std::vector<DamagedBytes> damage_;
@@ -118,13 +121,29 @@ std::string DamageText(const DamagedBytes& damage) {
          " are not readable";
 }
 
+bool MayBeUnwritten(const std::filesystem::path& file, const DamagedBytes& damage) {
+  constexpr std::uint64_t kPage = 4096, kZerosMin = 16;
+  const auto mapping = FileMapping::OpenWhole(file);
+  if (!mapping) return false;
+  const std::uint64_t end =
+      std::min<std::uint64_t>(damage.offset + damage.bytes, (*mapping)->size());
+  for (std::uint64_t page = (damage.offset / kPage + 1) * kPage; page <= end; page += kPage) {
+    const std::uint64_t bytes = std::min(kZerosMin, page - damage.offset);
+    const std::string_view last = AsText((*mapping)->Slice(page - bytes, bytes));
+    if (last.find_first_not_of('\0') == std::string_view::npos) return !(*mapping)->lost();
+  }
+  return false;
+}
+
 Result<std::vector<DamagedBytes>> ScanWal(const std::filesystem::path& file,
-                                          const std::function<Status(std::string_view)>& record) {
+                                          const std::function<Status(std::string_view)>& record,
+                                          std::uint64_t* intact_end) {
   // What the disk cannot read is zeros here.
   GNEISS_ASSIGN_OR_RETURN(const auto mapping, FileMapping::OpenWhole(file));
   const std::string_view bytes = AsText(mapping->Slice(0, mapping->size()));
   Scan scan(bytes, record);
   Result<std::vector<DamagedBytes>> damage = scan.Run();
+  if (intact_end != nullptr) *intact_end = scan.intact_end();
   if (damage && mapping->lost() && scan.seeming_end()) damage->push_back(*scan.seeming_end());
   return damage;
 }

@@ -77,7 +77,12 @@ std::string FamilyName(const TopicPartition& tp, const Uuid& topic_id);
 // ---- The state family: one key per fact. ----
 
 // The first byte of a key. ON DISK: never renumber.
-enum class KeySpace : std::uint8_t { kBinding = 1, kPartition = 2, kPendingClone = 3 };
+enum class KeySpace : std::uint8_t {
+  kBinding = 1,
+  kPartition = 2,
+  kPendingClone = 3,
+  kDamageNote = 10,
+};
 
 // The byte behind topic id and partition. ON DISK: never renumber.
 enum class FactKind : std::uint8_t {
@@ -156,6 +161,7 @@ struct Tier {
   Offset end;
   std::int32_t epoch = 0;  // LogConfig::tier_epoch
   bool empty() const { return log_start.offset >= end; }
+  bool operator==(const Tier&) const = default;
 };
 std::string TierKey(const PartitionRef& ref);
 std::string EncodeTier(const Tier& tier);
@@ -302,6 +308,7 @@ enum class MetadataSpace : std::uint8_t {
   kSnapshotRecord = 6,
   kMove = 7,
   kCopy = 8,
+  kStateBackup = 9,
 };
 
 std::string MetadataRecordKey(Offset offset);

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "engine/format/damage_format.h"
 #include "engine/format/format.h"
 #include "engine/format/value_codec.h"
 
@@ -115,6 +116,16 @@ std::string PlacementKey(const PartitionRef& ref) {
 
 Result<PartitionRef> DecodePlacementKey(std::string_view key) {
   return DecodePartitionKeyOf(MetadataSpace::kPlacement, key, "placement key");
+}
+
+std::string StateBackupsBegin() { return {static_cast<char>(MetadataSpace::kStateBackup)}; }
+
+std::string StateBackupKey(const PartitionRef& ref) {
+  return PartitionKeyOf(MetadataSpace::kStateBackup, ref);
+}
+
+Result<PartitionRef> DecodeStateBackupKey(std::string_view key) {
+  return DecodePartitionKeyOf(MetadataSpace::kStateBackup, key, "state backup key");
 }
 
 std::string LogEndsBegin() { return {static_cast<char>(MetadataSpace::kLogEnd)}; }

@@ -7,6 +7,7 @@
 #include <random>
 #include <string>
 
+#include "engine/files/manifest_scan.h"
 #include "engine/key_index/key_store.h"
 #include "engine/testing/cleaner_fixture.h"
 #include "engine/testing/replicated_log.h"
@@ -133,7 +134,7 @@ TEST_F(KeyIndexTest, IsRebuiltWhenItIsDamaged) {
   Put({{"a", "1"}, {"b", "2"}});
   Index();
   RestartIndex();
-  std::ofstream(path_ / "CURRENT") << "damaged";
+  std::ofstream(ManifestsOf(path_).back()) << "damaged";
   EXPECT_FALSE(index_->Retain({&log_, 1}));
   ExpectRebuilt();
 }

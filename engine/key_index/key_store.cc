@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
-#include "engine/rocks/rocks_logger.h"
+#include "engine/database/database.h"
 #include "engine/rocks/rocks_options.h"
 
 namespace gneiss::engine {
@@ -64,7 +64,6 @@ class NoAutomaticRecovery final : public rocksdb::EventListener {
 
 rocksdb::Options KeyStoreOptions(const KeyStore& store) {
   rocksdb::Options options = MetadataOptions();
-  options.info_log = std::make_shared<RocksLogger>("key-index");
   options.listeners = {std::make_shared<NoAutomaticRecovery>()};
   options.max_bgerror_resume_count = 0;
   options.compaction_filter_factory = std::make_shared<ObsoleteKeyFilterFactory>(store);
@@ -93,13 +92,14 @@ Result<std::optional<Value>> DecodeIfFound(const rocksdb::Status& status, std::s
 }  // namespace
 
 Result<std::shared_ptr<KeyStore>> KeyStore::Open(const std::filesystem::path& directory) {
-  std::error_code ignored;  // RocksDB would create it too, but logs an error first
-  std::filesystem::create_directory(directory, ignored);
   auto store = std::make_shared<KeyStore>();
-  rocksdb::DB* db = nullptr;
-  GNEISS_RETURN_IF_ERROR(FromRocks(rocksdb::DB::Open(KeyStoreOptions(*store), directory, &db),
-                                   "open " + directory.string()));
-  store->db_.reset(db);
+  const rocksdb::Options options = KeyStoreOptions(*store);
+  const rocksdb::ColumnFamilyDescriptor family(rocksdb::kDefaultColumnFamilyName, options);
+  GNEISS_ASSIGN_OR_RETURN(const auto database, Database::Open(directory, options, options, {family},
+                                                              rocksdb::FileSystem::Default()));
+  if (database->file_system().HasUnreadableTables())
+    return Fail(Errc::kCorrupt, "an SST of " + directory.string() + " is unreadable");
+  store->db_ = {database, &database->db()};
   GNEISS_RETURN_IF_ERROR(store->LoadCheckpoints());
   GNEISS_RETURN_IF_ERROR(store->LoadSecret());
   return store;

@@ -51,7 +51,7 @@ class KeyStore {
   KeyHasher hasher_{0, 0};
   mutable Mutex mutex_;
   Checkpoints checkpoints_ GUARDED_BY(mutex_);
-  std::unique_ptr<rocksdb::DB> db_;  // last: its compactions read the checkpoints
+  std::shared_ptr<rocksdb::DB> db_;  // last: its compactions read the checkpoints
 };
 
 }  // namespace gneiss::engine

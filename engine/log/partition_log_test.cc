@@ -348,6 +348,7 @@ TEST_F(PartitionLogTest, ATransactionBeginsWithATicketThatNoMarkerHasVoided) {
 }
 
 TEST_F(PartitionLogTest, ATornRecordOfTheEndIsReportedAndItsOffsetsAreNotGivenAgain) {
+  engine_options_.skips_lost_records = true;
   Append({"a"});
   Append({"b"});
   Reopen();  // leaves a checkpoint at 2

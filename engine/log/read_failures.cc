@@ -18,7 +18,8 @@ void ReadFailures::Report(const TopicPartition& tp, Offset offset, const Error& 
   if (!IsNew(offset, error.detail)) return;
   LOG(ERROR) << "records cannot be read partition=" << tp
              << (offset == kNoOffset ? "" : " offset=" + std::to_string(offset.value()))
-             << " error=" << error.detail;
+             << " error=" << error.detail
+             << " remedy=\"without another replica, stop the broker and run gneiss repair\"";
 }
 
 std::vector<Offset> ReadFailures::offsets() const {

@@ -72,15 +72,8 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
       // again.
       const Replication copies = config.is_mirrored ? Replication::kReplicated : log->replication_;
       GNEISS_ASSIGN_OR_RETURN(replayed, store.RecoverSegments(log->ref_, log->family_, copies));
-      if (log->replication_ == Replication::kReplicated) {
-        GNEISS_RETURN_IF_ERROR(store.LookForHole(log->ref_, log->family_));
-      }
     }
-    GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at, replayed.get()));
-    if (log->state_.lacks_start()) {
-      GNEISS_RETURN_IF_ERROR(NoteHole(store.state(), log->ref_, log->state_.log_start()));
-      GNEISS_RETURN_IF_ERROR(log->ReadBackLocked(log->options_.ended_at));
-    }
+    GNEISS_RETURN_IF_ERROR(log->LoadAndRecover(replayed.get()));
     log->records_lost_at_open_ = config.is_mirrored ? 0 : log->state_.lost_at_end();
     log->end_at_open_ = log->log_end_;
     log->FillGap();
@@ -88,6 +81,36 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
   }
   Truncation::GoOn(log);
   return log;
+}
+
+Status RocksPartitionLog::LoadAndRecover(ProducerCache* replayed) {
+  LogRecovery recovery({.store = *place_.store,
+                        .tp = options_.tp,
+                        .ref = ref_,
+                        .family = family_,
+                        .config = config_,
+                        .replication = replication_,
+                        .options = options_.recovery,
+                        .now = options_.clock->WallMs()});
+  GNEISS_RETURN_IF_ERROR(recovery.RestoreBackup());
+  GNEISS_RETURN_IF_ERROR(ReadBackLocked(options_.ended_at, replayed));
+  if (state_.lacks_start())
+    GNEISS_RETURN_IF_ERROR(NoteHole(place_.store->state(), ref_, state_.log_start()));
+  GNEISS_ASSIGN_OR_RETURN(const bool has_changed, recovery.Run(state_));
+  was_outdated_at_open_ = recovery.is_outdated();
+  return has_changed || state_.lacks_start() ? ReadBackLocked(options_.ended_at) : Status();
+}
+
+format::StateBackup RocksPartitionLog::BackUpState() const {
+  const MutexLock lock(mutex_);
+  return {.log_start = state_.log_start_fact(),
+          .tier = state_.tier(),
+          .earlier_epochs = state_.earlier_epochs().value_or(format::EarlierEpochs())};
+}
+
+bool RocksPartitionLog::HasHole() const {
+  const MutexLock lock(mutex_);
+  return state_.hole().has_value();
 }
 
 Status RocksPartitionLog::ReadBackLocked(Offset ended_at, ProducerCache* replayed) {

@@ -11,6 +11,7 @@
 #include "engine/api/partition_log.h"
 #include "engine/api/producer_list.h"
 #include "engine/log/attention_list.h"
+#include "engine/log/log_recovery.h"
 #include "engine/log/log_size.h"
 #include "engine/log/read_failures.h"
 #include "engine/log/remote_log.h"
@@ -53,6 +54,7 @@ class RocksPartitionLog final : public PartitionLog,
     Replication replication = Replication::kNone;  // at first
     Clock* clock = &Clock::System();
     std::shared_ptr<AttentionList> attention = nullptr;  // null: no housekeeper
+    RecoveryOptions recovery{};
   };
 
   // Reads the partition's state from the store; a partition that is new there costs no write.
@@ -107,6 +109,11 @@ class RocksPartitionLog final : public PartitionLog,
   const format::PartitionRef& ref() const { return ref_; }
   ReadFailures& read_failures() const { return read_failures_; }
   std::weak_ptr<Store> store() const EXCLUDES(mutex_);
+  format::StateBackup BackUpState() const EXCLUDES(mutex_);
+  // See engine/api/disk_health.h.
+  bool HasHole() const EXCLUDES(mutex_);
+  bool was_outdated_at_open() const { return was_outdated_at_open_; }
+  std::atomic<bool>& needs_replacement() const { return needs_replacement_; }
 
   struct View {
     std::shared_ptr<Family> family;
@@ -338,6 +345,7 @@ class RocksPartitionLog final : public PartitionLog,
   Status WriteFetched(const records::BatchHeader& header, const Marker& marker,
                       const records::StampedHeader& stamped, SharedBytes records,
                       const std::shared_ptr<FetchedWrite>& write) REQUIRES(mutex_);
+  Status LoadAndRecover(ProducerCache* replayed) REQUIRES(mutex_);
   Status ReadBackLocked(Offset ended_at, ProducerCache* replayed = nullptr) REQUIRES(mutex_);
   Offset KnownHighWatermark() const REQUIRES(mutex_);  // of an earlier process
   void FillGap() REQUIRES(mutex_);
@@ -352,6 +360,8 @@ class RocksPartitionLog final : public PartitionLog,
   const format::PartitionRef ref_;
   std::int64_t records_lost_at_open_ = 0;
   Offset end_at_open_{0};
+  bool was_outdated_at_open_ = false;
+  mutable std::atomic<bool> needs_replacement_ = false;
   WatermarkWatchers watchers_;
   WatermarkWatchers end_watchers_;
   mutable ReadFailures read_failures_;

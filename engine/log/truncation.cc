@@ -114,6 +114,8 @@ Status Truncation::Run() {
     }
     log_->AskForAttention(AttentionList::Look::kRetention);
   }
+  if (!done && done.error().code == Errc::kCorrupt)
+    log_->read_failures().Report(log_->topic_partition(), kNoOffset, done.error());
   LOG_IF(WARNING, !done) << "log truncation failed partition=" << log_->topic_partition()
                          << " to=" << aim_.offset << " error=" << done.error().detail;
   return done;

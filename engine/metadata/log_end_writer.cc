@@ -4,15 +4,25 @@
 #include <glog/logging.h>
 
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "engine/base/rocks_status.h"
 
 namespace gneiss::engine {
+namespace {
 
-LogEndWriter::LogEndWriter(RocksMetadataLog& metadata, std::chrono::milliseconds interval)
-    : metadata_(metadata), interval_(interval), thread_([this] { Run(); }) {}
+constexpr char kLogEndsSyncedProperty[] = "log.ends.synced";
+
+}  // namespace
+
+LogEndWriter::LogEndWriter(RocksMetadataLog& metadata, std::chrono::milliseconds interval,
+                           ReadBackup read_backup)
+    : metadata_(metadata),
+      interval_(interval),
+      read_backup_(read_backup),
+      thread_([this] { Run(); }) {}
 
 LogEndWriter::~LogEndWriter() { Stop(); }
 
@@ -34,7 +44,20 @@ Status LogEndWriter::Load() {
     GNEISS_ASSIGN_OR_RETURN(const auto end, format::DecodeLogEnd(ToText(it->value())));
     entries_[ref].end = end;
   }
-  return FromRocks(it->status(), "read log end offsets");
+  GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "read log end offsets"));
+  const std::string backups = format::StateBackupsBegin();
+  for (it->Seek(backups); it->Valid() && it->key().starts_with(backups); it->Next()) {
+    GNEISS_ASSIGN_OR_RETURN(const auto ref, format::DecodeStateBackupKey(ToText(it->key())));
+    GNEISS_ASSIGN_OR_RETURN(entries_[ref].backup, format::DecodeStateBackup(ToText(it->value())));
+  }
+  are_synced_ = were_synced_ = metadata_.GetProperty(kLogEndsSyncedProperty).value_or("") == "true";
+  return FromRocks(it->status(), "read state backups");
+}
+
+format::StateBackup LogEndWriter::BackupOf(const format::PartitionRef& ref) const {
+  const MutexLock lock(mutex_);
+  const auto known = entries_.find(ref);
+  return known == entries_.end() ? format::StateBackup() : known->second.backup;
 }
 
 format::Checkpoint LogEndWriter::EndOf(const format::PartitionRef& ref) const {
@@ -55,6 +78,7 @@ void LogEndWriter::Forget(const format::PartitionRef& ref) {
   }
   rocksdb::WriteBatch batch;
   batch.Delete(format::LogEndKey(ref)).PermitUncheckedError();  // it cannot be too large
+  batch.Delete(format::StateBackupKey(ref)).PermitUncheckedError();
   // One that stays is replaced when a later replica of the partition is written to.
   // Without an fsync: a topic may have thousands, and they go one by one.
   if (const Status erased = metadata_.Write(batch, "delete a log end offset", false); !erased) {
@@ -62,9 +86,13 @@ void LogEndWriter::Forget(const format::PartitionRef& ref) {
   }
 }
 
-Status LogEndWriter::RecordNow() {
+Status LogEndWriter::RecordNow(bool are_synced) {
   MutexLock recording(record_mutex_);
-  std::vector<std::pair<format::PartitionRef, format::Checkpoint>> moved;
+  rocksdb::WriteBatch batch;
+  const auto put = [&batch](const std::string& key, const std::string& value) {
+    batch.Put(key, value).PermitUncheckedError();  // it cannot be too large
+  };
+  std::vector<std::tuple<format::PartitionRef, format::Checkpoint, format::StateBackup>> moved;
   {
     MutexLock lock(mutex_);
     for (const auto& [ref, entry] : entries_) {
@@ -72,19 +100,24 @@ Status LogEndWriter::RecordNow() {
       if (log == nullptr) continue;
       const LogOffsets now = log->offsets();
       const format::Checkpoint end{.log_end = now.log_end, .high_watermark = now.high_watermark};
-      if (end != entry.end) moved.emplace_back(ref, end);
+      const format::StateBackup backup = read_backup_(*log);
+      if (end != entry.end) put(format::LogEndKey(ref), format::EncodeLogEnd(end));
+      if (backup != entry.backup)
+        put(format::StateBackupKey(ref), format::EncodeStateBackup(backup));
+      if (end != entry.end || backup != entry.backup) moved.emplace_back(ref, end, backup);
     }
+    if (moved.empty() && (!are_synced || are_synced_ || entries_.empty())) return {};
   }
-  if (moved.empty()) return {};
-  rocksdb::WriteBatch batch;
-  for (const auto& [ref, end] : moved) {
-    GNEISS_RETURN_IF_ERROR(FromRocks(batch.Put(format::LogEndKey(ref), format::EncodeLogEnd(end)),
-                                     "encode log end offsets"));
-  }
+  if (are_synced != are_synced_)
+    put(format::MetadataPropertyKey(kLogEndsSyncedProperty), are_synced ? "true" : "false");
   GNEISS_RETURN_IF_ERROR(metadata_.Write(batch, "checkpoint log end offsets"));
+  are_synced_ = are_synced;
   MutexLock lock(mutex_);
-  for (const auto& [ref, end] : moved) {
-    if (const auto entry = entries_.find(ref); entry != entries_.end()) entry->second.end = end;
+  for (const auto& [ref, end, backup] : moved) {
+    const auto entry = entries_.find(ref);
+    if (entry == entries_.end()) continue;
+    entry->second.end = end;
+    entry->second.backup = backup;
   }
   return {};
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
 #include <thread>
 
 #include "engine/api/partition_log.h"
+#include "engine/format/damage_format.h"
 #include "engine/format/format.h"
 #include "engine/metadata/rocks_metadata_log.h"
 #include "protocol/base/ids.h"
@@ -22,8 +24,11 @@ namespace gneiss::engine {
 // Threads: any; it writes on a thread of its own.
 class LogEndWriter {
  public:
+  using ReadBackup = format::StateBackup (*)(const PartitionLog&);
+
   // `metadata` outlives it.
-  LogEndWriter(RocksMetadataLog& metadata, std::chrono::milliseconds interval);
+  LogEndWriter(RocksMetadataLog& metadata, std::chrono::milliseconds interval,
+               ReadBackup read_backup);
   ~LogEndWriter();  // as Stop
   LogEndWriter(const LogEndWriter&) = delete;
   LogEndWriter& operator=(const LogEndWriter&) = delete;
@@ -33,17 +38,23 @@ class LogEndWriter {
   // Where the log and its high watermark have been at least; 0 when nothing is known.
   format::Checkpoint EndOf(const format::PartitionRef& ref) const EXCLUDES(mutex_);
 
+  format::StateBackup BackupOf(const format::PartitionRef& ref) const EXCLUDES(mutex_);
+  // Whether the ends that Load has found were fsynced in their logs.
+  bool were_synced() const { return were_synced_; }
+
   void Add(const std::shared_ptr<PartitionLog>& log) EXCLUDES(mutex_);
   // The partition was deleted.
   void Forget(const format::PartitionRef& ref) EXCLUDES(mutex_);
 
   // What the thread does every interval: one write, if any log has moved.
-  Status RecordNow() EXCLUDES(record_mutex_, mutex_);
+  // `are_synced`: so no power cut can take these records.
+  Status RecordNow(bool are_synced = false) EXCLUDES(record_mutex_, mutex_);
   void Stop() EXCLUDES(mutex_);
 
  private:
   struct Entry {
-    format::Checkpoint end;           // as written down
+    format::Checkpoint end;  // as written down
+    format::StateBackup backup;
     std::weak_ptr<PartitionLog> log;  // empty while nobody has opened it
   };
 
@@ -51,7 +62,10 @@ class LogEndWriter {
 
   RocksMetadataLog& metadata_;
   const std::chrono::milliseconds interval_;
-  Mutex record_mutex_;  // one at a time records
+  const ReadBackup read_backup_;
+  bool were_synced_ = false;
+  Mutex record_mutex_;                    // one at a time records
+  std::atomic<bool> are_synced_ = false;  // as stored
   mutable Mutex mutex_;
   CondVar wake_;
   std::map<format::PartitionRef, Entry> entries_ GUARDED_BY(mutex_);

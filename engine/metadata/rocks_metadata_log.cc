@@ -41,6 +41,11 @@ Result<std::unique_ptr<RocksMetadataLog>> RocksMetadataLog::Open(
   return log;
 }
 
+Status RocksMetadataLog::FlushIfWalIsDamaged() {
+  if (!database_->HasDamagedWal()) return {};
+  return FromRocks(db().Flush(FlushAtOnce()), "flush the metadata");
+}
+
 Status RocksMetadataLog::FindEnd() {
   GNEISS_ASSIGN_OR_RETURN(const format::MetadataSnapshot snapshot, ReadSnapshot());
   snapshot_end_ = snapshot.end;

@@ -40,6 +40,9 @@ class RocksMetadataLog final : public MetadataLog {
   Mutex& write_mutex() RETURN_CAPABILITY(write_mutex_) { return write_mutex_; }
   rocksdb::DB& db() const { return database_->db(); }
 
+  // For a shutdown: see Database::HasDamagedWal.
+  Status FlushIfWalIsDamaged();
+
  private:
   explicit RocksMetadataLog(std::shared_ptr<Database> database)
       : database_(std::move(database)),

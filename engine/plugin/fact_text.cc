@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "engine/format/damage_format.h"
 #include "engine/format/format.h"
 #include "engine/plugin/batch_text.h"
 #include "protocol/base/shared_bytes.h"
@@ -188,8 +189,20 @@ std::string CloneOrPlacementText(std::string_view value) {
 
 }  // namespace
 
+bool IsDamageNoteKey(std::string_view key) {
+  return key.starts_with(format::DamageNoteKey("")) && IsName(key.substr(1));
+}
+
+std::string DamageNoteText(const format::DamageNote& note) {
+  std::string text =
+      "cause=" + std::to_string(static_cast<int>(note.cause)) + " file=" + QuotedText(note.file);
+  for (const auto& [begin, end] : note.lost)
+    text += " lost=" + OffsetText(begin) + ".." + OffsetText(end - 1);
+  return text;
+}
+
 bool IsBatchKey(std::string_view key) {
-  return key.size() == sizeof(format::BatchKey) && !NameIn(key);
+  return key.size() == sizeof(format::BatchKey) && !NameIn(key) && !IsDamageNoteKey(key);
 }
 
 std::optional<std::string> KeyText(std::string_view key) {
@@ -209,6 +222,9 @@ std::optional<std::string> KeyText(std::string_view key) {
   }
   if (const auto partition = PartitionIn(key)) return PartitionText(*partition);
   if (const auto ended = format::DecodeLogEndKey(key)) return PartitionText(*ended) + " log-end";
+  if (const auto of = format::DecodeStateBackupKey(key))
+    return PartitionText(*of) + " state-backup";
+  if (IsDamageNoteKey(key)) return "damage-note family=" + std::string(key.substr(1));
   if (const auto moving = format::DecodeMoveKey(key)) return PartitionText(*moving) + " move";
   if (const auto copy = format::DecodeCopyKey(key)) {
     return PartitionText(copy->partition) + " copy " + PlaceText(copy->place);
@@ -235,6 +251,13 @@ std::optional<std::string> ValueText(std::string_view key, std::string_view valu
       return text + " high_watermark=" + OffsetText(reached.high_watermark);
     });
   }
+  if (format::DecodeStateBackupKey(key)) {
+    return Words<format::StateBackup>(format::DecodeStateBackup(value), [](const auto& backup) {
+      return "log_start=" + OffsetText(backup.log_start.offset);
+    });
+  }
+  if (IsDamageNoteKey(key))
+    return Words<format::DamageNote>(format::DecodeDamageNote(value), DamageNoteText);
   if (format::DecodeMoveKey(key)) {
     return Words<Uuid>(format::DecodeMove(value),
                        [](const Uuid& id) { return "directory_id=" + id.ToString(); });

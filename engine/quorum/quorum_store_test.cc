@@ -82,10 +82,18 @@ TEST_F(QuorumStoreTest, SyncedWritesSurviveAPowerCutAtAnyPointOfAStart) {
 }
 
 TEST_F(QuorumStoreTest, ATornTailIsNoDamage) {
+  ASSERT_TRUE(store_->Write({.entries = {{4, SharedBytes::Own("a")}}}, {.sync = false}));
   const fs::path wal = CloseAndFind(".log");
   fs::resize_file(wal, fs::file_size(wal) - 3);
-  EXPECT_EQ(Reload(), "1a 2a");
-  EXPECT_EQ(Reload(), "1a 2a");
+  EXPECT_EQ(Reload(), "1a 2a 3a");
+  EXPECT_EQ(Reload(), "1a 2a 3a");
+}
+
+// The voter may have acknowledged that entry.
+TEST_F(QuorumStoreTest, ATruncationOfWhatWasFsyncedIsDamage) {
+  const fs::path wal = CloseAndFind(".log");
+  fs::resize_file(wal, fs::file_size(wal) - 3);
+  EXPECT_EQ(Reload(), "corrupt");
 }
 
 TEST_F(QuorumStoreTest, DamageWithinTheWalStaysCorruptionUntilItIsSetAside) {

@@ -110,6 +110,8 @@ class RocksQuorumStore final : public QuorumStore {
     const bool was_used = Exists(properties_path());
     if (was_used && LacksFile(".log")) return Damaged("its write-ahead log is missing");
     if (was_used && LacksFile("MANIFEST-")) return Damaged("its MANIFEST is missing");
+    if (Exists(directory_ / "DAMAGED_LOG"))
+      return Damaged("0.4.0 found its WAL unreadable in part");
     rocksdb::Options options = MetadataOptions();
     options.write_buffer_size = std::size_t{1} << 20;
     options.level0_file_num_compaction_trigger = 2;
@@ -118,7 +120,6 @@ class RocksQuorumStore final : public QuorumStore {
     const rocksdb::ColumnFamilyDescriptor family(rocksdb::kDefaultColumnFamilyName, options);
     GNEISS_ASSIGN_OR_RETURN(database_,
                             Database::Open(directory_, options, options, {family}, files_));
-    if (database_->log_was_damaged()) return Damaged("its write-ahead log is unreadable in part");
     if (database_->file_system().HasUnreadableTables()) return Damaged("an SST is unreadable");
     return was_used ? Status() : SyncDirectory(directory_ / "..");
   }

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/format/damage_format.h"
 #include "engine/format/format.h"
 #include "engine/metadata/rocks_metadata_log.h"
 #include "engine/state/partition_state.h"
@@ -173,6 +174,8 @@ class MetadataRebinding {
                                               format::PlacementKey));
     GNEISS_RETURN_IF_ERROR(
         Move<PartitionRef>(format::LogEndsBegin(), format::DecodeLogEndKey, format::LogEndKey));
+    GNEISS_RETURN_IF_ERROR(Move<PartitionRef>(
+        format::StateBackupsBegin(), format::DecodeStateBackupKey, format::StateBackupKey));
     GNEISS_RETURN_IF_ERROR(
         Move<PartitionRef>(format::MovesBegin(), format::DecodeMoveKey, format::MoveKey));
     GNEISS_RETURN_IF_ERROR(

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/refetch/file_refetch.h"
+
 #include <glog/logging.h>
 #include <rocksdb/snapshot.h>
+
 #include <algorithm>
 #include <future>
 #include <set>
+
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
 #include "engine/files/keep_damaged.h"
@@ -32,6 +35,25 @@ LogFile NamedLogFile(const std::string& name, Offset first_key, Offset last_key)
 
 bool IsDamaged(const PartitionLog& log) {
   return !dynamic_cast<const RocksPartitionLog&>(log).read_failures().offsets().empty();
+}
+
+bool HasLostRecords(const PartitionLog& log) {
+  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
+  return rocks != nullptr && rocks->HasHole();
+}
+
+bool WasOutdatedAtOpen(const PartitionLog& log) {
+  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
+  return rocks != nullptr && rocks->was_outdated_at_open();
+}
+
+void SetNeedsReplacement(const PartitionLog& log, bool is_needed) {
+  dynamic_cast<const RocksPartitionLog&>(log).needs_replacement() = is_needed;
+}
+
+bool NeedsReplacement(const PartitionLog& log) {
+  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
+  return rocks != nullptr && rocks->needs_replacement();
 }
 
 Status RefetchDamaged(const std::shared_ptr<PartitionLog>& log,

@@ -15,7 +15,6 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/files/current_file.h"
-#include "engine/files/log_frame.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/wal_scan.h"
@@ -31,15 +30,8 @@ namespace fs = std::filesystem;
 // RocksDB hands over whole records: a kill hardly ever leaves one that is cut. A full disk may, and
 // the power.
 bool EndsWithinRecord(const fs::path& manifest) {
-  wal::Framer framer;
-  std::string text;
-  std::uint64_t end = 0;  // of the last whole one
-  const auto damage = ScanWal(manifest, [&](std::string_view record) -> Status {
-    text.clear();
-    framer.Add(record, text);
-    end += text.size();
-    return {};
-  });
+  std::uint64_t end = 0;
+  const auto damage = ScanWal(manifest, [](std::string_view) { return Status(); }, &end);
   if (!damage || !damage->empty()) return false;  // RocksDB will refuse it
   std::ifstream file(manifest, std::ios::binary);
   file.seekg(static_cast<std::streamoff>(end));
@@ -47,15 +39,6 @@ bool EndsWithinRecord(const fs::path& manifest) {
     if (byte != 0) return true;
   }
   return false;
-}
-
-std::vector<fs::path> LogsOf(const fs::path& store) {
-  std::vector<fs::path> logs;
-  std::error_code error;
-  for (fs::directory_iterator it(store, error), end; !error && it != end; it.increment(error)) {
-    if (it->path().extension() == ".log") logs.push_back(it->path());
-  }
-  return logs;
 }
 
 // What was merged has all of its batches from files that are named.
@@ -127,7 +110,7 @@ bool HasCutManifest(const fs::path& store) {
   const auto manifests = current ? std::vector{store / *current} : ManifestsOf(store);
   if (std::ranges::none_of(manifests, EndsWithinRecord)) return false;
   const ManifestScan manifest = ScanManifests(store);
-  const std::vector<fs::path> logs = LogsOf(store);
+  const std::vector<fs::path> logs = NumberedFiles(store, ".log");
   const auto was_named = [&](const fs::path& file) { return WasNamed(file, manifest, logs); };
   return std::ranges::any_of(UnnamedTables(store, manifest), was_named) ||
          HasUnnamedFamily(store, manifest.newest_family, logs);

@@ -14,6 +14,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
+#include "engine/repair/metadata_salvage.h"
 #include "engine/repair/store_salvage.h"
 #include "protocol/base/private_directory.h"
 
@@ -85,16 +86,17 @@ Status Exchange(const std::filesystem::path& store, const std::filesystem::path&
   return SyncDirectory(store.parent_path());
 }
 
+template <class Salvage>
 Status Repair(const RepairOptions& options, const std::filesystem::path& work,
               RepairReport& report) {
-  StoreSalvage salvage(options.store, work);
+  Salvage salvage(options.store, work);
   GNEISS_ASSIGN_OR_RETURN(report.damaged, salvage.Check());
   if (!report.damaged) return {};
   if (options.is_automatic && salvage.IsUnreadable()) {
     return Fail(Errc::kStorage, "none of its files can be read");
   }
   GNEISS_RETURN_IF_ERROR(BeginWork(work));
-  GNEISS_RETURN_IF_ERROR(salvage.Build(report));
+  GNEISS_RETURN_IF_ERROR(salvage.Build(report, !options.is_automatic));
   if (options.dry_run) return {};
   const std::filesystem::path aside = AsideName(options.store);
   GNEISS_RETURN_IF_ERROR(Exchange(options.store, work, aside));
@@ -112,10 +114,19 @@ Result<RepairReport> RepairStore(const RepairOptions& options) {
   const std::filesystem::path work = WorkplaceOf(options.store);
   GNEISS_RETURN_IF_ERROR(ClearWorkplace(options.store, work));
   RepairReport report;
-  const Status repaired = Repair(options, work, report);
+  const Status repaired = options.store.filename() == format::kMetadataDirectory
+                              ? Repair<MetadataSalvage>(options, work, report)
+                              : Repair<StoreSalvage>(options, work, report);
   GNEISS_RETURN_IF_ERROR(ClearWorkplace(options.store, work));
   GNEISS_RETURN_IF_ERROR(repaired);
   return report;
+}
+
+Result<std::filesystem::path> SetStoreAside(const std::filesystem::path& store) {
+  std::filesystem::path aside = AsideName(store);
+  GNEISS_RETURN_IF_ERROR(Move(store, aside));
+  GNEISS_RETURN_IF_ERROR(SyncDirectory(store.parent_path()));
+  return aside;
 }
 
 Status ClearInterruptedRepair(const std::filesystem::path& store) {

@@ -42,10 +42,10 @@ struct RepairReport {
 };
 
 struct RepairOptions {
-  std::filesystem::path store;  // DATA_DIR/store-NN
+  std::filesystem::path store;  // DATA_DIR/store-NN or DATA_DIR/metadata
   bool dry_run = false;         // everything but the exchange
-  // Nobody has asked for it. A store of whose files none can be read is left as it is then: a disk
-  // that does not answer may do so at the next start.
+  // Nobody has asked for it, so no loss is accepted. A store of whose files none can be read is
+  // left as it is then: a disk that does not answer may do so at the next start.
   bool is_automatic = false;
 };
 
@@ -53,6 +53,9 @@ struct RepairOptions {
 // the caller has claimed (DataDirectory). Errors: kNotFound, kStorage (the disk is full, say): the
 // store is as it was.
 Result<RepairReport> RepairStore(const RepairOptions& options);
+
+// Renames it as a repair does the damaged store, and returns the new path.
+Result<std::filesystem::path> SetStoreAside(const std::filesystem::path& store);
 
 // Removes what a repair that was killed has left beside the store. Links to the store's files are
 // among it, which would take up space when the store has deleted them.

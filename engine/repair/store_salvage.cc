@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/files/unreadable_table.h"
 #include "engine/format/format.h"
 #include "engine/repair/cut_manifest.h"
 #include "engine/rocks/rocks_logger.h"
@@ -27,7 +28,8 @@
 //  4. ReadBindings finds out which partition a number in the write-ahead log means. Then
 //     ReplayWals can apply the log.
 //  5. SalvageSegments adds the newest batches of busy partitions, which lie behind all others.
-//  6. ReportFamily tells for each partition which records are lost.
+//  6. ReportFamily tells for each partition which records are lost, and NoteDamage has the
+//     next start rebuild its state from its log.
 //
 // The old store stays as it is until the new one is complete.
 
@@ -36,18 +38,16 @@ namespace {
 
 constexpr std::uint32_t kStateFamilyId = 1;  // the first that a store makes
 
-bool IsTable(const std::filesystem::path& file) { return file.extension() == ".sst"; }
-bool IsWal(const std::filesystem::path& file) { return file.extension() == ".log"; }
-
-std::vector<std::filesystem::path> FilesOf(const std::filesystem::path& directory,
-                                           bool (*wanted)(const std::filesystem::path&)) {
-  std::vector<std::filesystem::path> files;
+// A file of another size or with other offsets has taken the name.
+bool IsAnotherTable(const std::filesystem::path& file, const TableScan& scan,
+                    const ManifestScan::Table& listed) {
   std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
-    if (wanted(entry.path())) files.push_back(entry.path());
-  }
-  std::ranges::sort(files, ByNumber());
-  return files;
+  if (!scan.damage.empty()) return false;
+  if (std::filesystem::file_size(file, error) != listed.bytes) return true;
+  const auto first = format::DecodeBatchKey(listed.smallest_key);
+  const auto last = format::DecodeBatchKey(listed.largest_key);
+  return scan.batches && first && last &&
+         (scan.batches->max_offset < *first || scan.batches->max_offset > *last);
 }
 
 rocksdb::DBOptions QuietOptions() {
@@ -66,6 +66,10 @@ class StoreSalvage::Replay : public rocksdb::WriteBatch::Handler {
   rocksdb::Status PutCF(std::uint32_t id, const rocksdb::Slice& key,
                         const rocksdb::Slice& value) override {
     if (salvage_.cuts_.IsDeletedLater(id, ToText(key), sequence_)) return Skip();
+    if (id != kStateFamilyId && !salvage_.dropped_.contains(id)) {
+      const auto family = salvage_.FamilyOf(id);
+      if (family && salvage_.IsFlushed(id, (*family)->name(), ToText(key))) return Skip();
+    }
     return Add(id, [&](auto* family) { return batch_.Put(family, key, value); });
   }
   rocksdb::Status DeleteCF(std::uint32_t id, const rocksdb::Slice& key) override {
@@ -147,6 +151,19 @@ class BindingReader : public rocksdb::WriteBatch::Handler {
   std::uint64_t sequence_;
 };
 
+std::map<std::string, format::DamageNote> UnacceptedLosses(rocksdb::DB& db,
+                                                           rocksdb::ColumnFamilyHandle* state) {
+  std::map<std::string, format::DamageNote> notes;
+  const std::string prefix = format::DamageNoteKey("");
+  const std::unique_ptr<rocksdb::Iterator> it(db.NewIterator(rocksdb::ReadOptions(), state));
+  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next()) {
+    const auto note = format::DecodeDamageNote(ToText(it->value()));
+    if (note && note->cause == format::LossCause::kDamage && !note->lost.empty())
+      notes.emplace(ToText(it->key()).substr(prefix.size()), *note);
+  }
+  return notes;
+}
+
 bool IsBindingKey(std::string_view key) {
   return !key.empty() && key[0] == static_cast<char>(format::KeySpace::kBinding);
 }
@@ -158,12 +175,32 @@ StoreSalvage::StoreSalvage(std::filesystem::path source, std::filesystem::path t
       target_(std::move(target)),
       table_options_(rocksdb::DBOptions(), PartitionFamilyOptions(StoreBudget())) {}
 
+// Without obsolete ones, and without those that a killed process was writing.
+StoreSalvage::Tables StoreSalvage::CheckTables() {
+  Tables tables;
+  for (const std::filesystem::path& file : NumberedFiles(source_, ".sst")) {
+    const auto listed = manifest_.tables.find(file.filename());
+    const bool is_listed = listed != manifest_.tables.end();
+    if (is_listed ? listed->second.family.empty() : is_manifest_intact_) continue;
+    TableScan scan = CheckTable(file, table_options_);
+    if (is_listed && IsAnotherTable(file, scan, listed->second)) {
+      replaced_.insert(file.filename());
+    } else {
+      tables.emplace(file, std::move(scan));
+    }
+  }
+  return tables;
+}
+
 Result<bool> StoreSalvage::Check() {
   manifest_ = ScanManifests(source_);
-  Tables tables;
-  for (const std::filesystem::path& file : FilesOf(source_, IsTable)) {
-    tables.emplace(file, CheckTable(file, table_options_));
-  }
+  GNEISS_ASSIGN_OR_RETURN(logs_, CheckLogFiles(source_));
+  if (logs_.of_manifest.empty() && HasCutManifest(source_))
+    logs_.of_manifest.push_back({ManifestsOf(source_).back().filename(), "the file is truncated"});
+  is_manifest_intact_ = logs_.of_manifest.empty() && !manifest_.families.empty() &&
+                        (logs_.has_synced_sizes ||
+                         std::ranges::none_of(UnnamedTables(source_, manifest_), IsReadableTable));
+  Tables tables = CheckTables();
   TellImported(tables);
   for (auto& [file, scan] : tables) {
     if (scan.damage.empty() && scan.imported) {
@@ -175,14 +212,9 @@ Result<bool> StoreSalvage::Check() {
       damaged_.emplace(file, std::move(scan));
     }
   }
-  for (const std::filesystem::path& file : FilesOf(source_, IsWal)) {
-    GNEISS_ASSIGN_OR_RETURN(std::vector<DamagedBytes> damage,
-                            ScanWal(file, [](std::string_view) { return Status(); }));
-    if (!damage.empty()) wal_damage_.emplace(file.filename(), std::move(damage));
-  }
   GNEISS_RETURN_IF_ERROR(CheckSegments());
-  if (!damaged_.empty() || !wal_damage_.empty() || !segment_damage_.empty()) return true;
-  return HasCutManifest(source_) || !Opens();
+  if (!damaged_.empty() || !replaced_.empty() || !segment_damage_.empty()) return true;
+  return !logs_.ToStatus(source_) || !Opens() || !noted_losses_.empty();
 }
 
 // Of one that opens it is known whose it is, and most of it can be read as a rule.
@@ -207,7 +239,7 @@ void StoreSalvage::TellImported(Tables& tables) const {
   }
 }
 
-bool StoreSalvage::Opens() const {
+bool StoreSalvage::Opens() {
   rocksdb::DB* db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   std::vector<std::string> names;
@@ -218,11 +250,14 @@ bool StoreSalvage::Opens() const {
     opened = rocksdb::DB::OpenForReadOnly(QuietOptions(), source_, descriptors, &handles, &db);
   }
   const std::unique_ptr<rocksdb::DB> closes(db);
-  for (rocksdb::ColumnFamilyHandle* handle : handles) delete handle;
+  for (rocksdb::ColumnFamilyHandle* handle : handles) {
+    if (handle->GetName() == format::kStateFamily) noted_losses_ = UnacceptedLosses(*db, handle);
+    delete handle;
+  }
   return opened.ok();
 }
 
-Status StoreSalvage::Build(RepairReport& report) {
+Status StoreSalvage::Build(RepairReport& report, bool accepts_loss) {
   for (auto& [file, scan] : imported_) GNEISS_RETURN_IF_ERROR(NoteOwner(file, scan));
   for (auto& [file, scan] : damaged_) {
     GNEISS_RETURN_IF_ERROR(NoteOwner(file, scan));
@@ -234,26 +269,34 @@ Status StoreSalvage::Build(RepairReport& report) {
     report.files.push_back({file.filename(), scan.family, scan.damage});
   }
   NoteMissing(report);
-  for (const auto& [name, stretches] : wal_damage_) {
-    for (const DamagedBytes& damage : stretches) {
-      report.files.push_back({name, "", DamageText(damage)});
-    }
+  for (const auto* found : {&logs_.of_wal, &logs_.of_manifest}) {
+    for (const LogCheck::Damage& damage : *found)
+      report.files.push_back({damage.file, "", damage.what});
   }
   GNEISS_RETURN_IF_ERROR(LinkTables());
   GNEISS_RETURN_IF_ERROR(OpenTarget());
   GNEISS_RETURN_IF_ERROR(SalvageTables());
   GNEISS_RETURN_IF_ERROR(ReadBindings());
+  GNEISS_RETURN_IF_ERROR(FindCompacted());
   GNEISS_RETURN_IF_ERROR(ReplayWals());
   GNEISS_RETURN_IF_ERROR(SalvageSegments(report));
   // Of some nothing may be left at all: their checkpoints still tell what is lost.
   for (const auto& [name, old_id] : bound_ids_) {
     if (const auto family = FamilyNamed(name); !family) return std::unexpected(family.error());
   }
+  for (const auto& [id, name] : manifest_.families) {
+    if (is_manifest_intact_ && MayLackFacts()) GNEISS_RETURN_IF_ERROR(FamilyNamed(name));
+  }
   GNEISS_RETURN_IF_ERROR(WriteBindings());
+  noted_losses_ = UnacceptedLosses(database_->db(), families_.at(format::kStateFamily)->handle());
+  for (const auto& [name, note] : noted_losses_) {
+    if (!families_.contains(name)) GNEISS_RETURN_IF_ERROR(NoteDamage(name, report, accepts_loss));
+  }
   for (const auto& [name, family] : families_) {
     if (name == format::kStateFamily || name == rocksdb::kDefaultColumnFamilyName) continue;
     if (!bound_ids_.contains(name)) report.unowned.push_back(name);
     GNEISS_RETURN_IF_ERROR(ReportFamily(*family, report));
+    GNEISS_RETURN_IF_ERROR(NoteDamage(name, report, accepts_loss));
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   for (const auto& [name, family] : families_) handles.push_back(family->handle());
@@ -283,11 +326,14 @@ Status StoreSalvage::NoteOwner(const std::filesystem::path& file, TableScan& sca
   return {};
 }
 
-// What the MANIFEST names and is not there.
+// What the MANIFEST names and is not there. A damaged one also names files that were compacted
+// away.
 void StoreSalvage::NoteMissing(RepairReport& report) {
+  if (!is_manifest_intact_) return;
   std::error_code error;
   for (const auto& [name, table] : manifest_.tables) {
-    if (table.family.empty() || std::filesystem::exists(source_ / name, error)) continue;
+    if (table.family.empty()) continue;
+    if (std::filesystem::exists(source_ / name, error) && !replaced_.contains(name)) continue;
     const auto first = format::DecodeBatchKey(table.smallest_key);
     const auto last = format::DecodeBatchKey(table.largest_key);
     if (table.family == format::kStateFamily) {
@@ -295,7 +341,9 @@ void StoreSalvage::NoteMissing(RepairReport& report) {
     } else if (first && last) {
       suspects_[table.family].files.emplace_back(*first, *last);
     }
-    report.files.push_back({name, table.family, "the file is missing"});
+    report.files.push_back(
+        {name, table.family,
+         replaced_.contains(name) ? "another file has taken its name" : "the file is missing"});
   }
 }
 
@@ -342,6 +390,10 @@ Status StoreSalvage::OpenTarget() {
     Offset& end = suspects_[scan.family].wal_from;
     if (scan.batches) end = std::max(end, scan.batches->max_offset + 1);
   }
+  for (auto& [name, suspects] : suspects_) {
+    for (const auto& [first, last] : suspects.files)
+      suspects.wal_from = std::max(suspects.wal_from, last + 1);
+  }
   // With a part of it lost the files are no proof any more that the WAL's state is older.
   if (state_damaged_) state_flushed_ = 0;
   return {};
@@ -369,9 +421,18 @@ Status StoreSalvage::SalvageInto(const std::string& family, const std::filesyste
                                  bool overwrite) {
   if (family.empty()) return {};
   Status put;
-  SalvageTable(file, table_options_, [&](std::string_view key, std::string_view value) {
-    if (put) put = Put(family, key, value, overwrite);
-  });
+  const auto skipped =
+      SalvageTable(file, table_options_, [&](std::string_view key, std::string_view value) {
+        if (put) put = Put(family, key, value, overwrite);
+      });
+  // Other gaps in the file are those of log compaction.
+  const auto damaged = damaged_.find(file);
+  if (skipped && !skipped->empty() && damaged != damaged_.end() && damaged->second.batches) {
+    const BatchProperties& all = *damaged->second.batches;
+    auto& suspects = suspects_[family].files;
+    std::erase(suspects, std::pair(all.min_offset, all.max_offset));
+    for (const auto& [begin, end] : *skipped) suspects.emplace_back(begin, end - 1);
+  }
   return put;
 }
 
@@ -408,7 +469,38 @@ Status StoreSalvage::ReadBindings() {
     });
     if (!scanned) return std::unexpected(scanned.error());
   }
+  // Damage may have taken the erasure of a binding.
+  for (std::uint32_t id = 1; is_manifest_intact_ && id <= manifest_.newest_family; ++id) {
+    if (!manifest_.families.contains(id)) dropped_.insert(id);
+  }
+  std::erase_if(bound_ids_, [this](const auto& bound) { return dropped_.contains(bound.second); });
   return {};
+}
+
+Status StoreSalvage::FindCompacted() {
+  for (auto& [name, suspects] : suspects_) {
+    const auto id = bound_ids_.find(name);
+    suspects.may_be_compacted = MayLackFacts() || id == bound_ids_.end();
+    if (suspects.may_be_compacted) continue;
+    const std::string key = format::FirstDirtyKey(partitions_.at(id->second));
+    GNEISS_ASSIGN_OR_RETURN(const auto stored, StateValue(key));
+    suspects.may_be_compacted = stored || cuts_.LastValue(key);
+  }
+  return {};
+}
+
+// Log compaction never removes the last batch. The WAL may still replace what a damaged file has
+// lost, if that was never compacted.
+bool StoreSalvage::IsFlushed(std::uint32_t old_id, const std::string& family,
+                             std::string_view key) {
+  const Offset offset = format::DecodeBatchKey(key).value_or(kNoOffset);
+  Suspects& suspects = suspects_[family];
+  suspects.wal_to = std::max(suspects.wal_to, offset + 1);
+  if (offset >= suspects.wal_from) return false;
+  if (const auto cut = FilesAreToBeCut(old_id); cut && offset >= *cut) return false;
+  return suspects.may_be_compacted || std::ranges::none_of(suspects.files, [&](const auto& file) {
+           return file.first <= offset && offset <= file.second;
+         });
 }
 
 // An empty value: the binding is erased.
@@ -441,17 +533,22 @@ Status StoreSalvage::ReplayWals() {
 }
 
 // Those of a clone were cut before anybody could write to it.
-bool StoreSalvage::FilesAreToBeCut(std::uint32_t old_id) const {
+std::optional<Offset> StoreSalvage::FilesAreToBeCut(std::uint32_t old_id) const {
   const auto partition = partitions_.find(old_id);
-  if (partition == partitions_.end()) return true;
-  std::optional<std::string> fact = cuts_.LastCut(partition->second);
+  if (partition == partitions_.end()) return std::nullopt;
+  std::optional<std::string> fact = cuts_.LastValue(format::CutKey(partition->second));
   if (!fact) fact = StateValue(format::CutKey(partition->second)).value_or(std::nullopt);
   const auto cut = format::DecodeCut(fact.value_or(""));
-  return cut && cut->left != format::LeftInFiles::kNothing;
+  if (!cut || cut->left == format::LeftInFiles::kNothing) return std::nullopt;
+  return cut->end;
 }
 
 std::vector<std::filesystem::path> StoreSalvage::WalFiles() const {
-  return FilesOf(source_, IsWal);
+  std::vector<std::filesystem::path> files = logs_.OwnWals(source_);
+  std::erase_if(files, [this](const std::filesystem::path& file) {
+    return FileNumberOf(file.filename()) < manifest_.oldest_wal;
+  });
+  return files;
 }
 
 Result<std::shared_ptr<Family>> StoreSalvage::FamilyOf(std::uint32_t old_id) {
@@ -494,6 +591,12 @@ Result<std::optional<format::PartitionRef>> StoreSalvage::PartitionOf(
 // The families of the new store have ids of their own.
 Status StoreSalvage::WriteBindings() {
   GNEISS_ASSIGN_OR_RETURN(const auto state, FamilyNamed(format::kStateFamily));
+  for (const auto& [old_id, name] : names_) {
+    if (bound_ids_.contains(name)) continue;
+    GNEISS_RETURN_IF_ERROR(FromRocks(
+        database_->db().Delete(rocksdb::WriteOptions(), state->handle(), format::BindingKey(name)),
+        "unbind " + name));
+  }
   for (const auto& [name, old_id] : bound_ids_) {
     const auto family = families_.find(name);
     if (family == families_.end() || family->second->id() == old_id) continue;

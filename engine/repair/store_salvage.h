@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "engine/database/database.h"
+#include "engine/database/log_check.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/wal_scan.h"
@@ -42,7 +43,9 @@ class StoreSalvage {
   bool IsUnreadable() const;
 
   // REQUIRES: Check found damage.
-  Status Build(RepairReport& report);
+  // Each column family gets a damage note. Unless `accepts_loss`, a partition without other
+  // replicas that has lost records stays offline.
+  Status Build(RepairReport& report, bool accepts_loss);
 
  private:
   // An operation of the WAL on a family of the damaged store.
@@ -51,11 +54,18 @@ class StoreSalvage {
   struct Suspects {
     std::vector<std::pair<Offset, Offset>> files;  // of damaged files: [min, max]
     Offset wal_from;
+    Offset wal_to;
+    bool may_be_compacted = false;
   };
 
   using Tables = std::map<std::filesystem::path, TableScan, ByNumber>;
   void TellImported(Tables& tables) const;
-  bool Opens() const;
+  Tables CheckTables();
+  // Also reads the losses that earlier starts have found.
+  bool Opens();
+  Status FindCompacted();
+  // Whether the SSTs have this batch of the WAL already, or had it before log compaction.
+  bool IsFlushed(std::uint32_t old_id, const std::string& family, std::string_view key);
   // Whose file it is. Errors: kCorrupt when that cannot be told.
   Status NoteOwner(const std::filesystem::path& file, TableScan& scan) const;
   void NoteMissing(RepairReport& report);
@@ -67,20 +77,20 @@ class StoreSalvage {
   Status ReplayWals();
   Status WriteBindings();
   Status ReportFamily(const Family& family, RepairReport& report) const;
-  Status NoteLoss(const LostRange& lost) const;
+  Status NoteDamage(const std::string& family, RepairReport& report, bool accepts_loss);
   Status ReportTail(const Family& family, Offset end, RepairReport& report) const;
   bool IsSuspect(const std::string& family, Offset from, Offset to) const;
   Result<std::shared_ptr<Family>> FamilyOf(std::uint32_t old_id);
   Result<std::shared_ptr<Family>> FamilyNamed(const std::string& name);
   Status Put(const std::string& family, std::string_view key, std::string_view value,
              bool overwrite);
-  std::vector<std::filesystem::path> WalFiles() const;
+  std::vector<std::filesystem::path> WalFiles() const;  // but for obsolete ones
   // What the new store's state family has; and whose family it is by that.
   Result<std::optional<std::string>> StateValue(const std::string& key) const;
   Result<std::optional<format::PartitionRef>> PartitionOf(const std::string& family) const;
   void NoteBinding(std::string_view key, std::string_view value);
-  // Whether files may still hold batches that the WAL deletes.
-  bool FilesAreToBeCut(std::uint32_t old_id) const;
+  // From which offset on files may still hold batches that the WAL deletes.
+  std::optional<Offset> FilesAreToBeCut(std::uint32_t old_id) const;
 
   // ---- Segments (store_salvage_segments.cc) ----
   using SegmentFiles = std::vector<SegmentFile>;
@@ -88,10 +98,8 @@ class StoreSalvage {
   Status SalvageSegments(RepairReport& report);
   Status SalvageSegmentsOf(Family& family, const SegmentFiles& files, Offset begin,
                            Offset log_start);
-  Status BringFactsUp(const std::shared_ptr<Family>& family, const format::PartitionRef& ref,
-                      const format::Segmented& segmented);
   // Whether the state may lack what it had.
-  bool MayLackFacts() const { return state_damaged_ || !wal_damage_.empty(); }
+  bool MayLackFacts() const { return state_damaged_ || !logs_.of_wal.empty(); }
 
   const std::filesystem::path source_;
   const std::filesystem::path target_;
@@ -101,8 +109,11 @@ class StoreSalvage {
   std::filesystem::path newest_state_;        // of those
   Tables imported_;                           // by clones, without damage
   Tables damaged_;
-  std::map<std::string, std::vector<DamagedBytes>> wal_damage_;  // by file name
-  std::map<std::uint32_t, SegmentFiles> segments_;  // by id of the family, oldest first
+  LogCheck logs_;
+  bool is_manifest_intact_ = false;
+  std::set<std::string> replaced_;  // SSTs that are readable, but not the ones that were written
+  std::map<std::string, format::DamageNote> noted_losses_;  // by column family
+  std::map<std::uint32_t, SegmentFiles> segments_;          // by id of the family, oldest first
   std::vector<std::pair<SegmentFile, std::string>> segment_damage_;
   bool state_damaged_ = false;
   bool unknown_damage_ = false;  // in a file of which nothing can be told

@@ -7,7 +7,6 @@
 #include "engine/database/batch_cursor.h"
 #include "engine/repair/store_salvage.h"
 #include "engine/state/holes.h"
-#include "engine/state/read_fact.h"
 
 namespace gneiss::engine {
 
@@ -24,22 +23,40 @@ Status StoreSalvage::ReportFamily(const Family& family, RepairReport& report) co
     if (begin > end.value_or(Offset(0)) &&
         IsSuspect(family.name(), end.value_or(Offset(0)), begin)) {
       report.lost.push_back({family.name(), end.value_or(Offset(0)), begin});
-      GNEISS_RETURN_IF_ERROR(NoteLoss(report.lost.back()));
     }
     end = cursor->last_offset() + 1;
   }
   return ReportTail(family, end.value_or(Offset(0)), report);
 }
 
-// For a cluster, where the partition is to get them from another copy.
-Status StoreSalvage::NoteLoss(const LostRange& lost) const {
-  GNEISS_ASSIGN_OR_RETURN(const auto partition, PartitionOf(lost.partition));
-  if (!partition) return {};
-  const Family& state = *families_.at(format::kStateFamily);
-  GNEISS_ASSIGN_OR_RETURN(const auto start,
-                          ReadFact(state, format::LogStartKey(*partition), format::DecodeLogStart));
-  if (start && start->offset >= lost.to) return {};
-  return NoteHole(state, *partition, lost.from);
+// Also adds to the report what an earlier start has found lost.
+Status StoreSalvage::NoteDamage(const std::string& family, RepairReport& report,
+                                bool accepts_loss) {
+  format::DamageNote note;
+  auto file = std::ranges::find(report.files, family, &DamagedFile::partition);
+  if (accepts_loss) {
+    note.cause = format::LossCause::kAccepted;
+  } else if (file == report.files.end() && !unknown_damage_ &&
+             std::ranges::all_of(logs_.of_wal, &LogCheck::Damage::may_be_power_cut)) {
+    note.cause = format::LossCause::kPowerCut;
+  }
+  if (file == report.files.end())
+    file = std::ranges::find(report.files, "", &DamagedFile::partition);
+  if (file != report.files.end()) note.file = file->name;
+  if (!logs_.of_wal.empty())
+    note.from_damaged_wal = {suspects_[family].wal_from, suspects_[family].wal_to};
+  for (const LostRange& lost : report.lost) {
+    if (lost.partition == family) note.lost.push_back({lost.from, lost.to});
+  }
+  if (const auto earlier = noted_losses_.find(family); earlier != noted_losses_.end()) {
+    report.files.push_back({earlier->second.file, family, "found at an earlier start"});
+    for (const format::OffsetRange& lost : earlier->second.lost) {
+      if (std::ranges::count(note.lost, lost) == 0)
+        report.lost.push_back({family, lost.begin, lost.end});
+    }
+  }
+  note.has_salvaged_state = true;
+  return AddDamageNote(*families_.at(format::kStateFamily), family, std::move(note));
 }
 
 // The log ended before it has ended at a clean shutdown, or before a damaged file does.
@@ -64,7 +81,7 @@ bool StoreSalvage::IsSuspect(const std::string& family, Offset from, Offset to) 
   if (unknown_damage_) return true;
   const auto suspect = suspects_.find(family);
   const Offset wal_from = suspect == suspects_.end() ? Offset(0) : suspect->second.wal_from;
-  if (!wal_damage_.empty() && to > wal_from) return true;
+  if (!logs_.of_wal.empty() && to > wal_from) return true;
   if (suspect == suspects_.end()) return false;
   return std::ranges::any_of(suspect->second.files, [&](const auto& file) {
     return file.first < to && file.second >= from;

@@ -7,7 +7,6 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/partition_reader.h"
 #include "engine/repair/store_salvage.h"
-#include "engine/state/partition_state.h"
 #include "protocol/base/clock.h"
 
 namespace gneiss::engine {
@@ -62,7 +61,11 @@ Status StoreSalvage::SalvageSegments(RepairReport& report) {
       log_start = start.offset;
     }
     GNEISS_RETURN_IF_ERROR(SalvageSegmentsOf(*family, files, segmented.begin, log_start));
-    GNEISS_RETURN_IF_ERROR(BringFactsUp(family, *ref, segmented));
+    // In the new store the partition has no segments.
+    GNEISS_RETURN_IF_ERROR(FromRocks(
+        family->db().Delete(rocksdb::WriteOptions(), families_.at(format::kStateFamily)->handle(),
+                            format::SegmentedKey(*ref)),
+        "write the partition state of " + name));
   }
   for (const auto& [old_id, files] : segments_) {  // whose binding is lost, or was never written
     if (files.empty() || dropped_.contains(old_id) || !MayLackFacts()) continue;
@@ -109,29 +112,6 @@ Status StoreSalvage::SalvageSegmentsOf(Family& family, const SegmentFiles& files
   if (!any) return {};
   return FromRocks(family.db().Flush(rocksdb::FlushOptions(), family.handle()),
                    "flush " + family.name());
-}
-
-// Producers, transactions and epochs since `segmented` are told by the batches alone. In the new
-// store the partition has no segments.
-Status StoreSalvage::BringFactsUp(const std::shared_ptr<Family>& family,
-                                  const format::PartitionRef& ref,
-                                  const format::Segmented& segmented) {
-  GNEISS_ASSIGN_OR_RETURN(const auto state, FamilyNamed(format::kStateFamily));
-  SegmentList::Facts facts;
-  const auto note = [&](Offset, StateFacts told) {
-    for (auto& [key, value] : told) facts.insert_or_assign(std::move(key), std::move(value));
-  };
-  GNEISS_RETURN_IF_ERROR(PartitionState::FactsSince(*state, family, ref, segmented.facts_end,
-                                                    Clock::System().WallMs(), note));
-  facts[format::SegmentedKey(ref)] = std::nullopt;
-  rocksdb::WriteBatch batch;
-  for (const auto& [key, value] : facts) {
-    const rocksdb::Status added =
-        value ? batch.Put(state->handle(), key, *value) : batch.Delete(state->handle(), key);
-    GNEISS_RETURN_IF_ERROR(FromRocks(added, "rebuild the partition state of " + family->name()));
-  }
-  return FromRocks(state->db().Write(rocksdb::WriteOptions(), &batch),
-                   "write the partition state of " + family->name());
 }
 
 }  // namespace gneiss::engine

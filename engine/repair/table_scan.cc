@@ -61,20 +61,23 @@ std::string ReadOn(rocksdb::Iterator& it, const EntryFunction& entry) {
   return last;
 }
 
-void SalvageOffsets(rocksdb::SstFileReader& reader, const BatchProperties& batches,
-                    const EntryFunction& entry) {
+std::vector<format::OffsetRange> SalvageOffsets(rocksdb::SstFileReader& reader,
+                                                const BatchProperties& batches,
+                                                const EntryFunction& entry) {
+  std::vector<format::OffsetRange> skipped;
   Offset at = batches.min_offset;
   while (at <= batches.max_offset) {
     const auto it = NewIterator(reader);
     const format::BatchKey key = format::EncodeBatchKey(at);
     it->Seek(rocksdb::Slice(key.data(), key.size()));
     const Result<Offset> last = format::DecodeBatchKey(ReadOn(*it, entry));
-    if (it->status().ok()) return;
+    if (it->status().ok()) break;
     if (last) at = *last + 1;
     const auto next = NextReadable(reader, at, batches.max_offset);
-    if (!next) return;
-    at = *next;
+    skipped.push_back({at, next.value_or(batches.max_offset + 1)});
+    at = skipped.back().end;
   }
+  return skipped;
 }
 
 void SalvageEnds(rocksdb::SstFileReader& reader, const EntryFunction& entry) {
@@ -175,8 +178,9 @@ std::optional<TableScan> DescribeTable(const std::filesystem::path& file) {
   return FromProperties(file, *reader.GetTableProperties());
 }
 
-void SalvageTable(const std::filesystem::path& file, const rocksdb::Options& options,
-                  const EntryFunction& entry) {
+std::optional<std::vector<format::OffsetRange>> SalvageTable(const std::filesystem::path& file,
+                                                             const rocksdb::Options& options,
+                                                             const EntryFunction& entry) {
   bool any = false;
   const EntryFunction count = [&](std::string_view key, std::string_view value) {
     any = true;
@@ -185,9 +189,14 @@ void SalvageTable(const std::filesystem::path& file, const rocksdb::Options& opt
   rocksdb::SstFileReader reader(options);
   if (OpenTable(file, reader, Checksums::kDoWithout).ok()) {
     const auto batches = ReadBatchProperties(*reader.GetTableProperties());
-    batches ? SalvageOffsets(reader, *batches, count) : SalvageEnds(reader, count);
+    if (!batches) {
+      SalvageEnds(reader, count);
+    } else if (auto skipped = SalvageOffsets(reader, *batches, count); any) {
+      return skipped;
+    }
   }
   if (!any) SalvageBlocks(file, entry);
+  return std::nullopt;
 }
 
 }  // namespace gneiss::engine

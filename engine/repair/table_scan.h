@@ -8,7 +8,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "engine/format/damage_format.h"
 #include "engine/rocks/batch_properties.h"
 
 namespace gneiss::engine {
@@ -32,8 +34,10 @@ TableScan CheckTable(const std::filesystem::path& file, const rocksdb::Options& 
 std::optional<TableScan> DescribeTable(const std::filesystem::path& file);
 
 // Calls `entry` for whatever can be read of a damaged file: what lies before and behind damaged
-// blocks, and between them where the keys are offsets.
-void SalvageTable(const std::filesystem::path& file, const rocksdb::Options& options,
-                  const std::function<void(std::string_view key, std::string_view value)>& entry);
+// blocks, and between them where the keys are offsets. Returns the offsets that it has skipped,
+// if the file's index tells them.
+std::optional<std::vector<format::OffsetRange>> SalvageTable(
+    const std::filesystem::path& file, const rocksdb::Options& options,
+    const std::function<void(std::string_view key, std::string_view value)>& entry);
 
 }  // namespace gneiss::engine

@@ -16,7 +16,7 @@ void WalCuts::NoteDeletedFrom(std::uint32_t family, std::string_view first,
 
 void WalCuts::NoteFact(std::string_view key, std::string_view value) {
   const auto fact = format::DecodeFactKey(key);
-  if (fact && fact->kind == format::FactKind::kCut)
+  if (fact && (fact->kind == format::FactKind::kCut || fact->kind == format::FactKind::kFirstDirty))
     facts_.insert_or_assign(std::string(key), value);
 }
 
@@ -33,8 +33,8 @@ bool WalCuts::IsDeletedLater(std::uint32_t family, std::string_view key,
          });
 }
 
-std::optional<std::string> WalCuts::LastCut(const format::PartitionRef& ref) const {
-  const auto fact = facts_.find(format::CutKey(ref));
+std::optional<std::string> WalCuts::LastValue(const std::string& key) const {
+  const auto fact = facts_.find(key);
   return fact == facts_.end() ? std::nullopt : std::optional(fact->second);
 }
 

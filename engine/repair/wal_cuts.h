@@ -28,8 +28,8 @@ class WalCuts {
 
   // Whether the log itself deletes later what it writes there.
   bool IsDeletedLater(std::uint32_t family, std::string_view key, std::uint64_t sequence) const;
-  // What it says last of a partition's cut.
-  std::optional<std::string> LastCut(const format::PartitionRef& ref) const;
+  // What it says last of a partition's cut or first dirty offset.
+  std::optional<std::string> LastValue(const std::string& key) const;
 
  private:
   using Sequence = std::uint64_t;

@@ -138,6 +138,9 @@ rocksdb::Options MetadataOptions() {
   options.write_buffer_size = std::size_t{4} << 20;
   options.compression = rocksdb::kNoCompression;
   options.num_levels = 3;
+  // As for the state column family: a damaged file must not stall writes.
+  options.level0_slowdown_writes_trigger = 10'000;
+  options.level0_stop_writes_trigger = 10'000;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions()));
   SwitchOffExtras(options);
   return options;

@@ -25,6 +25,7 @@ class RocksdbAssumptionTest : public ::testing::Test {
   ~RocksdbAssumptionTest() override { Close(); }
 
   void Open() {
+    std::filesystem::remove(dir_ / "db" / kSyncedSizesFile);  // RocksDB alone is under test
     auto database =
         Database::Open(dir_ / "db", StoreDbOptions({}), PartitionFamilyOptions({}),
                        {{rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions()},

@@ -55,6 +55,7 @@ class DamagedSegmentsTest : public testing::SegmentedFixture {
 };
 
 TEST_F(DamagedSegmentsTest, ADamagedBlockCostsItselfAndNotWhatIsBehindIt) {
+  engine_options_.skips_lost_records = true;
   Write(0, kRecords);
   const auto segments = OpenSegments();
   ASSERT_GE(segments.size(), 3u);
@@ -74,6 +75,15 @@ TEST_F(DamagedSegmentsTest, ADamagedBlockCostsItselfAndNotWhatIsBehindIt) {
   EXPECT_EQ(Segments(), 0u);
   Reopen();
   EXPECT_EQ(ReadAll().size(), left.size() + 1);
+}
+
+// RocksDB would abort.
+TEST_F(DamagedSegmentsTest, OneWhoseLastBlockIsDamagedIsNotIngested) {
+  Write(0, 3);
+  testing::FlipByteAt(OpenSegments().back(),
+                      std::filesystem::file_size(OpenSegments().back()) - 100);
+  EXPECT_EQ(TryTakeOver().error().code, Errc::kCorrupt);
+  EXPECT_FALSE(store().FindDamage());
 }
 
 TEST_F(DamagedSegmentsTest, ASegmentThatIsGoneIsAGapAndNotAnEnd) {

@@ -397,7 +397,7 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
   LOG_IF(ERROR, !loaded) << "a part of a segment cannot be read path=" << path.string();
   GNEISS_ASSIGN_OR_RETURN(Contents contents, ReadBack(*mapping, file, std::move(index.contents)));
   const bool is_damaged = IsDamaged(*mapping, contents, file) || mapping->lost();
-  if (is_damaged && behind_loss == BehindLoss::kDrop && before_drop) {
+  if (is_damaged && before_drop) {
     const auto& entries = contents.entries;
     GNEISS_RETURN_IF_ERROR(
         before_drop(file, entries.empty() ? file.begin : entries.back().last_offset + 1));

@@ -15,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include <functional>
 #include "engine/files/file_mapping.h"
 #include "engine/format/format.h"
 #include "engine/rocks/batch_properties.h"
@@ -30,7 +29,8 @@ namespace gneiss::engine {
 
 // What a start does with the batches that follow lost ones.
 enum class BehindLoss : std::uint8_t { kKeep, kDrop };
-// Called before the batches of a file from `begin` on are dropped. After an error they stay.
+// Called before the batches of a file from `begin` on are dropped, or with kKeep before
+// the gap at `begin` is filled. After an error nothing is changed.
 using BeforeDrop = std::function<Status(const SegmentFile& file, Offset begin)>;
 
 // Segment holds a run of batches of one partition in a file that is an SST from its first byte on:
@@ -118,6 +118,11 @@ class Segment {
 
   Offset begin() const { return begin_; }
   Offset end() const EXCLUDES(mutex_);
+  // kCorrupt if the file is missing or truncated, or if its first or last block is damaged. RocksDB
+  // reads these to ingest it, and aborts if it cannot (docs/rocksdb-bugs.md).
+  Status CheckCanBeIngested() const EXCLUDES(mutex_);
+  // Reads blocks only if that has failed before.
+  bool IsUnusable() const EXCLUDES(mutex_);
   std::uint64_t file_bytes() const EXCLUDES(mutex_);
   std::size_t batches() const EXCLUDES(mutex_);
   // Min, max and greatest timestamp; REQUIRES: it is not empty.
@@ -220,11 +225,13 @@ class Segment {
   std::size_t WriteBlock(std::span<const Batch> batches, rocksdb::IOStatus& status);
   Status WriteEnd(const std::string& family_name) EXCLUDES(mutex_);
   Status FailForGood(const Error& error) EXCLUDES(mutex_);
+  bool IsFileTruncated() const EXCLUDES(mutex_);
   Offset EndLocked() const REQUIRES(mutex_);
   Result<StoredBatch> BatchAt(std::size_t index) const REQUIRES(mutex_);
   std::string MakeEnd(const std::string& family_name) const EXCLUDES(mutex_);
 
   const std::shared_ptr<SegmentDirectory> directory_;
+  mutable std::atomic<bool> was_refused_ = false;  // by CheckCanBeIngested
   const Offset begin_;
   const TimePoint made_at_ = Clock::System().Now();
   std::atomic<bool> closed_ = false;

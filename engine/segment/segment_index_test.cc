@@ -63,6 +63,7 @@ TEST_F(SegmentIndexTest, ADamagedIndexIsIgnored) {
 }
 
 TEST_F(SegmentIndexTest, TheIndexOfAFileThatLostItsEndIsIgnored) {
+  engine_options_.skips_lost_records = true;
   Close();
   const auto size = std::filesystem::file_size(path_);
   std::filesystem::resize_file(path_, size - 10);
@@ -73,6 +74,7 @@ TEST_F(SegmentIndexTest, TheIndexOfAFileThatLostItsEndIsIgnored) {
 }
 
 TEST_F(SegmentIndexTest, DamageThatAStartSkipsIsNotServed) {
+  engine_options_.skips_lost_records = true;
   Close();
   Overwrite(path_, 85);
   Open();

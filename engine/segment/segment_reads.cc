@@ -40,6 +40,31 @@ std::uint64_t Segment::file_bytes() const {
   return contents_.end;
 }
 
+bool Segment::IsFileTruncated() const {
+  const SegmentFile named = file();
+  const std::uint64_t written = file_bytes();
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(directory_->PathOf(named), error);
+  if (!error) return size < written;
+  return error == std::errc::no_such_file_or_directory && file().sealed == named.sealed;
+}
+
+Status Segment::CheckCanBeIngested() const {
+  bool is_intact = !IsFileTruncated();
+  for (const std::size_t index : {std::size_t{0}, batches() - 1}) {
+    if (!is_intact) break;
+    GNEISS_ASSIGN_OR_RETURN(const auto batch, At(index));
+    is_intact = !batch || Load(*batch);
+  }
+  was_refused_ = !is_intact;
+  if (is_intact) return {};
+  return Fail(Errc::kCorrupt, directory_->PathOf(file()).string() + " is damaged");
+}
+
+bool Segment::IsUnusable() const {
+  return was_refused_ ? !CheckCanBeIngested() : IsFileTruncated();
+}
+
 std::size_t Segment::batches() const {
   MutexLock lock(mutex_);
   return contents_.entries.size();
@@ -115,8 +140,10 @@ Result<std::size_t> Segment::Load(const StoredBatch& batch) const {
   }
   const std::size_t bytes = block.bytes + sst::kTrailerBytes;
   const Status loaded = batch.mapping->Load(block.at, bytes);
-  if (!loaded) DiscardIndex();
-  GNEISS_RETURN_IF_ERROR(loaded);
+  if (!loaded) {
+    DiscardIndex();
+    return Fail(loaded.error().code, "the segment " + file().Name() + ": " + loaded.error().detail);
+  }
   const std::string_view text = AsText(batch.mapping->Slice(block.at, bytes));
   if (!sst::ReadDataBlock(text, sst::Checksum::kVerify)) {
     DiscardIndex();

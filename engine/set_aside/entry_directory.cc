@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/set_aside/entry_directory.h"
+
 #include <fcntl.h>
 #include <glog/logging.h>
 #include <unistd.h>
+
 #include <algorithm>
 #include <fstream>
 #include <iomanip>
 #include <sstream>
 #include <tuple>
+
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
 #include "engine/files/small_files.h"
@@ -127,6 +130,8 @@ const char* ToText(SetAsideReason reason) {
       return "unassigned";
     case SetAsideReason::kStray:
       return "stray";
+    case SetAsideReason::kDamaged:
+      return "damaged";
   }
   return "unknown";
 }

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "engine/files/store_directories.h"
+#include "engine/files/synced_sizes.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_directory.h"
 #include "engine/snapshot/staged_directory.h"
@@ -49,7 +50,7 @@ class ReadLock {
 // RocksDB's own logs and locks, and what others have put there, stay behind.
 bool BelongsToDatabase(const std::string& name) {
   return name == "CURRENT" || name == "IDENTITY" || name.starts_with("MANIFEST-") ||
-         name.starts_with("OPTIONS-") || name.ends_with(".log");
+         name.starts_with("OPTIONS-") || name.ends_with(".log") || name == kSyncedSizesFile;
 }
 
 // What a killed broker has not handed over to RocksDB. The next start goes on writing to some.

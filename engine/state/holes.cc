@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string>
 
-#include "engine/database/batch_cursor.h"
 #include "engine/state/read_fact.h"
+#include "engine/state/write_facts.h"
 
 namespace gneiss::engine {
 
@@ -13,26 +13,28 @@ Status NoteHole(const Family& state, const format::PartitionRef& ref, Offset fir
   const std::string key = format::HoleKey(ref);
   GNEISS_ASSIGN_OR_RETURN(const auto known, ReadFact(state, key, format::DecodeHole));
   if (known && *known <= first_lost) return {};
-  rocksdb::WriteOptions options;
-  options.sync = true;
-  return FromRocks(state.db().Put(options, state.handle(), key, format::EncodeHole(first_lost)),
-                   "note lost records");
+  return WriteFacts(state, {{key, format::EncodeHole(first_lost)}}, /*sync=*/true);
 }
 
-Status LookForHole(const Family& state, const std::shared_ptr<const Family>& family,
-                   const format::PartitionRef& ref) {
-  GNEISS_ASSIGN_OR_RETURN(const auto start,
-                          ReadFact(state, format::LogStartKey(ref), format::DecodeLogStart));
-  GNEISS_ASSIGN_OR_RETURN(const auto dirty,
-                          ReadFact(state, format::FirstDirtyKey(ref), format::DecodeFirstDirty));
-  Offset next = std::max(start ? start->offset : Offset(0), dirty.value_or(Offset(0)));
-  const auto cursor = BatchCursor::Open(family, ReadTier::kAll, Pinning::kPass);
-  for (Status at = cursor->Seek(next); cursor->valid() || !at; at = cursor->Next()) {
-    GNEISS_RETURN_IF_ERROR(at);
-    if (cursor->base_offset() > next) return NoteHole(state, ref, next);
-    next = cursor->last_offset() + 1;
+Result<std::optional<format::DamageNote>> ReadDamageNote(const Family& state,
+                                                         const std::string& family_name) {
+  return ReadFact(state, format::DamageNoteKey(family_name), format::DecodeDamageNote);
+}
+
+Status AddDamageNote(const Family& state, const std::string& family_name, format::DamageNote note) {
+  GNEISS_ASSIGN_OR_RETURN(const auto known, ReadDamageNote(state, family_name));
+  if (known) {
+    if (note.cause != format::LossCause::kAccepted) note.cause = std::max(note.cause, known->cause);
+    note.has_salvaged_state = note.has_salvaged_state || known->has_salvaged_state;
+    if (!known->lost.empty()) note.file = known->file;
+    if (known->from_damaged_wal) note.from_damaged_wal = known->from_damaged_wal;
+    note.lost.insert(note.lost.end(), known->lost.begin(), known->lost.end());
   }
-  return {};
+  std::ranges::sort(note.lost);
+  note.lost.erase(std::ranges::unique(note.lost).begin(), note.lost.end());
+  if (note == known) return {};
+  return WriteFacts(state, {{format::DamageNoteKey(family_name), format::EncodeDamageNote(note)}},
+                    /*sync=*/true);
 }
 
 }  // namespace gneiss::engine

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "engine/database/database.h"
+#include "engine/format/damage_format.h"
 #include "engine/format/format.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
@@ -15,9 +18,9 @@ namespace gneiss::engine {
 // Records are missing from `first_lost` on. Durable when it returns; of several the first counts.
 Status NoteHole(const Family& state, const format::PartitionRef& ref, Offset first_lost);
 
-// After damage to the write-ahead log, which does not tell whose records it has lost: looks at all
-// batches that log compaction has not been over, and notes where one does not follow the other.
-Status LookForHole(const Family& state, const std::shared_ptr<const Family>& family,
-                   const format::PartitionRef& ref);
+Result<std::optional<format::DamageNote>> ReadDamageNote(const Family& state,
+                                                         const std::string& family_name);
+// Merges `note` into the stored one; kAccepted overrides its cause. Durable when it returns.
+Status AddDamageNote(const Family& state, const std::string& family_name, format::DamageNote note);
 
 }  // namespace gneiss::engine

@@ -31,25 +31,17 @@ constexpr std::size_t kRememberedMax = 16;
 StateFact Put(std::string key, std::string value) { return {std::move(key), std::move(value)}; }
 StateFact Erase(std::string key) { return {std::move(key), std::nullopt}; }
 
-// The offset behind the last batch; 0 without any.
-Result<Offset> EndOfFamily(const Family& family, const rocksdb::ReadOptions& options) {
-  if (const auto segments = family.segments().segments()) return segments->back()->end();
-  return EndInRocks(family, options);
-}
-
-// The same, without the checksum of the last block if the end is where a clean shutdown left it: a
-// damaged key would not agree with that. A block is a whole batch, and often 1 MB; reading one of
-// each of a hundred partitions took half of a start and kept 100 MB resident.
+// The offset behind the last batch; 0 without any. No block is read if the end is where a clean
+// shutdown left it. A block is a whole batch, and often 1 MB; reading one of each of a hundred
+// partitions took half of a start and kept 100 MB resident.
 Result<Offset> EndOfFamily(const Family& family,
                            const std::optional<format::Checkpoint>& checkpoint) {
-  if (checkpoint) {
-    rocksdb::ReadOptions unverified;
-    unverified.verify_checksums = false;
-    unverified.fill_cache = false;
-    const Result<Offset> end = EndOfFamily(family, unverified);
+  if (const auto segments = family.segments().segments()) return segments->back()->end();
+  if (checkpoint && !family.file_system().HasUnreadableTables()) {
+    const Result<Offset> end = EndWithoutReading(family);
     if (end && *end == checkpoint->log_end) return end;
   }
-  return EndOfFamily(family, rocksdb::ReadOptions());
+  return EndInRocks(family);
 }
 
 Result<bool> IsBound(const Family& state, const Family& family) {
@@ -308,7 +300,8 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
   Offset end{0};
   if (family != nullptr) {
     GNEISS_ASSIGN_OR_RETURN(loaded.bound_, IsBound(state, *family));
-    GNEISS_ASSIGN_OR_RETURN(end, EndOfFamily(*family, loaded.checkpoint_));
+    GNEISS_ASSIGN_OR_RETURN(
+        end, EndOfFamily(*family, loaded.has_cut_files() ? std::nullopt : loaded.checkpoint_));
     // What a clean shutdown has left needs no look at a block of each partition.
     const bool as_left = loaded.checkpoint_ && loaded.checkpoint_->log_end == end;
     const bool comes_back = loaded.hole_ && replication == Replication::kReplicated;

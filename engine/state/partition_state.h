@@ -68,6 +68,7 @@ class PartitionState {
   // For a log that gets what it has lost from another broker: it ends where its batches do.
   void EndWhereFound() { next_offset_ = found_end_; }
   Offset known_high_watermark() const;  // that of the last clean stop, as far as there are batches
+  Offset checkpointed_end() const { return checkpoint_ ? checkpoint_->log_end : Offset(0); }
   Offset first_dirty() const { return first_dirty_; }  // log compaction has been over what is below
   ProducerCache& producers() { return producers_; }
   const ProducerCache& producers() const { return producers_; }

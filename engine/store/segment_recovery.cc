@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,8 +13,11 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/partition_reader.h"
 #include "engine/segment/segment_rewrite.h"
+#include "engine/segment/segment_scan.h"
+#include "engine/state/holes.h"
 #include "engine/state/partition_state.h"
 #include "engine/state/read_fact.h"
+#include "engine/state/write_facts.h"
 #include "protocol/base/process_memory.h"
 #include "protocol/records/record_batch.h"
 
@@ -29,26 +33,31 @@ void Drop(SegmentDirectory& directory, const SegmentFile& file, const Family& fa
   directory.Remove(file);
 }
 
-// Whether the partition has segments, and since when. Where the log was damaged that alone may have
-// told it: then they count from the first one that is there.
-Result<std::optional<format::Segmented>> ReadSegmented(const SegmentDirectory& directory,
-                                                       const Family& state,
-                                                       const format::PartitionRef& ref,
-                                                       const Family& family) {
-  const std::string key = format::SegmentedKey(ref);
-  GNEISS_ASSIGN_OR_RETURN(auto segmented, ReadFact(state, key, format::DecodeSegmented));
-  const std::vector<SegmentFile> left = directory.Left(family.id());
-  if (!state.log_was_damaged() || left.empty()) return segmented;
-  if (!segmented) {
-    segmented = format::Segmented{.begin = Offset(0), .facts_end = left.front().begin};
-    rocksdb::WriteOptions options;
-    options.sync = true;  // the next start finds no damage any more
-    GNEISS_RETURN_IF_ERROR(
-        FromRocks(state.db().Put(options, state.handle(), key, format::EncodeSegmented(*segmented)),
-                  "record that a partition has segments"));
+std::string NameInStore(const SegmentFile& file) {
+  return std::string(format::kSegmentsDirectory) + "/" + file.Name();
+}
+
+// Before a gap is filled, which hides it from the next start. Records are lost from `first_lost`
+// on, in `file` or before it.
+Status NoteSegmentGaps(const SegmentDirectory& directory, const Family& state, const Family& family,
+                       const SegmentFile& file, Offset first_lost) {
+  format::DamageNote note{.cause = format::LossCause::kPowerCut, .file = NameInStore(file)};
+  if (first_lost < file.begin) {
+    note.file = std::string(format::kSegmentsDirectory) + "/, the file before " + file.Name() + ",";
+    note.lost = {{first_lost, file.begin}};
+    return AddDamageNote(state, family.name(), std::move(note));
   }
-  segmented->begin = Offset(0);  // batches before it may be lost as well
-  return segmented;
+  Offset next = file.begin;
+  const auto visit = [&](SegmentBlock block) {
+    if (block.front().base_offset > next) note.lost.push_back({next, block.front().base_offset});
+    next = block.back().last_offset + 1;
+    return Status();
+  };
+  const std::filesystem::path path = directory.PathOf(file);
+  GNEISS_ASSIGN_OR_RETURN(const SegmentScan scan, ScanSegment(path, file, visit));
+  if (file.sealed || !std::ranges::all_of(scan.damage, std::bind_front(MayBeUnwritten, path)))
+    note.cause = format::LossCause::kDamage;
+  return AddDamageNote(state, family.name(), std::move(note));
 }
 
 // What stands for the records [begin, next.begin()).
@@ -105,6 +114,7 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
     segment->Close();
     next = std::max(next, log_start);
     if (segment->begin() > next) {
+      GNEISS_RETURN_IF_ERROR(before_drop(segment->file(), next));
       GNEISS_ASSIGN_OR_RETURN(auto lost, FillGap(directory, family, next, *segment));
       segments.push_back(std::move(lost));
     }
@@ -113,6 +123,20 @@ Result<SegmentList::Segments> FindWhatIsLeft(const std::shared_ptr<SegmentDirect
   }
   if (dropped) GNEISS_RETURN_IF_ERROR(directory->SyncNames());
   return segments;
+}
+
+// The stored state covers only batches that were fsynced.
+Status NoteStateAheadOfLog(const Family& state, const Family& family,
+                           const SegmentList::Segments& segments, Offset log_start,
+                           const format::Segmented& segmented) {
+  GNEISS_ASSIGN_OR_RETURN(
+      Offset end, segments.empty() ? EndInRocks(family) : Result<Offset>(segments.back()->end()));
+  end = std::max({end, log_start, segmented.begin});
+  if (end >= segmented.facts_end) return {};
+  const SegmentFile last =
+      segments.empty() ? SegmentFile{family.id(), end, true} : segments.back()->file();
+  return AddDamageNote(state, family.name(),
+                       {.file = NameInStore(last), .lost = {{end, segmented.facts_end}}});
 }
 
 // Up to 0.3.0 a segment could have the batches of any number of producers.
@@ -130,15 +154,7 @@ Status StoreFactsEarly(SegmentList& list, const Family& state, const format::Par
   for (const auto& segment : *segments) GNEISS_RETURN_IF_ERROR(segment->Sync());
   StateFacts facts{{format::SegmentedKey(ref), format::EncodeSegmented(segmented)}};
   for (auto& [key, value] : list.facts()) facts.push_back({key, std::move(value)});
-  rocksdb::WriteBatch batch;
-  for (const auto& [key, value] : facts) {
-    GNEISS_RETURN_IF_ERROR(FromRocks(
-        value ? batch.Put(state.handle(), key, *value) : batch.Delete(state.handle(), key),
-        "collect producer state"));
-  }
-  rocksdb::WriteOptions options;
-  options.sync = true;
-  GNEISS_RETURN_IF_ERROR(FromRocks(state.db().Write(options, &batch), "store producer state"));
+  GNEISS_RETURN_IF_ERROR(WriteFacts(state, facts, /*sync=*/true));
   list.SetStoredFactsEnd(segmented.facts_end);
   list.ForgetFacts(facts);
   return {};
@@ -150,7 +166,8 @@ Result<std::shared_ptr<ProducerCache>> RecoverSegments(
     const std::shared_ptr<SegmentDirectory>& directory, const Family& state,
     const format::PartitionRef& ref, const std::shared_ptr<Family>& family, TimestampMs now,
     Replication replication, const BeforeDrop& before_drop) {
-  GNEISS_ASSIGN_OR_RETURN(const auto segmented, ReadSegmented(*directory, state, ref, *family));
+  GNEISS_ASSIGN_OR_RETURN(const auto segmented,
+                          ReadFact(state, format::SegmentedKey(ref), format::DecodeSegmented));
   if (!segmented) {
     const std::vector<SegmentFile> left = directory->Left(family->id());
     for (const SegmentFile& file : left) {
@@ -164,11 +181,16 @@ Result<std::shared_ptr<ProducerCache>> RecoverSegments(
   }
   GNEISS_ASSIGN_OR_RETURN(const auto log_start,
                           ReadFact(state, format::LogStartKey(ref), format::DecodeLogStart));
-  GNEISS_ASSIGN_OR_RETURN(
-      SegmentList::Segments segments,
-      FindWhatIsLeft(
-          directory, *family, segmented->begin, log_start ? log_start->offset : Offset(0),
-          replication == Replication::kNone ? BehindLoss::kKeep : BehindLoss::kDrop, before_drop));
+  const Offset start = log_start ? log_start->offset : Offset(0);
+  const bool is_sole = replication == Replication::kNone;
+  const BeforeDrop before_gap = [&](const SegmentFile& file, Offset first_lost) {
+    return NoteSegmentGaps(*directory, state, *family, file, first_lost);
+  };
+  GNEISS_ASSIGN_OR_RETURN(SegmentList::Segments segments,
+                          FindWhatIsLeft(directory, *family, segmented->begin, start,
+                                         is_sole ? BehindLoss::kKeep : BehindLoss::kDrop,
+                                         is_sole ? before_gap : before_drop));
+  GNEISS_RETURN_IF_ERROR(NoteStateAheadOfLog(state, *family, segments, start, *segmented));
   SegmentList& list = family->segments();
   list.Restore(segments, {}, nullptr);
   if (!segments.empty())

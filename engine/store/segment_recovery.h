@@ -18,10 +18,10 @@ namespace gneiss::engine {
 //
 // A segment goes on where RocksDB's batches end, the next one where that ends. Where one does not,
 // records are lost, for the power went or the disk is damaged: in their place comes a segment that
-// says so, and what lies behind them is kept. One of several copies ends there instead, as Kafka's
-// logs do, and gets the rest from its leader. Files go that RocksDB has taken over, and those of
-// which its log does not tell, for it lost its end with the power.
-// Returns the producers after the replay, or null if the partition is not segmented.
+// says so, the partition gets a damage note, and what lies behind them is kept. One of several
+// copies ends there instead, as Kafka's logs do, and gets the rest from its leader. Files go that
+// RocksDB has taken over, and those of which its log does not tell, for it lost its end with the
+// power. Returns the producers after the replay, or null if the partition is not segmented.
 Result<std::shared_ptr<ProducerCache>> RecoverSegments(
     const std::shared_ptr<SegmentDirectory>& directory, const Family& state,
     const format::PartitionRef& ref, const std::shared_ptr<Family>& family, TimestampMs now,

@@ -546,8 +546,11 @@ Status SegmentSealer::SealAll(const std::vector<Item>& items) {
   std::vector<std::pair<const Family*, Segment*>> wanted;
   for (const Item& item : items) {
     for (const auto& segment : item.segments) {
+      const bool is_expired = IsExpired(*item.family, *segment);
+      if (!is_expired || segment->file().sealed)
+        GNEISS_RETURN_IF_ERROR(segment->CheckCanBeIngested());
       GNEISS_RETURN_IF_ERROR(segment->KeepMapped());
-      if (!IsExpired(*item.family, *segment)) wanted.emplace_back(item.family.get(), segment.get());
+      if (!is_expired) wanted.emplace_back(item.family.get(), segment.get());
     }
   }
   if (wanted.size() > 1) {

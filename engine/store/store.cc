@@ -10,9 +10,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
-#include "engine/files/manifest_scan.h"
-#include "engine/files/wal_scan.h"
-#include "engine/state/holes.h"
+#include "engine/database/log_check.h"
 #include "engine/store/segment_recovery.h"
 
 namespace gneiss::engine {
@@ -23,34 +21,15 @@ constexpr int kSegmentedShare = 4;
 // What an idle store may keep in memtables: less is not worth a file per partition.
 constexpr std::uint64_t kIdleMemtableBytesMax = std::uint64_t{16} << 20;
 
-// Whether there is none, and something to bring the store back from.
-bool HasLostManifest(const std::filesystem::path& path) {
-  bool has_data = false;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
-       it.increment(error)) {
-    if (it->path().filename().string().starts_with("MANIFEST-")) return false;
-    has_data = has_data || it->path().extension() == ".sst" || it->path().extension() == ".log";
-  }
-  return has_data && !error;
-}
-
-// kCorrupt where the MANIFEST is gone, damaged, or older than the files (RocksFileSystem puts up
-// with others that are missing). Another error may as well be the store of a newer version, which
+// Corruption that RocksDB reports in intact files may be the format of a newer version, whose store
 // is not to be touched.
 Errc CodeOfFailedOpen(const Error& error, const std::filesystem::path& path) {
-  if (HasLostManifest(path)) return Errc::kCorrupt;
-  if (error.code != Errc::kCorrupt) return Errc::kStorage;
-  if (error.detail.contains("Missing sst file")) return Errc::kCorrupt;
-  bool says_something = false;
-  for (const std::filesystem::path& manifest : ManifestsOf(path)) {
-    const auto damage = ScanWal(manifest, [&](std::string_view) {
-      says_something = true;
-      return Status();
-    });
-    if (damage && !damage->empty()) return Errc::kCorrupt;
-  }
-  return says_something ? Errc::kStorage : Errc::kCorrupt;
+  const Result<LogCheck> logs = CheckLogFiles(path);
+  if (error.code != Errc::kCorrupt || !logs) return Errc::kStorage;
+  const bool is_ours = logs->has_synced_sizes || !logs->ToStatus(path) ||
+                       error.detail.contains("Missing sst file") ||
+                       error.detail.contains("ahead of WALs");
+  return is_ours ? Errc::kCorrupt : Errc::kStorage;
 }
 
 // The OPTIONS files of the last clean shutdown do not know families to come, and tools that believe
@@ -87,6 +66,7 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
                 database.error().os_error);
   }
   store->database_ = std::move(*database);
+  store->database_->file_system().synced_sizes().LimitRate();
   RemoveOptionsFiles(opened.path);
   GNEISS_RETURN_IF_ERROR(store->Adopt(Database::TakeFamilies(store->database_)));
   GNEISS_RETURN_IF_ERROR(store->OpenSegments());
@@ -148,25 +128,11 @@ Result<std::shared_ptr<ProducerCache>> Store::RecoverSegments(const format::Part
   const auto set_aside = [&](const SegmentFile& file, Offset begin) {
     return SetSegmentAside(ref, *family, file, begin);
   };
-  auto producers = engine::RecoverSegments(segments_, *state_, ref, family,
-                                           options_.clock->WallMs(), replication, set_aside);
-  if (!producers) {
-    MutexLock lock(mutex_);
-    lacks_mends_ = true;
-    return std::unexpected(producers.error());
-  }
-  if (*producers != nullptr) sealer_->Add(family);
+  GNEISS_ASSIGN_OR_RETURN(
+      auto producers, engine::RecoverSegments(segments_, *state_, ref, family,
+                                              options_.clock->WallMs(), replication, set_aside));
+  if (producers != nullptr) sealer_->Add(family);
   return producers;
-}
-
-Status Store::LookForHole(const format::PartitionRef& ref, const std::shared_ptr<Family>& family) {
-  if (!database_->log_was_damaged()) return {};
-  Status looked = engine::LookForHole(*state_, family, ref);
-  if (!looked) {
-    MutexLock lock(mutex_);
-    lacks_mends_ = true;
-  }
-  return looked;
 }
 
 // What the committer had begun before it could know that a partition is kept back is over then.
@@ -210,21 +176,27 @@ Status Store::Adopt(std::vector<std::shared_ptr<Family>> families) {
       by_name.emplace(family->name(), std::move(family));
     }
   }
-  GNEISS_RETURN_IF_ERROR(CheckState());
+  GNEISS_RETURN_IF_ERROR(VerifyColumnFamily(db(), state_->handle()));
   GNEISS_RETURN_IF_ERROR(clones_.Load(*state_));
   MutexLock lock(mutex_);
   return BindFamilies(by_name);
 }
 
-// Partitions are about to read all of it. Where RocksDB looks for deleted ranges it passes over
-// files that it cannot open (batch_cursor.cc).
-Status Store::CheckState() const {
-  rocksdb::ReadOptions options;
-  options.ignore_range_deletions = true;
-  const std::unique_ptr<rocksdb::Iterator> it(db().NewIterator(options, state_->handle()));
-  it->SeekToFirst();
-  while (it->Valid()) it->Next();
-  return FromRocks(it->status(), "read the state of " + options_.path.string());
+Status Store::FindDamage() const {
+  GNEISS_RETURN_IF_ERROR(VerifyColumnFamily(db(), state_->handle()));
+  for (const auto& family : PartitionFamilies()) {
+    const auto segments = family->segments().segments();
+    if (segments == nullptr) continue;
+    for (const auto& segment : *segments) {
+      if (!segment->IsUnusable() || family->segments().dropped()) continue;
+      // Ingestion removes it from the list before it removes the file.
+      const auto still = family->segments().segments();
+      if (still == nullptr || std::ranges::count(*still, segment) == 0) continue;
+      return Fail(Errc::kCorrupt,
+                  segments_->PathOf(segment->file()).string() + " is missing or damaged");
+    }
+  }
+  return {};
 }
 
 std::vector<format::PartitionRef> Store::Partitions() const {

@@ -67,7 +67,7 @@ class Recoverable {
 // Threads: any, except Open and Close.
 class Store {
  public:
-  // kCorrupt: what all partitions need is damaged, the state family or the MANIFEST.
+  // kCorrupt: what all partitions need is damaged, the state family, the WAL or the MANIFEST.
   static Result<std::shared_ptr<Store>> Open(StoreOptions options);
 
   // The first steps of a clean shutdown: no further partition gets segments and background
@@ -115,10 +115,6 @@ class Store {
   Result<std::shared_ptr<ProducerCache>> RecoverSegments(const format::PartitionRef& ref,
                                                          const std::shared_ptr<Family>& family,
                                                          Replication replication);
-  // Of one of several copies, behind that: notes where a damaged log has taken records.
-  Status LookForHole(const format::PartitionRef& ref, const std::shared_ptr<Family>& family)
-      EXCLUDES(mutex_);
-
   // From its return on, and as long as what it returns lives, RocksDB has all of this partition, or
   // of all partitions. Their writes wait for a moment. Blocks.
   using WithoutSegments = std::shared_ptr<void>;
@@ -161,6 +157,8 @@ class Store {
   void Erase(const format::PartitionRef& ref) EXCLUDES(mutex_);
 
   StoreHealth health() const;
+  // kCorrupt: there is damage that only reopening the store repairs. Blocks.
+  Status FindDamage() const;
   // Lists the directory.
   StoreStats Stats() const EXCLUDES(mutex_);
 
@@ -175,7 +173,6 @@ class Store {
   void SetSegmentBudget(const StoreBudget& budget);
   Status BeginFlush() EXCLUDES(mutex_);  // does not wait for it
   Status Adopt(std::vector<std::shared_ptr<Family>> families) EXCLUDES(mutex_);
-  Status CheckState() const;
   std::string TakeName(const TopicPartition& tp, const Uuid& topic_id) EXCLUDES(mutex_);
   Result<std::shared_ptr<Family>> CreateFrom(const rocksdb::ExportImportFilesMetaData& files,
                                              const std::string& name);
@@ -212,8 +209,6 @@ class Store {
   std::set<std::string> names_ GUARDED_BY(mutex_);  // of all families there are or soon will be
   // By name: those that are nobody's, until EndClaims.
   std::map<std::string, std::shared_ptr<Family>> ownerless_ GUARDED_BY(mutex_);
-  // What a damaged log has lost could not all be written down: the next start has to find it again.
-  bool lacks_mends_ GUARDED_BY(mutex_) = false;
   std::vector<std::weak_ptr<Recoverable>> recoverables_ GUARDED_BY(mutex_);
   // To be erased as soon as the store takes writes.
   std::vector<std::pair<format::PartitionRef, std::shared_ptr<Family>>> postponed_

@@ -10,8 +10,8 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
-#include "engine/database/left_files.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/state/holes.h"
 #include "engine/store/store.h"
 
 namespace gneiss::engine {
@@ -58,8 +58,8 @@ Status Store::BindFamilies(const std::map<std::string, std::shared_ptr<Family>>&
     }
     // The binding comes with the first batch, so an unbound family was made and never used, unless
     // damage has taken its binding; that of a clone comes when its family is filled.
-    const bool unused = IsEmpty(*family) && !database_->log_was_damaged();
-    if (unused || clones_.HasFamily(name)) {
+    GNEISS_ASSIGN_OR_RETURN(const auto damage, ReadDamageNote(*state_, name));
+    if (!damage && (IsEmpty(*family) || clones_.HasFamily(name))) {
       GNEISS_FAULT_POINT("family.before_drop_unused");
       GNEISS_RETURN_IF_ERROR(
           FromRocks(db().DropColumnFamily(family->handle()), "drop unused " + name));
@@ -85,7 +85,6 @@ Result<std::shared_ptr<Family>> Store::ClaimFamily(const TopicPartition& tp,
   // Where that fails the next start finds it by its name again. Without a family the partition
   // would begin anew.
   const rocksdb::Status bound = db().Put(options, state_->handle(), binding.key, *binding.value);
-  if (!bound.ok()) lacks_mends_ = true;
   LOG(WARNING) << "column family is bound to a partition by its name family=" << found.key()
                << " topic_id=" << ref.topic_id << (bound.ok() ? "" : " error=" + bound.ToString());
   families_.emplace(ref, family);
@@ -98,7 +97,7 @@ bool Store::LacksState(const format::PartitionRef& ref) const {
   const std::unique_ptr<rocksdb::Iterator> it(
       db().NewIterator(rocksdb::ReadOptions(), state_->handle()));
   it->Seek(prefix);
-  if (!it->status().ok() || database_->log_was_damaged() || options_.was_repaired) return false;
+  if (!it->status().ok() || options_.was_repaired) return false;
   return !it->Valid() || !it->key().starts_with(prefix);
 }
 
@@ -107,7 +106,6 @@ void Store::EndClaims() {
   {
     MutexLock lock(mutex_);
     left.swap(ownerless_);
-    if (database_->log_was_damaged() && !lacks_mends_) ForgetDamagedLog(options_.path);
   }
   for (const auto& [name, family] : left) {
     LOG_IF(ERROR, !IsEmpty(*family))
@@ -235,6 +233,7 @@ void Store::EraseFamily(const format::PartitionRef& ref, std::shared_ptr<Family>
   commit.family = family;
   commit.erase_prefix = format::PartitionPrefix(ref);
   commit.facts = {{format::BindingKey(family->name()), std::nullopt},
+                  {format::DamageNoteKey(family->name()), std::nullopt},
                   {format::PendingCloneKey(ref), format::EncodePendingClone(family->name())}};
   commit.sync = true;
   commit.done = [this, ref, family](const Status& status) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <ranges>
+
 #include "engine/base/rocks_status.h"
 #include "engine/base/rocksdb_releases.h"
 #include "engine/database/file_cut.h"
@@ -76,6 +77,10 @@ Result<std::vector<SetAsideFile>> FindFilesFor(const std::filesystem::path& stor
     GNEISS_ASSIGN_OR_RETURN(const Offset behind, EndOfSegmentFile(files.back().path, *last));
     entry.end = std::max(entry.end, behind);
   }
+  std::erase_if(files, [](const SetAsideFile& file) {
+    std::error_code error;
+    return !std::filesystem::exists(file.path, error) && !error;
+  });
   for (const SetAsideFile& file : files) {
     std::error_code error;
     if (const auto size = std::filesystem::file_size(file.path, error); !error) entry.bytes += size;

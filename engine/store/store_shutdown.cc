@@ -91,9 +91,11 @@ Status Store::Sync(TimePoint deadline) {
 Status Store::FlushForRestart(TimePoint deadline) {
   const std::uint64_t wal_bytes = WalBytesIn(options_.path);
   GNEISS_RETURN_IF_ERROR(FromRocks(db().SyncWAL(), "sync the WAL"));
+  const bool is_wal_damaged = database_->HasDamagedWal();
+  if (is_wal_damaged) deadline = TimePoint::max();
   if (!WaitForQueuedFlushes(db(), deadline)) return {};
   const std::vector<std::shared_ptr<Family>> families = PartitionFamilies();
-  if (wal_bytes > kWalBytesKept + kWalBytesKeptPerFamily * families.size()) {
+  if (is_wal_damaged || wal_bytes > kWalBytesKept + kWalBytesKeptPerFamily * families.size()) {
     for (std::span left(families); !left.empty() && Clock::System().Now() < deadline;) {
       const std::size_t count = std::min(left.size(), kFlushedTogether);
       GNEISS_RETURN_IF_ERROR(Flush(rocksdb::FlushOptions(), left.first(count)));

@@ -56,8 +56,7 @@ StoreStats Store::Stats() const {
   StoreStats stats;
   stats.path = options_.path.string();
   stats.health = health();
-  stats.was_damaged = options_.was_repaired || database_->log_was_damaged() ||
-                      database_->file_system().HasUnreadableTables();
+  stats.was_damaged = options_.was_repaired || database_->file_system().HasUnreadableTables();
   {
     MutexLock lock(mutex_);
     stats.families = families_.size();

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "engine/files/current_file.h"
+#include "engine/files/numbered_files.h"
 #include "engine/files/small_files.h"
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
@@ -105,7 +106,7 @@ Status DataDirectory::FindStores() {
   std::error_code error;
   for (const std::filesystem::path& store : ListStores(path_, error)) {
     // One that cannot be looked into is offline, and the others are not.
-    if (!HoldsDatabase(store)) continue;
+    if (!HoldsDatabase(store) && !HasTablesOrWals(store)) continue;
     stores_.push_back(*format::ParseStoreDirectory(store.filename().string()));
   }
   if (error) {

@@ -23,7 +23,10 @@ Result<std::optional<Membership>> ReadMembership(const std::filesystem::path& lo
   };
   const Result<Uuid> id = Uuid::Parse(next("directory.id=").value_or(""));
   const auto cluster = next("cluster.id="), node = next("node.id=");
-  if (!id || !cluster || !node) {
+  // Up to 0.4.0 the file has no checksum.
+  const auto end = static_cast<std::size_t>(lines.tellg());
+  if (!id || !cluster || !node ||
+      (end < text->size() && text->substr(end) != ChecksumLine(text->substr(0, end)))) {
     return Fail(Errc::kCorrupt,
                 path.string() + " is damaged: remove it if the directory belongs to this broker");
   }
@@ -31,9 +34,10 @@ Result<std::optional<Membership>> ReadMembership(const std::filesystem::path& lo
 }
 
 Status WriteMembership(const std::filesystem::path& log_dir, const Membership& membership) {
-  return ReplaceSmallFile(log_dir / format::kMembershipFile,
-                          "directory.id=" + membership.directory_id.ToString() + "\ncluster.id=" +
-                              membership.cluster_id + "\nnode.id=" + membership.node_id + "\n");
+  const std::string text = "directory.id=" + membership.directory_id.ToString() +
+                           "\ncluster.id=" + membership.cluster_id +
+                           "\nnode.id=" + membership.node_id + "\n";
+  return ReplaceSmallFile(log_dir / format::kMembershipFile, text + ChecksumLine(text));
 }
 
 Status RemoveMembership(const std::filesystem::path& log_dir) {

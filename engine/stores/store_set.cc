@@ -58,8 +58,8 @@ constexpr std::size_t kNoDirectory = std::numeric_limits<std::size_t>::max();
 
 std::size_t Cores() { return std::max(1u, std::thread::hardware_concurrency()); }
 
-// What a store knows of all its partitions lies in one small family. While that is damaged none of
-// them can be served, so the store is repaired at once. That reads all of it.
+// All partitions of a store need its MANIFEST, WAL and state column family. If one is damaged, the
+// store is salvaged at once, which reads all of it. LogRecovery then decides for each partition.
 Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
   const Status cleared = ClearInterruptedRepair(options.path);
   LOG_IF(WARNING, !cleared) << cleared.error().detail;
@@ -71,9 +71,14 @@ Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
              << " cause=\"" << opened.error().detail << "\"";
   const Result<RepairReport> report = RepairStore({.store = options.path, .is_automatic = true});
   if (!report) {
-    return Fail(Errc::kStorage,
+    return Fail(Errc::kCorrupt,
                 opened.error().detail + "; the repair has failed: " + report.error().detail,
                 report.error().os_error);
+  }
+  for (const DamagedFile& file : report->files) {
+    LOG(ERROR) << (file.name.ends_with(".log") ? "a write-ahead log" : "a file")
+               << " is damaged path=" << (options.path / file.name).string() << " damage=\""
+               << file.damage << '"';
   }
   for (const LostRange& lost : report->lost) {
     LOG(ERROR) << "records are lost family=" << lost.partition << " from=" << lost.from
@@ -170,6 +175,8 @@ void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
       slot.store = std::move(*opened);
       slot.cause.clear();
     } else {
+      slot.is_lost =
+          options_.is_in_cluster && !slot.lacks_room && opened.error().code == Errc::kCorrupt;
       slot.cause = std::move(opened.error().detail);
     }
   });
@@ -220,9 +227,10 @@ StoreSet::StoreSlot& StoreSet::SlotOf(const format::Placement& id) {
     if (!IsOnline(i) || directories_[i].claim->id() != id.directory_id) continue;
     missing->directory = i;
     missing->path = directories_[i].claim->StorePath(id.store);
-    missing->cause = "it is not there, or its CURRENT file is missing";
+    missing->cause = "it is not there, or its files are missing";
     std::error_code error;
-    missing->is_lost = !std::filesystem::exists(missing->path, error) && !error;
+    const std::filesystem::directory_iterator listed(missing->path, error);
+    missing->is_lost = !error || error == std::errc::no_such_file_or_directory;
   }
   return *slots_.emplace_back(std::move(missing));
 }

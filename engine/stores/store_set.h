@@ -71,7 +71,7 @@ class StoreSet {
   // Returns its store; null if it has none that is online, or is being erased already.
   std::shared_ptr<Store> BeginErasure(const format::PartitionRef& ref) EXCLUDES(mutex_);
 
-  // Whether the partition's store is gone, rather than damaged or on a disk that has failed.
+  // Whether the partition's store is gone or beyond repair, rather than on a disk that has failed.
   bool IsLost(const format::PartitionRef& ref) const EXCLUDES(mutex_);
   // The directories that had no store at the start, as a disk that was replaced.
   std::vector<std::size_t> NewDirectories() const;

@@ -112,6 +112,7 @@ class StoreSetTest : public ::testing::Test {
   }
   // As a version that knows more than this one would leave it.
   static void WriteManifestOfTheFuture(const fs::path& store) {
+    fs::remove(store / kSyncedSizesFile);
     wal::Framer framer;
     std::string text;
     framer.Add("\x7f", text);

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/format/format.h"
+
+namespace gneiss::engine::format {
+
+// The entries that recovery from damage needs. Releases before 0.5.0 ignore them.
+
+struct OffsetRange {
+  Offset begin{0};
+  Offset end{0};
+  auto operator<=>(const OffsetRange&) const = default;
+};
+
+// ON DISK: never renumber. Of two causes the higher one counts.
+enum class LossCause : std::uint8_t {
+  kAccepted = 0,  // by gneiss repair
+  kPowerCut = 1,  // as far as the files tell
+  kDamage = 2,
+};
+
+// In the state column family: this column family was salvaged, so its partition's state has to be
+// rebuilt from the log. It is keyed by name, since the binding may be lost.
+struct DamageNote {
+  LossCause cause = LossCause::kDamage;
+  bool has_salvaged_state = false;  // else only segments have lost batches
+  std::string file{};               // within the store
+  std::vector<OffsetRange> lost{};
+  std::optional<OffsetRange> from_damaged_wal{};
+  bool operator==(const DamageNote&) const = default;
+};
+std::string DamageNoteKey(std::string_view family_name);
+std::string EncodeDamageNote(const DamageNote& note);
+Result<DamageNote> DecodeDamageNote(std::string_view value);
+
+// In the metadata store: a copy of the partition state that cannot be rebuilt from the log.
+struct StateBackup {
+  LogStart log_start{};
+  std::optional<Tier> tier{};
+  EarlierEpochs earlier_epochs{};
+  bool operator==(const StateBackup&) const = default;
+};
+std::string StateBackupsBegin();
+std::string StateBackupKey(const PartitionRef& ref);
+Result<PartitionRef> DecodeStateBackupKey(std::string_view key);
+std::string EncodeStateBackup(const StateBackup& backup);
+Result<StateBackup> DecodeStateBackup(std::string_view value);
+
+}  // namespace gneiss::engine::format
