@@ -11,6 +11,8 @@
 #include <utility>
 
 #include "engine/stores/descriptors.h"
+#include "server/config/disk_keys.h"
+#include "server/config/properties.h"
 
 namespace gneiss::server {
 namespace {
@@ -109,6 +111,7 @@ engine::EngineOptions EngineOptionsOf(const BrokerConfig& config, const MemoryPl
   options.retention_check_interval = config.log_retention_check_interval;
   options.cleaner = CleanerOptionsOf(config);
   options.is_in_cluster = config.quorum.has_value();
+  Properties(config.static_values).Read(kSkipLostRecordsKey, options.skips_lost_records);
   options.memtable_bytes_total = memory.memtables;
   options.wal_bytes_total = memory.memtables_max;
   return options;

@@ -29,7 +29,8 @@ constexpr std::string_view kUnlistedKeys[] = {
     kConsoleAllowKey,       kQuorumEnableKey,
     kStallTimeoutKey,       kScanRateKey,
     kScanIntervalKey,       kLogFormatKey.name,
-    kSeedFormatKey,         kConsoleLogicalTypesKey};
+    kSeedFormatKey,         kConsoleLogicalTypesKey,
+    kSkipLostRecordsKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {
