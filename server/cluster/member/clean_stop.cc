@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/member/clean_stop.h"
 
+#include <fcntl.h>
+#include <glog/logging.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -8,10 +12,6 @@
 #include <iterator>
 #include <string>
 #include <system_error>
-
-#include <fcntl.h>
-#include <glog/logging.h>
-#include <unistd.h>
 
 #include "engine/api/write_ahead_logs.h"
 #include "server/base/text.h"
@@ -80,7 +80,12 @@ std::optional<std::int64_t> TakeCleanStop(std::span<const std::filesystem::path>
 std::optional<std::int64_t> ConfirmCleanStop(std::span<const std::filesystem::path> log_dirs,
                                              std::optional<std::int64_t> taken,
                                              std::span<const engine::StoreStats> stores) {
-  if (!taken || std::ranges::any_of(stores, &engine::StoreStats::was_damaged)) return std::nullopt;
+  // As an eligible leader replica, one in an offline store would be elected and serve nothing.
+  const auto lacks_records = [](const engine::StoreStats& store) {
+    return store.was_damaged ||
+           (store.health == engine::StoreHealth::kOffline && store.partitions > 0);
+  };
+  if (!taken || std::ranges::any_of(stores, lacks_records)) return std::nullopt;
   if (!std::ranges::all_of(log_dirs, engine::AreSegmentsIntact)) return std::nullopt;
   for (const std::filesystem::path& directory : log_dirs) {
     const Status written = Write(directory, *taken, "");  // the logs of open stores change

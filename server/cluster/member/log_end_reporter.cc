@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/member/log_end_reporter.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-#include <glog/logging.h>
-
+#include "engine/api/disk_health.h"
 #include "server/cluster/controller/replication/election_plans.h"
 #include "server/metadata/recovery_plan.h"
 
@@ -82,14 +83,15 @@ bool LogEndReporter::Report(const MetadataImage& image, const FindLog& find_log)
   for (const OfflinePartition& offline : PartitionsNeedingLogEnds(image)) {
     if (std::ranges::count(offline.replicas, self_) == 0) continue;
     is_awaited = true;
-    const auto index = static_cast<std::size_t>(offline.partition.value());
     if (const auto log = find_log(offline.topic, offline.partition)) {
       auto& report = request.partitions.emplace_back(DescribeLogEnd(*log, offline.leader_epoch));
-      if (catch_up_.IsBlank({offline.topic_id, offline.partition})) {
+      // One that has lost records is a candidate only once all others can be compared with it.
+      const auto runs = [&image](BrokerId id) { return IsUnfenced(image, id); };
+      if (catch_up_.IsBlank({offline.topic_id, offline.partition}) ||
+          (engine::HasLostRecords(*log) && !std::ranges::all_of(offline.replicas, runs))) {
         report.blank_log_end_offset = std::exchange(report.log_end_offset, kNoOffset.value());
       }
-    } else if (HasReplacedDirectory(image, image.FindTopic(offline.topic_id)->partitions[index],
-                                    self_)) {
+    } else {
       request.partitions.push_back({.topic_id = offline.topic_id,
                                     .partition_index = offline.partition.value(),
                                     .current_leader_epoch = offline.leader_epoch.value(),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/member/replica_catch_up.h"
+
 #include <glog/logging.h>
+
 #include "server/base/text.h"
 #include "server/cluster/controller/node_properties.h"
 #include "server/metadata/lost_replicas.h"
@@ -33,11 +35,7 @@ Status ReplicaCatchUp::Begin(const MetadataImage& image, const MetadataImage& pr
       const bool is_blank = blank.contains(replica) || (ShouldExist(image, previous, replica) &&
                                                         stored(replica) == Stored::kNothing);
       pending[replica] = is_blank ? State::kBlank : State::kBehind;
-      const PartitionImage& partition = topic->partitions[i];
-      const bool is_gone =
-          HasReplacedDirectory(image, partition, self_) || IsLost(partition, self_);
-      if (!is_blank && is_gone && stored(replica) == Stored::kOffline)
-        pending[replica] = State::kMissing;
+      if (!is_blank && stored(replica) == Stored::kOffline) pending[replica] = State::kMissing;
     }
   }
   MarkRefetched(image, pending);
