@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/broker/data_at_start.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <filesystem>
@@ -8,9 +10,8 @@
 #include <set>
 #include <vector>
 
-#include <glog/logging.h>
-
 #include "engine/snapshot/directory_copy.h"
+#include "engine/stores/directory_repair.h"
 #include "protocol/base/utc_text.h"
 #include "server/config/log_dirs.h"
 #include "server/config/properties.h"
@@ -32,6 +33,10 @@ std::string AbsoluteNames(const std::vector<std::filesystem::path>& directories)
   return names;
 }
 
+engine::MetadataOwner MetadataOwnerOf(const BrokerConfig& config) {
+  return config.quorum ? engine::MetadataOwner::kControllers : engine::MetadataOwner::kThisBroker;
+}
+
 std::string SinceText(TimestampMs timestamp) {
   return timestamp == kNoTimestamp ? "unknown" : UtcText(timestamp, TimePrecision::kSeconds);
 }
@@ -41,12 +46,17 @@ std::string SinceText(TimestampMs timestamp) {
 Result<engine::FoundData> FindDataOf(BrokerConfig& config) {
   config.log_dirs = engine::WithSnapshotDataDirs(config.log_dirs);
   GNEISS_RETURN_IF_ERROR(seed::SeedMarker::CheckAbsent(AllDataDirectories(config)));
-  const auto owner =
-      config.quorum ? engine::MetadataOwner::kControllers : engine::MetadataOwner::kThisBroker;
-  GNEISS_ASSIGN_OR_RETURN(engine::FoundData found,
-                          engine::FindData(config.log_dirs, config.metadata_log_dir, owner));
+  GNEISS_ASSIGN_OR_RETURN(
+      engine::FoundData found,
+      engine::FindData(config.log_dirs, config.metadata_log_dir, MetadataOwnerOf(config)));
   config.metadata_log_dir = found.metadata_dir;
   return found;
+}
+
+Result<engine::FoundData> RepairAndFindDataOf(BrokerConfig& config) {
+  GNEISS_RETURN_IF_ERROR(engine::RepairDataDirectories(
+      engine::WithSnapshotDataDirs(AllDataDirectories(config)), MetadataOwnerOf(config)));
+  return FindDataOf(config);
 }
 
 std::vector<std::filesystem::path> AllDataDirectories(const BrokerConfig& config) {

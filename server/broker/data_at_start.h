@@ -15,6 +15,8 @@ class Broker;
 // Finds the data of a broker with this config, running or not. Afterwards `log_dirs` has the
 // directories within a snapshot too, and `metadata_log_dir` is where the metadata is or will be.
 Result<engine::FoundData> FindDataOf(BrokerConfig& config);
+// The same for a node that starts, which first repairs what it can (engine::RepairDataDirectories).
+Result<engine::FoundData> RepairAndFindDataOf(BrokerConfig& config);
 
 // log.dirs and metadata.log.dir; they may overlap.
 std::vector<std::filesystem::path> AllDataDirectories(const BrokerConfig& config);

@@ -7,11 +7,13 @@
 #include <system_error>
 #include <vector>
 
+#include "engine/api/membership.h"
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/repair/repair.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/stores/data_directory.h"
+#include "server/broker/data_at_start.h"
 #include "server/cluster/member/clean_stop.h"
 
 namespace gneiss::server {
@@ -44,6 +46,18 @@ void Print(const std::string& store, const engine::RepairReport& report, bool dr
   out << '\n';
 }
 
+// Prints nothing for an intact one. A broker of a cluster fetches its metadata again by itself.
+Status RepairMetadataIn(const std::filesystem::path& directory, bool dry_run, std::ostream& out) {
+  const std::filesystem::path path = directory / engine::format::kMetadataDirectory;
+  std::error_code error;
+  if (!std::filesystem::exists(path, error) || engine::HasOwner(directory)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const auto claim, engine::DataDirectory::Claim(directory));
+  GNEISS_ASSIGN_OR_RETURN(const auto report,
+                          engine::RepairStore({.store = path, .dry_run = dry_run}));
+  if (report.damaged) Print(path.string(), report, dry_run, out);
+  return {};
+}
+
 }  // namespace
 
 Status RepairStores(const BrokerConfig& config, const std::string& store, bool dry_run,
@@ -72,6 +86,9 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
                                      ? "There are no stores in the data directories."
                                      : "There is no store " + store + " in the data directories.");
   }
+  if (!store.empty() || config.quorum) return {};
+  for (const auto& directory : AllDataDirectories(config))
+    GNEISS_RETURN_IF_ERROR(RepairMetadataIn(directory, dry_run, out));
   return {};
 }
 

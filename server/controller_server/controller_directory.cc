@@ -55,7 +55,7 @@ Status CheckDataOwner(const engine::Membership& owner, const BrokerConfig& confi
 
 Result<ControllerDirectory> OpenControllerDirectory(BrokerConfig& config,
                                                     StandaloneData standalone) {
-  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, FindDataOf(config));
+  GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, RepairAndFindDataOf(config));
   AddFirstUsers(config);
   ControllerDirectory directory;
   GNEISS_ASSIGN_OR_RETURN(directory.claim, engine::DataDirectory::Claim(found.metadata_dir));

@@ -59,7 +59,7 @@ Result<BrokerConfig> EmbeddedConfig(const std::string& directory, ConfigMap sett
                 "the settings of a cluster.");
   }
   parsed.config.log_dirs = {directory};
-  GNEISS_RETURN_IF_ERROR(FindDataOf(parsed.config));
+  GNEISS_RETURN_IF_ERROR(RepairAndFindDataOf(parsed.config));
   AddFirstUsers(parsed.config);
   return std::move(parsed.config);
 }

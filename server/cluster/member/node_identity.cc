@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/member/node_identity.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <optional>
 #include <string_view>
-
-#include <glog/logging.h>
 
 #include "engine/api/membership.h"
 #include "server/base/text.h"
@@ -27,9 +27,11 @@ std::unexpected<Error> Foreign(const std::string& whose, const std::string& reme
 }
 
 Status CheckOwnerOf(const std::filesystem::path& log_dir, const std::string& cluster_id,
-                    const std::string& node) {
+                    const std::string& node, bool is_member) {
   const auto found = engine::ReadMembership(log_dir);
-  if (!found && found.error().code == Errc::kCorrupt) return std::unexpected(found.error());
+  // DirectoryIds restores the file of a member.
+  if (!found && found.error().code == Errc::kCorrupt && !is_member)
+    return std::unexpected(found.error());
   if (!found || !*found || (*found)->cluster_id.empty()) return {};
   const engine::Membership& owner = **found;
   if (owner.cluster_id == cluster_id && owner.node_id == node) return {};
@@ -72,7 +74,7 @@ Status CheckOwner(engine::MetadataLog& log, LogDirPaths log_dirs, const std::str
                    "set node.id=" + *known_node);
   }
   for (const auto& log_dir : log_dirs) {
-    GNEISS_RETURN_IF_ERROR(CheckOwnerOf(log_dir, cluster_id, node));
+    GNEISS_RETURN_IF_ERROR(CheckOwnerOf(log_dir, cluster_id, node, known_node.has_value()));
   }
   return {};
 }
@@ -121,6 +123,14 @@ Result<std::vector<Uuid>> DirectoryIds(engine::MetadataLog& log, LogDirPaths log
     ids.push_back(TakeDirectoryId(log_dir, is_upgraded ? known[ids.size()] : Uuid::Random(), ids));
   }
   const auto is_unseen = [&](const Uuid& id) { return std::ranges::count(ids, id) == 0; };
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    const auto found = engine::ReadMembership(log_dirs[i]);
+    if (found || found.error().code != Errc::kCorrupt) continue;
+    const bool is_certain = std::ranges::count_if(known, is_unseen) == 1;
+    ids[i] = is_certain ? *std::ranges::find_if(known, is_unseen) : Uuid::Random();
+    LOG(WARNING) << "replacing a damaged MEMBERSHIP file dir=" << log_dirs[i].string();
+    GNEISS_RETURN_IF_ERROR(engine::WriteMembership(log_dirs[i], {.directory_id = ids[i]}));
+  }
   std::string text;
   for (Uuid& id : ids) {
     if (id.IsZero()) {
