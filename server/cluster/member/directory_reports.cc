@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/member/directory_reports.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <glog/logging.h>
 
 #include "protocol/error_codes.h"
 #include "server/metadata/lost_replicas.h"
@@ -136,8 +136,11 @@ bool DirectoryReports::LeavesIsr(const Replica& replica, const PartitionImage& p
                                  const LocalReplica& local, TimePoint now) {
   const bool is_hung = local.fitness == StoreFitness::kHung;
   const bool cannot_write = is_hung || local.fitness == StoreFitness::kFull;
-  const bool stays_out =
-      cannot_write && partition.IsInSync(self_) && HasMinIsrWithout(partition, self_, local);
+  // Also from outside the ISR: the leader may be about to add it.
+  const bool is_replaced =
+      local.needs_replacement && (partition.IsInSync(self_) || !IsLost(partition, self_));
+  const bool stays_out = (is_replaced || (cannot_write && partition.IsInSync(self_))) &&
+                         HasMinIsrWithout(partition, self_, local);
   const bool hands_over = (cannot_write || local.is_damaged) && partition.leader == self_;
   if ((!stays_out && !hands_over) || !CanBeLedWithout(partition, self_)) {
     leaving_since_.erase(replica);

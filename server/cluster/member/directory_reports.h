@@ -38,7 +38,8 @@ class DirectoryReports {
   struct LocalReplica {
     std::optional<std::size_t> log_dir{};  // its place in log.dirs; none: it cannot be read either
     StoreFitness fitness = StoreFitness::kFit;
-    bool is_damaged = false;  // some of its records cannot be read
+    bool is_damaged = false;         // some of its records cannot be read
+    bool needs_replacement = false;  // see engine::NeedsReplacement
     std::size_t min_insync_replicas = 1;
   };
   // None: it is not there. Called on the thread that calls Compare.

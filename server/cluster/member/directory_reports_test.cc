@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/member/directory_reports.h"
 
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -8,9 +11,6 @@
 #include <string>
 #include <utility>
 #include <vector>
-
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
 
 #include "protocol/error_codes.h"
 #include "server/metadata/lost_replicas.h"
@@ -195,6 +195,16 @@ TEST_F(DirectoryReportsTest, ALeaderThatRejoinsHandsOverOnceInTenMinutesAndNever
     EXPECT_EQ(ReportAfter(598, {ids_[1], {1, 2}}, local), kNothing);
     EXPECT_EQ(ReportAfter(1, {ids_[1], {1, 2}}, local), kLost);
   }
+}
+
+TEST_F(DirectoryReportsTest, AReplicaThatIsToBeReplacedIsLostOnlyBesideEnoughOthers) {
+  const DirectoryReports::LocalReplica local{.needs_replacement = true};
+  for (const int seconds : {0, 60})
+    EXPECT_EQ(ReportAfter(seconds, {ids_[1], {2, 1}}, local), kNothing);
+  EXPECT_EQ(ReportAfter(0, {ids_[1], {2, 1, 3}}, local), kNothing);
+  EXPECT_EQ(ReportAfter(5, {ids_[1], {2, 1, 3}}, local), kLost);
+  EXPECT_EQ(ReportAfter(0, {ids_[1], {2, 3}}, local), kLost);
+  EXPECT_EQ(ReportAfter(0, {kLostDirectory, {2, 3}}, {}), kSecond);
 }
 
 }  // namespace

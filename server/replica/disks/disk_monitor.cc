@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/disks/disk_monitor.h"
+
 #include <glog/logging.h>
+
 #include <algorithm>
 #include <random>
+
 #include "engine/api/disk_health.h"
 #include "server/config/disk_keys.h"
 #include "server/config/properties.h"
@@ -15,6 +18,10 @@ constexpr std::chrono::milliseconds kStallCheckInterval{500};
 constexpr std::chrono::seconds kRepairInterval{1}, kRepairBackoffMax{15}, kRefetchTimeout{5};
 // A repair that fails may have copied most of a file: it gets a tenth of the time at most.
 constexpr int kRepairIdleFactor = 10;
+// After so many failures of the preferred way to repair, the other one is tried too.
+constexpr int kPreferredAttempts = 3;
+// For a replica to leave the ISR and be discarded. Controllers without KIP-858 never let it.
+constexpr std::chrono::seconds kReplacementTimeout{30};
 constexpr std::size_t kScanReadBytes = std::size_t{1} << 20;
 constexpr std::size_t kScanReadCostMin = std::size_t{16} << 10;
 
@@ -154,12 +161,19 @@ bool DiskMonitor::Scan(const engine::PartitionLog& log) {
 
 void DiskMonitor::RepairAll(const PartitionTable& partitions) {
   std::vector<PartitionPtr> damaged = Replicas(partitions);
-  std::erase_if(damaged, [](const PartitionPtr& one) { return !engine::IsDamaged(*one->log); });
+  std::erase_if(damaged, [this](const PartitionPtr& one) {
+    auto retry = retries_.find(one->tp);
+    if (retry != retries_.end() && retry->second.log.lock() != one->log) retry = retries_.end();
+    return !engine::IsDamaged(*one->log) && (retry == retries_.end() || !retry->second.is_patched);
+  });
+  const auto is_unreadable = [](const PartitionPtr& one) { return engine::IsDamaged(*one->log); };
   {
     const MutexLock lock(mutex_);
-    stats_.damaged_replicas = damaged.size();
+    stats_.damaged_replicas =
+        static_cast<std::uint64_t>(std::ranges::count_if(damaged, is_unreadable));
     for (const PartitionPtr& one : damaged) {
-      if (IsInternalTopic(one->tp.topic) && one->replicas != nullptr)
+      if (engine::NeedsReplacement(*one->log)) ++changes_;
+      if (IsInternalTopic(one->tp.topic) && one->replicas != nullptr && is_unreadable(one))
         damaged_coordinators_[one->tp] = one->leader_epoch;
     }
     std::erase_if(damaged_coordinators_, [&partitions](const auto& entry) {
@@ -169,40 +183,93 @@ void DiskMonitor::RepairAll(const PartitionTable& partitions) {
     if (!damaged_coordinators_.empty()) ++changes_;
   }
   std::map<TopicPartition, Retry> earlier = std::exchange(retries_, {});
+  std::erase_if(earlier, [&](const auto& entry) {
+    const auto& [tp, retry] = entry;
+    const PartitionPtr now = partitions.FindReplica(tp.topic, tp.partition);
+    if (now != nullptr && now->log == retry.log.lock()) return false;
+    if (retry.is_being_replaced && !retry.is_patched) CountRepair(tp);
+    return true;
+  });
   for (const PartitionPtr& partition : damaged) {
     Retry& retry = retries_[partition->tp] = earlier[partition->tp];
+    retry.log = partition->log;
     if (Clock::System().Now() >= retry.at && !repair_thread_.is_stopping()) {
       Repair(partition, retry);
     }
   }
 }
 
-void DiskMonitor::Repair(const PartitionPtr& partition, Retry& retry) {
-  const auto topic = member_.image()->FindTopic(partition->topic_id);
-  if (topic == nullptr) return;
-  const PartitionImage& state =
-      topic->partitions[static_cast<std::size_t>(partition->tp.partition.value())];
+// Nothing is discarded before another replica in the ISR has shown that it can read its whole log.
+Status DiskMonitor::CheckCanReplace(const PartitionPtr& partition, const PartitionImage& state) {
+  std::vector<BrokerId> others = state.isr;
+  std::erase(others, config_.node_id);
+  Status readable = Fail(Errc::kWouldBlock, "too few other replicas are in the ISR");
+  if (state.leader < BrokerId(0) || std::ssize(others) < partition->config->min_insync_replicas)
+    return readable;
+  if (IsLost(state, config_.node_id)) return Fail(Errc::kStorage, "the store is not writable");
+  for (const BrokerId id : others) {
+    readable = ReadWholeReplica(peers_, id, partition);
+    if (readable) break;
+  }
+  return readable;
+}
+
+Status DiskMonitor::RepairInPlace(const PartitionPtr& partition, const PartitionImage& state) {
   std::vector<BrokerId> others = state.replicas;
   std::erase(others, config_.node_id);
   std::ranges::partition(others, [&state](BrokerId id) { return state.IsInSync(id); });
   std::vector<engine::ReplicaReader> readers;
   for (const BrokerId id : others)
     readers.emplace_back(std::bind_front(ReadReplica, std::ref(peers_), id, partition));
+  return engine::RefetchDamaged(partition->log, readers);
+}
 
-  const TimePoint began = Clock::System().Now();
-  if (const Status repaired = engine::RefetchDamaged(partition->log, readers); !repaired) {
-    LOG_EVERY_T(ERROR, 10) << "a damaged replica is not repaired yet partition=" << partition->tp
-                           << " error=\"" << repaired.error().detail << '"';
-    const TimePoint now = Clock::System().Now();
-    // The loop itself pauses for one interval.
-    const std::chrono::nanoseconds delay = retry.backoff.Next() - kRepairInterval;
-    retry.at = now + std::min(delay, std::max<std::chrono::nanoseconds>(
-                                         kRepairBackoffMax, kRepairIdleFactor * (now - began)));
-    return;
-  }
-  LOG(WARNING) << "a damaged replica was repaired partition=" << partition->tp;
+void DiskMonitor::CountRepair(const TopicPartition& tp) {
+  LOG(WARNING) << "a damaged replica was repaired partition=" << tp;
   const MutexLock lock(mutex_);
   ++stats_.repairs;
+}
+
+// Replicas compact independently, so parts of two may combine to a log that has a deleted key.
+void DiskMonitor::Repair(const PartitionPtr& partition, Retry& retry) {
+  const auto topic = member_.image()->FindTopic(partition->topic_id);
+  if (topic == nullptr) return;
+  const PartitionImage& state =
+      topic->partitions[static_cast<std::size_t>(partition->tp.partition.value())];
+  const TimePoint began = Clock::System().Now();
+  if (std::exchange(retry.is_being_replaced, false)) retry.failures = kPreferredAttempts;
+  engine::SetNeedsReplacement(*partition->log, false);
+  const bool is_compacted = partition->config->cleanup_compact;
+  const bool tries_both = retry.failures >= kPreferredAttempts;
+  Status repaired;
+  if (engine::IsDamaged(*partition->log) && (!is_compacted || tries_both)) {
+    repaired = RepairInPlace(partition, state);
+    if (repaired) {
+      retry = {.log = partition->log, .is_patched = is_compacted};
+      return CountRepair(partition->tp);
+    }
+  }
+  if (is_compacted || tries_both) {
+    Status possible = CheckCanReplace(partition, state);
+    if (possible) {
+      LOG(WARNING) << "a damaged replica is set aside and fetched again partition="
+                   << partition->tp;
+      engine::SetNeedsReplacement(*partition->log, retry.is_being_replaced = true);
+      retry.at = Clock::System().Now() + kReplacementTimeout;
+      return;
+    }
+    if (repaired) repaired = std::move(possible);
+  }
+  if (!repaired && engine::IsDamaged(*partition->log)) {
+    LOG_EVERY_T(ERROR, 10) << "a damaged replica is not repaired yet partition=" << partition->tp
+                           << " error=\"" << repaired.error().detail << '"';
+  }
+  ++retry.failures;
+  const TimePoint now = Clock::System().Now();
+  // The loop itself pauses for one interval.
+  const std::chrono::nanoseconds delay = retry.backoff.Next() - kRepairInterval;
+  retry.at = now + std::min(delay, std::max<std::chrono::nanoseconds>(
+                                       kRepairBackoffMax, kRepairIdleFactor * (now - began)));
 }
 
 }  // namespace gneiss::server

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <map>
+
 #include "engine/api/engine.h"
 #include "protocol/base/backoff.h"
 #include "protocol/base/worker.h"
@@ -48,6 +49,10 @@ class DiskMonitor {
   struct Retry {
     TimePoint at{};
     Backoff backoff{std::chrono::seconds(1), std::chrono::hours(24)};
+    std::weak_ptr<engine::PartitionLog> log{};
+    int failures = 0;
+    bool is_being_replaced = false;
+    bool is_patched = false;  // repaired in place, though compacted: it is still to be replaced
   };
 
   std::vector<PartitionPtr> Replicas(const PartitionTable& partitions) const;
@@ -56,6 +61,9 @@ class DiskMonitor {
   bool Scan(const engine::PartitionLog& log) EXCLUDES(mutex_);
   void RepairAll(const PartitionTable& partitions) EXCLUDES(mutex_);
   void Repair(const PartitionPtr& partition, Retry& retry) EXCLUDES(mutex_);
+  Status CheckCanReplace(const PartitionPtr& partition, const PartitionImage& state);
+  Status RepairInPlace(const PartitionPtr& partition, const PartitionImage& state);
+  void CountRepair(const TopicPartition& tp) EXCLUDES(mutex_);
 
   const BrokerConfig& config_;
   ClusterMember& member_;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/disks/replica_reader.h"
+
 #include "server/net/client/calls/fetch.h"
 #include "server/replica/replication/fetched_batches.h"
 
@@ -42,6 +43,20 @@ Result<engine::ReplicaBatches> ReadReplica(PeerCalls& peers, BrokerId replica,
   auto read = CallRefetch(peers.To(replica), *partition, from, read_committed);
   if (!read) read.error().detail.insert(0, "broker " + std::to_string(replica.value()) + ": ");
   return read;
+}
+
+Status ReadWholeReplica(PeerCalls& peers, BrokerId replica, const PartitionPtr& partition) {
+  for (Offset next(0), end(INT64_MAX); next < end;) {
+    next = std::max(next, partition->log->offsets().local_start);
+    GNEISS_ASSIGN_OR_RETURN(const auto read, ReadReplica(peers, replica, partition, next, false));
+    end = std::min(end, read.high_watermark);
+    if (next >= end) break;
+    if (read.batches.empty()) return Fail(Errc::kNotFound, "a replica returns no records");
+    GNEISS_ASSIGN_OR_RETURN(const auto last,
+                            records::BatchHeader::Parse(read.batches.back().view()));
+    next = std::max(last.next_offset(), next + 1);
+  }
+  return {};
 }
 
 }  // namespace gneiss::server

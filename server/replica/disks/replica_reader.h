@@ -13,4 +13,8 @@ Result<engine::ReplicaBatches> ReadReplica(PeerCalls& peers, BrokerId replica,
                                            const PartitionPtr& partition, Offset from,
                                            bool read_committed);
 
+// Whether that replica returns all batches from this one's local log start offset up to its own
+// high watermark.
+Status ReadWholeReplica(PeerCalls& peers, BrokerId replica, const PartitionPtr& partition);
+
 }  // namespace gneiss::server

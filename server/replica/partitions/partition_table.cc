@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/partitions/partition_table.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -10,9 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include <glog/logging.h>
-
 #include "engine/api/bucket.h"
+#include "engine/api/disk_health.h"
 #include "engine/api/engine.h"
 #include "protocol/base/mutex.h"
 #include "server/config/broker_config.h"
@@ -207,6 +208,7 @@ class OwnPartitions {
       Draft& draft =
           drafts.emplace_back(std::move(topic), touched, std::move(config), Snapshot(name));
       if (draft.config->cleanup_compact) DiscardOutdated(image, draft, deferred);
+      DiscardDamaged(draft);
       AddMissing(draft, missing);
     }
     const std::vector<engine::Engine::OpenedPartition> opened = engine_.OpenPartitions(missing);
@@ -228,6 +230,9 @@ class OwnPartitions {
         } else if (IsHere(draft.topic->partitions[i])) {
           fresh[i] = MakePartition(draft, i, next);
           if (is_held_back(fresh[i])) deferred.insert(fresh[i]->tp);
+          if (fresh[i] != nullptr && outdated_.contains({draft.topic->id, i}) &&
+              draft.config->cleanup_compact && draft.topic->partitions[i].leader >= BrokerId(0))
+            deferred.insert(fresh[i]->tp);
         } else if (const auto log = draft.KnownLog(i)) {
           // Producers that wait are to hear who leads, not that the partition was deleted.
           static_cast<void>(log->BecomeFollower(draft.topic->partitions[i].leader_epoch));
@@ -323,6 +328,23 @@ class OwnPartitions {
     }
   }
 
+  // Once the controllers know it as lost, no leader adds it to the ISR. After a failure it is
+  // reported again (DirectoryReports).
+  void DiscardDamaged(Draft& draft) {
+    const TopicImage& topic = *draft.topic;
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+      const PartitionImage& partition = topic.partitions[i];
+      if (!IsLost(partition, config_.node_id) || !CanRefetch(partition)) continue;
+      const auto log = draft.KnownLog(i);
+      if (log == nullptr || !engine::NeedsReplacement(*log)) continue;
+      if (!log->BecomeFollower(partition.leader_epoch) ||
+          !SetAside(topic, i, engine::SetAsideReason::kDamaged))
+        continue;
+      Drop(topic, i);
+      draft.old[i] = nullptr;
+    }
+  }
+
   bool IsHere(const PartitionImage& partition) const {
     return partition.leader == config_.node_id || partition.HasReplica(config_.node_id);
   }
@@ -354,6 +376,8 @@ class OwnPartitions {
       const auto& opened = *next++;
       if (!opened) return nullptr;
       partition->log = *opened;
+      if (engine::WasOutdatedAtOpen(**opened) && (image.leader < BrokerId(0) || CanRefetch(image)))
+        outdated_.emplace(partition->topic_id, index);
       tier_gate_.NoteOpened(*partition, image, origin_);
     }
     const Partition* const led = draft.Led(index) ? draft.old[index].get() : nullptr;
