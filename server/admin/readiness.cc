@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "engine/api/disk_health.h"
 #include "engine/api/engine.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
@@ -29,6 +30,11 @@ const char* NameOf(StoreHealth health) {
   return "";
 }
 
+bool HasFailedPartitions(const StoreStats& store) {
+  return store.partitions > 0 &&
+         (store.health == StoreHealth::kOffline || store.health == StoreHealth::kFailed);
+}
+
 bool IsWritable(const StoreStats& store) { return store.health == StoreHealth::kWritable; }
 
 }  // namespace
@@ -40,8 +46,10 @@ Readiness ReadinessOf(const engine::Engine& engine, const GroupCoordinator& grou
   const bool groups_load = groups.IsLoading();
   const bool transactions_load = transactions.IsLoading();
   const bool full = connections.IsFull();
+  const std::vector<std::string> offline = engine::DescribeOfflineLogs(engine);
   Readiness readiness;
-  readiness.ready = !groups_load && !transactions_load && !full &&
+  readiness.ready = !groups_load && !transactions_load && !full && offline.empty() &&
+                    std::ranges::none_of(stores, HasFailedPartitions) &&
                     (stores.empty() || std::ranges::any_of(stores, IsWritable));
   readiness.text = readiness.ready ? "ready\n" : "not ready\n";
   if (groups_load) readiness.text += "groups are being loaded\n";
@@ -50,6 +58,11 @@ Readiness ReadinessOf(const engine::Engine& engine, const GroupCoordinator& grou
   for (const StoreStats& store : stores) {
     if (!IsWritable(store)) readiness.text += store.path + " " + NameOf(store.health) + "\n";
   }
+  constexpr std::size_t kOfflineShownMax = 5;
+  for (std::size_t i = 0; i < std::min(offline.size(), kOfflineShownMax); ++i)
+    readiness.text += offline[i] + "\n";
+  if (offline.size() > kOfflineShownMax)
+    readiness.text += std::to_string(offline.size()) + " partitions are offline: see the log\n";
   return readiness;
 }
 

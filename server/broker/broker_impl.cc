@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/broker/broker_impl.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
+#include <boost/asio/post.hpp>
 #include <thread>
 #include <utility>
 
-#include <glog/logging.h>
-#include <boost/asio/post.hpp>
-
+#include "engine/api/disk_health.h"
 #include "engine/api/partition_places.h"
 #include "engine/stores/descriptors.h"
 #include "server/admin/metrics/cluster_metrics.h"
@@ -77,7 +78,7 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
     return Fail(Errc::kInvalidArgument, "--seed cannot be combined with an upstream cluster");
   }
   GNEISS_RETURN_IF_ERROR(seed::SeedMarker::DiscardUnfinished(AllDataDirectories(options.config)));
-  GNEISS_ASSIGN_OR_RETURN(engine::FoundData found, FindDataOf(options.config));
+  GNEISS_ASSIGN_OR_RETURN(engine::FoundData found, RepairAndFindDataOf(options.config));
   if (!options.config.quorum && options.join_mode == JoinMode::kNone) {
     GNEISS_RETURN_IF_ERROR(CheckHasNoQuorumStore(options.config));
   }
@@ -562,7 +563,9 @@ std::string BrokerImpl::MetricsText() const {
     set_aside_->AddMetricsTo(families);
     remote::AddTieredStorageMetrics(remote_tier_.get(), families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
-    AddDiskMetrics(cluster_ != nullptr ? cluster_->disks().stats() : DiskStats(), families);
+    DiskStats disks = cluster_ != nullptr ? cluster_->disks().stats() : DiskStats();
+    disks.damaged_replicas += engine::DescribeOfflineLogs(*engine_).size();
+    AddDiskMetrics(disks, families);
     ControllerContact contact;
     if (cluster_ != nullptr) {
       contact = {.is_fenced = !cluster_->member().is_serving(),
@@ -601,7 +604,7 @@ Readiness BrokerImpl::CheckReadiness() const {
   Readiness readiness = ReadinessOf(*engine_, *groups_, *transactions_, connection_counts_);
   if (IsInRecovery(*metadata_->image())) readiness.text += std::string(kRecoveryNotice) + "\n";
   if (cluster_ == nullptr) return readiness;
-  readiness = cluster_->AwaitReplicas(std::move(readiness), *engine_, *partitions_);
+  readiness = cluster_->AwaitReplicas(std::move(readiness));
   readiness.text += preserved_checkpoint_.Notice(config_.node_id);
   const ClusterMember& member = cluster_->member();
   return AmongOthers(std::move(readiness), *metadata_->image(), config_.node_id,

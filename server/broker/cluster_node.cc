@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/broker/cluster_node.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
-#include <glog/logging.h>
-
+#include "engine/api/disk_health.h"
 #include "engine/api/partition_places.h"
 #include "protocol/base/clock.h"
 #include "server/cluster/controller/join_state.h"
@@ -142,17 +143,8 @@ Status ClusterNode::FindBlankReplicas(const engine::Engine& engine, const Metada
   });
 }
 
-Readiness ClusterNode::AwaitReplicas(Readiness readiness, const engine::Engine& engine,
-                                     const PartitionTable& partitions) {
-  const MetadataImagePtr image = member_->image();
-  const auto pending = AwaitedReplicas(catch_up_.pending(), [&](const auto& replica) {
-    const auto& [topic_id, id] = replica;
-    const auto topic = image->FindTopic(topic_id);
-    const auto store = engine.StoreOf(topic_id, id);
-    return topic == nullptr || partitions.IsOffline(topic->name, id) ||
-           (store && store->health == engine::StoreHealth::kFailed);
-  });
-  return AwaitCatchUp(std::move(readiness), *image, config_.node_id, pending,
+Readiness ClusterNode::AwaitReplicas(Readiness readiness) {
+  return AwaitCatchUp(std::move(readiness), *member_->image(), config_.node_id, catch_up_.pending(),
                       Clock::System().Now() - started_at_,
                       std::bind_front(&LedPartitions::Fetches, &replication_.led()));
 }
@@ -217,6 +209,7 @@ std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
       .log_dir = log_dir,
       .fitness = fitness == StoreFitness::kFit ? disks_.FitnessOf(log_dir) : fitness,
       .is_damaged = disks_.ShouldHandOver(*replica),
+      .needs_replacement = engine::NeedsReplacement(*replica->log),
       .min_insync_replicas = static_cast<std::size_t>(replica->config->min_insync_replicas)};
 }
 

@@ -67,8 +67,7 @@ class ClusterNode {
   // Before partitions are opened. `previous`: the metadata that the last run has stored.
   Status FindBlankReplicas(const engine::Engine& engine, const MetadataImage& previous);
   // Makes it not ready until its replicas have caught up after the start. Any thread.
-  Readiness AwaitReplicas(Readiness readiness, const engine::Engine& engine,
-                          const PartitionTable& partitions);
+  Readiness AwaitReplicas(Readiness readiness);
 
   // Once the partitions that this broker has are open: what else is on its disks goes, if the
   // metadata say so.

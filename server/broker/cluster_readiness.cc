@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/broker/cluster_readiness.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -8,7 +9,6 @@
 #include <string_view>
 #include <utility>
 
-#include <algorithm>
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/recovery_plan.h"
 
@@ -130,15 +130,6 @@ Readiness AwaitCatchUp(Readiness readiness, const MetadataImage& image, BrokerId
                       offline.Line(" without a leader");
   }
   return readiness;
-}
-
-ReplicaCatchUp::Pending AwaitedReplicas(
-    ReplicaCatchUp::Pending pending,
-    const std::function<bool(const ReplicaCatchUp::Replica&)>& has_failed) {
-  std::erase_if(pending, [&](const auto& entry) {
-    return entry.second == ReplicaCatchUp::State::kBehind && has_failed(entry.first);
-  });
-  return pending;
 }
 
 }  // namespace gneiss::server

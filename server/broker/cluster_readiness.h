@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <functional>
 
-#include <chrono>
 #include "protocol/base/ids.h"
 #include "protocol/base/uuid.h"
 #include "server/admin/readiness.h"
@@ -33,11 +33,5 @@ Readiness AmongOthers(Readiness readiness, const MetadataImage& image, BrokerId 
 Readiness AwaitCatchUp(Readiness readiness, const MetadataImage& image, BrokerId self,
                        const ReplicaCatchUp::Pending& pending, std::chrono::nanoseconds uptime,
                        const Fetches& fetches);
-
-// A replica in a failed store cannot catch up before a restart, and the broker serves the others.
-// A blank one is awaited all the same: the next node to be replaced may have the only records.
-ReplicaCatchUp::Pending AwaitedReplicas(
-    ReplicaCatchUp::Pending pending,
-    const std::function<bool(const ReplicaCatchUp::Replica&)>& has_failed);
 
 }  // namespace gneiss::server

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/broker/cluster_readiness.h"
 
+#include <gtest/gtest.h>
+
 #include <string>
 #include <vector>
-
-#include <gtest/gtest.h>
 
 #include "server/metadata/lost_replicas.h"
 #include "server/testing/fake_metadata.h"
@@ -147,15 +147,6 @@ TEST_F(CatchUpReadinessTest, ABlankReplicaWithoutALeaderDoesNotWaitForBrokersToS
   metadata_.AddBroker(3, 3);
   EXPECT_FALSE(Await(-1, kBlank).ready);
   EXPECT_TRUE(Await(-1, kBehind).ready);
-}
-
-TEST(CatchUpOnFailedStoreTest, ABlankReplicaIsStillAwaited) {
-  using enum ReplicaCatchUp::State;
-  const ReplicaCatchUp::Replica behind{Uuid(), PartitionId(0)}, blank{Uuid(), PartitionId(1)};
-  const ReplicaCatchUp::Pending pending{{behind, kBehind}, {blank, kBlank}};
-  EXPECT_EQ(AwaitedReplicas(pending, [](const auto&) { return false; }), pending);
-  EXPECT_EQ(AwaitedReplicas(pending, [](const auto&) { return true; }),
-            (ReplicaCatchUp::Pending{{blank, kBlank}}));
 }
 
 TEST_F(CatchUpReadinessTest, ALeaderThatIsNotReachedGivesUpWaitingUnlessItIsBlank) {
