@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // gneiss: the command line, the process's own settings, and the way up and down.
 
+#include <fcntl.h>
+#include <glog/logging.h>
+#include <malloc.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <atomic>
+#include <boost/system/system_error.hpp>
 #include <csignal>
 #include <cstdlib>
 #include <exception>
@@ -18,17 +25,12 @@
 #include <utility>
 #include <vector>
 
-#include <fcntl.h>
-#include <glog/logging.h>
-#include <malloc.h>
-#include <sys/resource.h>
-#include <unistd.h>
-#include <boost/system/system_error.hpp>
-
+#include "protocol/base/backoff.h"
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/base/version.h"
 #include "server/broker/broker_impl.h"
+#include "server/broker/damage_watch.h"
 #include "server/broker/data_at_start.h"
 #include "server/commands/container/host_gateway.h"
 #include "server/commands/flags.h"
@@ -83,12 +85,14 @@ struct RunningRoles {
   std::unique_ptr<ControllerServer> controller;
   std::unique_ptr<BrokerImpl> broker;
   std::unique_ptr<JoinListener> join_listener;  // in place of the controller of a sole voter
+  std::unique_ptr<DamageWatch> damage_watch;
 
   const BrokerConfig& config() const {
     return broker != nullptr ? broker->config() : controller->config();
   }
   Status Stop() {
     join_listener.reset();
+    damage_watch.reset();
     const Status of_broker = broker != nullptr ? broker->Stop() : Status();
     const Status of_controller = controller != nullptr ? controller->Stop() : Status();
     return of_broker ? of_controller : of_broker;
@@ -141,9 +145,9 @@ void Announce(const RunningRoles& roles) {
   Announce(*roles.broker, roles.broker->registry_urls());
 }
 
-Result<RunningRoles> StartRoles(BrokerOptions options) {
-  RunningRoles roles;
-  if (options.config.controller) {
+// Starts those that do not run.
+Status StartRoles(BrokerOptions options, RunningRoles& roles) {
+  if (options.config.controller && roles.controller == nullptr) {
     const bool joins =
         options.join_mode == JoinMode::kIntoCluster && options.config.has_broker_role;
     GNEISS_ASSIGN_OR_RETURN(
@@ -153,12 +157,12 @@ Result<RunningRoles> StartRoles(BrokerOptions options) {
              .http_address = options.http_address,
              .standalone_data = joins ? StandaloneData::kJoinsLater : StandaloneData::kRefuse,
              .on_failure = &StopForControllerFailure}));
-    options.colocated_controller = roles.controller.get();
   }
+  options.colocated_controller = roles.controller.get();
   if (options.config.has_broker_role) {
     GNEISS_ASSIGN_OR_RETURN(roles.broker, BrokerImpl::Start(std::move(options)));
   }
-  return roles;
+  return {};
 }
 
 SlowWork::Text DoingWith(std::string what, std::vector<std::filesystem::path> directories) {
@@ -168,7 +172,8 @@ SlowWork::Text DoingWith(std::string what, std::vector<std::filesystem::path> di
 }
 
 // A signal ends a start that takes long. What is on disk is as after a kill: nothing is lost.
-Result<RunningRoles> Start(BrokerOptions options, const CommandLine& line, bool starts_sole_voter) {
+Status Start(BrokerOptions options, const CommandLine& line, bool starts_sole_voter,
+             RunningRoles& roles) {
   const bool is_copy = !line.from.empty();
   std::function<void(int)> on_signal;
   if (!is_copy) {  // else it waits: who removed the copy now would race with who makes files in it
@@ -184,14 +189,15 @@ Result<RunningRoles> Start(BrokerOptions options, const CommandLine& line, bool 
                                 ? "starting: waiting for the controllers, or opening the data"
                                 : "starting: the data is being opened";
   const SlowWork slow(DoingWith(doing, options.config.log_dirs), std::move(on_signal));
-  if (line.found) GNEISS_RETURN_IF_ERROR(BootstrapFromMetadata(options.config, line.found_from));
+  if (line.found && roles.controller == nullptr)
+    GNEISS_RETURN_IF_ERROR(BootstrapFromMetadata(options.config, line.found_from));
   if (starts_sole_voter) {
     GNEISS_RETURN_IF_ERROR(BootstrapFromStandalone(options.config));
   }
-  return StartRoles(std::move(options));
+  return StartRoles(std::move(options), roles);
 }
 
-constexpr int kJoinSignal = SIGUSR1;  // sent to the main thread only
+constexpr int kJoinSignal = SIGUSR1, kDamageSignal = SIGUSR2;  // sent to the main thread only
 
 // The broker is of use without it.
 void ListenForJoins(const BrokerConfig& sole_voter, RunningRoles& roles, sigset_t& signals) {
@@ -204,7 +210,7 @@ void ListenForJoins(const BrokerConfig& sole_voter, RunningRoles& roles, sigset_
   if (started) roles.join_listener = std::move(*started);
 }
 
-// Returns a stop signal, or kJoinSignal if the node should start its quorum.
+// Returns a stop signal, kDamageSignal, or kJoinSignal if the node should start its quorum.
 int AwaitSignal(const sigset_t& signals, JoinListener* joins) {
   while (true) {
     int signal = 0;
@@ -245,8 +251,34 @@ void KeepPorts(const BrokerImpl& broker, BrokerOptions& options) {
   const auto uri = [](const ListenerConfig& one) {
     return one.name + "://" + HostAndPort(one.host, one.port);
   };
-  config.static_values["listeners"] =
-      Join(config.listeners, ",", uri) + "," + Join(config.controller->listeners, ",", uri);
+  std::string& listed = config.static_values["listeners"] = Join(config.listeners, ",", uri);
+  if (config.controller) listed += "," + Join(config.controller->listeners, ",", uri);
+}
+
+void WatchForDamage(std::chrono::nanoseconds delay, RunningRoles& roles, sigset_t& signals) {
+  ::sigaddset(&signals, kDamageSignal);
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  roles.damage_watch = std::make_unique<DamageWatch>(
+      roles.broker->engine(), delay,
+      [thread = ::pthread_self()] { ::pthread_kill(thread, kDamageSignal); });
+}
+
+// The controller keeps running, so the quorum keeps its voter.
+Status RestartBroker(BrokerOptions& options, const CommandLine& line, RunningRoles& roles) {
+  KeepPorts(*roles.broker, options);
+  options.join_mode = JoinMode::kNone;
+  options.seed = {};
+  options.restore.reset();
+  roles.join_listener.reset();
+  roles.damage_watch.reset();
+  const Status stopped = roles.broker->Stop();
+  LOG_IF(ERROR, !stopped) << stopped.error().detail;
+  // Parts of the broker are still in use.
+  if (!stopped && stopped.error().code == Errc::kTimedOut) std::_Exit(EXIT_FAILURE);
+  roles.broker.reset();
+  GNEISS_RETURN_IF_ERROR(Start(options, line, /*starts_sole_voter=*/false, roles));
+  LOG(INFO) << "the broker has restarted";
+  return {};
 }
 
 // REQUIRES: the signals that stop the process are blocked.
@@ -256,32 +288,37 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const Comman
       copy == nullptr ? SoleVoterConfig(line.properties, options.config) : std::nullopt;
   const bool has_quorum = sole_voter && HasQuorumDirectory(options.config);
   if (has_quorum) options.config = *sole_voter;
-  Result<RunningRoles> roles = Start(options, line, has_quorum);
-  if (!roles) return Refuse(roles.error());
-  sigset_t signals = StopSignals();
-  if (sole_voter && roles->controller == nullptr) ListenForJoins(*sole_voter, *roles, signals);
-  Announce(*roles);
-  if (line.as_kafka) AnnounceAsKafka(roles->config());
+  RunningRoles roles;
+  Status started = Start(options, line, has_quorum, roles);
+  Backoff restarts(DamageWatch::kInterval, std::chrono::minutes(10));  // the disk may keep failing
+  int signal = 0;
+  do {
+    if (signal == kDamageSignal) started = RestartBroker(options, line, roles);
+    if (signal == kJoinSignal) {
+      LOG(WARNING)
+          << "another node wants to join: restarting with a controller quorum. Existing topics, "
+             "including internal ones, keep one replica until they are reassigned topics="
+          << roles.broker->metadata().image()->topics().size();
+      options.config = *sole_voter;
+      KeepPorts(*roles.broker, options);
+      StopOrExit(roles, copy);
+      roles.broker.reset();
+      started = Start(options, line, /*starts_sole_voter=*/true, roles);
+    }
+    if (!started) return Refuse(started.error());
+    sigset_t awaited = StopSignals();
+    if (sole_voter && roles.controller == nullptr) ListenForJoins(*sole_voter, roles, awaited);
+    if (roles.broker != nullptr) WatchForDamage(restarts.Next(), roles, awaited);
+    if (signal == 0) Announce(roles);
+    if (signal == 0 && line.as_kafka) AnnounceAsKafka(roles.config());
+    signal = AwaitSignal(awaited, roles.join_listener.get());
+  } while (signal == kJoinSignal || signal == kDamageSignal);
 
-  int signal = AwaitSignal(signals, roles->join_listener.get());
-  signals = StopSignals();
-  if (signal == kJoinSignal) {
-    LOG(WARNING)
-        << "another node wants to join: restarting with a controller quorum. Existing topics, "
-           "including internal ones, keep one replica until they are reassigned topics="
-        << roles->broker->metadata().image()->topics().size();
-    options.config = *sole_voter;
-    KeepPorts(*roles->broker, options);
-    StopOrExit(*roles, copy);
-    roles->broker.reset();
-    roles = Start(options, line, /*starts_sole_voter=*/true);
-    if (!roles) return Refuse(roles.error());
-    signal = AwaitSignal(signals, nullptr);
-  }
+  const sigset_t signals = StopSignals();
   is_stopping = true;
   LOG(INFO) << "stopping signal=" << signal;
   ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);  // a second one ends the process at once
-  StopOrExit(*roles, copy);
+  StopOrExit(roles, copy);
   LOG(INFO) << "stopped";
   return has_controller_failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
