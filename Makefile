@@ -141,6 +141,7 @@ soak: build-test
 	  COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
 	  $(RUN_CLUSTER) test_trouble; failed=$$?; wait $$! && exit $$failed
 	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 2)) $(RUN_CLUSTER) test_tiered.TieredTroubleTest
+	compat-tests/run_compat.py --build_dir=build damage -- --all --seed=$$RANDOM
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test

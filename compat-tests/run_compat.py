@@ -48,6 +48,7 @@ SUITES = [
     "streams",
     "tiered",
     "crash",
+    "damage",
     "cluster",
     "controller",
     "interface",
@@ -66,6 +67,7 @@ STARTS_ITS_OWN_BROKER = {
     "containers",
     "controller",
     "crash",
+    "damage",
     "differential",
     "exactly-once",
     "groups",
@@ -81,6 +83,7 @@ STARTS_ITS_OWN_BROKER = {
     "tiered",
     "upstream",
 }
+NEEDS_GNEISS = {"containers", "damage", "migrate", "released", "upstream"}
 SKIPPED = 77
 
 # Without the first every test with a group would wait three seconds for members who are not to
@@ -188,7 +191,7 @@ def run_suite(suite, flags, work_dir, variables):
     )
     environment.setdefault("KAFKA_JVM_PERFORMANCE_OPTS", " ".join(FRUGAL_JVM))
     external = os.environ.get("BOOTSTRAP")
-    if suite in {"containers", "migrate", "released", "upstream"} and flags.broker == "kafka":
+    if suite in NEEDS_GNEISS and flags.broker == "kafka":
         print(f"skipped: {suite}: its data or settings are Gneiss's")
         return SKIPPED
     command = broker_command(flags, work_dir) + SUITE_SETTINGS.get(suite, [])

@@ -43,7 +43,7 @@ def varint(number: int) -> bytes:
 
 
 def batch(
-    values: Sequence[bytes],
+    values: Sequence[bytes | None],
     timestamp: int = BEGAN_MS,
     producer_id: int = -1,
     epoch: int = -1,
@@ -59,8 +59,7 @@ def batch(
             + varint(0)
             + varint(delta)
             + (varint(-1) if key is None else varint(len(key)) + key)
-            + varint(len(value))
-            + value
+            + (varint(-1) if value is None else varint(len(value)) + value)
             + varint(0)
         )
         records += varint(len(body)) + body

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A standalone broker or three combined nodes, as the damage matrix needs them."""
+
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import shlex
+import subprocess
+from collections.abc import Mapping
+from typing import Any
+
+from harness import nodes, share
+from harness.control import why_not_ready
+from harness.nodes import Node, Place
+from harness.ports import hold_port
+from harness.waiting import wait_until
+from harness.wire import WireClient
+from model import SECONDS, UnavailableError
+
+HOST = "127.0.0.1"
+SETTINGS = {
+    "offsets.topic.num.partitions": 1,
+    "transaction.state.log.num.partitions": 1,
+    "share.coordinator.state.topic.num.partitions": 1,
+    "log.cleaner.backoff.ms": 100,
+    "gneiss.log.scan.interval.ms": 0,
+    "metadata.log.max.record.bytes.between.snapshots": 2000,  # a standalone broker gets an SST
+}
+
+
+class Deployment:
+    """Runs until `stack` is closed. Nodes talk to each other without relays."""
+
+    def __init__(
+        self, stack: contextlib.ExitStack, folder: pathlib.Path, size: int, more: Mapping[str, str]
+    ) -> None:
+        def port() -> int:
+            return int(stack.enter_context(hold_port(HOST)).getsockname()[1])
+
+        def place(node: int, second: Place | None = None) -> Place:
+            own = port()
+            (folder / f"node-{node}").mkdir(exist_ok=True)
+            return Place(node, folder / f"node-{node}", HOST, own, own, None, second)
+
+        self._command = shlex.split(os.environ["COMPAT_BROKER"])
+        places = [place(node, place(node)) for node in range(1, size + 1)]
+        settings = {**SETTINGS, **more}
+        if size > 1:
+            voters = nodes.voters(places)
+            self.nodes = [nodes.gneiss_controller(one, voters, settings) for one in places]
+        else:
+            flags = [f"--set={name}={value}" for name, value in settings.items()]
+            flags += [f"--data_dir={places[0].folder}/data"]
+            flags += [f"--listeners=PLAINTEXT://{places[0].address}"]
+            self.nodes = [Node(places[0], self._command + flags)]
+        self._http_ports = {node: port() for node in self.nodes}
+        self._clients: dict[Node, WireClient] = {}
+        self._order = list(self.nodes)  # the last to succeed comes first
+        for node in self.nodes:
+            stack.callback(node.kill)
+            stack.callback(self._disconnect, node)
+            self.start(node)
+
+    def start(self, node: Node) -> None:
+        self._disconnect(node)
+        node.start(f"--http_address={HOST}:{self._http_ports[node]}")
+
+    def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        command = [self._command[0], *arguments]
+        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=SECONDS)
+
+    def ask(self, node: Node, api: str, version: int, **fields: Any) -> Any:
+        assert node.running, f"node {node.id} has ended with {node.process.returncode}"
+        try:
+            if node not in self._clients:
+                self._clients[node] = WireClient(node.place.address, "damage", 10)
+            response = self._clients[node].call(api, version, **fields)
+        except (OSError, EOFError) as error:
+            self._disconnect(node)
+            raise UnavailableError(f"{api} to node {node.id}: {error!r}") from error
+        if codes := share.errors(response):
+            raise UnavailableError(f"{api} to node {node.id}: errors {codes}")
+        return response
+
+    def call(self, api: str, version: int, **fields: Any) -> Any:
+        """Asks all nodes in turn, until one responds without an error."""
+
+        def attempt() -> Any:
+            errors = []
+            for node in self._order:
+                try:
+                    response = self.ask(node, api, version, **fields)
+                except UnavailableError as error:
+                    errors.append(error)
+                    continue
+                self._order = [node, *(one for one in self.nodes if one is not node)]
+                return response
+            raise UnavailableError(errors)
+
+        return wait_until(attempt, api, SECONDS, retry_on=(UnavailableError,))
+
+    def look_up(self, node: Node, key: str) -> int:
+        """The offset of a key of `table`, or -1."""
+        connection = http.client.HTTPConnection(HOST, self._http_ports[node], timeout=SECONDS)
+        try:
+            with contextlib.closing(connection):
+                connection.request("GET", f"/topics/table/keys/{key}")
+                response = connection.getresponse()
+                body = response.read()
+        except OSError as error:
+            raise UnavailableError(repr(error)) from error
+        if response.status not in (http.HTTPStatus.OK, http.HTTPStatus.NOT_FOUND):
+            raise UnavailableError(body)
+        return int(json.loads(body).get("offset", -1))
+
+    def await_ready(self) -> None:
+        def reasons() -> str:
+            assert all(node.running for node in self.nodes), "a node has ended"
+            return "".join(map(why_not_ready, self.nodes))
+
+        wait_until(lambda: not reasons(), reasons, SECONDS)
+
+    def elect(self, node: Node) -> None:
+        """Raises UnavailableError until it leads everything, with all replicas in the ISR."""
+        order = [node.id, *(one.id for one in self.nodes if one is not node)]
+        topics = self.ask(node, "Metadata", 12, Topics=None)["Topics"]
+        states = {topic["Name"]: topic["Partitions"][0] for topic in topics}
+        if behind := [name for name, one in states.items() if len(one["IsrNodes"]) < len(order)]:
+            raise UnavailableError(f"{behind} are under-replicated")
+        if all(one["LeaderId"] == node.id for one in states.values()):
+            return
+        wanted = [{"Name": name, "Partitions": [{"Replicas": order}]} for name in states]
+        self.ask(node, "AlterPartitionReassignments", 0, Topics=wanted)
+        self.ask(node, "ElectLeaders", 2, TopicPartitions=None)
+        raise UnavailableError(f"node {node.id} does not lead yet")
+
+    def _disconnect(self, node: Node) -> None:
+        if node in self._clients:
+            self._clients.pop(node).close()

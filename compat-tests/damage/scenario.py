@@ -1,0 +1,227 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One cell of the damage matrix: write, damage a file, and compare with the model."""
+
+import contextlib
+import dataclasses
+import functools
+import os
+import pathlib
+import random
+import re
+import shutil
+import subprocess
+from collections.abc import Callable
+
+import file_kinds
+from deployment import Deployment
+from harness.control import why_not_ready
+from harness.nodes import Node
+from harness.waiting import wait_until
+from model import SECONDS, Model, UnavailableError
+
+# A standalone broker keeps records offline, or refuses to start, only after damage to these.
+SOLE_COPIES = "store|store-wal|segment|sst-(?!state).*|metadata|metadata-(wal|sst)"
+STARTING = re.compile("Error|Disconnected|is being opened")
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    kind: file_kinds.Kind
+    damage: str
+    role: str
+    state: str
+
+    def __str__(self) -> str:
+        return f"{self.kind.name}/{self.damage}/{self.role}/{self.state}"
+
+
+class Scenario:
+    def __init__(
+        self, stack: contextlib.ExitStack, folder: pathlib.Path, case: Case, seed: int
+    ) -> None:
+        self._case = case
+        self._choice = random.Random(f"{seed} {case}")
+        self._is_alone = case.role == "standalone"
+        bucket = {
+            "remote.log.storage.system.enable": "true",
+            "gneiss.remote.url": f"file://{folder}/bucket",
+        }
+        more = bucket if case.kind.name == "remote-owner" else {}
+        self._nodes = Deployment(stack, folder, 1 if self._is_alone else 3, more)
+        self._victim = self._nodes.nodes[0]
+        self._data = self._victim.place.folder / "data"
+        self._older = folder / "older"
+        self._nodes.await_ready()
+        self._model = Model(self._nodes.call)
+        self._may_look_like_power_cut = False
+        self.done = "nothing"
+
+    def run(self) -> str:
+        """Returns the outcome in a word."""
+        self._write()
+        victim, state = self._victim, self._case.state
+        {"running": victim.sleep, "stopped": victim.stop, "killed": victim.kill}[state]()
+        file_kinds.check_all_are_known(file_kinds.names_in(self._data))
+        self._damage()
+        if state == "running":
+            victim.wake()
+            if self._is_alone:
+                self._unavailable()
+            else:
+                self._model.write_round()
+                self._check_each_replica()
+            self._stop()  # a start finds what a running broker does not read
+        self._nodes.start(victim)
+        outcome = self._check_standalone() if self._is_alone else self._check_healed()
+        file_kinds.check_all_are_known(file_kinds.names_in(self._data))
+        return outcome
+
+    def _write(self) -> None:
+        self._model.write_round()
+        self._retry(lambda: self._check(self._victim))  # also builds its key index
+        self._victim.stop()
+        self._keep_older_version()
+        self._flush_with_ldb()
+        self._nodes.start(self._victim)
+        self._nodes.await_ready()
+        if not self._is_alone:
+            leader = self._nodes.nodes[self._case.role == "follower"]
+            self._retry(lambda: self._nodes.elect(leader))
+        self._model.write_round()
+        self._victim.sleep()
+        if not any(map(pathlib.Path.is_dir, self._case.kind.files(self._data))):
+            self._keep_older_version()
+        self._victim.wake()
+        self._model.write_round()
+
+    def _keep_older_version(self) -> None:
+        unused = shutil.ignore_patterns("reserve", "control.sock")
+        shutil.copytree(self._data, self._older, ignore=unused, dirs_exist_ok=True)
+
+    def _flush_with_ldb(self) -> None:
+        """A broker writes these SSTs only after megabytes."""
+        kind = self._case.kind
+        if not kind.pattern.endswith("sst") or kind.files(self._data):
+            return
+        ldb = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "bin/gneiss-ldb")
+        family = kind.family or "default"
+        for path in self._data.iterdir():
+            if re.fullmatch(kind.pattern.partition("/")[0], path.name):
+                command = [str(ldb), f"--db={path}", f"--column_family={family}", "compact"]
+                subprocess.run(command, check=False, capture_output=True)  # one store has it
+
+    def _damage(self) -> None:
+        kind, damage = self._case.kind, self._case.damage
+        files = kind.files(self._data)
+        assert files, f"the workload has left no file of the kind {kind.name}"
+        path = self._choice.choice([one for one in files if one.stat().st_size] or files)
+        older = self._older / path.relative_to(self._data)
+        self.done = f"{path.relative_to(self._data)}: "
+        if path.is_dir():
+            shutil.rmtree(path)
+            if damage == "older":
+                shutil.copytree(older, path)
+        elif damage == "delete":
+            path.unlink()
+        else:
+            # The same file earlier, or a predecessor with a lower number.
+            versions = [one.read_bytes() for one in kind.files(self._older)]
+            differing = [one for one in versions if one != path.read_bytes()]
+            earlier = self._choice.choice(differing or [b""]) if damage == "older" else b""
+            self.done += file_kinds.overwrite(path, damage, earlier, self._choice)
+        # The newest records were never fsynced (docs/damage.md).
+        is_unsynced = kind.name in ("store", "store-wal", "segment")
+        self._may_look_like_power_cut = is_unsynced and self._case.state == "killed"
+
+    def _stop(self) -> None:
+        """A store that has failed ends it with 1, but never an abort does."""
+        self._await_started()
+        self._victim.process.terminate()
+        code = self._victim.wait()
+        assert code in (0, 1, 143), f"the broker has ended with {code}"
+
+    def _retry(self, action: Callable[[], None]) -> None:
+        def succeeds() -> bool:
+            action()
+            return True
+
+        wait_until(succeeds, "the broker", SECONDS, retry_on=(UnavailableError,))
+
+    def _check(self, node: Node) -> None:
+        if not self._is_alone:
+            self._nodes.elect(node)
+        for check in self._model.checks(functools.partial(self._nodes.look_up, node)).values():
+            check(functools.partial(self._nodes.ask, node))
+
+    def _check_each_replica(self) -> None:
+        for node in self._nodes.nodes:
+            self._retry(functools.partial(self._check, node))
+
+    def _check_healed(self) -> str:
+        self._check_each_replica()
+        self._model.commit_open_transaction()
+        self._retry(lambda: self._check(self._victim))
+        self._nodes.await_ready()
+        return "healed"
+
+    def _await_started(self) -> None:
+        victim = self._victim
+        wait_until(
+            lambda: not victim.running or not STARTING.search(why_not_ready(victim)),
+            "the start",
+            SECONDS,
+        )
+
+    def _unavailable(self) -> list[str]:
+        """Of a standalone broker. Everything else has to be right."""
+        failed = []
+        look_up = functools.partial(self._nodes.look_up, self._victim)
+        for name, check in self._model.checks(look_up).items():
+            try:
+                check(functools.partial(self._nodes.ask, self._victim))
+            except UnavailableError:
+                failed.append(name)
+        return failed
+
+    def _has_asked_for_repair(self) -> bool:
+        """In a line that names the file, or the directory that has lost one."""
+        lines = self._victim.log.read_text(errors="replace").splitlines()
+        remedy = re.compile("gneiss repair|snapshot|mounted")
+        return any(
+            remedy.search(one) and re.search(rf"{self._data}|\.open", one)
+            for one in lines
+            if not one.startswith("I")
+        )
+
+    def _check_standalone(self) -> str:
+        self._await_started()
+        try:
+            if self._victim.running:
+                wait_until(
+                    lambda: not self._unavailable() or self._has_asked_for_repair(),
+                    lambda: f"{self._unavailable()}, or a message that says what to do",
+                    SECONDS,
+                )
+                if not self._has_asked_for_repair():
+                    return self._check_healed()
+        except AssertionError:
+            if not self._may_look_like_power_cut:
+                raise
+            if not self._has_asked_for_repair():
+                self._model.check_nothing_is_extra(self._nodes.call)
+                return "power-cut"
+        assert self._has_asked_for_repair(), "the broker does not start, and does not say why"
+        assert re.fullmatch(SOLE_COPIES, self._case.kind.name), "this can be rebuilt"
+        return self._check_repair()
+
+    def _check_repair(self) -> str:
+        self._stop()
+        repair = self._nodes.run("repair", f"--data_dir={self._data}")
+        is_gone = self._case.damage == "delete" and self._case.kind.name in ("store", "metadata")
+        if is_gone or "metadata cannot be repaired" in repair.stderr:
+            return "needs-backup"
+        assert repair.returncode == 0, repair.stderr
+        self._nodes.start(self._victim)
+        self._nodes.await_ready()
+        self._model.check_nothing_is_extra(self._nodes.call)
+        return "repaired"
