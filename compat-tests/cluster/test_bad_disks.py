@@ -89,6 +89,34 @@ class BadDisksTest(ClusterCase):
             self.await_metric(node, repairs, count + len(topics))
         self.assert_nothing_wrong(differences(self.cluster, topics))
 
+    def test_a_file_that_was_just_repaired_is_repaired_again(self) -> None:
+        topic, node = self.filled_topic(), self.cluster.brokers[2]
+        for record in (3, 7, 3):
+            before = metric(node, "gneiss_replica_repairs_total")
+            damage(node, f"<{topic} {record}>")
+            self.await_metric(node, "gneiss_replica_repairs_total", before + 1)
+            self.cluster.wait_until_complete()
+        self.assert_nothing_wrong(differences(self.cluster, [topic]))
+
+    def test_a_former_leader_rejoins_although_its_diverged_tail_is_damaged(self) -> None:
+        topic, node = self.filled_topic(), self.cluster.brokers[1]
+        self.cluster.network.cut([(2, 1), (3, 1)])
+        for i in range(3):
+            batch = records.batch([f"<{topic} tail {i}>".encode().ljust(70_000)])
+            data = [{"Name": topic, "PartitionData": [{"Records": batch}]}]
+            share.checked(self.cluster.ask("Produce", 9, 1, Acks=1, TopicData=data))
+        damage(node, f"<{topic} tail 1>")
+        node.kill()
+        self.cluster.network.heal()
+        call = functools.partial(self.cluster.ask, node=self.cluster.leader(topic))
+        self.cluster.wait_for(
+            lambda: self.appends(call, topic, records.batch([b"new"])), "an append"
+        )
+        node.start()
+        self.await_log(node, f"set aside and fetched again partition={topic}")
+        self.cluster.wait_until_complete()
+        self.assert_nothing_wrong(differences(self.cluster, [topic]))
+
     def test_a_leader_hands_over_until_an_intact_replica_returns(self) -> None:
         topic = self.filled_topic()
         first, second, third = self.cluster.everyone()

@@ -10,7 +10,7 @@ import re
 from harness.wire import ROOT
 
 ROLES = ("leader", "follower", "standalone")
-STATES = ("running", "stopped", "killed")
+STATES = ("running", "stopped", "killed", "all-killed")
 DAMAGES = ("bit", "sector", "truncate", "delete", "older")
 SECTOR = 512
 
@@ -64,7 +64,7 @@ KINDS = [
     *_database("store", _STORE),
     *(Kind(f"sst-{name}", _STORE + _SST, family) for name, family in _FAMILIES.items()),
     Kind("store-options", _STORE + r"/OPTIONS-\d+", states=("stopped",)),
-    Kind("segment", _STORE + r"/segments/[-\d]+\.open", states=("running", "killed")),
+    Kind("segment", _STORE + r"/segments/[-\d]+\.open", states=("running", *STATES[2:])),
     *_database("metadata", "metadata"),
     Kind("metadata-sst", "metadata" + _SST),
     *_database("key-index", "key-index"),

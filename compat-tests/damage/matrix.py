@@ -31,6 +31,7 @@ def all_cases() -> list[Case]:
         Case(kind, *cell)
         for kind in file_kinds.KINDS
         for cell in itertools.product(kind.damages, kind.roles, kind.states)
+        if cell[1:] != ("standalone", "all-killed")
     ]
 
 
@@ -39,7 +40,8 @@ def seeded_part(seed: int) -> list[Case]:
     cases = all_cases()
     random.Random(seed).shuffle(cases)
     part = {(case.kind, case.role == "standalone"): case for case in cases}
-    return [
+    always = [case for case in cases if str(case) == "store/delete/follower/all-killed"]
+    return always + [
         case
         for (kind, is_alone), case in part.items()
         if is_alone or "standalone" not in kind.roles or re.fullmatch(REPAIRED, kind.name)

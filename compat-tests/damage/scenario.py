@@ -15,7 +15,7 @@ from collections.abc import Callable
 import file_kinds
 from deployment import Deployment
 from harness.control import why_not_ready
-from harness.nodes import Node
+from harness.nodes import Node, kill_together
 from harness.waiting import wait_until
 from model import SECONDS, Model, UnavailableError
 
@@ -60,7 +60,10 @@ class Scenario:
         """Returns the outcome in a word."""
         self._write()
         victim, state = self._victim, self._case.state
-        {"running": victim.sleep, "stopped": victim.stop, "killed": victim.kill}[state]()
+        if state == "all-killed":
+            kill_together(self._nodes.nodes)
+        else:
+            {"running": victim.sleep, "stopped": victim.stop, "killed": victim.kill}[state]()
         file_kinds.check_all_are_known(file_kinds.names_in(self._data))
         self._damage()
         if state == "running":
@@ -71,7 +74,8 @@ class Scenario:
                 self._model.write_round()
                 self._check_each_replica()
             self._stop()  # a start finds what a running broker does not read
-        self._nodes.start(victim)
+        for node in self._nodes.nodes if state == "all-killed" else [victim]:
+            self._nodes.start(node)
         outcome = self._check_standalone() if self._is_alone else self._check_healed()
         file_kinds.check_all_are_known(file_kinds.names_in(self._data))
         return outcome
