@@ -201,7 +201,7 @@ void SubcommandLine::Help(std::string_view about) const {
     std::cout << options_->Usage();
   } else {
     for (const Subcommand& known : subcommands_) {
-      std::cout << "  " << Padded(known.name, 24) << known.help << "\n";
+      std::cout << "  " << Padded(known.name, 23) << " " << known.help << "\n";
     }
   }
   throw Exit{0};
