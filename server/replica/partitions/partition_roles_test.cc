@@ -318,6 +318,25 @@ TEST_F(EarlierReplicaTest, ACompletedReassignmentDeletesIt) {
   EXPECT_THAT(SetAside(), IsEmpty());
 }
 
+TEST_F(EarlierReplicaTest, ItIsSetAsideIfOnlyOneOldReplicaStays) {
+  MakeTopic({2});
+  protocol::PartitionChangeRecord change = ChangeOf(0);
+  change.replicas = change.isr = std::vector{2};
+  metadata_.Apply({change});
+  EXPECT_THAT(SetAside(), ElementsAre("old"));
+}
+
+TEST_F(EarlierReplicaTest, ItIsDeletedIfTheOnlyReplicaThatStaysIsANewCopy) {
+  MakeTopic({2});
+  protocol::PartitionChangeRecord change = ChangeOf(0);
+  change.adding_replicas = std::vector{2};
+  metadata_.Apply({change});
+  change.adding_replicas->clear();
+  change.replicas = change.isr = std::vector{2};
+  metadata_.Apply({change});
+  EXPECT_THAT(SetAside(), IsEmpty());
+}
+
 TEST_F(EarlierReplicaTest, ACompactedOneDoesNotFetchBeforeItIsSetAside) {
   std::ofstream(dir_ / "set-aside") << "in the way";
   protocol::TopicRecord topic;

@@ -442,6 +442,16 @@ class OwnPartitions {
     return entry.has_value();
   }
 
+  // Whether a reassignment leaves a single copy that may have undetected damage. A new replica has
+  // just checked every batch, and two old ones repair each other.
+  bool LeavesOneUncheckedCopy(const PartitionImage& before, const PartitionImage& after) const {
+    const auto is_new = [&before](BrokerId id) {
+      return !before.HasReplica(id) || std::ranges::count(before.adding_replicas, id) > 0;
+    };
+    return after.isr.size() < 2 && std::ranges::none_of(after.isr, is_new) &&
+           !is_new(config_.node_id);
+  }
+
   // Only a leader that was elected cleanly is known to have its records. A cancelled reassignment
   // may elect another.
   void DropUnassigned(const Draft& draft, std::size_t index) {
@@ -449,7 +459,8 @@ class OwnPartitions {
     const PartitionImage& after = topic.partitions[index];
     const bool is_replaced =
         after.leader >= BrokerId(0) && WasHere(draft, index) &&
-        after.history.clean_since <= draft.touched.before->partitions[index].leader_epoch;
+        after.history.clean_since <= draft.touched.before->partitions[index].leader_epoch &&
+        !LeavesOneUncheckedCopy(draft.touched.before->partitions[index], after);
     if (is_replaced || SetAside(topic, index, engine::SetAsideReason::kUnassigned)) {
       Drop(topic, index);
     } else if (roles_ != nullptr) {
