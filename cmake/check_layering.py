@@ -84,7 +84,7 @@ FOLDERS = {
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
-        "<boost/asio>",
+        "replica/verify <boost/asio>",
     "server/handlers/common":
         "share share/partition share/dead_letters "
         "coordinator/group coordinator/group/share "
@@ -188,6 +188,7 @@ FOLDERS = {
         "cluster/member cluster/controller config metadata base/loops <boost/asio>",
     "server/coordinator/transaction/state": "coordinator/runtime",
     "server/coordinator/runtime": "replica/partitions metadata base/loops <boost/asio>",
+    "server/replica/verify": "",
     "server/replica/disks":
         "replica/replication replica/partitions cluster/member config metadata engine/base "
         "net/client/calls",
@@ -234,6 +235,7 @@ FOLDERS = {
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
     "engine/refetch": "housekeeping log database files format <rocksdb>",
     "engine/key_index": "cleaner database rocks format <rocksdb>",
+    "engine/verify": "cleaner log state",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database files rocks format <rocksdb>",
     "engine/snapshot": "store metadata segment files format <rocksdb>",

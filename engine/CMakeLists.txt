@@ -63,7 +63,7 @@ gneiss_library(gneiss_engine_cold COLD
     stores/write_ahead_logs.cc tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc
     tier/bucket_restore.cc tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc
     tier/object_format.cc tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
-    tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc
+    tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc verify/verification.cc
   DEPS gneiss_engine)
 target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
 set_target_properties(gneiss_engine PROPERTIES LINK_INTERFACE_MULTIPLICITY 3)  # for GNU ld

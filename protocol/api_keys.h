@@ -105,6 +105,10 @@ enum class ApiKey : std::int16_t {
   kReportLogEnds = 20002,      // from Gneiss brokers to Gneiss controllers
   kFindKey = 20003,            // between Gneiss brokers
   kSyncSchemas = 20004,        // between Gneiss brokers
+
+  // From `gneiss cluster` to Gneiss brokers.
+  kListDamagedReplicas = 20005,
+  kCheckReplica = 20006,
 };
 
 }  // namespace gneiss::protocol

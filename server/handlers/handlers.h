@@ -12,6 +12,7 @@
 #include "server/handlers/alter_user_scram_credentials.h"
 #include "server/handlers/api_versions.h"
 #include "server/handlers/broker_envelope.h"
+#include "server/handlers/check_replica.h"
 #include "server/handlers/common/stays_local.h"
 #include "server/handlers/consumer_group_describe.h"
 #include "server/handlers/consumer_group_heartbeat.h"
@@ -51,6 +52,7 @@
 #include "server/handlers/join_group.h"
 #include "server/handlers/leave_group.h"
 #include "server/handlers/list_config_resources.h"
+#include "server/handlers/list_damaged_replicas.h"
 #include "server/handlers/list_groups.h"
 #include "server/handlers/list_offsets.h"
 #include "server/handlers/list_partition_reassignments.h"
@@ -171,7 +173,9 @@ using Handlers = HandlerList<
     UnregisterControllerHandler,
     FetchWriteBatchesHandler,
     FindKeyHandler,
-    SyncSchemasHandler
+    SyncSchemasHandler,
+    ListDamagedReplicasHandler,
+    CheckReplicaHandler
 >;
 // clang-format on
 

@@ -21,8 +21,11 @@ bool IsPeer(const ConnectionInfo& client, const BrokerConfig& config) {
 
 bool IsOffered(const ServedApi& api, const ConnectionInfo& client, ApiServer& server) {
   if (!api.for_peers) return true;
-  return server.AsBroker() != nullptr ? IsPeer(client, server.config())
-                                      : client.client_software_name == kSoftwareName;
+  const bool is_for_tools =
+      api.key == ApiKey::kListDamagedReplicas || api.key == ApiKey::kCheckReplica;
+  return server.AsBroker() != nullptr && !is_for_tools
+             ? IsPeer(client, server.config())
+             : client.client_software_name == kSoftwareName;
 }
 
 }  // namespace gneiss::server

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/handlers/check_replica.h"
+
+#include <utility>
+
+#include "server/base/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/access_of.h"
+#include "server/net/dispatch/broker.h"
+#include "server/replica/partitions/copy_source.h"
+#include "server/replica/partitions/partition_lookup.h"
+#include "server/replica/verify/replica_check.h"
+#include "server/upstream/upstream.h"
+
+namespace gneiss::server {
+
+boost::asio::awaitable<CheckReplicaHandler::Response> CheckReplicaHandler::Handle(
+    RequestContext& ctx, Request request) {
+  Broker& broker = ctx.broker();
+  const Access access = AccessOf(ctx);
+  const PartitionFinder finder(broker.partitions(), broker.metadata().image(),
+                               broker.config().node_id, access, AclOperation::kRead);
+  PartitionLookup found = finder.FindReplica(request.topic, PartitionId(request.partition));
+  if (found.partition != nullptr && found.partition->config->link.mode == UpstreamMode::kCache &&
+      broker.upstream() != nullptr &&
+      broker.upstream()->copies().StatusOf(*found.partition).is_denied)
+    found.error = ErrorCode::kTopicAuthorizationFailed;
+  if (found.error != ErrorCode::kNone) {
+    Response refusal;
+    refusal.error_code = ToWire(found.error);
+    co_return refusal;
+  }
+  auto work = [&found, &request] { return CheckReplica(*found.partition->log, request); };
+  co_return co_await broker.storage().Run(std::move(work));
+}
+
+}  // namespace gneiss::server
