@@ -171,8 +171,8 @@ std::int32_t Cluster::CoordinatorOf(const client::FindCoordinator& key) {
   return found.node_id;
 }
 
-bool Cluster::Serves(std::int16_t api_key, std::int16_t version) {
-  return server::LatestUsableVersion(VersionsOf(kAny), api_key, version, version).has_value();
+bool Cluster::Serves(std::int16_t api_key, std::int16_t version, std::int32_t node) {
+  return server::LatestUsableVersion(VersionsOf(node), api_key, version, version).has_value();
 }
 
 MetadataResponse Cluster::Metadata(const std::optional<std::vector<std::string>>& topics) {

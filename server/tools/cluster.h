@@ -68,8 +68,10 @@ class Cluster {
     return *version;
   }
 
-  // Whether the bootstrap broker serves an API.
-  bool Serves(std::int16_t api_key, std::int16_t version = 0);
+  // Whether a broker serves an API.
+  bool Serves(std::int16_t api_key, std::int16_t version = 0, std::int32_t node = kAny);
+  // On the connections that are opened from now on.
+  void UseGneissApis() { connector_.SendSoftwareName(); }
 
   // client::Retry for an attempt that throws; the last Failure is thrown on. Each Call within it
   // tries once, so that leaders and coordinators are looked up again when a broker is down, too.

@@ -20,7 +20,12 @@ int RunDrain(Cluster& cluster, const Options& options);
 int RunUncordon(Cluster& cluster, const Options& options);
 int RunBalance(Cluster& cluster, const Options& options);
 int RunSetReplication(Cluster& cluster, const Options& options);
+int RunVerify(Cluster& cluster, const Options& options);
+int RunRefetch(Cluster& cluster, const Options& options);
 
+inline constexpr std::int64_t kDefaultThrottle = 100'000'000;
+std::int64_t ThrottleOf(const Options& options);
+TimePoint DeadlineOf(const Options& options);
 NodeSet ChosenNodes(const Options& options);
 // Throws unless the value is from 1 to `max`.
 std::optional<std::int64_t> FindPositive(const Options& options, std::string_view name,

@@ -15,7 +15,7 @@ std::size_t InSyncWithout(const ClusterState& state, const PartitionState& parti
                           const NodeSet& nodes) {
   if (partition.leader < 0) return 0;
   return static_cast<std::size_t>(std::ranges::count_if(partition.isr, [&](std::int32_t id) {
-    return !nodes.contains(id) && state.brokers.at(id).is_up();
+    return !nodes.contains(id) && state.brokers.at(id).is_up() && !partition.IsFaulty(id);
   }));
 }
 
@@ -50,6 +50,13 @@ Findings FindProblems(const ClusterState& state, const ControllerQuorum& quorum)
       found["Voters that are down or lagging"].push_back(std::to_string(id));
   }
   for (const auto& [name, partition] : state.partitions) {
+    for (const std::int32_t id : partition.damaged)
+      found["Damaged replicas on broker " + std::to_string(id) +
+            " (if they stay so, see gneiss repair)"]
+          .push_back(name.ToString());
+    for (const std::int32_t id : partition.offline)
+      found["Offline replicas on broker " + std::to_string(id) + " (see its log)"].push_back(
+          name.ToString());
     const auto is_missing = [&](std::int32_t id) {
       return !HasReplica(partition.isr, id) && !HasReplica(partition.adding, id);
     };

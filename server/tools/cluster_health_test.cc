@@ -33,6 +33,16 @@ TEST_F(ClusterHealthTest, AStopMustLeaveMinInsyncReplicas) {
   EXPECT_EQ(Stop({3}), "");
 }
 
+TEST_F(ClusterHealthTest, DamagedAndOfflineReplicasAreProblemsAndProtectNothing) {
+  partition_.damaged = {2};
+  partition_.offline = {3};
+  EXPECT_EQ(Problems(),
+            "Damaged replicas on broker 2 (if they stay so, see gneiss repair): t-0\n"
+            "Offline replicas on broker 3 (see its log): t-0\n");
+  EXPECT_EQ(Stop({1}), "Would be offline: t-0\n");
+  EXPECT_EQ(Sole(1), "No other in-sync replica: t-0\n");
+}
+
 TEST_F(ClusterHealthTest, AnUnreachableBrokerDoesNotCountAsInSync) {
   state_.brokers[2].liveness = Liveness::kUnreachable;
   EXPECT_NE(Stop({1}), "");

@@ -7,18 +7,19 @@
 #include "server/tools/cluster_calls.h"
 #include "server/tools/cluster_commands.h"
 #include "server/tools/cordon.h"
+#include "server/tools/interruption.h"
 #include "server/tools/lists.h"
+#include "server/tools/move_guard.h"
 #include "server/tools/replica_mover.h"
-#include "server/tools/stop_signal.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {
 namespace {
 
-constexpr std::int64_t kDefaultThrottle = 100'000'000;
 constexpr std::int64_t kDefaultBatchSize = 100;
 constexpr std::int64_t kBatchSizeMax = 500;  // keeps a topic's throttled replicas below 32 KB
 constexpr int kRoundsMax = 20;
+constexpr std::chrono::seconds kRepairWaitMax{5};
 
 struct MoveCommand {
   std::function<ReplicaPlan(const ClusterState&)> plan;
@@ -29,11 +30,10 @@ struct MoveCommand {
 };
 
 MoveLimits LimitsOf(const Options& options) {
-  const auto timeout = FindPositive(options, "timeout");
-  return {FindPositive(options, "throttle", INT64_MAX - 1).value_or(kDefaultThrottle),
+  return {ThrottleOf(options),
           static_cast<std::size_t>(
               FindPositive(options, "batch-size", kBatchSizeMax).value_or(kDefaultBatchSize)),
-          timeout ? Clock::System().Now() + std::chrono::seconds(*timeout) : TimePoint::max()};
+          DeadlineOf(options)};
 }
 
 ReplicaPlan PlanOrThrow(const MoveCommand& command, const ClusterState& state) {
@@ -73,10 +73,26 @@ int DryRun(Cluster& cluster, const MoveCommand& command) {
   return plan.skipped.empty() ? 0 : kExitNotOk;
 }
 
+// Gives brokers the time to repair damaged replicas from others, which usually takes a second.
+ClusterState ReadAfterRepairs(Cluster& cluster) {
+  const auto is_repairable = [](const auto& one) {
+    return !one.second.damaged.empty() && one.second.replicas.size() > 1;
+  };
+  const TimePoint deadline = Clock::System().Now() + kRepairWaitMax;
+  Backoff backoff(std::chrono::milliseconds(200), std::chrono::seconds(1));
+  while (true) {
+    ClusterState state = ReadClusterState(cluster);
+    if (std::ranges::none_of(state.partitions, is_repairable) || !backoff.Sleep(deadline))
+      return state;
+  }
+}
+
 // Plans and executes once. Returns what was skipped, or nothing if another round is needed.
-std::optional<Findings> MoveRound(Cluster& cluster, ReplicaMover& mover, MoveCommand& command) {
+std::optional<Findings> MoveRound(Cluster& cluster, ReplicaMover& mover,
+                                  std::optional<MoveGuard>& guard, MoveCommand& command) {
   mover.Resume();
-  const ClusterState state = ReadClusterState(cluster);
+  ClusterState state = ReadAfterRepairs(cluster);
+  if (guard) guard->AddFindingsTo(state);
   if (state.reassignments > 0) return std::nullopt;
   for (const auto& [id, broker] : state.brokers) {
     if (broker.liveness == Liveness::kUnreachable)  // if it is down, it will soon be fenced
@@ -92,16 +108,20 @@ std::optional<Findings> MoveRound(Cluster& cluster, ReplicaMover& mover, MoveCom
   }
   if (has_cordoned) return std::nullopt;  // topics may have been created meanwhile
   PrintPlanSummary(plan);
-  if (plan.moves.empty() || (mover.Execute(plan.moves) && command.ends_with_first_plan))
+  const auto filter = [&guard](ReplicaMoves& batch) {
+    if (guard) guard->Filter(batch);
+  };
+  if (plan.moves.empty() || (mover.Execute(plan.moves, filter) && command.ends_with_first_plan))
     return plan.skipped;
   return std::nullopt;
 }
 
-Findings MoveUntilDone(Cluster& cluster, ReplicaMover& mover, MoveCommand command) {
+Findings MoveUntilDone(Cluster& cluster, ReplicaMover& mover, std::optional<MoveGuard>& guard,
+                       MoveCommand command) {
   Backoff backoff(std::chrono::milliseconds(200), std::chrono::seconds(2));
   for (int round = 1; round <= kRoundsMax; ++round) {
     try {
-      if (auto skipped = MoveRound(cluster, mover, command)) return std::move(*skipped);
+      if (auto skipped = MoveRound(cluster, mover, guard, command)) return std::move(*skipped);
     } catch (const Failure& failure) {
       if (!IsTransient(failure) || round == kRoundsMax) throw;
       std::cout << "Retrying. " << failure.message() << "\n";
@@ -121,18 +141,23 @@ void TryCleanUp(ReplicaMover& mover) {
 }
 
 int RunMoves(Cluster& cluster, const Options& options, const MoveCommand& command) {
-  ReplicaMover mover(cluster, LimitsOf(options));
+  const MoveLimits limits = LimitsOf(options);
+  ReplicaMover mover(cluster, limits);
+  std::optional<MoveGuard> guard;
+  // A low throttle protects the network, which a comparison hardly uses.
+  if (!options.Has("skip-verify"))
+    guard.emplace(cluster, std::max(limits.bytes_per_second, kDefaultThrottle), limits.deadline);
   if (options.Has("dry-run")) return DryRun(cluster, command);
   cluster.Nodes();  // a wrong address fails here, without further rounds
   std::cout << std::unitbuf;
   CatchStopSignals();
   try {
-    const Findings skipped = MoveUntilDone(cluster, mover, command);
+    const Findings skipped = MoveUntilDone(cluster, mover, guard, command);
     mover.CleanUp();
     std::cout << FindingsText(skipped) << (skipped.empty() ? command.success : "Not finished.")
               << "\n";
     return skipped.empty() ? 0 : kExitNotOk;
-  } catch (const ReplicaMover::Interrupted&) {
+  } catch (const Interrupted&) {
     TryCleanUp(mover);
     std::cout << "Not finished. Run the command again to continue.\n";
     return StopSignalReceived() != 0 ? 128 + StopSignalReceived() : kExitNotOk;
@@ -175,6 +200,9 @@ int RunSetReplication(Cluster& cluster, const Options& options) {
   const auto factor =
       static_cast<std::size_t>(FindPositive(options, "replication-factor").value_or(0));
   const std::vector<std::string> topics = options.All("topic");
+  if (factor == 1 && !options.Has("dry-run"))
+    std::cerr
+        << "Gneiss brokers keep the files of the removed replicas until gneiss set-aside purge.\n";
   const auto plan = [&](const ClusterState& state) {
     return PlanReplicationFactor(state, {topics.begin(), topics.end()}, factor);
   };

@@ -5,6 +5,7 @@
 
 #include "protocol/endpoint_types.h"
 #include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/gneiss/list_damaged_replicas.h"
 #include "protocol/messages/list_config_resources.h"
 #include "server/tools/acl_calls.h"
 #include "server/tools/cluster_calls.h"
@@ -19,6 +20,9 @@ namespace {
 constexpr std::chrono::milliseconds kReconnectTime{200};
 // Kafka's voters fetch twice a second.
 constexpr std::chrono::seconds kVoterSilenceMax{2};
+// With less free space than this, or than an eighth of the volume, a broker refuses records. It
+// resumes with a quarter more.
+constexpr std::int64_t kBrokerFreeBytesMin = 512 << 20;
 
 // Metadata for a name is denied even if there is no such topic. So if it is allowed for a name of
 // each ACL pattern, and for one that has no ACL, then no topic is hidden.
@@ -71,12 +75,17 @@ std::map<TopicPartition, PartitionState> ReadReplicas(Cluster& cluster,
 }
 
 void AddLogDir(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory,
-               BrokerState& broker, ClusterState& state) {
+               std::int32_t id, ClusterState& state) {
+  BrokerState& broker = state.brokers.at(id);
+  const std::int64_t limit = std::min(kBrokerFreeBytesMin, directory.total_bytes / 8);
+  const bool is_full = directory.usable_bytes >= 0 && directory.usable_bytes < limit + limit / 4;
+  if (is_full) broker.excess_bytes += 2 * limit - directory.usable_bytes;
   if (directory.error_code != 0) broker.offline_dirs.push_back(directory.log_dir);
   if (directory.error_code != 0 || directory.is_cordoned) {
     broker.free_bytes = broker.free_bytes.value_or(0);
   } else if (directory.usable_bytes >= 0) {
     broker.free_bytes = broker.free_bytes.value_or(0) + directory.usable_bytes;
+    broker.reserved_bytes = broker.reserved_bytes.value_or(0) + 2 * limit;
   }
   for (const auto& topic : directory.topics) {
     for (const auto& log : topic.partitions) {
@@ -84,6 +93,7 @@ void AddLogDir(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& d
       const auto found = state.partitions.find({topic.name, log.partition_index});
       if (found == state.partitions.end()) continue;
       found->second.bytes = std::max(found->second.bytes.value_or(0), log.partition_size);
+      if (is_full && !log.is_future_key) found->second.full.push_back(id);
     }
   }
 }
@@ -99,7 +109,8 @@ void ReadLogDirs(Cluster& cluster, std::int32_t id, ClusterState& state) {
     Check(response.error_code);
     broker.is_cordoned =
         std::ranges::all_of(response.results, [](const auto& one) { return one.is_cordoned; });
-    for (const auto& directory : response.results) AddLogDir(directory, broker, state);
+    for (const auto& directory : response.results) AddLogDir(directory, id, state);
+    ReadDamage(cluster, id, state.partitions);
   } catch (const Failure& failure) {
     if (!IsTransient(failure)) throw;
     broker.liveness = Liveness::kUnreachable;
@@ -126,6 +137,22 @@ bool IsConfirmedRemovable(Cluster& cluster, std::int32_t broker) {
 }
 
 }  // namespace
+
+void ReadDamage(Cluster& cluster, std::int32_t broker,
+                std::map<TopicPartition, PartitionState>& partitions) {
+  using Request = protocol::ListDamagedReplicasRequest;
+  using Response = protocol::ListDamagedReplicasResponse;
+  const Response response = cluster.Retry({kReconnectTime}, [&] {
+    if (!cluster.Serves(Request::kApiKey, 0, broker)) return Response();
+    return cluster.Call<Response>(Request(), broker);
+  });
+  Check(response.error_code);
+  for (const auto& replica : response.replicas) {
+    const auto found = partitions.find({replica.topic, replica.partition});
+    if (found == partitions.end()) continue;
+    (replica.is_offline ? found->second.offline : found->second.damaged).push_back(broker);
+  }
+}
 
 std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,
                                                         const std::vector<std::string>& topics) {
@@ -160,12 +187,13 @@ ClusterState ReadReplicasOn(Cluster& cluster, std::int32_t broker) {
   return state;
 }
 
-ClusterState ReadClusterState(Cluster& cluster) {
+ClusterState ReadClusterState(Cluster& cluster, const std::vector<std::string>& topics) {
   if (!cluster.Serves(protocol::ListConfigResourcesRequest::kApiKey, 1))
     throw CommandFailed("This needs brokers of Kafka 4.1 or later.");
   // A broker that is cut off from the controllers, and so has old metadata, fails here.
   const Reassignments moving = ListReassignments(cluster, std::nullopt);
-  ClusterState state{{}, ReadPartitions(cluster, AllTopicNames(cluster)), moving.size()};
+  ClusterState state{
+      {}, ReadPartitions(cluster, topics.empty() ? AllTopicNames(cluster) : topics), moving.size()};
   for (auto& [name, partition] : state.partitions) {
     if (moving.contains(name)) partition.adding = moving.at(name).adding_replicas;
     for (const std::int32_t id : partition.replicas) state.brokers.try_emplace(id);

@@ -32,6 +32,8 @@ struct BrokerState {
   std::int64_t bytes = 0;
   std::optional<std::int64_t> free_bytes{};  // in the directories that take new replicas
   std::vector<std::string> offline_dirs{};
+  std::optional<std::int64_t> reserved_bytes{};  // of free_bytes, to stay clear of a full disk
+  std::int64_t excess_bytes = 0;                 // that have to leave its full directories
 
   bool is_up() const { return liveness == Liveness::kUp; }
   bool takes_replicas() const { return is_up() && !is_cordoned; }
@@ -44,7 +46,19 @@ struct PartitionState {
   Replicas adding{};  // those of `replicas` that a reassignment is adding
   std::size_t min_isr = 1;
   std::optional<std::int64_t> bytes{};  // of the largest replica, without remote storage
+  Replicas damaged{};                   // their broker knows that it cannot read them in full
+  Replicas offline{};                   // on a broker that is up
+  Replicas full{};                      // in a directory that takes no records
+  // Only a comparison of the replicas tells these.
+  Replicas differing{};
+  bool is_unverifiable = false;
 
+  bool IsFaulty(std::int32_t id) const {
+    return HasReplica(damaged, id) || HasReplica(offline, id) || HasReplica(differing, id);
+  }
+  bool has_intact_source() const {
+    return std::ranges::any_of(isr, [this](std::int32_t id) { return !IsFaulty(id); });
+  }
   // As brokers apply it.
   std::size_t effective_min_isr() const { return std::min(min_isr, replicas.size()); }
 };
@@ -62,14 +76,18 @@ struct ControllerQuorum {
   NodeSet observers{};
 };
 
-// Both throw Failure, also if ACLs hide a topic.
-ClusterState ReadClusterState(Cluster& cluster);
+// Both throw Failure, also if ACLs hide a topic. No `topics`: all.
+ClusterState ReadClusterState(Cluster& cluster, const std::vector<std::string>& topics = {});
 ControllerQuorum ReadControllerQuorum(Cluster& cluster);
 
 // Enough for FindSoleReplicas, with fewer permissions, from older brokers, or from controllers.
 // Asking controllers, it takes all members of an ISR to be up.
 // If ACLs hide partitions, it is empty provided that the cluster confirms that none needs `broker`.
 ClusterState ReadReplicasOn(Cluster& cluster, std::int32_t broker);
+
+// Fills in `damaged` and `offline` for one broker. Only Gneiss 0.5.0 and later report them.
+void ReadDamage(Cluster& cluster, std::int32_t broker,
+                std::map<TopicPartition, PartitionState>& partitions);
 
 // Without sizes and `adding`. Topics that no longer exist are left out.
 std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,

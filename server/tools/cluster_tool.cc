@@ -51,6 +51,8 @@ constexpr OptionSpec kBatchSize = {"batch-size", Takes::kValue, "number",
                                    "The partitions that move at a time. Default: 100."};
 constexpr OptionSpec kTimeout = {"timeout", Takes::kValue, "seconds",
                                  "Cancel the unfinished moves after this time."};
+constexpr OptionSpec kSkipVerify = {"skip-verify", Takes::kNothing, "",
+                                    "Do not compare the replicas of a partition before it moves."};
 
 constexpr OptionSpec kStatusOptions[] = {kBootstrapServer, kCommandConfig, kWait};
 constexpr OptionSpec kOkToStopOptions[] = {
@@ -60,11 +62,11 @@ constexpr OptionSpec kOkToStopOptions[] = {
     kWait,
     {"ignore-unreplicated", Takes::kNothing, "",
      "Ignore partitions with no more replicas than min.insync.replicas."}};
-constexpr OptionSpec kDrainOptions[] = {kBootstrapServer, kCommandConfig, kIds,    kDryRun,
-                                        kThrottle,        kBatchSize,     kTimeout};
+constexpr OptionSpec kDrainOptions[] = {kBootstrapServer, kCommandConfig, kIds,     kDryRun,
+                                        kThrottle,        kBatchSize,     kTimeout, kSkipVerify};
 constexpr OptionSpec kUncordonOptions[] = {kBootstrapServer, kCommandConfig, kIds};
-constexpr OptionSpec kBalanceOptions[] = {kBootstrapServer, kCommandConfig, kDryRun,
-                                          kThrottle,        kBatchSize,     kTimeout};
+constexpr OptionSpec kBalanceOptions[] = {kBootstrapServer, kCommandConfig, kDryRun,    kThrottle,
+                                          kBatchSize,       kTimeout,       kSkipVerify};
 constexpr OptionSpec kSetReplicationOptions[] = {
     kBootstrapServer,
     kCommandConfig,
@@ -72,10 +74,26 @@ constexpr OptionSpec kSetReplicationOptions[] = {
     kThrottle,
     kBatchSize,
     kTimeout,
+    kSkipVerify,
     {"replication-factor", Takes::kValue, "number",
      "The new factor. --replication-factor may be left out."},
     {"topic", Takes::kValue, "name", "A topic to change. May be repeated."},
     {"all-topics", Takes::kNothing, "", "Change all topics, including the internal ones."}};
+constexpr OptionSpec kVerifyOptions[] = {
+    kBootstrapServer,
+    kCommandConfig,
+    {"throttle", Takes::kValue, "bytes/s", "What each broker reads. Default: 100000000."},
+    {"timeout", Takes::kValue, "seconds", "Stop after this time."},
+    {"topic", Takes::kValue, "name",
+     "May be repeated. Default: all, including the internal ones."}};
+constexpr OptionSpec kRefetchOptions[] = {
+    kBootstrapServer,
+    kCommandConfig,
+    kThrottle,
+    kTimeout,
+    {"id", Takes::kValue, "id", "The broker of the replica. --id may be left out."},
+    {"topic", Takes::kValue, "name", "Its topic."},
+    {"partition", Takes::kValue, "number", "Its partition."}};
 
 constexpr std::string_view kServerLetters = "b=bootstrap-server c=command-config i=id";
 constexpr std::string_view kLetters = "b=bootstrap-server C=bootstrap-controller c=command-config";
@@ -102,12 +120,17 @@ constexpr Subcommand kClusterSubcommands[] = {
      "bootstrap-server", kServerLetters},
     {"set-replication", "Change the replication factor of topics to N.", kSetReplicationOptions,
      "bootstrap-server replication-factor topic|all-topics", kServerLetters, "replication-factor"},
+    {"verify", "Compare the replicas of each partition. Exit code 0: consistent.", kVerifyOptions,
+     "bootstrap-server", kServerLetters},
+    {"refetch", "Replace a replica on broker ID with a new copy.", kRefetchOptions,
+     "bootstrap-server id topic partition", kServerLetters, "id"},
 };
 
 constexpr std::pair<std::string_view, int (*)(Cluster&, const Options&)> kOwnCommands[] = {
     {"status", RunClusterStatus}, {"ok-to-stop", RunOkToStop},
     {"drain", RunDrain},          {"uncordon", RunUncordon},
-    {"balance", RunBalance},      {"set-replication", RunSetReplication}};
+    {"balance", RunBalance},      {"set-replication", RunSetReplication},
+    {"verify", RunVerify},        {"refetch", RunRefetch}};
 
 // Without Java's class names, which only the scripts of Kafka's commands look for.
 std::string PlainText(const Failure& failure) {
@@ -116,6 +139,7 @@ std::string PlainText(const Failure& failure) {
 }
 
 void RequireOtherReplicas(Cluster& cluster, std::int32_t id) {
+  cluster.UseGneissApis();
   const std::string broker = "Broker " + std::to_string(id);
   try {
     const Findings sole = FindSoleReplicas(
@@ -222,6 +246,15 @@ std::optional<std::int64_t> FindPositive(const Options& options, std::string_vie
   throw CommandFailed("--" + std::string(name) + " must be from 1 to " + std::to_string(max) + ".");
 }
 
+std::int64_t ThrottleOf(const Options& options) {
+  return FindPositive(options, "throttle", INT64_MAX - 1).value_or(kDefaultThrottle);
+}
+
+TimePoint DeadlineOf(const Options& options) {
+  const auto timeout = FindPositive(options, "timeout");
+  return timeout ? Clock::System().Now() + std::chrono::seconds(*timeout) : TimePoint::max();
+}
+
 int RunCluster(const Arguments& arguments) {
   const SubcommandLine line("kafka-cluster", "The Kafka cluster tool.", kClusterSubcommands,
                             arguments);
@@ -229,8 +262,10 @@ int RunCluster(const Arguments& arguments) {
   const Endpoints endpoints = EndpointsOf(options);
   Cluster cluster = ClusterOf(options, CommandConfig(options));
   for (const auto& [name, run] : kOwnCommands) {
+    if (line.command() != name) continue;
+    cluster.UseGneissApis();
     try {
-      if (line.command() == name) return run(cluster, options);
+      return run(cluster, options);
     } catch (const Failure& failure) {
       GiveUp("Error: " + PlainText(failure));
     }

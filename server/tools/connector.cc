@@ -144,7 +144,7 @@ Result<ConnectionPtr> Connector::Connect(const std::string& host, std::int32_t p
   const server::PeerOptions options{.client_id = client_id_,
                                     .timeout = std::min(request_timeout_, wait_max),
                                     .secure = secure_,
-                                    .handshake_version = 0};
+                                    .handshake_version = handshake_version_};
   auto connection = server::PeerConnection::Handshake(
       std::move(*client), {host, static_cast<std::uint16_t>(port)}, options);
   if (connection) {

@@ -38,6 +38,9 @@ class Connector {
 
   const std::vector<ServerAddress>& bootstrap_servers() const { return bootstrap_servers_; }
 
+  // Gneiss brokers offer their own APIs only to a client that names its software (KIP-511).
+  void SendSoftwareName() { handshake_version_ = 3; }
+
   // One attempt. Waits socket.connection.setup.timeout.ms for TCP, and request.timeout.ms for each
   // step of the handshake; `wait_max` bounds both. The connection's timeout is request.timeout.ms.
   Result<ConnectionPtr> Connect(
@@ -50,6 +53,7 @@ class Connector {
   std::string client_id_;
   std::chrono::milliseconds setup_timeout_;
   std::chrono::milliseconds request_timeout_;
+  std::int16_t handshake_version_ = 0;
 };
 
 // "host:port,host:port". Throws as Java's clients do.

@@ -138,8 +138,9 @@ void BalanceLeaders(ReplicaLayout& layout, std::span<Entry* const> movable) {
       const auto other_leaders = [&](std::size_t index) {
         const auto& broker = layout.brokers()[index];
         const int own = index == entry->replicas.front() ? 1 : 0;
-        return std::tuple(!broker.state->is_up(), (*entry->topic)[index].leaders - own,
-                          broker.counts.leaders - own);
+        return std::tuple(!broker.state->is_up(), entry->state->IsFaulty(broker.id),
+                          HasReplica(entry->state->full, broker.id),
+                          (*entry->topic)[index].leaders - own, broker.counts.leaders - own);
       };
       std::vector<std::size_t> replicas = entry->replicas;
       const auto best = std::ranges::min_element(replicas, {}, other_leaders);

@@ -14,7 +14,9 @@ constexpr std::int64_t kNegligibleDivisor = 4;
 // Space that a plan frees is not counted, since its moves complete in any order.
 std::int64_t RoomOf(const BrokerState& broker) {
   if (!broker.free_bytes) return std::numeric_limits<std::int64_t>::max();
-  return *broker.free_bytes - std::max(*broker.free_bytes / 10, 256 * kMiB);
+  if (broker.excess_bytes > 0) return -1;
+  return *broker.free_bytes -
+         std::max(*broker.free_bytes / 10, broker.reserved_bytes.value_or(256 * kMiB));
 }
 
 }  // namespace

@@ -4,8 +4,9 @@
 #include <iostream>
 
 #include "protocol/messages/elect_leaders.h"
+#include "server/tools/cluster_calls.h"
+#include "server/tools/interruption.h"
 #include "server/tools/lists.h"
-#include "server/tools/stop_signal.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools {
@@ -87,10 +88,27 @@ std::string CopiedText(Cluster& cluster, const Reassignments& moving) {
   }
 }
 
+// With the damage that those in-sync replicas report that respond.
+std::map<TopicPartition, PartitionState> ReadMoving(Cluster& cluster, const Reassignments& moving) {
+  auto partitions = ReadPartitions(cluster, TopicsIn(moving));
+  std::erase_if(partitions, [&](const auto& one) { return !moving.contains(one.first); });
+  NodeSet sources;
+  for (const auto& [name, partition] : partitions)
+    sources.insert(partition.isr.begin(), partition.isr.end());
+  for (const std::int32_t id : sources) {
+    try {
+      ReadDamage(cluster, id, partitions);
+    } catch (const Failure& failure) {
+      if (!IsTransient(failure)) throw;
+    }
+  }
+  return partitions;
+}
+
 }  // namespace
 
 void ReplicaMover::Resume() {
-  ThrowIfInterrupted();
+  ThrowIfInterrupted(limits_.deadline);
   const std::set<TopicPartition> throttled = throttle_.Adopt();
   const Reassignments moving = ListReassignments(cluster_, std::nullopt);
   std::erase_if(own_, [&](const auto& one) { return !moving.contains(one.first); });
@@ -103,22 +121,21 @@ void ReplicaMover::Resume() {
   AwaitReassignments();
 }
 
-bool ReplicaMover::Execute(const ReplicaMoves& moves) {
+bool ReplicaMover::Execute(const ReplicaMoves& moves,
+                           const std::function<void(ReplicaMoves&)>& filter) {
   std::size_t done = 0;
   std::int64_t bytes = 0;
-  for (auto next = moves.begin(); next != moves.end();) {
-    ReplicaMoves batch;
-    for (; next != moves.end() && batch.size() < limits_.partitions_max; ++next) {
-      batch.insert(*next);
-      bytes += next->second.bytes * next->second.copies();
-    }
-    ThrowIfInterrupted();
+  for (ReplicaMoves& batch : SplitIntoBatches(moves, limits_.partitions_max)) {
+    if (filter) filter(batch);
+    ThrowIfInterrupted(limits_.deadline);
+    if (batch.empty()) continue;
     if (!Start(batch) || !AwaitReassignments()) return false;
+    for (const auto& [name, move] : batch) bytes += move.bytes * move.copies();
     done += batch.size();
     std::cout << "Completed " << done << " of " << moves.size() << " partitions, "
               << SizeText(bytes) << ".\n";
   }
-  return true;
+  return done == moves.size();
 }
 
 bool ReplicaMover::Start(const ReplicaMoves& batch) {
@@ -153,7 +170,7 @@ bool ReplicaMover::AwaitReassignments() {
   for (Backoff poll = kMovePoll;; poll.Sleep()) {
     const Reassignments moving = ListReassignments(cluster_, std::nullopt);
     if (moving.empty()) break;
-    ThrowIfInterrupted();
+    ThrowIfInterrupted(limits_.deadline);
     for (const auto& [name, one] : moving) expected[name] = TargetOf(one);
     cluster_.ForgetLeaders();
     const NodeSet live = cluster_.NodeIds();
@@ -167,6 +184,7 @@ bool ReplicaMover::AwaitReassignments() {
     std::cout << FindingsText(cancelled);
     if (Clock::System().Now() < next_report) continue;
     PrintProgress(moving);
+    for (const auto& [name, replicas] : CancelDamaged(moving)) expected[name] = replicas;
     next_report = Clock::System().Now() + kProgressInterval;
   }
   const bool is_complete = AwaitAssignment(cluster_, expected) && expected == own_;
@@ -198,6 +216,15 @@ ReplicaAssignment ReplicaMover::Cancel(const Reassignments& moving) {
   return cancelled;
 }
 
+// A copy never gets past damage that no other replica can repair. The next plan skips these.
+ReplicaAssignment ReplicaMover::CancelDamaged(const Reassignments& moving) {
+  Reassignments stuck;
+  for (const auto& [name, partition] : ReadMoving(cluster_, moving)) {
+    if (partition.leader >= 0 && !partition.has_intact_source()) stuck[name] = moving.at(name);
+  }
+  return Cancel(OwnAmong(stuck));
+}
+
 void ReplicaMover::CleanUp() {
   const auto unfinished = [&] {
     return own_.empty() ? Reassignments() : OwnAmong(ListReassignments(cluster_, std::nullopt));
@@ -216,19 +243,19 @@ void ReplicaMover::PrintProgress(const Reassignments& moving) {
   const Reassignments own = OwnAmong(moving);
   const std::string copying = "Moving (" + CopiedText(cluster_, own) + ")";
   Findings lines;
-  for (const auto& [name, partition] : ReadPartitions(cluster_, TopicsIn(moving))) {
-    if (own.contains(name)) {
+  for (const auto& [name, partition] : ReadMoving(cluster_, moving)) {
+    if (partition.IsFaulty(partition.leader)) {
+      lines["Waiting for the damaged replica on broker " + std::to_string(partition.leader) +
+            " (see gneiss repair)"]
+          .push_back(name.ToString());
+    } else if (own.contains(name)) {
       lines[partition.leader < 0 ? "Waiting for a leader" : copying].push_back(name.ToString());
-    } else if (moving.contains(name)) {
+    } else {
       lines["Waiting for other reassignments (see kafka-reassign-partitions --list)"].push_back(
           name.ToString());
     }
   }
   std::cout << FindingsText(lines);
-}
-
-void ReplicaMover::ThrowIfInterrupted() const {
-  if (StopSignalReceived() != 0 || Clock::System().Now() > limits_.deadline) throw Interrupted();
 }
 
 }  // namespace gneiss::tools

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 
 #include "server/tools/move_throttle.h"
 #include "server/tools/replica_plans.h"
@@ -18,18 +19,17 @@ struct MoveLimits {
 // ReplicaMover executes plans in throttled batches, and prints its progress. It never changes a
 // reassignment that another tool has started.
 //
-// All functions throw Failure, and may be called again afterwards. Threads: one.
+// All functions throw Failure or Interrupted, and may be called again afterwards. Threads: one.
 class ReplicaMover {
  public:
-  struct Interrupted {};  // thrown after a stop signal, or at the deadline
-
   ReplicaMover(Cluster& cluster, const MoveLimits& limits)
       : cluster_(cluster), limits_(limits), throttle_(cluster, limits.bytes_per_second) {}
 
   // Takes over the moves of an earlier run, and waits until no reassignment is in progress.
   void Resume();
-  // False if the cluster has changed so that a new plan is needed.
-  bool Execute(const ReplicaMoves& moves);
+  // False if the cluster has changed so that a new plan is needed, or if `filter` has removed a
+  // move from its batch.
+  bool Execute(const ReplicaMoves& moves, const std::function<void(ReplicaMoves&)>& filter = {});
   // Cancels the unfinished moves and removes the throttle. Does not throw Interrupted.
   void CleanUp();
 
@@ -38,8 +38,8 @@ class ReplicaMover {
   bool AwaitReassignments();
   Reassignments OwnAmong(Reassignments moving) const;
   ReplicaAssignment Cancel(const Reassignments& moving);
+  ReplicaAssignment CancelDamaged(const Reassignments& moving);
   void PrintProgress(const Reassignments& moving);
-  void ThrowIfInterrupted() const;
 
   Cluster& cluster_;
   MoveLimits limits_;

@@ -8,6 +8,23 @@
 namespace gneiss::tools {
 namespace {
 
+// Why the move must not be made, if it must not.
+std::optional<std::string> FaultInTheWay(const PartitionState& partition, const ReplicaMove& move) {
+  if (partition.is_unverifiable) return "the replicas could not be verified (see --skip-verify)";
+  for (const std::int32_t id : partition.replicas) {
+    if (!partition.IsFaulty(id)) continue;
+    const bool differs = HasReplica(partition.differing, id);
+    // A damaged leader is repaired, or hands over.
+    const bool is_copied =
+        move.copies() > 0 && id == partition.leader && (differs || !partition.has_intact_source());
+    if (!is_copied && !(move.drops() && HasReplica(move.to, id))) continue;
+    return "the replica on broker " + std::to_string(id) +
+           (differs ? " differs (see gneiss cluster refetch)"
+                    : " is damaged or offline (see gneiss repair)");
+  }
+  return std::nullopt;
+}
+
 class PlanBuilder {
  public:
   using Entry = ReplicaLayout::Entry;
@@ -40,12 +57,16 @@ class PlanBuilder {
   void Balance() {
     for (Entry& entry : entries()) {
       if (!IsMovable(entry)) continue;
-      if (entry.state->isr.size() < entry.replicas.size()) {
+      const auto lags = [&](std::int32_t id) {
+        return !HasReplica(entry.state->isr, id) && !HasReplica(entry.state->full, id);
+      };
+      if (std::ranges::any_of(entry.state->replicas, lags)) {
         plan_.skipped["Skipped, because under-replicated"].push_back(entry.name->ToString());
       } else if (std::ranges::all_of(entry.replicas, [&](auto at) { return IsAssignable(at); })) {
         chosen_.push_back(&entry);
       }
     }
+    const NodeSet still_full = RelieveFullDisks();
     BalanceReplicas(layout_, chosen_);
     for (const auto& broker : layout_.brokers()) {
       const std::string id = std::to_string(broker.id);
@@ -53,7 +74,8 @@ class PlanBuilder {
         Refuse("Start or drain the brokers that are down", id);
       } else if (broker.state->is_cordoned) {
         plan_.warnings["Cordoned brokers are left as they are (see uncordon)"].push_back(id);
-      } else if (!broker.state->is_up() || broker.room < 0) {
+      } else if (!broker.state->is_up() || still_full.contains(broker.id) ||
+                 (broker.room < 0 && broker.state->excess_bytes == 0)) {
         plan_.skipped["Skipped brokers that are down or full"].push_back(id);
       }
     }
@@ -66,6 +88,12 @@ class PlanBuilder {
       const PartitionState& partition = *entry->state;
       ReplicaMove move{partition.replicas, layout_.IdsOf(*entry), partition.bytes.value_or(0)};
       if (move.to == move.from && partition.leader == move.to.front()) continue;
+      if (const auto fault = FaultInTheWay(partition, move)) {
+        plan_.skipped["Skipped, because " + *fault].push_back(entry->name->ToString());
+        continue;
+      }
+      move.is_urgent = std::ranges::any_of(
+          partition.full, [&](std::int32_t id) { return !HasReplica(move.to, id); });
       const auto warn = [&](const char* what) {
         plan_.warnings[what].push_back(entry->name->ToString());
       };
@@ -114,11 +142,59 @@ class PlanBuilder {
     return true;
   }
 
+  // Full brokers take turns, the fullest first, since they may compete for the same few targets.
+  // Returns those that cannot be relieved.
+  NodeSet RelieveFullDisks() {
+    struct Relief {
+      std::size_t broker;
+      std::int64_t excess;
+      std::size_t next = 0;  // in chosen_
+      std::size_t moved = 0;
+      bool keeps_some = false;
+    };
+    std::vector<Relief> reliefs;
+    for (std::size_t i = 0; i < layout_.brokers().size(); ++i) {
+      if (const auto excess = layout_.brokers()[i].state->excess_bytes)
+        reliefs.push_back({i, excess});
+    }
+    NodeSet still_full;
+    while (!reliefs.empty()) {
+      const auto turn = std::ranges::min_element(
+          reliefs, {}, [](const Relief& one) { return std::pair(one.moved, -one.excess); });
+      const std::int32_t id = layout_.brokers()[turn->broker].id;
+      if (turn->excess <= 0 || turn->next == chosen_.size()) {
+        if (turn->excess > 0 && turn->keeps_some) still_full.insert(id);
+        reliefs.erase(turn);
+        continue;
+      }
+      Entry& entry = *chosen_[turn->next++];
+      if (!HasReplica(entry.state->full, id)) continue;
+      if (Replace(entry, turn->broker)) {
+        ++turn->moved;
+        turn->excess -= *entry.state->bytes;
+      } else {
+        turn->keeps_some = true;
+      }
+    }
+    return still_full;
+  }
+
+  bool Replace(Entry& entry, std::size_t broker) {
+    const std::vector<std::size_t> before = entry.replicas;
+    std::vector<std::size_t> others = before;
+    if (std::erase(others, broker) == 0) return false;
+    layout_.Assign(entry, std::move(others));
+    if (AddReplica(entry)) return true;
+    layout_.Assign(entry, before);
+    return false;
+  }
+
   void RemoveReplica(Entry& entry) {
     std::vector<std::size_t> replicas = entry.replicas;
     replicas.erase(std::ranges::max_element(replicas, {}, [&](std::size_t index) {
       const auto& broker = layout_.brokers()[index];
-      return std::tuple(!broker.state->is_up(), !HasReplica(entry.state->isr, broker.id),
+      return std::tuple(!broker.state->is_up(), entry.state->IsFaulty(broker.id),
+                        !HasReplica(entry.state->isr, broker.id),
                         layout_.InRackOf(entry, index, index), broker.id != entry.state->leader,
                         LoadOf(entry, index));
     }));
@@ -141,6 +217,23 @@ class PlanBuilder {
 
 std::int64_t ReplicaMove::copies() const {
   return std::ranges::count_if(to, [&](std::int32_t id) { return !HasReplica(from, id); });
+}
+
+bool ReplicaMove::drops() const {
+  return std::ranges::any_of(from, [&](std::int32_t id) { return !HasReplica(to, id); });
+}
+
+std::vector<ReplicaMoves> SplitIntoBatches(const ReplicaMoves& moves, std::size_t size_max) {
+  std::vector<ReplicaMoves> batches;
+  for (const bool is_urgent : {true, false}) {
+    std::size_t count = 0;
+    for (const auto& move : moves) {
+      if (move.second.is_urgent != is_urgent) continue;
+      if (count++ % size_max == 0) batches.emplace_back();
+      batches.back().insert(move);
+    }
+  }
+  return batches;
 }
 
 ReplicaPlan PlanDrain(ClusterState state, const NodeSet& brokers) {
@@ -178,6 +271,32 @@ ReplicaPlan PlanReplicationFactor(const ClusterState& state, const std::set<std:
     }
   }
   return std::move(builder).Finish();
+}
+
+ReplicaMove PlanRefetch(const ClusterState& state, const TopicPartition& name, std::int32_t broker,
+                        const ReplicaFindings& findings) {
+  const PartitionState& partition = state.partitions.at(name);
+  const auto refuse = [&](std::int32_t id, const std::string& what) {
+    throw CommandFailed("Broker " + std::to_string(id) + " " + what + ".");
+  };
+  ReplicaMove move{partition.replicas, partition.replicas, partition.bytes.value_or(0)};
+  if (std::erase(move.to, broker) == 0) refuse(broker, "has no replica of " + name.ToString());
+  for (const std::int32_t id : move.from) {
+    if (!state.brokers.at(id).takes_replicas()) refuse(id, "is down or cordoned (see uncordon)");
+    if (id != broker && !HasReplica(partition.isr, id)) refuse(id, "is not in sync");
+    if (!findings.contains(broker) && findings.contains(id) && findings.at(id).is_fault())
+      refuse(broker, "has an intact replica, and broker " + std::to_string(id) + " has not");
+  }
+  if (state.brokers.at(broker).excess_bytes > 0) refuse(broker, "has a full disk");
+  // The operator has settled a dispute by naming the replica.
+  const auto source = std::ranges::find_if(move.to, [&](std::int32_t id) {
+    return !partition.IsFaulty(id) &&
+           (!findings.contains(id) || findings.at(id).kind == ReplicaFinding::Kind::kDisputed);
+  });
+  if (source == move.to.end())
+    refuse(broker, "keeps its replica, because no other is verified to be intact");
+  std::rotate(move.to.begin(), source, source + 1);
+  return move;
 }
 
 }  // namespace gneiss::tools

@@ -214,6 +214,78 @@ TEST_F(ReplicaPlansTest, OnlyABrokerThatIsUpUncordonedAndHasSpaceGetsReplicas) {
   EXPECT_TRUE(plan.moves.empty());
 }
 
+TEST_F(ReplicaPlansTest, NoPlanKeepsAFaultyReplicaAndDropsAnother) {
+  AddBrokers(4);
+  for (const auto fault :
+       {&PartitionState::damaged, &PartitionState::offline, &PartitionState::differing}) {
+    Add({"t", 0}, {0, 1, 2}).*fault = {0};
+    EXPECT_EQ(OnlyTarget(PlanReplicationFactor(state_, {}, 2)), (NodeSet{1, 2}));
+    Add({"t", 0}, {0, 1, 2}).*fault = {1};
+    EXPECT_EQ(OnlyTarget(PlanDrain(state_, {1})), (NodeSet{0, 2, 3}));
+    EXPECT_TRUE(PlanDrain(state_, {2}).moves.empty());
+    EXPECT_FALSE(PlanDrain(state_, {2}).skipped.empty());
+  }
+}
+
+TEST_F(ReplicaPlansTest, NothingIsCopiedFromAWrongLeaderOrADamagedOnlyReplica) {
+  AddBrokers(3);
+  Add({"t", 0}, {0}).damaged = {0};
+  Add({"t", 1}, {0, 1}).differing = {0};
+  Add({"t", 2}, {0, 1}).damaged = {0};
+  const ReplicaPlan plan = PlanReplicationFactor(state_, {}, 3);
+  EXPECT_EQ(plan.moves.size(), 1U);
+  EXPECT_NE(plan.moves.at({"t", 2}).to.front(), 0);
+  EXPECT_EQ(plan.skipped.size(), 2U);
+}
+
+TEST_F(ReplicaPlansTest, ARefetchNeedsAVerifiedSource) {
+  using enum ReplicaFinding::Kind;
+  AddBrokers(3);
+  Add({"t", 0}, {0, 1, 2});
+  const auto plan = [&](const ReplicaFindings& found) {
+    return PlanRefetch(state_, {"t", 0}, 0, found).to;
+  };
+  EXPECT_EQ(plan({{0, {kWrong, ""}}, {1, {kWrong, ""}}}), (Replicas{2, 1}));
+  EXPECT_THROW(plan({{1, {kWrong, ""}}}), Failure);
+  EXPECT_THROW(plan({{1, {kRefused, ""}}, {2, {kUnavailable, ""}}}), Failure);
+  Add({"t", 0}, {0, 1});
+  EXPECT_EQ(plan({{0, {kDisputed, ""}}, {1, {kDisputed, ""}}}), Replicas{1});
+  Add({"t", 0}, {0});
+  EXPECT_THROW(plan({}), Failure);
+}
+
+TEST_F(ReplicaPlansTest, AFullBrokerThatHasLeftItsIsrsIsRelievedFirst) {
+  AddBrokers(2);
+  AddTopic("a", 8, 2, kGiB);
+  AddBrokers(3);
+  state_.brokers[2].free_bytes = 0;
+  state_.brokers[2].excess_bytes = kGiB;
+  PartitionState& partition = Add({"z", 0}, {0, 1, 2}, kGiB);
+  partition.isr = {0, 1};
+  partition.full = {2};
+  const ReplicaPlan plan = PlanBalance(state_);
+  const auto batches = SplitIntoBatches(plan.moves, 100);
+  ASSERT_EQ(batches.size(), 2U);
+  EXPECT_EQ(batches.front().begin()->first.topic, "z");
+  Apply(plan);
+  EXPECT_EQ(On({2}).replicas, 0);
+}
+
+TEST_F(ReplicaPlansTest, ThreeFullBrokersShareOneNewOne) {
+  AddBrokers(4);
+  for (int index = 0; index < 6; ++index) Add({"t", index}, {0, 1, 2}, kGiB).full = {0, 1, 2};
+  for (const int id : {0, 1, 2}) {
+    state_.brokers[id].free_bytes = 0;
+    state_.brokers[id].excess_bytes = 2 * kGiB;
+  }
+  ClusterState fuller = state_;
+  fuller.brokers[1].excess_bytes = 5 * kGiB;
+  EXPECT_EQ(FindingsText(PlanBalance(fuller).skipped),
+            "Skipped brokers that are down or full: 1\n");
+  Apply(PlanBalance(state_));
+  for (const int id : {0, 1, 2}) EXPECT_EQ(On({id}).replicas, 4);
+}
+
 TEST_F(ReplicaPlansTest, ADeadBrokerIsReplacedExceptWhereTheStateIsUnknown) {
   AddBrokers(3);
   state_.brokers[0].liveness = Liveness::kUnregistered;
