@@ -201,6 +201,14 @@ TEST_F(CloneTest, EndsAtTheLastStableOffset) {
   EXPECT_THAT(between.error().detail, HasSubstr("holds transactions"));
 }
 
+TEST_F(CloneTest, DoesNotEndWithinAnAbortedTransaction) {
+  Append({"a"});
+  Append({"aborted"}, {.producer_id = 7, .transactional = true});
+  Append({"open"}, {.producer_id = 8, .transactional = true});
+  ASSERT_TRUE(AppendAndWait(*source_, MarkerOf(records::ControlType::kAbort, {.producer_id = 7})));
+  EXPECT_EQ(ReadAll(*Clone()), Values{"a"});
+}
+
 // What the source's files tell of themselves is not true of a clone that ends within one.
 TEST_F(CloneTest, CutWithinAFileItKeepsAndFindsWhatIsAppendedThere) {
   constexpr TimestampMs kOld = 1'000'000, kFresh = 2'000'000'000;

@@ -10,6 +10,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -65,6 +66,7 @@ struct Source {
   Offset end;
   Offset last_stable;
   Offset transactions_end;  // no transaction that is known of has anything at or above it
+  std::vector<std::pair<Offset, Offset>> aborted;  // last and first offset, ascending
 };
 
 Status TakeFact(const format::FactKey& key, std::string_view value, Source& source) {
@@ -89,6 +91,7 @@ Status TakeFact(const format::FactKey& key, std::string_view value, Source& sour
     case FactKind::kAbortedTransaction: {
       GNEISS_ASSIGN_OR_RETURN(const auto aborted, format::DecodeAbortedTxn(key.rest, value));
       source.transactions_end = std::max(source.transactions_end, aborted.last_offset + 1);
+      source.aborted.emplace_back(aborted.last_offset, aborted.first_offset);
       return {};
     }
     case FactKind::kCheckpoint:
@@ -129,6 +132,11 @@ Result<Source> ReadSource(const Moment& moment, const Store& store, const Family
     source.end = std::max(source.end, last + 1);
   }
   source.last_stable = std::min(source.last_stable, source.end);
+  // Without its marker, the records of an aborted transaction would count as committed.
+  for (const auto& [last, first] : source.aborted | std::views::reverse) {
+    if (last >= source.last_stable)
+      source.last_stable = std::min(source.last_stable, std::max(first, source.log_start));
+  }
   return source;
 }
 
