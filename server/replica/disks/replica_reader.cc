@@ -2,6 +2,7 @@
 #include "server/replica/disks/replica_reader.h"
 
 #include "server/net/client/calls/fetch.h"
+#include "server/net/client/calls/list_offsets.h"
 #include "server/replica/replication/fetched_batches.h"
 
 namespace gneiss::server {
@@ -46,7 +47,11 @@ Result<engine::ReplicaBatches> ReadReplica(PeerCalls& peers, BrokerId replica,
 }
 
 Status ReadWholeReplica(PeerCalls& peers, BrokerId replica, const PartitionPtr& partition) {
-  for (Offset next(0), end(INT64_MAX); next < end;) {
+  const client::ListOffsets call{.partitions = {{partition->tp, client::kEarliestLocal}},
+                                 .replica_id = client::kDebuggingReplica};
+  GNEISS_ASSIGN_OR_RETURN(const auto start, peers.To(replica).Call(call));
+  // After an error it is -1, and the fetch decides.
+  for (Offset next(start[0].offset), end(INT64_MAX); next < end;) {
     next = std::max(next, partition->log->offsets().local_start);
     GNEISS_ASSIGN_OR_RETURN(const auto read, ReadReplica(peers, replica, partition, next, false));
     end = std::min(end, read.high_watermark);

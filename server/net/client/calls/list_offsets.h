@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <vector>
+
 #include "protocol/messages/list_offsets.h"
 #include "server/base/isolation_level.h"
 #include "server/net/client/calls/partitions.h"
@@ -13,6 +14,7 @@ namespace gneiss::client {
 inline constexpr TimestampMs kLatest = -1;
 inline constexpr TimestampMs kEarliest = -2;
 inline constexpr TimestampMs kMaxTimestamp = -3;  // UNSUPPORTED_VERSION before Kafka 3.0
+inline constexpr TimestampMs kEarliestLocal = -4;
 
 // The first offset at or after a time; -1 if no record is that recent.
 struct ListOffsets {
