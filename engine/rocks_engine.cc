@@ -147,7 +147,7 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   if (engine->options_.cleaner.enabled) {
     engine->cleaner_ =
         std::make_unique<CleanerPool>(engine->options_.cleaner, *engine->options_.clock,
-                                      [self = engine.get()] { return self->Logs(); });
+                                      [self = engine.get()] { return self->LogsToClean(); });
   }
   return engine;
 }
@@ -191,6 +191,19 @@ std::vector<std::shared_ptr<RocksPartitionLog>> RocksEngine::Logs() const {
   MutexLock lock(mutex_);
   logs.reserve(logs_.size());
   for (const auto& [ref, log] : logs_) logs.push_back(log);
+  return logs;
+}
+
+// A replica has to know that it had a tombstone before the leader removes it (LogRecovery).
+std::vector<std::shared_ptr<RocksPartitionLog>> RocksEngine::LogsToClean() {
+  std::vector<std::shared_ptr<RocksPartitionLog>> logs = Logs();
+  const auto expires_soon = [this](const auto& log) {
+    const LogConfig config = log->cleaning_view().config;
+    return config.cleanup_compact &&
+           std::chrono::milliseconds(config.delete_retention_ms) < 2 * options_.log_end_interval;
+  };
+  if (options_.is_in_cluster && std::ranges::any_of(logs, expires_soon))
+    std::ignore = log_ends_->RecordNow();  // its thread reports failures
   return logs;
 }
 
@@ -269,7 +282,7 @@ Status RocksEngine::CloseStores(Shutdown how) {
     stores[i]->Stop();
     if (how == Shutdown::kClean) synced[i] = stores[i]->Sync(deadline);
   });
-  if (how == Shutdown::kClean) RecordShutdown(std::ranges::all_of(synced, &Status::has_value));
+  if (how == Shutdown::kClean) RecordShutdown(synced);
   for (const auto& [ref, log] : logs) log->Close();
   RunInParallel(stores.size(), kClosers, [&](std::size_t i) { stores[i]->Release(); });
   for (Status& status : synced) GNEISS_RETURN_IF_ERROR(std::move(status));
@@ -277,8 +290,11 @@ Status RocksEngine::CloseStores(Shutdown how) {
 }
 
 // What the next start lacks of these logs was taken by damage, and not by a power cut.
-void RocksEngine::RecordShutdown(bool are_stores_synced) {
-  if (!are_stores_synced && FindDamageForRestart() && !has_found_damage_) return;
+void RocksEngine::RecordShutdown(std::span<const Status> stores_synced) {
+  const auto is_unsynced = [](const Status& one) {
+    return !one && one.error().code != Errc::kCorrupt;
+  };
+  if (std::ranges::any_of(stores_synced, is_unsynced) && !has_found_damage_) return;
   Status recorded = log_ends_->RecordNow(/*are_synced=*/true);
   if (recorded) recorded = metadata_log_->FlushIfWalIsDamaged();
   LOG_IF(WARNING, !recorded) << "cannot checkpoint log end offsets error="
@@ -367,25 +383,24 @@ Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
   const format::PartitionRef ref{partition.topic_id, partition.tp.partition};
   if (place->is_new && partition.can_refetch && place->store->FindFamily(ref) != nullptr)
     return std::unexpected(DiscardReplica(ref, *place->store, SetAsideReason::kOutdated));
-  if (const std::optional<Error> damage = DamageOf(ref)) {
+  if (const auto damage = DamageOf(ref); damage && damage->code == Errc::kCorrupt) {
     return std::unexpected(partition.can_refetch
                                ? DiscardReplica(ref, *place->store, SetAsideReason::kDamaged)
                                : *damage);
   }
   const auto ended_at = log_ends_->EndOf(ref);
-  auto opened = RocksPartitionLog::Open(
-      {.tp = partition.tp,
-       .topic_id = partition.topic_id,
-       .place = *place,
-       .ended_at = ended_at.log_end,
-       .high_watermark = ended_at.high_watermark,
-       .replication = partition.replication,
-       .clock = options_.clock,
-       .attention = housekeeper_->attention(),
-       .recovery = {.backup = log_ends_->BackupOf(ref),
-                    .synced_end = log_ends_->were_synced() ? ended_at.log_end : Offset(0),
-                    .skips_lost_records = options_.skips_lost_records}},
-      partition.config);
+  auto opened =
+      RocksPartitionLog::Open({.tp = partition.tp,
+                               .topic_id = partition.topic_id,
+                               .place = *place,
+                               .ended_at = ended_at.log_end,
+                               .high_watermark = ended_at.high_watermark,
+                               .replication = partition.replication,
+                               .clock = options_.clock,
+                               .attention = housekeeper_->attention(),
+                               .recovery = {.backup = log_ends_->BackupOf(ref),
+                                            .skips_lost_records = options_.skips_lost_records}},
+                              partition.config);
   if (!opened && opened.error().code == Errc::kCorrupt) {
     std::string& text = opened.error().detail;
     if (!text.contains("gneiss repair"))
@@ -393,6 +408,12 @@ Engine::OpenedPartition RocksEngine::OpenLog(const PartitionToOpen& partition,
     LOG(ERROR) << "a damaged partition is offline: " << text;
     SetDamage(ref, opened.error());
     return OpenLog(partition, place, log);
+  }
+  if (opened || opened.error().code == Errc::kWouldBlock) {
+    SetDamage(ref, std::nullopt);
+  } else {
+    SetDamage(ref,
+              Error{opened.error().code, partition.tp.ToString() + ": " + opened.error().detail});
   }
   GNEISS_ASSIGN_OR_RETURN(log, std::move(opened));
   if (options_.is_in_cluster) FileRefetch::FindInterrupted(log);

@@ -102,7 +102,8 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   using PartitionsInStores = std::set<std::pair<const Store*, format::PartitionRef>>;
   PartitionsInStores DropInterruptedClones();
 
-  void RecordShutdown(bool are_stores_synced);
+  void RecordShutdown(std::span<const Status> stores_synced);
+  std::vector<std::shared_ptr<RocksPartitionLog>> LogsToClean();
   Status CloseStores(Shutdown how) EXCLUDES(mutex_);
   std::vector<std::shared_ptr<RocksPartitionLog>> Logs() const EXCLUDES(mutex_);
   Result<std::vector<LogDirectory>> ClaimDirectories();

@@ -49,6 +49,7 @@ std::string EncodeStateBackup(const StateBackup& backup) {
   PutSized(out, backup.tier.transform(EncodeTier).value_or(""));
   PutSized(out, EncodeEarlierEpochs(backup.earlier_epochs));
   Put(out, backup.earlier_epochs.producers_from.value());
+  Put(out, backup.synced_end.value());
   return out;
 }
 
@@ -62,6 +63,7 @@ Result<StateBackup> DecodeStateBackup(std::string_view value) {
   }
   GNEISS_ASSIGN_OR_RETURN(backup.earlier_epochs, DecodeEarlierEpochs(in.ReadSized()));
   backup.earlier_epochs.producers_from = ProducerId(in.Read<std::int64_t>());
+  backup.synced_end = Offset(in.Read<std::int64_t>());
   GNEISS_RETURN_IF_ERROR(in.Finish("state backup"));
   return backup;
 }

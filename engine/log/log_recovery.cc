@@ -56,13 +56,9 @@ Status LogRecovery::RestoreBackup() {
 }
 
 Result<bool> LogRecovery::Run(const PartitionState& loaded) {
-  const bool can_be_outdated =
-      !is_sole() && parts_.config.cleanup_compact && parts_.family != nullptr;
-  is_outdated_ = can_be_outdated && (loaded.hole() || note_.from_damaged_wal);
-  if (!is_noted_ && loaded.lost_at_end() == 0) return false;
   FindLosses(loaded);
-  if (can_be_outdated && !note_.lost.empty() && !is_outdated_)
-    is_outdated_ = note_.cause != LossCause::kPowerCut || MayHaveExpiredTombstones(loaded);
+  is_outdated_ = IsOutdated(loaded);
+  if (!is_noted_ && loaded.lost_at_end() == 0) return false;
   if (is_sole()) GNEISS_RETURN_IF_ERROR(CheckLossIsAccepted(loaded));
   if (parts_.family == nullptr) {
     // No batch can fill the gap, so each start finds it again.
@@ -81,6 +77,13 @@ Result<bool> LogRecovery::Run(const PartitionState& loaded) {
 void LogRecovery::FindLosses(const PartitionState& loaded) {
   const Offset end = loaded.found_end();
   if (loaded.lost_at_end() > 0) note_.lost.push_back({end, end + loaded.lost_at_end()});
+  // A marker at the very end leaves no gap, and its coordinator may have completed the transaction.
+  const auto is_open = [](const auto& entry) { return entry.second.txn_first_offset != kNoOffset; };
+  const auto& wal = note_.from_damaged_wal;
+  if (is_sole() && wal && end <= std::max(wal->begin, wal->end) && loaded.lost_at_end() == 0 &&
+      loaded.checkpointed_end() != end &&
+      std::ranges::any_of(loaded.producers().entries(), is_open))
+    note_.lost.push_back({end, end + 1});
   for (format::OffsetRange& range : note_.lost) range.begin = std::max(range.begin, log_start_);
   // A mirrored log fetches its tail again.
   std::erase_if(note_.lost, [&](const format::OffsetRange& range) {
@@ -88,7 +91,7 @@ void LogRecovery::FindLosses(const PartitionState& loaded) {
            (is_sole() && parts_.config.is_mirrored && range.begin >= end);
   });
   std::ranges::sort(note_.lost);
-  const Offset synced = std::max(parts_.options.synced_end, loaded.checkpointed_end());
+  const Offset synced = std::max(parts_.options.backup.synced_end, loaded.checkpointed_end());
   if (note_.cause == LossCause::kPowerCut && !note_.lost.empty() &&
       note_.lost.front().begin < synced)
     note_.cause = LossCause::kDamage;
@@ -166,11 +169,22 @@ Status LogRecovery::Rebuild(const PartitionState& loaded) {
   return CheckLossIsAccepted(loaded);
 }
 
-// A tombstone stays for delete.retention.ms, and the lost ones are newer than the last batch.
-bool LogRecovery::MayHaveExpiredTombstones(const PartitionState& loaded) const {
-  if (loaded.found_end() <= loaded.log_start()) return false;
+bool LogRecovery::IsOutdated(const PartitionState& loaded) const {
+  if (is_sole() || !parts_.config.cleanup_compact || parts_.family == nullptr) return false;
+  if (note_.lost.empty() && !loaded.hole() && !note_.from_damaged_wal) return false;
+  if (!note_.lost.empty() && note_.cause != LossCause::kPowerCut) return true;
+  Offset intact_end = loaded.hole().value_or(loaded.found_end());
+  if (!note_.lost.empty()) intact_end = std::min(intact_end, note_.lost.front().begin);
+  return MayHaveExpiredTombstones(loaded.log_start(), intact_end);
+}
+
+// A tombstone stays for delete.retention.ms, and the lost ones are newer than the last intact
+// batch.
+bool LogRecovery::MayHaveExpiredTombstones(Offset log_start, Offset intact_end) const {
+  if (intact_end <= log_start) return false;
   const auto cursor = BatchCursor::Open(parts_.family, ReadTier::kAll, Pinning::kPass);
-  if (!cursor->Seek(loaded.found_end() - 1) || !cursor->valid()) return true;
+  if (!cursor->Seek(intact_end - 1) || !cursor->valid() || cursor->base_offset() >= intact_end)
+    return true;
   const auto last = records::BatchHeader::Parse(cursor->bytes());
   return !last || last->max_timestamp > parts_.now ||
          last->max_timestamp <= parts_.now - parts_.config.delete_retention_ms;

@@ -14,7 +14,6 @@ namespace gneiss::engine {
 // What the metadata store knows of a log besides its end, and what the operator allows.
 struct RecoveryOptions {
   format::StateBackup backup{};
-  Offset synced_end{0};  // no power cut can have taken records below it
   bool skips_lost_records = false;
 };
 
@@ -52,7 +51,8 @@ class LogRecovery {
   Status CheckLossIsAccepted(const PartitionState& loaded);
   bool NeedsRebuild(const PartitionState& loaded) const;
   Status Rebuild(const PartitionState& loaded);
-  bool MayHaveExpiredTombstones(const PartitionState& loaded) const;
+  bool IsOutdated(const PartitionState& loaded) const;
+  bool MayHaveExpiredTombstones(Offset log_start, Offset intact_end) const;
 
   const Parts parts_;
   const std::string name_;  // of the damage note

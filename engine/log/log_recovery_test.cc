@@ -150,6 +150,30 @@ TEST_F(LogRecoveryTest, ALostAbortMarkerDoesNotLetTheNextCommitExposeItsRecords)
   EXPECT_THAT(testing::SetAsideValues(dir_.path()), ::testing::Contains("aborted"));
 }
 
+TEST_F(LogRecoveryTest, NorDoesOneAtTheEndOfItsLog) {
+  Append({"aborted"}, Transactional());
+  const fs::path wal = Wal();
+  const auto marker_at = fs::file_size(wal);
+  End(ControlType::kAbort);
+  ASSERT_TRUE(store().db().Put({}, store().db().DefaultColumnFamily(), "later", "").ok());
+  Abandon();
+  testing::FlipByteAt(wal, marker_at + 30);
+  EXPECT_THAT(WhyOffline(), HasSubstr(wal.string()));
+  engine_options_.skips_lost_records = true;
+  Open();
+  Transact("paid", ControlType::kCommit);
+  EXPECT_EQ(Committed(), Values{"paid"});
+}
+
+TEST_F(LogRecoveryTest, AnUnfinishedSstBesideALostManifestIsNoLoss) {
+  Append({"first"});
+  Close();
+  fs::remove(ManifestsOf(StorePath()).back());
+  std::ofstream(StorePath() / "000099.sst") << std::string(5000, 'x');
+  const RepairReport report = RepairStore({.store = StorePath(), .dry_run = true}).value();
+  EXPECT_EQ(std::ranges::count(report.files, "000099.sst", &DamagedFile::name), 0);
+}
+
 TEST_F(LogRecoveryTest, AWalThatEndsBeforeItsFsyncedSizeIsDamaged) {
   Append({"first"});
   const fs::path wal = Wal();

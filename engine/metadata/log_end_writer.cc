@@ -11,11 +11,6 @@
 #include "engine/base/rocks_status.h"
 
 namespace gneiss::engine {
-namespace {
-
-constexpr char kLogEndsSyncedProperty[] = "log.ends.synced";
-
-}  // namespace
 
 LogEndWriter::LogEndWriter(RocksMetadataLog& metadata, std::chrono::milliseconds interval,
                            ReadBackup read_backup)
@@ -50,7 +45,6 @@ Status LogEndWriter::Load() {
     GNEISS_ASSIGN_OR_RETURN(const auto ref, format::DecodeStateBackupKey(ToText(it->key())));
     GNEISS_ASSIGN_OR_RETURN(entries_[ref].backup, format::DecodeStateBackup(ToText(it->value())));
   }
-  are_synced_ = were_synced_ = metadata_.GetProperty(kLogEndsSyncedProperty).value_or("") == "true";
   return FromRocks(it->status(), "read state backups");
 }
 
@@ -100,18 +94,16 @@ Status LogEndWriter::RecordNow(bool are_synced) {
       if (log == nullptr) continue;
       const LogOffsets now = log->offsets();
       const format::Checkpoint end{.log_end = now.log_end, .high_watermark = now.high_watermark};
-      const format::StateBackup backup = read_backup_(*log);
+      format::StateBackup backup = read_backup_(*log);
+      backup.synced_end = are_synced ? end.log_end : std::min(end.log_end, entry.backup.synced_end);
       if (end != entry.end) put(format::LogEndKey(ref), format::EncodeLogEnd(end));
       if (backup != entry.backup)
         put(format::StateBackupKey(ref), format::EncodeStateBackup(backup));
       if (end != entry.end || backup != entry.backup) moved.emplace_back(ref, end, backup);
     }
-    if (moved.empty() && (!are_synced || are_synced_ || entries_.empty())) return {};
+    if (moved.empty()) return {};
   }
-  if (are_synced != are_synced_)
-    put(format::MetadataPropertyKey(kLogEndsSyncedProperty), are_synced ? "true" : "false");
   GNEISS_RETURN_IF_ERROR(metadata_.Write(batch, "checkpoint log end offsets"));
-  are_synced_ = are_synced;
   MutexLock lock(mutex_);
   for (const auto& [ref, end, backup] : moved) {
     const auto entry = entries_.find(ref);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -39,8 +38,6 @@ class LogEndWriter {
   format::Checkpoint EndOf(const format::PartitionRef& ref) const EXCLUDES(mutex_);
 
   format::StateBackup BackupOf(const format::PartitionRef& ref) const EXCLUDES(mutex_);
-  // Whether the ends that Load has found were fsynced in their logs.
-  bool were_synced() const { return were_synced_; }
 
   void Add(const std::shared_ptr<PartitionLog>& log) EXCLUDES(mutex_);
   // The partition was deleted.
@@ -63,9 +60,7 @@ class LogEndWriter {
   RocksMetadataLog& metadata_;
   const std::chrono::milliseconds interval_;
   const ReadBackup read_backup_;
-  bool were_synced_ = false;
-  Mutex record_mutex_;                    // one at a time records
-  std::atomic<bool> are_synced_ = false;  // as stored
+  Mutex record_mutex_;  // one at a time records
   mutable Mutex mutex_;
   CondVar wake_;
   std::map<format::PartitionRef, Entry> entries_ GUARDED_BY(mutex_);

@@ -178,11 +178,14 @@ StoreSalvage::StoreSalvage(std::filesystem::path source, std::filesystem::path t
 // Without obsolete ones, and without those that a killed process was writing.
 StoreSalvage::Tables StoreSalvage::CheckTables() {
   Tables tables;
+  const auto wals = NumberedFiles(source_, ".log");
+  const auto oldest_wal = wals.empty() ? UINT64_MAX : FileNumberOf(wals.front().filename());
   for (const std::filesystem::path& file : NumberedFiles(source_, ".sst")) {
     const auto listed = manifest_.tables.find(file.filename());
     const bool is_listed = listed != manifest_.tables.end();
     if (is_listed ? listed->second.family.empty() : is_manifest_intact_) continue;
     TableScan scan = CheckTable(file, table_options_);
+    if (!is_listed && scan.is_unfinished && FileNumberOf(file.filename()) > oldest_wal) continue;
     if (is_listed && IsAnotherTable(file, scan, listed->second)) {
       replaced_.insert(file.filename());
     } else {

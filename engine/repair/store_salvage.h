@@ -56,6 +56,7 @@ class StoreSalvage {
     Offset wal_from;
     Offset wal_to;
     bool may_be_compacted = false;
+    int unwritten_ranges = 0;  // damage in segments that a power cut explains
   };
 
   using Tables = std::map<std::filesystem::path, TableScan, ByNumber>;
@@ -114,7 +115,12 @@ class StoreSalvage {
   std::set<std::string> replaced_;  // SSTs that are readable, but not the ones that were written
   std::map<std::string, format::DamageNote> noted_losses_;  // by column family
   std::map<std::uint32_t, SegmentFiles> segments_;          // by id of the family, oldest first
-  std::vector<std::pair<SegmentFile, std::string>> segment_damage_;
+  struct SegmentDamage {
+    SegmentFile file;
+    std::string what;
+    bool may_be_power_cut = false;
+  };
+  std::vector<SegmentDamage> segment_damage_;
   bool state_damaged_ = false;
   bool unknown_damage_ = false;  // in a file of which nothing can be told
 

@@ -36,7 +36,9 @@ Status StoreSalvage::NoteDamage(const std::string& family, RepairReport& report,
   auto file = std::ranges::find(report.files, family, &DamagedFile::partition);
   if (accepts_loss) {
     note.cause = format::LossCause::kAccepted;
-  } else if (file == report.files.end() && !unknown_damage_ &&
+  } else if (std::ranges::count(report.files, family, &DamagedFile::partition) ==
+                 suspects_[family].unwritten_ranges &&
+             !unknown_damage_ &&
              std::ranges::all_of(logs_.of_wal, &LogCheck::Damage::may_be_power_cut)) {
     note.cause = format::LossCause::kPowerCut;
   }
@@ -56,7 +58,8 @@ Status StoreSalvage::NoteDamage(const std::string& family, RepairReport& report,
     }
   }
   note.has_salvaged_state = true;
-  return AddDamageNote(*families_.at(format::kStateFamily), family, std::move(note));
+  return AddDamageNote(*families_.at(format::kStateFamily), family, std::move(note),
+                       /*sync=*/false);
 }
 
 // The log ended before it has ended at a clean shutdown, or before a damaged file does.

@@ -25,20 +25,22 @@ Status StoreSalvage::CheckSegments() {
     GNEISS_ASSIGN_OR_RETURN(const SegmentScan scan,
                             ScanSegment(path, file, [](const auto&) { return Status(); }));
     for (const DamagedBytes& damage : scan.damage) {
-      segment_damage_.emplace_back(file, DamageText(damage));
+      segment_damage_.push_back(
+          {file, DamageText(damage), !file.sealed && MayBeUnwritten(path, damage)});
     }
     if (!file.sealed || !scan.damage.empty()) continue;
     const TableScan table = CheckTable(path, table_options_);  // its index may be damaged, too
-    if (!table.damage.empty()) segment_damage_.emplace_back(file, table.damage);
+    if (!table.damage.empty()) segment_damage_.push_back({file, table.damage});
   }
   return {};
 }
 
 Status StoreSalvage::SalvageSegments(RepairReport& report) {
-  for (const auto& [file, damage] : segment_damage_) {
+  for (const auto& [file, damage, may_be_power_cut] : segment_damage_) {
     const auto name = names_.find(file.family_id);
     report.files.push_back({std::string(format::kSegmentsDirectory) + "/" + file.Name(),
                             name == names_.end() ? "" : name->second, damage});
+    if (may_be_power_cut && name != names_.end()) ++suspects_[name->second].unwritten_ranges;
   }
   for (const auto& [name, old_id] : bound_ids_) {
     GNEISS_ASSIGN_OR_RETURN(const auto ref, PartitionOf(name));

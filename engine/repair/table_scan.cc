@@ -169,6 +169,7 @@ TableScan CheckTable(const std::filesystem::path& file, const rocksdb::Options& 
   }
   if (status.ok()) status = ReadThrough(reader, scan.batches);
   if (!status.ok()) scan.damage = status.ToString();
+  scan.is_unfinished = status.IsCorruption() && scan.family.empty() && !FooterOf(file);
   return scan;
 }
 

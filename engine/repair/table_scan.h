@@ -25,6 +25,7 @@ struct TableScan {
   // clones share. "" for any other file.
   std::string segment;
   std::optional<BatchProperties> batches;
+  bool is_unfinished = false;  // it can be opened, and has no footer
 };
 
 // Reads a whole SST file and checks every block.

@@ -84,6 +84,7 @@ TEST_F(DamagedSegmentsTest, OneWhoseLastBlockIsDamagedIsNotIngested) {
                       std::filesystem::file_size(OpenSegments().back()) - 100);
   EXPECT_EQ(TryTakeOver().error().code, Errc::kCorrupt);
   EXPECT_FALSE(store().FindDamage());
+  EXPECT_FALSE(engine_->Close());
 }
 
 TEST_F(DamagedSegmentsTest, ASegmentThatIsGoneIsAGapAndNotAnEnd) {

@@ -21,7 +21,8 @@ Result<std::optional<format::DamageNote>> ReadDamageNote(const Family& state,
   return ReadFact(state, format::DamageNoteKey(family_name), format::DecodeDamageNote);
 }
 
-Status AddDamageNote(const Family& state, const std::string& family_name, format::DamageNote note) {
+Status AddDamageNote(const Family& state, const std::string& family_name, format::DamageNote note,
+                     bool sync) {
   GNEISS_ASSIGN_OR_RETURN(const auto known, ReadDamageNote(state, family_name));
   if (known) {
     if (note.cause != format::LossCause::kAccepted) note.cause = std::max(note.cause, known->cause);
@@ -34,7 +35,7 @@ Status AddDamageNote(const Family& state, const std::string& family_name, format
   note.lost.erase(std::ranges::unique(note.lost).begin(), note.lost.end());
   if (note == known) return {};
   return WriteFacts(state, {{format::DamageNoteKey(family_name), format::EncodeDamageNote(note)}},
-                    /*sync=*/true);
+                    sync);
 }
 
 }  // namespace gneiss::engine

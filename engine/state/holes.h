@@ -20,7 +20,8 @@ Status NoteHole(const Family& state, const format::PartitionRef& ref, Offset fir
 
 Result<std::optional<format::DamageNote>> ReadDamageNote(const Family& state,
                                                          const std::string& family_name);
-// Merges `note` into the stored one; kAccepted overrides its cause. Durable when it returns.
-Status AddDamageNote(const Family& state, const std::string& family_name, format::DamageNote note);
+// Merges `note` into the stored one; kAccepted overrides its cause.
+Status AddDamageNote(const Family& state, const std::string& family_name, format::DamageNote note,
+                     bool sync = true);
 
 }  // namespace gneiss::engine

@@ -125,6 +125,7 @@ Result<std::shared_ptr<ProducerCache>> Store::RecoverSegments(const format::Part
                                                               const std::shared_ptr<Family>& family,
                                                               Replication replication) {
   if (segments_ == nullptr) return {};
+  if (const MutexLock lock(mutex_); recovered_.contains(family->id())) return {};
   const auto set_aside = [&](const SegmentFile& file, Offset begin) {
     return SetSegmentAside(ref, *family, file, begin);
   };
@@ -132,6 +133,8 @@ Result<std::shared_ptr<ProducerCache>> Store::RecoverSegments(const format::Part
       auto producers, engine::RecoverSegments(segments_, *state_, ref, family,
                                               options_.clock->WallMs(), replication, set_aside));
   if (producers != nullptr) sealer_->Add(family);
+  const MutexLock lock(mutex_);
+  if (!segments_->Left(family->id()).empty()) recovered_.insert(family->id());
   return producers;
 }
 
@@ -183,7 +186,12 @@ Status Store::Adopt(std::vector<std::shared_ptr<Family>> families) {
 }
 
 Status Store::FindDamage() const {
+  database_->file_system().synced_sizes().Flush();
   GNEISS_RETURN_IF_ERROR(VerifyColumnFamily(db(), state_->handle()));
+  return FindUnusableSegment();
+}
+
+Status Store::FindUnusableSegment() const {
   for (const auto& family : PartitionFamilies()) {
     const auto segments = family->segments().segments();
     if (segments == nullptr) continue;

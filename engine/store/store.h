@@ -110,8 +110,8 @@ class Store {
                                               const format::PartitionRef& ref) EXCLUDES(mutex_);
   void EndClaims() EXCLUDES(mutex_);
 
-  // Takes up the segments that an earlier process has left of a partition. Called once for each,
-  // before anything else is asked of it.
+  // Takes up the segments that an earlier process has left of a partition. Called before
+  // anything else is asked of it. After a success it does nothing.
   Result<std::shared_ptr<ProducerCache>> RecoverSegments(const format::PartitionRef& ref,
                                                          const std::shared_ptr<Family>& family,
                                                          Replication replication);
@@ -195,6 +195,7 @@ class Store {
   Status OpenSegments();
   Status WaitForGroup();
   Status FlushForRestart(TimePoint deadline);
+  Status FindUnusableSegment() const;
   void WriteOptionsFile();
 
   const StoreOptions options_;
@@ -209,6 +210,7 @@ class Store {
   std::set<std::string> names_ GUARDED_BY(mutex_);  // of all families there are or soon will be
   // By name: those that are nobody's, until EndClaims.
   std::map<std::string, std::shared_ptr<Family>> ownerless_ GUARDED_BY(mutex_);
+  std::set<std::uint32_t> recovered_ GUARDED_BY(mutex_);  // by RecoverSegments
   std::vector<std::weak_ptr<Recoverable>> recoverables_ GUARDED_BY(mutex_);
   // To be erased as soon as the store takes writes.
   std::vector<std::pair<format::PartitionRef, std::shared_ptr<Family>>> postponed_

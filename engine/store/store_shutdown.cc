@@ -80,9 +80,12 @@ void Store::Stop() {
 }
 
 Status Store::Sync(TimePoint deadline) {
-  GNEISS_RETURN_IF_ERROR(committer_->health());
-  GNEISS_RETURN_IF_ERROR(SyncSegments(1));  // appends may have been queued until Stop
-  GNEISS_RETURN_IF_ERROR(FlushForRestart(deadline));
+  Status synced = committer_->health();
+  if (synced) synced = SyncSegments(1);  // appends may have been queued until Stop
+  if (synced) synced = FlushForRestart(deadline);
+  // A shutdown that has lost records is not a clean one.
+  GNEISS_RETURN_IF_ERROR(FindUnusableSegment());
+  GNEISS_RETURN_IF_ERROR(std::move(synced));
   // It takes seconds for thousands of partitions, and serves tools that do not see segments.
   if (CountSegmentedPartitions() == 0) WriteOptionsFile();
   return {};
