@@ -131,13 +131,21 @@ class Model:
             "share": self._check_share_group,
         }
 
-    def check_nothing_is_extra(self, call: Call) -> None:
-        """After a loss that was accepted, or that cannot be known."""
+    def check_after_loss(self, call: Call, intact: Callable[[str, int], bool]) -> None:
+        """Nothing is extra, and committed records are there if `intact(topic, offset)`."""
         for topic, written in self._written.items():
             seen = read(call, topic, committed=True)
             extra = [one[:2] for one in seen if one not in written or (topic, one) in self._hidden]
             assert not extra, f"{topic} serves {extra}"
             assert seen == sorted(set(seen)), f"{topic} has duplicates, or is out of order"
+            expected = self._expected(topic, committed=True)
+            missing = set(live_keys(expected) if topic == "table" else expected)
+            missing -= set(read(call, topic, committed=False))
+            unreported = sorted(one[0] for one in missing if intact(topic, one[0]))
+            assert not unreported, f"{topic} lacks the offsets {unreported}"
+
+    def log_ends(self) -> dict[str, int]:
+        return dict(self._ends)
 
     def _expected(self, topic: str, committed: bool) -> list[Record]:
         log = [one for one in self._written[topic] if one[0] >= self._starts[topic]]

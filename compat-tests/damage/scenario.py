@@ -54,6 +54,7 @@ class Scenario:
         self._nodes.await_ready()
         self._model = Model(self._nodes.call)
         self._may_look_like_power_cut = False
+        self._synced_ends: dict[str, int] = {}
         self.done = "nothing"
 
     def run(self) -> str:
@@ -84,6 +85,7 @@ class Scenario:
         self._model.write_round()
         self._retry(lambda: self._check(self._victim))  # also builds its key index
         self._victim.stop()
+        self._synced_ends = self._model.log_ends()
         self._keep_older_version()
         self._flush_with_ldb()
         self._nodes.start(self._victim)
@@ -166,6 +168,10 @@ class Scenario:
         self._model.commit_open_transaction()
         self._retry(lambda: self._check(self._victim))
         self._nodes.await_ready()
+        if not self._is_alone:
+            address = self._victim.place.address
+            verify = self._nodes.run("cluster", "verify", f"--bootstrap-server={address}")
+            assert verify.returncode == 0, verify.stdout + verify.stderr
         return "healed"
 
     def _await_started(self) -> None:
@@ -212,7 +218,7 @@ class Scenario:
             if not self._may_look_like_power_cut:
                 raise
             if not self._has_asked_for_repair():
-                self._model.check_nothing_is_extra(self._nodes.call)
+                self._check_loss("")
                 return "power-cut"
         assert self._has_asked_for_repair(), "the broker does not start, and does not say why"
         assert re.fullmatch(SOLE_COPIES, self._case.kind.name), "this can be rebuilt"
@@ -227,5 +233,18 @@ class Scenario:
         assert repair.returncode == 0, repair.stderr
         self._nodes.start(self._victim)
         self._nodes.await_ready()
-        self._model.check_nothing_is_extra(self._nodes.call)
+        self._check_loss(repair.stdout)
         return "repaired"
+
+    def _check_loss(self, report: str) -> None:
+        """A record may be missing if that is reported, or if it was never fsynced."""
+        log = self._victim.log.read_text(errors="replace")
+        lost = re.findall(r"lost family=(\w+)\S* from_offset=(\d+) to_offset=(\d+)", report)
+        lost += re.findall(r"set aside family=(\w+).* from=(\d+) to=(\d+)", log)
+
+        def is_intact(topic: str, offset: int) -> bool:
+            if self._may_look_like_power_cut and offset >= self._synced_ends[topic]:
+                return False
+            return not any(name == topic and int(a) <= offset <= int(b) for name, a, b in lost)
+
+        self._model.check_after_loss(self._nodes.call, is_intact)
