@@ -48,7 +48,7 @@ FOLDERS = {
         "registry/rest registry/service "
         "seed set_aside remote cluster/migration "
         "share "
-        "coordinator/share "
+        "coordinator/share coordinator/runtime "
         "share/dead_letters internal_client replica/disks "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
@@ -116,7 +116,7 @@ FOLDERS = {
         "<boost/asio>",
     "server/admin/telemetry": "admin/metrics config metadata <google/protobuf>",
     "server/admin/metrics":
-        "share share/lag share/dead_letters replica/disks "
+        "share share/lag share/dead_letters replica/disks coordinator/runtime "
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
         "coordinator/group/protocol upstream/client <boost/asio>",

@@ -19,6 +19,7 @@
 #include "server/base/limits.h"
 #include "server/broker/bootstrap_access.h"
 #include "server/broker/cluster_readiness.h"
+#include "server/broker/coordinator_handback.h"
 #include "server/broker/data_at_start.h"
 #include "server/broker/join/join_cluster.h"
 #include "server/broker/join/leave_cluster.h"
@@ -36,6 +37,7 @@
 #include "server/config/log_dirs.h"
 #include "server/config/replication_limits.h"
 #include "server/config/tiering_rules.h"
+#include "server/coordinator/runtime/state_memory.h"
 #include "server/internal_client/internal_client.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/topic_link.h"
@@ -329,14 +331,15 @@ Status BrokerImpl::OpenRemoteTier() {
   return {};
 }
 
-void BrokerImpl::OpenShareCoordinator() {
+void BrokerImpl::OpenShareCoordinator(const std::function<void()>& shed_load) {
   share_coordinator_ = std::make_unique<ShareCoordinator>(
       ShareCoordinator::Parts{.config = config_,
                               .clock = Clock::System(),
                               .metadata = *metadata_,
                               .partitions = *partitions_,
                               .storage = *storage_,
-                              .timers = loops_.front()->loop.executor()});
+                              .timers = loops_.front()->loop.executor(),
+                              .shed_load = shed_load});
   share_persister_ = std::make_unique<RoutingSharePersister>(RoutingSharePersister::Parts{
       .config = config_,
       .clock = Clock::System(),
@@ -353,7 +356,10 @@ void BrokerImpl::OpenCoordinators() {
       static_cast<std::size_t>(std::max(0, config_.max_incremental_fetch_session_cache_slots)),
       Clock::System());
   producer_ids_ = std::make_unique<ProducerIdAllocator>(*controller_);
-  OpenShareCoordinator();
+  SetStateBytesMax(CoordinatorMemoryOf(config_));
+  const auto shed_load = MakeCoordinatorHandback(config_.node_id, *metadata_, *controller_, tasks_,
+                                                 loops_.front()->loop.executor());
+  OpenShareCoordinator(shed_load);
   const auto to_self = [this] {
     return InternalClient(dead_letter_sender_.Get(),
                           {.client_id = "gneiss-dead-letters", .is_broker = true})
@@ -375,7 +381,8 @@ void BrokerImpl::OpenCoordinators() {
                               .partitions = *partitions_,
                               .storage = *storage_,
                               .timers = loops_.front()->loop.executor(),
-                              .share_persister = *share_persister_});
+                              .share_persister = *share_persister_,
+                              .shed_load = shed_load});
   TransactionMarkers::Parts markers{.metadata = *metadata_,
                                     .partitions = *partitions_,
                                     .clock = Clock::System(),
@@ -405,7 +412,8 @@ void BrokerImpl::OpenCoordinators() {
                                     .storage = *storage_,
                                     .tasks = tasks_,
                                     .loop = loops_.front()->loop.executor(),
-                                    .others = others});
+                                    .others = others,
+                                    .shed_load = shed_load});
 }
 
 void BrokerImpl::OpenSharePartitions() {

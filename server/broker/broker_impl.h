@@ -144,7 +144,7 @@ class BrokerImpl final : public Broker {
   Status OpenPartitions();
   Status OpenRemoteTier();
   void OpenCoordinators();
-  void OpenShareCoordinator();
+  void OpenShareCoordinator(const std::function<void()>& shed_load);
   void OpenSharePartitions();
   // What linked topics need even in a start without an upstream cluster.
   void PrepareLinkedTopics();

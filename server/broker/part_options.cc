@@ -12,6 +12,7 @@
 
 #include "engine/stores/descriptors.h"
 #include "server/config/disk_keys.h"
+#include "server/config/coordinator_keys.h"
 #include "server/config/properties.h"
 
 namespace gneiss::server {
@@ -126,6 +127,12 @@ engine::CleanerOptions CleanerOptionsOf(const BrokerConfig& config, double load)
           .key_map_bytes = KeyMapBytesAt(buffer, load),
           .io_bytes_per_second = config.log_cleaner_io_max_bytes_per_second,
           .backoff = config.log_cleaner_backoff};
+}
+
+std::size_t CoordinatorMemoryOf(const BrokerConfig& config) {
+  std::size_t bytes = 0;
+  Properties(config.static_values).Read(kCoordinatorMemoryKey, bytes);
+  return bytes;
 }
 
 }  // namespace gneiss::server

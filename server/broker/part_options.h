@@ -30,4 +30,7 @@ engine::EngineOptions EngineOptionsOf(const BrokerConfig& config, const MemoryPl
 inline constexpr double kUsualLoad = 0.9;
 engine::CleanerOptions CleanerOptionsOf(const BrokerConfig& config, double load = kUsualLoad);
 
+// For SetStateBytesMax; 0 if it is not configured.
+std::size_t CoordinatorMemoryOf(const BrokerConfig& config);
+
 }  // namespace gneiss::server

@@ -12,6 +12,7 @@
 #include "protocol/base/nearest_name.h"
 #include "server/base/text.h"
 #include "server/config/console_keys.h"
+#include "server/config/coordinator_keys.h"
 #include "server/config/disk_keys.h"
 #include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
@@ -285,6 +286,9 @@ ConfigKey BrokerKeyOf(std::string_view name) {
     return {.name = name, .type = ConfigType::kBoolean, .dynamic = false};
   if (name == kLogFormatKey.name) return kLogFormatKey;
   if (name == kSeedFormatKey) return kSeedFormat;
+  if (name == kCoordinatorMemoryKey) {
+    return {.name = name, .type = ConfigType::kLong, .allowed = "1048576..", .dynamic = false};
+  }
   if (name == kMemoryMaxBytes) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "67108864..", .dynamic = false};
   }

@@ -10,6 +10,7 @@
 #include "server/config/authorizer_config.h"
 #include "server/config/config_schema.h"
 #include "server/config/console_keys.h"
+#include "server/config/coordinator_keys.h"
 #include "server/config/disk_keys.h"
 #include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
@@ -30,7 +31,8 @@ constexpr std::string_view kUnlistedKeys[] = {
     kStallTimeoutKey,       kScanRateKey,
     kScanIntervalKey,       kLogFormatKey.name,
     kSeedFormatKey,         kConsoleLogicalTypesKey,
-    kSkipLostRecordsKey};
+    kSkipLostRecordsKey,
+    kCoordinatorMemoryKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

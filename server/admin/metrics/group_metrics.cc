@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "server/coordinator/runtime/state_memory.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -36,6 +38,12 @@ void AddTotals(const CoordinatorMetrics& all, std::size_t shown, MetricFamilies&
       .Add({}, partitions);
   out.Gauge("gneiss_group_shards_loading", "Partitions of __consumer_offsets that are loading.")
       .Add({}, std::uint64_t{all.shards_loading});
+  out.Gauge("gneiss_coordinator_memory_bytes",
+            "Estimated coordinator state if this broker led all its replicas.")
+      .Add({}, std::uint64_t{FailoverStateBytes()});
+  out.Gauge("gneiss_coordinator_memory_limit_bytes",
+            "From this size on, new groups and transactional ids are refused.")
+      .Add({}, std::uint64_t{StateBytesMax()});
   auto parked = out.Gauge("gneiss_group_parked_requests",
                           "JoinGroup and SyncGroup that wait for other members.");
   parked.Add({{"api", "JoinGroup"}}, std::uint64_t{all.parked_joins});

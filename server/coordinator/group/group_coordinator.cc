@@ -12,8 +12,8 @@
 #include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/group/share/share_group_type.h"
 #include "server/coordinator/group/streams/streams_group_type.h"
-#include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/runtime/coordinator_runtime.h"
+#include "server/coordinator/runtime/shard_replay.h"
 #include "server/metadata/metadata_source.h"
 #include "server/metadata/topic_link.h"
 #include "server/replica/partitions/partition_table.h"
@@ -38,13 +38,6 @@ std::vector<const Assignor*> AssignorsOf(const BrokerConfig& config) {
     assignors.push_back(FindAssignor(name));
   }
   return assignors;
-}
-
-// Reads a partition of the offsets topic from its start to its end. Blocks.
-Result<ReplayedGroups> ReadGroups(const engine::PartitionLog& log, GroupReplay replay) {
-  GNEISS_RETURN_IF_ERROR(ForEachBatch(
-      log, [&replay](const records::RecordBatchView& batch) { return replay.Add(batch); }));
-  return replay.Take();
 }
 
 bool IsOrphan(const MetadataImage& image, const TopicPartition& tp, const CommittedOffset& offset) {
@@ -76,12 +69,24 @@ std::optional<std::string> WhyNoAssignor(const std::vector<const Assignor*>& ass
 CoordinatorRuntime<GroupShard>::Loader GroupLoader(const MetadataSource& metadata,
                                                    const std::shared_ptr<GroupShard>& shard) {
   return [shard, &metadata](const engine::PartitionLog& log) {
-    shard->Load([&] { return ReadGroups(log, shard->NewReplay()); },
-                // The current image, not one from before the log was read: a topic may be created
-                // and committed to in between.
-                [&metadata](const TopicPartition& tp, const CommittedOffset& offset) {
-                  return IsOrphan(*metadata.image(), tp, offset);
-                });
+    GroupReplay replay = shard->NewReplay();
+    // The current image, not one from before the log was read: a topic may be created and
+    // committed to in between.
+    const auto is_orphan = [&metadata](const TopicPartition& tp, const CommittedOffset& offset) {
+      return IsOrphan(*metadata.image(), tp, offset);
+    };
+    const auto finish = [&](const Status& read) {
+      const auto take = [&]() -> Result<ReplayedGroups> {
+        GNEISS_RETURN_IF_ERROR(read);
+        return replay.Take();
+      };
+      shard->Load(take, is_orphan);
+    };
+    return ReplayIfItFits(log, {.kind = StateKind::kGroups,
+                                .is_loading = [&] { return shard->IsLoading(); },
+                                .add = std::bind_front(&GroupReplay::Add, &replay),
+                                .measure = [&] { return ReplayedBytes(replay.groups()); },
+                                .finish = finish});
   };
 }
 
@@ -91,16 +96,18 @@ GroupCoordinator::GroupCoordinator(const Parts& parts)
     : parts_(parts),
       assignors_(AssignorsOf(parts.config)),
       settings_(SettingsOf(parts.config)),
-      runtime_(std::make_unique<Runtime>(Runtime::Parts{
-          .topic = kOffsetsTopic,
-          .node_id = parts.config.node_id,
-          .clock = parts.clock,
-          .metadata = parts.metadata,
-          .partitions = parts.partitions,
-          .storage = parts.storage,
-          .timers = parts.timers,
-          .make_shard = std::bind_front(&GroupCoordinator::MakeShard, this),
-          .make_loader = std::bind_front(GroupLoader, std::cref(parts.metadata))})) {}
+      runtime_(std::make_unique<Runtime>(
+          Runtime::Parts{.topic = kOffsetsTopic,
+                         .kind = StateKind::kGroups,
+                         .node_id = parts.config.node_id,
+                         .clock = parts.clock,
+                         .metadata = parts.metadata,
+                         .partitions = parts.partitions,
+                         .storage = parts.storage,
+                         .timers = parts.timers,
+                         .make_shard = std::bind_front(&GroupCoordinator::MakeShard, this),
+                         .make_loader = std::bind_front(GroupLoader, std::cref(parts.metadata)),
+                         .shed_load = parts.shed_load})) {}
 
 GroupCoordinator::~GroupCoordinator() = default;
 

@@ -50,6 +50,7 @@ class GroupCoordinator {
     StoragePool& storage;
     boost::asio::any_io_executor timers;  // the loop that its timers run on
     SharePersister& share_persister;
+    std::function<void()> shed_load{};  // see CoordinatorRuntime
   };
   explicit GroupCoordinator(const Parts& parts);
   ~GroupCoordinator();

@@ -20,8 +20,10 @@
 #include "protocol/base/mutex.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/coordinator/runtime/coordinator_log.h"
+#include "server/coordinator/runtime/deferred_loads.h"
 #include "server/coordinator/runtime/java_string.h"
 #include "server/coordinator/runtime/loop_alarm.h"
+#include "server/coordinator/runtime/state_memory.h"
 #include "server/metadata/metadata_source.h"
 #include "server/replica/partitions/partition_table.h"
 
@@ -45,12 +47,14 @@ class CoordinatorRuntime {
   // Returns the shard's partition, or null once its leader epoch has ended.
   using FindPartition = std::function<PartitionPtr()>;
   // Replays the log into a shard. Runs on the storage pool when the high watermark has reached the
-  // log end offset, or never if leadership is lost first.
-  using Loader = std::function<void(const engine::PartitionLog&)>;
+  // log end offset, or never if leadership is lost first. Returns false if the state does not
+  // fit into memory: the shard stays loading, and it runs again later.
+  using Loader = std::function<bool(const engine::PartitionLog&)>;
 
   // The references outlive the runtime. The functions run on the thread that applies metadata.
   struct Parts {
     std::string topic;
+    StateKind kind;
     BrokerId node_id;
     Clock& clock;
     MetadataSource& metadata;
@@ -59,6 +63,8 @@ class CoordinatorRuntime {
     boost::asio::any_io_executor timers;
     std::function<ShardPtr(FindPartition)> make_shard;
     std::function<Loader(ShardPtr)> make_loader;  // not called for an empty partition
+    // Runs on the storage pool, every second while a shard does not fit into memory. Optional.
+    std::function<void()> shed_load{};
   };
   explicit CoordinatorRuntime(Parts parts) : parts_(std::move(parts)) {}
 
@@ -101,6 +107,8 @@ class CoordinatorRuntime {
   struct Table {
     Uuid topic_id;
     std::vector<Slot> slots;  // by partition
+    std::size_t led = 0;
+    std::size_t replicated = 0;
 
     std::optional<PartitionId> PartitionOf(const std::string& key) const {
       if (slots.empty()) return std::nullopt;
@@ -124,9 +132,14 @@ class CoordinatorRuntime {
   Table MakeTable(const TopicImage& topic, const Table& before) const;
   ShardPtr MakeShard(PartitionId partition, LeaderEpoch epoch) const;
   FindPartition PartitionFinder(PartitionId partition, LeaderEpoch epoch) const;
-  void Load(const Slot& slot) const;
+  void Load(const Slot& slot);
+  void ScheduleRetry() EXCLUDES(mutex_);
+  void RetryLoads() EXCLUDES(mutex_);
 
   const Parts parts_;
+  CoordinatorPartitions counts_{parts_.kind};
+  DeferredLoads deferred_;
+  LoopAlarm retry_{parts_.timers, [this] { parts_.storage.Post([this] { RetryLoads(); }); }};
   std::list<std::optional<LoopAlarm>> periodic_;  // a list, since each refers to itself
   mutable Mutex mutex_;
   TablePtr table_ GUARDED_BY(mutex_) = std::make_shared<const Table>();
@@ -162,6 +175,7 @@ void CoordinatorRuntime<Shard>::Stop() {
     const MutexLock lock(mutex_);
     if (std::exchange(stopped_, true)) return;
   }
+  retry_.Cancel();
   for (std::optional<LoopAlarm>& alarm : periodic_) alarm->Cancel();
   for (const ShardPtr& shard : Shards()) shard->Close(ErrorCode::kCoordinatorNotAvailable);
 }
@@ -193,6 +207,7 @@ void CoordinatorRuntime<Shard>::OnTopicChange(const TopicImage* topic) {
   for (const Slot& slot : before->slots) {
     if (after->Lacks(slot)) slot.shard->Close(ErrorCode::kNotCoordinator);
   }
+  counts_.Set(after->led, after->replicated);
   // A shard is published before it is loaded. Otherwise a transaction marker that is written after
   // the log was read would find no shard, and its transaction's offsets would stay pending.
   for (const Slot& slot : after->slots) {
@@ -214,6 +229,8 @@ auto CoordinatorRuntime<Shard>::MakeTable(const TopicImage& topic, const Table& 
   for (std::size_t i = 0; i < count; ++i) {
     const PartitionId id(static_cast<std::int32_t>(i));
     const PartitionImage& partition = topic.partitions[i];
+    if (partition.leader == parts_.node_id) ++after.led;
+    if (partition.HasReplica(parts_.node_id)) ++after.replicated;
     if (partition.leader != parts_.node_id) {
       after.slots.push_back({id, kNoLeaderEpoch, nullptr});
     } else if (is_same_topic && before.slots[i].epoch == partition.leader_epoch) {
@@ -247,13 +264,30 @@ auto CoordinatorRuntime<Shard>::PartitionFinder(PartitionId partition, LeaderEpo
 }
 
 template <class Shard>
-void CoordinatorRuntime<Shard>::Load(const Slot& slot) const {
+void CoordinatorRuntime<Shard>::Load(const Slot& slot) {
   const PartitionPtr found = PartitionFinder(slot.partition, slot.epoch)();
   if (found == nullptr) return slot.shard->Close(ErrorCode::kNotCoordinator);
-  auto load = [loader = parts_.make_loader(slot.shard), found] { loader(*found->log); };
-  WhenReplicated(*found->log, [&storage = parts_.storage, job = std::move(load)]() mutable {
-    storage.Post(std::move(job));
-  });
+  const DeferredLoads::Load load{
+      .is_loading = std::bind_front(&Shard::IsLoading, slot.shard),
+      .attempt = [loader = parts_.make_loader(slot.shard), found] { return loader(*found->log); }};
+  auto job = [this, load] {
+    if (!load.attempt() && deferred_.Add(load)) ScheduleRetry();
+  };
+  WhenReplicated(*found->log, [&storage = parts_.storage, job] { storage.Post(job); });
+}
+
+template <class Shard>
+void CoordinatorRuntime<Shard>::ScheduleRetry() {
+  const MutexLock lock(mutex_);
+  if (!stopped_) retry_.WakeAt(parts_.clock.Now() + std::chrono::seconds(1));
+}
+
+template <class Shard>
+void CoordinatorRuntime<Shard>::RetryLoads() {
+  if (!deferred_.Retry(parts_.clock.Now())) return;
+  if (const MutexLock lock(mutex_); stopped_) return;
+  if (parts_.shed_load) parts_.shed_load();
+  ScheduleRetry();
 }
 
 }  // namespace gneiss::server

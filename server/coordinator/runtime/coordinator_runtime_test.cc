@@ -65,7 +65,10 @@ class CoordinatorRuntimeTest : public ::testing::Test {
   }
   Runtime::Loader MakeLoader(const Runtime::ShardPtr& shard) {
     published_at_load_.push_back(At(0) == shard);
-    return [shard](const engine::PartitionLog&) { shard->is_loading = false; };
+    return [shard](const engine::PartitionLog&) {
+      shard->is_loading = false;
+      return true;
+    };
   }
   Runtime::ShardPtr At(std::int32_t partition) const {
     return runtime_.ShardAt(PartitionId(partition));
@@ -92,6 +95,7 @@ class CoordinatorRuntimeTest : public ::testing::Test {
   std::vector<bool> published_at_load_;
   Runtime runtime_{Runtime::Parts{
       .topic = kStateTopic,
+      .kind = StateKind::kGroups,
       .node_id = BrokerId(1),
       .clock = Clock::System(),
       .metadata = metadata_,

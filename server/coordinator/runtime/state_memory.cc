@@ -25,6 +25,31 @@ std::atomic<std::size_t>& BytesOfKind(StateKind kind) {
   return bytes.at(static_cast<std::size_t>(kind));
 }
 
+// A few partitions say little about the others: one large group would stop all growth.
+constexpr std::size_t kFailoverFactorMax = 10;
+
+std::atomic<std::size_t> configured_state_bytes_max = 0;
+
+struct PartitionCounts {
+  std::atomic<std::size_t> led = 0;
+  std::atomic<std::size_t> replicated = 0;
+};
+
+PartitionCounts& PartitionsOfKind(StateKind kind) {
+  static std::array<PartitionCounts, kStateKindNames.size()> counts{};
+  return counts.at(
+      static_cast<std::size_t>(kind == StateKind::kMembers ? StateKind::kGroups : kind));
+}
+
+std::size_t FailoverBytesOfKind(StateKind kind) {
+  const std::size_t led = PartitionsOfKind(kind).led;
+  const std::size_t replicated = PartitionsOfKind(kind).replicated;
+  if (led == 0 || replicated <= led) return BytesOfKind(kind);
+  return BytesOfKind(kind) * std::min(replicated, led * kFailoverFactorMax) / led;
+}
+
+std::size_t StateReserveBytes() { return StateBytesMax() / 20; }
+
 // `ulimit -d` counts the whole stack of each thread, used or not.
 std::size_t DataLimitWithoutStacks() {
   rlimit data{}, stack{};
@@ -38,6 +63,12 @@ std::size_t DataLimitWithoutStacks() {
   return data.rlim_cur - std::min<std::size_t>(data.rlim_cur / 10 * 9, threads * stack.rlim_cur);
 }
 
+std::size_t ShareOfMemory(std::size_t percent, std::size_t percent_of_data_limit) {
+  static const std::size_t data_limit = DataLimitWithoutStacks();
+  return std::min(ProcessMemory::Own().limit() / 100 * percent,
+                  data_limit / 100 * percent_of_data_limit);
+}
+
 }  // namespace
 
 std::size_t StateBytes() {
@@ -45,10 +76,31 @@ std::size_t StateBytes() {
          BytesOfKind(StateKind::kTransactions) + BytesOfKind(StateKind::kSharePartitions);
 }
 
+std::size_t FailoverStateBytes() {
+  return FailoverBytesOfKind(StateKind::kGroups) + FailoverBytesOfKind(StateKind::kMembers) +
+         FailoverBytesOfKind(StateKind::kTransactions) +
+         FailoverBytesOfKind(StateKind::kSharePartitions);
+}
+
 std::size_t StateBytesMax() {
-  static const std::size_t bytes =
-      std::min(ProcessMemory::Own().limit() / 5 * 2, DataLimitWithoutStacks() / 5 * 3);
-  return bytes;
+  const std::size_t configured = configured_state_bytes_max;
+  return configured != 0 ? configured : ShareOfMemory(40, 50);
+}
+
+void SetStateBytesMax(std::size_t bytes) { configured_state_bytes_max = bytes; }
+
+// A lower setting does not keep existing state from loading.
+std::size_t LoadedStateBytesMax() {
+  return std::max(ShareOfMemory(60, 75), configured_state_bytes_max / 2 * 3);
+}
+
+bool IsWithinStateReserve(StateKind kind, std::size_t more_bytes) {
+  return BytesOfKind(kind) + more_bytes < StateReserveBytes();
+}
+
+void CoordinatorPartitions::Set(std::size_t led, std::size_t replicated) {
+  PartitionsOfKind(kind_).led += led - std::exchange(led_, led);
+  PartitionsOfKind(kind_).replicated += replicated - std::exchange(replicated_, replicated);
 }
 
 void AddStateBytes(StateKind kind, std::ptrdiff_t bytes) {
@@ -56,15 +108,18 @@ void AddStateBytes(StateKind kind, std::ptrdiff_t bytes) {
 }
 
 bool AdmitState(StateKind kind, StateGrowth growth, std::string_view name) {
-  const std::size_t reserve = StateBytesMax() / 20;
   std::size_t limit = StateBytesMax();
   if (growth == StateGrowth::kExistingGroup) limit += limit / 10;
-  if (growth == StateGrowth::kReplacement) limit += limit / 2;
-  if (StateBytes() < limit || BytesOfKind(kind) < reserve) return true;
+  if (growth >= StateGrowth::kReplacedOffset) limit += limit / 4;
+  // A restarted consumer adds nothing to what a failover would bring.
+  const std::size_t used =
+      growth == StateGrowth::kReplacedMember ? StateBytes() : FailoverStateBytes();
+  if (used < limit || FailoverBytesOfKind(kind) < StateReserveBytes()) return true;
   LOG_EVERY_T(WARNING, 60) << "coordinator memory limit reached, refusing new "
                            << kStateKindNames.at(static_cast<std::size_t>(kind))
                            << "; delete unused groups or give the broker more memory name="
                            << Quotable(name) << " limit_bytes=" << limit
+                           << " failover_bytes=" << FailoverStateBytes()
                            << " group_bytes=" << BytesOfKind(StateKind::kGroups)
                            << " member_bytes=" << BytesOfKind(StateKind::kMembers)
                            << " transaction_bytes=" << BytesOfKind(StateKind::kTransactions)

@@ -6,6 +6,7 @@
 #include <glog/logging.h>
 
 #include "server/coordinator/runtime/coordinator_runtime.h"
+#include "server/coordinator/runtime/shard_replay.h"
 #include "server/coordinator/share/share_state_shard.h"
 #include "server/metadata/topic_link.h"
 
@@ -18,11 +19,19 @@ constexpr std::chrono::seconds kSharePruneInterval{30};
 CoordinatorRuntime<ShareStateShard>::Loader MakeShareStateLoader(
     const std::shared_ptr<ShareStateShard>& shard) {
   return [shard](const engine::PartitionLog& log) {
-    Result<StoredShareStates> states = ReadShareStates(log);
-    if (states) return shard->Start(std::move(*states));
-    LOG(ERROR) << "failed to load share state partition=" << kShareStateTopic << '-'
-               << log.topic_partition().partition << " error=" << states.error().detail;
-    shard->Close(ErrorCode::kNotCoordinator);
+    StoredShareStates states;
+    const auto finish = [&](const Status& read) {
+      if (read) return shard->Start(std::move(states));
+      LOG(ERROR) << "failed to load share state partition=" << log.topic_partition()
+                 << " error=" << read.error().detail;
+      shard->Close(ErrorCode::kNotCoordinator);
+    };
+    return ReplayIfItFits(
+        log, {.kind = StateKind::kSharePartitions,
+              .is_loading = [&] { return shard->IsLoading(); },
+              .add = [&](const auto& batch) { return ReplayShareStates(batch, states); },
+              .measure = [&] { return ShareStateTable::BytesOf(states); },
+              .finish = finish});
   };
 }
 
@@ -50,6 +59,7 @@ ShareCoordinator::ShareCoordinator(const Parts& parts)
     : parts_(parts),
       runtime_(std::make_unique<Runtime>(
           Runtime::Parts{.topic = kShareStateTopic,
+                         .kind = StateKind::kSharePartitions,
                          .node_id = parts.config.node_id,
                          .clock = parts.clock,
                          .metadata = parts.metadata,
@@ -57,7 +67,8 @@ ShareCoordinator::ShareCoordinator(const Parts& parts)
                          .storage = parts.storage,
                          .timers = parts.timers,
                          .make_shard = std::bind_front(&ShareCoordinator::MakeShard, this),
-                         .make_loader = MakeShareStateLoader})) {}
+                         .make_loader = MakeShareStateLoader,
+                         .shed_load = parts.shed_load})) {}
 
 ShareCoordinator::~ShareCoordinator() = default;
 

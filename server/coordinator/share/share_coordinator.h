@@ -36,6 +36,7 @@ class ShareCoordinator final : public SharePersister {
     PartitionTable& partitions;
     StoragePool& storage;
     boost::asio::any_io_executor timers;
+    std::function<void()> shed_load{};  // see CoordinatorRuntime
   };
   explicit ShareCoordinator(const Parts& parts);
   ~ShareCoordinator() override;

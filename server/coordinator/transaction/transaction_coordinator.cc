@@ -13,8 +13,8 @@
 #include "server/base/loops/storage_pool.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/producer_id_allocator.h"
-#include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/runtime/coordinator_runtime.h"
+#include "server/coordinator/runtime/shard_replay.h"
 #include "server/coordinator/transaction/state/transaction_records.h"
 #include "server/coordinator/transaction/transaction_calls.h"
 #include "server/metadata/metadata_source.h"
@@ -25,12 +25,10 @@ namespace asio = boost::asio;
 
 namespace {
 
-// Reads a partition of __transaction_state from its start to its end. Blocks.
-Result<TransactionShard::Snapshots> ReadTransactions(const engine::PartitionLog& log) {
-  TransactionReplay replay;
-  GNEISS_RETURN_IF_ERROR(ForEachBatch(
-      log, [&replay](const records::RecordBatchView& batch) { return replay.Add(batch); }));
-  return replay.Take();
+std::size_t ReplayedBytes(const TransactionReplay& replay) {
+  std::size_t bytes = 0;
+  for (const auto& [id, state] : replay.snapshots()) bytes += TransactionShard::BytesOf(id, state);
+  return bytes;
 }
 
 asio::awaitable<void> TakeProducerId(ProducerIdAllocator* ids,
@@ -57,16 +55,18 @@ ErrorCode ForPartition(ErrorCode error) {
 
 TransactionCoordinator::TransactionCoordinator(const Parts& parts)
     : parts_(parts),
-      runtime_(std::make_unique<Runtime>(Runtime::Parts{
-          .topic = kTransactionTopic,
-          .node_id = parts.config.node_id,
-          .clock = parts.clock,
-          .metadata = parts.metadata,
-          .partitions = parts.partitions,
-          .storage = parts.storage,
-          .timers = parts.loop,
-          .make_shard = std::bind_front(&TransactionCoordinator::MakeShard, this),
-          .make_loader = std::bind_front(&TransactionCoordinator::MakeLoader, this)})) {}
+      runtime_(std::make_unique<Runtime>(
+          Runtime::Parts{.topic = kTransactionTopic,
+                         .kind = StateKind::kTransactions,
+                         .node_id = parts.config.node_id,
+                         .clock = parts.clock,
+                         .metadata = parts.metadata,
+                         .partitions = parts.partitions,
+                         .storage = parts.storage,
+                         .timers = parts.loop,
+                         .make_shard = std::bind_front(&TransactionCoordinator::MakeShard, this),
+                         .make_loader = std::bind_front(&TransactionCoordinator::MakeLoader, this),
+                         .shed_load = parts.shed_load})) {}
 
 TransactionCoordinator::~TransactionCoordinator() = default;
 
@@ -138,14 +138,20 @@ TransactionCoordinator::Runtime::Loader TransactionCoordinator::MakeLoader(const
     ++unsettled_;
   }
   return [this, shard](const engine::PartitionLog& log) {
-    Result<TransactionShard::Snapshots> stored = ReadTransactions(log);
-    if (!stored.has_value()) {
-      LOG(ERROR) << "failed to load transaction state partition=" << kTransactionTopic << '-'
-                 << log.topic_partition().partition << " error=" << stored.error().detail;
-      shard->Close(ErrorCode::kNotCoordinator);
-      stored = TransactionShard::Snapshots();
-    }
-    shard->Start(std::move(*stored), [this] { EndSettling(); });
+    TransactionReplay replay;
+    const auto finish = [&](const Status& read) {
+      if (!read) {
+        LOG(ERROR) << "failed to load transaction state partition=" << log.topic_partition()
+                   << " error=" << read.error().detail;
+        shard->Close(ErrorCode::kNotCoordinator);
+      }
+      shard->Start(replay.Take(), [this] { EndSettling(); });
+    };
+    return ReplayIfItFits(log, {.kind = StateKind::kTransactions,
+                                .is_loading = [&] { return shard->IsLoading(); },
+                                .add = std::bind_front(&TransactionReplay::Add, &replay),
+                                .measure = [&] { return ReplayedBytes(replay); },
+                                .finish = finish});
   };
 }
 

@@ -52,6 +52,7 @@ class TransactionCoordinator {
     LiveTasks& tasks;
     boost::asio::any_io_executor loop;   // for its timers and background tasks
     TransactionCalls* others = nullptr;  // coordinators at other brokers; null: there are none
+    std::function<void()> shed_load{};   // see CoordinatorRuntime
   };
   explicit TransactionCoordinator(const Parts& parts);
   ~TransactionCoordinator();
@@ -125,7 +126,7 @@ class TransactionCoordinator {
   ShardPtr MakeShard(std::function<PartitionPtr()> find_partition);
   TransactionShard::Parts PartsOfShard(std::function<PartitionPtr()> find_partition);
   // The shard counts as unsettled from this call on.
-  std::function<void(const engine::PartitionLog&)> MakeLoader(const ShardPtr& shard)
+  std::function<bool(const engine::PartitionLog&)> MakeLoader(const ShardPtr& shard)
       EXCLUDES(mutex_);
   void EndSettling() EXCLUDES(mutex_);
 

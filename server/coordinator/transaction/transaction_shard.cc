@@ -39,6 +39,13 @@ bool IsOpen(TransactionPhase phase) {
 
 }  // namespace
 
+// ListTransactions needs room for each id, too.
+std::size_t TransactionShard::BytesOf(const std::string& id, const TransactionSnapshot& state) {
+  constexpr std::size_t kNodeBytes = 128, kListedBytes = 200, kCopiesOfId = 4;
+  return sizeof(Entry) + kListedBytes + kCopiesOfId * id.size() +
+         kNodeBytes * (1 + state.partitions.size());
+}
+
 // --- start and end ---
 
 void TransactionShard::Start(Snapshots stored, std::move_only_function<void()> settled) {

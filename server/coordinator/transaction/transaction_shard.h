@@ -85,6 +85,9 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   TransactionShard(const Settings& settings, Parts parts)
       : settings_(settings), parts_(std::move(parts)) {}
 
+  // What an id counts against the memory limit.
+  static std::size_t BytesOf(const std::string& id, const TransactionSnapshot& state);
+
   // `alarm` has Tick() called. Before everything else.
   void set_alarm(std::unique_ptr<Alarm> alarm) { alarm_ = std::move(alarm); }
 

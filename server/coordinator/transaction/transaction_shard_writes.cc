@@ -95,10 +95,7 @@ void TransactionShard::EndStore(const std::vector<std::string>& transactional_id
 
 void TransactionShard::Settle(Entries::iterator entry, Deliveries& out) {
   const Transaction& transaction = entry->second.transaction;
-  // ListTransactions needs room for each id, too.
-  constexpr std::size_t kNodeBytes = 128, kListedBytes = 200, kCopiesOfId = 4;
-  entry->second.charge.Set(sizeof(Entry) + kListedBytes + kCopiesOfId * entry->first.size() +
-                           kNodeBytes * (1 + transaction.state().partitions.size()));
+  entry->second.charge.Set(BytesOf(entry->first, transaction.state()));
   if (transaction.is_prepared()) return WriteMarkers(entry, out);
   if (unsettled_.erase(entry->first) > 0) TellSettled(out);
   std::list<Call> waiting = std::exchange(entry->second.waiting, {});

@@ -27,6 +27,32 @@ std::size_t ActivityBytes(const GroupActivity& activity) {
   return bytes;
 }
 
+std::size_t SnapshotBytes(const GroupSnapshot& group) {
+  std::size_t bytes = kJoinedGroupBytes;
+  for (const MemberSnapshot& member : group.members) {
+    bytes += kGroupMemberBytes + HeapBytes(member.identity) + member.client_id.size() +
+             member.subscription.size() + member.assignment.size();
+  }
+  return bytes;
+}
+
+std::size_t SnapshotBytes(const ConsumerGroupSnapshot& group) {
+  std::size_t bytes = kJoinedGroupBytes;
+  for (const auto& [id, member] : group.members) {
+    bytes += kGroupMemberBytes + HeapBytes(MemberIdentity{id, member.instance_id}) +
+             member.client_id.size() + member.rack_id.value_or("").size() +
+             member.topic_regex.size();
+    for (const std::string& topic : member.topic_names) bytes += sizeof(std::string) + topic.size();
+    if (member.classic) bytes += HeapBytes(member.classic->protocols);
+  }
+  for (const auto& [id, target] : group.targets) bytes += HeapBytes(target);
+  for (const auto& [id, current] : group.assignments) {
+    for (const auto& [topic, partitions] : current.assigned)
+      bytes += kGroupNodeBytes * (1 + partitions.size());
+  }
+  return bytes;
+}
+
 }  // namespace
 
 std::size_t HeapBytes(const MemberIdentity& identity) {
@@ -72,16 +98,28 @@ void MeasureGroup(GroupEntry& group) {
                    (summary.epoch > 0 ? kJoinedGroupBytes : 0));
 }
 
+std::size_t ReplayedBytes(const ReplayedGroups& groups) {
+  std::size_t bytes = 0;
+  for (const auto& [name, group] : groups) {
+    bytes += sizeof group + sizeof(GroupEntry) + kGroupNodeBytes + kCopiesOfName * name.size();
+    if (group.snapshot) bytes += SnapshotBytes(*group.snapshot);
+    if (group.consumer) bytes += SnapshotBytes(*group.consumer);
+    for (const auto& [key, value] : group.raw_records)
+      bytes += 2 * kGroupNodeBytes + key.size() + value.size();
+  }
+  return bytes;
+}
+
 bool AdmitJoin(const GroupTable& groups, const std::string& name, const MemberIdentity& member) {
   const GroupEntry* const group = groups.Find(name);
   if (group == nullptr) {
     return AdmitState(StateKind::kGroups, StateGrowth::kNewEntry, name) &&
            AdmitState(StateKind::kMembers, StateGrowth::kNewEntry, name);
   }
-  if (StateBytes() < StateBytesMax() || group->state->HasMember(member)) return true;
+  if (FailoverStateBytes() < StateBytesMax() || group->state->HasMember(member)) return true;
   const bool replaces = group->state->Summary().members < group->peak_members;
   return AdmitState(StateKind::kMembers,
-                    replaces ? StateGrowth::kReplacement : StateGrowth::kExistingGroup, name);
+                    replaces ? StateGrowth::kReplacedMember : StateGrowth::kExistingGroup, name);
 }
 
 }  // namespace gneiss::server

@@ -22,6 +22,9 @@ std::size_t HeapBytes(const PartitionsByTopic& partitions);
 // Updates the group's charges after a change.
 void MeasureGroup(GroupEntry& group);
 
+// About what these will be charged once they are restored. Offsets are charged already.
+std::size_t ReplayedBytes(const ReplayedGroups& groups);
+
 // False if the join would add a group or a member beyond the limit.
 bool AdmitJoin(const GroupTable& groups, const std::string& name, const MemberIdentity& member);
 

@@ -27,13 +27,14 @@ constexpr std::size_t kFewOffsets = 1000;
 // At the memory limit an offset can still be replaced, unless its metadata becomes much longer.
 bool AdmitOffset(const GroupEntry& group, const CommitItem& item) {
   constexpr std::size_t kShortMetadataBytes = 128;
-  if (StateBytes() < StateBytesMax()) return true;
+  if (FailoverStateBytes() < StateBytesMax()) return true;
   const std::optional<CommittedOffset> stored =
       group.offsets.Find(item.tp.topic, item.tp.partition);
   if (stored && item.metadata.size() <= stored->metadata.size()) return true;
   const bool replaces = stored && item.metadata.size() <= kShortMetadataBytes;
   return AdmitState(StateKind::kGroups,
-                    replaces ? StateGrowth::kReplacement : StateGrowth::kExistingGroup, group.name);
+                    replaces ? StateGrowth::kReplacedOffset : StateGrowth::kExistingGroup,
+                    group.name);
 }
 
 }  // namespace

@@ -35,9 +35,13 @@ std::size_t ShareStateBytes(const SharePartitionKey& key, const StoredShareState
 }  // namespace
 
 ShareStateTable::ShareStateTable(StoredShareStates states) : committed_(std::move(states)) {
-  for (const auto& [key, stored] : committed_) {
-    charge_.Set(charge_.bytes() + ShareStateBytes(key, stored));
-  }
+  charge_.Set(BytesOf(committed_));
+}
+
+std::size_t ShareStateTable::BytesOf(const StoredShareStates& states) {
+  std::size_t bytes = 0;
+  for (const auto& [key, stored] : states) bytes += ShareStateBytes(key, stored);
+  return bytes;
 }
 
 ShareStateResult ShareStateTable::Stage(const ShareStateRequest& request, TimestampMs now) {

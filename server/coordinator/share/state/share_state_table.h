@@ -17,6 +17,9 @@ class ShareStateTable {
   ShareStateTable() = default;
   explicit ShareStateTable(StoredShareStates states);
 
+  // What they count against the memory limit.
+  static std::size_t BytesOf(const StoredShareStates& states);
+
   // The result reflects all staged changes, so it is valid only after Commit.
   ShareStateResult Stage(const ShareStateRequest& request, TimestampMs now);
   // Rewrites the state unchanged, which makes its earlier records redundant.

@@ -29,6 +29,7 @@ class TransactionReplay {
   // left out: it must not take the others of its partition away.
   Status Add(const records::RecordBatchView& batch);
   std::map<std::string, TransactionSnapshot> Take() { return std::move(snapshots_); }
+  const std::map<std::string, TransactionSnapshot>& snapshots() const { return snapshots_; }
 
  private:
   std::map<std::string, TransactionSnapshot> snapshots_;

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/coordinator/runtime/shard_replay.h"
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "server/coordinator/runtime/coordinator_log.h"
+
+namespace gneiss::server {
+namespace {
+
+// A record takes up to 30 times its size in memory, and several shards load at once.
+constexpr std::size_t kRoomPerUnmeasuredByte = 256;
+
+std::atomic<std::size_t> bytes_of_all_replays = 0;
+
+// The memory of one replay.
+class ReplayMemory {
+ public:
+  explicit ReplayMemory(const ShardReplay& replay) : replay_(replay) {}
+  ReplayMemory(const ReplayMemory&) = delete;
+  ReplayMemory& operator=(const ReplayMemory&) = delete;
+  ~ReplayMemory() { bytes_of_all_replays -= bytes_; }
+
+  // Measures more often as the room shrinks.
+  bool FitsAfter(std::size_t batch_bytes) {
+    unmeasured_ += batch_bytes;
+    return unmeasured_ < std::max(Room(), bytes_) / kRoomPerUnmeasuredByte || Fits();
+  }
+  bool Fits() {
+    const std::size_t measured = replay_.measure();
+    bytes_of_all_replays += measured - std::exchange(bytes_, measured);
+    unmeasured_ = 0;
+    return Room() > 0 || IsWithinStateReserve(replay_.kind, bytes_);
+  }
+
+ private:
+  std::size_t Room() const {
+    return limit_ - std::min(limit_, StateBytes() + bytes_of_all_replays);
+  }
+
+  const ShardReplay& replay_;
+  const std::size_t limit_ = LoadedStateBytesMax();
+  std::size_t bytes_ = 0;
+  std::size_t unmeasured_ = 0;  // bytes of the log
+};
+
+}  // namespace
+
+bool ReplayIfItFits(const engine::PartitionLog& log, const ShardReplay& replay) {
+  ReplayMemory memory(replay);
+  bool fits = true;
+  const Status read = ForEachBatch(log, [&](const records::RecordBatchView& batch) -> Status {
+    GNEISS_RETURN_IF_ERROR(replay.add(batch));
+    fits = memory.FitsAfter(batch.bytes().size());
+    if (fits && replay.is_loading()) return {};
+    return Fail(Errc::kShuttingDown, "the replay was stopped");
+  });
+  if (!replay.is_loading()) {
+    replay.finish({});  // a closed shard ignores its state
+    return true;
+  }
+  if (fits && (!read || memory.Fits())) {
+    replay.finish(read);
+    return true;
+  }
+  LOG_EVERY_T(ERROR, 60)
+      << "coordinator state does not fit into memory and stays unloaded; start the other brokers, "
+         "delete unused groups or give this broker more memory partition="
+      << log.topic_partition() << " limit_bytes=" << LoadedStateBytesMax();
+  return false;
+}
+
+}  // namespace gneiss::server
