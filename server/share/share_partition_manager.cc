@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "protocol/base/process_memory.h"
 #include "server/base/limits.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
@@ -16,11 +17,15 @@ namespace {
 // How soon a closed connection or a new leader is noticed. No timer runs without share groups.
 constexpr std::chrono::milliseconds kShareSweepInterval{100};
 
+// Each may load a share partition, and after a failover one broker gets the sessions of all.
+constexpr std::size_t kMemoryPerSessionPartition = std::size_t{8} << 10;
+
 ShareSessionCache::Limits ShareSessionLimits(const SharePartitionManager::Parts& parts) {
   const std::int64_t sessions = ConfigInteger(BrokerSettingInForce(
       parts.config, *parts.metadata.image(), "group.share.max.share.sessions"));
   return {.sessions = static_cast<std::size_t>(sessions),
-          .partitions = limits::kFetchSessionPartitionsMax};
+          .partitions = std::min(limits::kFetchSessionPartitionsMax,
+                                 ProcessMemory::Own().limit() / kMemoryPerSessionPartition)};
 }
 
 }  // namespace
