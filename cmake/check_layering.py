@@ -48,7 +48,7 @@ FOLDERS = {
         "registry/rest registry/service "
         "seed set_aside remote cluster/migration "
         "share "
-        "coordinator/share coordinator/runtime "
+        "coordinator/share coordinator/runtime coordinator/transaction/state "
         "share/dead_letters internal_client replica/disks "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "

@@ -44,11 +44,10 @@ class FullDiskTest(UpstreamCase):
         local.start()
         return local, disk
 
-    def test_a_transaction_can_end_but_groups_cannot_commit(self) -> None:
+    def test_a_transaction_ends_and_is_forwarded(self) -> None:
         self.create_upstream()
         local, disk = self.start_on_disk("forward")
         local.create(self.topic)
-        local.commit("group", self.topic, 0)
         producer = local.producer({"transactional.id": "id"})
         producer.init_transactions(DEADLINE_SECONDS)
         producer.begin_transaction()
@@ -56,20 +55,8 @@ class FullDiskTest(UpstreamCase):
         local.write(self.topic, [b"behind"])
         with disk.being(State.LOW):
             self.wait_until(lambda: local.log_lines("disk is low"), "a full disk")
-            topics = [{"Name": self.topic, "Partitions": [{"CommittedOffset": 1}]}]
-            for group, member in (("group", ""), ("copied", "gneiss.upstream")):
-                done = local.call("OffsetCommit", 8, GroupId=group, MemberId=member, Topics=topics)
-                self.assertNotEqual(done["Topics"][0]["Partitions"][0]["ErrorCode"], 0)
             producer.commit_transaction(DEADLINE_SECONDS)
             self.await_equal(lambda: self.upstream.values(self.topic), [b"open", b"behind"])
-
-    def test_without_forwarded_topics_nothing_is_admitted(self) -> None:
-        local, disk = self.start_on_disk(None)
-        local.producer({"transactional.id": "id"}).init_transactions(DEADLINE_SECONDS)
-        with disk.being(State.LOW):
-            self.wait_until(lambda: local.log_lines("disk is low"), "a full disk")
-            done = local.call("InitProducerId", 2, TransactionalId="id", TransactionTimeoutMs=1000)
-            self.assertNotEqual(done["ErrorCode"], 0)
 
     def test_forwarding_drains_also_after_a_restart(self) -> None:
         self.create_upstream()

@@ -23,8 +23,8 @@ HeadroomPolicies& PoliciesOfProcess() {
 
 }  // namespace
 
-HeadroomPolicy::HeadroomPolicy(std::function<bool(const HeadroomRequest&)> admits)
-    : admits_(std::move(admits)) {
+HeadroomPolicy::HeadroomPolicy(std::function<Headroom(const HeadroomRequest&)> grant)
+    : grant_(std::move(grant)) {
   HeadroomPolicies& policies = PoliciesOfProcess();
   const MutexLock lock(policies.mutex);
   policies.all.push_back(this);
@@ -36,11 +36,12 @@ HeadroomPolicy::~HeadroomPolicy() {
   std::erase(policies.all, this);
 }
 
-bool HeadroomPolicy::AnyAdmits(const HeadroomRequest& request) {
+Headroom HeadroomPolicy::MostGranted(const HeadroomRequest& request) {
   HeadroomPolicies& policies = PoliciesOfProcess();
   const MutexLock lock(policies.mutex);
-  return std::ranges::any_of(policies.all,
-                             [&request](const auto* policy) { return policy->admits_(request); });
+  Headroom most = Headroom::kNone;
+  for (const HeadroomPolicy* policy : policies.all) most = std::max(most, policy->grant_(request));
+  return most;
 }
 
 }  // namespace gneiss::engine

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string_view>
 
@@ -8,6 +9,17 @@
 #include "protocol/base/uuid.h"
 
 namespace gneiss::engine {
+
+// How far an append may go below the free space at which a disk refuses records. Each class leaves
+// room for those after it; HeadroomBudget has the amounts.
+enum class Headroom : std::uint8_t {
+  kNone,
+  kFetchedRecords,  // what a leader took just before its own disk ran low
+  kState,           // what consumers need to go on
+  kFetchedState,    // the same on a follower, whose disk may have less than its leader's
+  kUnblocking,      // what other records wait for, such as the end of a transaction
+  kAll,
+};
 
 // An append to a disk that is low on space.
 struct HeadroomRequest {
@@ -19,21 +31,20 @@ struct HeadroomRequest {
   std::string_view records{};  // of a leader's batch
 };
 
-// HeadroomPolicy admits, while it exists, the appends that are needed to free space. Those with
-// `sync` may use all space below the disk's limit, the others about half. Every engine of the
-// process asks it, so it has to check the topic id.
-// Threads: any. `admits` runs under a log's mutex, and must neither block nor call the engine.
+// HeadroomPolicy grants headroom to appends while it exists. Every engine of the process asks it,
+// so it has to check the topic id. Threads: any. `grant` runs under a log's mutex, and must neither
+// block nor call the engine.
 class HeadroomPolicy {
  public:
-  explicit HeadroomPolicy(std::function<bool(const HeadroomRequest&)> admits);
+  explicit HeadroomPolicy(std::function<Headroom(const HeadroomRequest&)> grant);
   ~HeadroomPolicy();
   HeadroomPolicy(const HeadroomPolicy&) = delete;
   HeadroomPolicy& operator=(const HeadroomPolicy&) = delete;
 
-  static bool AnyAdmits(const HeadroomRequest& request);
+  static Headroom MostGranted(const HeadroomRequest& request);
 
  private:
-  const std::function<bool(const HeadroomRequest&)> admits_;
+  const std::function<Headroom(const HeadroomRequest&)> grant_;
 };
 
 }  // namespace gneiss::engine

@@ -12,8 +12,8 @@ namespace gneiss::engine {
 inline Result<Admission> AdmitAppend(Committer& committer, std::size_t bytes,
                                      const HeadroomRequest& request) {
   Result<Admission> admission = committer.Admit(bytes);
-  if (!admission && admission.error().code == Errc::kDiskFull && HeadroomPolicy::AnyAdmits(request))
-    admission = committer.Admit(bytes, request.sync ? Headroom::kAll : Headroom::kHalf);
+  if (!admission && admission.error().code == Errc::kDiskFull)
+    admission = committer.Admit(bytes, HeadroomPolicy::MostGranted(request));
   return admission;
 }
 

@@ -17,7 +17,8 @@
 namespace gneiss::engine {
 namespace {
 
-constexpr std::size_t kBytesBetweenLooks = std::size_t{32} << 20;
+// Producers overshoot the limit by what they write between two looks.
+constexpr std::uint64_t kLooksPerLimit = 16, kBytesBetweenLooksMin = 256 << 10;
 constexpr std::uint64_t kFreeShareOfVolume = 8, kReserveShareOfVolume = 32;
 // An attempt to make the reserve may take the last of a quota for a moment, which others need.
 constexpr int kLooksBetweenAttempts = 10;
@@ -54,7 +55,9 @@ DiskGuard::~DiskGuard() {
 }
 
 void DiskGuard::Wrote(std::size_t bytes) {
-  if (written_.fetch_add(bytes, std::memory_order_relaxed) + bytes < kBytesBetweenLooks) return;
+  const std::uint64_t step =
+      std::max(options_.free_bytes_min / kLooksPerLimit, kBytesBetweenLooksMin);
+  if (written_.fetch_add(bytes, std::memory_order_relaxed) + bytes < step) return;
   written_ = 0;
   MutexLock lock(mutex_);
   look_now_ = true;
@@ -97,9 +100,15 @@ void DiskGuard::Look(bool found_full) {
   const std::uint64_t enough = Enough(options_.free_bytes_min);
   // Without a reserve there is no way to find out but to write.
   if (found_full) found_by_write_ = options_.reserve_bytes != 0;
-  free_bytes_ = found_by_write_ ? std::min(free_bytes, options_.reserve_bytes) : free_bytes;
-  if (!low()) taken_below_half_ = 0;
-  if (found_full || free_bytes < options_.free_bytes_min || LacksInodes()) {
+  const bool lacks_inodes = LacksInodes();
+  {
+    // Under a quota, or without inodes, the free bytes say little.
+    const bool is_unsure = found_by_write_ || lacks_inodes;
+    MutexLock lock(mutex_);
+    headroom_.Update(is_unsure ? std::min(free_bytes, options_.reserve_bytes) : free_bytes,
+                     options_.free_bytes_min);
+  }
+  if (found_full || free_bytes < options_.free_bytes_min || lacks_inodes) {
     SetLow(true, free_bytes);
   } else if (free_bytes >= enough && !found_by_write_) {
     SetLow(false, free_bytes);
@@ -120,11 +129,8 @@ bool DiskGuard::LacksInodes() const {
 }
 
 bool DiskGuard::TakeHeadroom(Headroom headroom, std::size_t bytes) {
-  if (headroom != Headroom::kHalf) return headroom == Headroom::kAll;
-  if (free_bytes_ > options_.free_bytes_min / 2) return true;
-  if (free_bytes_ < bytes || taken_below_half_ + bytes > options_.reserve_bytes / 4) return false;
-  taken_below_half_ += bytes;
-  return true;
+  MutexLock lock(mutex_);
+  return headroom_.Take(headroom, bytes);
 }
 
 bool DiskGuard::HasRoomFor(std::uint64_t bytes) const {

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <thread>
 
+#include "engine/store/headroom_budget.h"
 #include "protocol/base/mutex.h"
 
 namespace gneiss::engine {
@@ -27,16 +28,13 @@ struct DiskGuardOptions {
   std::shared_ptr<rocksdb::FileSystem> file_system;  // knows the free space
 };
 
-// How much of the space below DiskGuardOptions::free_bytes_min an append may use.
-enum class Headroom : std::uint8_t { kNone, kHalf, kAll };
-
 // DiskGuard keeps the stores of one data directory from running into a full disk. While the volume
 // is low on space or inodes appends are refused, so that what is accepted already can be flushed
 // and what makes room can be written: log starts, removals, metadata. A reserve file stands for the
 // case that somebody else fills the volume: it is given up then, and made again when there is room.
 //
-// It looks at the volume every `interval`, after every 32 MB written, and when a store was told
-// that the disk is full. A quota of users or projects does not show in what the volume says of
+// It looks at the volume every `interval`, after writes of 1/16 of the limit, and when a store was
+// told that the disk is full. A quota of users or projects does not show in what the volume says of
 // itself: then it is over when there is room for the reserve, twice. On a small volume the limits
 // are smaller: 1/8 and 1/32 of its capacity.
 // Threads: any; it looks on a thread of its own.
@@ -51,9 +49,8 @@ class DiskGuard {
 
   // Whether appends are refused at present.
   bool low() const { return low_.load(std::memory_order_relaxed); }
-  // Whether an append is let in although low(). As the limit can be overshot, kHalf gets a quarter
-  // of the reserve's size even if less than half is left.
-  bool TakeHeadroom(Headroom headroom, std::size_t bytes);
+  // Whether an append is let in although low().
+  bool TakeHeadroom(Headroom headroom, std::size_t bytes) EXCLUDES(mutex_);
 
   // Whether so much more would leave it above that limit. Asks the volume.
   bool HasRoomFor(std::uint64_t bytes) const;
@@ -82,12 +79,11 @@ class DiskGuard {
   bool found_by_write_ = false;  // that the disk is full; the reserve was not made since
   int looks_until_attempt_ = 0;  // to make it
   std::atomic<bool> low_ = false;
-  std::atomic<std::uint64_t> free_bytes_ = 0;  // at the last look
-  std::atomic<std::uint64_t> taken_below_half_ = 0;
   std::atomic<std::size_t> written_ = 0;  // since the last look
 
   Mutex mutex_;
   CondVar wake_;
+  HeadroomBudget headroom_ GUARDED_BY(mutex_);
   bool look_now_ GUARDED_BY(mutex_) = false;
   bool found_full_ GUARDED_BY(mutex_) = false;
   bool stopping_ GUARDED_BY(mutex_) = false;

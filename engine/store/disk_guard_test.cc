@@ -201,5 +201,30 @@ TEST(MetadataOnABadDiskTest, AFailedFsyncIsSticky) {
   EXPECT_EQ(*log->Append(b), Offset(1));
 }
 
+TEST(HeadroomBudgetTest, EachClassLeavesRoomForTheNextAndNoneFillsTheDisk) {
+  constexpr std::uint64_t kLimit = 32 * kMegabyte, kBatch = 1000;
+  for (const bool is_measured : {false, true}) {
+    for (const std::uint64_t at_first : {kLimit - 1, kLimit / 2, kLimit / 8}) {
+      HeadroomBudget budget;
+      std::uint64_t free_bytes = at_first;
+      budget.Update(free_bytes, kLimit);
+      EXPECT_FALSE(budget.Take(Headroom::kNone, 1));
+      EXPECT_EQ(budget.Take(Headroom::kFetchedRecords, 1), at_first > kLimit / 2);
+      for (const auto headroom :
+           {Headroom::kState, Headroom::kFetchedState, Headroom::kUnblocking}) {
+        const std::uint64_t before = free_bytes;
+        while (budget.Take(headroom, kBatch)) {
+          free_bytes -= 2 * kBatch;
+          if (is_measured) budget.Update(free_bytes, kLimit);
+        }
+        EXPECT_GT(before - free_bytes, at_first / 25);
+      }
+      EXPECT_GT(free_bytes, at_first / 3);
+      budget.Update(2 * free_bytes, kLimit);
+      EXPECT_TRUE(budget.Take(Headroom::kUnblocking, kBatch));
+    }
+  }
+}
+
 }  // namespace
 }  // namespace gneiss::engine

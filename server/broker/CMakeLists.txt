@@ -6,6 +6,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_node.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/damage_watch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_handback.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_headroom.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/data_at_start.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/idle_trim.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_plan.cc

@@ -20,6 +20,7 @@
 #include "server/broker/bootstrap_access.h"
 #include "server/broker/cluster_readiness.h"
 #include "server/broker/coordinator_handback.h"
+#include "server/broker/coordinator_headroom.h"
 #include "server/broker/data_at_start.h"
 #include "server/broker/join/join_cluster.h"
 #include "server/broker/join/leave_cluster.h"
@@ -356,6 +357,7 @@ void BrokerImpl::OpenCoordinators() {
       static_cast<std::size_t>(std::max(0, config_.max_incremental_fetch_session_cache_slots)),
       Clock::System());
   producer_ids_ = std::make_unique<ProducerIdAllocator>(*controller_);
+  headroom_.emplace(std::bind_front(CoordinatorHeadroom, std::cref(*metadata_)));
   SetStateBytesMax(CoordinatorMemoryOf(config_));
   const auto shed_load = MakeCoordinatorHandback(config_.node_id, *metadata_, *controller_, tasks_,
                                                  loops_.front()->loop.executor());

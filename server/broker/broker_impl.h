@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/api/headroom_policy.h"
 #include "engine/api/remote_tier.h"
 #include "engine/stores/found_data.h"
 #include "protocol/base/clock.h"
@@ -205,6 +206,7 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<KeyIndexer> key_indexer_;
   std::unique_ptr<FetchSessionCache> fetch_sessions_;
   std::unique_ptr<ProducerIdAllocator> producer_ids_;
+  std::optional<engine::HeadroomPolicy> headroom_;
   std::unique_ptr<ShareCoordinator> share_coordinator_;
   std::unique_ptr<RoutingSharePersister> share_persister_;
   std::unique_ptr<GroupMove> group_move_;  // null: no groups are to come into the cluster

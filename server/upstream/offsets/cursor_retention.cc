@@ -101,20 +101,19 @@ Status CursorRetention::Update(const std::set<std::string>& topics) {
   return {};
 }
 
-bool CursorRetention::NeedsHeadroom(const engine::HeadroomRequest& append) {
-  if (const MutexLock lock(mutex_); topics_.empty()) return false;
+engine::Headroom CursorRetention::HeadroomFor(const engine::HeadroomRequest& append) {
+  using engine::Headroom;
+  if (const MutexLock lock(mutex_); topics_.empty()) return Headroom::kNone;
   const auto topic = metadata_.image()->FindTopic(append.topic_id);
-  if (topic == nullptr) return false;
-  // An open transaction holds back all records after its start.
-  if (append.is_marker || topic->name == kTransactionTopic) return true;
+  if (topic == nullptr || topic->name != kOffsetsTopic) return Headroom::kNone;
   const auto partitions = static_cast<std::int32_t>(topic->partitions.size());
-  if (topic->name != kOffsetsTopic ||
-      append.partition.value() != CoordinatorPartition(kUpstreamGroup, partitions))
-    return false;
-  if (append.is_fetched) return true;  // to reach a cursor, a follower takes all commits before it
+  if (append.partition.value() != CoordinatorPartition(kUpstreamGroup, partitions))
+    return Headroom::kNone;
+  // To reach a cursor, a follower takes all commits before it.
+  if (append.is_fetched) return Headroom::kUnblocking;
   // Only cursors and copied offsets are fsynced. A key has the group's length and name.
   const std::string group = std::string{'\0', sizeof(kUpstreamGroup) - 1} + kUpstreamGroup;
-  return append.sync && append.records.contains(group);
+  return append.sync && append.records.contains(group) ? Headroom::kAll : Headroom::kNone;
 }
 
 }  // namespace gneiss::server

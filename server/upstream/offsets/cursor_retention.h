@@ -38,7 +38,7 @@ class CursorRetention {
   void Run() EXCLUDES(mutex_);
   std::set<std::string> ForwardedTopics() EXCLUDES(mutex_);
   Status Update(const std::set<std::string>& topics);
-  bool NeedsHeadroom(const engine::HeadroomRequest& append) EXCLUDES(mutex_);
+  engine::Headroom HeadroomFor(const engine::HeadroomRequest& append) EXCLUDES(mutex_);
 
   const std::chrono::milliseconds interval_;
   MetadataSource& metadata_;
@@ -49,7 +49,7 @@ class CursorRetention {
   std::set<std::string> topics_ GUARDED_BY(mutex_);
   bool is_started_ GUARDED_BY(mutex_) = false;
   const engine::HeadroomPolicy headroom_{
-      [this](const engine::HeadroomRequest& append) { return NeedsHeadroom(append); }};
+      [this](const engine::HeadroomRequest& append) { return HeadroomFor(append); }};
   Worker worker_{"upstream-cursor"};
 };
 

@@ -95,7 +95,7 @@ void GroupJournal::Append(Entry entry) {
   }
   engine::AppendTerms terms = CoordinatorTerms(partition->leader_epoch);
   if (entry.options.transaction) terms.ticket = entry.options.transaction->ticket;
-  terms.sync = entry.options.sync;  // also admits it on a disk that is low on space
+  terms.sync = entry.options.sync;
   if (partition->replicas != nullptr) entry.done = MayBeGivenUp(std::move(entry.done));
   partition->log->Append(
       std::move(*batch), terms,

@@ -105,6 +105,18 @@ Result<CoordinatorRecord> TransactionRecord(const std::string& transactional_id,
   return EncodeRecord(key, ToValue(snapshot, version), version);
 }
 
+bool EndsTransaction(std::string_view batch_records) {
+  wire::Reader in(AsBytes(batch_records));
+  in.ReadVarint();                                        // length
+  in.ReadInt8();                                          // attributes
+  in.ReadVarlong();                                       // timestamp delta
+  in.ReadVarint();                                        // offset delta
+  in.ReadRaw(static_cast<std::size_t>(in.ReadVarint()));  // key
+  const auto value = DecodeCoordinatorValue<TransactionLogValue>(
+      in.ReadRaw(static_cast<std::size_t>(in.ReadVarint())));
+  return value && value->transaction_status > std::to_underlying(TransactionPhase::kOngoing);
+}
+
 Status TransactionReplay::Add(const records::RecordBatchView& batch) {
   GNEISS_ASSIGN_OR_RETURN(records::RecordIterator iterator, records::RecordIterator::Open(batch));
   while (true) {

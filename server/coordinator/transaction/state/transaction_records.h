@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "protocol/base/result.h"
 #include "protocol/records/record_batch.h"
@@ -19,6 +20,9 @@ namespace gneiss::server {
 Result<CoordinatorRecord> TransactionRecord(const std::string& transactional_id,
                                             const TransactionSnapshot& snapshot,
                                             std::int16_t cluster_version);
+
+// Whether the first of a batch's uncompressed records prepares or completes a commit or an abort.
+bool EndsTransaction(std::string_view batch_records);
 
 // TransactionReplay folds the batches of one partition of __transaction_state, oldest first, into
 // what they leave of each transactional id.

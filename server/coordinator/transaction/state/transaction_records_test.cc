@@ -88,5 +88,19 @@ TEST_F(TransactionRecordsTest, AnIdMayBeAsLongAsItsKeyCanHold) {
   EXPECT_FALSE(TransactionRecord(std::string(32'768, 'x'), Ongoing(), 2).has_value());
 }
 
+TEST_F(TransactionRecordsTest, OnlyCommitsAndAbortsEndATransaction) {
+  using enum TransactionPhase;
+  for (const auto phase : {kEmpty, kOngoing, kPrepareCommit, kCompleteAbort, kDead}) {
+    TransactionSnapshot snapshot = Ongoing();
+    snapshot.phase = phase;
+    const CoordinatorRecord record = TransactionRecord("a", snapshot, 2).value();
+    records::BatchBuilder builder;
+    builder.Add(record.key, record.value, 1000);
+    EXPECT_EQ(EndsTransaction(builder.Build().value().substr(records::kHeaderBytes)),
+              phase == kPrepareCommit || phase == kCompleteAbort);
+  }
+  EXPECT_FALSE(EndsTransaction(""));
+}
+
 }  // namespace
 }  // namespace gneiss::server
