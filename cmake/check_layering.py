@@ -59,7 +59,8 @@ FOLDERS = {
         "admin/metrics coordinator/group/records coordinator/runtime replica/partitions "
         "cluster/member cluster/controller config metadata engine/format <boost/json> <openssl>",
     "server/set_aside":
-        "seed/format internal_client admin/metrics net/http metadata net/client net/client/calls",
+        "seed/format internal_client admin/metrics net/http metadata net/client net/client/calls "
+        "config",
     "server/seed":
         "registry/serde registry/service registry/store registry/schema "
         "seed/format internal_client replica/partitions net/dispatch config metadata engine/base "

@@ -220,6 +220,7 @@ Status BrokerImpl::OpenData() {
       SetAsideService::Parts{.engine = *engine_,
                              .metadata = *metadata_,
                              .self = config_.node_id,
+                             .config = config_,
                              .sender = std::bind_front(&LazySender::Get, &sender_)});
   key_indexer_ =
       std::make_unique<KeyIndexer>(config_.metadata_log_dir.value_or(config_.log_dirs.front()),

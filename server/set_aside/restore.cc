@@ -2,12 +2,16 @@
 #include "server/set_aside/restore.h"
 #include <algorithm>
 #include <limits>
+#include <map>
 #include "protocol/base/text.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/init_producer_id.h"
 #include "server/base/text.h"
+#include "server/config/effective_config.h"
 #include "server/metadata/recovery_plan.h"
+#include "server/metadata/validation_rules.h"
 #include "server/net/client/calls/create_topics.h"
+#include "server/net/client/calls/list_offsets.h"
 #include "server/net/client/calls/produce.h"
 #include "server/net/client/retry.h"
 #include "server/set_aside/restored_batches.h"
@@ -86,17 +90,83 @@ Status PrepareRestoreTarget(const SetAsideEntries& entries, const RestoreTarget&
   return {};
 }
 
+Result<BrokerId> RestoreLeader(const TopicImage* topic, PartitionId partition) {
+  const auto index = static_cast<std::size_t>(partition.value());
+  if (topic == nullptr || index >= topic->partitions.size() ||
+      topic->partitions[index].leader < BrokerId(0)) {
+    return Fail(Errc::kWouldBlock, "the partition has no leader");
+  }
+  return topic->partitions[index].leader;
+}
+
+// In a compacted topic the last record of a key wins. Skipping the keys that the partition has
+// would not do: a tombstone may have expired, and producers go on.
+Status CheckNothingIsReplaced(const SetAsideEntries& entries, const std::string& topic,
+                              const InternalClient& client, const MetadataSource& metadata) {
+  const auto refuse = [](const std::string& why) {
+    return Fail(Errc::kInvalidArgument,
+                "the topic is compacted and " + why +
+                    ", so old values could replace newer ones and deleted keys return. Restore to "
+                    "a new topic, and copy the keys that you need from there.");
+  };
+  std::map<PartitionId, Offset> ends;
+  for (const engine::SetAsideEntry& entry : entries) {
+    const TopicPartition tp{topic, entry.tp.partition};
+    if (entry.begin < std::exchange(ends[tp.partition], entry.end))
+      return refuse(entry.id + " overlaps another entry");
+    const auto check_is_empty = [&]() -> Status {
+      GNEISS_ASSIGN_OR_RETURN(
+          const BrokerId leader,
+          RestoreLeader(metadata.image()->FindTopic(topic).get(), tp.partition));
+      const client::ListOffsets call{.partitions = {{tp}}};
+      GNEISS_ASSIGN_OR_RETURN(const auto reply, client.To(leader).Call(call));
+      GNEISS_RETURN_IF_ERROR(RestoreStatus(reply[0].error_code));
+      if (reply[0].offset != 0) return refuse(tp.ToString() + " has been written to");
+      return {};
+    };
+    GNEISS_RETURN_IF_ERROR(client::Retry({kRestoreRetryMax}, check_is_empty));
+  }
+  return {};
+}
+
+std::size_t RestoredBytesMax(const TopicConfig& config) {
+  return static_cast<std::size_t>(std::min(config.max_message_bytes, config.segment_bytes));
+}
+
+// An append that fails halfway can be neither undone nor resumed.
+Status CheckTopicAccepts(const SetAsideEntries& entries, const TopicConfig& config) {
+  for (const engine::SetAsideEntry& entry : entries) {
+    const auto validate = [&](std::string batch, std::int32_t) -> Status {
+      const auto valid = records::ValidateForAppend(
+          SharedBytes::Own(std::move(batch)), ValidationRulesOf(config), Clock::System().WallMs());
+      if (valid) return {};
+      const auto& errors = valid.error().record_errors;
+      return Fail(Errc::kInvalidArgument,
+                  "the topic would refuse a record of " + entry.id + " (" +
+                      (errors.empty() ? valid.error().detail : errors.front().text) +
+                      "). Check its max.message.bytes, message.timestamp.* and cleanup.policy, or "
+                      "restore to a new topic.");
+    };
+    const RestoreSink sink{[] { return records::BatchOptions(); }, validate,
+                           RestoredBytesMax(config)};
+    GNEISS_RETURN_IF_ERROR(RestoreBatches(entry, entries, sink));
+  }
+  return {};
+}
+
 // An idempotent producer to one partition, with one request in flight.
 class RestoreProducer {
  public:
   RestoreProducer(const InternalClient& client, const MetadataSource& metadata, TopicPartition tp)
       : client_(client), metadata_(metadata), tp_(std::move(tp)) {}
 
-  Result<RestoredCounts> Restore(const engine::SetAsideEntry& entry, const SetAsideEntries& all) {
+  Result<RestoredCounts> Restore(const engine::SetAsideEntry& entry, const SetAsideEntries& all,
+                                 std::size_t batch_bytes_max) {
     GNEISS_RETURN_IF_ERROR(client::Retry({kRestoreRetryMax}, [this] { return InitProducerId(); }));
     return RestoreBatches(entry, all,
                           {.options = [this] { return next_; },
-                           .write = std::bind_front(&RestoreProducer::Write, this)});
+                           .write = std::bind_front(&RestoreProducer::Write, this),
+                           .batch_bytes_max = batch_bytes_max});
   }
   std::int64_t written() const { return written_; }
 
@@ -122,15 +192,10 @@ class RestoreProducer {
 
   Status Produce(const SharedBytes& batch) const {
     const auto known = metadata_.image()->FindTopic(tp_.topic);
-    const auto index = static_cast<std::size_t>(tp_.partition.value());
-    if (known == nullptr || index >= known->partitions.size() ||
-        known->partitions[index].leader < BrokerId(0)) {
-      return Fail(Errc::kWouldBlock, "the partition has no leader");
-    }
+    GNEISS_ASSIGN_OR_RETURN(const BrokerId leader, RestoreLeader(known.get(), tp_.partition));
     const client::Produce call{.partitions = {{tp_, batch, known->id}},
                                .timeout_ms = kRestoreProduceTimeoutMs};
-    GNEISS_ASSIGN_OR_RETURN(const auto reply,
-                            client_.To(known->partitions[index].leader).Call(call));
+    GNEISS_ASSIGN_OR_RETURN(const auto reply, client_.To(leader).Call(call));
     const auto& result = reply.partitions[0];
     return RestoreStatus(result.error_code, result.error_message);
   }
@@ -145,15 +210,28 @@ class RestoreProducer {
 }  // namespace
 
 Result<std::string> RestoreEntries(const SetAsideEntries& entries, const RestoreTarget& target,
-                                   const InternalClient& client, const MetadataSource& metadata) {
+                                   const InternalClient& client, const MetadataSource& metadata,
+                                   const BrokerConfig& broker) {
   if (entries.empty()) return Fail(Errc::kNotFound, "There are no records to restore.");
-  GNEISS_RETURN_IF_ERROR(PrepareRestoreTarget(entries, target, client, *metadata.image()));
+  const MetadataImagePtr image = metadata.image();
+  GNEISS_RETURN_IF_ERROR(PrepareRestoreTarget(entries, target, client, *image));
+  std::size_t batch_bytes_max = SIZE_MAX;
+  if (target.append) {
+    const TopicConfig config = ResolveTopicConfig(
+        broker, *image, image->Configs(ConfigResourceType::kTopic, target.topic));
+    batch_bytes_max = RestoredBytesMax(config);
+    Status checked = CheckTopicAccepts(entries, config);
+    if (checked && config.cleanup_compact)
+      checked = CheckNothingIsReplaced(entries, target.topic, client, metadata);
+    if (!checked)
+      return Fail(checked.error().code, "Nothing was restored: " + checked.error().detail);
+  }
   std::string text;
   for (const engine::SetAsideEntry& entry : entries) {
     const TopicPartition tp{target.topic, entry.tp.partition};
     GNEISS_ASSIGN_OR_RETURN(const auto damaged, engine::FindDamagedFiles(entry));
     RestoreProducer producer(client, metadata, tp);
-    const Result<RestoredCounts> counts = producer.Restore(entry, entries);
+    const Result<RestoredCounts> counts = producer.Restore(entry, entries, batch_bytes_max);
     text += "restored " + std::to_string(producer.written()) + " records of " + entry.id + " to " +
             tp.ToString();
     if (!counts) return Fail(counts.error().code, text + ", then failed: " + counts.error().detail);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include "server/config/broker_config.h"
 #include "server/internal_client/internal_client.h"
 #include "server/metadata/metadata_source.h"
 #include "server/set_aside/catalog.h"
@@ -16,6 +17,7 @@ struct RestoreTarget {
 // Produces the records of each entry to the partition of the same number, idempotently and with
 // acks=all. Returns a line for each. Blocks. Threads: any but an event loop.
 Result<std::string> RestoreEntries(const SetAsideEntries& entries, const RestoreTarget& target,
-                                   const InternalClient& client, const MetadataSource& metadata);
+                                   const InternalClient& client, const MetadataSource& metadata,
+                                   const BrokerConfig& broker);
 
 }  // namespace gneiss::server

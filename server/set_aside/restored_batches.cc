@@ -75,8 +75,9 @@ class Rebatcher {
   Status Add(const records::RecordView& record, records::Codec codec) {
     const std::size_t bytes = record.key.value_or("").size() + record.value.value_or("").size() +
                               record.headers.bytes().size();
-    if (builder_ && builder_->size_in_bytes() + bytes > kRestoredBatchBytes)
-      GNEISS_RETURN_IF_ERROR(Flush());
+    // Half of the limit leaves room for framing, and for a codec that enlarges the records.
+    const std::size_t joined_max = std::min(kRestoredBatchBytes, sink_.batch_bytes_max / 2);
+    if (builder_ && builder_->size_in_bytes() + bytes > joined_max) GNEISS_RETURN_IF_ERROR(Flush());
     if (!builder_) {
       records::BatchOptions options = sink_.options();
       options.codec = codec;

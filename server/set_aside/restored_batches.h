@@ -19,6 +19,7 @@ struct RestoredCounts {
 struct RestoreSink {
   std::function<records::BatchOptions()> options;
   std::function<Status(std::string batch, std::int32_t records)> write;
+  std::size_t batch_bytes_max = SIZE_MAX;  // only a single record makes a larger batch
 };
 
 // Turns an entry's records into batches for Produce, with their keys, values, headers and

@@ -86,7 +86,7 @@ Result<std::string> SetAsideService::Restore(const SetAsideEntries& entries,
   }
   const InternalClient client(parts_.sender(),
                               {.client_id = "gneiss-set-aside", .is_broker = true});
-  return RestoreEntries(readable, target, client, parts_.metadata);
+  return RestoreEntries(readable, target, client, parts_.metadata, parts_.config);
 }
 
 Result<std::string> SetAsideService::Purge(const SetAsideEntries& entries) const {

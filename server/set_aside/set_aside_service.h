@@ -20,6 +20,7 @@ class SetAsideService {
     engine::Engine& engine;
     const MetadataSource& metadata;
     BrokerId self;
+    const BrokerConfig& config;
     std::function<RequestSender&()> sender;
   };
 

@@ -7,6 +7,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/testing/in_process_broker.h"
+#include "server/testing/topic_calls.h"
 
 namespace gneiss::server {
 namespace {
@@ -18,6 +19,9 @@ using ::testing::Not;
 // A broker whose ACLs allow nothing, with a partition that its metadata do not know.
 class SetAsideCommandTest : public ::testing::Test {
  protected:
+  explicit SetAsideCommandTest(std::string super_user = "User:admin")
+      : super_user_(std::move(super_user)) {}
+
   void StoreStray(const std::function<void()>& fill) {
     broker_.Stop();
     engine::EngineOptions options;
@@ -32,9 +36,9 @@ class SetAsideCommandTest : public ::testing::Test {
     engine_.reset();
     broker_.Start();
   }
-  void StoreEntry(const Values& values) {
+  void StoreEntry(const Values& values, const engine::testing::From& from = {}) {
     StoreStray([&] {
-      Append(values);
+      Append(values, from);
       ASSERT_TRUE(
           engine_->SetAside({log_->topic_id(), tp_.partition}, engine::SetAsideReason::kTruncated));
       engine_->DropPartition(tp_, log_->topic_id());
@@ -50,6 +54,13 @@ class SetAsideCommandTest : public ::testing::Test {
     const Result<std::string> text = RunSetAside(config, arguments);
     return text ? *text : "error: " + text.error().detail;
   }
+  void Create(const std::string& topic, const ConfigMap& configs) {
+    auto client = broker_.Connect();
+    testing::CreateTopic(client, topic, 3, configs);
+  }
+  std::string AppendTo(const std::string& topic) {
+    return Run({.words = {"restore", "my-orders"}, .topic = topic, .append = true});
+  }
   Values Read(const std::string& topic) {
     const PartitionPtr partition = broker_.broker().partitions().Find(topic, tp_.partition);
     if (partition == nullptr) return {};
@@ -58,11 +69,12 @@ class SetAsideCommandTest : public ::testing::Test {
             .value());
   }
 
+  const std::string super_user_;
   const TopicPartition tp_{"my-orders", PartitionId(2)};
   testing::InProcessBroker broker_{
       {.properties = {
            {"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
-           {"super.users", "User:admin"}}}};
+           {"super.users", super_user_}}}};
   std::unique_ptr<engine::Engine> engine_;
   std::shared_ptr<engine::PartitionLog> log_;
 };
@@ -113,6 +125,36 @@ TEST_F(SetAsideCommandTest, MistakesChangeNothing) {
   EXPECT_THAT(Run({{"restore", "my-orders"}, "no/name"}), HasSubstr("cannot be created"));
   EXPECT_THAT(Run({{"restore", "my-orders"}, "__consumer_offsets"}), HasSubstr("is internal"));
   EXPECT_THAT(Run({{"list", "my-orders"}}), HasSubstr("truncated"));
+}
+
+class SetAsideAppendTest : public SetAsideCommandTest {
+ protected:
+  SetAsideAppendTest() : SetAsideCommandTest("User:ANONYMOUS") {}
+};
+
+TEST_F(SetAsideAppendTest, ACompactedPartitionHasToBeUnwritten) {
+  StoreEntry({"a"}, {.keyed = true});
+  Create("table", {{"cleanup.policy", "compact,delete"}, {"retention.ms", "-1"}});
+  EXPECT_THAT(AppendTo("table"), HasSubstr("restored 1 records"));
+  EXPECT_THAT(AppendTo("table"), HasSubstr("compacted and table-2 has been written to"));
+  EXPECT_EQ(Read("table"), Values{"a"});
+}
+
+TEST_F(SetAsideAppendTest, TheTopicTakesAllRecordsOrNone) {
+  Values values(20, std::string(100, 'a'));
+  values.emplace_back(900, 'b');
+  StoreEntry(values);
+  Create("fits", {{"max.message.bytes", "1000"}, {"retention.ms", "-1"}});
+  EXPECT_THAT(AppendTo("fits"), HasSubstr("restored 21 records"));
+  EXPECT_EQ(Read("fits"), values);
+  const ConfigMap obstacles{{"max.message.bytes", "900"},
+                            {"cleanup.policy", "compact"},
+                            {"message.timestamp.before.max.ms", "1"}};
+  for (const auto& [name, value] : obstacles) {
+    Create(name, {{name, value}});
+    EXPECT_THAT(AppendTo(name), HasSubstr("Nothing was restored: the topic would refuse"));
+    EXPECT_EQ(Read(name), Values());
+  }
 }
 
 }  // namespace
