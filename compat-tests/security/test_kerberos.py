@@ -86,6 +86,37 @@ class ClientsTest(KerberosCase):
         self.use_client({"sasl.kerberos.service.name": "other"})
         self.assert_refused("ticket for other/localhost .* not found in Kerberos database")
 
+    def use_modules(self, modules: str) -> None:
+        jaas = self.write("client.conf", f"KafkaClient {{ {modules} }};")
+        os.environ["KAFKA_OPTS"] = (
+            f"-Djava.security.auth.login.config={jaas} -Duser.home={self.folder}"
+        )
+        self.use_client({})
+
+    def test_the_default_keytab_is_javas(self) -> None:
+        self.serve()
+        self.use_modules(f"{MODULE} useKeyTab=true principal=alice;")
+        self.assert_refused(f"keytab {self.folder}/krb5.keytab")
+        names = f"[libdefaults]\ndefault_keytab_name = {self.folder}/missing FILE:{self.alice}"
+        self.kdc.config.write_text(self.kdc.config.read_text().replace("[libdefaults]", names))
+        self.assert_accepted()
+
+    def test_the_next_module_is_tried_unless_one_is_required(self) -> None:
+        cache = f"{MODULE} useTicketCache=true;"
+        missing = keytab_login("alice", self.folder / "missing")
+        failing = cache.replace("required", "sufficient") + missing.replace("required", "optional")
+        own = keytab_login(SERVICE, self.keytab)
+        self.write("jaas.conf", f"KafkaServer {{ {failing} {own} }};")
+        self.serve()
+        alice = keytab_login("alice", pathlib.Path("${user.home}${/}alice.keytab"))
+        self.use_modules(failing + alice)
+        self.assert_accepted()
+        self.use_modules(cache + alice)
+        self.assert_refused("No Kerberos credentials")
+        self.kinit()
+        self.use_modules(failing + missing)
+        self.assert_accepted()
+
     def test_the_library_is_loaded_only_when_configured(self) -> None:
         self.set_users("admin")
         self.start({})

@@ -4,6 +4,7 @@
 #include <gssapi/gssapi_ext.h>
 #include <gssapi/gssapi_krb5.h>
 #include <krb5.h>
+#include <profile.h>
 
 #include <filesystem>
 #include <memory>
@@ -41,6 +42,10 @@ struct GssLibrary : SharedLibrary {
   GNEISS_LIBRARY_FUNCTION(free_realm, krb5_free_default_realm);
   GNEISS_LIBRARY_FUNCTION(default_realm, krb5_get_default_realm);
   GNEISS_LIBRARY_FUNCTION(init_krb5, krb5_init_context);
+  GNEISS_LIBRARY_FUNCTION(get_profile, krb5_get_profile);
+  GNEISS_LIBRARY_FUNCTION(profile_string, profile_get_string);
+  GNEISS_LIBRARY_FUNCTION(release_profile, profile_release);
+  GNEISS_LIBRARY_FUNCTION(release_string, profile_release_string);
 };
 
 const GssLibrary& Gss() {
@@ -175,6 +180,20 @@ Result<std::string> DefaultRealm() {
   std::string realm = found;
   Gss().free_realm(krb5.get(), found);
   return realm;
+}
+
+Result<std::string> ConfiguredKeytabNames() {
+  GNEISS_ASSIGN_OR_RETURN(const Krb5Context krb5, OpenKrb5());
+  profile_t profile = nullptr;
+  char* found = nullptr;
+  if (Gss().get_profile(krb5.get(), &profile) == 0) {
+    Gss().profile_string(profile, "libdefaults", "default_keytab_name", nullptr, "", &found);
+    Gss().release_profile(profile);
+  }
+  if (found == nullptr) return Fail(Errc::kInvalidArgument, "krb5.conf cannot be read");
+  std::string names = found;
+  Gss().release_string(found);
+  return names;
 }
 
 Status CheckKeytab(const std::string& path, const std::string& principal) {

@@ -52,7 +52,8 @@ class GssContext {
 };
 
 // Threads: any.
-Result<std::string> DefaultRealm();  // empty if krb5.conf has none
+Result<std::string> DefaultRealm();           // empty if krb5.conf has none
+Result<std::string> ConfiguredKeytabNames();  // default_keytab_name, likewise
 Status CheckKeytab(const std::string& path, const std::string& principal);
 void DestroyTicketCache(const std::string& name);
 

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/security/jaas_config.h"
 
+#include <pwd.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdlib>
+#include <filesystem>
 #include <sstream>
 #include <utility>
 
@@ -123,6 +128,7 @@ Result<JaasEntry> ReadEntry(JaasTokens& in) {
   entry.module = in.text();
   GNEISS_RETURN_IF_ERROR(in.Next());
   GNEISS_RETURN_IF_ERROR(CheckControlFlag(in));
+  entry.is_required = LowerCase(in.text()).starts_with("requi");
   GNEISS_RETURN_IF_ERROR(in.Next());
   while (in.kind() == JaasTokens::Kind::kText) {
     const std::string key = in.text();
@@ -138,6 +144,19 @@ Result<JaasEntry> ReadEntry(JaasTokens& in) {
   if (!in.Is(';')) return Misread("a login module and its options must end with a semicolon");
   GNEISS_RETURN_IF_ERROR(in.Next());
   return entry;
+}
+
+// Those that a JVM has without -D, as far as they occur in paths and principals.
+std::string BuiltInJavaProperty(std::string_view name) {
+  if (name == "/" || name == "file.separator") return "/";
+  if (std::error_code error; name == "user.dir") return std::filesystem::current_path(error);
+  if (name != "user.name" && name != "user.home") return "";
+  std::array<char, 4096> buffer{};
+  passwd entry{};
+  passwd* user = nullptr;
+  ::getpwuid_r(::getuid(), &entry, buffer.data(), buffer.size(), &user);
+  if (user == nullptr) return "";
+  return name == "user.name" ? user->pw_name : user->pw_dir;
 }
 
 }  // namespace
@@ -183,7 +202,7 @@ std::string JavaPropertyIn(const std::string& java_options, std::string_view nam
   for (std::string option; words >> option;) {
     if (option.starts_with(property)) value = option.substr(property.size());
   }
-  return value;
+  return value.empty() ? BuiltInJavaProperty(name) : value;
 }
 
 void ExpandJavaProperties(const std::string& java_options, std::string& value) {

@@ -14,6 +14,7 @@ namespace gneiss::server {
 struct JaasEntry {
   std::string module;  // "org.apache.kafka.common.security.plain.PlainLoginModule"
   std::map<std::string, std::string> options;
+  bool is_required = true;  // its flag is required or requisite, not sufficient or optional
 };
 
 // Reads the value of sasl.jaas.config:
@@ -26,7 +27,7 @@ Result<std::vector<JaasEntry>> ParseJaasConfig(std::string_view text);
 // Reads a file as java.security.auth.login.config names it: NAME { entries }; for several names.
 Result<std::map<std::string, std::vector<JaasEntry>>> ParseJaasFile(std::string_view text);
 
-// The value of -Dname=value among Java's options; or "".
+// The value of -Dname=value among Java's options, else the JVM's own user.* value; or "".
 std::string JavaPropertyIn(const std::string& java_options, std::string_view name);
 
 // In a JAAS file, ${name} stands for a system property.

@@ -21,10 +21,15 @@ struct ResolvedKerberosHosts {
 
 Result<SaslLogin> GssapiLogin(KerberosLogin login) {
   GNEISS_RETURN_IF_ERROR(DefaultRealm());
-  if (!login.uses_ticket_cache) GNEISS_RETURN_IF_ERROR(CheckKeytab(login.keytab, login.principal));
+  Status usable;
+  for (const KerberosModule& one : login.modules) {
+    usable = one.uses_ticket_cache ? Status() : CheckKeytab(one.keytab, one.principal);
+    if (usable) break;
+  }
+  GNEISS_RETURN_IF_ERROR(usable);
+  const std::string user = login.modules.size() == 1 ? login.modules.front().principal : "";
   const auto shared = std::make_shared<const KerberosLogin>(std::move(login));
-  return SaslLogin{
-      .mechanism = "GSSAPI", .user = shared->principal, .password = "", .kerberos = shared};
+  return SaslLogin{.mechanism = "GSSAPI", .user = user, .password = "", .kerberos = shared};
 }
 
 KerberosClient::KerberosClient(KerberosLogin login, std::string_view host)
@@ -32,32 +37,51 @@ KerberosClient::KerberosClient(KerberosLogin login, std::string_view host)
 
 // One for each host, so that one refusal does not cost the tickets for others while the KDC is
 // down.
-std::string KerberosClient::MemoryCache() const {
-  return "MEMORY:" + login_.keytab + " " + login_.principal + " " + host_;
+std::string KerberosClient::MemoryCache(const KerberosModule& from) const {
+  return "MEMORY:" + from.keytab + " " + from.principal + " " + host_;
+}
+
+void KerberosClient::ForgetTickets() const {
+  for (const KerberosModule& one : login_.modules) DestroyTicketCache(MemoryCache(one));
+}
+
+Result<std::string> KerberosClient::FirstToken() {
+  Result<std::string> token;
+  std::string reasons;
+  for (const KerberosModule& one : login_.modules) {
+    token = FirstTokenOf(one);
+    if (token) return token;
+    reasons += (reasons.empty() ? "" : "; ") + token.error().detail;
+  }
+  return Fail(token.error().code, reasons);
 }
 
 // As in Java, the ticket cache comes before the keytab.
-Result<std::string> KerberosClient::FirstToken() {
-  if (login_.uses_ticket_cache) {
+Result<std::string> KerberosClient::FirstTokenOf(const KerberosModule& from) {
+  if (from.uses_ticket_cache) {
     GssContext::Store store;
-    if (!login_.ticket_cache.empty()) store["ccache"] = login_.ticket_cache;
-    Result<std::string> token = FirstTokenFrom(store, "the ticket cache");
-    if (token || login_.keytab.empty()) return token;
-    GNEISS_RETURN_IF_ERROR(CheckKeytab(login_.keytab, login_.principal));
+    if (!from.ticket_cache.empty()) store["ccache"] = from.ticket_cache;
+    Result<std::string> token = FirstTokenFrom(from.principal, store, "the ticket cache");
+    if (token || from.keytab.empty()) return token;
   }
-  return FirstTokenFrom({{"client_keytab", "FILE:" + login_.keytab}, {"ccache", MemoryCache()}},
-                        "keytab " + login_.keytab);
+  // GssapiLogin has checked a keytab that is the only source.
+  if (from.uses_ticket_cache || login_.modules.size() > 1)
+    GNEISS_RETURN_IF_ERROR(CheckKeytab(from.keytab, from.principal));
+  return FirstTokenFrom(from.principal,
+                        {{"client_keytab", "FILE:" + from.keytab}, {"ccache", MemoryCache(from)}},
+                        "keytab " + from.keytab);
 }
 
 // Java takes the host name as it is, librdkafka resolves it as krb5.conf says. This tries both.
-Result<std::string> KerberosClient::FirstTokenFrom(const GssContext::Store& store,
+Result<std::string> KerberosClient::FirstTokenFrom(const std::string& principal,
+                                                   const GssContext::Store& store,
                                                    const std::string& source) {
   const auto failure = [&](const Error& error) {
     return Fail(Errc::kInvalidArgument, "cannot get a Kerberos ticket for " + login_.service + "/" +
                                             host_ + " with " + source + ": " + error.detail);
   };
   context_ = std::make_unique<GssContext>();
-  const Status acquired = context_->Acquire(GssContext::Role::kInitiator, login_.principal, store);
+  const Status acquired = context_->Acquire(GssContext::Role::kInitiator, principal, store);
   if (!acquired) return failure(acquired.error());
   static auto& resolved = *new ResolvedKerberosHosts;  // an abandoned call may outlive main
   std::string_view separators = "/@";

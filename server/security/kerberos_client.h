@@ -27,11 +27,13 @@ class KerberosClient {
   bool is_complete() const { return is_complete_; }
 
   // After a refusal: the server may no longer have the key of our ticket.
-  void ForgetTickets() const { DestroyTicketCache(MemoryCache()); }
+  void ForgetTickets() const;
 
  private:
-  std::string MemoryCache() const;
-  Result<std::string> FirstTokenFrom(const GssContext::Store& store, const std::string& source);
+  std::string MemoryCache(const KerberosModule& from) const;
+  Result<std::string> FirstTokenOf(const KerberosModule& from);
+  Result<std::string> FirstTokenFrom(const std::string& principal, const GssContext::Store& store,
+                                     const std::string& source);
 
   const KerberosLogin login_;
   const std::string host_;

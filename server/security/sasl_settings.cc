@@ -206,8 +206,8 @@ Result<KerberosLogin> ReadKrb5Module(const ListenerSettings& settings, std::stri
                                      std::string_view mechanism_key, WatchedFiles& files) {
   GNEISS_ASSIGN_OR_RETURN(const std::vector<JaasEntry> entries,
                           ReadModules(settings, listener, SaslMechanism::kGssapi, files));
-  auto login =
-      ReadKerberosLogin(entries, settings.FindFor("GSSAPI", kKerberosServiceKey).value_or(""));
+  auto login = ReadKerberosLogin(
+      entries, settings.FindFor("GSSAPI", kKerberosServiceKey).value_or(""), JavaOptionsOfBroker());
   if (login) return login;
   if (login.error().code != Errc::kNotFound) return WrongKrb5Module(settings, login.error().detail);
   return settings.Wrong(
@@ -221,8 +221,10 @@ Result<std::shared_ptr<const KerberosService>> ReadKerberosService(const Listene
                                                                    WatchedFiles& files,
                                                                    const SaslRenewal* renewal) {
   constexpr const char* kRules = "sasl.kerberos.principal.to.local.rules";
-  GNEISS_ASSIGN_OR_RETURN(const auto login, ReadKrb5Module(settings, listener, kEnabled, files));
-  if (login.keytab.empty()) return WrongKrb5Module(settings, "a listener needs useKeyTab=true");
+  GNEISS_ASSIGN_OR_RETURN(const auto modules, ReadKrb5Module(settings, listener, kEnabled, files));
+  const KerberosModule* const acceptor = AcceptorModule(modules);
+  if (acceptor == nullptr) return WrongKrb5Module(settings, "a listener needs useKeyTab=true");
+  const KerberosModule& login = *acceptor;
   const Result<std::string> realm = DefaultRealm();
   if (!realm) return settings.Wrong(kEnabled, realm.error().detail);
   auto rules = KerberosNameRules::Parse(settings.Text(kRules), *realm);

@@ -95,8 +95,8 @@ Result<SaslLogin> ReadKerberosCredentials(const ClientProperties& properties) {
         "sasl.mechanism=GSSAPI",
         "sasl.username needs sasl.mechanism=PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
   GNEISS_ASSIGN_OR_RETURN(const ClientModules modules, FindClientModules(properties));
-  auto kerberos =
-      ReadKerberosLogin(modules.entries, ClientProperty(properties, kKerberosServiceKey));
+  auto kerberos = ReadKerberosLogin(
+      modules.entries, ClientProperty(properties, kKerberosServiceKey), JavaOptionsOfEnvironment());
   if (!kerberos && kerberos.error().code == Errc::kNotFound)
     return InvalidCredentials("sasl.mechanism=GSSAPI",
                               "it needs Krb5LoginModule in " + modules.source);
