@@ -43,6 +43,9 @@ boost::asio::awaitable<SaslAuthenticateHandler::Response> SaslAuthenticateHandle
     WarnOfLocalRequest(ctx, Request::kName);
     co_await AwaitDelay(ctx);
     ctx.CloseAfterResponse("SASL authentication failed: " + progress.message);
+  } else if (progress.error == ErrorCode::kNetworkException) {
+    co_await AwaitDelay(ctx);
+    ctx.CloseConnection("SASL authentication has to be repeated: " + progress.message);
   }
   response.error_message = std::move(progress.message);
   response.auth_bytes = SharedBytes::CopyOf(progress.token);

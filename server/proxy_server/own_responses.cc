@@ -71,6 +71,8 @@ Result<OwnResponse> CheckToken(const protocol::FrameHeader& header, wire::Reader
   if (sasl == nullptr)
     return OwnResponse{"", "it sent SaslAuthenticate to a listener without SASL"};
   const SaslSession::Progress progress = sasl->Authenticate(request.auth_bytes.text());
+  if (progress.error == ErrorCode::kNetworkException)
+    return OwnResponse{"", "SASL authentication has to be repeated: " + progress.message};
   return FrameOf(header,
                  protocol::SaslAuthenticateResponse{ToWire(progress.error), progress.message,
                                                     SharedBytes::CopyOf(progress.token),

@@ -71,6 +71,19 @@ std::string GssStatusText(OM_uint32 code, int type) {
   return TakeGssBuffer(text);
 }
 
+Errc ErrcOfKrb5(OM_uint32 minor) {
+  switch (static_cast<krb5_error_code>(minor)) {
+    case KRB5_KDC_UNREACH:
+      return Errc::kTimedOut;
+    case KRB5KDC_ERR_CLIENT_NOTYET:
+    case KRB5KRB_AP_ERR_TKT_NYV:
+    case KRB5KRB_AP_ERR_REPEAT:
+      return Errc::kWouldBlock;
+    default:
+      return Errc::kInvalidArgument;
+  }
+}
+
 // Returns whether the peer has to send another token.
 template <class Function, class... Arguments>
 Result<bool> CallGss(Function* function, Arguments... arguments) {
@@ -79,9 +92,8 @@ Result<bool> CallGss(Function* function, Arguments... arguments) {
   if (major == GSS_S_COMPLETE || major == GSS_S_CONTINUE_NEEDED) return major != GSS_S_COMPLETE;
   // The library maps a mechanism's 0 to a number of its own.
   const std::string detail = minor == 0 ? "Success" : GssStatusText(minor, GSS_C_MECH_CODE);
-  return Fail(
-      minor == static_cast<OM_uint32>(KRB5_KDC_UNREACH) ? Errc::kTimedOut : Errc::kInvalidArgument,
-      detail == "Success" ? GssStatusText(major, GSS_C_GSS_CODE) : detail);
+  return Fail(ErrcOfKrb5(minor),
+              detail == "Success" ? GssStatusText(major, GSS_C_GSS_CODE) : detail);
 }
 
 struct ReleaseGssName {

@@ -11,7 +11,7 @@ struct gss_cred_id_struct;
 struct gss_ctx_id_struct;
 
 // MIT's GSS-API library, which the first call loads. Errors have the library's own text;
-// kTimedOut: no KDC was reached.
+// kTimedOut: no KDC was reached. kWouldBlock: one of those that Kafka retries with a new token.
 namespace gneiss::server {
 
 // RFC 4752, 3.3: the bit for "no security layer", and no buffer size. Kafka has no other layer.

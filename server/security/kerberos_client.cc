@@ -77,8 +77,8 @@ Result<std::string> KerberosClient::FirstTokenFrom(const std::string& principal,
                                                    const GssContext::Store& store,
                                                    const std::string& source) {
   const auto failure = [&](const Error& error) {
-    return Fail(Errc::kInvalidArgument, "cannot get a Kerberos ticket for " + login_.service + "/" +
-                                            host_ + " with " + source + ": " + error.detail);
+    return Fail(error.code, "cannot get a Kerberos ticket for " + login_.service + "/" + host_ +
+                                " with " + source + ": " + error.detail);
   };
   context_ = std::make_unique<GssContext>();
   const Status acquired = context_->Acquire(GssContext::Role::kInitiator, principal, store);
@@ -90,7 +90,7 @@ Result<std::string> KerberosClient::FirstTokenFrom(const std::string& principal,
   for (const char separator : separators) {
     target_ = login_.service + separator + host_;
     token = context_->Initiate(target_, "");
-    if (token || token.error().code == Errc::kTimedOut) break;
+    if (token || token.error().code != Errc::kInvalidArgument) break;
   }
   if (!token) return failure(token.error());
   const MutexLock lock(resolved.mutex);

@@ -29,6 +29,7 @@ class KerberosService::Exchange final : public SaslExchange {
     Result<std::string> next = Step(token);
     if (next) return next;
     NoteFailure(next.error().detail);
+    if (next.error().code == Errc::kWouldBlock) return next;
     return WrongCredentials(SaslMechanism::kGssapi);
   }
 

@@ -23,7 +23,8 @@ class SaslExchange {
   virtual ~SaslExchange() = default;
 
   // The answer to the client's next token. An error ends the login; its detail is for the client,
-  // and the same whether the user or the password is wrong.
+  // and the same whether the user or the password is wrong. kWouldBlock: the client is told
+  // nothing, and may succeed on a new connection.
   virtual Result<std::string> Answer(std::string_view token) = 0;
 
   // Who has logged in; empty: the exchange goes on.

@@ -89,6 +89,8 @@ SaslSession::Progress SaslSession::Authenticate(std::string_view token) {
             .token = ""};
   }
   Result<std::string> answer = exchange_->Answer(token);
+  if (!answer && answer.error().code == Errc::kWouldBlock)
+    return Refuse(ErrorCode::kNetworkException, answer.error().detail);
   if (!answer) return Refuse(ErrorCode::kSaslAuthenticationFailed, answer.error().detail);
   if (!exchange_->token_refusal().empty()) {
     LogFailedAuthentication(Attempt(), exchange_->token_refusal());

@@ -79,7 +79,8 @@ class SaslSession {
     std::chrono::milliseconds lifetime{0};  // of the login; 0: unlimited, or not complete
   };
   // SaslAuthenticate, and bare tokens. With kSaslAuthenticationFailed the connection is to be
-  // closed, after the answer and a pause.
+  // closed, after the answer and a pause. With kNetworkException it is closed without an answer,
+  // which clients retry.
   Progress Authenticate(std::string_view token);
   // Who has logged in; "" until then.
   const std::string& user() const { return user_; }

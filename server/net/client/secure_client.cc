@@ -265,6 +265,7 @@ Result<LoginAnswer> SendKerberosTicket(BlockingClient& client, std::int16_t vers
     if (response.error_code != 0 || kerberos->is_complete()) return Told(response);
     token = kerberos->NextToken(response.auth_bytes.text());
   }
+  if (token.error().code == Errc::kWouldBlock) return std::unexpected(token.error());
   return Denied(token.error().detail);
 }
 
