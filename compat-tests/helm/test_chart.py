@@ -80,6 +80,13 @@ REFUSED: list[tuple[Values, str]] = [
     ({"config": {"upstream.sasl.jaas.config": 'M required password="hush";'}}, "put a secret"),
     ({"config": {"default.replication.factor": 4}}, "greater than replicas"),
     ({"extraEnv": [{"name": "KAFKA_CFG_NUM_PARTITIONS", "value": "2"}]}, "no effect"),
+    ({"extraEnv": [{"name": "A", "value": 2}]}, "in quotes"),
+    ({"config": {"log.retention.bytes": 2**53 + 1}}, "in quotes"),
+    ({"config": {"console.access": True}}, "must be off"),
+    ({"fullnameOverride": "on"}, "as text"),
+    ({"clusterDomain": ""}, "is empty"),
+    ({"image": {"repository": "host:5000/gneiss:1"}}, "no image name"),
+    ({"image": {"tag": "sha256:ab"}}, "no image name"),
 ]
 
 
@@ -139,6 +146,39 @@ class RenderingTest(unittest.TestCase):
         found = settings({"config": config})
         expected = ["604800000", "false", "0.5", r"x\\.\ny", "1"]
         self.assertEqual([found[key] for key in config], expected)
+
+    def test_values_mean_what_they_do_elsewhere(self) -> None:
+        values = yaml.safe_load("""
+            config: {console.access: off, a: 9223372036854775807, b: off}
+            sasl: {secret: s, superUsers: [a, "User:b", "User:CN=c,O=d; e"]}
+            persistence: {storageClass: "-"}
+            image: {repository: "host:5000/gneiss", tag: "1@sha256:ab"}
+        """)
+        found = settings(values)
+        self.assertEqual(
+            [found[key] for key in (*values["config"], "super.users")],
+            ["off", str(2**63 - 1), "false", "User:node;User:a;User:b;User:CN=c,O=d;User:e"],
+        )
+        (claim,) = resource("StatefulSet", values)["spec"]["volumeClaimTemplates"]
+        self.assertEqual(claim["spec"]["storageClassName"], "")
+
+    def test_a_key_without_a_value_has_its_default(self) -> None:
+        defaults = yaml.safe_load((CHART / "values.yaml").read_text())
+        for key in ("replicas", "controllers", "resources", "podSecurityContext"):
+            del defaults[key]
+        self.assertEqual(render(dict.fromkeys(defaults.keys() - {"image"})), render({}))
+        for external in ({"type": "NodePort"}, {"type": "LoadBalancer", "host": "k{id}"}):
+            given: dict[str, Any] = {
+                "sasl": {"secret": "s", "superUsers": None},
+                "external": external,
+                "tieredStorage": {"url": "s3://a", "secret": "s"},
+            }
+            nulls = {
+                key: dict.fromkeys(section) | given.get(key, {})
+                for key, section in defaults.items()
+                if isinstance(section, dict)
+            }
+            self.assertEqual(render(nulls), render(given))
 
     def test_security_covers_every_listener(self) -> None:
         names = ["CLIENT", "EXTERNAL", "INTERNAL", "CONTROLLER", "HTTP", "REGISTRY"]

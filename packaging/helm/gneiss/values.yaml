@@ -18,7 +18,7 @@ config: {}
 persistence:
   enabled: true  # false: a pod's data is deleted with the pod
   size: 20Gi
-  storageClass: ""  # default: that of the Kubernetes cluster
+  storageClass: ""  # default: that of the Kubernetes cluster; "-": none, for volumes made by hand
 
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. It turns TLS on for all ports.
@@ -32,7 +32,7 @@ sasl:
   secret: ""
   users: [admin]  # remove a user here, and upgrade, before you delete its key
   acls: true  # false: every authenticated user may do everything
-  superUsers: [admin]
+  superUsers: [admin]  # with or without "User:"
 
 # A Service for each broker, for clients outside Kubernetes.
 external:

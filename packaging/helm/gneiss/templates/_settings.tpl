@@ -1,9 +1,39 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 
-{{- /* Writes a map in Java's properties syntax. toJson writes large numbers without an exponent. */}}
+{{- /*
+Takes a setting's name and value, and undoes what YAML has made of it: Helm reads `off` as false,
+and every number as a float64. toJson writes large numbers without an exponent.
+*/}}
+{{- define "gneiss.settingText" -}}
+{{- $key := first . }}
+{{- $value := last . }}
+{{- if kindIs "string" $value }}
+  {{- $value }}
+{{- else if eq $key "console.access" }}
+  {{- if $value }}{{ fail "config: console.access must be off, loopback, container or login" }}{{ end -}}
+  off
+{{- else if and (kindIs "float64" $value) (or (ge $value 9007199254740992.0) (le $value -9007199254740992.0)) }}
+  {{- if ne $value 9223372036854775807.0 }}
+    {{- fail (printf "config: Helm would round the value of %s: put it in quotes" $key) }}
+  {{- end -}}
+  9223372036854775807
+{{- else }}
+  {{- toJson $value }}
+{{- end }}
+{{- end }}
+
+{{- /* Writes a map in Java's properties syntax. */}}
 {{- define "gneiss.properties" -}}
 {{- range $key, $value := . }}
-{{ $key }}={{ kindIs "string" $value | ternary $value (toJson $value) | replace "\\" "\\\\" | replace "\n" "\\n" }}
+{{ $key }}={{ include "gneiss.settingText" (list $key $value) | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r" }}
+{{- end }}
+{{- end }}
+
+{{- /* An entry is a name, or is written as in Kafka's super.users. */}}
+{{- define "gneiss.superUsers" -}}
+User:node
+{{- range join ";" .Values.sasl.superUsers | splitList ";" }}
+  {{- with trim . }};User:{{ trimPrefix "User:" . }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -75,7 +105,7 @@ listener.name.{{ . }}.plain.sasl.jaas.config: org.apache.kafka.common.security.p
 {{- end }}
 {{- if .Values.sasl.acls }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users: {{ prepend .Values.sasl.superUsers "User:node" | join ";User:" | quote }}
+super.users: {{ include "gneiss.superUsers" . | quote }}
 {{- end }}
 {{- else if .Values.tls.secret }}
 listener.name.internal.ssl.client.auth: required

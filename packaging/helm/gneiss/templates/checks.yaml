@@ -1,9 +1,20 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- include "gneiss.restoreDefaults" . -}}
 {{- /* What values.schema.json cannot say. Renders nothing. */}}
 
 {{- $name := include "gneiss.name" . }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,48}$" $name) }}
   {{- fail (printf "the name %s must begin with a letter and have no dot and at most 49 characters: set fullnameOverride" $name) }}
+{{- end }}
+{{- if not (print "name: " $name | fromYaml | dig "name" "" | kindIs "string") }}
+  {{- fail (printf "YAML does not read the name %s as text: set another fullnameOverride" $name) }}
+{{- end }}
+{{- if not .Values.clusterDomain }}
+  {{- fail "clusterDomain is empty: it is usually cluster.local" }}
+{{- end }}
+{{- $image := printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) }}
+{{- if not (regexMatch `^[^:@]+(:\w[\w.-]*)?(@\w+:[0-9a-f]+)?$` (base $image)) }}
+  {{- fail (printf "%s is no image name: image.repository takes no tag, and image.tag is TAG or TAG@DIGEST" $image) }}
 {{- end }}
 {{- if lt (int .Values.replicas) (int .Values.controllers) }}
   {{- fail "replicas must be at least controllers: for a single node, set both to 1" }}
@@ -89,6 +100,9 @@
   {{- end }}
 {{- end }}
 {{- range .Values.extraEnv }}
+  {{- if not (and (kindIs "string" .name) (has (kindOf .value) (list "string" "invalid"))) }}
+    {{- fail (printf "extraEnv: %s needs a name and a value that are text: put them in quotes" (toJson .name)) }}
+  {{- end }}
   {{- if hasPrefix "KAFKA_CFG_" .name }}
     {{- fail (printf "extraEnv: %s would have no effect: put settings into config" .name) }}
   {{- end }}

@@ -1,4 +1,5 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- include "gneiss.restoreDefaults" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,5 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- include "gneiss.restoreDefaults" . -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,5 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- include "gneiss.restoreDefaults" . -}}
 {{- $name := include "gneiss.name" . -}}
 apiVersion: v1
 kind: Service

@@ -1,4 +1,5 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- include "gneiss.restoreDefaults" . -}}
 {{- $name := include "gneiss.name" . }}
 {{- $labels := include "gneiss.selector" . | fromYaml }}
 {{- $selector := dict "matchLabels" $labels -}}
@@ -21,7 +22,7 @@ spec:
     # Without it, `kubectl rollout status` does not wait for the update of adopted pods.
     rollingUpdate: {partition: 0}
     {{- end }}
-  minReadySeconds: {{ .Values.minReadySeconds }}
+  minReadySeconds: {{ int .Values.minReadySeconds }}
   selector: {{ toJson $selector }}
   template:
     metadata:
@@ -44,7 +45,7 @@ spec:
         - {name: data, emptyDir: {}}
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       affinity:
         {{- with .Values.nodeAffinity }}
         nodeAffinity: {{ toJson . }}
@@ -138,7 +139,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
+        storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
         resources:
           requests: {storage: {{ .Values.persistence.size }}}

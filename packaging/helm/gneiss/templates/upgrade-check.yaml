@@ -1,4 +1,5 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- include "gneiss.restoreDefaults" . -}}
 {{- $name := include "gneiss.name" . }}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $shrinks := lt (int .Values.replicas) (dig "spec" "replicas" 0 $running | int) }}
