@@ -180,6 +180,10 @@ class RenderingTest(unittest.TestCase):
             }
             self.assertEqual(render(nulls), render(given))
 
+    def test_services_include_pods_that_are_not_ready(self) -> None:
+        for values, expected in (({}, 2), ({"service": {"publishNotReadyAddresses": False}}, 1)):
+            self.assertEqual(render(values).count("publishNotReadyAddresses: true"), expected)
+
     def test_security_covers_every_listener(self) -> None:
         names = ["CLIENT", "EXTERNAL", "INTERNAL", "CONTROLLER", "HTTP", "REGISTRY"]
         for values, protocol in ((TLS, "SSL"), (SASL, "SASL_PLAINTEXT"), (EVERYTHING, "SASL_SSL")):

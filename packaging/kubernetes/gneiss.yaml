@@ -21,6 +21,8 @@ kind: Service
 metadata:
   name: gneiss
 spec:
+  # When all disks are low no pod is ready, yet all serve consumers.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: gneiss
   ports:

@@ -34,6 +34,11 @@ sasl:
   acls: true  # false: every authenticated user may do everything
   superUsers: [admin]  # with or without "User:"
 
+# The Service that clients bootstrap from.
+service:
+  # When all disks are low no pod is ready, yet all serve consumers.
+  publishNotReadyAddresses: true
+
 # A Service for each broker, for clients outside Kubernetes.
 external:
   type: ""  # LoadBalancer or NodePort

@@ -25,6 +25,7 @@ image: {repository: gneiss, pullPolicy: IfNotPresent}
 persistence: {enabled: true, size: 20Gi}
 tls: {clientAuth: false}
 sasl: {users: [admin], acls: true}
+service: {publishNotReadyAddresses: true}
 external:
   type: ""
   host: ""

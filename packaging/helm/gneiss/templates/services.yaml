@@ -7,6 +7,7 @@ metadata:
   name: {{ $name }}
   {{- include "gneiss.metadata" . | nindent 2 }}
 spec:
+  publishNotReadyAddresses: {{ .Values.service.publishNotReadyAddresses }}
   selector: {{- include "gneiss.selector" . | nindent 4 }}
   ports:
     - {name: kafka, port: 9092}
