@@ -52,7 +52,8 @@ compat_suite(upstream 15 SANITIZED PART short ENVIRONMENT COMPAT_TOOLS=native AR
   test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
   test_mirror.PromotionTest.test_under_load)
 compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_security test_proxy_cluster)
-compat_suite(share 10 PART limit ARGUMENTS test_state_limit)
+compat_suite(share 10 PART limit ARGUMENTS test_state_limit.StateLimitTest
+  test_low_disks.StandaloneTest)
 compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions
   test_metrics.StandaloneTest test_stale_state test_dead_letters
   test_kills.KillsTest.test_librdkafka)
@@ -101,6 +102,8 @@ compat_suite(cluster 20 LONG PART cluster_tool ARGUMENTS test_cluster_tool)
 compat_suite(cluster 40 LONG PART verify ARGUMENTS test_verify)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
+compat_suite(share 50 LONG PART cluster_limits ARGUMENTS test_state_limit.FailoverTest
+  test_low_disks.ClusterTest)
 compat_suite(controller 60 LONG)
 compat_suite(upstream 600 LONG ENVIRONMENT COMPAT_UPSTREAM=kafka)
 set(through_proxy COMPAT_PROXY=$<TARGET_FILE:gneiss>)

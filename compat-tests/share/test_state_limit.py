@@ -1,23 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
 """The coordinators' memory limit: new entries are refused, and existing ones keep working."""
 
-from collections.abc import Callable
-from typing import Any
+import os
+from unittest import mock
 
+from coordinator_case import (
+    GROUP_MAX_SIZE_REACHED,
+    INVALID_COMMIT_OFFSET_SIZE,
+    PARTITIONS,
+    POLICY_VIOLATION,
+    CoordinatorCase,
+    CoordinatorClusterCase,
+    long_name,
+)
 from harness import share
+from harness.control import why_not_ready
 from standalone_case import TOPIC, StandaloneCase, beyond_kafka
-
-PARTITIONS = 10
-LOADING = (14, 15, 16)
-INVALID_COMMIT_OFFSET_SIZE, POLICY_VIOLATION, GROUP_MAX_SIZE_REACHED = 28, 44, 81
-
-
-def long_name(number: int) -> str:
-    return str(number).ljust(30_000, "x")
 
 
 @beyond_kafka
-class StateLimitTest(StandaloneCase):
+class StateLimitTest(StandaloneCase, CoordinatorCase):
     launcher = ("prlimit", f"--rss={128 << 20}")
     settings = StandaloneCase.settings | {
         f"group.{kind}.{limit}session.timeout.ms": 600_000  # an expired member may be replaced
@@ -28,85 +30,7 @@ class StateLimitTest(StandaloneCase):
     def setUp(self) -> None:
         super().setUp()
         share.create_topic(self.call, TOPIC, PARTITIONS)
-        for key_type in (0, 1):
-            self.error("FindCoordinator", 1, Key="old", KeyType=key_type)
-
-    def error(self, api: str, version: int, **fields: Any) -> int:
-        """That of the response or of its last partition, once the coordinator is loaded."""
-        codes: list[int] = []
-
-        def is_final() -> bool:
-            response = self.call(api, version, **fields)
-            topics = response.get("Topics") or response.get("Responses")
-            codes.append((topics[0]["Partitions"][-1] if topics else response)["ErrorCode"])
-            return codes[-1] not in LOADING
-
-        self.wait_until(is_final, "the coordinator")
-        return codes[-1]
-
-    def commit(self, group: str, partition: int = 0, metadata: str = "") -> int:
-        offset = {"PartitionIndex": partition, "CommittedMetadata": metadata}
-        topics = [{"Name": TOPIC, "Partitions": [offset]}]
-        return self.error("OffsetCommit", 8, GroupId=group, Topics=topics)
-
-    def init(self, name: str) -> int:
-        return self.error("InitProducerId", 2, TransactionalId=name, TransactionTimeoutMs=1000)
-
-    def join_classic(self, group: str, member: str = "m") -> int:
-        return self.error(
-            "JoinGroup",
-            5,
-            GroupId=group,
-            GroupInstanceId=member,
-            SessionTimeoutMs=600_000,
-            RebalanceTimeoutMs=600_000,
-            ProtocolType="test",
-            Protocols=[{"Name": "range"}],
-        )
-
-    def join_consumer(self, group: str, member: str = "m") -> int:
-        return self.error(
-            "ConsumerGroupHeartbeat",
-            1,
-            GroupId=group,
-            MemberId=member,
-            RebalanceTimeoutMs=600_000,
-            SubscribedTopicNames=[TOPIC],
-            TopicPartitions=[],
-        )
-
-    def join_share(self, group: str, member: str = "m") -> int:
-        return self.error(
-            "ShareGroupHeartbeat", 1, GroupId=group, MemberId=member, SubscribedTopicNames=[TOPIC]
-        )
-
-    def join_streams(self, group: str, member: str = "m") -> int:
-        topology = {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": [TOPIC]}]}
-        return self.error(
-            "StreamsGroupHeartbeat",
-            0,
-            GroupId=group,
-            MemberId=member,
-            RebalanceTimeoutMs=600_000,
-            ProcessId="p",
-            Topology=topology,
-            ActiveTasks=[],
-            StandbyTasks=[],
-            WarmupTasks=[],
-        )
-
-    def alter_share(self, group: str, partitions: int = PARTITIONS) -> int:
-        offsets = [{"PartitionIndex": index} for index in range(partitions)]
-        topics = [{"TopicName": TOPIC, "Partitions": offsets}]
-        return self.error("AlterShareGroupOffsets", 0, GroupId=group, Topics=topics)
-
-    def fill(self, add: Callable[[str], int], refusal: int) -> int:
-        """Returns how many were accepted."""
-        for number in range(600):
-            if error := add(long_name(number)):
-                self.assertEqual(error, refusal)
-                return number
-        self.fail("nothing was refused")
+        self.create_internal_topics()
 
     def test_groups_and_members(self) -> None:
         joins = (self.join_classic, self.join_consumer, self.join_share, self.join_streams)
@@ -153,3 +77,42 @@ class StateLimitTest(StandaloneCase):
         self.assertLess(self.fill(self.alter_share, POLICY_VIOLATION), groups)
         self.crash()
         self.assertEqual(self.alter_share(long_name(0)), 0)
+
+
+@beyond_kafka
+class FailoverTest(CoordinatorClusterCase):
+    """Each node admits 51 MB and loads 77 MB. A long name counts as 120 KB."""
+
+    def setUp(self) -> None:
+        limited = f"prlimit --rss={128 << 20} {os.environ['COMPAT_BROKER']}"
+        with mock.patch.dict(os.environ, COMPAT_BROKER=limited):
+            self.start_own_cluster({"auto.leader.rebalance.enable": "false"}, 3, "combined")
+        self.addCleanup(self.doClassCleanups)
+        super().setUp()
+        self.nodes = list(self.cluster.brokers.values())
+        share.create_topic(self.call, TOPIC, 1)
+        self.create_internal_topics()
+        self.cluster.wait_until_complete()
+
+    def test_three_nodes_admit_what_one_can_hold(self) -> None:
+        names = [name for name in map(long_name, range(600)) if self.commit(name) == 0]
+        self.assertIn(len(names), range(400, 460))
+        self.cluster.move_leader("__consumer_offsets", [1, 2, 3])
+        self.assertEqual({self.commit(name) for name in names[:30]}, {0})
+        self.assertEqual(self.commit("new"), INVALID_COMMIT_OFFSET_SIZE)
+
+    def test_state_beyond_the_limit_waits_until_it_fits(self) -> None:
+        self.restart(f"--set=gneiss.coordinator.memory.max.bytes={1 << 30}")
+        names = list(map(long_name, range(1000)))
+        self.assertEqual({*map(self.commit, names), *map(self.init, names[:500])}, {0})
+        self.restart()
+        self.assertTrue(any("does not fit" in node.log.read_text() for node in self.nodes))
+        self.wait_until(lambda: not any(map(why_not_ready, self.nodes)), "the handback")
+        self.assertEqual({*map(self.commit, names[:30]), *map(self.init, names[:30])}, {0})
+        self.assertEqual(self.commit("new"), INVALID_COMMIT_OFFSET_SIZE)
+
+    def restart(self, *flags: str) -> None:
+        for node in self.nodes:
+            node.stop()
+            node.start(*flags)
+            self.cluster.wait_until_complete()
