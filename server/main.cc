@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "protocol/base/backoff.h"
+#include "protocol/base/process_memory.h"
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/base/version.h"
@@ -63,6 +64,14 @@ constexpr int kMallocArenas = 4;
 // each time, and fetching them again cost a busy broker a tenth of its CPU time. What stays is
 // given back when it is calm (IdleTrim).
 constexpr int kMallocKeptBytes = 16 << 20;
+
+// What one arena has freed still counts against `ulimit -d`, and is of no use to the others. So
+// coordinator state that is dropped and then loaded by another thread would count twice.
+int MallocArenas() {
+  rlimit data{};
+  const bool is_limited = ::getrlimit(RLIMIT_DATA, &data) == 0 && data.rlim_cur != RLIM_INFINITY;
+  return is_limited && data.rlim_cur <= AvailableMemory() ? 1 : kMallocArenas;
+}
 constexpr int kSignalled = 128;  // added to the signal, as shells have it
 
 int Refuse(const Error& error) {
@@ -547,7 +556,7 @@ void OutliveRequestsForDumps() { std::signal(SIGQUIT, SIG_IGN); }
 
 int main(int argc, char** argv) {
   gneiss::server::BecomeToolIfAsked(argc, argv);
-  ::mallopt(M_ARENA_MAX, gneiss::server::kMallocArenas);
+  ::mallopt(M_ARENA_MAX, gneiss::server::MallocArenas());
   ::mallopt(M_MMAP_THRESHOLD, gneiss::server::kMallocKeptBytes);
   ::mallopt(M_TRIM_THRESHOLD, gneiss::server::kMallocKeptBytes);
   std::set_terminate(&gneiss::server::EndInWords);

@@ -3,10 +3,15 @@
 
 #include <algorithm>
 #include <atomic>
+#include <fstream>
 #include <utility>
 
 #include <glog/logging.h>
+#include <malloc.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
+#include "protocol/base/process_memory.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 
 namespace gneiss::server {
@@ -16,6 +21,19 @@ namespace {
 constexpr std::size_t kRoomPerUnmeasuredByte = 256;
 
 std::atomic<std::size_t> bytes_of_all_replays = 0;
+
+// `ulimit -d` counts writable mappings, used or not. Some of it is left for requests and threads.
+bool FitsDataLimit(std::size_t more_bytes) {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_DATA, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return true;
+  constexpr int kDataField = 6;
+  std::ifstream statm("/proc/self/statm");
+  std::size_t pages = 0;
+  for (int i = 0; i < kDataField; ++i) statm >> pages;
+  const std::size_t needed =
+      pages * static_cast<std::size_t>(::sysconf(_SC_PAGE_SIZE)) + more_bytes + limit.rlim_cur / 25;
+  return needed < limit.rlim_cur || needed < limit.rlim_cur + ::mallinfo2().fordblks;
+}
 
 // The memory of one replay.
 class ReplayMemory {
@@ -34,7 +52,10 @@ class ReplayMemory {
     const std::size_t measured = replay_.measure();
     bytes_of_all_replays += measured - std::exchange(bytes_, measured);
     unmeasured_ = 0;
-    return Room() > 0 || IsWithinStateReserve(replay_.kind, bytes_);
+    if (IsWithinStateReserve(replay_.kind, bytes_)) return true;
+    // The rest of the process may have left less than the limit. Starting a shard adds indexes.
+    const std::size_t to_start = bytes_ / 4;
+    return Room() > 0 && ProcessMemory::Own().CanSpare(to_start) && FitsDataLimit(to_start);
   }
 
  private:
