@@ -210,6 +210,7 @@ TEST(HeadroomBudgetTest, EachClassLeavesRoomForTheNextAndNoneFillsTheDisk) {
       budget.Update(free_bytes, kLimit);
       EXPECT_FALSE(budget.Take(Headroom::kNone, 1));
       EXPECT_EQ(budget.Take(Headroom::kFetchedRecords, 1), at_first > kLimit / 2);
+      EXPECT_FALSE(budget.Take(Headroom::kFetchedRecords, kLimit / 4));
       for (const auto headroom :
            {Headroom::kState, Headroom::kFetchedState, Headroom::kUnblocking}) {
         const std::uint64_t before = free_bytes;

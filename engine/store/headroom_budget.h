@@ -17,7 +17,7 @@ class HeadroomBudget {
   void Update(std::uint64_t free_bytes, std::uint64_t limit) {
     free_ = free_bytes;
     limit_ = limit;
-    if (free_ >= limit_) taken_ = 0;
+    if (free_ >= limit_) taken_ = fetched_ = 0;
   }
 
   bool Take(Headroom headroom, std::uint64_t bytes) {
@@ -26,8 +26,10 @@ class HeadroomBudget {
     const std::uint64_t cost = 2 * bytes;  // in the WAL, and then in an SST
     if (cost > free_) return false;
     const std::uint64_t left = free_ - cost;
-    if (headroom == Headroom::kFetchedRecords && left < limit_ / 8 * 7) return false;
-    if (left < limit_ / 4 * 3) {
+    if (headroom == Headroom::kFetchedRecords) {
+      if (left < limit_ / 2 || fetched_ + bytes > kFetchedBytesMax) return false;
+      fetched_ += bytes;
+    } else if (left < limit_ / 4 * 3) {
       // A restart forgets what was taken.
       if (headroom != Headroom::kUnblocking && left < limit_ / 32) return false;
       if ((taken_ + bytes) * FreePerTakenByte(headroom) > left) return false;
@@ -38,14 +40,18 @@ class HeadroomBudget {
   }
 
  private:
+  // A leader overshoots by its queued requests, whatever the size of its volume.
+  static constexpr std::uint64_t kFetchedBytesMax = std::uint64_t{128} << 20;
+
   static std::uint64_t FreePerTakenByte(Headroom headroom) {
     if (headroom == Headroom::kState) return 4;
     return headroom == Headroom::kFetchedState ? 3 : 2;
   }
 
   std::uint64_t limit_ = 0;
-  std::uint64_t free_ = 0;   // an estimate between two updates
-  std::uint64_t taken_ = 0;  // below three quarters of the limit
+  std::uint64_t free_ = 0;     // an estimate between two updates
+  std::uint64_t taken_ = 0;    // below three quarters of the limit
+  std::uint64_t fetched_ = 0;  // kFetchedRecords, counted apart: they may use up theirs at once
 };
 
 }  // namespace gneiss::engine
