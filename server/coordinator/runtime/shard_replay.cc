@@ -30,8 +30,9 @@ bool FitsDataLimit(std::size_t more_bytes) {
   std::ifstream statm("/proc/self/statm");
   std::size_t pages = 0;
   for (int i = 0; i < kDataField; ++i) statm >> pages;
+  const std::size_t margin = std::max<std::size_t>(limit.rlim_cur / 25, 12 << 20);
   const std::size_t needed =
-      pages * static_cast<std::size_t>(::sysconf(_SC_PAGE_SIZE)) + more_bytes + limit.rlim_cur / 25;
+      pages * static_cast<std::size_t>(::sysconf(_SC_PAGE_SIZE)) + more_bytes + margin;
   return needed < limit.rlim_cur || needed < limit.rlim_cur + ::mallinfo2().fordblks;
 }
 
