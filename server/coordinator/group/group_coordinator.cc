@@ -399,6 +399,7 @@ void GroupCoordinator::DeleteShareOffsets(const std::string& group, const std::s
 
 CoordinatorMetrics GroupCoordinator::Metrics() const {
   CoordinatorMetrics metrics;
+  metrics.groups.reserve(CountGroups());
   for (const auto& shard : runtime_->Shards()) shard->AddMetrics(metrics);
   return metrics;
 }
