@@ -164,7 +164,7 @@ SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test ups
   compat_upstream_proxy compat_tiered port_offer_test
 SHORT_asan = base_test frame_test wire_test records_test fuzz_frame fuzz_record_batch \
   fuzz_compressed_block fuzz_log_model engine_test $(patsubst %,engine_%_test,cleaner cut damage \
-  full_disk memory move plugin power_cut quorum read refetch repair segment tier unreadable) \
+  full_disk memory move plugin power_cut quorum read recovery refetch repair segment tier unreadable) \
   compat_librdkafka compat_kcat compat_cleanup_topics compat_exactly_once_librdkafka \
   compat_cluster_fast_failover
 build-asan-short: SUITE_PROGRAMS = compat_librdkafka

@@ -4,6 +4,7 @@
 #include <rocksdb/sst_file_reader.h>
 
 #include <algorithm>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -169,7 +170,9 @@ TableScan CheckTable(const std::filesystem::path& file, const rocksdb::Options& 
   }
   if (status.ok()) status = ReadThrough(reader, scan.batches);
   if (!status.ok()) scan.damage = status.ToString();
-  scan.is_unfinished = status.IsCorruption() && scan.family.empty() && !FooterOf(file);
+  const auto footer = scan.family.empty() ? FooterOf(file) : std::nullopt;
+  scan.is_unfinished = scan.family.empty() && std::ifstream(file).good() &&
+                       !(footer && footer->has_checksums && footer->rest_is_empty);
   return scan;
 }
 
