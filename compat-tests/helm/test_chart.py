@@ -164,8 +164,10 @@ class RenderingTest(unittest.TestCase):
 
     def test_a_key_without_a_value_has_its_default(self) -> None:
         defaults = yaml.safe_load((CHART / "values.yaml").read_text())
-        for key in ("replicas", "controllers", "resources", "podSecurityContext"):
+        for key in ("replicas", "controllers", "resources", "podSecurityContext", "upgradeCheck"):
             del defaults[key]
+        del defaults["sasl"]["acls"], defaults["persistence"]["enabled"]
+        self.assertNotIn("volumeClaimTemplates", render({"persistence": {"enabled": None}}))
         self.assertEqual(render(dict.fromkeys(defaults.keys() - {"image"})), render({}))
         for external in ({"type": "NodePort"}, {"type": "LoadBalancer", "host": "k{id}"}):
             given: dict[str, Any] = {
@@ -181,7 +183,11 @@ class RenderingTest(unittest.TestCase):
             self.assertEqual(render(nulls), render(given))
 
     def test_services_include_pods_that_are_not_ready(self) -> None:
-        for values, expected in (({}, 2), ({"service": {"publishNotReadyAddresses": False}}, 1)):
+        for values, expected in (
+            ({}, 2),
+            ({"schemaRegistry": {"enabled": True}}, 1),
+            ({"service": {"publishNotReadyAddresses": False}}, 1),
+        ):
             self.assertEqual(render(values).count("publishNotReadyAddresses: true"), expected)
 
     def test_security_covers_every_listener(self) -> None:

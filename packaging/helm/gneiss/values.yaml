@@ -35,9 +35,9 @@ sasl:
   superUsers: [admin]  # with or without "User:"
 
 # The Service that clients bootstrap from.
-service:
-  # When all disks are low no pod is ready, yet all serve consumers.
-  publishNotReadyAddresses: true
+# When all disks are low no pod is ready, yet all serve consumers.
+service: {}
+  # publishNotReadyAddresses: true  # the default, unless the Schema Registry is enabled
 
 # A Service for each broker, for clients outside Kubernetes.
 external:

@@ -8,12 +8,12 @@ which restores the defaults that the chart cannot do without. Templates cannot r
 {{- include "gneiss.addMissing" (list .Values (include "gneiss.neededDefaults" . | fromYaml)) }}
 {{- end }}
 
-{{- /* Unlike `merge`, it keeps false, 0 and "". */}}
+{{- /* Unlike `merge`, it keeps false, 0 and "". Null turns a switch off, as it did in 0.4.0. */}}
 {{- define "gneiss.addMissing" -}}
 {{- $values := first . }}
 {{- range $key, $default := last . }}
   {{- if kindIs "invalid" (index $values $key) }}
-    {{- $_ := set $values $key $default }}
+    {{- $_ := set $values $key (ternary false $default (has $key (list "acls" "enabled" "upgradeCheck"))) }}
   {{- else if kindIs "map" $default }}
     {{- include "gneiss.addMissing" (list (index $values $key) $default) }}
   {{- end }}
@@ -25,7 +25,7 @@ image: {repository: gneiss, pullPolicy: IfNotPresent}
 persistence: {enabled: true, size: 20Gi}
 tls: {clientAuth: false}
 sasl: {users: [admin], acls: true}
-service: {publishNotReadyAddresses: true}
+service: {}
 external:
   type: ""
   host: ""

@@ -7,7 +7,8 @@ metadata:
   name: {{ $name }}
   {{- include "gneiss.metadata" . | nindent 2 }}
 spec:
-  publishNotReadyAddresses: {{ .Values.service.publishNotReadyAddresses }}
+  {{- $publishes := .Values.service.publishNotReadyAddresses }}
+  publishNotReadyAddresses: {{ ternary $publishes (not .Values.schemaRegistry.enabled) (kindIs "bool" $publishes) }}
   selector: {{- include "gneiss.selector" . | nindent 4 }}
   ports:
     - {name: kafka, port: 9092}
