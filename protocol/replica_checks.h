@@ -11,6 +11,9 @@ enum class ReplicaCheck : std::int8_t {
   kBatches = 1,    // their digest, and whether the transaction and producer state agree with them
   kRecords = 2,    // the hashes of each record
   kProducers = 3,  // whether the log has the last batch of each stored producer
+  // The result, for ListDamagedReplicas. These need Alter on the cluster.
+  kMarkWrong = 4,
+  kMarkRight = 5,
 };
 
 }  // namespace gneiss::protocol

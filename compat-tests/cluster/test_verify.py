@@ -64,6 +64,7 @@ class VerifyTest(ClusterToolCase):
         self.assertIn(
             "t-0 on broker 1 is wrong: it serves the aborted transaction at offset 0", out
         )
+        self.assertIn("Wrong replicas on broker 1", self.tool("cluster status", NOT_OK))
         self.assertIn("intact replica", self.tool("cluster refetch 2 --topic t --partition 0", 1))
         self.tool(out.partition(": gneiss ")[2].splitlines()[0])
         self.tool("cluster verify")
@@ -142,6 +143,7 @@ class VerifyTest(ClusterToolCase):
             self.cluster.wait_for(
                 lambda: len(self.cluster.partitions("t")[0]["IsrNodes"]) < 3, "the ISR to shrink"
             )
+            self.assertIn("with a full disk", self.tool("cluster status", NOT_OK))
             self.tool("cluster balance")
             self.assertEqual(self.replicas("t"), {4, 5, 6})
             self.assert_intact("t")

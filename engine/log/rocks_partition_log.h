@@ -114,6 +114,7 @@ class RocksPartitionLog final : public PartitionLog,
   bool HasHole() const EXCLUDES(mutex_);
   bool was_outdated_at_open() const { return was_outdated_at_open_; }
   std::atomic<bool>& needs_replacement() const { return needs_replacement_; }
+  std::atomic<bool>& is_found_wrong() const { return is_found_wrong_; }
 
   struct View {
     std::shared_ptr<Family> family;
@@ -361,7 +362,7 @@ class RocksPartitionLog final : public PartitionLog,
   std::int64_t records_lost_at_open_ = 0;
   Offset end_at_open_{0};
   bool was_outdated_at_open_ = false;
-  mutable std::atomic<bool> needs_replacement_ = false;
+  mutable std::atomic<bool> needs_replacement_ = false, is_found_wrong_ = false;
   WatermarkWatchers watchers_;
   WatermarkWatchers end_watchers_;
   mutable ReadFailures read_failures_;

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "engine/stores/descriptors.h"
-#include "server/config/disk_keys.h"
 #include "server/config/coordinator_keys.h"
+#include "server/config/disk_keys.h"
 #include "server/config/properties.h"
 
 namespace gneiss::server {

@@ -3,7 +3,12 @@
 
 #include <utility>
 
+#include <glog/logging.h>
+
+#include "engine/api/verification.h"
+#include "protocol/replica_checks.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -29,6 +34,15 @@ boost::asio::awaitable<CheckReplicaHandler::Response> CheckReplicaHandler::Handl
     Response refusal;
     refusal.error_code = ToWire(found.error);
     co_return refusal;
+  }
+  using enum protocol::ReplicaCheck;
+  if (const protocol::ReplicaCheck check{request.check};
+      check == kMarkWrong || check == kMarkRight) {
+    if (!access.MayCluster(AclOperation::kAlter)) co_return UnauthorizedForCluster<Response>();
+    LOG_IF(ERROR, check == kMarkWrong)
+        << "gneiss cluster verify has found a replica wrong partition=" << found.partition->tp;
+    engine::SetFoundWrong(*found.partition->log, check == kMarkWrong);
+    co_return Response();
   }
   auto work = [&found, &request] { return CheckReplica(*found.partition->log, request); };
   co_return co_await broker.storage().Run(std::move(work));

@@ -2,6 +2,7 @@
 #include "server/handlers/list_damaged_replicas.h"
 
 #include "engine/api/disk_health.h"
+#include "engine/api/verification.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
@@ -19,8 +20,9 @@ void AddIfDamaged(const Broker& broker, const TopicImage& topic, PartitionId id,
   if (!store) return;  // a new replica that is about to be opened
   const bool is_offline = broker.partitions().IsOffline(topic.name, id) ||
                           store->health == engine::StoreHealth::kFailed;
-  if (is_offline || (replica != nullptr && engine::IsDamaged(*replica->log)))
-    response.replicas.push_back({topic.name, id.value(), is_offline});
+  const bool is_wrong = replica != nullptr && engine::IsFoundWrong(*replica->log);
+  if (is_offline || is_wrong || (replica != nullptr && engine::IsDamaged(*replica->log)))
+    response.replicas.push_back({topic.name, id.value(), is_offline, is_wrong});
 }
 
 }  // namespace

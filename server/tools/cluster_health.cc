@@ -42,6 +42,7 @@ Findings FindProblems(const ClusterState& state, const ControllerQuorum& quorum)
   for (const auto& [id, broker] : state.brokers) {
     const std::string name = std::to_string(id);
     if (!broker.is_up()) found["Brokers that are " + LivenessText(broker.liveness)].push_back(name);
+    if (broker.excess_bytes > 0) found["Brokers with a full disk (see balance)"].push_back(name);
     if (!broker.offline_dirs.empty())
       found["Offline log directories of broker " + name] = broker.offline_dirs;
   }
@@ -53,6 +54,9 @@ Findings FindProblems(const ClusterState& state, const ControllerQuorum& quorum)
     for (const std::int32_t id : partition.damaged)
       found["Damaged replicas on broker " + std::to_string(id) +
             " (if they stay so, see gneiss repair)"]
+          .push_back(name.ToString());
+    for (const std::int32_t id : partition.differing)
+      found["Wrong replicas on broker " + std::to_string(id) + " (see verify and refetch)"]
           .push_back(name.ToString());
     for (const std::int32_t id : partition.offline)
       found["Offline replicas on broker " + std::to_string(id) + " (see its log)"].push_back(

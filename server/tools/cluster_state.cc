@@ -150,7 +150,8 @@ void ReadDamage(Cluster& cluster, std::int32_t broker,
   for (const auto& replica : response.replicas) {
     const auto found = partitions.find({replica.topic, replica.partition});
     if (found == partitions.end()) continue;
-    (replica.is_offline ? found->second.offline : found->second.damaged).push_back(broker);
+    Replicas& if_online = replica.is_wrong ? found->second.differing : found->second.damaged;
+    (replica.is_offline ? found->second.offline : if_online).push_back(broker);
   }
 }
 

@@ -43,6 +43,7 @@ bool MoveGuard::Admits(const TopicPartition& name, const PartitionState& partiti
   bool admits = true;
   for (const auto& [id, finding] : findings) {
     if (finding.differs()) differing_[name].push_back(id);
+    if (finding.is_by_vote) attempts_[name] = kGuardAttemptsMax;  // the operator decides
     const bool is_relied_on = move.drops() && HasReplica(move.to, id);
     if (finding.differs() || (is_relied_on && finding.kind != ReplicaFinding::Kind::kRefused))
       admits = false;

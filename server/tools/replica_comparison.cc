@@ -15,6 +15,9 @@ namespace gneiss::tools {
 namespace {
 
 constexpr int kComparisonsMax = 5;
+// A faulty replica may have the last copy of a batch. Finding one difference reads a range 20
+// times.
+constexpr int kWitnessSearchesMax = 100;
 constexpr std::size_t kProducersPerRangeMax = 100'000;
 
 std::string AtOffset(std::int64_t offset) { return " at offset " + std::to_string(offset); }
@@ -116,6 +119,7 @@ class ReplicaComparison {
       Note(replica.broker, {Kind::kWrong, response.contradiction});
     start_ = std::max(start_, response.local_start_offset);
     compacted_end_ = std::max(compacted_end_, response.compacted_end);
+    cleaned_end_ = std::max(cleaned_end_, response.cleaned_end);
     return response;
   }
   Response Offsets(Replica& replica) { return Ask(replica, Step::kOffsets, 0, 0); }
@@ -140,6 +144,17 @@ class ReplicaComparison {
     return false;
   }
 
+  // Also if a faulty replica has batches that another one may lack.
+  bool MayLackBatches(const Contents& digests) {
+    for (const Replica* const witness : Holders(digests)) {
+      const auto differs = [&](const Replica& one) {
+        return !findings_.contains(one.broker) && digests[one.index] != digests[witness->index];
+      };
+      if (searches_ < kWitnessSearchesMax && std::ranges::any_of(replicas_, differs)) return true;
+    }
+    return Disagree(digests);
+  }
+
   void Vote(const std::vector<Replica*>& voters, const Contents& contents,
             const std::string& what) {
     const auto is_in_majority = [&](const Replica* one) {
@@ -150,7 +165,7 @@ class ReplicaComparison {
     };
     const Kind kind = std::ranges::any_of(voters, is_in_majority) ? Kind::kWrong : Kind::kDisputed;
     for (const Replica* const one : voters) {
-      if (!is_in_majority(one)) Note(one->broker, {kind, what + " differs"});
+      if (!is_in_majority(one)) Note(one->broker, {kind, what + " differs", true});
     }
   }
   std::vector<Replica*> Holders(const Contents& contents) {
@@ -183,10 +198,8 @@ class ReplicaComparison {
       for (const std::int32_t broker : votes.lacking)
         Note(broker, {Kind::kWrong, "it has lost the state of producer " + std::to_string(id)});
     }
-    if (Disagree(digests)) {
-      FindDifferingBatches(from, *to);
-      FindSuspectKeys(from, std::min(*to, compacted_end_));
-    }
+    if (MayLackBatches(digests)) FindDifferingBatches(from, *to);
+    if (Disagree(digests)) FindSuspectKeys(from, std::min(*to, compacted_end_));
     return *to;
   }
 
@@ -213,21 +226,21 @@ class ReplicaComparison {
 
   // By bisection, in the part that no replica has compacted.
   void FindDifferingBatches(std::int64_t from, std::int64_t to) {
-    for (;; ++from) {
+    for (;; ++from, ++searches_) {
       from = std::max({from, start_, compacted_end_});
-      if (!Disagree(Digests(from, to))) return;
+      if (!MayLackBatches(Digests(from, to))) return;
       for (std::int64_t high = to; high - from > 1;) {
         const std::int64_t middle = from + (high - from) / 2;
-        (Disagree(Digests(from, middle)) ? high : from) = middle;
+        (MayLackBatches(Digests(from, middle)) ? high : from) = middle;
       }
       const Contents batch = Digests(from, from + 1);
-      if (from < std::max(start_, compacted_end_) || !Disagree(batch)) continue;
+      if (from < std::max(start_, compacted_end_) || !MayLackBatches(batch)) continue;
       // No majority outvotes the last copy of a batch.
       for (const Replica* const one : Responding()) {
         if (batch[one->index] == Content())
           Note(one->broker, {Kind::kWrong, "it lacks the batch" + AtOffset(from)});
       }
-      Vote(Holders(batch), batch, "the batch" + AtOffset(from));
+      if (Disagree(batch)) Vote(Holders(batch), batch, "the batch" + AtOffset(from));
     }
   }
 
@@ -272,6 +285,8 @@ class ReplicaComparison {
       if (found == suspects_.end()) return;
       found->second[replica.index] =
           record.is_tombstone ? Content() : Content{record.offset, record.hash};
+      if (!record.is_tombstone || findings_.contains(replica.broker)) return;
+      tombstones_[record.key_hash] = std::max(tombstones_[record.key_hash], record.offset);
     });
   }
 
@@ -292,14 +307,30 @@ class ReplicaComparison {
       VisitRecords(*one, stable, Offsets(*one).last_stable_offset,
                    [&](const Response::KeyedRecord& record) { suspects_.erase(record.key_hash); });
     }
-    std::map<std::int64_t, const Contents*> by_offset;  // so that each reading names the same key
-    for (const auto& [key, live] : suspects_)
-      by_offset[std::ranges::max(live, {}, &Content::offset).offset] = &live;
-    for (const auto& [offset, live] : by_offset) {
-      if (Disagree(*live))
-        Vote(Responding(), *live, "the live value of the key" + AtOffset(offset));
+    std::vector<Replica*> witnesses = Responding();
+    std::erase_if(witnesses, [&](const Replica* one) { return findings_.contains(one->broker); });
+    std::map<std::int64_t, std::int64_t> by_offset;  // so that each reading names the same key
+    for (const auto& [key, live] : suspects_) {
+      std::int64_t newest = -1;
+      for (const Replica* const one : witnesses) newest = std::max(newest, live[one->index].offset);
+      if (newest >= 0) by_offset[newest] = key;
     }
+    for (const auto& [offset, key] : by_offset) JudgeKey(witnesses, key, offset);
     suspects_.clear();
+    tombstones_.clear();
+  }
+
+  // Only a vote decides between a lost record and a lost tombstone that has expired elsewhere.
+  void JudgeKey(const std::vector<Replica*>& witnesses, std::int64_t key, std::int64_t newest) {
+    const Contents& live = suspects_.at(key);
+    const std::string what = "the live value of the key" + AtOffset(newest);
+    const bool is_deleted = tombstones_[key] > newest;
+    for (const Replica* const one : witnesses) {
+      const std::int64_t own = live[one->index].offset;
+      if (is_deleted ? own >= 0 : own < newest && (own >= 0 || newest >= cleaned_end_))
+        Note(one->broker, {Kind::kWrong, what + " differs"});
+    }
+    if (Disagree(live)) Vote(Responding(), live, what);
   }
 
   // It must be where the first transaction without a marker begins.
@@ -332,7 +363,10 @@ class ReplicaComparison {
   std::vector<Replica> replicas_;
   std::int64_t start_ = 0;          // the highest local log start that was seen
   std::int64_t compacted_end_ = 0;  // likewise
-  std::int64_t end_ = 0;            // the highest high watermark at the beginning
+  std::int64_t cleaned_end_ = 0;    // likewise
+  int searches_ = 0;
+  std::unordered_map<std::int64_t, std::int64_t> tombstones_;  // the last offset, by key hash
+  std::int64_t end_ = 0;  // the highest high watermark at the beginning
   std::unordered_map<std::int64_t, Contents> suspects_;  // the live records, by key hash
   ReplicaFindings findings_;
 };

@@ -23,6 +23,7 @@ struct ReplicaFinding {
   };
   Kind kind;
   std::string detail;
+  bool is_by_vote = false;  // the majority may have copied its fault from one leader
 
   bool differs() const { return kind == Kind::kWrong || kind == Kind::kDisputed; }
   bool is_fault() const { return differs() || kind == Kind::kDamaged; }

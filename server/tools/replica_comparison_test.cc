@@ -182,6 +182,24 @@ TEST_F(ReplicaComparisonTest, TheLastCopyOfABatchIsNotOutvoted) {
             "0 wrong: it lacks the batch at offset 1;1 wrong: it lacks the batch at offset 1;");
 }
 
+TEST_F(ReplicaComparisonTest, NorIsTheLastCopyOfALiveKey) {
+  UseCompaction();
+  for (const char* key : {"a", "b", "c"}) Put(key, "v");
+  for (const int id : {0, 1}) RemoveBatch(id, Offset(1));
+  EXPECT_EQ(Compare(),
+            "0 wrong: the live value of the key at offset 1 differs;"
+            "1 wrong: the live value of the key at offset 1 differs;");
+}
+
+TEST_F(ReplicaComparisonTest, AWrongReplicaStillShowsWhatAnotherLacks) {
+  ids_ = {0, 1};
+  for (int i = 0; i < 9; ++i) Put("k", "v");
+  RemoveBatch(0, Offset(1));
+  RemoveBatch(1, Offset(5));
+  EXPECT_EQ(Compare(),
+            "0 wrong: it lacks the batch at offset 1;1 wrong: it lacks the batch at offset 5;");
+}
+
 TEST_F(ReplicaComparisonTest, TheIndexOfAbortedTransactionsMustMatchTheMarkers) {
   Put("k", "aborted", kInTransaction);
   for (int i = 0; i < 15; ++i)

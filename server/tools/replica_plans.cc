@@ -17,7 +17,8 @@ std::optional<std::string> FaultInTheWay(const PartitionState& partition, const 
     // A damaged leader is repaired, or hands over.
     const bool is_copied =
         move.copies() > 0 && id == partition.leader && (differs || !partition.has_intact_source());
-    if (!is_copied && !(move.drops() && HasReplica(move.to, id))) continue;
+    const bool is_elected = differs && id == move.to.front() && id != partition.leader;
+    if (!is_copied && !is_elected && !(move.drops() && HasReplica(move.to, id))) continue;
     return "the replica on broker " + std::to_string(id) +
            (differs ? " differs (see gneiss cluster refetch)"
                     : " is damaged or offline (see gneiss repair)");

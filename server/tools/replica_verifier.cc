@@ -4,6 +4,7 @@
 #include <iostream>
 #include <thread>
 
+#include "protocol/replica_checks.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/interruption.h"
 #include "server/tools/text.h"
@@ -47,6 +48,17 @@ ReplicaFindings ReplicaVerifier::Verify(const TopicPartition& name,
             std::chrono::nanoseconds(std::chrono::seconds(response.bytes_read)) / bytes_per_second_;
         return response;
       }));
+  for (const std::int32_t id : compared) {
+    using enum protocol::ReplicaCheck;
+    const bool is_wrong =
+        findings.contains(id) && findings[id].kind == ReplicaFinding::Kind::kWrong;
+    if (!is_wrong && !(findings.empty() && HasReplica(partition.differing, id))) continue;
+    const auto mark = static_cast<std::int8_t>(is_wrong ? kMarkWrong : kMarkRight);
+    if (Call(id, {name.topic, name.partition, mark, 0, 0, 0, {}}).error_code != 0)
+      std::cerr << "Broker " << id
+                << " has not taken the result, so status will not show it. That needs Alter on the "
+                   "cluster.\n";
+  }
   ++verified_;
   return findings;
 }

@@ -66,6 +66,7 @@ class CheckStep {
     response_.last_stable_offset = after.last_stable.value();
     response_.high_watermark = after.high_watermark.value();
     response_.compacted_end = engine::CompactedEnd(log_).value();
+    response_.cleaned_end = after.clean_end.value();
     return std::move(response_);
   }
 
