@@ -137,6 +137,9 @@ rocksdb::Status Database::OpenPastDamage(
   } while (!opened.ok() && file_system_->ReplaceUnreadableTables(opened));
   db_.reset(db);
   file_system_->EndOpening();
+  // It got no stand-in, because the MANIFEST does not name some other SST.
+  if (TellsOfTable(opened) && opened.ToString().contains("No such file or directory"))
+    return rocksdb::Status::Corruption("Missing sst file", opened.ToString());
   return opened;
 }
 

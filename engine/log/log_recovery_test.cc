@@ -174,6 +174,19 @@ TEST_F(LogRecoveryTest, AnUnfinishedSstBesideALostManifestIsNoLoss) {
   EXPECT_EQ(std::ranges::count(report.files, "000099.sst", &DamagedFile::name), 0);
 }
 
+TEST_F(LogRecoveryTest, AMissingSstBesideTheOutputOfAnInterruptedCompactionIsSalvaged) {
+  Append({"first"});
+  Flush();
+  Close();
+  for (const auto& [name, table] : ScanManifests(StorePath()).tables) {
+    if (table.family != "orders-0") continue;
+    fs::rename(StorePath() / name, StorePath() / "000099.sst");
+  }
+  OpenEngine();
+  const auto is_ours = [this](const auto& store) { return store->path() == StorePath(); };
+  EXPECT_TRUE(std::ranges::any_of(engine_->stores(), is_ours));
+}
+
 TEST_F(LogRecoveryTest, AWalThatEndsBeforeItsFsyncedSizeIsDamaged) {
   Append({"first"});
   const fs::path wal = Wal();
