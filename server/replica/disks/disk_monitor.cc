@@ -9,6 +9,7 @@
 #include "engine/api/disk_health.h"
 #include "server/config/disk_keys.h"
 #include "server/config/properties.h"
+#include "server/metadata/lost_replicas.h"
 #include "server/replica/disks/replica_reader.h"
 
 namespace gneiss::server {
