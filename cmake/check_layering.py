@@ -123,7 +123,7 @@ FOLDERS = {
         "coordinator/group/protocol upstream/client <boost/asio>",
     "server/upstream":
         "upstream/topics upstream/proxy upstream/mirror upstream/forward upstream/offsets "
-        "upstream/client replica/partitions net/dispatch metadata net/client/calls",
+        "upstream/client replica/partitions net/dispatch config metadata net/client/calls",
     "server/upstream/proxy":
         "upstream/topics upstream/offsets upstream/client replica/partitions metadata "
         "net/client net/client/calls",

@@ -305,8 +305,8 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
   MutationQuota quota = MutationQuotaOf(ctx, 0);
   ControllerRequest who = FromClient(ctx, &quota);
   who.version = kAnyVersion;  // the client has asked for something else
-  const protocol::CreateTopicsResponse response =
-      co_await CreateLocalOrLinked(ctx, who, std::move(request));
+  const protocol::CreateTopicsResponse response = co_await CreateLocalOrLinked(
+      ctx, who, std::move(request), TopicDefaults::Of(broker.config()));
   for (const auto& topic : response.topics) {
     LOG_IF(INFO, topic.error_code == 0) << "auto-created topic=" << topic.name;
     if (topic.error_code == 0 || topic.error_code == ToWire(ErrorCode::kTopicAlreadyExists))

@@ -186,8 +186,8 @@ boost::asio::awaitable<StreamsGroupHeartbeatHandler::Response> StreamsGroupHeart
     MutationQuota quota = MutationQuotaOf(ctx, 0);
     ControllerRequest who = FromClient(ctx, &quota);
     who.version = kAnyVersion;
-    const protocol::CreateTopicsResponse created =
-        co_await CreateLocalOrLinked(ctx, who, std::move(creation));
+    const protocol::CreateTopicsResponse created = co_await CreateLocalOrLinked(
+        ctx, who, std::move(creation), TopicDefaults::Of(ctx.broker().config()));
     ExplainMissingTopics("Creation failed:", InternalTopicFailures(created), result.fields);
   }
   co_return std::move(result.fields);

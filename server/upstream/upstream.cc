@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "server/config/topic_defaults.h"
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/cache_limit.h"
 #include "server/upstream/client/upstream_client.h"
@@ -47,7 +48,8 @@ Upstream::Upstream(UpstreamConfig config, Broker& broker, OffsetsClient& offsets
       .peers = peers,
       .copy_positions = std::bind_front(&PositionCopier::CopyTopic, &proxy_->positions()),
       .matches_upstream = matches_upstream,
-      .hold_writes = hold_writes});
+      .hold_writes = hold_writes,
+      .replication_factor = TopicDefaults::Of(broker.config()).replication_factor});
   forwarder_ = std::make_unique<Forwarder>(*client_, offsets, broker.metadata());
   led_ = std::make_unique<LedLinks>(broker.metadata(), broker.partitions());
 }

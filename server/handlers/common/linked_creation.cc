@@ -188,7 +188,8 @@ boost::asio::awaitable<TopicErrors> LookUpUpstream(RequestContext& ctx, TopicLoo
 
 boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext& ctx,
                                                                  ControllerRequest who,
-                                                                 CreateTopicsRequest request) {
+                                                                 CreateTopicsRequest request,
+                                                                 TopicDefaults defaults) {
   Controller& controller = ctx.server().controller();
   if (IsFromBrokerToController(ctx)) {
     co_return co_await controller.Submit<protocol::CreateTopicsResponse>(std::move(who),
@@ -216,6 +217,10 @@ boost::asio::awaitable<CreateTopicsResponse> CreateLocalOrLinked(RequestContext&
     }
   }
   co_await AdoptPartitionCounts(ctx, routes.local);
+  for (auto& topic : routes.local.topics) {
+    if (topic.num_partitions == -1) topic.num_partitions = defaults.num_partitions;
+    if (topic.replication_factor == -1) topic.replication_factor = defaults.replication_factor;
+  }
   CreateTopicsResponse response = co_await controller.Submit<protocol::CreateTopicsResponse>(
       std::move(who), std::move(routes.local));
   for (const auto& created : response.topics) {

@@ -8,6 +8,7 @@
 
 #include "protocol/messages/create_topics.h"
 #include "server/cluster/controller/controller.h"
+#include "server/config/topic_defaults.h"
 #include "server/net/dispatch/request_context.h"
 #include "server/upstream/topics/topic_lookup.h"
 
@@ -28,8 +29,9 @@ bool AddIfMissingCopy(const RequestContext& ctx, const std::string& name, TopicL
 boost::asio::awaitable<TopicErrors> LookUpUpstream(RequestContext& ctx, TopicLookup lookup);
 
 // CreateTopics for a client that is authorized: creates copies upstream, and the other topics here
-// with their mode.
+// with their mode. `defaults` replace -1 in the latter.
 boost::asio::awaitable<protocol::CreateTopicsResponse> CreateLocalOrLinked(
-    RequestContext& ctx, ControllerRequest who, protocol::CreateTopicsRequest request);
+    RequestContext& ctx, ControllerRequest who, protocol::CreateTopicsRequest request,
+    TopicDefaults defaults = {});
 
 }  // namespace gneiss::server

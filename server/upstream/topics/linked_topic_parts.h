@@ -32,6 +32,7 @@ struct LinkedTopicParts {
   std::function<bool(const Partition&)> matches_upstream{};
   // Holds new writes to such a partition back for a while. True once those in flight are copied.
   std::function<bool(const Partition&, std::chrono::milliseconds)> hold_writes{};
+  std::int16_t replication_factor = -1;  // of new copies
 };
 
 }  // namespace gneiss::server

@@ -83,7 +83,7 @@ bool TopicSync::CreateBatch(Topics topics, const ConfigsByTopic& configs,
     auto& copy = request.topics.emplace_back();
     copy.name = topic->name;
     copy.num_partitions = static_cast<std::int32_t>(topic->leaders.size());
-    copy.replication_factor = -1;
+    copy.replication_factor = parts_.replication_factor;
     for (const auto& [name, value] :
          ConfigsOfNewCopy(mode.value_or(ModeFor(topic->name)), *topic, copied->second)) {
       copy.configs.push_back({name, value});
