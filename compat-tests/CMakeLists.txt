@@ -98,7 +98,7 @@ compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_fai
   ENVIRONMENT COMPAT_CONTROLLERS=java)
 compat_suite(cluster 100 LONG SANITIZED PART volumes ARGUMENTS test_volumes)
 compat_suite(cluster 50 LONG SANITIZED PART quorum_changes ARGUMENTS test_quorum_changes)
-compat_suite(cluster 20 LONG PART cluster_tool ARGUMENTS test_cluster_tool)
+compat_suite(cluster 20 LONG PART cluster_tool ARGUMENTS test_cluster_tool test_placement)
 compat_suite(cluster 40 LONG PART verify ARGUMENTS test_verify)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)

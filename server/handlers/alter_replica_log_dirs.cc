@@ -115,12 +115,13 @@ AlterReplicaLogDirsResponse Alter(const Broker& broker, const AlterReplicaLogDir
       answer.partition_index = wish.partition;
       answer.error_code = ToWire(target.error);
       if (target.error != ErrorCode::kNone) continue;
-      const PartitionLookup found = finder.Find(topic, partition);
+      const PartitionLookup found = finder.FindReplica(topic, partition);
       answer.error_code = ToWire(AsHere(found.error));
       if (found.partition != nullptr) {
         moves.push_back({found.partition->tp, found.partition->topic_id, target.index});
         answers.emplace_back(response.results.size() - 1, result.partitions.size() - 1);
-      } else if (found.error == ErrorCode::kUnknownTopicOrPartition) {
+      } else if (found.error == ErrorCode::kUnknownTopicOrPartition ||
+                 found.error == ErrorCode::kNotLeaderOrFollower) {
         Prefer(places, topic, partition, target.index);
       }
     }
