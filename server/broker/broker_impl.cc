@@ -164,6 +164,7 @@ Status BrokerImpl::CheckSecurity(const std::vector<ListenerConfig>& listeners,
   const ConfigMap settings = security_.SettingsWith(*metadata_->image(), own);
   for (const ListenerConfig& listener : listeners) {
     GNEISS_RETURN_IF_ERROR(ReadListenerSecurity(listener, settings, security_.Fetcher()));
+    GNEISS_RETURN_IF_ERROR(security_.CheckBrokersCanConnect(listener, settings));
   }
   if (config_.quorum) {  // outgoing connections
     BrokerConfig changed = config_;

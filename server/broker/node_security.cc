@@ -9,6 +9,7 @@
 
 #include "server/broker/part_options.h"
 #include "server/config/security_keys.h"
+#include "server/security/tls_context.h"
 
 namespace gneiss::server {
 
@@ -69,6 +70,19 @@ ConfigMap NodeSecurity::SettingsWith(const MetadataImage& image, const ConfigMap
 ConfigMap NodeSecurity::SettingsIn(const MetadataImage& image, WatchedFiles* files) const {
   const std::string self = std::to_string(config_.node_id.value());
   return SettingsWith(image, image.Configs(ConfigResourceType::kBroker, self), files);
+}
+
+Status NodeSecurity::CheckBrokersCanConnect(const ListenerConfig& listener,
+                                            const ConfigMap& changed) const {
+  if (!config_.quorum || listener.name != config_.inter_broker_listener ||
+      !UsesTls(listener.protocol))
+    return {};
+  const auto check = [&listener](const ConfigMap& settings) {
+    return TlsContext::CheckTrustsItself(ListenerSettings(settings, listener.name),
+                                         listener.protocol);
+  };
+  // A trust store may hold only the certificates of the other brokers.
+  return check(SettingsIn(*image_())) ? check(changed) : Status();
 }
 
 bool ChangesBrokerConfigs(const MetadataImage& before, const MetadataImage& after) {

@@ -33,6 +33,9 @@ class NodeSecurity {
                          WatchedFiles* files = nullptr) const;
   ConfigMap SettingsIn(const MetadataImage& image, WatchedFiles* files = nullptr) const;
 
+  // Open connections outlive a change, so a wrong certificate would show only at a restart.
+  Status CheckBrokersCanConnect(const ListenerConfig& listener, const ConfigMap& changed) const;
+
  private:
   const BrokerConfig& config_;
   const std::function<MetadataImagePtr()> image_;

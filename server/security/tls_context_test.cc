@@ -55,6 +55,23 @@ TEST_F(TlsContextTest, SettingsAsPeopleHaveThemAreTaken) {
             "");
 }
 
+TEST_F(TlsContextTest, BrokersHaveToTrustTheirOwnCertificate) {
+  const auto check = [this](const testing::MadeCertificate& key, const char* client_auth) {
+    const ConfigMap values{{"ssl.keystore.location", Write("key.pem", key.Both())},
+                           {"ssl.truststore.location", Write("ca.pem", own_.certificate)},
+                           {"ssl.client.auth", client_auth}};
+    return TlsContext::CheckTrustsItself(ListenerSettings(values, "IN"), SecurityProtocol::kSsl);
+  };
+  for (const char* client_auth : {"none", "required"}) {
+    EXPECT_TRUE(check(own_, client_auth));
+    EXPECT_TRUE(check(testing::MakeCertificate("renewed", "", &own_), client_auth));
+    EXPECT_FALSE(check(testing::MakeCertificate("expired", "", &own_, -1), client_auth));
+    const Status foreign = check(testing::MakeCertificate("foreign", ""), client_auth);
+    ASSERT_FALSE(foreign);
+    EXPECT_THAT(foreign.error().detail, HasSubstr("certificate verify failed"));
+  }
+}
+
 TEST_F(TlsContextTest, WhatCannotWorkIsRefusedInASentence) {
   EXPECT_THAT(Refusal({{"ssl.keystore.location", ""}}),
               HasSubstr("listener.name.in.ssl.keystore.location: TLS needs a key store"));
