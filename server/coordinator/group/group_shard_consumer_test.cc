@@ -267,6 +267,18 @@ TEST_F(GroupMigrationTest, TheLastConsumersInstanceGoesOnInAStableClassicGroup) 
   });
 }
 
+TEST_F(GroupMigrationTest, ADowngradeRebalancesIfTheTargetAssignmentIsOutdated) {
+  ConsumerHeartbeatRequest consumer = JoinOfConsumer("m1");
+  consumer.identity.instance_id = "i1";
+  consumer.topic_names = {"other"};
+  SendBeat("g", consumer);
+  JoinRequest request = JoinOf("");
+  request.identity.instance_id = "i1";
+  request.protocols = {{"range", Subscription()}};
+  SendJoinOf("g", request);
+  EXPECT_EQ(shard_->Describe("g").state, "PreparingRebalance");
+}
+
 TEST_F(GroupMigrationTest, GroupsOfOtherTypesAndPoliciesStayAsTheyAre) {
   MakeStable("foreign");  // its metadata are not a consumer's
   EXPECT_EQ(Enter("foreign", "m1").error, ErrorCode::kGroupIdNotFound);

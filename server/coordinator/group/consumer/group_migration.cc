@@ -70,7 +70,10 @@ void GroupMigration::MaybeDowngrade(GroupEntry& group, const ConsumerGroupContex
     return;
   }
   using enum ClassicGroupType::Assignment;
-  classic_.Adopt(group, snapshot, cause == Cause::kMemberReplaced ? kKeep : kRebalance, out);
+  // The assignment interval may have deferred a new target assignment.
+  const bool is_current = consumer.target_epoch().epoch >= consumer.epoch().epoch;
+  classic_.Adopt(group, snapshot,
+                 cause == Cause::kMemberReplaced && is_current ? kKeep : kRebalance, out);
 }
 
 void GroupMigration::DowngradeEmpty(const GroupEntry& group, JoinRequest request,
