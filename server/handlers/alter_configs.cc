@@ -27,6 +27,7 @@ boost::asio::awaitable<AlterConfigsHandler::Response> AlterConfigsHandler::Handl
   TakeUnalterable(AccessOf(ctx), request, hidden);
   TakeInvalidDeadLetterTopics(ctx.server(), request, hidden);
   const ModeChanges modes = TakeModeChanges(ctx, request, hidden);
+  TakeDirectCordons(ctx, request, hidden);
   co_await TakeInvalidBrokerChanges(ctx.server(), &PlanAlterConfigs, request, hidden);
   KeepLinkAliases(*ctx.server().metadata().image(), request);
   const ControllerRequest who = FromClient(ctx);

@@ -18,6 +18,7 @@
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/metadata_version.h"
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/partition_table.h"
 
@@ -94,7 +95,9 @@ class LogDirsWalk {
   LogDirsWalk(const Broker& broker, const DescribeLogDirsRequest& request)
       : broker_(broker), moves_(MovesUnderWay(broker.engine())) {
     const MetadataImagePtr image = broker.metadata().image();
-    const std::vector<bool> cordoned = CordonedDirs(broker.config(), *image);
+    std::vector<bool> cordoned = CordonedDirs(broker.config(), *image);
+    if (broker.config().quorum && image->metadata_version() < kCordonedLogDirsSince)
+      cordoned.assign(cordoned.size(), false);  // the controllers ignore it
     for (const engine::LogDirUsage& usage : broker.engine().LogDirs()) {
       response_.results.push_back(DescribeDirectory(usage, cordoned.at(response_.results.size())));
     }

@@ -74,6 +74,7 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   TakeUnalterable(AccessOf(ctx), request, hidden);
   TakeInvalidDeadLetterTopics(ctx.server(), request, hidden);
   const ModeChanges modes = TakeModeChanges(ctx, request, hidden);
+  TakeDirectCordons(ctx, request, hidden);
   co_await TakeInvalidBrokerChanges(ctx.server(), &PlanIncrementalAlterConfigs, request, hidden);
   const std::vector<Altered> accepted = std::move(request.resources);
   request.resources.clear();

@@ -352,6 +352,8 @@ void ClusterMember::Publish(const MetadataImagePtr& after) {
   }
   // Its controlled shutdown ends when all others have reported this offset.
   if (IsAnyShuttingDown(*after)) lifecycle_->HeartbeatNow();
+  if (CordonedDirs(parts_.config, *before) != CordonedDirs(parts_.config, *after))
+    lifecycle_->HeartbeatNow();
   ReportPlaces(*before, *after);
 }
 

@@ -11,7 +11,10 @@
 
 #include "server/base/burst_log.h"
 #include "server/base/loops/storage_pool.h"
+#include "server/base/text.h"
 #include "server/cluster/controller/alter_configs_plan.h"
+#include "server/config/config_change.h"
+#include "server/config/properties.h"
 #include "server/config/setting_hints.h"
 #include "server/handlers/common/audit_log.h"
 #include "server/metadata/metadata_source.h"
@@ -61,6 +64,40 @@ boost::asio::awaitable<void> TakeInvalidBrokerChanges(ApiServer& server, Planner
   }
   std::erase_if(request.resources, [&invalid](const auto& resource) {
     return kIsBrokerResource(resource) && invalid.contains(resource.resource_name);
+  });
+}
+
+// Whether a change names a log directory that `current` does not cordon.
+template <class Config>
+bool AddsCordon(const ConfigMap& current, const Config& config) {
+  if (config.name != "cordoned.log.dirs" || !config.value || *config.value == "*") return false;
+  if constexpr (requires { config.config_operation; }) {
+    const ConfigOp op{config.config_operation};
+    if (op == ConfigOp::kDelete || op == ConfigOp::kSubtract) return false;
+  }
+  const auto cordoned = SplitList(Properties(current).Text("cordoned.log.dirs", ""));
+  return std::ranges::any_of(SplitList(*config.value), [&cordoned](std::string_view path) {
+    return !path.empty() && std::ranges::count(cordoned, path) == 0;
+  });
+}
+
+// A controller cannot validate the paths of a broker's log directories.
+template <class Request, class Response>
+void TakeDirectCordons(const RequestContext& ctx, Request& request, Response& refused) {
+  if (ctx.server().AsBroker() != nullptr || ctx.origin() != RequestOrigin::kDirect) return;
+  const MetadataImagePtr image = ctx.server().metadata().image();
+  std::erase_if(request.resources, [&](const auto& resource) {
+    const auto adds = [&](const auto& config) {
+      return AddsCordon(image->Configs(ConfigResourceType::kBroker, resource.resource_name),
+                        config);
+    };
+    if (!kIsBrokerResource(resource) || std::ranges::none_of(resource.configs, adds)) return false;
+    auto& result = refused.responses.emplace_back();
+    result.resource_type = resource.resource_type;
+    result.resource_name = resource.resource_name;
+    Refuse(result, {protocol::ErrorCode::kInvalidConfig,
+                    "Set cordoned.log.dirs through the broker, with --bootstrap-server."});
+    return true;
   });
 }
 
