@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/api/disk_health.h"
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
 #include "server/base/loops/storage_pool.h"
@@ -55,7 +56,7 @@ namespace {
 using protocol::FetchRequest;
 
 constexpr std::int32_t kDebuggingReplica = -2;
-constexpr std::int16_t kFirstFetchWithZstd = 10;
+constexpr std::int16_t kFirstFetchFromFollower = 11;
 constexpr std::chrono::milliseconds kNoRoomWait{500};  // what clients wait for records by default
 constexpr std::chrono::milliseconds kTurnPause{200};
 
@@ -65,10 +66,8 @@ struct Terms {
   FetchLimits limits;
   std::size_t bytes_min = 0;
   TimePoint deadline;
-  // Whether partitions are read that this broker only follows: by consumers with a rack, who may
-  // have been sent here (KIP-392), and by tools. Others are at the wrong broker.
-  bool reads_followers = false;
-  bool reads_zstd = true;
+  bool knows_followers = false;  // by its version (KIP-392)
+  bool has_rack = false;
   std::string rack;  // of the consumer, if it is to be sent to a replica nearby
 };
 
@@ -110,8 +109,8 @@ Terms ReadTerms(const RequestContext& ctx, const FetchRequest& request) {
           .limits = {.bound = BoundOf(request), .bytes_max = static_cast<std::size_t>(bytes_max)},
           .bytes_min = static_cast<std::size_t>(bytes_min),
           .deadline = ctx.broker().clock().Now() + wait,
-          .reads_followers = IsOfTool(request) || !request.rack_id.empty(),
-          .reads_zstd = ctx.version() >= kFirstFetchWithZstd,
+          .knows_followers = ctx.version() >= kFirstFetchFromFollower,
+          .has_rack = !request.rack_id.empty(),
           .rack = RackOf(ctx.broker().config(), request)};
 }
 
@@ -122,6 +121,7 @@ struct Look {
   std::vector<FetchItem> items;
   std::vector<FetchedPartition> answers;  // one per item
   bool has_copies = false;
+  bool has_followers = false;
 };
 
 // A replica in the consumer's rack, if it has what he wants and this broker is elsewhere.
@@ -153,23 +153,29 @@ PartitionLookup FindFollowed(const Broker& broker, const FetchTarget& target) {
   return {std::move(found)};
 }
 
+// A consumer without a rack was not sent here, and would stay with a replica that has stopped
+// fetching. Only a fetch at its leader starts a cache.
+bool MayReadFollower(const Broker& broker, const Partition& replica, const Terms& terms) {
+  if (terms.limits.bound == FetchBound::kLogEnd) return true;  // a tool
+  if (!terms.knows_followers || engine::HasLostRecords(*replica.log)) return false;
+  const auto topic = broker.metadata().image()->FindTopic(replica.topic_id);
+  const auto index = static_cast<std::size_t>(replica.tp.partition.value());
+  if (topic == nullptr || index >= topic->partitions.size()) return false;
+  const bool is_in_sync = topic->partitions[index].IsInSync(broker.config().node_id);
+  if (terms.has_rack) return is_in_sync || !engine::WasOutdatedAtOpen(*replica.log);
+  return is_in_sync && !replica.config->link.IsCopy();
+}
+
 // What a partition that another broker leads is answered with. As in Kafka a wrong leader epoch is
 // told first.
 PartitionLookup LookAtFollowed(const Broker& broker, const FetchTarget& target,
                                const Terms& terms) {
   PartitionLookup followed = FindFollowed(broker, target);
-  if (followed.partition == nullptr || terms.reads_followers) return followed;
+  if (followed.partition == nullptr || MayReadFollower(broker, *followed.partition, terms))
+    return followed;
   const LeaderEpoch asked = std::max(target.current_leader_epoch, kNoLeaderEpoch);
   const ErrorCode wrong = CheckLeaderEpoch(*followed.partition, asked);
   return {nullptr, wrong == ErrorCode::kNone ? ErrorCode::kNotLeaderOrFollower : wrong};
-}
-
-// Why a partition that is here is not read for this fetch.
-ErrorCode CheckTerms(const Partition& partition, const Terms& terms) {
-  if (terms.refusal != ErrorCode::kNone) return terms.refusal;
-  const TopicConfig& config = *partition.config;
-  const bool is_zstd = !config.keep_producer_codec && config.codec == records::Codec::kZstd;
-  return is_zstd && !terms.reads_zstd ? ErrorCode::kUnsupportedCompressionType : ErrorCode::kNone;
 }
 
 Look LookUp(const Broker& broker, const Access& access, const FetchScope& scope,
@@ -185,11 +191,10 @@ Look LookUp(const Broker& broker, const Access& access, const FetchScope& scope,
                                 : look.finder.Find(target.topic->name, target.partition);
     if (found.error == ErrorCode::kNotLeaderOrFollower) {
       found = LookAtFollowed(broker, target, terms);
+      look.has_followers = true;
     }
-    if (found.partition != nullptr) {
-      const ErrorCode refusal = CheckTerms(*found.partition, terms);
-      if (refusal != ErrorCode::kNone) found = {nullptr, refusal};
-    }
+    if (found.partition != nullptr && terms.refusal != ErrorCode::kNone)
+      found = {nullptr, terms.refusal};
     FetchItem& item = look.items.emplace_back(&target, std::move(found.partition), found.error);
     look.has_copies = look.has_copies || CopyFetch::IsCopy(item);
     if (terms.rack.empty() || item.partition == nullptr) continue;
@@ -234,13 +239,15 @@ std::chrono::milliseconds RemoteFetchWait(const Broker& broker) {
 
 // Reads until there is enough, or something that cannot wait, or the time is over.
 // `access` is renewed after a wait, whose length the client chooses: READ may have been revoked.
-asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, const Terms& terms,
+asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, Terms terms,
                              const FetchScope& scope) {
   bool last = false;
   std::optional<CopyFetch> copies;
   std::optional<TimePoint> remote_deadline;
   while (true) {
     Look look = LookUp(ctx.broker(), *access, scope, terms);
+    // A consumer that waits at the leader is told when another broker takes over.
+    if (!look.has_followers && !terms.has_rack) terms.knows_followers = false;
     if (look.has_copies && !copies) copies.emplace(ctx, terms.limits);
     if (copies) co_await copies->Prepare(look.items);
     FetchPass pass(look.items, terms.limits);

@@ -102,14 +102,14 @@ TEST_F(FetchTest, PartitionsThatDoNotExistAreRefused) {
             Code(ErrorCode::kUnknownTopicOrPartition));
 }
 
-TEST_F(FetchTest, OnlyClientsThatKnowZstdReadATopicThatIsPackedWithIt) {
+TEST_F(FetchTest, AllVersionsReadATopicThatIsCompressedWithZstd) {
   CreateTopic("packed", 1, {{"compression.type", "zstd"}});
   Append("packed", {"a"});
   const auto ask = [this](std::int16_t version) {
     return Call(FetchRequestFor("packed", 0, 0), version).responses.at(0).partitions.at(0);
   };
-  EXPECT_EQ(ask(9).error_code, Code(ErrorCode::kUnsupportedCompressionType));
-  EXPECT_TRUE(ask(9).records.value().empty());
+  EXPECT_EQ(ask(9).error_code, 0);
+  EXPECT_FALSE(ask(9).records.value().empty());
   EXPECT_EQ(ask(10).error_code, 0);
   EXPECT_FALSE(ask(10).records.value().empty());
 }

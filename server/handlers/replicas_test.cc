@@ -485,21 +485,21 @@ TEST_F(ReplicasTest, ToolsReadWhatIsNotSafeYet) {
   EXPECT_EQ(fetched.high_watermark, 0);
 }
 
-// The others are there because they do not know of the new leader.
-TEST_F(ReplicasTest, ConsumersWithARackMayReadFromAFollower) {
+TEST_F(ReplicasTest, ConsumersMayReadFromAFollowerSinceVersion11) {
   Append("t", {"a"});
   auto followed = std::make_shared<Partition>(*broker_.broker().partitions().Find("t", {}));
   ASSERT_TRUE(followed->log->BecomeFollower(epoch_).has_value());
   followed->leader_epoch = epoch_;
   followed->leads = false;
   table_.Set(std::move(followed));
-  const auto ask = [&](const std::string& rack) {
+  const auto ask = [&](const std::string& rack, std::int16_t version = 11) {
     protocol::FetchRequest request = FetchRequestFor("t", 0, 0);
     request.rack_id = rack;
-    return Ask<FetchHandler>(request, 11).responses.at(0).partitions.at(0);
+    return Ask<FetchHandler>(request, version).responses.at(0).partitions.at(0);
   };
   EXPECT_FALSE(ask("r1").records->empty());
-  EXPECT_EQ(CodeOf(ask("")), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_FALSE(ask("").records->empty());
+  EXPECT_EQ(CodeOf(ask("", 10)), ErrorCode::kNotLeaderOrFollower);
 }
 
 // A client whose epoch is newer must stay: it is the broker that has not heard of it yet.
@@ -519,7 +519,7 @@ TEST_F(ReplicasTest, AFollowerTellsOfAWrongLeaderEpochFirst) {
         {"t", {{.partition_index = 0, .current_leader_epoch = epoch, .timestamp = -2}}});
     const std::int16_t code =
         Ask<ListOffsetsHandler>(list, 5).topics.at(0).partitions.at(0).error_code;
-    EXPECT_EQ(ToWire(CodeOf(Ask<FetchHandler>(fetch, 11).responses.at(0).partitions.at(0))), code);
+    EXPECT_EQ(ToWire(CodeOf(Ask<FetchHandler>(fetch, 10).responses.at(0).partitions.at(0))), code);
     return protocol::ErrorCodeFromWire(code);
   };
   EXPECT_EQ(ask(4), ErrorCode::kFencedLeaderEpoch);
