@@ -216,8 +216,13 @@ void ReadReplicaFetch(const Properties& properties, ReplicaFetchSettings& settin
 
 void ReadDelegationTokens(const Properties& properties, DelegationTokenConfig& config) {
   config.secret_key = properties.Text("delegation.token.secret.key", "");
-  properties.Read("delegation.token.max.lifetime.ms", config.lifetime_max);
-  properties.Read("delegation.token.expiry.time.ms", config.renewal);
+  // These become timestamps, so kLongestWait does not apply.
+  const auto read_exactly = [&properties](const char* name, std::chrono::milliseconds& target) {
+    if (const auto value = properties.Find(name))
+      target = std::chrono::milliseconds(ConfigInteger(*value));
+  };
+  read_exactly("delegation.token.max.lifetime.ms", config.lifetime_max);
+  read_exactly("delegation.token.expiry.time.ms", config.renewal);
   properties.Read("delegation.token.expiry.check.interval.ms", config.expiry_check_interval);
 }
 

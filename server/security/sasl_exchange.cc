@@ -9,6 +9,7 @@
 
 #include "protocol/base/base64.h"
 #include "server/base/text.h"
+#include "server/config/properties.h"
 #include "server/security/hashes.h"
 #include "server/security/kerberos_service.h"
 #include "server/security/scram.h"
@@ -82,7 +83,8 @@ class ScramExchange final : public SaslExchange {
     const TimestampMs now = clock_.WallMs();
     if (!token || token->expires <= now) return std::nullopt;
     user_ = std::move(token->owner);
-    lifetime_ = std::chrono::milliseconds(token->expires - now);
+    lifetime_ = std::min<std::chrono::milliseconds>(std::chrono::milliseconds(token->expires - now),
+                                                    kLongestWait);
     return std::move(token->credential);
   }
 
