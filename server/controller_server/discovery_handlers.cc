@@ -5,11 +5,13 @@
 #include <string>
 #include <utility>
 
+#include "server/base/software_name.h"
 #include "server/cluster/controller/replication/controller_plans.h"
 #include "server/controller_server/controller_apis.h"
 #include "server/controller_server/controller_server.h"
 #include "server/handlers/common/removable_brokers.h"
 #include "server/handlers/common/unauthorized.h"
+#include "server/metadata/metadata_version.h"
 
 namespace gneiss::server {
 namespace {
@@ -83,6 +85,14 @@ asio::awaitable<DescribeClusterHandler::Response> DescribeControllersHandler::Ha
     co_return std::move(*refusal);
   }
   Response response;
+  // Gneiss brokers find the quorum with it at any metadata.version.
+  if (ctx.server().metadata().image()->metadata_version() < kControllerRegistrationSince &&
+      ctx.connection().client_software_name != kSoftwareName) {
+    response.error_code = ToWire(protocol::ErrorCode::kUnsupportedVersion);
+    response.error_message =
+        "Clients can use controllers directly from metadata.version 3.7-IV0 on.";
+    co_return response;
+  }
   response.endpoint_type = kControllerEndpoints;
   response.cluster_id = ControllerServerOf(ctx).cluster_id();
   if (response.cluster_id.empty()) {  // a broker would take it for another cluster's
