@@ -17,7 +17,7 @@ namespace {
 
 constexpr const char* kStaticVotersKey = "controller.quorum.voters";
 
-// ID@HOST:PORT[:DIRECTORY_ID],... Each voter draws its own directory id, so that part is ignored.
+// ID@HOST:PORT[:DIRECTORY_ID],...
 Status ReadInitialControllers(std::string_view list, ControllerConfig& controller) {
   for (const std::string_view text : Distinct(SplitList(list))) {
     auto voter = ParseVoter(text);
@@ -151,6 +151,18 @@ Status ReadController(const Properties& properties, BrokerConfig& config) {
   GNEISS_RETURN_IF_ERROR(ReadControllerTimers(properties, controller));
   GNEISS_RETURN_IF_ERROR(ReadBootstrapFeatures(properties, controller));
   return CheckVotersAreAuthorized(properties, config);
+}
+
+std::map<BrokerId, Uuid> InitialDirectoryIds(const ConfigMap& settings) {
+  std::map<BrokerId, Uuid> ids;
+  for (const std::string_view text :
+       SplitList(Properties(settings).Text(kInitialControllersKey, ""))) {
+    const std::size_t colon = text.rfind(':');
+    const auto voter = ParseVoter(text.substr(0, colon));
+    const auto id = Uuid::Parse(text.substr(colon + 1));
+    if (voter && id) ids.emplace(voter->first, *id);
+  }
+  return ids;
 }
 
 }  // namespace gneiss::server

@@ -15,6 +15,7 @@
 #include "server/broker/part_options.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/migration/broker_log.h"
+#include "server/config/controller_config.h"
 #include "server/config/listener_settings.h"
 #include "server/config/log_dirs.h"
 #include "server/config/properties.h"
@@ -55,6 +56,7 @@ RaftOptions RaftOptionsOf(const BrokerConfig& config, const ControllerDirectory&
   options.address = {own.host, own.port};
   options.listener_name = own.name;
   options.voters = controller.voters;
+  options.initial_directory_ids = InitialDirectoryIds(config.static_values);
   options.bootstrap_servers = config.quorum->servers;
   options.joins_as_observer = controller.initial_voters == InitialVoters::kNone;
   options.auto_join = controller.auto_join;

@@ -36,6 +36,9 @@ struct RaftOptions {
   // override those in the log. A leader also adds a node that is listed here as a voter, unless
   // RemoveRaftVoter has removed it. Other controllers follow as observers.
   std::map<BrokerId, HostPort> voters{};
+  // The directory ids of the initial controllers. A voter draws its own, so that it is another one
+  // after the loss of its disk. Voter changes take these as names for the node's present one.
+  std::map<BrokerId, Uuid> initial_directory_ids{};
   // controller.quorum.bootstrap.servers. If `voters` is empty, the nodes at these addresses are the
   // initial voter set, and count as listed there unless `joins_as_observer`.
   std::vector<HostPort> bootstrap_servers{};

@@ -17,6 +17,14 @@ bool MatchesDirectory(const Uuid& requested, const Uuid& actual) {
   return requested.IsZero() || requested == actual;
 }
 
+template <class Request>
+Uuid RequestedDirectory(const Request& request, const RaftOptions& options) {
+  const auto initial = options.initial_directory_ids.find(BrokerId(request.voter_id));
+  const bool is_initial = initial != options.initial_directory_ids.end() &&
+                          initial->second == request.voter_directory_id;
+  return is_initial ? Uuid() : request.voter_directory_id;
+}
+
 }  // namespace
 
 std::optional<VoterChanges::Outcome> VoterChanges::CheckRequest(
@@ -37,15 +45,16 @@ void VoterChanges::Add(const protocol::AddRaftVoterRequest& request,
   if (std::ranges::none_of(request.listeners, [&](const auto& l) { return l.name == name; })) {
     return respond({ErrorCode::kInvalidRequest, "The new voter needs the listener " + name + "."});
   }
+  const Uuid directory = RequestedDirectory(request, driver_.options());
   // A script that starts a node and then adds it must not fail because the node was faster.
   const RaftMember* const voter = FindRaftVoter(membership(), request.voter_id);
   if (voter != nullptr && !(auto_joined_.contains(request.voter_id) &&
-                            MatchesDirectory(request.voter_directory_id, voter->directory_id))) {
+                            MatchesDirectory(directory, voter->directory_id))) {
     return respond({ErrorCode::kDuplicateVoter,
                     "Node " + std::to_string(request.voter_id) + " is already a voter."});
   }
   const std::int64_t ticks = std::chrono::milliseconds(request.timeout_ms) / kRaftTick;
-  request_ = Request{true, request.voter_id, request.voter_directory_id,
+  request_ = Request{true, request.voter_id, directory,
                      std::clamp<std::int64_t>(ticks, 2, kVoterChangeTicksMax), std::move(respond)};
 }
 
@@ -57,7 +66,8 @@ void VoterChanges::Remove(const protocol::RemoveRaftVoterRequest& request,
   if (std::ranges::count(membership().voter_nodes, request.voter_id) == 0) {
     return respond({ErrorCode::kVoterNotFound, node + " is not a voter."});
   }
-  if (voter != nullptr && !MatchesDirectory(request.voter_directory_id, voter->directory_id)) {
+  if (voter != nullptr &&
+      !MatchesDirectory(RequestedDirectory(request, driver_.options()), voter->directory_id)) {
     return respond({ErrorCode::kVoterNotFound,
                     node + " votes with the directory id " + voter->directory_id.ToString() + "."});
   }
