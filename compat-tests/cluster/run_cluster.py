@@ -24,8 +24,10 @@ ALL = [
     "test_followers",
     "test_throttle",
     "test_failover",
-    "test_elections",
+    # It compares the bytes of compacted topics. The next one has a store salvaged, which flushes
+    # them on one broker and so lets log compaction begin there.
     "test_coordinators",
+    "test_elections",
     "test_excuses",
     "test_absence",
     "test_disks",
