@@ -247,7 +247,8 @@ class ChartTest(ExchangeCase):
             self.assert_refuses(port, self.security, "certificate required")
         with self.load():
             self.kubelet.held = {"gneiss-1"}
-            self.space.run("kubectl", "delete", "pvc/data-gneiss-1", "pod/gneiss-1")
+            # kubectl may take the recreated objects for the old ones, and wait for ever.
+            self.space.run("kubectl", "delete", "--wait=false", "pvc/data-gneiss-1", "pod/gneiss-1")
             self.wait_until(self.restarts, "the end of the pod")
             self.assert_upgrade_is_refused("broker 1 is out of sync", podLabels={"a": "b"})
             with self.assertRaisesRegex(urllib.error.HTTPError, "429"):
@@ -278,7 +279,7 @@ class ChartTest(ExchangeCase):
             self.wait_until(lambda: len(self.restarts()) == 2, "the end of the second pod")
             self.values["podLabels"] = {"a": "good"}
             self.space.deploy(self.values | {"updateStrategy": "OnDelete"})
-            self.space.run("kubectl", "delete", "pod/gneiss-1")
+            self.space.run("kubectl", "delete", "--wait=false", "pod/gneiss-1")
             self.kubelet.held = set()
             self.wait_for_pods()
             self.assertEqual(len(self.restarts()), 2)
