@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 
 #include "protocol/base/ids.h"
@@ -27,5 +28,11 @@ bool HasOnlineDirectory(const BrokerImage& broker, const Uuid& directory);
 Uuid DefaultDirectory(const MetadataImage& image, BrokerId broker);
 // How many replicas of a broker are lost.
 std::size_t CountLost(const MetadataImage& image, BrokerId broker);
+
+// In the ISR or the ELR, so the partition may depend on this replica.
+inline bool IsInIsrOrElr(const PartitionImage& partition, BrokerId replica) {
+  return partition.IsInSync(replica) ||
+         std::ranges::count(partition.eligible_leader_replicas, replica) > 0;
+}
 
 }  // namespace gneiss::server

@@ -139,11 +139,9 @@ bool DirectoryReports::LeavesIsr(const Replica& replica, const PartitionImage& p
   // Also from outside the ISR: the leader may be about to add it.
   const bool is_replaced =
       local.needs_replacement && (partition.IsInSync(self_) || !IsLost(partition, self_));
-  const bool is_electable = partition.IsInSync(self_) ||
-                            std::ranges::count(partition.eligible_leader_replicas, self_) > 0;
   const bool stays_out = (is_replaced || (cannot_write && partition.IsInSync(self_))) &&
                          (HasMinIsrWithout(partition, self_, local) ||
-                          (!is_electable && partition.leader >= BrokerId(0)));
+                          (!IsInIsrOrElr(partition, self_) && partition.leader >= BrokerId(0)));
   const bool hands_over = (cannot_write || local.is_damaged) && partition.leader == self_;
   if ((!stays_out && !hands_over) || !CanBeLedWithout(partition, self_)) {
     leaving_since_.erase(replica);

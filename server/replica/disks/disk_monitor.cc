@@ -205,10 +205,8 @@ Status DiskMonitor::CheckCanReplace(const PartitionPtr& partition, const Partiti
   std::vector<BrokerId> others = state.isr;
   std::erase(others, config_.node_id);
   Status readable = Fail(Errc::kWouldBlock, "too few other replicas are in the ISR");
-  const bool is_electable = state.IsInSync(config_.node_id) ||
-                            std::ranges::count(state.eligible_leader_replicas, config_.node_id) > 0;
-  if (state.leader < BrokerId(0) ||
-      (is_electable && std::ssize(others) < partition->config->min_insync_replicas))
+  if (state.leader < BrokerId(0) || (IsInIsrOrElr(state, config_.node_id) &&
+                                     std::ssize(others) < partition->config->min_insync_replicas))
     return readable;
   if (IsLost(state, config_.node_id)) return Fail(Errc::kStorage, "the store is not writable");
   for (const BrokerId id : others) {
