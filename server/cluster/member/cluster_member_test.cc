@@ -2,6 +2,7 @@
 #include "server/cluster/member/cluster_member.h"
 
 #include <atomic>
+#include <climits>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -83,12 +84,13 @@ class ClusterMemberTest : public ::testing::Test {
                                 .listeners = {{"PLAINTEXT", {}, "127.0.0.1", 4711}},
                                 .clean_epoch = clean_epoch});
   }
-  // The controller advertises this port, or refuses DescribeCluster.
-  void Advertise(std::uint16_t port, ErrorCode error = ErrorCode::kNone) {
+  // The controller advertises this port, or refuses DescribeCluster so many times.
+  void Advertise(std::uint16_t port, ErrorCode error = ErrorCode::kNone, int refusals = INT_MAX) {
+    const auto left = std::make_shared<std::atomic<int>>(refusals);
     quorum_.node().On<protocol::DescribeClusterRequest, protocol::DescribeClusterResponse>(
-        [port, error](const auto&, auto) {
+        [port, error, left](const auto&, auto) {
           protocol::DescribeClusterResponse response;
-          response.error_code = ToWire(error);
+          if (--*left >= 0) response.error_code = ToWire(error);
           response.cluster_id = FakeQuorum::kClusterId;
           auto& self = response.brokers.emplace_back();
           response.controller_id = self.broker_id = FakeQuorum::kNodeId;
@@ -257,6 +259,13 @@ TEST_F(ClusterMemberTest, WithClusterActionAloneTheFirstBrokerNeedsTheClusterIdO
   config_.first_cluster_id = FakeQuorum::kClusterId;
   EXPECT_EQ(Refusal(), "joined");
   config_.first_cluster_id.clear();
+  EXPECT_EQ(Refusal(), "joined");
+}
+
+// Kafka's controllers respond so until they have replayed their first records.
+TEST_F(ClusterMemberTest, AControllerWithoutAMetadataVersionIsAskedAgain) {
+  config_.quorum->registration_timeout = FakeQuorum::kPatience;
+  Advertise(quorum_.address().port, ErrorCode::kUnsupportedVersion, 2);
   EXPECT_EQ(Refusal(), "joined");
 }
 

@@ -43,8 +43,7 @@ Result<QuorumView> DescribeControllers(PeerConnection& controller, const std::st
   GNEISS_ASSIGN_OR_RETURN(const auto response,
                           controller.Call<protocol::DescribeClusterResponse>(request));
   const ErrorCode error = protocol::ErrorCodeFromWire(response.error_code);
-  if (error == ErrorCode::kClusterAuthorizationFailed || error == ErrorCode::kUnsupportedVersion)
-    return QuorumView{.is_denied = true};
+  if (error == ErrorCode::kClusterAuthorizationFailed) return QuorumView{.is_denied = true};
   if (error != ErrorCode::kNone) {
     return Fail(Errc::kInvalidArgument,
                 std::string(ToString(error)) + " " + response.error_message.value_or(""));
