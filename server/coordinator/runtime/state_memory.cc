@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 
 #include <glog/logging.h>
@@ -26,7 +27,7 @@ std::atomic<std::size_t>& BytesOfKind(StateKind kind) {
 }
 
 // A few partitions say little about the others: one large group would stop all growth.
-constexpr std::size_t kFailoverFactorMax = 10;
+constexpr double kFailoverFactorMax = 10;
 
 std::atomic<std::size_t> configured_state_bytes_max = 0;
 
@@ -37,15 +38,33 @@ struct PartitionCounts {
 
 PartitionCounts& PartitionsOfKind(StateKind kind) {
   static std::array<PartitionCounts, kStateKindNames.size()> counts{};
-  return counts.at(
-      static_cast<std::size_t>(kind == StateKind::kMembers ? StateKind::kGroups : kind));
+  return counts.at(static_cast<std::size_t>(kind));
 }
 
+// Of the partitions of its internal topic that this broker has a replica of; none: it has none.
+std::optional<double> LedShare(StateKind kind) {
+  const PartitionCounts& counts =
+      PartitionsOfKind(kind == StateKind::kMembers ? StateKind::kGroups : kind);
+  const std::size_t replicated = counts.replicated;
+  if (replicated == 0) return std::nullopt;
+  return static_cast<double>(counts.led) / static_cast<double>(replicated);
+}
+
+// A broker sees nothing of a topic that it does not lead. The mean leaves room for that topic,
+// since the brokers' means add up to one.
 std::size_t FailoverBytesOfKind(StateKind kind) {
-  const std::size_t led = PartitionsOfKind(kind).led;
-  const std::size_t replicated = PartitionsOfKind(kind).replicated;
-  if (led == 0 || replicated <= led) return BytesOfKind(kind);
-  return BytesOfKind(kind) * std::min(replicated, led * kFailoverFactorMax) / led;
+  const double own = LedShare(kind).value_or(0);
+  if (own <= 0) return BytesOfKind(kind);
+  double topics = 0, sum = 0;
+  for (const StateKind topic :
+       {StateKind::kGroups, StateKind::kTransactions, StateKind::kSharePartitions}) {
+    const std::optional<double> share = LedShare(topic);
+    topics += share ? 1 : 0;
+    sum += share.value_or(0);
+  }
+  const double share = std::min(own, sum / std::max(topics, 1.0));
+  const double factor = share * kFailoverFactorMax > 1 ? 1 / share : kFailoverFactorMax;
+  return static_cast<std::size_t>(static_cast<double>(BytesOfKind(kind)) * factor);
 }
 
 std::size_t StateReserveBytes() { return StateBytesMax() / 20; }

@@ -24,6 +24,19 @@ TEST(StateMemoryTest, ALeaderOfAThirdAdmitsAThird) {
   EXPECT_EQ(FailoverStateBytes(), 10 * members.bytes());
 }
 
+TEST(StateMemoryTest, ATopicThatOthersLeadKeepsItsShareOfTheLimit) {
+  CoordinatorPartitions offsets(StateKind::kGroups), transactions(StateKind::kTransactions);
+  StateCharge<StateKind::kGroups> groups;
+  groups.Set(StateBytesMax() / 2 + 1);
+  offsets.Set(3, 3);
+  EXPECT_TRUE(AdmitState(StateKind::kGroups, StateGrowth::kNewEntry, "g"));
+  transactions.Set(0, 3);
+  EXPECT_FALSE(AdmitState(StateKind::kGroups, StateGrowth::kNewEntry, "g"));
+  offsets.Set(1, 4);
+  transactions.Set(3, 3);  // not replicated
+  EXPECT_EQ(FailoverStateBytes(), 4 * groups.bytes());
+}
+
 TEST(StateMemoryTest, AReplayBeyondTheLimitIsDroppedUnlessItsKindHasLittle) {
   testing::FakePartitionLog log(TopicPartition{"__state", PartitionId(0)});
   log.Put();
