@@ -28,6 +28,8 @@ Status RemoveMembership(const std::filesystem::path& log_dir);
 
 // Whether the directory names a cluster and a node as its owner.
 bool HasOwner(const std::filesystem::path& log_dir);
+// Whether the directory holds the metadata store.
+bool HasMetadataStore(const std::filesystem::path& log_dir);
 // Whether the directory was made as a snapshot.
 bool IsSnapshot(const std::filesystem::path& log_dir);
 

@@ -53,6 +53,11 @@ bool HasOwner(const std::filesystem::path& log_dir) {
   return found && *found && !(*found)->cluster_id.empty();
 }
 
+bool HasMetadataStore(const std::filesystem::path& log_dir) {
+  std::error_code ignored;
+  return std::filesystem::exists(log_dir / format::kMetadataDirectory, ignored);
+}
+
 bool IsSnapshot(const std::filesystem::path& log_dir) {
   std::error_code ignored;
   return std::filesystem::exists(log_dir / format::kSnapshotFile, ignored);

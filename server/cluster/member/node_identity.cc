@@ -53,6 +53,13 @@ Uuid TakeDirectoryId(const std::filesystem::path& log_dir, const Uuid& fresh,
   return engine::WriteMembership(log_dir, {.directory_id = id}) ? id : Uuid();
 }
 
+// A directory without the file is another disk, unless it has the metadata store that lists its id.
+bool HasLostMembership(const std::filesystem::path& log_dir, bool is_listed) {
+  const auto found = engine::ReadMembership(log_dir);
+  if (!found) return found.error().code == Errc::kCorrupt;
+  return !*found && is_listed && engine::HasMetadataStore(log_dir);
+}
+
 }  // namespace
 
 Status CheckOwner(engine::MetadataLog& log, LogDirPaths log_dirs, const std::string& cluster_id,
@@ -117,18 +124,20 @@ Result<std::vector<Uuid>> DirectoryIds(engine::MetadataLog& log, LogDirPaths log
       GNEISS_ASSIGN_OR_RETURN(known.emplace_back(), Uuid::Parse(text));
     }
   }
+  const bool is_listed = stored && !known.empty() && log.GetProperty(kNodeIdProperty);
   std::vector<Uuid> ids;
   for (const auto& log_dir : log_dirs) {
     const bool is_upgraded = !stored && ids.size() < known.size();
-    ids.push_back(TakeDirectoryId(log_dir, is_upgraded ? known[ids.size()] : Uuid::Random(), ids));
+    const Uuid fresh = is_upgraded ? known[ids.size()] : Uuid::Random();
+    ids.push_back(HasLostMembership(log_dir, is_listed) ? Uuid()
+                                                        : TakeDirectoryId(log_dir, fresh, ids));
   }
   const auto is_unseen = [&](const Uuid& id) { return std::ranges::count(ids, id) == 0; };
   for (std::size_t i = 0; i < ids.size(); ++i) {
-    const auto found = engine::ReadMembership(log_dirs[i]);
-    if (found || found.error().code != Errc::kCorrupt) continue;
+    if (!HasLostMembership(log_dirs[i], is_listed)) continue;
     const bool is_certain = std::ranges::count_if(known, is_unseen) == 1;
     ids[i] = is_certain ? *std::ranges::find_if(known, is_unseen) : Uuid::Random();
-    LOG(WARNING) << "replacing a damaged MEMBERSHIP file dir=" << log_dirs[i].string();
+    LOG(WARNING) << "replacing a missing or damaged MEMBERSHIP file dir=" << log_dirs[i].string();
     GNEISS_RETURN_IF_ERROR(engine::WriteMembership(log_dirs[i], {.directory_id = ids[i]}));
   }
   std::string text;

@@ -37,6 +37,16 @@ class NodeIdentityTest : public ::testing::Test {
   std::unique_ptr<engine::Engine> engine_;
 };
 
+TEST_F(NodeIdentityTest, OnlyTheDirectoryOfTheMetadataKeepsItsIdWithoutItsFile) {
+  Open({dir_ / "c", dir_ / "d"}, dir_ / "c");
+  const std::vector<Uuid> ids = Ids();
+  ASSERT_TRUE(ClaimForMember(engine_->metadata_log(), log_dirs_, "cluster", BrokerId(1)));
+  std::filesystem::remove(dir_ / "c" / "MEMBERSHIP");
+  EXPECT_EQ(Ids(), ids);
+  std::filesystem::remove(dir_ / "d" / "MEMBERSHIP");
+  EXPECT_NE(Ids()[1], ids[1]);
+}
+
 TEST_F(NodeIdentityTest, FailedDirectoryKeepsItsIdWhenTheOrderHasChanged) {
   const std::vector<Uuid> ids = Ids();
   engine_.reset();
