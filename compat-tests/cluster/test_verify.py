@@ -110,9 +110,10 @@ class VerifyTest(ClusterToolCase):
         self.assertIn("the replica is offline: t-0", self.tool("cluster verify", NOT_OK))
 
     def test_fewer_replicas_lose_nothing_to_undetected_damage(self) -> None:
-        for topic in ("checked", "plain"):
+        for topic in ("checked", "plain", "two"):
             self.create(topic, "1:2:3")
         damage(self.cluster.brokers[1], DAMAGED)
+        self.cluster.reassign("two", [1, 2])
         self.cluster.reassign("plain", [1])
         self.cluster.wait_for(
             lambda: "plain" in set_aside(self.cluster.brokers[2], "list"), "an entry"
@@ -121,6 +122,7 @@ class VerifyTest(ClusterToolCase):
             "on broker 1 is damaged", self.tool("cluster set-replication 1 --topic checked")
         )
         self.assert_intact("checked")
+        self.assert_intact("two")
 
     def test_a_drain_names_the_damage_of_an_only_replica_and_moves_the_rest(self) -> None:
         self.create("damaged", "3")

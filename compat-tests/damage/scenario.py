@@ -47,6 +47,8 @@ class Scenario:
             "gneiss.remote.url": f"file://{folder}/bucket",
         }
         more = bucket if case.kind.name == "remote-owner" else {}
+        if (case.kind.name, case.damage, case.state) == ("store", "delete", "all-killed"):
+            more = {"min.insync.replicas": "2"}  # or the lost replica may be the last of the ISR
         self._nodes = Deployment(stack, folder, 1 if self._is_alone else 3, more)
         self._victim = self._nodes.nodes[0]
         self._data = self._victim.place.folder / "data"
