@@ -139,29 +139,11 @@ BrokerId ReplicaNear(const Partition& partition, const FetchTarget& target, cons
   return kHere;
 }
 
-// A partition that this broker follows.
-PartitionLookup FindFollowed(const Broker& broker, const FetchTarget& target) {
-  const MetadataImagePtr image = broker.metadata().image();
-  const std::shared_ptr<const TopicImage> topic = target.topic->name.empty()
-                                                      ? image->FindTopic(target.topic->id)
-                                                      : image->FindTopic(target.topic->name);
-  if (topic == nullptr) return {nullptr, ErrorCode::kNotLeaderOrFollower};
-  PartitionPtr found = broker.partitions().FindReplica(topic->name, target.partition);
-  if (found == nullptr || found->topic_id != topic->id) {
-    return {nullptr, ErrorCode::kNotLeaderOrFollower};
-  }
-  return {std::move(found)};
-}
-
 // A consumer without a rack was not sent here, and would stay with a replica that has stopped
 // fetching. Only a fetch at its leader starts a cache.
-bool MayReadFollower(const Broker& broker, const Partition& replica, const Terms& terms) {
+bool MayReadFollower(const Partition& replica, bool is_in_sync, const Terms& terms) {
   if (terms.limits.bound == FetchBound::kLogEnd) return true;  // a tool
   if (!terms.knows_followers || engine::HasLostRecords(*replica.log)) return false;
-  const auto topic = broker.metadata().image()->FindTopic(replica.topic_id);
-  const auto index = static_cast<std::size_t>(replica.tp.partition.value());
-  if (topic == nullptr || index >= topic->partitions.size()) return false;
-  const bool is_in_sync = topic->partitions[index].IsInSync(broker.config().node_id);
   if (terms.has_rack) return is_in_sync || !engine::WasOutdatedAtOpen(*replica.log);
   return is_in_sync && !replica.config->link.IsCopy();
 }
@@ -170,11 +152,20 @@ bool MayReadFollower(const Broker& broker, const Partition& replica, const Terms
 // told first.
 PartitionLookup LookAtFollowed(const Broker& broker, const FetchTarget& target,
                                const Terms& terms) {
-  PartitionLookup followed = FindFollowed(broker, target);
-  if (followed.partition == nullptr || MayReadFollower(broker, *followed.partition, terms))
-    return followed;
+  const MetadataImagePtr image = broker.metadata().image();
+  const std::shared_ptr<const TopicImage> topic = target.topic->name.empty()
+                                                      ? image->FindTopic(target.topic->id)
+                                                      : image->FindTopic(target.topic->name);
+  const auto index = static_cast<std::size_t>(target.partition.value());
+  if (topic == nullptr || index >= topic->partitions.size())
+    return {nullptr, ErrorCode::kNotLeaderOrFollower};
+  PartitionPtr replica = broker.partitions().FindReplica(topic->name, target.partition);
+  if (replica == nullptr || replica->topic_id != topic->id)
+    return {nullptr, ErrorCode::kNotLeaderOrFollower};
+  if (MayReadFollower(*replica, topic->partitions[index].IsInSync(broker.config().node_id), terms))
+    return {std::move(replica)};
   const LeaderEpoch asked = std::max(target.current_leader_epoch, kNoLeaderEpoch);
-  const ErrorCode wrong = CheckLeaderEpoch(*followed.partition, asked);
+  const ErrorCode wrong = CheckLeaderEpoch(*replica, asked);
   return {nullptr, wrong == ErrorCode::kNone ? ErrorCode::kNotLeaderOrFollower : wrong};
 }
 

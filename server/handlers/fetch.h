@@ -18,7 +18,7 @@ namespace gneiss::server {
 //   epochs, v11 rack id, v12 flexible, diverging epochs and leader hints, v13 topic ids, v15 the
 //   replica's state as a tag, v16 node endpoints, v17 directory ids, v18 high watermarks.
 //   Where Kafka may cut the last batch at the limit, only whole ones are sent.
-//   Consumers with a rack id may read from followers, too, up to their own high watermark: with
+//   Consumers may read from followers, too, up to their own high watermark: with
 //   replica.selector.class a leader sends them to a replica in their rack (KIP-392).
 //   Tools (replica id -2) read up to the end of any replica's log.
 //   Followers (replica id >= 0) read up to the end of the log, and say by what they ask for how far
