@@ -68,7 +68,8 @@ struct ControllerConfig {
   std::vector<ListenerConfig> advertised_listeners;  // one for each of them
   InitialVoters initial_voters = InitialVoters::kListed;
   std::map<BrokerId, HostPort> voters;
-  bool auto_join = false;  // a node outside the voter set asks to be added
+  std::map<BrokerId, Uuid> initial_directory_ids;  // of those that are listed with one
+  bool auto_join = false;                          // a node outside the voter set asks to be added
   std::chrono::milliseconds election_timeout{1000};
   std::chrono::milliseconds request_timeout{2000};
   bool auto_leader_rebalance = true;

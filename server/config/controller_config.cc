@@ -27,6 +27,8 @@ Status ReadInitialControllers(std::string_view list, ControllerConfig& controlle
           kInitialControllersKey, list,
           "it must be standalone, none, or a list of ID@HOST:PORT with distinct ids");
     }
+    if (const auto id = Uuid::Parse(text.substr(text.rfind(':') + 1)))
+      controller.initial_directory_ids.emplace(voter->first, *id);
   }
   return {};
 }
@@ -151,18 +153,6 @@ Status ReadController(const Properties& properties, BrokerConfig& config) {
   GNEISS_RETURN_IF_ERROR(ReadControllerTimers(properties, controller));
   GNEISS_RETURN_IF_ERROR(ReadBootstrapFeatures(properties, controller));
   return CheckVotersAreAuthorized(properties, config);
-}
-
-std::map<BrokerId, Uuid> InitialDirectoryIds(const ConfigMap& settings) {
-  std::map<BrokerId, Uuid> ids;
-  for (const std::string_view text :
-       SplitList(Properties(settings).Text(kInitialControllersKey, ""))) {
-    const std::size_t colon = text.rfind(':');
-    const auto voter = ParseVoter(text.substr(0, colon));
-    const auto id = Uuid::Parse(text.substr(colon + 1));
-    if (voter && id) ids.emplace(voter->first, *id);
-  }
-  return ids;
 }
 
 }  // namespace gneiss::server

@@ -12,7 +12,4 @@ namespace gneiss::server {
 // REQUIRES: node.id, the authorizer and `config.quorum` have been read. Threads: any.
 Status ReadController(const Properties& properties, BrokerConfig& config);
 
-// Of the initial controllers that are listed with one.
-std::map<BrokerId, Uuid> InitialDirectoryIds(const ConfigMap& settings);
-
 }  // namespace gneiss::server

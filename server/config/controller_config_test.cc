@@ -33,6 +33,12 @@ class ControllerConfigTest : public ::testing::Test {
   }
 };
 
+TEST_F(ControllerConfigTest, InitialControllersMayHaveDirectoryIds) {
+  const std::string id = "JEXY6aqzQY-32P5TStzaFg";
+  EXPECT_EQ(Dynamic("1@a:9093:" + id + ",2@b:9093").initial_directory_ids,
+            (std::map<BrokerId, Uuid>{{BrokerId(1), Uuid::Parse(id).value()}}));
+}
+
 TEST_F(ControllerConfigTest, TheCommonFileIsACombinedNode) {
   const auto [config, warnings] = Parse({{"auto.leader.rebalance.enable", "false"},
                                          {kBootstrapFeaturesKey, "metadata.version=25"}})

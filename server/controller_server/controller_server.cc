@@ -56,7 +56,7 @@ RaftOptions RaftOptionsOf(const BrokerConfig& config, const ControllerDirectory&
   options.address = {own.host, own.port};
   options.listener_name = own.name;
   options.voters = controller.voters;
-  options.initial_directory_ids = InitialDirectoryIds(config.static_values);
+  options.initial_directory_ids = controller.initial_directory_ids;
   options.bootstrap_servers = config.quorum->servers;
   options.joins_as_observer = controller.initial_voters == InitialVoters::kNone;
   options.auto_join = controller.auto_join;
