@@ -163,6 +163,7 @@ void ControllerCore::PublishSoon() {
 void ControllerCore::Publish() {
   if (!std::exchange(has_unpublished_, false)) return;
   image_ = committed_.Publish();
+  PublishStats();
   parts_.publish(image_);
   if (term_ != nullptr) term_->writer().OnCommit(image_);
 }
