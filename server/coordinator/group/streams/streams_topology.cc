@@ -102,10 +102,12 @@ std::optional<StreamsStatus> Copartition(const Subtopology& subtopology,
   for (const std::int16_t index : group.source_topics) {
     fixed.insert(subtopology.source_topics[static_cast<std::size_t>(index)]);
   }
+  std::set<std::string> fixed_repartition;
   for (const std::int16_t index : group.repartition_source_topics) {
     const auto& topic = subtopology.repartition_source_topics[static_cast<std::size_t>(index)];
-    (topic.partitions > 0 ? fixed : flexible).insert(topic.name);
+    (topic.partitions > 0 ? fixed_repartition : flexible).insert(topic.name);
   }
+  if (fixed.empty()) fixed = fixed_repartition;
   std::int32_t count = 0;
   for (const std::string& name : fixed.empty() ? flexible : fixed) {
     count = std::max(count, counts[name]);
@@ -115,6 +117,14 @@ std::optional<StreamsStatus> Copartition(const Subtopology& subtopology,
     for (const std::string& name : fixed) found.insert(name + "=" + std::to_string(counts[name]));
     return IncorrectlyPartitioned("Following topics do not have the same number of partitions: [{" +
                                   ListForStatus(found) + "}]");
+  }
+  for (const std::string& name : fixed_repartition) {
+    if (counts[name] == count) continue;
+    // Applications get this text from the classic protocol's assignor, too.
+    return IncorrectlyPartitioned("Number of partitions [" + std::to_string(counts[name]) +
+                                  "] of repartition topic [" + name +
+                                  "] doesn't match number of partitions [" + std::to_string(count) +
+                                  "] of the source topic.");
   }
   for (const std::string& name : flexible) counts[name] = count;
   return std::nullopt;
