@@ -129,6 +129,37 @@ ConfigResult<void> CheckThreadCounts(const Settings& before, const Settings& aft
   return {};
 }
 
+// `unit` is "ms" or "bytes". Negative: no limit.
+std::int64_t DefaultRetention(const Settings& settings, const std::string& unit) {
+  if (!settings.Text("log.retention." + unit).empty())
+    return settings.Integer("log.retention." + unit);
+  if (!settings.Text("log.retention.minutes").empty())
+    return settings.Integer("log.retention.minutes") * 60'000;
+  return settings.Integer("log.retention.hours") * 3'600'000;
+}
+
+// Records stay local until they are uploaded, so a longer lag would defeat the local retention.
+// Values that conflicted before do not block the change of another setting.
+ConfigResult<void> CheckCopyLag(const Settings& before, const Settings& after) {
+  if (!ConfigBoolean(after.Text("remote.log.storage.system.enable"))) return {};
+  for (const std::string unit : {"ms", "bytes"}) {
+    const std::string local_key = "log.local.retention." + unit;
+    const std::string lag_key = "log.remote.copy.lag." + unit;
+    const auto read = [&](const Settings& settings) {
+      const std::int64_t local = settings.Integer(local_key);
+      return std::array{local == -2 ? DefaultRetention(settings, unit) : local,
+                        settings.Integer(lag_key)};
+    };
+    if (read(before) == read(after)) continue;
+    const auto [local, lag] = read(after);
+    if (local >= 0 && lag > local) {
+      return Forbid(lag_key + " must not be above " + local_key + ", which is " +
+                    std::to_string(local));
+    }
+  }
+  return {};
+}
+
 ConfigResult<void> CheckOne(const ChangedResource& resource, std::string_view name,
                             std::string_view value, const BrokerConfig& broker) {
   const ConfigKey key = BrokerKeyOf(name);
@@ -232,6 +263,7 @@ ConfigResult<void> CheckBrokerChange(const ChangedResource& resource, const Conf
   const Settings settings(resource, after, broker);  // what is taken away changes them as well
   const Settings present(resource, resource.current, broker);
   if (auto valid = CheckThreadCounts(present, settings); !valid) return valid;
+  if (auto valid = CheckCopyLag(present, settings); !valid) return valid;
   const auto text = [&settings](std::string_view name) { return settings.Text(name); };
   if (const Status valid = CheckBrokerRules(text); !valid) return Forbid(valid.error().detail);
   return {};

@@ -167,6 +167,20 @@ TEST_F(ConfigChangeTest, SettingsOfOneListenerAreCheckedAsTheOnesBehindTheirPref
 }
 
 // What counts is the present value, wherever it comes from, and what it becomes.
+TEST_F(ConfigChangeTest, WithTieringTheCopyLagStaysWithinTheLocalRetention) {
+  const auto set = [&](const char* name, const char* value) {
+    return Code({Change(kSet, name, value)}, ConfigResourceType::kBroker);
+  };
+  current_ = {{"log.local.retention.bytes", "100"}};
+  EXPECT_EQ(set("log.remote.copy.lag.bytes", "101"), ErrorCode::kNone);
+  broker_.static_values["remote.log.storage.system.enable"] = "true";
+  EXPECT_EQ(set("log.remote.copy.lag.bytes", "101"), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(set("log.remote.copy.lag.ms", "604800000"), ErrorCode::kNone);
+  EXPECT_EQ(set("log.remote.copy.lag.ms", "604800001"), ErrorCode::kInvalidRequest);
+  current_["log.remote.copy.lag.bytes"] = "101";
+  EXPECT_EQ(set("log.retention.ms", "5"), ErrorCode::kNone);
+}
+
 TEST_F(ConfigChangeTest, ThreadCountsGoFromHalfToDoubleOfWhatIsInForce) {
   constexpr auto kBroker = ConfigResourceType::kBroker;
   const auto set = [&](const char* value) {
