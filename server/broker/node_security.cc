@@ -9,7 +9,7 @@
 
 #include "server/broker/part_options.h"
 #include "server/config/security_keys.h"
-#include "server/security/tls_context.h"
+#include "server/security/tls_changes.h"
 
 namespace gneiss::server {
 
@@ -62,6 +62,9 @@ ConfigMap NodeSecurity::SettingsWith(const MetadataImage& image, const ConfigMap
       } else {
         settings[name] = value;
       }
+      if (name.ends_with("sasl.enabled.mechanisms") ||
+          name.ends_with("oauthbearer.sasl.jaas.config"))
+        settings[kSignedTokensOnly] = "true";
     }
   }
   return settings;
@@ -77,12 +80,17 @@ Status NodeSecurity::CheckBrokersCanConnect(const ListenerConfig& listener,
   if (!config_.quorum || listener.name != config_.inter_broker_listener ||
       !UsesTls(listener.protocol))
     return {};
-  const auto check = [&listener](const ConfigMap& settings) {
-    return TlsContext::CheckTrustsItself(ListenerSettings(settings, listener.name),
-                                         listener.protocol);
-  };
-  // A trust store may hold only the certificates of the other brokers.
-  return check(SettingsIn(*image_())) ? check(changed) : Status();
+  const MetadataImagePtr image = image_();
+  const ConfigMap current = SettingsIn(*image);
+  const auto advertised =
+      std::ranges::find(config_.advertised_listeners, listener.name, &ListenerConfig::name);
+  return CheckInterBrokerTlsChange(
+      ListenerSettings(current, listener.name), ListenerSettings(changed, listener.name),
+      {.protocol = listener.protocol,
+       .host = AdvertisedHost(advertised != config_.advertised_listeners.end() ? advertised->host
+                                                                               : listener.host),
+       .has_peers = image->brokers().size() > 1,
+       .has_authorizer = config_.authorizer.enabled});
 }
 
 bool ChangesBrokerConfigs(const MetadataImage& before, const MetadataImage& after) {

@@ -27,6 +27,10 @@ std::optional<std::string_view> ListenerSettings::Find(std::string_view key) con
   return own ? own : FindExactly(std::string(key));
 }
 
+bool ListenerSettings::IsSetForAnyListener(std::string_view key) const {
+  return std::ranges::any_of(values_, [key](const auto& one) { return one.first.ends_with(key); });
+}
+
 bool ListenerSettings::IsBlank(std::string_view key) const {
   if (Find(key)) return false;
   return values_.contains(OwnName(key)) || values_.contains(std::string(key));

@@ -22,6 +22,7 @@ class ListenerSettings {
   std::optional<std::string_view> Find(std::string_view key) const;
   // The listener's own alone.
   std::optional<std::string_view> FindOwn(std::string_view key) const;
+  bool IsSetForAnyListener(std::string_view key) const;
   // Whether it is given with nothing as its value, which a few keys take for one.
   bool IsBlank(std::string_view key) const;
   // The one for a SASL mechanism, listener.name.NAME.scram-sha-256.KEY, before the others.

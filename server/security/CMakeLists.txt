@@ -5,6 +5,7 @@ target_sources(gneiss_server PRIVATE
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/authentication_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/bearer_tokens.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/certificate_hosts.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/distinguished_name.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/kerberos_name_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/kerberos_service.cc
@@ -13,6 +14,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_exchange.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/static_settings.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/tls_changes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tls_context.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/token_logins.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/watched_files.cc)

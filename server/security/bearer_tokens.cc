@@ -206,21 +206,25 @@ bool IsSignedBy(EVP_PKEY* key, const Algorithm& algorithm, std::string_view text
   return is_right;
 }
 
-// "aud" is a text or a list of them.
-bool IsFor(const json::object& claims, const std::vector<std::string>& audiences) {
-  if (audiences.empty()) return true;
-  const auto is_one = [&audiences](const json::value& value) {
-    return value.is_string() && std::ranges::any_of(audiences, [&value](const std::string& one) {
+// The claim is a text or a list of them.
+bool HasOneOf(const json::object& claims, const std::string& name,
+              const std::vector<std::string>& values) {
+  if (values.empty()) return true;
+  const auto is_one = [&values](const json::value& value) {
+    return value.is_string() && std::ranges::any_of(values, [&value](const std::string& one) {
              return value.get_string() == json::string_view(one.data(), one.size());
            });
   };
-  const json::value* const named = claims.if_contains("aud");
+  const json::value* const named = claims.if_contains(name);
   if (named == nullptr) return false;
   return named->is_array() ? std::ranges::any_of(named->get_array(), is_one) : is_one(*named);
 }
 
-Result<BearerToken> CheckClaims(const json::object& claims, const TokenRules& rules,
+Result<BearerToken> CheckClaims(std::string_view encoded, const TokenRules& rules,
                                 TimestampMs now) {
+  const auto parsed = ParseTokenPart(encoded);
+  if (!parsed) return BadToken("its claims cannot be read, or one occurs twice");
+  const json::object& claims = *parsed;
   for (const char* const name : {"nbf", "iat"}) {  // RFC 7519 4.1.5, 4.1.6
     if (claims.contains(name) && NumberOf(claims, name).value_or(-1) < 0) {
       return BadToken("its " + std::string(name) + " is not a time in seconds");
@@ -235,8 +239,11 @@ Result<BearerToken> CheckClaims(const json::object& claims, const TokenRules& ru
   if (!rules.issuer.empty() && TextOf(claims, "iss") != rules.issuer) {
     return BadToken("it has another issuer than sasl.oauthbearer.expected.issuer");
   }
-  if (!IsFor(claims, rules.audiences)) {
+  if (!HasOneOf(claims, "aud", rules.audiences)) {
     return BadToken("it is not for sasl.oauthbearer.expected.audience");
+  }
+  for (const std::string& scope : rules.scopes) {
+    if (!HasOneOf(claims, rules.scope_claim, {scope})) return BadToken("it lacks a required scope");
   }
   const std::string user = TextOf(claims, rules.user_claim);
   if (Trim(user).empty()) return BadToken("it has no subject");
@@ -301,6 +308,8 @@ Result<BearerToken> BearerTokens::Check(std::string_view token, TimestampMs now)
     return BadToken("its kid is not a string");
   }
   const std::string name = TextOf(*header, "alg"), id = TextOf(*header, "kid");
+  if (rules_.is_unsecured && name == "none" && signature->empty())
+    return CheckClaims(parts[1], rules_, now);
   const auto* const algorithm = std::ranges::find(kAlgorithms, name, &Algorithm::name);
   if (algorithm == kAlgorithms.end()) return BadToken("its algorithm is not accepted");
   const std::string_view signed_text = token.substr(0, parts[0].size() + 1 + parts[1].size());
@@ -317,10 +326,7 @@ Result<BearerToken> BearerTokens::Check(std::string_view token, TimestampMs now)
            IsSignedBy(key->key.get(), *algorithm, signed_text, *signature);
   };
   if (std::ranges::none_of(*keys, has_signed)) return BadToken("no known key has signed it");
-
-  const auto claims = ParseTokenPart(parts[1]);
-  if (!claims) return BadToken("its claims cannot be read, or one occurs twice");
-  return CheckClaims(*claims, rules_, now);
+  return CheckClaims(parts[1], rules_, now);
 }
 
 std::string BearerTokens::ClaimedUser(std::string_view token) const {

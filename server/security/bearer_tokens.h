@@ -24,6 +24,9 @@ struct TokenRules {
   std::string user_claim = "sub";      // who it is for
   std::chrono::seconds clock_skew{30};
   bool requires_issued_at = true;  // Kafka does, RFC 7519 does not
+  bool is_unsecured = false;       // tokens have no signature (KIP-255), so anyone can make one
+  std::string scope_claim = "scope";
+  std::vector<std::string> scopes{};  // all of these
 };
 
 struct BearerToken {
@@ -41,7 +44,7 @@ class BearerTokens {
   static Result<std::shared_ptr<BearerTokens>> Make(std::string_view keys, TokenRules rules,
                                                     std::function<void()> on_unknown_key = {});
 
-  // One that accepts no token until Renew gives it keys.
+  // One that accepts no signed token until Renew gives it keys.
   static std::shared_ptr<BearerTokens> WithoutKeys(TokenRules rules) {
     return std::shared_ptr<BearerTokens>(new BearerTokens({}, std::move(rules), {}));
   }

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/security/sasl_settings.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
+#include <glog/logging.h>
+
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
+#include "server/config/properties.h"
 #include "server/security/jaas_config.h"
 #include "server/security/kerberos_client.h"
 #include "server/security/kerberos_service.h"
@@ -154,6 +158,30 @@ Result<std::vector<std::string>> ReadTrustedForKeys(const ListenerSettings& sett
   return trusted;
 }
 
+Result<std::shared_ptr<const BearerTokens>> UnsecuredTokens(const ListenerSettings& settings,
+                                                            const ConfigMap& module_options) {
+  const Properties options(module_options);
+  const auto skew_ms =
+      ParseJavaNumber<std::int32_t>(options.Text("unsecuredValidatorAllowableClockSkewMs", "0"));
+  if (!skew_ms || *skew_ms < 0) {
+    return settings.Wrong(kEnabled, "unsecuredValidatorAllowableClockSkewMs must be 0 or more");
+  }
+  TokenRules rules;
+  rules.is_unsecured = true;
+  rules.requires_issued_at = false;
+  rules.clock_skew = std::chrono::ceil<std::chrono::seconds>(std::chrono::milliseconds(*skew_ms));
+  rules.user_claim = options.Text("unsecuredValidatorPrincipalClaimName", "sub");
+  rules.scope_claim = options.Text("unsecuredValidatorScopeClaimName", "scope");
+  for (const std::string_view scope :
+       Split(options.Text("unsecuredValidatorRequiredScope", ""), ' ')) {
+    if (!scope.empty()) rules.scopes.emplace_back(scope);
+  }
+  LOG(WARNING) << "OAUTHBEARER accepts unsigned tokens, so anyone can authenticate as any user; "
+                  "outside of tests set "
+               << settings.OwnName(kKeysUrl);
+  return BearerTokens::WithoutKeys(std::move(rules));
+}
+
 Result<std::shared_ptr<const BearerTokens>> ReadTokenKeys(const ListenerSettings& settings,
                                                           WatchedFiles& files,
                                                           const FetchTokens& fetch,
@@ -257,6 +285,31 @@ std::vector<std::string> SaslSettings::MechanismNames() const {
   return names;
 }
 
+std::optional<ConfigMap> UnsecuredTokenOptions(const ListenerSettings& settings,
+                                               std::string_view listener, WatchedFiles& files) {
+  // Listeners share a JAAS file, and those with signed tokens often have such options, unused.
+  for (const char* const key :
+       {kSignedTokensOnly, kKeysUrl, kAudience, kIssuer, "sasl.oauthbearer.token.endpoint.url",
+        "sasl.oauthbearer.jwt.validator.class", "sasl.oauthbearer.allow.unverified.audience",
+        "sasl.oauthbearer.allow.unverified.issuer"}) {
+    if (settings.IsSetForAnyListener(key)) return std::nullopt;
+  }
+  const auto handler = settings.FindFor("OAUTHBEARER", "sasl.server.callback.handler.class");
+  if (handler && !handler->ends_with(".OAuthBearerUnsecuredValidatorCallbackHandler"))
+    return std::nullopt;
+  const auto entries = ReadModules(settings, listener, SaslMechanism::kOauthBearer, files);
+  if (!entries) return std::nullopt;
+  const auto is_unsecured = [](const auto& option) {
+    return option.first.starts_with("unsecured");
+  };
+  for (const JaasEntry& entry : *entries) {
+    if (entry.module.ends_with("OAuthBearerLoginModule") &&
+        std::ranges::any_of(entry.options, is_unsecured))
+      return entry.options;
+  }
+  return std::nullopt;
+}
+
 Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::string_view listener,
                                       WatchedFiles& files, const FetchTokens& fetch,
                                       SaslRenewal* renewal) {
@@ -289,8 +342,10 @@ Result<SaslSettings> ReadSaslSettings(const ListenerSettings& settings, std::str
                                 ReadPlainPasswords(settings, listener, files, renewal)));
   }
   if (sasl.mechanisms.contains(SaslMechanism::kOauthBearer)) {
+    const auto unsecured = UnsecuredTokenOptions(settings, listener, files);
     GNEISS_RETURN_IF_ERROR(take(SaslMechanism::kOauthBearer, &SaslSettings::tokens,
-                                ReadTokenKeys(settings, files, fetch, renewal)));
+                                unsecured ? UnsecuredTokens(settings, *unsecured)
+                                          : ReadTokenKeys(settings, files, fetch, renewal)));
   }
   if (sasl.mechanisms.contains(SaslMechanism::kGssapi)) {
     GNEISS_RETURN_IF_ERROR(take(SaslMechanism::kGssapi, &SaslSettings::kerberos,

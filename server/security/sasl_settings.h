@@ -68,6 +68,14 @@ struct ScramAccounts {
   ScramUsers provisional_users{};
 };
 
+// Added to the settings where dynamic configs choose the mechanisms or their login modules.
+inline constexpr const char* kSignedTokensOnly = "signed tokens only";
+
+// The options of OAuthBearerLoginModule, if the listener asks for Kafka's unsecured tokens by name
+// and the broker has no setting for signed ones.
+std::optional<ConfigMap> UnsecuredTokenOptions(const ListenerSettings& settings,
+                                               std::string_view listener, WatchedFiles& files);
+
 // Where the keys are by which tokens are checked, if not in a file.
 struct KeysAddress {
   std::string url;                   // http:// or https://

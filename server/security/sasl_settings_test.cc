@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/temp_dir.h"
+#include "protocol/base/base64.h"
 
 namespace gneiss::server {
 namespace {
@@ -83,6 +84,36 @@ TEST(SaslSettingsTest, TokensOfAnyAudienceOrIssuerAreTakenWhenThatIsAskedFor) {
   EXPECT_THAT(Refusal(values), HasSubstr("sasl.oauthbearer.allow.unverified.issuer=true"));
   values["sasl.oauthbearer.allow.unverified.issuer"] = "True";
   EXPECT_THAT(Refusal(values), HasSubstr("/nowhere"));
+}
+
+constexpr const char* kBearerConfig = "listener.name.in.oauthbearer.sasl.jaas.config";
+const ConfigMap kUnsecuredTokens{
+    {"sasl.enabled.mechanisms", "OAUTHBEARER"},
+    {kBearerConfig, "OAuthBearerLoginModule required unsecuredValidatorRequiredScope=\"a b\";"}};
+
+TEST(SaslSettingsTest, UnsecuredTokensHaveTheirClaimsChecked) {
+  const SaslSettings settings = Read(kUnsecuredTokens);
+  ASSERT_NE(settings.tokens, nullptr);
+  const auto check = [&](std::string_view claims) {
+    const auto checked = settings.tokens->Check(
+        Base64Url(R"({"alg":"none"})") + "." + Base64Url(claims) + ".", 5000);
+    return checked ? checked->user : checked.error().detail;
+  };
+  EXPECT_EQ(check(R"({"sub":"alice","exp":9,"scope":["b","a"]})"), "alice");
+  EXPECT_THAT(check(R"({"sub":"alice","exp":9,"scope":"a"})"), HasSubstr("scope"));
+  EXPECT_THAT(check(R"({"sub":"alice","exp":4,"scope":["a","b"]})"), HasSubstr("expired"));
+}
+
+TEST(SaslSettingsTest, AForgottenJwksUrlDoesNotAllowUnsecuredTokens) {
+  for (ConfigMap values : std::vector<ConfigMap>{
+           {{kBearerConfig, "OAuthBearerLoginModule required;"}},
+           {{"sasl.oauthbearer.expected.audience", "kafka"}},
+           {{"listener.name.other.sasl.oauthbearer.jwks.endpoint.url", "file:/keys"}},
+           {{kSignedTokensOnly, "true"}},
+           {{"sasl.server.callback.handler.class", "OAuthBearerValidatorCallbackHandler"}}}) {
+    values.insert(kUnsecuredTokens.begin(), kUnsecuredTokens.end());
+    EXPECT_THAT(Refusal(values), HasSubstr("needs the issuer's keys"));
+  }
 }
 
 }  // namespace

@@ -102,31 +102,4 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::ReadForClient(
   return std::shared_ptr<const TlsContext>(context);
 }
 
-Status TlsContext::CheckTrustsItself(const ListenerSettings& settings, SecurityProtocol protocol) {
-  constexpr int kFlightsMax = 16;
-  WatchedFiles files;
-  GNEISS_ASSIGN_OR_RETURN(const auto of_server, Read(settings, protocol, files));
-  GNEISS_ASSIGN_OR_RETURN(const auto of_client, ReadForClient(settings, files));
-  const std::shared_ptr<SSL> server(SSL_new(of_server->ssl()), &SSL_free);
-  const std::shared_ptr<SSL> client(SSL_new(of_client->ssl()), &SSL_free);
-  BIO *server_end = nullptr, *client_end = nullptr;
-  if (!server || !client || BIO_new_bio_pair(&server_end, 0, &client_end, 0) != 1)
-    return Fail(Errc::kInternal, "cannot initialize TLS: " + OpenSslError());
-  SSL_set_bio(server.get(), server_end, server_end);
-  SSL_set_bio(client.get(), client_end, client_end);
-  SSL_set_verify(client.get(), SSL_VERIFY_PEER, nullptr);
-  SSL_set_accept_state(server.get());
-  SSL_set_connect_state(client.get());
-  ERR_clear_error();
-  for (int flight = 0; flight < kFlightsMax && ERR_peek_error() == 0; ++flight) {
-    SSL_do_handshake((flight % 2 == 0 ? client : server).get());
-    if (SSL_is_init_finished(client.get()) == 1 && SSL_is_init_finished(server.get()) == 1)
-      return {};
-  }
-  return Fail(Errc::kInvalidArgument,
-              settings.OwnName("ssl.*") +
-                  ": brokers with these settings cannot connect to each other (" + OpenSslError() +
-                  "). Add the certificate's issuer to all trust stores first.");
-}
-
 }  // namespace gneiss::server

@@ -32,10 +32,6 @@ class TlsContext {
   static Result<std::shared_ptr<const TlsContext>> ReadForClient(const ListenerSettings& settings,
                                                                  WatchedFiles& files);
 
-  // A handshake in memory between a listener and a client that both have these settings, as two
-  // brokers do. Host names are not checked.
-  static Status CheckTrustsItself(const ListenerSettings& settings, SecurityProtocol protocol);
-
   ssl_ctx_st* ssl() const { return ssl_.get(); }
   // Whether a server's certificate has to be for the host that was connected to.
   bool checks_host() const { return checks_host_; }

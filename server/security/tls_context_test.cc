@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/temp_dir.h"
+#include "server/security/tls_changes.h"
 #include "server/testing/certificates.h"
 
 namespace gneiss::server {
@@ -55,21 +56,34 @@ TEST_F(TlsContextTest, SettingsAsPeopleHaveThemAreTaken) {
             "");
 }
 
-TEST_F(TlsContextTest, BrokersHaveToTrustTheirOwnCertificate) {
-  const auto check = [this](const testing::MadeCertificate& key, const char* client_auth) {
-    const ConfigMap values{{"ssl.keystore.location", Write("key.pem", key.Both())},
-                           {"ssl.truststore.location", Write("ca.pem", own_.certificate)},
-                           {"ssl.client.auth", client_auth}};
-    return TlsContext::CheckTrustsItself(ListenerSettings(values, "IN"), SecurityProtocol::kSsl);
+TEST_F(TlsContextTest, AChangeMustNotCutABrokerOff) {
+  using testing::MadeCertificate;
+  using testing::MakeCertificate;
+  InterBrokerTls listener{.host = "node"};
+  const auto settings = [this](const std::string& name, const MadeCertificate& key,
+                               const MadeCertificate& issuer) {
+    return ConfigMap{{"ssl.keystore.location", Write(name + "-key.pem", key.Both())},
+                     {"ssl.truststore.location", Write(name + "-ca.pem", issuer.certificate)},
+                     {"ssl.client.auth", "required"}};
   };
-  for (const char* client_auth : {"none", "required"}) {
-    EXPECT_TRUE(check(own_, client_auth));
-    EXPECT_TRUE(check(testing::MakeCertificate("renewed", "", &own_), client_auth));
-    EXPECT_FALSE(check(testing::MakeCertificate("expired", "", &own_, -1), client_auth));
-    const Status foreign = check(testing::MakeCertificate("foreign", ""), client_auth);
-    ASSERT_FALSE(foreign);
-    EXPECT_THAT(foreign.error().detail, HasSubstr("certificate verify failed"));
-  }
+  const ConfigMap before = settings("old", MakeCertificate("node", "", &own_), own_);
+  const auto refusal = [&](const MadeCertificate& key, const MadeCertificate& issuer) {
+    const ConfigMap after = settings("new", key, issuer);
+    const Status valid = CheckInterBrokerTlsChange({before, "IN"}, {after, "IN"}, listener);
+    return valid ? "" : valid.error().detail;
+  };
+  const MadeCertificate foreign = MakeCertificate("node", "other");
+  EXPECT_EQ(refusal(MakeCertificate("node", "renamed", &own_), own_), "");
+  EXPECT_THAT(refusal(MakeCertificate("node", "", &own_, -1), own_), HasSubstr("verify failed"));
+  EXPECT_THAT(refusal(foreign, own_), HasSubstr("verify failed"));
+  EXPECT_THAT(refusal(foreign, foreign), HasSubstr("verify failed"));
+  EXPECT_THAT(refusal(MakeCertificate("another", "", &own_), own_), HasSubstr("is not for node"));
+  listener.has_authorizer = true;
+  EXPECT_EQ(refusal(MakeCertificate("node", "", &own_), own_), "");
+  EXPECT_THAT(refusal(MakeCertificate("node", "renamed", &own_), own_),
+              HasSubstr("another subject"));
+  listener.has_peers = false;
+  EXPECT_EQ(refusal(foreign, foreign), "");
 }
 
 TEST_F(TlsContextTest, WhatCannotWorkIsRefusedInASentence) {

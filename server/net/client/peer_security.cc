@@ -12,6 +12,7 @@
 #include "server/config/listener_settings.h"
 #include "server/net/client/client_credentials.h"
 #include "server/net/client/credential_source.h"
+#include "server/net/client/oauthbearer_login.h"
 #include "server/security/sasl_settings.h"
 #include "server/security/tls_context.h"
 #include "server/security/watched_files.h"
@@ -81,8 +82,10 @@ Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
     WatchedFiles files;
     const ConfigMap all = settings();
     const ListenerSettings own(all, listener.name);
-    if (own.Text(listener.mechanism_key) == "OAUTHBEARER") return ReadPeerBearerLogin(own);
-    return ReadSaslLogin(own, listener.name, listener.mechanism_key, files);
+    if (own.Text(listener.mechanism_key) != "OAUTHBEARER")
+      return ReadSaslLogin(own, listener.name, listener.mechanism_key, files);
+    const auto unsecured = UnsecuredTokenOptions(own, listener.name, files);
+    return unsecured ? OAuthBearerLogin({}, *unsecured, {}) : ReadPeerBearerLogin(own);
   };
   return SecureConnectionOf({"listener=" + listener.name, listener.protocol, read_tls, read_login});
 }
