@@ -18,6 +18,7 @@
 #include "server/base/loops/storage_pool.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/quota/client_quotas.h"
+#include "server/security/certificate_hosts.h"
 
 namespace gneiss::server {
 namespace {
@@ -298,8 +299,12 @@ ConnectionInfo Listener::Describe(const tcp::endpoint& peer, const tcp::endpoint
   info.client_host = JavaAddress(Unmapped(peer.address()));
   info.client_port = peer.port();
   const std::string peer_host = Unmapped(peer.address()).to_string();
-  const std::string own_host =
+  std::string own_host =
       peer_host == options_.host_gateway ? "localhost" : Unmapped(local.address()).to_string();
+  // Clients verify the certificate against the advertised host.
+  const auto tls = options_.advertised ? nullptr : security().tls;
+  if (tls && IsCertificateFor(*tls, options_.listen.host) && !IsCertificateFor(*tls, own_host))
+    own_host = options_.listen.host;
   info.advertised = options_.advertised.value_or(Endpoint{own_host, local.port()});
   if (info.advertised.host.empty()) info.advertised.host = own_host;
   if (info.advertised.port == 0) info.advertised.port = port_;

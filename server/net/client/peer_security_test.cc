@@ -95,6 +95,17 @@ TEST_F(PeerSecurityTest, PlainTextNeedsNothing) {
   EXPECT_EQ(Speak("PLAINTEXT", Settings("PLAINTEXT")), "");
 }
 
+TEST_F(PeerSecurityTest, AListenerIsAdvertisedByNameIfItsCertificateLacksTheAddress) {
+  const std::string key = Write("named.pem", MakeCertificate("localhost", "", &authority_).Both());
+  const ConfigMap settings =
+      Settings("SSL", {{"listeners", "SSL://localhost:0"}, {"ssl.keystore.location", key}});
+  const testing::InProcessBroker broker({.properties = settings});
+  const auto response = ConnectTo(broker.port(), "SSL", settings)
+                            .value()
+                            ->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
+  EXPECT_EQ(response.value().brokers.at(0).host, "localhost");
+}
+
 TEST_F(PeerSecurityTest, BothSidesShowTheirCertificates) {
   EXPECT_EQ(Speak("SSL", Settings("SSL", {{"ssl.client.auth", "required"}})), "");
 }
