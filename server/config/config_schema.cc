@@ -242,7 +242,10 @@ const ConfigKey* FindTopicKey(std::string_view name) {
   return key != nullptr ? key : Find(GneissTopicKeys(), name);
 }
 const ConfigKey* FindBrokerKey(std::string_view name) { return Find(BrokerKeys(), name); }
-const ConfigKey* FindGroupKey(std::string_view name) { return Find(GroupKeys(), name); }
+const ConfigKey* FindGroupKey(std::string_view name) {
+  const ConfigKey* const key = Find(GroupKeys(), name);
+  return key != nullptr ? key : Find(InternalGroupKeys(), name);
+}
 
 std::string_view ListenerKeyBase(std::string_view name) {
   constexpr std::string_view kPrefix = "listener.name.";

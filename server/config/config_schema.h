@@ -58,13 +58,14 @@ inline constexpr std::string_view kUpstreamPrefix = "upstream.";
 std::span<const ConfigKey> UpstreamKeys();
 std::optional<ConfigKey> FindUpstreamKey(std::string_view name);  // borrows `name`
 std::span<const ConfigKey> GroupKeys();
+std::span<const ConfigKey> InternalGroupKeys();  // described only where they are set
 // Topic configs of our own; those that are not dynamic may be given only when a topic is created.
 // Not among TopicKeys, which every topic is described with.
 std::span<const ConfigKey> GneissTopicKeys();
 const ConfigKey* FindTopicKey(std::string_view name);   // of either kind; null when unknown
 const ConfigKey* FindBrokerKey(std::string_view name);  // null when unknown
 const ConfigKey* FindGroupKey(std::string_view name);   // null when unknown
-// Settings that Kafka knows and does not describe; none may change at run time.
+// Settings that Kafka describes only where they are set; none may change at run time.
 bool IsInternalBrokerKey(std::string_view name);
 // The key by which a broker's setting of any name is checked and described: a known one; a
 // listener's own ("listener.name.NAME.max.connections"), as the key behind the prefix; or one that

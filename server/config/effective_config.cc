@@ -99,7 +99,7 @@ class Layers {
     for (const ConfigMap* values : {&node_, &cluster_, &file_}) {
       for (const auto& [name, value] : *values) {
         if (ParseLinkAlias(name) || IsRemoteStateConfig(name)) continue;
-        if (FindBrokerKey(name) == nullptr && !IsInternalBrokerKey(name)) names.insert(name);
+        if (FindBrokerKey(name) == nullptr) names.insert(name);
       }
     }
     return names;
@@ -332,7 +332,8 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.remote_detached = has_bucket && IsDetachedFromBucket(image);
   config.tier_epoch = TierEpochOf(overrides);
   if (WantsTiering(overrides)) ReadTiering(values, config);
-  config.segment_bytes = values.Int("segment.bytes");
+  config.segment_bytes = values.Int(
+      overrides.contains("internal.segment.bytes") ? "internal.segment.bytes" : "segment.bytes");
   config.segment_ms = values.Long("segment.ms");
   config.leader_throttled =
       ThrottledIn(values.Text("leader.replication.throttled.replicas"), broker.node_id);
@@ -391,7 +392,10 @@ std::vector<ConfigEntry> DescribeBrokerConfigs(const BrokerConfig& broker,
     if (layers.IsForgotten(key.name)) entry.value = key.default_value;
   }
   for (const std::string_view name : layers.Unlisted()) {
-    entries.push_back(MakeEntry(BrokerKeyOf(name), layers.Synonyms(name)));
+    const ConfigKey internal{.name = name,
+                             .dynamic = false};  // shown as text: it was not validated
+    entries.push_back(
+        MakeEntry(IsInternalBrokerKey(name) ? internal : BrokerKeyOf(name), layers.Synonyms(name)));
   }
   return entries;
 }
@@ -416,6 +420,10 @@ std::vector<ConfigEntry> DescribeGroupConfigs(const BrokerConfig& broker,
   for (const ConfigKey& key : GroupKeys()) {
     entries.push_back(
         MakeEntry(key, GroupSynonyms(key, layers, overrides), DefaultValue(key, layers)));
+  }
+  for (const ConfigKey& key : InternalGroupKeys()) {
+    if (overrides.contains(std::string(key.name)))
+      entries.push_back(MakeEntry(key, GroupSynonyms(key, layers, overrides)));
   }
   return entries;
 }

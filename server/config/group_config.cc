@@ -21,6 +21,10 @@ namespace {
 
 using protocol::ErrorCode;
 
+// Internal settings of Kafka's, which BrokerKeys lacks.
+constexpr std::string_view kWarmupReplicasMaxKey = "group.streams.max.warmup.replicas";
+constexpr std::string_view kTaskOffsetIntervalMinKey = "group.streams.min.task.offset.interval.ms";
+
 // The broker's settings that a group's must lie between; empty: no bound.
 struct Bounds {
   std::string_view key;
@@ -53,6 +57,8 @@ constexpr Bounds kBounds[] = {
     {"streams.num.standby.replicas", "", "group.streams.max.standby.replicas"},
     {"streams.session.timeout.ms", "group.streams.min.session.timeout.ms",
      "group.streams.max.session.timeout.ms"},
+    {"streams.num.warmup.replicas", "", kWarmupReplicasMaxKey},
+    {"streams.task.offset.interval.ms", kTaskOffsetIntervalMinKey, ""},
 };
 
 constexpr std::string_view kGroupKinds[] = {"consumer", "share", "streams"};
@@ -60,8 +66,10 @@ constexpr std::string_view kGroupKinds[] = {"consumer", "share", "streams"};
 // A broker's setting as its file has it, or Kafka's default.
 std::int64_t BrokerValue(const ConfigMap& properties, std::string_view name) {
   const auto it = properties.find(std::string(name));
-  return ConfigInteger(it != properties.end() ? std::string_view(it->second)
-                                              : *FindBrokerKey(name)->default_value);
+  if (it != properties.end()) return ConfigInteger(it->second);
+  if (name == kWarmupReplicasMaxKey) return 20;
+  if (name == kTaskOffsetIntervalMinKey) return 15'000;
+  return ConfigInteger(*FindBrokerKey(name)->default_value);
 }
 
 // A sentence if `value` of `name` is out of bounds.
@@ -145,7 +153,8 @@ std::int64_t BoundedGroupValue(const BrokerConfig& broker, const MetadataImage& 
   const auto* const bounds = std::ranges::find(kBounds, name, &Bounds::key);
   if (bounds == std::end(kBounds)) return value;
   if (!bounds->min.empty()) value = std::max(value, BrokerValue(broker.static_values, bounds->min));
-  return std::min(value, BrokerValue(broker.static_values, bounds->max));
+  if (!bounds->max.empty()) value = std::min(value, BrokerValue(broker.static_values, bounds->max));
+  return value;
 }
 
 }  // namespace
@@ -177,13 +186,14 @@ ConfigResult<void> CheckGroupConfigs(const ConfigMap& configs, const BrokerConfi
 
 Status CheckGroupDefaults(const ConfigMap& properties) {
   for (const Bounds& bounds : kBounds) {
+    const std::string_view name = FindGroupKey(bounds.key)->broker_name;
+    if (IsInternalBrokerKey(name)) continue;  // clamped: releases have started with any value
     if (!bounds.min.empty() &&
         BrokerValue(properties, bounds.max) < BrokerValue(properties, bounds.min)) {
       return Fail(
           Errc::kInvalidArgument,
           std::string(bounds.max) + " must be greater than or equal to " + std::string(bounds.min));
     }
-    const std::string_view name = FindGroupKey(bounds.key)->broker_name;
     if (auto why = OutOfBounds(bounds, name, BrokerValue(properties, name), properties)) {
       return Fail(Errc::kInvalidArgument, std::move(*why));
     }
@@ -240,7 +250,11 @@ StreamsGroupConfig ResolveStreamsGroupConfig(const BrokerConfig& broker, const M
           .standby_replicas = static_cast<std::int32_t>(value("streams.num.standby.replicas")),
           .size_max = static_cast<std::int32_t>(
               BrokerValue(broker.static_values, "group.streams.max.size")),
-          .rack_aware_tags = std::vector<std::string>(tags.begin(), tags.end())};
+          .rack_aware_tags = std::vector<std::string>(tags.begin(), tags.end()),
+          .task_offset_interval_ms =
+              static_cast<std::int32_t>(value("streams.task.offset.interval.ms")),
+          .acceptable_recovery_lag =
+              std::max<std::int64_t>(value("streams.acceptable.recovery.lag"), 0)};
 }
 
 ShareMembershipConfig ResolveShareMembershipConfig(const BrokerConfig& broker,

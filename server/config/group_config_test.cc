@@ -49,6 +49,17 @@ class GroupConfigTest : public ::testing::Test {
   MetadataImagePtr image_ = std::make_shared<const MetadataImage>();
 };
 
+TEST_F(GroupConfigTest, InternalConfigsAreBoundedAndDescribedOnlyWhereSet) {
+  const std::string interval = "streams.task.offset.interval.ms";
+  EXPECT_EQ(Code({{interval, "15000"}, {"streams.num.warmup.replicas", "20"}}), ErrorCode::kNone);
+  EXPECT_EQ(Code({{interval, "14999"}}), ErrorCode::kInvalidConfig);
+  EXPECT_EQ(Code({{"streams.num.warmup.replicas", "21"}}), ErrorCode::kInvalidConfig);
+  EXPECT_EQ(ResolveStreamsGroupConfig(broker_, *image_, "g").task_offset_interval_ms, 60'000);
+  Set(ConfigResourceType::kGroup, "g", interval, "20000");
+  EXPECT_EQ(ResolveStreamsGroupConfig(broker_, *image_, "g").task_offset_interval_ms, 20'000);
+  EXPECT_EQ(DescribeGroupConfigs(broker_, *image_, "g").size(), GroupKeys().size() + 1);
+}
+
 // All of these were tried on Kafka 4.4.0.
 TEST_F(GroupConfigTest, ValuesLieBetweenTheBrokersBounds) {
   EXPECT_EQ(Code({{"consumer.session.timeout.ms", "45000"}}), ErrorCode::kNone);

@@ -54,8 +54,24 @@ constexpr ConfigKey kGroupKeys[] = {
      "group.streams.session.timeout.ms", "Time without heartbeats before a member is removed"},
 };
 
+constexpr ConfigKey kInternalGroupKeys[] = {
+    {"consumer.assignor.offload.enable", kBoolean, "true", "", kDynamic,
+     "group.consumer.assignor.offload.enable"},
+    {"share.assignor.offload.enable", kBoolean, "true", "", kDynamic,
+     "group.share.assignor.offload.enable"},
+    {"streams.acceptable.recovery.lag", kLong, "10000", "0..", kDynamic,
+     "group.streams.acceptable.recovery.lag"},
+    {"streams.assignor.offload.enable", kBoolean, "true", "", kDynamic,
+     "group.streams.assignor.offload.enable"},
+    {"streams.num.warmup.replicas", kInt, "2", "0..", kDynamic,
+     "group.streams.num.warmup.replicas"},
+    {"streams.task.offset.interval.ms", kInt, "60000", "1..", kDynamic,
+     "group.streams.task.offset.interval.ms"},
+};
+
 }  // namespace
 
 std::span<const ConfigKey> GroupKeys() { return kGroupKeys; }
+std::span<const ConfigKey> InternalGroupKeys() { return kInternalGroupKeys; }
 
 }  // namespace gneiss::server

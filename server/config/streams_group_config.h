@@ -18,6 +18,9 @@ struct StreamsGroupConfig {
   std::int32_t standby_replicas = 0;
   std::int32_t size_max = std::numeric_limits<std::int32_t>::max();
   std::vector<std::string> rack_aware_tags;
+  // Only passed on to the members: they concern warm-up tasks, which are not assigned.
+  std::int32_t task_offset_interval_ms = 60'000;
+  std::int64_t acceptable_recovery_lag = 10'000;
 };
 
 }  // namespace gneiss::server

@@ -88,7 +88,7 @@ constexpr std::string_view kSubjectNameStrategies =
     "io.confluent.kafka.serializers.subject.RecordNameStrategy|"
     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy";
 
-// Ours, sorted by name. They are described only where they are set.
+// Ours and Kafka's internal one, sorted by name. They are described only where they are set.
 constexpr ConfigKey kGneissTopicKeys[] = {
     {"confluent.key.schema.validation", kBoolean, "false", "", kDynamic, "",
      "Reject keys without a schema id of their subject"},
@@ -132,6 +132,14 @@ constexpr ConfigKey kGneissTopicKeys[] = {
      !kDynamic,
      "",
      "Upstream's cluster id and topic id, written by the broker"},
+    {"internal.segment.bytes",
+     kInt,
+     {},
+     "1..",
+     kDynamic,
+     "",
+     "For tests: replaces segment.bytes and may be below 1 MiB, though files are not split below "
+     "that"},
 };
 
 }  // namespace

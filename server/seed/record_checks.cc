@@ -13,6 +13,7 @@ constexpr std::pair<const char*, const char*> kUncheckedConfigs[] = {
     {"cleanup.policy", ""},
     {"confluent.key.schema.validation", "false"},
     {"confluent.value.schema.validation", "false"},
+    {"internal.segment.bytes", "1073741824"},
     {"max.decompressed.message.bytes", "2147483639"},
     {"max.message.bytes", "1073741824"},
     {"message.timestamp.after.max.ms", "9223372036854775807"},

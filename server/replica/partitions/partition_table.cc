@@ -50,10 +50,13 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   config.retention_ms = topic.retention_ms;
   config.retention_bytes = topic.retention_bytes;
   config.segment_ms = topic.segment_ms;
-  config.segment_bytes = topic.segment_bytes;
+  // internal.segment.bytes must not split a shared store into millions of files. Tests set it to
+  // see compaction at once.
+  config.segment_bytes = std::max(topic.segment_bytes, 1 << 20);
+  const bool has_tiny_segments = topic.segment_bytes < config.segment_bytes;
   config.delete_retention_ms = topic.delete_retention_ms;
   // Of groups only the last state counts, and what lies there makes the next start longer.
-  config.min_dirty_ms = IsInternalTopic(name) ? 0 : topic.segment_ms;
+  config.min_dirty_ms = IsInternalTopic(name) || has_tiny_segments ? 0 : topic.segment_ms;
   config.min_compaction_lag_ms = topic.min_compaction_lag_ms;
   config.max_compaction_lag_ms = topic.max_compaction_lag_ms;
   config.min_cleanable_dirty_ratio = topic.min_cleanable_dirty_ratio;

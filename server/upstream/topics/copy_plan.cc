@@ -20,7 +20,8 @@ constexpr std::string_view kInheritedConfigPrefixes[] = {"compression.", "max.",
                                                          "min.cleanable."};
 // These refer to upstream's brokers, tiered storage, schema registry or own link.
 constexpr std::string_view kForeignConfigPrefixes[] = {
-    "confluent.", "follower.", "gneiss.clone.", "gneiss.upstream", "leader.", "local.", "remote."};
+    "confluent.", "follower.", "gneiss.clone.", "gneiss.upstream",
+    "internal.",  "leader.",   "local.",        "remote."};
 
 bool IsAlwaysCopied(std::string_view config) {
   return std::ranges::count(kAlwaysCopiedConfigs, config) > 0;

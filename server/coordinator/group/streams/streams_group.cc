@@ -12,10 +12,6 @@
 namespace gneiss::server {
 namespace {
 
-// Kafka's defaults. They concern warm-up tasks, which are not assigned.
-constexpr std::int32_t kTaskOffsetIntervalMs = 60'000;
-constexpr std::int64_t kAcceptableRecoveryLag = 10'000;
-
 constexpr std::int32_t kEndpointEpochMax = std::numeric_limits<std::int32_t>::max();
 
 // Keeps only tasks of the topology, which bounds what a member can make the group hold.
@@ -109,8 +105,9 @@ StreamsGroup::Response StreamsGroup::Advance(const StreamsHeartbeatRequest& requ
   response.member_epoch = member.current.member_epoch;
   response.heartbeat_interval_ms =
       static_cast<std::int32_t>(context.config.heartbeat_interval.count());
-  response.task_offset_interval_ms = kTaskOffsetIntervalMs;
-  if (request.version > 0) response.acceptable_recovery_lag = kAcceptableRecoveryLag;
+  response.task_offset_interval_ms = context.config.task_offset_interval_ms;
+  if (request.version > 0)
+    response.acceptable_recovery_lag = context.config.acceptable_recovery_lag;
   response.status = std::move(statuses);
   // A member that reports other tasks than it is assigned may have lost a response.
   if (joins || has_new_tasks || (owned && *owned != member.current.assigned)) {
