@@ -109,7 +109,7 @@ Status BrokerRestore::OpenPartitions(const engine::Catalog& catalog) {
     if (config.link.IsCopy()) continue;
     const engine::LogConfig keeps_all{.cleanup_delete = false,
                                       .cleanup_compact = config.cleanup_compact,
-                                      .segment_bytes = config.segment_bytes,
+                                      .segment_bytes = std::max(config.segment_bytes, 1 << 20),
                                       .tier_epoch = config.tier_epoch};
     for (std::int32_t i = 0; i < std::ssize(topic->partitions); ++i)
       wanted.push_back({{name, PartitionId(i)}, topic->id, keeps_all});
