@@ -118,6 +118,9 @@ compat_suite(containers 800 LONG)
 compat_suite(helm 30 LONG)
 compat_suite(interface 5 LONG PART chart ARGUMENTS test_chart)
 compat_suite(differential 900 LONG)
+compat_suite(kafka-tests 300 LONG)
+# It keeps all processors busy by itself, and many of its tests depend on timing.
+set_tests_properties(compat_kafka_tests PROPERTIES RUN_SERIAL ON)
 
 # Chromium cancels its requests (ERR_NETWORK_CHANGED) when a container adds a network interface.
 set_tests_properties(compat_containers compat_console_browser PROPERTIES RESOURCE_LOCK interfaces)

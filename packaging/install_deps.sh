@@ -36,6 +36,8 @@ sanitizers=(libclang-rt-19-dev llvm-19)
 containers=(aardvark-dns buildah conmon iptables mmdebstrap netavark podman runc)
 # For the console's browser tests.
 long=(chromium chromium-driver)
+# For the network namespace of Kafka's own tests.
+long+=(iproute2)
 # A KDC and kinit, and GSSAPI for librdkafka.
 long+=(krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit)
 # For KafkaJS and Biome. Node from elsewhere serves as well, and Debian's npm conflicts with some.
