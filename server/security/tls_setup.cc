@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
 
 namespace gneiss::server {
 
@@ -22,6 +23,8 @@ Result<std::shared_ptr<ssl_ctx_st>> NewTlsClientContext() {
 
 void TrustCertificates(ssl_ctx_st* context, const std::vector<Certificate>& certificates) {
   for (const Certificate& one : certificates) {
+    // Parses its extensions now. Otherwise the first handshakes do, on several threads at once.
+    X509_check_purpose(one.get(), -1, 0);
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context), one.get());
   }
 }
