@@ -83,6 +83,8 @@ def java_command(flags: argparse.Namespace, out: pathlib.Path) -> list[str]:
     return [
         *["java", *packages.FRUGAL_JVM, "-XX:ReservedCodeCacheSize=256m", "-Xms2g", "-Xmx5g"],
         *["-cp", archives, f"-javaagent:{build_agent(archives, out)}"],
+        # Mockito would attach it at run time, which can fail on a busy machine.
+        *[f"-javaagent:{jar}" for jar in archives.split(":") if "byte-buddy-agent" in jar],
         "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
         *[f"-D{name}={value}" for name, value in properties.items()],
     ]
