@@ -4,7 +4,13 @@
 # compat-tests/containers. It needs root, and no image registry.
 set -euo pipefail
 dir=$(mktemp -d)
-trap 'jobs -pr | xargs -r kill; rm -rf "$dir"' EXIT
+arp_notify=/proc/sys/net/ipv4/conf/default/arp_notify
+former_arp_notify=$(<$arp_notify)
+trap 'echo "$former_arp_notify" >$arp_notify; jobs -pr | xargs -r kill; rm -rf "$dir"' EXIT
+
+# With netavark 1.4 a bridge's MAC address changes as containers come and go. Unless the bridge
+# announces that, the other containers lose their gateway and DNS server for up to a minute.
+echo 1 >$arp_notify
 
 # Podman's default limits fail where root may not raise its own. The API has to find local images.
 files=$(ulimit -Hn) processes=$(ulimit -Hu)
