@@ -7,5 +7,5 @@ command -v micromamba >/dev/null || {
   exit 1
 }
 "$(dirname "$0")/../packaging/install_deps.sh" build raft package test long sanitizers containers
-micromamba create -qy -p "$(realpath "$1")/tools" -c conda-forge \
+micromamba create -qy -p "$(realpath -m "$1")/tools" -c conda-forge \
   docker-compose etcd kubernetes-client kubernetes-helm kubernetes-server minio-server
