@@ -66,7 +66,7 @@ if(GNEISS_TESTS)
     add_test(NAME lint_cpp_test
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp_test.py)
     # A commit of main that has passed CI. Advance it when this entry gets slow.
-    set(tidy_passed 146e6ca2)
+    set(tidy_passed d6f4adbf)
     cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
