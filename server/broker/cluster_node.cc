@@ -4,7 +4,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <future>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,7 +15,6 @@
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/stray_partitions.h"
-#include "server/metadata/recovery_plan.h"
 #include "server/net/client/peer_security.h"
 
 namespace gneiss::server {
@@ -219,19 +217,8 @@ void ClusterNode::Start() {
   started_at_ = Clock::System().Now();
   controller_.Start();  // the last to follow the metadata: its answers say that all others know
   recovery_.Start();
-  // The heartbeat's response can overtake the record, and clients would find no broker here.
-  auto unfenced = std::make_shared<std::promise<void>>();
-  const std::future<void> is_applied = unfenced->get_future();
-  member_->Subscribe(
-      [unfenced, self = config_.node_id](const MetadataImage&, const MetadataImage& image) mutable {
-        if (unfenced != nullptr && IsUnfenced(image, self))
-          std::exchange(unfenced, nullptr)->set_value();
-      });
   member_->Start();
-  if (!member_->WaitUntilServing(kServingMax) ||
-      is_applied.wait_for(kServingMax) == std::future_status::timeout) {
-    LOG(WARNING) << "the broker is still fenced";
-  }
+  if (!member_->WaitUntilServing(kServingMax)) LOG(WARNING) << "the broker is still fenced";
 }
 
 void ClusterNode::Stop() {

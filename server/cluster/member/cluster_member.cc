@@ -18,6 +18,7 @@
 #include "server/config/log_dirs.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/broker_address.h"
+#include "server/metadata/recovery_plan.h"
 #include "server/net/client/calls/metadata.h"
 
 // A broker's way into a cluster:
@@ -337,6 +338,15 @@ void ClusterMember::Checkpoint() {
   kept_.Finish(image());
 }
 
+bool ClusterMember::WaitUntilServing(std::chrono::milliseconds time_max) {
+  const TimePoint deadline = Clock::System().Now() + time_max;
+  if (!lifecycle_->WaitUntilServing(time_max)) return false;
+  const MutexLock lock(image_mutex_);
+  while (!is_unfenced_ && Clock::System().Now() < deadline)
+    has_applied_.WaitFor(image_mutex_, deadline - Clock::System().Now());
+  return is_unfenced_;
+}
+
 void ClusterMember::Publish(const MetadataImagePtr& after) {
   const MetadataImagePtr before = image();
   if (before == after) return ReportPlaces(*before, *after);
@@ -349,7 +359,9 @@ void ClusterMember::Publish(const MetadataImagePtr& after) {
   {
     const MutexLock lock(image_mutex_);
     applied_ = after->offset();
+    is_unfenced_ = IsUnfenced(*after, parts_.config.node_id);
   }
+  has_applied_.NotifyAll();
   // Its controlled shutdown ends when all others have reported this offset.
   if (IsAnyShuttingDown(*after)) lifecycle_->HeartbeatNow();
   if (CordonedDirs(parts_.config, *before) != CordonedDirs(parts_.config, *after))

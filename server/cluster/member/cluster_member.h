@@ -93,9 +93,9 @@ class ClusterMember final : public MetadataSource {
   bool is_serving() const { return lifecycle_->is_serving(); }
   bool is_heard() const { return lifecycle_->is_heard(); }  // by a controller
   bool reaches_controller() const { return lifecycle_->reaches_controller(); }
-  bool WaitUntilServing(std::chrono::milliseconds time_max) {
-    return lifecycle_->WaitUntilServing(time_max);
-  }
+  // Also until the metadata say so: a heartbeat's response can overtake the record, and clients
+  // would find no broker here.
+  bool WaitUntilServing(std::chrono::milliseconds time_max) EXCLUDES(image_mutex_);
   // Asks to be fenced if one change of the metadata has been in progress for so long, until it is
   // applied. A broker that is blocked there by its disk cannot hand over single partitions.
   void FenceIfBlocked(std::chrono::nanoseconds time_max) EXCLUDES(publishing_mutex_);
@@ -150,7 +150,9 @@ class ClusterMember final : public MetadataSource {
   mutable Mutex image_mutex_;
   std::shared_ptr<const Directories> directories_ GUARDED_BY(image_mutex_);  // set before Start
   MetadataImagePtr image_ GUARDED_BY(image_mutex_);
-  Offset applied_ GUARDED_BY(image_mutex_){-1};  // all subscribers have acted on it
+  Offset applied_ GUARDED_BY(image_mutex_){-1};        // all subscribers have acted on it
+  bool is_unfenced_ GUARDED_BY(image_mutex_) = false;  // as of applied_
+  CondVar has_applied_;
 
   Mutex publishing_mutex_;
   std::optional<TimePoint> publishing_since_ GUARDED_BY(publishing_mutex_);

@@ -12,7 +12,9 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <future>
 
+#include "engine/testing/comes_true.h"
 #include "engine/testing/temp_dir.h"
 #include "protocol/messages/assign_replicas_to_dirs.h"
 #include "protocol/messages/describe_cluster.h"
@@ -144,6 +146,20 @@ TEST_F(ClusterMemberTest, ItJoinsFencedAndServesOnceItIsStarted) {
   (*member)->Leave(FakeQuorum::kPatience);
   EXPECT_FALSE((*member)->is_serving());
   (*member)->Stop();
+}
+
+TEST_F(ClusterMemberTest, ItServesOnlyWhenItsOwnUnfencingIsApplied) {
+  const auto member = Join().value();
+  std::promise<void> release;
+  member->Subscribe([released = release.get_future().share()](const auto&, const auto& after) {
+    if (!after.brokers().at(BrokerId(7)).fenced) released.wait();
+  });
+  member->Start();
+  EXPECT_TRUE(engine::testing::ComesTrue([&] { return member->is_serving(); }));
+  EXPECT_FALSE(member->WaitUntilServing(std::chrono::milliseconds(1)));
+  release.set_value();
+  EXPECT_TRUE(member->WaitUntilServing(FakeQuorum::kPatience));
+  member->Stop();
 }
 
 TEST_F(ClusterMemberTest, ItTellsWhatOthersHaveToKnow) {
