@@ -99,6 +99,12 @@ std::optional<RocksPartitionLog::Move> PartitionHousekeeper::Decide(
                                  .is_local = view->uploaded_end.has_value()};
 }
 
+// A timestamp in the future must not keep uploaded records on the local disk (KAFKA-20609).
+static TimestampMs RetentionTime(const RocksPartitionLog::View& view, TimestampMs newest,
+                                 TimestampMs stored_at, TimestampMs now) {
+  return view.uploaded_end && newest > now && stored_at > 0 ? stored_at : newest;
+}
+
 // About the files alone: most logs need no look at what is in memory.
 RetentionQuestion PartitionHousekeeper::Ask(RocksPartitionLog& log, const View& view,
                                             const SegmentList::Segments* segments,
@@ -108,8 +114,9 @@ RetentionQuestion PartitionHousekeeper::Ask(RocksPartitionLog& log, const View& 
   parts_.clear();
   for (const LogFile& file : files_.files()) {
     if (file.max_offset < view.log_start.offset) continue;
-    parts_.push_back(
-        {.max_offset = file.max_offset, .newest = file.newest, .bytes = VisibleBytes(view, file)});
+    parts_.push_back({.max_offset = file.max_offset,
+                      .newest = RetentionTime(view, file.newest, file.written_first, now),
+                      .bytes = VisibleBytes(view, file)});
   }
   files_end_ = files_.end();
   if (segments != nullptr) AddFullSegments(view, *segments);
@@ -165,7 +172,8 @@ bool PartitionHousekeeper::AddMemory(const View& view, RetentionQuestion& questi
   if (!known) {
     const std::optional<TimestampMs> newest = NewestInMemory(view, from);
     if (!newest) return false;
-    memory_ = Memory{.from = from, .to = view.high_watermark, .newest = *newest};
+    memory_ =
+        Memory{.from = from, .to = view.high_watermark, .newest = *newest, .seen_at = question.now};
   }
   std::int64_t bytes = 0;
   for (const LogPart& part : parts_) bytes += part.bytes;
@@ -174,7 +182,7 @@ bool PartitionHousekeeper::AddMemory(const View& view, RetentionQuestion& questi
           ? question.visible_bytes - bytes
           : CountBytes(view.family, from, view.high_watermark, ReadTier::kMemory);
   parts_.push_back({.max_offset = view.high_watermark - 1,
-                    .newest = memory_->newest,
+                    .newest = RetentionTime(view, memory_->newest, memory_->seen_at, question.now),
                     .bytes = std::max<std::int64_t>(in_memory, 0)});
   question.parts = parts_;
   return true;

@@ -59,6 +59,7 @@ class PartitionHousekeeper {
   struct Memory {
     Offset from, to;
     TimestampMs newest = kNoTimestamp;
+    TimestampMs seen_at = kNoTimestamp;
   };
 
   std::optional<View> GetView() const;  // as the log's; nothing, too, when that is gone
