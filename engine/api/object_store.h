@@ -15,9 +15,10 @@
 namespace gneiss::engine {
 
 // ObjectStore is a bucket of tiered storage. Keys consist of A-Za-z0-9._-/ only. All calls block.
-// Errors: kNotFound for a missing key, kAlreadyExists for a failed condition, and otherwise
-// kStorage with a sentence for an operator. A write that has failed may still take effect. Threads:
-// any.
+// Errors: kNotFound for a missing key, kCorrupt for a range beyond an object's end, kAlreadyExists
+// for a failed condition, and otherwise kStorage with a sentence for an operator. Its os_error is
+// EAGAIN for an overloaded server, and ENOTCONN if there was no response. A write that has failed
+// may still take effect. Threads: any.
 class ObjectStore {
  public:
   static constexpr std::uint64_t kGetBytesMax = std::uint64_t{256} << 20;

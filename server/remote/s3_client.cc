@@ -4,11 +4,13 @@
 #include <curl/curl.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <new>
 
 #include "protocol/base/backoff.h"
 #include "server/base/shared_library.h"
+#include "server/remote/s3_signature.h"
 
 namespace gneiss::server::remote {
 namespace {
@@ -118,6 +120,13 @@ std::vector<curl_slist> HeaderList(std::vector<std::string>& lines) {
   return list;
 }
 
+bool RefusesToken(std::string_view error) {
+  constexpr std::string_view kCodes[] = {"<Code>ExpiredToken", "<Code>InvalidToken",
+                                         "<Code>TokenRefreshRequired", "<Code>InvalidAccessKeyId"};
+  return std::ranges::any_of(kCodes,
+                             [error](std::string_view code) { return error.contains(code); });
+}
+
 std::string CurlFailure(CURLcode code) {
   if (code == CURLE_WRITE_ERROR) return "the response is too large";
   const bool is_trust = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
@@ -184,7 +193,7 @@ S3Client::Handle S3Client::TakeHandle() {
   return handle;
 }
 
-void S3Client::Configure(void* handle, const Request& request, const S3Keys& keys) const {
+void S3Client::Configure(void* handle, const Request& request) const {
   const auto set = Curl().set;
   set(handle, CURLOPT_URL, (options_.bucket_url + request.target).c_str());
   set(handle, CURLOPT_CUSTOMREQUEST, request.method);
@@ -196,9 +205,6 @@ void S3Client::Configure(void* handle, const Request& request, const S3Keys& key
   set(handle, CURLOPT_TIMEOUT, kS3RequestSeconds);
   set(handle, CURLOPT_BUFFERSIZE, kS3BufferBytes);
   set(handle, CURLOPT_UPLOAD_BUFFERSIZE, kS3BufferBytes);
-  set(handle, CURLOPT_AWS_SIGV4, ("aws:amz:" + options_.region + ":s3").c_str());
-  set(handle, CURLOPT_USERNAME, keys.access_key_id.c_str());
-  set(handle, CURLOPT_PASSWORD, keys.secret_access_key.c_str());
   if (!options_.ca_file.empty()) {
     set(handle, CURLOPT_CAINFO, options_.ca_file.c_str());
     set(handle, CURLOPT_CAPATH, nullptr);
@@ -213,20 +219,20 @@ Result<S3Client::Response> S3Client::SendOnce(const Request& request, bool& may_
   GNEISS_ASSIGN_OR_RETURN(const S3Keys keys,
                           credentials_.Get(std::bind_front(&S3Client::CallEndpoint, this)));
   std::vector<std::string> lines = request.headers;
-  lines.emplace_back("x-amz-content-sha256: UNSIGNED-PAYLOAD");
-  if (!keys.session_token.empty()) lines.push_back("x-amz-security-token: " + keys.session_token);
+  SignS3Request(request.method, options_.bucket_url + request.target, options_.region, keys,
+                Clock::System().WallMs(), lines);
   std::vector<curl_slist> headers = HeaderList(lines);
   S3Transfer transfer{request, is_interrupted_};
   Handle handle = TakeHandle();
   if (handle == nullptr) throw std::bad_alloc();
-  Configure(handle.get(), request, keys);
+  Configure(handle.get(), request);
   transfer.Register(handle.get());
   curl.set(handle.get(), CURLOPT_HTTPHEADER, headers.data());
   const CURLcode code = curl.perform(handle.get());
   GNEISS_RETURN_IF_ERROR(transfer.body_status);
   if (code != CURLE_OK) {
     may_retry = code != CURLE_OPERATION_TIMEDOUT && code != CURLE_WRITE_ERROR;
-    return Fail(Errc::kStorage, options_.bucket_url + ": " + CurlFailure(code));
+    return Fail(Errc::kStorage, options_.bucket_url + ": " + CurlFailure(code), ENOTCONN);
   }
   Response& response = transfer.response;
   curl.get(handle.get(), CURLINFO_RESPONSE_CODE, &response.status);
@@ -235,7 +241,10 @@ Result<S3Client::Response> S3Client::SendOnce(const Request& request, bool& may_
   curl_header* etag = nullptr;
   if (curl.header(handle.get(), "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK)
     response.etag = etag->value;
-  may_retry = response.status >= 500 || response.status == 409 || response.status == 429;
+  may_retry = response.is_transient();
+  if (!keys.session_token.empty() && (response.status == 400 || response.status == 403) &&
+      RefusesToken(response.body))
+    may_retry = credentials_.NoteRefused(keys);
   curl.reset(handle.get());
   const MutexLock lock(mutex_);
   idle_.push_back(std::move(handle));

@@ -21,6 +21,7 @@ struct S3Options {
   std::string region;
   std::string ca_file;
   CredentialsSource credentials;
+  std::vector<std::string> put_headers;  // for server-side encryption
 };
 
 // S3Client sends signed requests by libcurl, on connections that it keeps. Threads: any.
@@ -38,6 +39,8 @@ class S3Client {
     long status = 0;
     std::string body{};
     std::string etag{};
+
+    bool is_transient() const { return status >= 500 || status == 409 || status == 429; }
   };
 
   // Loads libcurl, and has to succeed before any other call. The error is a sentence.
@@ -45,10 +48,11 @@ class S3Client {
   static std::string Escape(std::string_view text);
 
   explicit S3Client(S3Options options) : options_(std::move(options)) {}
+  virtual ~S3Client() = default;
   const S3Options& options() const { return options_; }
 
   // Tries up to three times. Errors: kStorage if there is no response, and those of the body.
-  Result<Response> Send(const Request& request);
+  virtual Result<Response> Send(const Request& request);
   void Interrupt() { is_interrupted_ = true; }
 
  private:
@@ -57,7 +61,7 @@ class S3Client {
   Result<Response> SendOnce(const Request& request, bool& may_retry) EXCLUDES(mutex_);
   Result<std::string> CallEndpoint(const CredentialsRequest& call) const;
   Handle TakeHandle() EXCLUDES(mutex_);
-  void Configure(void* handle, const Request& request, const S3Keys& keys) const;
+  void Configure(void* handle, const Request& request) const;
 
   const S3Options options_;
   S3Credentials credentials_{options_.credentials, Clock::System()};

@@ -141,6 +141,13 @@ Result<CredentialsSource> MakeCredentialsSource(const std::string& kind, const s
   return source;
 }
 
+bool S3Credentials::NoteRefused(const S3Keys& keys) {
+  const MutexLock lock(mutex_);
+  if (!keys_ || keys_->session_token != keys.session_token) return true;
+  renew_at_ = earliest_renewal_;
+  return clock_.WallMs() >= renew_at_;
+}
+
 Result<S3Keys> S3Credentials::Get(const CredentialsCall& call) {
   const auto is_usable = [this](const Result<S3Keys>& keys) {
     return keys && clock_.WallMs() < keys->expires_at.value_or(INT64_MAX);
@@ -161,6 +168,7 @@ Result<S3Keys> S3Credentials::Get(const CredentialsCall& call) {
   renewed_.NotifyAll();
   const TimestampMs now = clock_.WallMs();
   const TimestampMs half = fresh ? (fresh->expires_at.value_or(INT64_MAX) - now) / 2 : 0;
+  earliest_renewal_ = now + kRenewalRetryMs;
   renew_at_ = now + std::max(half, kRenewalRetryMs);
   if (!fresh)
     fresh = Fail(Errc::kStorage, fresh.error().detail + ": check gneiss.remote.s3.credentials");

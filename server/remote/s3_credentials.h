@@ -48,6 +48,8 @@ class S3Credentials {
       : source_(std::move(source)), clock_(clock) {}
 
   Result<S3Keys> Get(const CredentialsCall& call) EXCLUDES(mutex_);
+  // The server does not accept them. Returns whether the next Get may give others.
+  bool NoteRefused(const S3Keys& keys) EXCLUDES(mutex_);
 
  private:
   const CredentialsSource source_;
@@ -56,6 +58,7 @@ class S3Credentials {
   CondVar renewed_;
   Result<S3Keys> keys_ GUARDED_BY(mutex_) = Fail(Errc::kStorage, "no credentials yet");
   TimestampMs renew_at_ GUARDED_BY(mutex_) = 0;
+  TimestampMs earliest_renewal_ GUARDED_BY(mutex_) = 0;
   bool is_renewing_ GUARDED_BY(mutex_) = false;
 };
 

@@ -39,6 +39,21 @@ TEST(S3CredentialsTest, KeysAreRenewedHalfwayAndOutlastAFailedRenewal) {
   EXPECT_FALSE(has_keys_at(60'000));
 }
 
+TEST(S3CredentialsTest, RefusedKeysAreRenewedOnce) {
+  CredentialsClock clock;
+  int calls = 0;
+  S3Credentials credentials(
+      [&calls](const auto&) { return S3Keys{"a", "b", std::to_string(++calls), 3'600'000}; },
+      clock);
+  const S3Keys first = credentials.Get(nullptr).value();
+  EXPECT_FALSE(credentials.NoteRefused(first));  // they are new
+  for (const TimestampMs now : {60'000, 120'000}) {
+    clock.now = now;
+    EXPECT_TRUE(credentials.NoteRefused(first));
+    EXPECT_EQ(credentials.Get(nullptr).value().session_token, "2");
+  }
+}
+
 TEST(S3CredentialsTest, ATokenGoesToNoOtherHostInPlainText) {
   for (const char* url :
        {"", "http://a.invalid/", "http://127.0.0.1.invalid", "http://127.0.0.1@a.invalid"})

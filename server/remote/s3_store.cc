@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <glog/logging.h>
+#include <cerrno>
 
 #include "protocol/base/base64.h"
 #include "protocol/base/big_endian.h"
@@ -59,13 +60,13 @@ Result<S3Client::Request> PutRequest(std::string target, const engine::ObjectSto
 
 // Only the code is taken from an error: the rest may repeat the request's credentials.
 std::string S3ErrorCode(const S3Client::Response& response) {
-  static const RE2 kWord("[A-Za-z0-9]{1,64}");
-  if (response.status < 300 || response.body.size() > kListPageBytesMax) return {};
+  static const RE2 kWord("[A-Za-z0-9.]{1,64}");
+  if (response.body.size() > kListPageBytesMax) return {};
   const std::vector<std::string> codes = ReadXmlTexts(response.body)["Code"];
   return codes.size() == 1 && RE2::FullMatch(codes[0], kWord) ? codes[0] : std::string();
 }
 
-const char* AdviceFor(const std::string& code, long status) {
+const char* AdviceFor(const std::string& code, long status, bool is_put) {
   if (code == "NoSuchBucket") return "create the bucket, or correct gneiss.remote.url";
   if (code == "InvalidAccessKeyId") return "check gneiss.remote.s3.access.key.id";
   if (code == "SignatureDoesNotMatch") return "check gneiss.remote.s3.secret.access.key";
@@ -73,13 +74,20 @@ const char* AdviceFor(const std::string& code, long status) {
   if (code == "RequestTimeTooSkewed") return "set this machine's clock";
   if (code == "AuthorizationHeaderMalformed" || status == 301)
     return "check gneiss.remote.s3.region";
+  if (code == "InvalidObjectState")
+    return "the object is archived: restore it, and remove that lifecycle transition";
+  if (code.starts_with("KMS"))
+    return "check gneiss.remote.s3.sse.kms.key.id and the permissions on that key";
+  if (code == "SlowDown") return "the server is overloaded";
+  if (status == 403 && is_put)
+    return "allow s3:PutObject, and set gneiss.remote.s3.sse if a policy demands encryption";
   if (status == 403) return "allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket";
   return "check gneiss.remote.s3.endpoint and the server";
 }
 
 class S3Store final : public engine::ObjectStore {
  public:
-  explicit S3Store(S3Options options) : client_(std::move(options)) {}
+  explicit S3Store(std::unique_ptr<S3Client> client) : client_(std::move(client)) {}
 
   Result<Object> Get(const std::string& key, std::optional<Range> range) override {
     S3Client::Request request{.target = TargetOf(key), .response_bytes_max = kGetBytesMax};
@@ -89,6 +97,8 @@ class S3Store final : public engine::ObjectStore {
                          std::to_string(range->at + range->bytes - 1)};
     }
     GNEISS_ASSIGN_OR_RETURN(auto response, Expect(range ? 206 : 200, request));
+    if (range && response.body.size() < range->bytes)
+      return Fail(Errc::kCorrupt, Describe(request) + ": the object is truncated");
     if (range ? response.body.size() != range->bytes : response.etag.empty())
       return Invalid(request, range ? "has another length" : "has no ETag");
     return Object{std::move(response.body), std::move(response.etag)};
@@ -97,17 +107,26 @@ class S3Store final : public engine::ObjectStore {
   Status Put(const std::string& key, const Body& body) override {
     if (checksum_ == Checksum::kUnknown) GNEISS_RETURN_IF_ERROR(ProbeChecksum());
     GNEISS_ASSIGN_OR_RETURN(const auto request, PutRequest(TargetOf(key), body, checksum_));
-    GNEISS_RETURN_IF_ERROR(Expect(200, request));
+    GNEISS_RETURN_IF_ERROR(Upload(request));
     return {};
   }
 
   Result<std::string> PutIf(const std::string& key, std::string_view bytes,
                             const std::string& etag) override {
     GNEISS_ASSIGN_OR_RETURN(auto request, PutRequest(TargetOf(key), engine::BodyOf(bytes)));
-    request.headers.push_back(etag.empty() ? "If-None-Match: *" : "If-Match: " + etag);
-    GNEISS_ASSIGN_OR_RETURN(const auto response, Expect(200, request));
-    if (response.etag.empty()) return Invalid(request, "has no ETag");
-    return response.etag;
+    std::string bare = etag;
+    std::erase(bare, '"');
+    const std::string sent = wants_bare_etags_ ? bare : etag;
+    request.headers.push_back(etag.empty() ? "If-None-Match: *" : "If-Match: " + sent);
+    Result<std::string> written = Upload(request);
+    if (written || written.error().code != Errc::kAlreadyExists || sent == bare) return written;
+    // Ceph is reported to match only an ETag without quotes. Another server might ignore that form,
+    // so it is sent only after the right ETag was refused.
+    if (const auto stored = Get(key, std::nullopt); !stored || stored->etag != etag) return written;
+    request.headers.back() = "If-Match: " + bare;
+    written = Upload(request);
+    if (written) wants_bare_etags_ = true;
+    return written;
   }
 
   Status Delete(const std::string& key) override {
@@ -119,7 +138,7 @@ class S3Store final : public engine::ObjectStore {
   // Callers delete what is listed, so a key that we could not have written is left out.
   Result<std::vector<std::string>> List(const std::string& prefix) override {
     static const RE2 kOwnName(R"((\w[\w.-]{0,99}/)?\w[\w.-]{0,99})");
-    const std::string full = client_.options().prefix + prefix;
+    const std::string full = client_->options().prefix + prefix;
     const std::string query = "list-type=2&prefix=" + S3Client::Escape(full);
     S3Client::Request request{.target = "/?" + query, .response_bytes_max = kListPageBytesMax};
     std::vector<std::string> keys;
@@ -138,14 +157,14 @@ class S3Store final : public engine::ObjectStore {
     return Invalid(request, "has too many keys");
   }
 
-  void Interrupt() override { client_.Interrupt(); }
+  void Interrupt() override { client_->Interrupt(); }
 
  private:
   std::string TargetOf(const std::string& key) const {
-    return "/" + client_.options().prefix + key;
+    return "/" + client_->options().prefix + key;
   }
   std::string Describe(const S3Client::Request& request) const {
-    return std::string(request.method) + " " + client_.options().bucket_url +
+    return std::string(request.method) + " " + client_->options().bucket_url +
            request.target.substr(0, request.target.find('?'));
   }
   std::unexpected<Error> Invalid(const S3Client::Request& request, const char* what) const {
@@ -154,14 +173,31 @@ class S3Store final : public engine::ObjectStore {
 
   // A 404 without NoSuchKey may be of a missing bucket or of any web server.
   Result<S3Client::Response> Expect(long status, const S3Client::Request& request) {
-    GNEISS_ASSIGN_OR_RETURN(auto response, client_.Send(request));
+    GNEISS_ASSIGN_OR_RETURN(auto response, client_->Send(request));
     if (response.status == status) return response;
     const std::string code = S3ErrorCode(response);
     const std::string what =
         Describe(request) + ": " + std::to_string(response.status) + " " + code;
     if (response.status == 404 && code == "NoSuchKey") return Fail(Errc::kNotFound, what);
     if (response.status == 412) return Fail(Errc::kAlreadyExists, what);
-    return Fail(Errc::kStorage, what + ": " + AdviceFor(code, response.status));
+    if (response.status == 416) return Fail(Errc::kCorrupt, what);
+    return Fail(Errc::kStorage,
+                what + ": " + AdviceFor(code, response.status, request.body != nullptr),
+                response.is_transient() && response.status != 501 ? EAGAIN : 0);
+  }
+
+  S3Client::Request Encrypted(S3Client::Request request) const {
+    std::ranges::copy(client_->options().put_headers, std::back_inserter(request.headers));
+    return request;
+  }
+
+  // Returns the ETag. S3 may report an error after it has sent the status 200.
+  Result<std::string> Upload(const S3Client::Request& request) {
+    GNEISS_ASSIGN_OR_RETURN(const auto response, Expect(200, Encrypted(request)));
+    if (response.body.contains("<Error"))
+      return Fail(Errc::kStorage, Describe(request) + ": 200 " + S3ErrorCode(response), EAGAIN);
+    if (response.etag.empty()) return Invalid(request, "has no ETag");
+    return response.etag;
   }
 
   // MD5 is over half of an upload's CPU time, but some servers ignore or refuse CRC32C. It is used
@@ -170,7 +206,7 @@ class S3Store final : public engine::ObjectStore {
     const std::string key = "checksum-probe";
     GNEISS_ASSIGN_OR_RETURN(auto request, PutRequest(TargetOf(key), engine::BodyOf(key)));
     request.headers = {Crc32cHeader(~Crc32c(AsBytes(key)))};
-    GNEISS_ASSIGN_OR_RETURN(const auto response, client_.Send(request));
+    GNEISS_ASSIGN_OR_RETURN(const auto response, client_->Send(Encrypted(request)));
     if (response.status == 200) GNEISS_RETURN_IF_ERROR(Delete(key));
     if (response.status >= 500 && response.status != 501) return {};  // the next upload asks again
     const std::string code = S3ErrorCode(response);
@@ -182,16 +218,17 @@ class S3Store final : public engine::ObjectStore {
     return {};
   }
 
-  S3Client client_;
+  const std::unique_ptr<S3Client> client_;
+  std::atomic<bool> wants_bare_etags_ = false;
   std::atomic<Checksum> checksum_ = Checksum::kUnknown;
 };
 
 }  // namespace
 
-Result<std::shared_ptr<engine::ObjectStore>> MakeS3Store(S3Options options) {
+Result<std::shared_ptr<engine::ObjectStore>> MakeS3Store(std::unique_ptr<S3Client> client) {
   GNEISS_RETURN_IF_ERROR(S3Client::Load());
   GNEISS_RETURN_IF_ERROR(LoadXmlParser());
-  return std::make_shared<S3Store>(std::move(options));
+  return std::make_shared<S3Store>(std::move(client));
 }
 
 }  // namespace gneiss::server::remote

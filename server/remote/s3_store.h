@@ -9,6 +9,6 @@
 namespace gneiss::server::remote {
 
 // Sends no request yet. Fails if a library is missing.
-Result<std::shared_ptr<engine::ObjectStore>> MakeS3Store(S3Options options);
+Result<std::shared_ptr<engine::ObjectStore>> MakeS3Store(std::unique_ptr<S3Client> client);
 
 }  // namespace gneiss::server::remote

@@ -34,6 +34,30 @@ Result<CredentialsSource> ReadCredentials(const ConfigMap& settings, const std::
               "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or gneiss.remote.s3.credentials");
 }
 
+std::string RegionOf(const ConfigMap& settings) {
+  constexpr char kKey[] = "gneiss.remote.s3.region";
+  for (const char* const name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
+    if (!settings.contains(kKey) && !Variable(name).empty()) return Variable(name);
+  }
+  return StaticSetting(settings, kKey);
+}
+
+Result<std::vector<std::string>> EncryptionHeaders(const ConfigMap& settings) {
+  const std::string kind = LowerCase(StaticSetting(settings, "gneiss.remote.s3.sse"));
+  const std::string key = StaticSetting(settings, "gneiss.remote.s3.sse.kms.key.id");
+  std::vector<std::string> headers;
+  if (kind != "none")
+    headers.push_back("x-amz-server-side-encryption: " + (kind == "aes256" ? "AES256" : kind));
+  if (key.empty()) return headers;
+  if (!kind.starts_with("aws:kms") || !RE2::FullMatch(key, R"([\w:/.-]+)")) {
+    return Fail(Errc::kInvalidArgument,
+                "gneiss.remote.s3.sse.kms.key.id=" + key +
+                    ": must be a key's id, alias or ARN, and needs gneiss.remote.s3.sse=aws:kms");
+  }
+  headers.push_back("x-amz-server-side-encryption-aws-kms-key-id: " + key);
+  return headers;
+}
+
 }  // namespace
 
 std::string StaticSetting(const ConfigMap& settings, const char* name) {
@@ -73,7 +97,7 @@ Result<S3Options> ReadS3Options(const std::string& url, const ConfigMap& setting
                 "digits and ._-/ in bucket and prefix");
   }
   if (!path.empty()) options.prefix = path.substr(1) + "/";
-  options.region = StaticSetting(settings, "gneiss.remote.s3.region");
+  options.region = RegionOf(settings);
   if (!RE2::FullMatch(options.region, R"([\w-]{1,63})")) {
     return Fail(Errc::kInvalidArgument, "gneiss.remote.s3.region=" + options.region +
                                             ": only letters, digits, - and _ are allowed");
@@ -90,6 +114,7 @@ Result<S3Options> ReadS3Options(const std::string& url, const ConfigMap& setting
     return Fail(Errc::kInvalidArgument,
                 "gneiss.remote.s3.endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
   }
+  GNEISS_ASSIGN_OR_RETURN(options.put_headers, EncryptionHeaders(settings));
   options.ca_file = StaticSetting(settings, "gneiss.remote.s3.ca.location");
   GNEISS_ASSIGN_OR_RETURN(options.credentials, ReadCredentials(settings, options.region));
   return options;
@@ -100,7 +125,7 @@ Result<std::shared_ptr<engine::ObjectStore>> MakeStore(const std::string& url,
   constexpr std::string_view kRoot = "file:///";
   if (url.starts_with(kRoot)) return engine::MakeDirectoryStore(url.substr(kRoot.size() - 1));
   GNEISS_ASSIGN_OR_RETURN(S3Options options, ReadS3Options(url, settings));
-  return MakeS3Store(std::move(options));
+  return MakeS3Store(std::make_unique<S3Client>(std::move(options)));
 }
 
 }  // namespace gneiss::server::remote

@@ -15,6 +15,7 @@ Result<S3Options> ReadWithKeys(const std::string& url, ConfigMap settings = {}) 
 }
 
 TEST(StoreSettingsTest, TheBucketIsInTheHostOnlyOnAws) {
+  for (const char* const name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) ::unsetenv(name);
   EXPECT_EQ(ReadWithKeys("s3://logs").value().bucket_url,
             "https://logs.s3.us-east-1.amazonaws.com");
   EXPECT_EQ(ReadWithKeys("s3://a.b").value().bucket_url, "https://s3.us-east-1.amazonaws.com/a.b");
@@ -34,6 +35,20 @@ TEST(StoreSettingsTest, BadValuesAreRefusedWithoutShowingAPassword) {
   EXPECT_FALSE(ReadWithKeys("s3://a", {{"gneiss.remote.s3.endpoint", "ftp://host"}}));
   EXPECT_FALSE(ReadWithKeys("s3://a", {{"gneiss.remote.s3.region", "a/b"}}));
   EXPECT_FALSE(ReadWithKeys("s3://a", {{"gneiss.remote.s3.access.key.id", "a\r\nb"}}));
+}
+
+TEST(StoreSettingsTest, TheRegionSettingComesBeforeTheVariable) {
+  ::setenv("AWS_REGION", "eu-west-1", 1);
+  EXPECT_EQ(ReadWithKeys("s3://a").value().region, "eu-west-1");
+  EXPECT_EQ(ReadWithKeys("s3://a", {{"gneiss.remote.s3.region", "own"}}).value().region, "own");
+  ::unsetenv("AWS_REGION");
+}
+
+TEST(StoreSettingsTest, AKmsKeyNeedsKms) {
+  ConfigMap settings{{"gneiss.remote.s3.sse.kms.key.id", "alias/backup"}};
+  EXPECT_FALSE(ReadWithKeys("s3://a", settings));
+  settings["gneiss.remote.s3.sse"] = "aws:kms";
+  EXPECT_EQ(ReadWithKeys("s3://a", settings).value().put_headers.size(), 2U);
 }
 
 TEST(XmlTextsTest, OnlyAWholeDocumentWithoutADoctypeCounts) {
