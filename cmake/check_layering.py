@@ -24,11 +24,11 @@ FOLDERS = {
     "server/tools/producer": "tools net/client net/client/calls",
     "server/tools":
         "commands coordinator/group/protocol net/client security config metadata <boost/json> "
-        "net/http engine/format net/client/calls",
+        "net/http engine/format net/client/calls backup",
     "server":
         "commands commands/container controller_server proxy_server broker net/dispatch config",
     "server/commands":
-        "commands/container seed set_aside cluster/controller net/client/calls "
+        "commands/container seed set_aside backup remote cluster/controller net/client/calls "
         "broker admin cluster/member net/client net/http security config metadata engine/format "
         "cluster/migration engine/files engine/repair engine/snapshot engine/stores <gflags>",
     "server/commands/container":
@@ -46,7 +46,7 @@ FOLDERS = {
         "net/dispatch security config base/loops <boost/asio>",
     "server/broker":
         "registry/rest registry/service "
-        "seed set_aside remote cluster/migration "
+        "seed set_aside backup remote cluster/migration "
         "share "
         "coordinator/share coordinator/runtime coordinator/transaction/state "
         "share/dead_letters internal_client replica/disks "
@@ -55,9 +55,6 @@ FOLDERS = {
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
         "cluster/member cluster/controller net/client net/http net net/dispatch quota security "
         "config metadata base/loops engine/snapshot engine/stores <boost/asio>",
-    "server/remote":
-        "admin/metrics coordinator/group/records coordinator/runtime replica/partitions "
-        "cluster/member cluster/controller config metadata engine/format <boost/json> <openssl>",
     "server/set_aside":
         "seed/format internal_client admin/metrics net/http metadata net/client net/client/calls "
         "config",
@@ -85,7 +82,13 @@ FOLDERS = {
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
-        "replica/verify <boost/asio>",
+        "replica/verify backup <boost/asio>",
+    "server/backup":
+        "remote upstream/offsets coordinator/group coordinator/group/share replica/partitions "
+        "cluster/member cluster/controller net/dispatch security config metadata <boost/json>",
+    "server/remote":
+        "admin/metrics coordinator/group/records coordinator/runtime replica/partitions security "
+        "cluster/member cluster/controller config metadata engine/format <boost/json> <openssl>",
     "server/handlers/common":
         "share share/partition share/dead_letters "
         "coordinator/group coordinator/group/share "

@@ -63,7 +63,10 @@ gneiss_library(gneiss_engine_cold COLD
     stores/write_ahead_logs.cc tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc
     tier/bucket_restore.cc tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc
     tier/object_format.cc tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
-    tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc verify/verification.cc
+    tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc
+    tier/backup_download.cc tier/broker_reports.cc tier/deletion_notes.cc tier/manifest_check.cc
+    tier/partition_requests.cc tier/partition_tasks.cc tier/pending_producers.cc
+    verify/verification.cc
   DEPS gneiss_engine)
 target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
 set_target_properties(gneiss_engine PROPERTIES LINK_INTERFACE_MULTIPLICITY 3)  # for GNU ld
@@ -134,6 +137,7 @@ gneiss_test(engine_cut_test
 gneiss_test(engine_tier_test
   SOURCES tier/adoption_test.cc tier/bucket_owner_test.cc tier/bucket_restore_test.cc
           tier/download_cache_test.cc tier/remote_reader_test.cc tier/tiered_partition_test.cc
+          tier/partition_requests_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)
@@ -224,3 +228,9 @@ gneiss_fuzzer(fuzz_log_model
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/fuzz_log_model
   RUNS 30
   DEPS gneiss_engine_testing)
+
+gneiss_fuzzer(fuzz_bucket_objects
+  SOURCES fuzz/fuzz_bucket_objects.cc
+  CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/fuzz_bucket_objects
+  RUNS 20000
+  DEPS gneiss_engine)

@@ -109,6 +109,8 @@ enum class ApiKey : std::int16_t {
   // From `gneiss cluster` to Gneiss brokers.
   kListDamagedReplicas = 20005,
   kCheckReplica = 20006,
+  // From `gneiss backup` and from other brokers.
+  kBackup = 20007,
 };
 
 }  // namespace gneiss::protocol

@@ -436,6 +436,10 @@ int Main(int argc, char** argv) {
     std::cout << *text;
     return EXIT_SUCCESS;
   }
+  if (line->command == CommandLine::Command::kBackup) {
+    const Result<int> code = InspectBucket(parsed->config, line->backup, std::cout);
+    return code ? *code : Refuse(code.error());
+  }
   if (line->command == CommandLine::Command::kRepair) {
     const SlowWork slow(DoingWith("all files are being read", parsed->config.log_dirs));
     const Status repaired =
@@ -459,7 +463,7 @@ int Main(int argc, char** argv) {
   if (line->restore && (parsed->config.quorum || parsed->config.controller)) {
     return Refuse({Errc::kInvalidArgument,
                    "--restore makes a standalone broker, and these settings are those of a "
-                   "cluster: add --standalone"});
+                   "cluster: add --standalone, and name an empty --data_dir"});
   }
   if (line->join && !parsed->config.quorum) {
     return Refuse({Errc::kInvalidArgument,

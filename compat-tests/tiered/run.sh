@@ -8,5 +8,6 @@ export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-[ $# -gt 0 ] || set -- test_directory test_restore test_s3_faults test_credentials test_minio
+[ $# -gt 0 ] || set -- test_directory test_restore test_s3_faults test_credentials test_minio \
+  test_backup test_streams
 exec "$python" -m harness.unit "$@"

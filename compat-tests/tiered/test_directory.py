@@ -15,7 +15,7 @@ class DirectoryTest(TieredCase):
     def test_life_of_a_topic(self) -> None:
         self.check_life_of_a_topic()
         self.assertEqual(self.broker.stop(), 0)  # it may be replacing the catalog
-        self.assertEqual([path.name for path in self.files()], ["catalog"])
+        self.assertEqual({path.name for path in self.files()}, {"catalog", "catalog.copy", "1"})
 
     def test_a_catalog_that_a_crash_left_unfinished_is_removed(self) -> None:
         self.start()

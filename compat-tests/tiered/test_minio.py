@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A real S3 server over TLS, if `minio` is on the PATH."""
 
+import base64
+import os
 import shutil
 import ssl
 import unittest
 import urllib.request
 
+from harness import backup
 from harness.certificates import Authority
 from harness.ports import free_port
 from harness.process import Process
@@ -27,6 +30,8 @@ class MinioTest(TieredCase):
         command = ["minio", "server", f"--address={address}", f"--certs-dir={certs}", "minio"]
         server = Process(command, self.folder / "minio.log", self.folder)
         server.environment = {
+            "MINIO_KMS_SECRET_KEY": f"backup:{base64.b64encode(os.urandom(32)).decode()}",
+            "MINIO_SITE_REGION": "eu-west-1",
             "HOME": str(self.folder),
             "MINIO_ROOT_USER": ACCESS_KEY,
             "MINIO_ROOT_PASSWORD": SECRET_KEY,
@@ -41,6 +46,7 @@ class MinioTest(TieredCase):
                 return True
 
         wait_until(is_ready, server.log_tail, 120, 0.1, (OSError,))
+        self.environment["AWS_REGION"] = "eu-west-1"
         self.settings |= s3_settings(f"https://{address}")
         self.settings["gneiss.remote.s3.ca.location"] = str(authority.certificate)
 
@@ -51,9 +57,20 @@ class MinioTest(TieredCase):
     def test_restore(self) -> None:
         self.start_with_history(3000)
         self.wait_for_log("verifies uploads by CRC32C")
-        self.start({}, "restored", "--restore")
+        self.start({}, "restored", "--restore", "--take_over")
         self.write(10)
         self.wait_until_remote()
+        self.assert_reads_back(TOPIC, self.sent)
+
+    def test_server_side_encryption(self) -> None:
+        self.settings["gneiss.remote.s3.sse"] = "aws:kms"
+        self.settings["gneiss.remote.s3.sse.kms.key.id"] = "backup"
+        self.start_with_history()
+        backup.run(self.bootstrap, "verify", "--read-data")
+        self.broker.stop()
+        stored = b"".join(self.files("minio/bucket").values())
+        self.assertFalse(any(one.value and one.value in stored for one in self.sent))
+        self.start({}, "restored", "--restore")
         self.assert_reads_back(TOPIC, self.sent)
 
     def test_the_log_names_the_setting_that_is_wrong(self) -> None:

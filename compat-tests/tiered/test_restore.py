@@ -2,29 +2,21 @@
 """Backups, and brokers that start from the bucket alone."""
 
 import json
-import shlex
 import shutil
 import urllib.request
 from typing import Any
 
 from confluent_kafka import TopicPartition
 
-from harness import records, share
-from harness.broker_process import BrokerProcess
+from harness import backup, records, share
 from harness.clients import Record
 from harness.ports import free_port
-from tiered_case import LATEST, TOPIC, TieredCase
+from tiered_case import TOPIC, TieredCase
 
 BUCKET = "bucket"
 NO_UPLOADS = {"remote.log.copy.disable": "true", "local.retention.bytes": "-2"}
 ACL = {"ResourceType": 2, "Principal": "User:a", "Host": "*", "Operation": 3, "PermissionType": 3}
 GROUP = "readers"
-
-
-def manifest_end(manifest: bytes) -> int:
-    """See docs/on-disk-format.md."""
-    object_bytes = 68
-    return int.from_bytes(manifest[-64:-56]) if len(manifest) > object_bytes else 0
 
 
 class RestoreTest(TieredCase):
@@ -40,12 +32,9 @@ class RestoreTest(TieredCase):
         }
 
     def wait_for_backup(self, topic: str) -> None:
-        """Until the manifest names an object that ends where the log does."""
-        end = self.fetch({topic: 0})[0]["HighWatermark"]
-
         def has_all() -> bool:
-            paths = (self.folder / BUCKET).glob(f"topics/{topic}.*/0/manifest")
-            return any(manifest_end(one.read_bytes()) >= end for one in paths)
+            status = backup.report(self.bootstrap, "status")["partitions"][topic, 0]
+            return bool(status["end_offset"] == status["log_end_offset"])
 
         self.wait_until(has_all, f"the backup of {topic}")
 
@@ -183,7 +172,7 @@ class RestoreTest(TieredCase):
         self.write(10)
         self.wait_until_remote()
         original = self.broker
-        self.start({}, "copy", "--restore")
+        self.start({}, "copy", "--restore", "--take_over")
         self.produce(TOPIC, [Record(b"zombie")], bootstrap_servers=original.bootstrap)
         self.wait_until(lambda: "has taken the bucket over" in original.log.read_text(), "a line")
         self.write(10)
@@ -226,9 +215,11 @@ class RestoreTest(TieredCase):
         self.lose_the_disk()
         (manifest,) = (self.folder / BUCKET).rglob("manifest")
         manifest.rename(self.folder / "away")
-        with self.assertRaisesRegex(RuntimeError, f"cannot restore: {TOPIC}-0: .* is missing"):
+        manifest.mkdir()
+        with self.assertRaisesRegex(RuntimeError, f"cannot restore: {TOPIC}-0: read "):
             self.start({}, "data", "--restore")
         self.assertRaisesRegex(RuntimeError, "is incomplete", self.start)
+        manifest.rmdir()
         (self.folder / "away").rename(manifest)
         self.start({}, "data", "--restore")
         self.assert_reads_back(TOPIC, self.sent)
@@ -246,25 +237,3 @@ class RestoreTest(TieredCase):
         self.wait_for_log("purged prefix=topics/other.")
         self.wait_until_remote()
         self.read_messages(TOPIC, 1)
-
-    def test_the_commands_of_the_manual(self) -> None:
-        self.start_with_history()
-        page = self.manual("backup.md")
-        page.run(page.commands("Back up")[0])
-        share.create_topic(self.call, "orders", 1)
-        self.produce("orders", [Record(b"value")])
-        self.wait_for_backup("orders")
-        self.lose_the_disk()
-        (self.folder / "server.properties").write_text(
-            "".join(f"{k}={v}\n" for k, v in self.settings.items())
-        )
-        for heading in ("Read the bucket without changing it", "Restore"):
-            command = [self.program[0], *shlex.split(page.commands(heading)[0])[1:]]
-            broker = BrokerProcess(
-                command, self.folder / heading[:4], self.folder / "page.log", cwd=self.folder
-            )
-            broker.start()
-            self.addCleanup(broker.stop)
-            self.bootstrap = broker.bootstrap
-            self.read_messages("orders", 1)
-        self.assertEqual(self.offset(LATEST), 10)

@@ -59,6 +59,7 @@ class TieredCase(OwnBrokerCase, ClientCase):
         self.settings = dict(SETTINGS)
         self.environment = {"no_proxy": "127.0.0.1", "AWS_EC2_METADATA_DISABLED": "true"}
         self.sent: list[Record] = []
+        self._killed: list[BrokerProcess] = []
 
     def start(
         self, settings: dict[str, str] | None = None, name: str = "data", *flags: str
@@ -73,8 +74,16 @@ class TieredCase(OwnBrokerCase, ClientCase):
             broker.ports.clear()
         broker.environment = dict(self.environment)
         broker.start()
-        self.addCleanup(lambda: self.assertEqual(broker.stop(), 0, broker.log_tail()))
+        self.addCleanup(self._stop, broker)
         self.broker, self.bootstrap = broker, broker.bootstrap
+
+    def _stop(self, broker: BrokerProcess) -> None:
+        if broker not in self._killed:
+            self.assertEqual(broker.stop(), 0, broker.log_tail())
+
+    def kill_for_good(self) -> None:
+        self._killed.append(self.broker)
+        self.broker.kill()
 
     def snapshot(self, name: str) -> None:
         places = [f"--data_dir={self.folder}/data", f"--to={self.folder / name}"]

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -79,35 +82,124 @@ Result<std::string> LastRemoteUrl(MetadataLog& metadata);
 // Whether the metadata were copied from a broker with tiered storage, without its right to write.
 Result<bool> IsDetachedCopy(MetadataLog& metadata, const std::filesystem::path& directory);
 
-// BucketRestore fills logs from a bucket. Each step can be repeated after a crash. Errors are
-// sentences for an operator. All calls block. Threads: one.
+struct BackupRange {
+  Offset begin = kNoOffset;
+  Offset end = kNoOffset;
+  auto operator<=>(const BackupRange&) const = default;
+};
+
+// What a restore of one partition would return. The offsets are kNoOffset while they are unknown.
+struct PartitionBackup {
+  TopicPartition tp;
+  RemoteTopicId topic{};
+  RemoteUse use = RemoteUse::kNone;
+  BackupRange stored{};
+  std::vector<BackupRange> gaps{};
+  Offset log_end = kNoOffset;  // of the brokers' log
+  TimestampMs uploaded_at = kNoTimestamp;
+  TimestampMs complete_at = kNoTimestamp;  // when the bucket was last known to have all records
+  TimestampMs checked_at = kNoTimestamp;
+  std::uint64_t bytes = 0;
+  // What only an undo returns: the records from here to stored.begin, and replaced objects.
+  Offset expired_from = kNoOffset;
+  std::uint64_t dropped_bytes = 0;
+  std::uint64_t repaired_objects = 0;  // since the broker's start
+  bool is_importing = false;           // until the high watermark has reached import_end
+  Offset import_end = kNoOffset;
+  std::vector<BackupRange> import_gaps{};
+  std::string problem{};  // a sentence for an operator
+};
+
+// How much of each object a check reads.
+enum class CheckDepth : std::uint8_t { kListing, kTails, kAllBytes };
+
+// The objects from which an undo fills a new topic.
+struct UndoSource {
+  enum class Kind : std::uint8_t { kCurrent, kExpired, kReplaced };
+  std::string name;
+  RemoteTopicId topic{};
+  Kind kind = Kind::kCurrent;
+  std::vector<Offset> ends{};  // of kExpired, by partition
+  bool operator==(const UndoSource&) const = default;
+};
+
+// What a broker saves of a topic just before its deletion.
+struct DeletionNote {
+  struct GroupOffset {
+    std::string group;
+    bool is_share_group = false;
+    PartitionId partition{0};
+    Offset offset{0};
+    std::string metadata{};
+    bool operator==(const GroupOffset&) const = default;
+  };
+  std::int16_t replication_factor = -1;
+  // The partitions of __consumer_offsets whose groups it has, and how many there are.
+  std::set<std::int32_t> coordinators{};
+  std::int32_t coordinator_count = 0;
+  std::map<PartitionId, Offset> log_ends{};  // stable ones, of the partitions that it leads
+  std::vector<GroupOffset> offsets{};
+  bool operator==(const DeletionNote&) const = default;
+};
+Status WriteDeletionNote(ObjectStore& store, const std::string& name, const RemoteTopicId& topic,
+                         BrokerId writer, const DeletionNote& note);
+// Those of all brokers as one. Nothing if none is intact.
+Result<std::optional<DeletionNote>> ReadDeletionNotes(ObjectStore& store, const std::string& name,
+                                                      const RemoteTopicId& topic);
+
+// A broker writes this regularly, as a sign of life and so that a restore knows what it lacks.
+struct BrokerReport {
+  CatalogHead head{};
+  TimestampMs written_at = kNoTimestamp;
+  std::int32_t interval_ms = 0;  // until the next one; 0: the broker has stopped
+  std::map<std::pair<Uuid, PartitionId>, Offset> log_ends{};  // of leaders and followers
+};
+using BrokerReports = std::map<std::string, BrokerReport>;  // by key
+
+// BucketRestore inspects a bucket, and fills logs from it. Each step can be repeated after a crash.
+// Errors are sentences for an operator. All calls block. Threads: one.
 class BucketRestore {
  public:
-  // Reads the catalog.
-  static Result<BucketRestore> Open(std::shared_ptr<ObjectStore> store, std::string url);
+  // Reads the catalog. Each request is retried for `patience` while the server is unavailable.
+  static Result<BucketRestore> Open(std::shared_ptr<ObjectStore> store, std::string url,
+                                    std::chrono::milliseconds patience = {});
   const Catalog& catalog() const { return catalog_; }
+  bool has_lost_catalog() const { return has_lost_catalog_; }  // so this is its copy
 
+  // Completes entries that have `tp`, `topic` and `use`. Writes nothing.
+  void Inspect(std::span<PartitionBackup> partitions, CheckDepth depth) const;
+
+  // Whether a broker of the owner runs. Unless all have stopped cleanly or long ago, this watches
+  // their reports for three intervals.
+  Result<bool> IsOwnerAlive() const;
   // Raises the generation, which detaches the former owner. Without it nothing is written.
   Status TakeOver();
 
   struct Partition {
     std::shared_ptr<PartitionLog> log;
-    RemoteTopicId topic;
-    // Results:
-    TimestampMs uploaded_at = kNoTimestamp;  // of its last object
-    LeaderEpoch leader_epoch{0};             // in which it leads now, above all that it has had
+    PartitionBackup backup;  // as for Inspect
+    bool includes_expired = false;
+    LeaderEpoch leader_epoch{0};  // in which it leads afterwards, above all that it has had
   };
-  // A log that has all of the bucket's records keeps its own. The logs are fsynced.
+  // A log that has all of the bucket's records keeps its own. Lost objects become gaps. The logs
+  // are fsynced.
   Status Restore(std::span<Partition> partitions) const;
   // After TakeOver, the data directory gets the right to write.
   Status Finish(MetadataLog& metadata, const std::filesystem::path& directory) const;
 
  private:
+  // Runs `work(index)` on many threads, and logs the progress.
+  void ForEach(std::size_t count, const char* activity,
+               const std::function<void(std::size_t)>& work) const;
+  Status InspectOne(PartitionBackup& backup, CheckDepth depth) const;
   Status RestoreOne(Partition& partition) const;
 
   std::shared_ptr<ObjectStore> store_;
+  std::function<std::uint64_t()> downloaded_bytes_;
   std::string url_;
   Catalog catalog_;
+  BrokerReports reports_;
+  bool has_lost_catalog_ = false;
   bool owns_ = false;
 };
 

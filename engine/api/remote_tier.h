@@ -20,8 +20,10 @@ namespace gneiss::engine {
 struct RemoteUsage {
   std::uint64_t bytes = 0;
   std::uint64_t objects = 0;
-  std::uint64_t lag_bytes = 0;    // not yet uploaded
-  std::uint64_t lag_seconds = 0;  // the longest wait of a record that could be
+  std::uint64_t lag_bytes = 0;      // not yet uploaded
+  std::uint64_t lag_seconds = 0;    // the longest wait of a record that could be
+  std::uint64_t dropped_bytes = 0;  // kept for an undo
+  std::uint64_t lost_objects = 0;
   std::uint64_t failing_partitions = 0;
   std::uint64_t waiting_partitions = 0;  // that cannot lead or follow without the bucket
 };
@@ -43,12 +45,38 @@ struct RemoteMembership {
   bool has_catalog = false;
 };
 
+// Work on the partitions that a broker leads.
+struct BackupRequest {
+  enum class Kind : std::uint8_t { kStatus, kUpload, kVerify };
+  Kind kind = Kind::kStatus;
+  CheckDepth depth = CheckDepth::kTails;
+  std::set<std::string> topics{};  // empty: all
+  // Of kUpload. Unless it is empty, only the transactions of these producers have to be uploaded.
+  std::set<ProducerId> producers{};
+};
+struct BackupProgress {
+  std::size_t done = 0;
+  std::size_t total = 0;
+  std::uint64_t bytes = 0;
+};
+
+// How a replica uses the bucket. May change at any time.
+struct ReplicaPolicy {
+  std::chrono::milliseconds delete_delay{0};
+  bool is_listed = true;      // false: it is only being filled from `source`
+  bool is_backed_up = false;  // if it is tiered, remote.copy.lag.* then yield to a BackupRequest
+  bool has_group_offsets = false;
+  bool has_old_peers = false;  // brokers of 0.4.0, which know only the first manifest format
+  std::shared_ptr<const UndoSource> source = nullptr;
+};
+
 // What a RemoteTier needs from its broker. Threads: any of the tier's.
 class TierHost {
  public:
   struct Replica {
     std::shared_ptr<PartitionLog> log;
     bool uploads_at_once = false;
+    ReplicaPolicy policy{};
   };
   struct Assignment {
     std::vector<Replica> replicas{};  // tiered or backed up
@@ -66,6 +94,11 @@ class TierHost {
   virtual Status OnCatalog(const RemoteOwner& owner, const std::set<Uuid>& deleted) = 0;
   // PartitionLog::CheckAgainstTier has become true.
   virtual void OnChecked() = 0;
+  // How long the objects of a topic stay once it is not live.
+  virtual std::chrono::milliseconds DeleteDelayOf(const RemoteTopicId& id,
+                                                  const CatalogTopic& topic) const = 0;
+  // Has all brokers upload what these transactional producers have written. Blocks.
+  virtual Status UploadTransactions(const std::set<ProducerId>& producers) = 0;
 };
 
 // RemoteTier is the tiered storage and the backup of a broker (docs/tiered-storage.md). Destroy it
@@ -81,7 +114,7 @@ class RemoteTier {
     bool is_read_only = false;
     std::chrono::milliseconds task_interval{};
     std::chrono::milliseconds upload_interval{};
-    std::chrono::milliseconds delete_delay{};
+    BrokerId broker_id{0};
     std::size_t cache_bytes = 0;
     std::size_t reader_threads = 1;
     std::size_t copier_threads = 1;
@@ -95,9 +128,25 @@ class RemoteTier {
 
   // Begins the background work.
   virtual void Start() = 0;
+  // Ends it, and waits. Calls that block fail soon.
+  virtual void Stop() = 0;
   // The result is to be called when the metadata have changed. It may outlive the tier.
   virtual std::function<void()> Waker() const = 0;
   virtual RemoteStats Stats() const = 0;
+
+  // Blocks until each partition has succeeded or has a problem, or until `goes_on` returns false.
+  virtual std::vector<PartitionBackup> Serve(
+      const BackupRequest& request, const std::function<bool(const BackupProgress&)>& goes_on) = 0;
+  // Checks the catalog, and brings it up to date if this broker writes it. Blocks.
+  virtual Status SyncCatalog() = 0;
+  // Why this broker cannot write to the bucket, as far as it knows. These make no request.
+  virtual Status CheckWritable() const = 0;
+  virtual bool is_detached() const = 0;
+  virtual std::shared_ptr<const Catalog> catalog() const = 0;
+  virtual std::shared_ptr<ObjectStore> store() const = 0;
+  virtual const std::string& url() const = 0;
+  // Writes the last BrokerReport. Blocks.
+  virtual void ReportStop() = 0;
 };
 
 }  // namespace gneiss::engine

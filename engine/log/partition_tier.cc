@@ -19,6 +19,14 @@ std::unexpected<Error> NoRemoteLog() {
 
 }  // namespace
 
+ReadView ViewOfLost(Offset from, Offset end, LeaderEpoch epoch) {
+  end = from + std::clamp<std::int64_t>(end - from, 1, INT32_MAX);
+  ReadView lost{.batches = {}, .bytes = records::kHeaderBytes};
+  lost.batches.push_back(SharedBytes::CopyOf(BatchOfLost(from, end, epoch).bytes()));
+  lost.aborted.emplace();
+  return lost;
+}
+
 void RocksPartitionLog::SetRemoteLog(std::shared_ptr<RemoteLog> remote) {
   const MutexLock lock(mutex_);
   remote_ = std::move(remote);
@@ -26,8 +34,7 @@ void RocksPartitionLog::SetRemoteLog(std::shared_ptr<RemoteLog> remote) {
 
 RocksPartitionLog::TierView RocksPartitionLog::GetTierView() const {
   const MutexLock lock(mutex_);
-  const bool waits =
-      follows_ && tier_waits_.need_epoch == role_epoch_ && config_.tiering != Tiering::kOff;
+  const bool waits = follows_ && tier_waits_.need_epoch == role_epoch_;
   return {.is_open = CheckOpen().has_value(),
           .family = family_,
           .config = config_,
@@ -70,6 +77,11 @@ void RocksPartitionLog::EndTierNeed(const TierView& served) {
   if (tier_waits_.need_epoch != served.leader_epoch) return;
   if (served.need == TierNeed::kCheck) tier_waits_.checked_epoch = served.leader_epoch;
   tier_waits_.need = TierNeed::kNone;
+}
+
+void RocksPartitionLog::HoldRetention(std::optional<Offset> from) {
+  const MutexLock lock(mutex_);
+  tier_waits_.retention_held_from = from;
 }
 
 // For half of the time at most, or a follower without access to the bucket would fill this disk.
@@ -141,11 +153,7 @@ Result<ReadView> RocksPartitionLog::ReadRemote(const ReadBounds& bounds, Offset 
     return bounds.remote->Read(from, limits);
   }
   // Damage has taken these before their upload, which the start has reported.
-  const Offset end = from + std::min<std::int64_t>(bounds.log_start - from, INT32_MAX);
-  ReadView lost{.batches = {}, .bytes = records::kHeaderBytes};
-  lost.batches.push_back(SharedBytes::CopyOf(BatchOfLost(from, end, EpochAt(from)).bytes()));
-  lost.aborted.emplace();
-  return lost;
+  return ViewOfLost(from, bounds.log_start, EpochAt(from));
 }
 
 bool RocksPartitionLog::LacksRecords(const Result<ReadView>& local, Offset from, Offset end) {

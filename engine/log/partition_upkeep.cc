@@ -21,6 +21,8 @@ std::optional<RocksPartitionLog::View> RocksPartitionLog::GetView() const {
             .expires = !follows_,
             .cuts = cuts_,
             .keep_from = KeptFrom()};
+  if (const auto held = tier_waits_.retention_held_from)
+    view.keep_from = std::min(*held, view.keep_from.value_or(*held));
   if (!UsesLocalRetention()) return view;
   view.config.cleanup_delete = true;
   view.config.retention_ms = config_.local_retention_ms;

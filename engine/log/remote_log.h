@@ -8,6 +8,9 @@
 
 namespace gneiss::engine {
 
+// One batch without records for [from, end), or for its first 2^31 offsets.
+ReadView ViewOfLost(Offset from, Offset end, LeaderEpoch epoch);
+
 // RemoteLog serves the part of a partition that is only in tiered storage. No call blocks.
 // Errors: kRemotePending while something is being downloaded, and kStorage. Threads: any.
 class RemoteLog {

@@ -213,6 +213,8 @@ class RocksPartitionLog final : public PartitionLog,
     std::int64_t written_bytes = 0;  // since Open
   };
   TierView GetTierView() const EXCLUDES(mutex_);
+  // retention.ms stops there, where the backup ends. Not persisted.
+  void HoldRetention(std::optional<Offset> from) EXCLUDES(mutex_);
   void EndTierNeed(const TierView& served) EXCLUDES(mutex_);
   std::vector<format::EpochStart> EpochStarts() const EXCLUDES(mutex_);
   // The bucket has these records of the log. Blocks until that and the log are fsynced.
@@ -415,6 +417,7 @@ class RocksPartitionLog final : public PartitionLog,
     LeaderEpoch need_epoch = kNoLeaderEpoch;
     LeaderEpoch checked_epoch = kNoLeaderEpoch;
     TimePoint local_start_held_until = TimePoint::min();
+    std::optional<Offset> retention_held_from;
   };
   TierWaits tier_waits_ GUARDED_BY(mutex_);
   bool is_being_cut_ GUARDED_BY(mutex_) = false;  // by Truncation

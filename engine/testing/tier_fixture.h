@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/api/await_log.h"
+#include "engine/cleaner/cleaner_pool.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/faulty_disk_fixture.h"
 #include "engine/testing/manual_clock.h"
@@ -109,7 +110,8 @@ class TierFixture : public FaultyDiskFixture {
                                                                 .is_standalone = is_standalone_,
                                                                 .is_read_only = is_read_only_});
     EXPECT_TRUE(owner_->Follow(membership_));
-    writer_.emplace(*bucket_, *owner_, std::chrono::seconds(10));
+    writer_.emplace(*bucket_, *owner_,
+                    [](const auto&, const auto&) { return std::chrono::seconds(10); });
     Configure();
   }
   // Applies config_.
@@ -120,7 +122,30 @@ class TierFixture : public FaultyDiskFixture {
     partition_.emplace(
         tier::TieredPartition::Services{bucket_, cache_, *owner_, clock_, upload_interval_}, log(),
         role);
+    partition_->SetPolicy(policy_);
   }
+  void UseAsBackup(bool is_compacted = false) {
+    config_.tiering = Tiering::kOff;
+    config_.cleanup_compact = is_compacted;
+    config_.min_cleanable_dirty_ratio = 0;
+    config_.segment_ms = 0;  // so that no object is replaced for being small
+    Configure();
+  }
+  void Compact() {
+    Flush();
+    CleanerOptions options;
+    options.threads = 0;
+    CleanerPool(options, Clock::System(), [this] { return std::vector{log()}; }).CleanDirtiest();
+    EXPECT_EQ(log_->offsets().clean_end, log_->offsets().log_end);
+  }
+  // Serves the request to its end.
+  PartitionBackup Serve(const BackupRequest& request) {
+    tier::TieredPartition::Cursor cursor;
+    EXPECT_TRUE(ComesTrue(
+        [&] { return partition_->Serve(request, cursor, clock_.WallMs()).value_or(true); }));
+    return partition_->Describe();
+  }
+  PartitionBackup Verify() { return Serve({BackupRequest::Kind::kVerify, CheckDepth::kAllBytes}); }
   std::shared_ptr<RocksPartitionLog> log() const {
     return std::static_pointer_cast<RocksPartitionLog>(log_);
   }
@@ -209,6 +234,7 @@ class TierFixture : public FaultyDiskFixture {
   const std::shared_ptr<FaultyStore> bucket_;
   RemoteMembership membership_{RemoteOwner{Uuid::Random()}};
   CatalogUpdate update_;
+  ReplicaPolicy policy_;
   std::chrono::milliseconds upload_interval_{0};
   bool is_standalone_ = true;
   ManualClock clock_;
@@ -238,6 +264,14 @@ class TierReplica final : public TierFixture {
     Tier();
     EXPECT_TRUE(log_->CheckAgainstTier(epoch()));
     Lead(next);
+  }
+  Result<PartitionBackup> Restore(bool takes_over) {
+    GNEISS_ASSIGN_OR_RETURN(BucketRestore restore, BucketRestore::Open(bucket_, "url"));
+    if (takes_over) GNEISS_RETURN_IF_ERROR(restore.TakeOver());
+    const RemoteUse use = restore.catalog().content.topics.at({topic_id_}).use;
+    BucketRestore::Partition partition{log(), {tp_, {topic_id_}, use}};
+    GNEISS_RETURN_IF_ERROR(restore.Restore({&partition, 1}));
+    return partition.backup;
   }
   void Adopt() {
     log_->AdoptTier(epoch());

@@ -5,16 +5,12 @@
 
 #include "engine/api/await_log.h"
 #include "engine/api/log_gaps.h"
-#include "engine/api/producer_list.h"
-#include "engine/files/data_blocks.h"
 #include "engine/log/truncation.h"
-#include "protocol/records/control_record.h"
+#include "engine/tier/backup_download.h"
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::engine::tier {
 namespace {
-
-constexpr std::uint64_t kBackupGetBytes = 2 << 20;
 
 // Whether the record before `end` is the same in both, or gone from one of them.
 bool AgreeBefore(const RocksPartitionLog& log, const Manifest& manifest, Offset end) {
@@ -32,81 +28,13 @@ Status Restart(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBuc
                   [&] { return bucket.is_interrupted(); });
 }
 
-Status AppendBlocks(RocksPartitionLog& log, const SharedBytes& bytes,
-                    std::span<const ObjectTail::Block> blocks, LeaderEpoch as) {
-  const Offset from = log.offsets().log_end;
-  std::vector<SharedBytes> batches;
-  for (const ObjectTail::Block& block : blocks) {
-    const SharedBytes one = bytes.Slice(block.at - blocks.front().at, block.bytes);
-    GNEISS_RETURN_IF_ERROR(VerifyBlock(one.text(), block));
-    for (sst::DataBlockReader reader(one.view()); reader.NextBatch();) {
-      const auto at = static_cast<std::size_t>(reader.batch().data() - one.data());
-      if (reader.last_offset() >= from) batches.push_back(one.Slice(at, reader.batch().size()));
-    }
-  }
-  return log.AppendRecovered(as, std::move(batches));
-}
-
-Status Download(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucket& bucket,
-                LeaderEpoch as) {
-  const Manifest& manifest = *bucket.manifest();
-  const auto view = log->GetTierView();
+// A compacted log may have missed tombstones.
+bool ResumesDownload(const RocksPartitionLog& log, const Manifest& manifest, Offset from) {
+  const auto view = log.GetTierView();
   const Offset end = view.local.log_end;
-  // A compacted log may have missed tombstones.
-  const bool resumes = end >= manifest.log_start && end == log->offsets().log_end &&
-                       end < manifest.end() &&
-                       (end == view.local.log_start ||
-                        (!view.config.cleanup_compact && AgreeBefore(*log, manifest, end)));
-  const Offset from = resumes ? end : manifest.log_start;
-  if (!resumes) {
-    GNEISS_RETURN_IF_ERROR(
-        Restart(log, bucket, {Truncation::Kind::kRestart, manifest.log_start, as}));
-  }
-  for (const RemoteObject& object : manifest.From(from)) {
-    GNEISS_ASSIGN_OR_RETURN(const ObjectTail tail, bucket.ReadTail(object));
-    for (auto rest = tail.From(from); !rest.empty();) {
-      ObjectStore::Range range{.at = rest.front().at};
-      std::size_t count = 0;
-      while (count < rest.size() && range.bytes < kBackupGetBytes)
-        range.bytes += rest[count++].bytes;
-      GNEISS_ASSIGN_OR_RETURN(std::string bytes, bucket.Read(object, range));
-      GNEISS_RETURN_IF_ERROR(
-          AppendBlocks(*log, SharedBytes::Own(std::move(bytes)), rest.first(count), as));
-      rest = rest.subspan(count);
-    }
-  }
-  return {};
-}
-
-// All of them had ended before the upload, and the last object lists those that were aborted.
-Status EndTransactions(RocksPartitionLog& log, const PartitionBucket& bucket, LeaderEpoch as) {
-  const Manifest& manifest = *bucket.manifest();
-  std::vector<ActiveProducer> open = CachedProducers(log);
-  std::erase_if(open, [&](const ActiveProducer& one) {
-    const Offset first = one.current_txn_start_offset;
-    return first == kNoOffset || first >= manifest.end();
-  });
-  if (open.empty() || manifest.objects.empty()) return {};
-  GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket.ReadLastTail());
-  Offset next = log.GetTierView().local.log_end;
-  std::vector<SharedBytes> markers;
-  for (const ActiveProducer& producer : open) {
-    const auto is_it = [&](const AbortedTransaction& txn) {
-      return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end();
-    };
-    const bool aborts = !tail || std::ranges::any_of(tail->aborted, is_it);
-    std::string batch = records::BuildMarkerBatch(
-        {.type = aborts ? records::ControlType::kAbort : records::ControlType::kCommit,
-         .coordinator_epoch = std::max(0, producer.coordinator_epoch)},
-        producer.producer_id, producer.producer_epoch, Clock::System().WallMs());
-    records::StampedHeader header(AsBytes(batch));
-    header.SetBaseOffset(next);
-    header.SetLeaderEpoch(as);
-    batch.replace(0, records::kHeaderBytes, AsText(header.bytes()));
-    markers.push_back(SharedBytes::Own(std::move(batch)));
-    ++next;
-  }
-  return log.AppendRecovered(as, std::move(markers));
+  return end >= from && end == log.offsets().log_end && end < manifest.end() &&
+         (end == view.local.log_start ||
+          (!view.config.cleanup_compact && AgreeBefore(log, manifest, end)));
 }
 
 }  // namespace
@@ -116,12 +44,15 @@ bool Covers(const RocksPartitionLog& log, const Manifest& manifest) {
          AgreeBefore(log, manifest, manifest.end());
 }
 
-// Where compaction has removed a record, a new replica does not know its leader epoch.
+// Where compaction has removed a record, a new replica does not know its leader epoch, and has a
+// gap batch. A later epoch that begins below the backup's end without one has replaced records.
 Result<bool> HasLostBackup(const RocksPartitionLog& log, const Manifest& backup) {
   const RetentionStatus start = log.retention_status();
   if (start.reason == LogStartReason::kMissing && start.log_start > backup.end()) return true;
   if (Covers(log, backup)) return false;
   if (log.offsets().log_end < backup.end()) return true;
+  const auto epoch = EndOfEpochForConsumer(log, backup.EpochAt(backup.end() - 1), ReadTier::kAll);
+  if (epoch->end_offset < backup.end()) return true;
   GNEISS_ASSIGN_OR_RETURN(const ReadView last, log.Read(backup.end() - 1, {1, backup.end()}));
   if (last.batches.empty()) return false;
   GNEISS_ASSIGN_OR_RETURN(const auto header,
@@ -141,7 +72,7 @@ Status Adopt(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucke
                    manifest.tier_epoch};
   adopted->epochs = manifest.epochs;
   adopted->cuts = view.cuts;
-  GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket.ReadLastTail());
+  GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket.ReadLastTail(manifest.objects));
   if (tail) {
     GNEISS_ASSIGN_OR_RETURN(adopted->producers, format::DecodeProducers(tail->producers));
   }
@@ -149,13 +80,56 @@ Status Adopt(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucke
 }
 
 Status CatchUpToLead(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucket& bucket,
-                     LeaderEpoch as) {
+                     LeaderEpoch as, std::vector<BackupRange>& gaps, bool includes_expired) {
   const Manifest& manifest = *bucket.manifest();
-  if (!Covers(*log, manifest))
-    GNEISS_RETURN_IF_ERROR(manifest.is_backup ? Download(log, bucket, as) : Adopt(log, bucket, as));
-  GNEISS_RETURN_IF_ERROR(EndTransactions(*log, bucket, as));
+  BackupDownload::Plan plan{manifest.objects, {manifest.log_start, manifest.end()}, as};
+  if (includes_expired && manifest.is_backup) {
+    plan.objects = manifest.History(false);
+    if (!plan.objects.empty()) plan.range.begin = plan.objects.front().begin;
+  }
+  if (!Covers(*log, manifest)) {
+    if (!manifest.is_backup) {
+      GNEISS_RETURN_IF_ERROR(Adopt(log, bucket, as));
+    } else if (!ResumesDownload(*log, manifest, plan.range.begin)) {
+      GNEISS_RETURN_IF_ERROR(
+          Restart(log, bucket, {Truncation::Kind::kRestart, plan.range.begin, as}));
+    }
+  }
+  BackupDownload download(*log, bucket, std::move(plan), gaps);
+  for (bool has_more = true; has_more;) {
+    GNEISS_ASSIGN_OR_RETURN(has_more, download.Step());
+  }
   log->ReplicatedTo(as, std::max(manifest.end(), log->GetTierView().local.high_watermark));
   return AwaitLog([&](auto done) { log->Sync(std::move(done)); });
+}
+
+// The batches get the epoch of the leader that appends them, so replicas truncate as usual, and
+// the next leader goes on from its own log end.
+Result<bool> ImportStep(const std::shared_ptr<RocksPartitionLog>& log,
+                        const PartitionBucket& bucket, const UndoSource& source, LeaderEpoch as,
+                        std::vector<BackupRange>& gaps) {
+  using enum UndoSource::Kind;
+  const Manifest& manifest = *bucket.manifest();
+  BackupDownload::Plan plan{manifest.objects, {manifest.log_start, manifest.end()}, as, true};
+  if (source.kind != kCurrent) {
+    plan.objects = manifest.History(source.kind == kReplaced);
+    const auto index = static_cast<std::size_t>(log->topic_partition().partition.value());
+    if (plan.objects.empty() || (source.kind == kExpired && index >= source.ends.size()))
+      return false;
+    const Offset end = source.kind == kExpired
+                           ? std::min(source.ends[index], manifest.end())
+                           : std::ranges::max(plan.objects, {}, &RemoteObject::end).end;
+    plan.range = {std::min(plan.objects.front().begin, end), end};
+  }
+  const LogOffsets own = log->GetTierView().local;
+  if (own.log_end < plan.range.begin && own.log_start == own.log_end) {
+    GNEISS_RETURN_IF_ERROR(
+        Restart(log, bucket, {Truncation::Kind::kRestart, plan.range.begin, as}));
+  }
+  GNEISS_ASSIGN_OR_RETURN(const bool has_more,
+                          BackupDownload(*log, bucket, std::move(plan), gaps).Step());
+  if (!has_more) GNEISS_RETURN_IF_ERROR(AwaitLog([&](auto done) { log->Sync(std::move(done)); }));
+  return has_more;
 }
 
 }  // namespace gneiss::engine::tier

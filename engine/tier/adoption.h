@@ -22,7 +22,13 @@ Status Adopt(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucke
 
 // For a log that is to lead in `as`: adopts the tier or downloads the backup, unless it covers
 // them. Then it ends the transactions that they leave open, as those had ended, and fsyncs.
+// Adds to `gaps` what it could not download.
 Status CatchUpToLead(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucket& bucket,
-                     LeaderEpoch as);
+                     LeaderEpoch as, std::vector<BackupRange>& gaps, bool includes_expired = false);
+
+// Likewise for one object of another topic, whose `bucket` that is. Returns whether more follow.
+Result<bool> ImportStep(const std::shared_ptr<RocksPartitionLog>& log,
+                        const PartitionBucket& bucket, const UndoSource& source, LeaderEpoch as,
+                        std::vector<BackupRange>& gaps);
 
 }  // namespace gneiss::engine::tier

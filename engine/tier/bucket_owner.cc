@@ -4,6 +4,8 @@
 #include <glog/logging.h>
 
 #include "engine/files/small_files.h"
+#include "engine/tier/broker_reports.h"
+#include "engine/tier/partition_bucket.h"
 
 namespace gneiss::engine {
 namespace {
@@ -22,6 +24,12 @@ std::unexpected<Error> UnreadableCatalog(const std::string& url, const Error& er
   return Fail(Errc::kStorage, url + ": " + error.detail + ": check gneiss.remote.url");
 }
 
+std::unexpected<Error> MissingCatalog(const std::string& url) {
+  return Fail(Errc::kStorage, url +
+                                  " lacks this broker's catalog: mount the volume, or set "
+                                  "gneiss.remote.url to where the objects are");
+}
+
 }  // namespace
 
 Result<std::string> LastRemoteUrl(MetadataLog& metadata) {
@@ -38,12 +46,29 @@ Result<bool> IsDetachedCopy(MetadataLog& metadata, const std::filesystem::path& 
 namespace tier {
 
 Result<StoredCatalog> ReadCatalog(ObjectStore& store, const std::string& url) {
-  const auto stored = store.Get(kCatalogKey, std::nullopt);
-  if (!stored && stored.error().code == Errc::kNotFound) return StoredCatalog{};
-  GNEISS_RETURN_IF_ERROR(stored);
-  Result<Catalog> catalog = DecodeCatalog(stored->bytes);
-  if (!catalog) return UnreadableCatalog(url, catalog.error());
-  return StoredCatalog{std::move(*catalog), stored->etag};
+  const auto read = [&store](const char* key, std::string& etag) -> Result<Catalog> {
+    GNEISS_ASSIGN_OR_RETURN(auto stored, store.Get(key, std::nullopt));
+    etag = std::move(stored.etag);
+    return DecodeCatalog(stored.bytes);
+  };
+  std::string etag, copy_etag;
+  Result<Catalog> catalog = read(kCatalogKey, etag);
+  if (catalog) return StoredCatalog{std::move(*catalog), etag};
+  if (!IsLoss(catalog)) return std::unexpected(catalog.error());
+  Result<Catalog> copy = read(kCatalogCopyKey, copy_etag);
+  if (copy) return StoredCatalog{std::move(*copy), etag, true};
+  if (!IsLoss(copy)) return std::unexpected(copy.error());
+  if (!etag.empty()) return UnreadableCatalog(url, catalog.error());
+  return StoredCatalog{};
+}
+
+// A directory that is nearly full still takes conditional writes.
+Status Overwrite(ObjectStore& store, const std::string& key, std::string_view bytes) {
+  const auto stored = store.Get(key, std::nullopt);
+  if (!stored && stored.error().code != Errc::kNotFound) return std::unexpected(stored.error());
+  if (!stored || stored->bytes != bytes)
+    GNEISS_RETURN_IF_ERROR(store.PutIf(key, bytes, stored ? stored->etag : ""));
+  return {};
 }
 
 Status ProbeConditions(ObjectStore& store, const std::string& url) {
@@ -51,6 +76,10 @@ Status ProbeConditions(ObjectStore& store, const std::string& url) {
   const auto created = store.PutIf(kKey, "first", "");  // a crash may have left it
   if (!created && created.error().code != Errc::kAlreadyExists)
     return std::unexpected(created.error());
+  Status replaced = Overwrite(store, kKey, Uuid::Random().ToString());
+  if (!replaced && replaced.error().code == Errc::kAlreadyExists)
+    return Fail(Errc::kStorage, url + " refuses an If-Match with the right ETag");
+  GNEISS_RETURN_IF_ERROR(replaced);
   for (const char* const etag : {"", "\"00000000000000000000000000000000\""}) {
     const auto written = store.PutIf(kKey, "second", etag);
     if (written) {
@@ -121,9 +150,7 @@ Status BucketOwner::Refresh() {
   const auto stored = options_.store->Get(kCatalogKey, ObjectStore::Range{0, kCatalogHeadBytes});
   if (!stored && stored.error().code == Errc::kNotFound) {
     if (!had_bucket) return {};
-    return Fail(Errc::kStorage, options_.url +
-                                    " lacks this broker's catalog: mount the volume, or "
-                                    "set gneiss.remote.url to where the objects are");
+    return MissingCatalog(options_.url);
   }
   GNEISS_RETURN_IF_ERROR(stored);
   const Result<CatalogHead> head = DecodeCatalogHead(stored->bytes);
@@ -137,6 +164,35 @@ Status BucketOwner::Refresh() {
   return options_.is_standalone ? Status() : Attach();
 }
 
+Result<StoredCatalog> BucketOwner::Reload() {
+  const bool had_bucket = has_bucket_;
+  const auto cached = catalog();
+  GNEISS_ASSIGN_OR_RETURN(StoredCatalog stored, ReadCatalog(*options_.store, options_.url));
+  const bool exists = stored.exists();
+  CatalogHead& head = stored.catalog.head;
+  if (!exists) {
+    if (!had_bucket) return stored;
+    GNEISS_ASSIGN_OR_RETURN(const auto reports, ReadReports(*options_.store, owner().id));
+    // An empty directory may be a mount point, but S3 cannot be swapped under a running broker.
+    const bool is_emptied = options_.url.starts_with("s3:") && cached->exists();
+    if (reports.empty() && !is_emptied) return MissingCatalog(options_.url);
+    head = cached->catalog.head;
+    for (const auto& [key, report] : reports) {
+      if (report.head.serial >= head.serial) head = report.head;
+    }
+  }
+  GNEISS_RETURN_IF_ERROR(CheckHead(head));
+  if (!exists || head.serial < cached->catalog.head.serial) {
+    head.serial = std::max(head.serial, cached->catalog.head.serial);
+    stored.catalog.content = cached->catalog.content;
+    stored.is_lost = true;
+  }
+  if (stored.is_lost) return stored;
+  Cache(stored);
+  if (!options_.is_standalone) GNEISS_RETURN_IF_ERROR(Attach());
+  return stored;
+}
+
 Status BucketOwner::CheckHead(const CatalogHead& head) {
   const CatalogHead mine = own();
   if (head.owner.id != mine.owner.id) {
@@ -146,10 +202,8 @@ Status BucketOwner::CheckHead(const CatalogHead& head) {
                     "gneiss.remote.url, or take it over with --restore");
   }
   if (head.owner.generation > mine.owner.generation) {
-    Detach(
-        "another broker has taken the bucket over; to take it back, remove REMOTE_OWNER and use "
-        "--restore");
-  } else if (options_.is_standalone && head.serial > mine.serial) {
+    Detach("another broker has taken the bucket over; gneiss backup take-back reverts that");
+  } else if (options_.is_standalone && head.owner == mine.owner && head.serial > mine.serial) {
     Detach("a newer copy of this data directory has written to the bucket");
     std::error_code ignored;  // or the next start comes here again
     std::filesystem::remove(options_.metadata_dir / kRemoteOwnerFile, ignored);
@@ -167,7 +221,7 @@ Status BucketOwner::Verify() {
 Status BucketOwner::Write(const StoredCatalog& before, Catalog next) {
   if (!has_probed_) GNEISS_RETURN_IF_ERROR(ProbeConditions(*options_.store, options_.url));
   has_probed_ = true;
-  next.head = {owner(), before.catalog.head.serial + 1};
+  next.head = {owner(), std::max(before.catalog.head.serial, own().serial) + 1};
   if (options_.is_standalone) GNEISS_RETURN_IF_ERROR(SaveOwn(next.head));
   GNEISS_ASSIGN_OR_RETURN(std::string etag,
                           options_.store->PutIf(kCatalogKey, EncodeCatalog(next), before.etag));

@@ -13,9 +13,15 @@ namespace gneiss::engine::tier {
 
 struct StoredCatalog {
   Catalog catalog{};
-  std::string etag{};  // empty: the bucket has none
+  std::string etag{};    // empty: the key is missing
+  bool is_lost = false;  // the key is missing, damaged or outdated, and this is from elsewhere
+
+  bool exists() const { return catalog.head.serial > 0; }
 };
+// Falls back on the copy.
 Result<StoredCatalog> ReadCatalog(ObjectStore& store, const std::string& url);
+// Writes a small object unless it has these bytes already.
+Status Overwrite(ObjectStore& store, const std::string& key, std::string_view bytes);
 // Some servers ignore conditions and report success.
 Status ProbeConditions(ObjectStore& store, const std::string& url);
 // `url` is empty until the bucket has the owner's catalog.
@@ -37,6 +43,9 @@ class BucketOwner {
   // Brings catalog() up to date; one small GET if it is. kInvalidArgument: the bucket is somebody
   // else's. A bucket that has never had this owner's catalog may be without one.
   Status Refresh() EXCLUDES(mutex_);
+  // Likewise, for the catalog's writer. It reads all of it, and makes up for one that is lost if
+  // the brokers' reports show that this is the right bucket.
+  Result<StoredCatalog> Reload() EXCLUDES(mutex_);
   // Refresh, and whether partitions may write.
   Status Verify() EXCLUDES(mutex_);
   // Replaces `before`, and sets the head of `next`.

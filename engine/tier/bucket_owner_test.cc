@@ -27,11 +27,29 @@ TEST_F(BucketOwnerTest, SomebodyElsesBucketIsNotWrittenTo) {
 TEST_F(BucketOwnerTest, AnUnmountedVolumeIsNotANewBucket) {
   Tier();
   std::filesystem::remove(remote_ / tier::kCatalogKey);
+  std::filesystem::remove(remote_ / tier::kCatalogCopyKey);
   Append({"a"});
   EXPECT_FALSE(TryTier());
   RestartAfterPowerCut();
   EXPECT_FALSE(TryTier());
   EXPECT_TRUE(std::filesystem::is_empty(remote_.path()));
+}
+
+TEST_F(BucketOwnerTest, ALostCatalogIsWrittenAgainBesideItsCopyOrAReport) {
+  AppendTiered({"a"});
+  update_.content.topics.clear();  // only the catalog knows the topic now
+  ASSERT_TRUE(Publish());
+  const BrokerReport report{owner_->catalog()->catalog.head};
+  ASSERT_TRUE(tier::Overwrite(*bucket_, "brokers/1", tier::EncodeBrokerReport(report)));
+  for (const bool loses_copy : {false, true}) {
+    std::filesystem::remove(remote_ / tier::kCatalogKey);
+    if (loses_copy) std::filesystem::remove(remote_ / tier::kCatalogCopyKey);
+    writer_->Invalidate();
+    ASSERT_TRUE(Publish());
+    const tier::StoredCatalog stored = tier::ReadCatalog(*bucket_, "url").value();
+    EXPECT_FALSE(stored.is_lost);
+    EXPECT_EQ(stored.catalog.content.topics.size(), 1U);
+  }
 }
 
 TEST_F(BucketOwnerTest, AnOlderCopyOfTheDataDirectoryOnlyReads) {

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <glog/logging.h>
 #include <algorithm>
 #include <atomic>
+#include <ranges>
 
 #include "engine/api/bucket.h"
 #include "engine/files/small_files.h"
 #include "engine/tier/adoption.h"
+#include "engine/tier/broker_reports.h"
 #include "engine/tier/bucket_owner.h"
+#include "engine/tier/manifest_check.h"
+#include "engine/tier/metered_store.h"
+#include "engine/tier/retrying_store.h"
 #include "protocol/base/backoff.h"
 #include "protocol/base/worker.h"
 
@@ -24,22 +30,84 @@ Status RetryRestoreStep(const std::function<Status()>& step) {
       done = step();
     } catch (const std::bad_alloc&) {  // as any other failure
     }
-    if (done || attempt == kAttempts) return done;
+    const int cause = done ? 0 : done.error().os_error;  // the store has retried those two
+    if (done || attempt == kAttempts || cause == EAGAIN || cause == ENOTCONN) return done;
     backoff.Sleep();
   }
 }
 
+Status LoadForRestore(tier::PartitionBucket& bucket, PartitionBackup& backup) {
+  bucket.SetRules({.now = Clock::System().WallMs()});
+  GNEISS_ASSIGN_OR_RETURN(const bool is_rebuilt, tier::LoadAndCheck(bucket, backup.use));
+  if (bucket.manifest()->is_diverged)
+    backup.problem = "its uploads had stopped, since the log had lost records";
+  if (is_rebuilt)
+    backup.problem =
+        "its manifest is lost, so its first and last offsets are those of the objects that are "
+        "left";
+  return {};
+}
+
 }  // namespace
 
-Result<BucketRestore> BucketRestore::Open(std::shared_ptr<ObjectStore> store, std::string url) {
-  GNEISS_ASSIGN_OR_RETURN(tier::StoredCatalog stored, tier::ReadCatalog(*store, url));
-  if (stored.etag.empty())
-    return Fail(Errc::kNotFound, url + " has no catalog: check gneiss.remote.url");
+Result<BucketRestore> BucketRestore::Open(std::shared_ptr<ObjectStore> store, std::string url,
+                                          std::chrono::milliseconds patience) {
   BucketRestore restore;
-  restore.store_ = std::move(store);
+  const auto metered = std::make_shared<tier::MeteredStore>(std::move(store));
+  restore.downloaded_bytes_ = [metered] { return metered->Stats().downloaded_bytes; };
+  restore.store_ = std::make_shared<tier::RetryingStore>(metered, patience);
+  GNEISS_ASSIGN_OR_RETURN(tier::StoredCatalog stored, tier::ReadCatalog(*restore.store_, url));
+  if (!stored.exists())
+    return Fail(Errc::kNotFound, url + " has no catalog: check gneiss.remote.url");
+  GNEISS_ASSIGN_OR_RETURN(restore.reports_,
+                          tier::ReadReports(*restore.store_, stored.catalog.head.owner.id));
   restore.url_ = std::move(url);
   restore.catalog_ = std::move(stored.catalog);
+  restore.has_lost_catalog_ = stored.is_lost;
   return restore;
+}
+
+Result<bool> BucketRestore::IsOwnerAlive() const {
+  return tier::AwaitNextReport(*store_, catalog_.head.owner, reports_);
+}
+
+void BucketRestore::ForEach(std::size_t count, const char* activity,
+                            const std::function<void(std::size_t)>& work) const {
+  std::atomic<std::size_t> done = 0;
+  Worker progress("restore-report"), workers("restore", {.threads_max = kRestoreThreads});
+  progress.Start([&] {
+    while (progress.Sleep(std::chrono::seconds(5)))
+      LOG(INFO) << activity << ": partitions=" << done << '/' << count
+                << " bytes=" << downloaded_bytes_();
+  });
+  for (std::size_t i = 0; i < count; ++i) {
+    workers.Start([&, i] {
+      work(i);
+      ++done;
+    });
+  }
+}
+
+void BucketRestore::Inspect(std::span<PartitionBackup> partitions, CheckDepth depth) const {
+  ForEach(partitions.size(), "backup check", [&](std::size_t i) {
+    if (partitions[i].use == RemoteUse::kNone) return;
+    const Status done = RetryRestoreStep([&] { return InspectOne(partitions[i], depth); });
+    if (!done) partitions[i].problem = done.error().detail;
+  });
+}
+
+Status BucketRestore::InspectOne(PartitionBackup& backup, CheckDepth depth) const {
+  tier::PartitionBucket bucket(*store_, tier::PartitionPrefix(backup.tp, backup.topic));
+  GNEISS_RETURN_IF_ERROR(LoadForRestore(bucket, backup));
+  tier::Manifest manifest = *bucket.manifest();
+  // A running owner replaces the last object soonest.
+  for (tier::RemoteObject& object : std::views::reverse(manifest.objects)) {
+    if (depth != CheckDepth::kListing) GNEISS_RETURN_IF_ERROR(CheckObject(bucket, object, depth));
+  }
+  manifest.Describe(backup);
+  backup.checked_at = bucket.now();
+  if (catalog_.content.topics.at(backup.topic).is_live) tier::ApplyReports(reports_, backup);
+  return {};
 }
 
 Status BucketRestore::TakeOver() {
@@ -54,6 +122,8 @@ Status BucketRestore::TakeOver() {
     next.metadata_offset = kNoOffset;
     GNEISS_RETURN_IF_ERROR(
         store_->PutIf(tier::kCatalogKey, tier::EncodeCatalog(next), stored.etag));
+    GNEISS_RETURN_IF_ERROR(
+        tier::Overwrite(*store_, tier::kCatalogCopyKey, tier::EncodeCatalog(next)));
     catalog_ = std::move(next);
     owns_ = true;
     return {};
@@ -63,21 +133,13 @@ Status BucketRestore::TakeOver() {
 Status BucketRestore::Restore(std::span<Partition> partitions) const {
   std::atomic<bool> has_failed = false;
   Status first;
-  Worker workers("restore", {.threads_max = kRestoreThreads});
-  for (Partition& partition : partitions) {
-    workers.Start([&] {
-      if (has_failed) return;
-      const Status done = RetryRestoreStep([&] { return RestoreOne(partition); });
-      if (done || has_failed.exchange(true)) return;
-      const Errc code = done.error().code;
-      const TopicPartition& tp = partition.log->topic_partition();
-      const std::string advice = "; put it back, or give the partition up by deleting " +
-                                 tier::PartitionPrefix(tp, partition.topic);
-      const bool is_lost = code == Errc::kNotFound || code == Errc::kCorrupt;
-      first = Fail(code, tp.ToString() + ": " + done.error().detail + (is_lost ? advice : ""));
-    });
-  }
-  workers.Stop();
+  ForEach(partitions.size(), "restore", [&](std::size_t i) {
+    if (has_failed) return;
+    const Status done = RetryRestoreStep([&] { return RestoreOne(partitions[i]); });
+    if (!done && !has_failed.exchange(true))
+      first =
+          Fail(done.error().code, partitions[i].backup.tp.ToString() + ": " + done.error().detail);
+  });
   GNEISS_RETURN_IF_ERROR(first);
   // In a volume that was unmounted meanwhile, all manifests would have been missing.
   GNEISS_ASSIGN_OR_RETURN(const tier::StoredCatalog after, tier::ReadCatalog(*store_, url_));
@@ -87,22 +149,28 @@ Status BucketRestore::Restore(std::span<Partition> partitions) const {
 
 Status BucketRestore::RestoreOne(Partition& partition) const {
   const auto log = std::static_pointer_cast<RocksPartitionLog>(partition.log);
-  tier::PartitionBucket bucket(*store_,
-                               tier::PartitionPrefix(log->topic_partition(), partition.topic));
-  GNEISS_RETURN_IF_ERROR(bucket.Load());
+  PartitionBackup& backup = partition.backup;
+  tier::PartitionBucket bucket(*store_, tier::PartitionPrefix(backup.tp, backup.topic));
+  GNEISS_RETURN_IF_ERROR(LoadForRestore(bucket, backup));
   tier::Manifest manifest = *bucket.manifest();
-  const LeaderEpoch epoch =
-      std::max({manifest.leader_epoch, log->leader_epoch(), partition.leader_epoch}) + 1;
+  if (owns_) GNEISS_RETURN_IF_ERROR(tier::AddUnnamedObjects(bucket, manifest));
+  const LeaderEpoch epoch = std::max({manifest.leader_epoch, manifest.EpochAt(manifest.end()),
+                                      log->leader_epoch(), partition.leader_epoch}) +
+                            1;
   partition.leader_epoch = epoch;
-  if (!manifest.objects.empty()) partition.uploaded_at = manifest.objects.back().uploaded_at;
-  if (owns_) {
-    if (!bucket.has_manifest()) manifest.is_backup = true;  // either use can go on from that
-    GNEISS_RETURN_IF_ERROR(bucket.Claim(std::move(manifest), catalog_.head.owner, epoch));
-  } else if (!bucket.has_manifest()) {
-    GNEISS_RETURN_IF_ERROR(bucket.List());
+  manifest.tier_epoch = backup.topic.epoch;
+  manifest.is_diverged = false;
+  for (tier::RemoteObject& object : manifest.objects) {
+    if (object.is_lost()) object.state = tier::ObjectState::kSkipped;
   }
+  bucket.Assume(manifest);
+  if (owns_) GNEISS_RETURN_IF_ERROR(bucket.Claim(manifest, catalog_.head.owner, epoch));
   GNEISS_RETURN_IF_ERROR(log->BecomeFollower(epoch));
-  GNEISS_RETURN_IF_ERROR(tier::CatchUpToLead(log, bucket, epoch));
+  GNEISS_RETURN_IF_ERROR(
+      tier::CatchUpToLead(log, bucket, epoch, backup.gaps, partition.includes_expired));
+  std::erase_if(backup.gaps, [&](const BackupRange& gap) { return gap.end <= manifest.log_start; });
+  manifest.Describe(backup);
+  if (catalog_.content.topics.at(backup.topic).is_live) tier::ApplyReports(reports_, backup);
   return log->BecomeLeader(epoch);
 }
 

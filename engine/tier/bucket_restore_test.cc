@@ -11,19 +11,12 @@ using testing::Values;
 class BucketRestoreTest : public testing::TierFixture {
  protected:
   void BackUp(bool is_compacted) {
-    config_.tiering = Tiering::kOff;
-    config_.cleanup_compact = is_compacted;
-    other_.config_ = config_;
-    Configure();
-    other_.Configure();
+    UseAsBackup(is_compacted);
+    other_.UseAsBackup(is_compacted);
   }
+  Result<PartitionBackup> Restore(bool takes_over) { return other_.Restore(takes_over); }
 
-  Status Restore(bool takes_over) {
-    GNEISS_ASSIGN_OR_RETURN(BucketRestore restore, BucketRestore::Open(other_.bucket_, "url"));
-    if (takes_over) GNEISS_RETURN_IF_ERROR(restore.TakeOver());
-    BucketRestore::Partition partition{other_.log(), {topic_id_}};
-    return restore.Restore({&partition, 1});
-  }
+  static std::vector<BackupRange> Gap(int begin, int end) { return {{Offset(begin), Offset(end)}}; }
 
   testing::TierReplica other_{*this};
 };
@@ -52,7 +45,7 @@ TEST_F(BucketRestoreTest, ABackupFollowsTheLogStartAndIsReadWithoutAWrite) {
   EXPECT_EQ(other_.ReadBothTiers(), (Values{"c", "d"}));
 }
 
-TEST_F(BucketRestoreTest, ACompactedLogIsUploadedWholeWhileItsCleanerPauses) {
+TEST_F(BucketRestoreTest, ACompactedLogIsUploadedInIncrementsWhileItsCleanerPauses) {
   BackUp(true);
   AppendTiered({"a"});
   bucket_->next_fault = [this] {
@@ -61,7 +54,7 @@ TEST_F(BucketRestoreTest, ACompactedLogIsUploadedWholeWhileItsCleanerPauses) {
   };
   AppendTiered({"b"});
   EXPECT_NE(log()->cleaning_view().family, nullptr);
-  EXPECT_EQ(Objects().size(), 1U);
+  EXPECT_EQ(Objects().size(), 2U);
   ASSERT_TRUE(Restore(true));
   EXPECT_EQ(other_.ReadBothTiers(), (Values{"a", "b"}));
 }
@@ -91,14 +84,138 @@ TEST_F(BucketRestoreTest, DamageAtTheLogStartDoesNotExpireTheBackup) {
   EXPECT_EQ(other_.ReadBothTiers(), (Values{"a", "b", "c"}));
 }
 
-TEST_F(BucketRestoreTest, ALostManifestOrObjectIsNotAnEmptyLog) {
+TEST_F(BucketRestoreTest, WhatCompactionErasesLeavesAQuietBackupDespiteTheDelay) {
+  policy_.delete_delay = std::chrono::days(1);
+  BackUp(true);
+  for (int i = 0; i < 2; ++i) {
+    Append({"a"}, {.keyed = true});
+    Tier();
+  }
+  Compact();
+  Tier();
+  EXPECT_EQ(Objects().size(), 1U);
+  ASSERT_TRUE(Restore(true));
+  EXPECT_EQ(other_.ReadBothTiers(), Values{"a"});
+}
+
+TEST_F(BucketRestoreTest, NeitherCompactionNorDeleteRecordsHidesADivergence) {
+  BackUp(true);
+  AppendTiered({"a", "b"});
+  const auto before = Objects();
+  other_.Lead(2);
+  for (int i = 0; i < 4; ++i) other_.Append({"x"}, {.keyed = true});
+  other_.Compact();
+  EXPECT_FALSE(other_.TryTier());
+  ASSERT_TRUE(AwaitLog<Offset>(
+      [&](auto done) { other_.log()->AdvanceLogStart(Offset(3), std::move(done)); }));
+  other_.Configure();
+  EXPECT_FALSE(other_.TryTier());
+  EXPECT_EQ(Objects(), before);
+}
+
+TEST_F(BucketRestoreTest, ALostLastObjectIsAGapWhoseOffsetsAreNotReused) {
   BackUp(false);
   AppendTiered({"a", "b"});
   std::filesystem::remove(Objects().back());
-  EXPECT_FALSE(Restore(false));
+  EXPECT_EQ(Restore(false).value().gaps, Gap(1, 2));
+  EXPECT_EQ(other_.Append({"c"}), Offset(2));
+  EXPECT_EQ(other_.ReadBothTiers(), (Values{"a", "c"}));
+}
+
+TEST_F(BucketRestoreTest, ALostManifestIsRebuiltFromTheObjectsAndNamed) {
+  AppendTiered({"a", "b", "c"});
+  std::filesystem::remove(Objects()[1]);
   std::filesystem::remove(ManifestPath());
-  EXPECT_FALSE(Restore(true));
-  EXPECT_EQ(Objects().size(), 1U);
+  const PartitionBackup restored = Restore(true).value();
+  EXPECT_EQ(restored.gaps, Gap(1, 2));
+  EXPECT_TRUE(restored.problem.contains("manifest is lost"));
+  EXPECT_EQ(other_.ReadBothTiers(), (Values{"a", "c"}));
+}
+
+TEST_F(BucketRestoreTest, AnOlderManifestCostsNoNewerObject) {
+  AppendTiered({"a"});
+  std::filesystem::copy(ManifestPath(), remote_ / "older");
+  AppendTiered({"b"});
+  std::filesystem::rename(remote_ / "older", ManifestPath());
+  ASSERT_TRUE(Restore(true));
+  EXPECT_EQ(other_.ReadBothTiers(), (Values{"a", "b"}));
+}
+
+TEST_F(BucketRestoreTest, AReplicaThatHasCopiedACompactedLogUploadsItWhole) {
+  BackUp(true);
+  Append({"a"}, {.keyed = true});
+  Tier();
+  for (int i = 0; i < 2; ++i) Append({"a"}, {.keyed = true});
+  Compact();
+  other_.CopyFrom(*this);
+  other_.Lead(2);
+  other_.Tier();
+  testing::TierReplica third(*this);
+  ASSERT_TRUE(third.Restore(false));
+  EXPECT_EQ(third.ReadBothTiers(), Values{"a"});
+}
+
+TEST_F(BucketRestoreTest, TransactionsWhoseMarkersAreLostEndAsTheyHad) {
+  using enum records::ControlType;
+  BackUp(false);
+  config_.segment_bytes = 64;  // an object for each batch
+  Configure();
+  testing::From first{.producer_id = 7, .transactional = true};
+  testing::From second{.producer_id = 8, .transactional = true};
+  Append({"aborted"}, first);
+  Append({"committed"}, second);
+  Append(testing::MarkerOf(kCommit, second));
+  Append(testing::MarkerOf(kAbort, first));
+  first.sequence = second.sequence = 1;
+  Append({"committed later"}, first);
+  Append({"aborted later"}, second);
+  Append(testing::MarkerOf(kCommit, first));
+  Append(testing::MarkerOf(kAbort, second));
+  Tier();
+  ASSERT_EQ(Objects().size(), 8U);
+  for (int i = 0; i < 2; ++i) std::filesystem::remove(Objects()[2]);
+  EXPECT_EQ(Restore(false).value().gaps, Gap(2, 4));
+  EXPECT_EQ(other_.ReadCommitted(), (Values{"committed", "committed later"}));
+}
+
+TEST_F(BucketRestoreTest, ATakeBackReplacesOnlyTheOtherOwnersRecords) {
+  policy_.delete_delay = std::chrono::days(1);
+  BackUp(false);
+  AppendTiered({"a"});
+  ASSERT_TRUE(Restore(true));
+  other_.membership_.owner->generation = 1;
+  ASSERT_TRUE(other_.owner_->Follow(other_.membership_));
+  other_.AppendTiered({"drill", "more"});
+  membership_.owner->generation = 2;
+  RestartAfterPowerCut();  // which gives it the leader epoch of the drill
+  AppendTiered({"b"});
+  EXPECT_GT(partition_->usage().dropped_bytes, 0U);
+  std::filesystem::remove(ManifestPath());
+  testing::TierReplica third(*this);
+  third.UseAsBackup();
+  ASSERT_TRUE(third.Restore(false));
+  EXPECT_EQ(third.ReadBothTiers(), (Values{"a", "b"}));
+}
+
+TEST_F(BucketRestoreTest, AnImportOfExpiredRecordsGoesOnUnderTheNextLeader) {
+  policy_.delete_delay = std::chrono::days(1);
+  BackUp(false);
+  AppendTiered({"a", "b", "c"});
+  ASSERT_TRUE(AdvanceLogStart(Offset(2)));
+  Tier();
+  const UndoSource source{tp_.topic, {topic_id_}, UndoSource::Kind::kExpired, {Offset(2)}};
+  other_.partition_->SetPolicy(
+      {.is_listed = false, .source = std::make_shared<UndoSource>(source)});
+  other_.Follow(5);
+  EXPECT_FALSE(other_.log()->CheckAgainstTier(other_.epoch()));
+  other_.Tier();
+  other_.Follow(6);
+  EXPECT_TRUE(testing::ComesTrue(
+      [this] { return other_.TryTier() && other_.log()->CheckAgainstTier(other_.epoch()); }));
+  EXPECT_EQ(other_.log()->offsets().high_watermark, Offset(0));  // no follower has them yet
+  other_.Lead(6);
+  EXPECT_EQ(other_.ReadBothTiers(), (Values{"a", "b"}));
+  EXPECT_EQ(other_.log()->EndOffsetForEpoch(LeaderEpoch(5)).end_offset, Offset(1));
 }
 
 }  // namespace

@@ -9,7 +9,6 @@ namespace gneiss::engine::tier {
 namespace {
 
 constexpr std::chrono::seconds kPurgeTurn{10};
-constexpr TimestampMs kPurgeAtOnce = 0;
 
 }  // namespace
 
@@ -27,30 +26,32 @@ CatalogContent CatalogWriter::Plan(const CatalogContent& before, const CatalogUp
       const auto later = live.upper_bound(id);
       const bool is_given_up = later != live.end() && later->first.id == id.id;
       if (kept.deleted_at == kNoTimestamp && (is_given_up || update.deleted.contains(id.id)))
-        kept.deleted_at = is_given_up && topic.use == RemoteUse::kTiered ? kPurgeAtOnce : now;
+        kept.deleted_at = now;
     }
   }
   return next;
 }
 
 Status CatalogWriter::Publish(const CatalogUpdate& update, TimestampMs now) {
-  auto stored = owner_.catalog();
-  const auto is_unchanged = [&] {
-    const CatalogContent& content = stored->catalog.content;
-    return owner_.is_attached() && Plan(content, update, now) == content;
+  const auto is_unchanged = [&](const Catalog& stored) {
+    return owner_.is_attached() && stored.head.owner == owner_.owner() &&
+           Plan(stored.content, update, now) == stored.content;
   };
-  if (is_current_ && is_unchanged()) return {};
+  if (is_current_ && is_unchanged(owner_.catalog()->catalog)) return {};
   is_current_ = false;
-  GNEISS_RETURN_IF_ERROR(owner_.Refresh());
-  stored = owner_.catalog();
-  const Catalog& before = stored->catalog;
-  if (update.metadata_offset < before.metadata_offset && !update.may_rewind)
+  GNEISS_ASSIGN_OR_RETURN(const StoredCatalog stored, owner_.Reload());
+  const Catalog& before = stored.catalog;
+  if (update.metadata_offset < before.metadata_offset && !update.may_rewind &&
+      before.head.owner == owner_.owner())
     return Fail(Errc::kWouldBlock, "the catalog has newer metadata than this broker");
-  if (!is_unchanged()) {
-    GNEISS_RETURN_IF_ERROR(owner_.Write(*stored, {.written_at = now,
-                                                  .metadata_offset = update.metadata_offset,
-                                                  .content = Plan(before.content, update, now)}));
+  if (stored.is_lost || !is_unchanged(before)) {
+    GNEISS_RETURN_IF_ERROR(owner_.Write(stored, {.written_at = now,
+                                                 .metadata_offset = update.metadata_offset,
+                                                 .content = Plan(before.content, update, now)}));
+    LOG_IF(WARNING, stored.is_lost) << "tiered storage: wrote a lost or outdated catalog again";
   }
+  GNEISS_RETURN_IF_ERROR(
+      Overwrite(store_, kCatalogCopyKey, EncodeCatalog(owner_.catalog()->catalog)));
   purged_.clear();
   is_current_ = true;
   return {};
@@ -62,8 +63,7 @@ Status CatalogWriter::Purge(TimestampMs now) {
   const auto stored = owner_.catalog();
   for (const auto& [id, topic] : stored->catalog.content.topics) {
     if (topic.deleted_at == kNoTimestamp) continue;
-    if (topic.deleted_at != kPurgeAtOnce && now - topic.deleted_at < delete_delay_.count())
-      continue;
+    if (now - topic.deleted_at < delete_delay_(id, topic).count()) continue;
     const std::string prefix = TopicPrefix(topic.name, id);
     GNEISS_ASSIGN_OR_RETURN(auto keys, store_.List(prefix));
     GNEISS_RETURN_IF_ERROR(owner_.Verify());

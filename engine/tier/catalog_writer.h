@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <set>
 
 #include "engine/tier/bucket_owner.h"
@@ -12,15 +13,17 @@ namespace gneiss::engine::tier {
 // earlier tier epochs. Without a change it makes no request. Blocks. Threads: one at a time.
 class CatalogWriter {
  public:
-  CatalogWriter(ObjectStore& store, BucketOwner& owner, std::chrono::milliseconds delete_delay)
-      : store_(store), owner_(owner), delete_delay_(delete_delay) {}
+  using DeleteDelay =
+      std::function<std::chrono::milliseconds(const RemoteTopicId&, const CatalogTopic&)>;
+  CatalogWriter(ObjectStore& store, BucketOwner& owner, DeleteDelay delete_delay)
+      : store_(store), owner_(owner), delete_delay_(std::move(delete_delay)) {}
 
   // kWouldBlock: the catalog has newer metadata.
   Status Publish(const CatalogUpdate& update, TimestampMs now);
   // Works for some seconds at most. A later Publish forgets the topics that were found empty.
   Status Purge(TimestampMs now);
-  // Another broker writes the catalog now.
-  void Resign() { is_current_ = false; }
+  // The next Publish reads the catalog and its copy, and repairs them.
+  void Invalidate() { is_current_ = false; }
 
  private:
   CatalogContent Plan(const CatalogContent& before, const CatalogUpdate& update,
@@ -28,7 +31,7 @@ class CatalogWriter {
 
   ObjectStore& store_;
   BucketOwner& owner_;
-  const std::chrono::milliseconds delete_delay_;
+  const DeleteDelay delete_delay_;
   bool is_current_ = false;  // nobody else has written since the catalog was cached
   std::set<RemoteTopicId> purged_;
 };

@@ -101,7 +101,7 @@ class DirectoryStore final : public ObjectStore {
       return std::unexpected(present.error());
     if (etag != (present ? present->etag : ""))
       return Fail(Errc::kAlreadyExists, path.string() + " was changed by another writer");
-    if (!key.contains('/')) RemoveTemporariesInRoot();
+    if (!key.starts_with("topics/")) RemoveTemporariesIn(path.parent_path());
     GNEISS_RETURN_IF_ERROR(Replace(path, BodyOf(bytes)));
     return ETagOf(bytes);
   }
@@ -150,10 +150,10 @@ class DirectoryStore final : public ObjectStore {
 
   static constexpr char kTemporaryPrefix[] = "gneiss-";
 
-  // No sweep covers the root, which has the catalog. REQUIRES: the root's lock.
-  void RemoveTemporariesInRoot() const {
+  // No sweep covers the catalog and the reports. REQUIRES: the directory's lock.
+  static void RemoveTemporariesIn(const fs::path& directory) {
     std::error_code error;
-    for (fs::directory_iterator it(root_, error); !error && it != fs::end(it);
+    for (fs::directory_iterator it(directory, error); !error && it != fs::end(it);
          it.increment(error)) {
       const std::string name = it->path().filename();
       if (name.starts_with(kTemporaryPrefix) && name.ends_with(".tmp"))

@@ -72,6 +72,36 @@ Status VerifyBlock(std::string_view bytes, const ObjectTail::Block& block) {
   return Fail(Errc::kCorrupt, "the block at byte " + std::to_string(block.at) + " is damaged");
 }
 
+Status RecoverObject(std::string_view bytes, RemoteObject& object,
+                     std::vector<format::EpochStart>& epochs) {
+  auto properties = sst::ReadProperties(bytes, 0).value_or(sst::Properties());
+  std::uint64_t tail_at = 0;
+  for (format::ValueReader in(properties[kBlocksProperty]); in.HasMore();) {
+    object.end = Offset(in.Read<std::int64_t>());
+    tail_at += in.Read<std::uint32_t>();
+    object.max_timestamp = std::max(object.max_timestamp, in.Read<std::int64_t>());
+  }
+  if (tail_at == 0 || tail_at >= bytes.size() || object.end > Offset(INT64_MAX / 2))
+    return Fail(Errc::kCorrupt, "its properties are damaged");
+  object.tail_at = static_cast<std::uint32_t>(tail_at);
+  object.tail_bytes = static_cast<std::uint32_t>(bytes.size() - tail_at);
+  GNEISS_ASSIGN_OR_RETURN(const ObjectTail tail, DecodeTail(bytes.substr(tail_at), object));
+  for (const ObjectTail::Block& block : tail.blocks) {
+    const std::string_view stored = bytes.substr(block.at, block.bytes);
+    if (!VerifyBlock(stored, block)) {
+      object.state = ObjectState::kLost;
+      continue;
+    }
+    for (sst::DataBlockReader reader(AsBytes(stored)); reader.NextBatch();) {
+      GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(reader.batch()));
+      object.batch_bytes += static_cast<std::uint32_t>(reader.batch().size());
+      if (epochs.empty() || epochs.back().epoch != header.leader_epoch)
+        epochs.push_back({header.leader_epoch, header.base_offset});
+    }
+  }
+  return {};
+}
+
 ObjectWriter::ObjectWriter(const PartitionLog& log, const Plan& plan)
     : log_(log), plan_(plan), object_(plan.object) {
   object_.end = object_.begin;

@@ -34,7 +34,10 @@ struct ObjectTail {
   std::span<const Block> From(Offset offset) const;
 };
 
-// Both fail with kCorrupt.
+// All fail with kCorrupt. The first completes an object that has only its begin and nonce from all
+// of its bytes, and adds the leader epochs of its intact blocks.
+Status RecoverObject(std::string_view bytes, RemoteObject& object,
+                     std::vector<format::EpochStart>& epochs);
 Result<ObjectTail> DecodeTail(std::string_view bytes, const RemoteObject& object);
 Status VerifyBlock(std::string_view bytes, const ObjectTail::Block& block);
 

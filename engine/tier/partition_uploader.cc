@@ -8,11 +8,6 @@ namespace {
 
 constexpr std::int64_t kSmallObjectBytes = 1 << 20;
 
-// A power cut must not take back a record that is uploaded, nor the marker that decides it.
-Status SyncForUpload(PartitionLog& log) {
-  return AwaitLog([&log](auto done) { log.Sync(std::move(done)); });
-}
-
 }  // namespace
 
 Result<std::int64_t> PartitionUploader::Extend(const UploadBacklog& backlog,
@@ -22,8 +17,8 @@ Result<std::int64_t> PartitionUploader::Extend(const UploadBacklog& backlog,
     GNEISS_ASSIGN_OR_RETURN(const bool has_batch, HasBatchBefore(backlog.eligible_end()));
     if (!has_batch) break;
     if (uploaded == 0) {
-      GNEISS_RETURN_IF_ERROR(SyncForUpload(log_));
-      GNEISS_RETURN_IF_ERROR(LoadProducers());
+      GNEISS_RETURN_IF_ERROR(Prepare(next_.end()));
+      GNEISS_RETURN_IF_ERROR(before_upload_());
     }
     GNEISS_ASSIGN_OR_RETURN(const auto bytes, AddObject(backlog.eligible_end(),
                                                         uploaded == 0 && ReplacesLast(backlog)));
@@ -33,21 +28,52 @@ Result<std::int64_t> PartitionUploader::Extend(const UploadBacklog& backlog,
   return uploaded;
 }
 
-// Otherwise a tombstone could go after the record that it deletes was uploaded.
+// Compaction beyond `clean_end_max` may have removed a tombstone whose value is uploaded. A power
+// cut must not take back a record that is uploaded, nor the marker that decides it.
+Status PartitionUploader::Prepare(Offset clean_end_max) {
+  if (view_.config.cleanup_compact &&
+      (!FamilyClaim::Try(view_.family) || log_.offsets().clean_end > clean_end_max))
+    return Fail(Errc::kWouldBlock, "its files are being rewritten");
+  GNEISS_RETURN_IF_ERROR(AwaitLog([this](auto done) { log_.Sync(std::move(done)); }));
+  return LoadProducers();
+}
+
 Status PartitionUploader::ReplaceAll() {
   const Offset stable = view_.local.last_stable;
-  GNEISS_ASSIGN_OR_RETURN(bool has_batch, HasBatchBefore(stable));
-  if (!has_batch) return {};
-  const FilterRules::CleaningHold hold(*view_.family->rules());
-  if (!FamilyClaim::Try(view_.family) || log_.offsets().clean_end > stable)
-    return Fail(Errc::kWouldBlock, "its files are being rewritten");
-  GNEISS_RETURN_IF_ERROR(SyncForUpload(log_));
+  if (stable < next_.end()) return Fail(Errc::kWouldBlock, "the high watermark is behind");
+  GNEISS_RETURN_IF_ERROR(Prepare(stable));
+  GNEISS_RETURN_IF_ERROR(before_upload_());
   next_.Clear(view_.local.log_start);
-  while (has_batch) {
+  next_.clean_end = log_.offsets().clean_end;
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const bool has_batch, HasBatchBefore(stable));
+    if (!has_batch) return Commit();
     GNEISS_RETURN_IF_ERROR(AddObject(stable, false));
-    GNEISS_ASSIGN_OR_RETURN(has_batch, HasBatchBefore(stable));
   }
-  return Commit();
+}
+
+Result<bool> PartitionUploader::Repair() {
+  std::vector<RemoteObject>& objects = next_.objects;
+  const Offset local_start = view_.local.log_start;
+  const auto lost = std::ranges::find_if(objects, [&](const RemoteObject& one) {
+    const bool is_local = one.is_placeholder()
+                              ? one.end > local_start
+                              : std::max(one.begin, next_.log_start) >= local_start;
+    return one.is_lost() && is_local && one.end <= view_.local.last_stable;
+  });
+  if (lost == objects.end()) return false;
+  const std::vector<RemoteObject> later(lost + 1, objects.end());
+  const Offset end = lost->end;
+  objects.erase(lost, objects.end());
+  if (next_.end() < local_start)
+    objects.push_back(RemoteObject::Placeholder(next_.end(), local_start, now_));
+  GNEISS_RETURN_IF_ERROR(Prepare(next_.end()));
+  GNEISS_RETURN_IF_ERROR(AddObject(end, false));
+  if (next_.end() > end) return Fail(Errc::kStorage, "a lost object ends within a local batch");
+  if (next_.end() < end) objects.push_back(RemoteObject::Placeholder(next_.end(), end, now_));
+  objects.insert(objects.end(), later.begin(), later.end());
+  GNEISS_RETURN_IF_ERROR(Commit());
+  return true;
 }
 
 Result<bool> PartitionUploader::HasBatchBefore(Offset end) const {
@@ -58,7 +84,7 @@ Result<bool> PartitionUploader::HasBatchBefore(Offset end) const {
 
 Status PartitionUploader::LoadProducers() {
   if (next_.is_backup) return {};
-  GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket_.ReadLastTail());
+  GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket_.ReadLastTail(next_.objects));
   if (!tail) return {};  // a producer is known again from its next batch
   GNEISS_ASSIGN_OR_RETURN(producers_, format::DecodeProducers(tail->producers));
   return {};
@@ -75,8 +101,8 @@ bool PartitionUploader::ReplacesLast(const UploadBacklog& backlog) const {
     return retention < 0 || value < retention / kObjectsPerRetention;
   };
   const std::int64_t span = now_ - last.begun_at, bytes = last.batch_bytes + backlog.bytes();
-  return last.begin >= view_.local.log_start &&
-         last.batch_bytes < std::min(kSmallObjectBytes, ObjectBytesOf(config)) &&
+  return last.begin >= std::max(view_.local.log_start, log_.offsets().clean_end) &&
+         !last.is_lost() && last.batch_bytes < std::min(kSmallObjectBytes, ObjectBytesOf(config)) &&
          span < config.segment_ms && fits(span, config.retention_ms) &&
          fits(bytes, config.retention_bytes) && fits(bytes, config.local_retention_bytes);
 }

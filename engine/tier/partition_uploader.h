@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 
 #include "engine/tier/partition_bucket.h"
@@ -16,17 +17,22 @@ class PartitionUploader {
  public:
   using View = RocksPartitionLog::TierView;
 
+  // `before_upload` has to succeed before new records are put. Log compaction pauses meanwhile.
   PartitionUploader(RocksPartitionLog& log, const View& view, PartitionBucket& bucket,
-                    TimestampMs now)
-      : log_(log), view_(view), bucket_(bucket), now_(now), next_(*bucket.manifest()) {}
+                    std::function<Status()> before_upload)
+      : log_(log), view_(view), bucket_(bucket), before_upload_(std::move(before_upload)) {}
 
   // Adds the objects that are due, up to about 64 MiB. Returns the bytes of the new batches.
   Result<std::int64_t> Extend(const UploadBacklog& backlog, std::chrono::milliseconds interval);
-  // Replaces all objects by the stable part of the log, while log compaction pauses.
+  // Replaces all objects by the stable part of the log.
   Status ReplaceAll();
+  // Uploads the first lost object that is all local, or the local part of a placeholder. Returns
+  // whether there was one. REQUIRES: the log was never compacted.
+  Result<bool> Repair();
 
  private:
   Result<bool> HasBatchBefore(Offset end) const;
+  Status Prepare(Offset clean_end_max);
   Status LoadProducers();
   bool ReplacesLast(const UploadBacklog& backlog) const;
   Result<std::int64_t> AddObject(Offset bound, bool replaces_last);
@@ -35,8 +41,10 @@ class PartitionUploader {
   RocksPartitionLog& log_;
   const View& view_;
   PartitionBucket& bucket_;
-  const TimestampMs now_;
-  Manifest next_;
+  const std::function<Status()> before_upload_;
+  const FilterRules::CleaningHold hold_{*view_.family->rules()};
+  const TimestampMs now_ = bucket_.now();
+  Manifest next_ = *bucket_.manifest();
   format::Producers producers_;  // at the end of next_
 };
 

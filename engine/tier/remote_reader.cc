@@ -121,6 +121,8 @@ Result<ReadView> RemoteReader::ReadOrWatch(Offset from, const ReadLimits& limits
                                            const Wake& wake) {
   GNEISS_ASSIGN_OR_RETURN(const auto manifest, ManifestOf(from, from + 1, wake));
   const RemoteObject& object = manifest->From(from).front();
+  if (object.state == ObjectState::kSkipped)
+    return ViewOfLost(from, std::min(object.end, limits.upper_bound), manifest->EpochAt(from));
   GNEISS_ASSIGN_OR_RETURN(const auto tail, TailOf(object, Need::kNow, wake));
   const bool is_probe = limits.bytes_max <= 1;
   if (!is_probe) ReadAhead(*manifest, from, limits.upper_bound);
@@ -148,7 +150,7 @@ void RemoteReader::ReadAhead(const Manifest& manifest, Offset from, Offset to) {
   const std::span<const RemoteObject> objects = manifest.From(from);
   std::size_t ahead = 0;
   for (const RemoteObject& object : objects.first(std::min(objects.size(), kObjectsAheadMax))) {
-    if (ahead >= window || object.begin >= to) return;
+    if (ahead >= window || object.begin >= to || object.is_lost()) return;
     const auto tail = TailOf(object, Need::kAhead, nullptr);
     if (!tail) {
       ahead += object.tail_at;
@@ -182,6 +184,7 @@ Result<BestRecord> RemoteReader::Find(const TimeQuery& query) {
 
 Status RemoteReader::SearchObject(const RemoteObject& object, const TimeQuery& query,
                                   BestRecord& best) {
+  if (object.state == ObjectState::kSkipped) return {};
   GNEISS_ASSIGN_OR_RETURN(const auto tail, TailOf(object, Need::kNow, nullptr));
   return SearchParts(tail->blocks, query, best, [&](const Block& block) -> Status {
     GNEISS_ASSIGN_OR_RETURN(const auto bytes, BytesOf(object, block, nullptr));

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The RemoteTier: gives each partition a turn per task interval, and keeps the catalog.
+// The RemoteTier: gives each partition a turn per task interval, and keeps the catalog and the
+// broker's report.
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 #include <glog/logging.h>
 
 #include "engine/api/remote_tier.h"
 #include "engine/housekeeping/retention_clock.h"
+#include "engine/tier/broker_reports.h"
 #include "engine/tier/catalog_writer.h"
 #include "engine/tier/metered_store.h"
-#include "engine/tier/tiered_partition.h"
+#include "engine/tier/partition_tasks.h"
 #include "protocol/base/worker.h"
 
 namespace gneiss::engine {
@@ -21,8 +21,14 @@ namespace {
 using std::chrono::milliseconds;
 
 // The least times between two turns that were asked for.
-constexpr milliseconds kScheduleGap{50}, kCatalogGap{1000}, kUrgentGap{1000};
-constexpr std::chrono::seconds kCopierIdleMax{90};
+constexpr milliseconds kScheduleGap{50}, kCatalogGap{1000};
+
+milliseconds CheckIntervalOf(const RemoteTier::Options& options) {
+  constexpr int kUploadsPerCheck = 24;
+  return std::clamp<milliseconds>(
+      kUploadsPerCheck * std::max(options.upload_interval, options.task_interval),
+      std::chrono::seconds(10), std::chrono::days(1));
+}
 
 RemoteTier::Options WithStore(RemoteTier::Options options, std::shared_ptr<ObjectStore> store) {
   options.store = std::move(store);
@@ -37,34 +43,51 @@ class TierScheduler final : public RemoteTier {
         cache_(std::make_shared<DownloadCache>(options_.cache_bytes, options_.reader_threads,
                                                Clock::System())),
         owner_(metadata, WithStore(options_, store_)),
-        writer_(*store_, owner_, options_.delete_delay),
-        copiers_("remote-copy", {options_.copier_threads, SIZE_MAX, kCopierIdleMax}),
-        urgent_("remote-adopt", {options_.copier_threads, SIZE_MAX, kCopierIdleMax}) {}
+        writer_(*store_, owner_, std::bind_front(&TierHost::DeleteDelayOf, options_.host)),
+        tasks_(
+            {.store = store_,
+             .cache = cache_,
+             .owner = owner_,
+             .clock = Clock::System(),
+             .upload_interval = options_.upload_interval,
+             .wake = [scheduler = scheduler_] { scheduler->Wake(); },
+             .on_checked = std::bind_front(&TierHost::OnChecked, options_.host),
+             .check_interval = CheckIntervalOf(options_),
+             .upload_transactions = std::bind_front(&TierHost::UploadTransactions, options_.host)},
+            options_.copier_threads) {}
 
-  ~TierScheduler() override {
-    const auto workers = {scheduler_.get(), keeper_.get(), &copiers_, &urgent_};
+  ~TierScheduler() override { TierScheduler::Stop(); }
+
+  void Stop() override {
+    const auto workers = {scheduler_.get(), keeper_.get(), &reporter_};
     for (Worker* const worker : workers) worker->RequestStop();
+    tasks_.RequestStop();
     store_->Interrupt();
     for (Worker* const worker : workers) worker->Stop();
+    tasks_.Stop();
     cache_->Stop();
   }
 
   Status Prepare() {
+    const MutexLock lock(catalog_mutex_);
     if (owner_.Follow(options_.host->membership()) && !owner_.has_bucket() &&
         !owner_.is_detached()) {
       GNEISS_ASSIGN_OR_RETURN(const auto update, options_.host->PendingCatalog());
-      Status attached = update ? writer_.Publish(*update, now_) : owner_.Refresh();
+      Status attached = update ? writer_.Publish(*update, clock_.Now()) : owner_.Refresh();
       if (!attached && attached.error().code == Errc::kInvalidArgument) return attached;
     }
-    Follow(options_.host->Assigned());
+    Follow();
     return {};
   }
 
   void Start() override {
-    Repeat(*scheduler_, kScheduleGap, [this](bool is_due) { Schedule(is_due); });
-    Repeat(*keeper_, kCatalogGap, [this, kept_at = Clock::System().Now()](bool) mutable {
-      const Status kept = KeepCatalog();
-      has_catalog_failed_ = !kept;
+    Repeat(*scheduler_, kScheduleGap, [this](bool is_due) {
+      cache_->EvictIdle();
+      Follow();
+      tasks_.Schedule(has_just_attached_.exchange(false) || is_due);
+    });
+    Repeat(*keeper_, kCatalogGap, [this, kept_at = Clock::System().Now()](bool is_due) mutable {
+      const Status kept = NoteCatalog(KeepCatalog(is_due));
       const TimePoint now = Clock::System().Now();
       if (kept) kept_at = now;
       if (kept || keeper_->is_stopping()) return;
@@ -72,6 +95,11 @@ class TierScheduler final : public RemoteTier {
       if (kept.error().code == Errc::kWouldBlock && now - kept_at < std::chrono::seconds(30))
         return;
       LOG_EVERY_T(ERROR, 60) << "tiered storage: " << kept.error().detail;
+    });
+    reporter_.Start([this] {
+      do {
+        Report(false);
+      } while (reporter_.WaitFor(report_interval_));
     });
   }
 
@@ -84,33 +112,50 @@ class TierScheduler final : public RemoteTier {
 
   RemoteStats Stats() const override {
     RemoteStats stats = store_->Stats();
-    stats.is_writable = owner_.is_attached() && !has_catalog_failed_ ? 1 : 0;
+    stats.is_writable = CheckWritable() ? 1 : 0;
     stats.cache_bytes = cache_->bytes();
-    const MutexLock lock(mutex_);
-    for (const auto& [key, task] : tasks_) {
-      RemoteUsage& sum = stats.topics[key.first->topic_partition().topic];
-      sum.bytes += task.usage.bytes;
-      sum.objects += task.usage.objects;
-      sum.lag_bytes += task.usage.lag_bytes;
-      sum.lag_seconds = std::max(sum.lag_seconds, task.usage.lag_seconds);
-      sum.failing_partitions += task.usage.failing_partitions;
-      sum.waiting_partitions += task.usage.waiting_partitions;
-    }
+    tasks_.AddUsage(stats);
     return stats;
   }
 
- private:
-  using TaskKey = std::pair<const RocksPartitionLog*, RemoteRole>;
-  // Not erased while it is queued or runs.
-  struct Task {
-    std::unique_ptr<TieredPartition> partition;
-    bool is_assigned = true;
-    bool is_running = false;
-    int queued = 0;  // an urgent turn overtakes one that waits behind uploads
-    TimePoint urgent_after{};
-    RemoteUsage usage{};
-  };
+  std::vector<PartitionBackup> Serve(
+      const BackupRequest& request,
+      const std::function<bool(const BackupProgress&)>& goes_on) override {
+    Follow();
+    scheduler_->Wake();
+    return tasks_.Serve(request, goes_on);
+  }
 
+  Status SyncCatalog() override {
+    {
+      const MutexLock lock(catalog_mutex_);
+      writer_.Invalidate();
+      std::optional<CatalogUpdate> update;
+      GNEISS_RETURN_IF_ERROR(NoteCatalog(Publish(true, update)));
+    }
+    Follow();
+    Report(false);
+    return CheckWritable();
+  }
+
+  Status CheckWritable() const override {
+    if (owner_.is_detached())
+      return Fail(Errc::kStorage, "it only reads the bucket: see \"read-only\" in its log");
+    const MutexLock lock(status_mutex_);
+    if (!catalog_status_ || owner_.is_attached()) return catalog_status_;
+    return Fail(Errc::kWouldBlock, "it has not reached the catalog yet");
+  }
+
+  bool is_detached() const override { return owner_.is_detached(); }
+  std::shared_ptr<const Catalog> catalog() const override {
+    const auto stored = owner_.catalog();
+    return {stored, &stored->catalog};
+  }
+  std::shared_ptr<ObjectStore> store() const override { return store_; }
+  const std::string& url() const override { return options_.url; }
+  void ReportStop() override { Report(true); }
+
+ private:
   // `turn` gets true once per task interval, and false when the worker was woken.
   void Repeat(Worker& worker, milliseconds gap, std::function<void(bool)> turn) const {
     const milliseconds interval = options_.task_interval;
@@ -127,118 +172,93 @@ class TierScheduler final : public RemoteTier {
     });
   }
 
-  Status KeepCatalog() {
-    TierHost& host = *options_.host;
-    GNEISS_RETURN_IF_ERROR(owner_.Follow(host.membership()));
+  // `update` is set if this broker writes the catalog. With `checks_head` it always makes a
+  // request.
+  Status Publish(bool checks_head, std::optional<CatalogUpdate>& update) REQUIRES(catalog_mutex_) {
+    GNEISS_RETURN_IF_ERROR(owner_.Follow(options_.host->membership()));
     if (owner_.is_detached()) return {};
-    const TimestampMs now = catalog_clock_.Now();
     const bool was_attached = owner_.is_attached();
-    GNEISS_ASSIGN_OR_RETURN(const auto update, host.PendingCatalog());
-    if (!update) writer_.Resign();
-    if (!update && was_attached) return {};
-    GNEISS_RETURN_IF_ERROR(update ? writer_.Publish(*update, now) : owner_.Refresh());
+    GNEISS_ASSIGN_OR_RETURN(update, options_.host->PendingCatalog());
+    const Status head = checks_head || !CheckWritable() ? owner_.Refresh() : Status();
+    if (const TimePoint now = Clock::System().Now(); !update || !head || now >= check_due_) {
+      writer_.Invalidate();
+      check_due_ = now + CheckIntervalOf(options_);
+    }
+    GNEISS_RETURN_IF_ERROR(update ? writer_.Publish(*update, clock_.Now()) : Status(head));
     if (!was_attached && owner_.is_attached()) {
       has_just_attached_ = true;
       scheduler_->Wake();
+      reporter_.Wake();
+    }
+    return {};
+  }
+
+  Status KeepCatalog(bool is_due) EXCLUDES(catalog_mutex_) {
+    std::optional<CatalogUpdate> update;
+    {
+      const MutexLock lock(catalog_mutex_);
+      GNEISS_RETURN_IF_ERROR(Publish(is_due, update));
     }
     if (!update) return {};
-    Status noted = host.OnCatalog(owner_.owner(), update->deleted);
-    GNEISS_RETURN_IF_ERROR(writer_.Purge(now));
+    Status noted = options_.host->OnCatalog(owner_.owner(), update->deleted);
+    const MutexLock lock(catalog_mutex_);
+    GNEISS_RETURN_IF_ERROR(writer_.Purge(clock_.Now()));
     return noted;
   }
 
-  // Makes no request itself, so that a store that hangs does not hold it up.
-  void Schedule(bool is_due) {
-    const TimePoint now = Clock::System().Now();
-    is_due = has_just_attached_.exchange(false) || is_due;
-    now_ = clock_.Now();
-    cache_->EvictIdle();
-    Follow(options_.host->Assigned());
-    const MutexLock lock(mutex_);
-    for (auto& [key, task] : tasks_) {
-      if (task.is_running) continue;
-      if (now >= task.urgent_after && task.queued < 2 && task.partition->IsUrgent()) {
-        task.urgent_after = now + kUrgentGap;
-        Post(urgent_, *key.first, task);
-      } else if (is_due && task.queued == 0) {
-        Post(copiers_, *key.first, task);
-      }
-    }
+  Status NoteCatalog(const Status& status) EXCLUDES(status_mutex_) {
+    const MutexLock lock(status_mutex_);
+    return catalog_status_ = status;
   }
 
-  void Follow(const TierHost::Assignment& assignment) EXCLUDES(mutex_) {
+  // Only beside the catalog, since a report marks this bucket as the right one.
+  void Report(bool has_stopped) EXCLUDES(report_mutex_) try {
+    const MutexLock lock(report_mutex_);
+    has_stopped_ = has_stopped_ || has_stopped;
+    if (!owner_.Verify()) return;  // the keeper logs why
+    BrokerReport report{{owner_.owner(), catalog()->head.serial},
+                        Clock::System().WallMs(),
+                        has_stopped_ ? 0 : static_cast<std::int32_t>(report_interval_.count())};
+    tasks_.AddLogEnds(report);
+    const Status written =
+        Overwrite(*store_, kReportsPrefix + std::to_string(options_.broker_id.value()),
+                  EncodeBrokerReport(report));
+    if (written || reporter_.is_stopping()) return;
+    LOG_EVERY_T(WARNING, 60) << "tiered storage: cannot write this broker's report: "
+                             << written.error().detail;
+  } catch (const std::bad_alloc&) {  // the next one does the same
+  }
+
+  void Follow() EXCLUDES(follow_mutex_) {
+    const MutexLock lock(follow_mutex_);
+    const TierHost::Assignment assignment = options_.host->Assigned();
     store_->SetRates(assignment.upload_bytes_per_second, assignment.download_bytes_per_second);
-    const MutexLock lock(mutex_);
-    for (auto& [key, task] : tasks_) task.is_assigned = false;
-    for (const TierHost::Replica& replica : assignment.replicas) {
-      const auto log = std::static_pointer_cast<RocksPartitionLog>(replica.log);
-      const TaskKey key{log.get(), RemoteRoleOf(*log, log->GetTierView())};
-      if (const auto known = tasks_.find(key); known != tasks_.end()) {
-        known->second.is_assigned = true;
-        continue;
-      }
-      const TieredPartition::Services services{
-          .store = store_,
-          .cache = cache_,
-          .owner = owner_,
-          .clock = Clock::System(),
-          .upload_interval = replica.uploads_at_once ? milliseconds(0) : options_.upload_interval,
-          .wake = [scheduler = scheduler_] { scheduler->Wake(); },
-          .on_checked = [this] { options_.host->OnChecked(); }};
-      tasks_.emplace(key, Task{std::make_unique<TieredPartition>(services, log, key.second)});
-    }
-    std::erase_if(tasks_, [](const auto& entry) {
-      return !entry.second.is_running && entry.second.queued == 0 && !entry.second.is_assigned;
-    });
-  }
-
-  // A partition with a backlog queues again, behind the others.
-  void Post(Worker& worker, const PartitionLog& log, Task& task) REQUIRES(mutex_) {
-    Worker::Task run = [this, &log, &task] {
-      {
-        const MutexLock lock(mutex_);
-        --task.queued;
-        if (copiers_.is_stopping() || std::exchange(task.is_running, true)) return;
-      }
-      const bool was_attached = owner_.is_attached();  // or the catalog's error says why
-      const Result<bool> has_more = task.partition->Run(now_);
-      if (!has_more && was_attached && !copiers_.is_stopping()) {
-        LOG_EVERY_T(ERROR, 10) << "tiered storage: a partition waits partition="
-                               << log.topic_partition() << " error=" << has_more.error().detail;
-      }
-      const MutexLock lock(mutex_);
-      task.usage = task.partition->usage();
-      task.usage.failing_partitions = has_more ? 0 : 1;
-      task.is_running = false;
-      if (has_more.value_or(false) && task.is_assigned && task.queued == 0)
-        Post(copiers_, log, task);
-    };
-    if (worker.Post(std::move(run))) ++task.queued;
+    tasks_.Follow(assignment.replicas);
   }
 
   const Options options_;
+  const milliseconds report_interval_ =
+      std::clamp(options_.task_interval, kReportIntervalMin, kReportIntervalMax);
   const std::shared_ptr<MeteredStore> store_;
   const std::shared_ptr<DownloadCache> cache_;
   BucketOwner owner_;
 
-  // Of the keeper's thread.
-  CatalogWriter writer_;
-  RetentionClock catalog_clock_{Clock::System()};
-  std::atomic<bool> has_catalog_failed_ = false;
+  Mutex catalog_mutex_;  // held during requests, as is report_mutex_
+  CatalogWriter writer_ GUARDED_BY(catalog_mutex_);
+  RetentionClock clock_ GUARDED_BY(catalog_mutex_){Clock::System()};
+  TimePoint check_due_ GUARDED_BY(catalog_mutex_);
+  mutable Mutex status_mutex_;
+  Status catalog_status_ GUARDED_BY(status_mutex_);
+  Mutex report_mutex_;
+  bool has_stopped_ GUARDED_BY(report_mutex_) = false;
+  Mutex follow_mutex_;
   std::atomic<bool> has_just_attached_ = false;
 
-  // Of the scheduler's thread.
-  RetentionClock clock_{Clock::System()};
-  std::atomic<TimestampMs> now_ = clock_.Now();  // as of its last turn
-
-  mutable Mutex mutex_;
-  std::map<TaskKey, Task> tasks_ GUARDED_BY(mutex_);
-
-  Worker copiers_;
-  Worker urgent_;
   // Logs and subscribers wake them, also after they have stopped.
   const std::shared_ptr<Worker> scheduler_ = std::make_shared<Worker>("remote-tier");
   const std::shared_ptr<Worker> keeper_ = std::make_shared<Worker>("remote-catalog");
+  Worker reporter_{"remote-report"};
+  PartitionTasks tasks_;
 };
 
 }  // namespace

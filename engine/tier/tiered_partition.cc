@@ -4,11 +4,12 @@
 #include <algorithm>
 
 #include <glog/logging.h>
+#include <ranges>
 
 #include "engine/api/await_log.h"
 #include "engine/housekeeping/retention_plan.h"
 #include "engine/tier/adoption.h"
-#include "engine/tier/partition_uploader.h"
+#include "engine/tier/manifest_check.h"
 
 namespace gneiss::engine::tier {
 namespace {
@@ -20,6 +21,20 @@ constexpr int kUploadsPerClaim = 256;
 
 Result<bool> NothingMore(const Status& status) {
   GNEISS_RETURN_IF_ERROR(status);
+  return false;
+}
+
+// A replica does not know how far the log was compacted that it has copied.
+Result<bool> HasCompactedBatches(const PartitionLog& log, Offset from, Offset end) {
+  while (from < end) {
+    GNEISS_ASSIGN_OR_RETURN(const ReadView read, log.Read(from, {1 << 20, end}));
+    if (read.batches.empty()) break;
+    for (const SharedBytes& batch : read.batches) {
+      GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
+      if (header.record_count < header.next_offset() - from) return true;
+      from = header.next_offset();
+    }
+  }
   return false;
 }
 
@@ -43,51 +58,62 @@ TieredPartition::TieredPartition(Services services, std::shared_ptr<RocksPartiti
   if (!is_backup()) log_->SetRemoteLog(reader_);
 }
 
-RemoteUsage TieredPartition::usage() const {
-  const View view = log_->GetTierView();
-  if (!view.leads) return {.waiting_partitions = view.need != TierNeed::kNone ? 1U : 0U};
-  const bool uploads = view.config.tiering != Tiering::kNoUploads;
-  return {
-      .bytes = manifest().StoredBytes(),
-      .objects = manifest().objects.size(),
-      .lag_bytes = static_cast<std::uint64_t>(backlog_.bytes()),
-      .lag_seconds = uploads ? static_cast<std::uint64_t>(backlog_.waited().count() / 1000) : 0};
-}
-
 bool TieredPartition::IsUrgent() const {
   return reader_->has_missed() || log_->GetTierView().need != TierNeed::kNone;
 }
 
 Result<bool> TieredPartition::Run(TimestampMs now) {
+  return Turn(now, [&] { return RunOn(log_->GetTierView(), now); });
+}
+
+Result<bool> TieredPartition::Turn(TimestampMs now, const std::function<Result<bool>()>& work) {
+  bucket_.SetRules(
+      {now, policy_.delete_delay, policy_.has_old_peers ? std::uint8_t{1} : kManifestVersion});
+  const Offset high_watermark = log_->offsets().high_watermark;
   Result<bool> ran = Fail(Errc::kResourceExhausted, "out of memory");
   try {
-    ran = RunOn(log_->GetTierView(), now);
+    ran = work();
     std::ignore = bucket_.DeleteUncommitted();  // or the next turn does
   } catch (const std::bad_alloc&) {             // as any other failure
   }
   if (bucket_.has_manifest()) reader_->SetManifest(bucket_.manifest());
-  if (ran) return ran;
-  claimed_in_.reset();
-  const Errc code = ran.error().code;
-  const bool was_overtaken = code == Errc::kWouldBlock || code == Errc::kOutOfRange ||
-                             code == Errc::kRemotePending || code == Errc::kNotLeader;
-  return was_overtaken || !log_->GetTierView().is_open ? false : ran;
+  const View view = log_->GetTierView();
+  if (!ran) {
+    claimed_in_.reset();
+    source_.reset();
+    const Errc code = ran.error().code;
+    const bool was_overtaken = code == Errc::kWouldBlock || code == Errc::kOutOfRange ||
+                               code == Errc::kRemotePending || code == Errc::kNotLeader;
+    if (was_overtaken || !view.is_open) ran = false;
+  }
+  if (claimed_in_ && is_backup()) uploaded_end_ = std::max(uploaded_end_, manifest().end());
+  problem_ = ran ? "" : ran.error().detail;
+  if (ran && manifest().end() >= high_watermark) complete_at_ = now;
+  // Neither an outage nor a hanging transaction may fill the disk.
+  const bool is_blocked = view.local.last_stable < view.local.high_watermark &&
+                          manifest().end() >= view.local.last_stable;
+  const bool holds =
+      is_backup() && view.leads && !is_blocked && (claimed_in_ || (ran && view.family == nullptr));
+  log_->HoldRetention(holds ? std::optional(manifest().end()) : std::nullopt);
+  return ran;
 }
 
 Result<bool> TieredPartition::RunOn(const View& view, TimestampMs now) {
   const bool has_missed = reader_->TakeMissing();
   if (!view.is_open || RemoteRoleOf(*log_, view) != role_) return false;
-  if (view.need == TierNeed::kCheck) return NothingMore(Recover(view));
+  if (view.need == TierNeed::kCheck) return Recover(view);
   if (view.need == TierNeed::kAdoption) return NothingMore(AdoptAsFollower(view));
-  if (view.family == nullptr) return false;
+  if (view.family == nullptr || !policy_.is_listed) return false;
   const Offset from =
       view.tier ? view.tier->end
                 : std::max(view.local.log_start, is_backup() ? manifest().end() : Offset(0));
   const bool writes = view.leads && !services_.owner.is_detached();
+  if (has_missed || !writes || services_.clock.Now() >= check_due_ ||
+      manifest().owner != services_.owner.owner())
+    claimed_in_.reset();
   if (is_backup() && !writes) return false;
   if (!is_backup() || bucket_.has_manifest())
     GNEISS_RETURN_IF_ERROR(backlog_.Update(*log_, view, from, now));
-  if (has_missed || !writes) claimed_in_.reset();
   if (!writes) {
     const bool lacks_tier = view.tier && !view.tier->empty() && manifest().end() < view.tier->end;
     if (has_missed || lacks_tier) GNEISS_RETURN_IF_ERROR(Load());
@@ -98,7 +124,7 @@ Result<bool> TieredPartition::RunOn(const View& view, TimestampMs now) {
     if (!is_backup()) GNEISS_RETURN_IF_ERROR(RecordTieredEnd());
     return RunOn(log_->GetTierView(), now);
   }
-  return is_backup() ? BackUp(view, now) : Tier(view, now);
+  return Lead(view, now);
 }
 
 // ---- The manifest ----
@@ -114,17 +140,25 @@ Status TieredPartition::Load() {
 Status TieredPartition::Claim(const View& view) {
   BucketOwner& owner = services_.owner;
   if (!owner.is_attached()) return Fail(Errc::kStorage, "the catalog was not reached yet");
-  GNEISS_RETURN_IF_ERROR(Load());
+  claimed_in_.reset();
+  const Offset known_end = view.tier && !view.tier->empty() ? view.tier->end : Offset(0);
+  GNEISS_ASSIGN_OR_RETURN(const bool is_rebuilt, LoadAndCheck(bucket_, role_.use, known_end));
   GNEISS_RETURN_IF_ERROR(owner.Verify());
   if (!owner.Lists(role_.topic, role_.use))
     return Fail(Errc::kWouldBlock, "the catalog does not list the topic yet");
-  Manifest next = manifest();
   const std::string key = ManifestKey(bucket_.prefix());
-  if (is_backup() && bucket_.has_manifest() && !next.is_backup)
+  const bool is_taken_back = bucket_.has_manifest() && view.local.log_end > Offset(0) &&
+                             manifest().owner.generation < owner.owner().generation;
+  if (is_taken_back) GNEISS_RETURN_IF_ERROR(RevertTakeover(bucket_, *log_));
+  if (is_taken_back || is_rebuilt) PadToLog(bucket_, *log_);
+  LOG_IF(WARNING, is_rebuilt) << "tiered storage: rebuilding a lost or outdated manifest key="
+                              << key;
+  Manifest next = manifest();
+  if (is_backup() && bucket_.has_manifest() && !next.is_backup && !is_taken_back)
     return Fail(Errc::kStorage, key + " is tiered: set remote.storage.enable=true");
   if (!is_backup()) {
     GNEISS_RETURN_IF_ERROR(CheckHasTier(view));
-    if (view.leads && !Covers(*log_, next))
+    if (next.is_diverged || (view.leads && !Covers(*log_, next)))
       return Fail(Errc::kStorage, key + " has records that the local log does not");
     // A backup becomes the tier, unless it has records that compaction has removed since.
     if (next.is_backup && view.local.clean_end > view.local.log_start) next.Clear(Offset(0));
@@ -136,6 +170,14 @@ Status TieredPartition::Claim(const View& view) {
   next.tier_epoch = role_.topic.epoch;
   GNEISS_RETURN_IF_ERROR(bucket_.Claim(std::move(next), owner.owner(), view.leader_epoch));
   claimed_in_ = view.leader_epoch;
+  uploaded_end_ = std::min(uploaded_end_, view.local.last_stable);
+  if (manifest().end() < uploaded_end_) {
+    LOG(WARNING) << "tiered storage: uploading the lost end of a backup again key=" << key;
+    backlog_.Force(uploaded_end_);
+    complete_at_ = kNoTimestamp;
+  }
+  checked_at_ = bucket_.now();
+  check_due_ = services_.clock.Now() + services_.check_interval;
   return {};
 }
 
@@ -143,8 +185,7 @@ Status TieredPartition::CheckHasTier(const View& view) const {
   if (!view.tier || view.tier->empty()) return {};
   if (!manifest().is_backup && manifest().end() >= view.tier->end) return {};
   return Fail(Errc::kStorage, ManifestKey(bucket_.prefix()) +
-                                  " is missing or outdated: put it back, or disable tiering to "
-                                  "give up its records");
+                                  " is missing or outdated: run gneiss backup verify on its owner");
 }
 
 // A replica's high watermark may be behind the manifest, so it vouches only for what is stable.
@@ -163,22 +204,47 @@ Status TieredPartition::RecordTieredEnd() {
 
 // ---- A replica that does not write ----
 
-Status TieredPartition::Recover(const View& view) {
-  if (!services_.owner.is_detached()) {
+Result<bool> TieredPartition::Import(const View& view) {
+  const UndoSource& source = *policy_.source;
+  if (!source_) {
+    GNEISS_ASSIGN_OR_RETURN(const StoredCatalog stored,
+                            ReadCatalog(*services_.store, "the bucket"));
+    const auto& topics = stored.catalog.content.topics;
+    if (!topics.contains(source.topic) || topics.at(source.topic).name != source.name)
+      return Fail(Errc::kStorage, "the catalog does not list the topic's gneiss.remote.source");
+    const TopicPartition tp{source.name, log_->topic_partition().partition};
+    source_.emplace(*services_.store, PartitionPrefix(tp, source.topic));
+    GNEISS_RETURN_IF_ERROR(LoadAndCheck(*source_, RemoteUse::kBackup));
+  }
+  return ImportStep(log_, *source_, source, view.leader_epoch, import_gaps_);
+}
+
+Result<bool> TieredPartition::Recover(const View& view) {
+  if (policy_.source != nullptr) {
+    GNEISS_ASSIGN_OR_RETURN(const bool has_more, Import(view));
+    if (has_more) return true;
+    import_end_ = log_->offsets().log_end;
+    source_.reset();
+  }
+  if (!is_backup() && !services_.owner.is_detached()) {
     GNEISS_RETURN_IF_ERROR(Claim(view));
     reader_->SetManifest(bucket_.manifest());
     LOG_IF(WARNING, !Covers(*log_, manifest()))
         << "tiered storage: the new leader lacks tiered records and adopts them partition="
         << log_->topic_partition() << " tiered_end=" << manifest().end();
-    GNEISS_RETURN_IF_ERROR(CatchUpToLead(log_, bucket_, view.leader_epoch));
+    GNEISS_RETURN_IF_ERROR(CatchUpToLead(log_, bucket_, view.leader_epoch, import_gaps_));
     if (view.family != nullptr) GNEISS_RETURN_IF_ERROR(RecordTieredEnd());
   }
   log_->EndTierNeed(view);
   services_.on_checked();
-  return {};
+  return false;
 }
 
 Status TieredPartition::AdoptAsFollower(const View& view) {
+  if (is_backup()) {  // tiering was disabled meanwhile
+    log_->EndTierNeed(view);
+    return {};
+  }
   GNEISS_RETURN_IF_ERROR(Load());
   if (manifest().owner != services_.owner.owner() || manifest().is_backup) {
     return Fail(Errc::kStorage, ManifestKey(bucket_.prefix()) +
@@ -190,9 +256,10 @@ Status TieredPartition::AdoptAsFollower(const View& view) {
   return {};
 }
 
-// A detached broker no longer has what the owner has expired.
+// A copy no longer has what its owner has expired. A former owner may take the bucket back.
 Status TieredPartition::FollowOwner(const View& view) {
   GNEISS_RETURN_IF_ERROR(CheckHasTier(view));
+  if (manifest().owner != services_.owner.owner()) return {};
   const Offset start = std::min(manifest().log_start, view.local.log_start);
   if (view.tier && start > view.tier->log_start.offset)
     GNEISS_RETURN_IF_ERROR(MoveLogStart(start, LogStartReason::kMissing));
@@ -210,41 +277,84 @@ Status TieredPartition::FollowLeader(const View& view) {
 
 // ---- The leader ----
 
+Result<bool> TieredPartition::Lead(const View& view, TimestampMs now) {
+  GNEISS_RETURN_IF_ERROR(bucket_.PurgeDropped());
+  GNEISS_ASSIGN_OR_RETURN(const bool has_more, is_backup() ? BackUp(view, now) : Tier(view, now));
+  if (!manifest().HasLost()) return has_more;
+  GNEISS_ASSIGN_OR_RETURN(const bool has_repaired, Uploader(view).Repair());
+  if (has_repaired) ++repaired_;
+  LOG_IF(WARNING, has_repaired) << "tiered storage: uploaded a lost object again partition="
+                                << log_->topic_partition();
+  return has_more || has_repaired;
+}
+
+// An application must not be restored with offsets whose results are not in the bucket.
+PartitionUploader TieredPartition::Uploader(const View& view) {
+  return {*log_, view, bucket_, [this, &view]() -> Status {
+            if (!policy_.has_group_offsets || policy_.has_old_peers) return {};
+            GNEISS_RETURN_IF_ERROR(producers_.Update(*log_, view, manifest().end()));
+            const auto ids = std::views::keys(producers_.ends());
+            return ids.empty() ? Status() : services_.upload_transactions({ids.begin(), ids.end()});
+          }};
+}
+
 Result<bool> TieredPartition::Tier(const View& view, TimestampMs now) {
   if (!view.tier || view.tier->end < manifest().end()) return NothingMore(RecordTieredEnd());
   GNEISS_RETURN_IF_ERROR(Expire(view, now));
   if (manifest().end() != view.tier->end) return false;
-  GNEISS_ASSIGN_OR_RETURN(const bool has_more, Extend(view, now));
+  GNEISS_ASSIGN_OR_RETURN(const bool has_more, Extend(view));
   GNEISS_RETURN_IF_ERROR(RecordTieredEnd());
   return has_more;
 }
 
+// The manifest records it, since compaction and retention would later hide it.
+Status TieredPartition::CheckNotDiverged() {
+  if (!manifest().is_diverged) {
+    GNEISS_ASSIGN_OR_RETURN(const bool has_lost, HasLostBackup(*log_, manifest()));
+    if (!has_lost) return {};
+    Manifest next = manifest();
+    next.is_diverged = true;
+    GNEISS_RETURN_IF_ERROR(bucket_.Commit(std::move(next)));
+  }
+  return Fail(Errc::kStorage,
+              "the backup has records that the log has lost: begin anew by setting the topic's "
+              "gneiss.remote.backup to false and back, then get them with gneiss backup undo");
+}
+
 Result<bool> TieredPartition::BackUp(const View& view, TimestampMs now) {
   const LogOffsets& local = view.local;
-  GNEISS_ASSIGN_OR_RETURN(const bool has_lost, HasLostBackup(*log_, manifest()));
-  if (has_lost) {
-    return Fail(Errc::kStorage,
-                "the backup has records that the log has lost: read them with --restore_topics, "
-                "then begin anew by setting the topic's gneiss.remote.backup to false and back");
-  }
+  GNEISS_RETURN_IF_ERROR(CheckNotDiverged());
   if (local.log_start > manifest().log_start &&
       log_->retention_status().reason != LogStartReason::kMissing)
     GNEISS_RETURN_IF_ERROR(DeleteBelow(local.log_start, LogStartReason::kDeleteRecords));
-  if (!view.config.cleanup_compact && local.clean_end <= manifest().end() &&
-      Covers(*log_, manifest())) {
-    return Extend(view, now);
+  const auto& objects = manifest().objects;
+  const bool is_compacted = local.clean_end > local.log_start;
+  const auto lost = is_compacted ? std::ranges::count_if(objects, &RemoteObject::is_lost) : 0;
+  const bool has_erased =
+      is_compacted && local.clean_end > manifest().clean_end && !objects.empty() &&
+      std::abs(now - objects.front().begun_at) >= services_.upload_interval.count();
+  if (lost == 0 && !has_erased) {
+    const Offset end = manifest().end();
+    bool is_compacted_beyond = local.clean_end > end;
+    if (!is_compacted_beyond && view.config.cleanup_compact && !objects.empty() &&
+        manifest().EpochAt(end) != view.leader_epoch &&
+        backlog_.IsDue(view.config, services_.upload_interval)) {
+      GNEISS_ASSIGN_OR_RETURN(is_compacted_beyond,
+                              HasCompactedBatches(*log_, end, local.last_stable));
+    }
+    if (!is_compacted_beyond && Covers(*log_, manifest())) return Extend(view);
+    if (!backlog_.HasWaited(services_.upload_interval)) return false;
   }
-  const auto intervals = 1 + static_cast<std::int64_t>(manifest().StoredBytes()) / kObjectBytesMax;
-  if (backlog_.HasWaited(services_.upload_interval * intervals))
-    GNEISS_RETURN_IF_ERROR(PartitionUploader(*log_, view, bucket_, now).ReplaceAll());
+  GNEISS_RETURN_IF_ERROR(Uploader(view).ReplaceAll());
+  repaired_ += static_cast<std::uint64_t>(lost);
   return false;
 }
 
 // Only a full turn calls for another at once: a busy partition always has something new.
-Result<bool> TieredPartition::Extend(const View& view, TimestampMs now) {
+Result<bool> TieredPartition::Extend(const View& view) {
   if (!backlog_.IsDue(view.config, services_.upload_interval)) return false;
-  PartitionUploader uploader(*log_, view, bucket_, now);
-  GNEISS_ASSIGN_OR_RETURN(const auto bytes, uploader.Extend(backlog_, services_.upload_interval));
+  GNEISS_ASSIGN_OR_RETURN(const auto bytes,
+                          Uploader(view).Extend(backlog_, services_.upload_interval));
   backlog_.NoteUploaded(manifest().end(), bytes);
   if (bytes > 0 && ++uploads_ % kUploadsPerClaim == 0) claimed_in_.reset();
   return bytes >= kObjectBytesMax;

@@ -84,21 +84,26 @@ TEST_F(TieredPartitionTest, DisablingDeletesOnlyWhatIsNotLocal) {
   Configure();
   EXPECT_EQ(log_->offsets().tiered_end, kNoOffset);
   ASSERT_TRUE(Publish() && writer_->Purge(clock_.WallMs()));
+  EXPECT_EQ(Objects().size(), 1U);
+  ASSERT_TRUE(writer_->Purge(clock_.WallMs() + 10'000));
   EXPECT_EQ(Objects().size(), 0U);
   AppendTiered({"c"});
   EXPECT_EQ(ReadBothTiers(), (Values{"b", "c"}));
 }
 
-TEST_F(TieredPartitionTest, AMissingOrOlderManifestDeletesNothing) {
+TEST_F(TieredPartitionTest, AMissingOrOlderManifestIsRebuilt) {
   AppendTiered({"a"});
   std::filesystem::copy(ManifestPath(), remote_ / "older");
   AppendTiered({"b"});
   std::filesystem::remove(ManifestPath());
   RestartAfterPowerCut();
-  EXPECT_FALSE(TryTier());
   EXPECT_EQ(ReadAt(Offset(0)).error().code, Errc::kStorage);
-  std::filesystem::copy(remote_ / "older", ManifestPath());
-  EXPECT_FALSE(TryTier());
+  Tier();
+  EXPECT_EQ(ReadBothTiers(), (Values{"a", "b"}));
+  std::filesystem::rename(remote_ / "older", ManifestPath());
+  RestartAfterPowerCut();
+  Tier();
+  EXPECT_EQ(ReadBothTiers(), (Values{"a", "b"}));
   EXPECT_EQ(Objects().size(), 2U);
 }
 

@@ -15,6 +15,7 @@ Status UploadBacklog::Update(const PartitionLog& log, const View& view, Offset f
   const Offset end = view.local.log_end;
   bytes_ += view.written_bytes - std::exchange(written_, view.written_bytes);
   const bool was_cut = std::exchange(cuts_, view.cuts) != view.cuts;
+  if (was_cut) forced_end_ = std::min(forced_end_, end);
   if (std::exchange(from_, from) != from || was_cut || from >= end) {
     bytes_ = from < end ? BytesBetween(view.family, from, end) : 0;
     eligible_end_ = from;
@@ -31,7 +32,7 @@ Status UploadBacklog::Update(const PartitionLog& log, const View& view, Offset f
 Status UploadBacklog::PassLag(const PartitionLog& log, const View& view, TimestampMs now) {
   const std::int64_t lag_ms = view.config.copy_lag_ms, lag_bytes = view.config.copy_lag_bytes;
   const Offset stable = view.local.last_stable;
-  if (lag_ms == 0 || lag_bytes == 0 || (lag_ms < 0 && lag_bytes < 0)) {
+  if (lag_ms == 0 || lag_bytes == 0 || (lag_ms < 0 && lag_bytes < 0) || from_ < forced_end_) {
     eligible_end_ = stable;
     eligible_bytes_ = bytes_;
     return {};
@@ -65,7 +66,7 @@ std::chrono::milliseconds UploadBacklog::waited() const {
 }
 
 bool UploadBacklog::HasWaited(std::chrono::milliseconds time) const {
-  return waiting_ && (waiting_->is_from_before_start || waited() >= time);
+  return waiting_ && (waiting_->is_from_before_start || from_ < forced_end_ || waited() >= time);
 }
 
 bool UploadBacklog::IsDue(const LogConfig& config, std::chrono::milliseconds interval,
@@ -73,6 +74,7 @@ bool UploadBacklog::IsDue(const LogConfig& config, std::chrono::milliseconds int
   if (!waiting_ || config.tiering == Tiering::kNoUploads) return false;
   return eligible_bytes_ - uploaded >= ObjectBytesOf(config) || HasWaited(interval) ||
          waited().count() >= config.segment_ms ||
+         (config.cleanup_delete && Reaches(waited().count(), config.retention_ms)) ||
          Reaches(waited().count(), config.local_retention_ms) ||
          Reaches(bytes() - uploaded, config.local_retention_bytes);
 }

@@ -24,6 +24,8 @@ class UploadBacklog {
 
   // All below `from` is uploaded. `now`: by a RetentionClock. May read the log.
   Status Update(const PartitionLog& log, const View& view, Offset from, TimestampMs now);
+  // The records below `end` are due from the next Update on, whatever remote.copy.lag.* say.
+  void Force(Offset end) { forced_end_ = std::max(forced_end_, end); }
   // Saves counting the log again.
   void NoteUploaded(Offset end, std::int64_t bytes);
 
@@ -31,7 +33,7 @@ class UploadBacklog {
   // The records below it are stable, and remote.copy.lag.* do not hold them back.
   Offset eligible_end() const { return eligible_end_; }
   std::chrono::milliseconds waited() const;
-  // Records from before the broker's start count as having waited for any time.
+  // Records from before the broker's start, and forced ones, count as having waited for any time.
   bool HasWaited(std::chrono::milliseconds time) const;
   // Whether another object is, after `uploaded` bytes.
   bool IsDue(const LogConfig& config, std::chrono::milliseconds interval,
@@ -46,6 +48,7 @@ class UploadBacklog {
   Offset from_ = kNoOffset;
   std::int64_t written_ = 0;
   std::uint64_t cuts_ = 0;
+  Offset forced_end_{0};
   Offset eligible_end_{0};
   std::int64_t eligible_bytes_ = 0;
   struct Waiting {

@@ -70,6 +70,13 @@ groups:
         annotations:
           summary: 'Replicas of {{ $labels.topic }} on {{ $labels.instance }} wait for the bucket'
           runbook: docs/tiered-storage.md#in-a-cluster
+      - alert: GneissBackupIncomplete
+        expr: gneiss_remote_lost_objects > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The bucket has lost records of {{ $labels.topic }}'
+          runbook: docs/backup.md#check-the-backup
       - alert: GneissTieredStorageBehind
         expr: gneiss_remote_copy_lag_seconds > 6 * 3600
         labels: {severity: warning}

@@ -15,6 +15,7 @@
 #include "server/admin/metrics/process_metrics.h"
 #include "server/admin/metrics/security_metrics.h"
 #include "server/admin/metrics/upstream_link_metrics.h"
+#include "server/backup/backup_service.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
 #include "server/broker/bootstrap_access.h"
@@ -178,6 +179,7 @@ Status BrokerImpl::ApplyJoinMode() {
   if (join_mode_ == JoinMode::kNone) return {};
   const engine::EngineOptions engine = EngineOptionsOf(config_, memory_plan_);
   if (join_mode_ == JoinMode::kOutOfCluster) {
+    if (restore_) GNEISS_RETURN_IF_ERROR(remote::CheckRestoreOfMember(config_, engine, *restore_));
     return LeaveCluster({.config = config_, .engine = engine});
   }
   GNEISS_ASSIGN_OR_RETURN(std::vector<ListenerConfig> open, OpenListeners());
@@ -214,7 +216,8 @@ Status BrokerImpl::OpenData() {
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
   if (HasTieredStorage(config_)) GNEISS_RETURN_IF_ERROR(OpenRemoteTier());
-  LOG_IF(WARNING, remote_tier_ == nullptr && HasRemoteOwner(*metadata_->image()))
+  LOG_IF(WARNING, remote_tier_ == nullptr && (HasRemoteOwner(*metadata_->image()) ||
+                                              remote::IgnoresBackupSetting(config_)))
       << "tiered storage: this broker backs nothing up without "
          "remote.log.storage.system.enable=true";
   set_aside_ = std::make_unique<SetAsideService>(
@@ -229,6 +232,8 @@ Status BrokerImpl::OpenData() {
   OpenCoordinators();
   OpenSharePartitions();
   PrepareLinkedTopics();
+  if (remote_tier_ != nullptr)
+    backup_ = std::make_unique<BackupService>(*this, *remote_tier_, *offsets_);
   telemetry_ = std::make_unique<ClientTelemetry>(
       *metadata_, Clock::System(), static_cast<std::size_t>(config_.telemetry_max_bytes),
       admin_.serves_tcp() ? ClientTelemetry::Offer::kAdvertised : ClientTelemetry::Offer::kSilent);
@@ -322,6 +327,7 @@ Status BrokerImpl::OpenRemoteTier() {
   const auto on_checked = [this] {  // a cluster's member looks after each fetch of the metadata
     if (local_ != nullptr) local_->Post([this] { partitions_->OpenDeferred(); });
   };
+  const auto upload = [this](const auto& ids) { return backup_->UploadTransactions(ids); };
   GNEISS_ASSIGN_OR_RETURN(remote_tier_,
                           remote::OpenTieredStorage({.config = config_,
                                                      .cluster_id = cluster_id(),
@@ -330,6 +336,7 @@ Status BrokerImpl::OpenRemoteTier() {
                                                      .controller = *controller_,
                                                      .partitions = *partitions_,
                                                      .on_checked = on_checked,
+                                                     .upload_transactions = upload,
                                                      .cache_bytes = memory_plan_.downloads}));
   return {};
 }
@@ -573,7 +580,7 @@ std::string BrokerImpl::MetricsText() const {
   if (data_is_open_) {
     metrics_->AddTo(families);
     set_aside_->AddMetricsTo(families);
-    remote::AddTieredStorageMetrics(remote_tier_.get(), families);
+    remote::AddTieredStorageMetrics(config_, remote_tier_.get(), families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
     DiskStats disks = cluster_ != nullptr ? cluster_->disks().stats() : DiskStats();
     disks.damaged_replicas += engine::DescribeOfflineLogs(*engine_).size();
@@ -733,8 +740,11 @@ Status BrokerImpl::Stop() {
   admin_.Stop();                                    // it asks the engine
   Status stopped;
   if (std::exchange(serving_, false)) {
+    const bool uploads = backup_ != nullptr && listeners_are_open_;
+    if (uploads && cluster_ != nullptr) backup_->UploadBeforeStop(/*is_last=*/false);
     if (cluster_ != nullptr) cluster_->Leave(limits::kLeaveMax);
     CloseConnections();
+    if (uploads) backup_->UploadBeforeStop(/*is_last=*/true);
     share_partitions_->Stop();
     dead_letter_sender_.Stop();
     dead_letters_->Stop();
@@ -754,7 +764,11 @@ Status BrokerImpl::Stop() {
   }
   if (cluster_ != nullptr) cluster_->Stop();
   if (registry_ != nullptr) registry_->Join();
-  remote_tier_.reset();
+  if (backup_ != nullptr) backup_->Stop();
+  if (stopped) {  // or a request may still use them
+    backup_.reset();
+    remote_tier_.reset();
+  }
   if (local_ != nullptr) local_->Stop();
   if (storage_ != nullptr) storage_->Join();
   handshakes_.Join();

@@ -43,6 +43,7 @@
 #include "server/net/work_loops.h"
 #include "server/quota/client_quotas.h"
 #include "server/registry/service/registry_config.h"
+#include "server/remote/restore.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/key_indexer.h"
@@ -68,9 +69,8 @@ struct BrokerOptions {
   // The command line says what to listen on: what was set while a broker ran is forgotten.
   bool listeners_are_final = false;
   JoinMode join_mode = JoinMode::kNone;
-  seed::SeedOptions seed{};  // for a standalone broker
-  // First restore these topics from the bucket; empty: all.
-  std::optional<std::vector<std::string>> restore{};
+  seed::SeedOptions seed{};                         // for a standalone broker
+  std::optional<remote::RestoreOptions> restore{};  // first, from the bucket
   // The start waits on a full disk. Only for who can end the process meanwhile.
   bool waits_for_room = false;
   const ColocatedController* colocated_controller = nullptr;  // outlives the broker
@@ -124,6 +124,7 @@ class BrokerImpl final : public Broker {
     return cluster_ != nullptr ? &cluster_->peers() : nullptr;
   }
   Upstream* upstream() const override { return upstream_.get(); }
+  BackupService* backup() const override { return backup_.get(); }
   KeyIndexer* key_indexer() const override { return key_indexer_.get(); }
   SchemaRegistry* schema_registry() const override { return registry_.get(); }
   SchemasLeader* schemas_leader() const override { return schemas_leader_.get(); }
@@ -172,7 +173,7 @@ class BrokerImpl final : public Broker {
   const ColocatedController* const colocated_;  // null unless this is a combined node
   const bool listeners_are_final_;
   const JoinMode join_mode_;
-  const std::optional<std::vector<std::string>> restore_;
+  const std::optional<remote::RestoreOptions> restore_;
   const bool waits_for_room_;
   std::atomic<bool> lacks_room_ = false;  // for the start
   std::atomic<bool> has_lost_metadata_log_ = false;
@@ -216,6 +217,7 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<TransactionMarkers> transaction_markers_;
   std::unique_ptr<TransactionCoordinator> transactions_;
   std::unique_ptr<BrokerOffsets> offsets_;
+  std::unique_ptr<BackupService> backup_;  // with remote_tier_
   std::unique_ptr<CursorRetention> cursor_retention_;
   std::unique_ptr<Upstream> upstream_;  // null: none is configured
   std::unique_ptr<SchemasLeader> schemas_leader_;

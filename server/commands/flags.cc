@@ -75,10 +75,16 @@ DEFINE_bool(restore, false,
 DEFINE_string(restore_topics, "",
               "as --restore, but only read the bucket, and only these topics, also deleted ones; "
               "names or ids, comma-separated");
+DEFINE_bool(take_over, false, "with --restore: take the bucket even from an owner that is running");
+DEFINE_bool(read_data, false, "of verify: read every byte");
+DEFINE_bool(json, false, "print JSON");
+DEFINE_uint32(max_age, 0, "exit with 2 if a backup is older than so many seconds");
 DEFINE_bool(as_kafka, false, "print Kafka's startup log lines, for programs that wait for them");
 DEFINE_string(store, "", "the store to check, e.g. store-00; default: all of them");
 DEFINE_bool(dry_run, false, "only report what is damaged and what would be lost");
-DEFINE_string(topic, "", "of restore: the topic to create for the records");
+DEFINE_string(topic, "",
+              "of restore: the topic to create for the records; of backup: the topics to show, "
+              "comma-separated");
 DEFINE_bool(append, false, "of restore: append to a topic that exists");
 DEFINE_bool(all, false, "of purge: all entries, stray partitions included");
 DEFINE_bool(print_api_table, false, "print the served APIs and versions as a table, and exit");
@@ -107,16 +113,17 @@ const std::vector<CommandInfo>& Commands() {
       {"run",
        kRun,
        "[run] [FILE.properties]  start a broker",
-       {"data_dir",       "listeners",      "config",         "set",        "add_scram",
-        "add_scram_file", "http_address",   "event_loops",    "seed",       "from",
-        "scratch_dir",    "cluster_id",     "join",           "standalone", "found",
-        "found_from",     "restore",        "restore_topics", "upstream",   "proxy",
-        "as_kafka",       "print_api_table"}},
+       {"data_dir",       "listeners",    "config",         "set",        "add_scram",
+        "add_scram_file", "http_address", "event_loops",    "seed",       "from",
+        "scratch_dir",    "cluster_id",   "join",           "standalone", "found",
+        "found_from",     "restore",      "restore_topics", "upstream",   "proxy",
+        "take_over",      "as_kafka",     "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
        {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "seed", "from",
-        "scratch_dir", "found", "found_from", "restore", "restore_topics", "upstream", "proxy"}},
+        "scratch_dir", "found", "found_from", "restore", "restore_topics", "take_over", "upstream",
+        "proxy"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker responds",
@@ -137,6 +144,10 @@ const std::vector<CommandInfo>& Commands() {
        kSetAside,
        "set-aside list|restore|purge [ID|TOPIC...]  records that a broker has set aside",
        {"topic", "append", "all", "data_dir", "config", "set"}},
+      {"backup",
+       kBackup,
+       "backup status|now|verify|undo|take-back  the bucket, see gneiss backup --help",
+       {"topic", "read_data", "max_age", "json", "config", "set"}},
       {"export-metadata",
        kExportMetadata,
        "export-metadata --to=DIR write a stopped controller's metadata as a Kafka snapshot file",
@@ -202,6 +213,8 @@ ConfigMap Variables() {
   return variables;
 }
 
+bool WasGiven(const char* flag) { return !gflags::GetCommandLineFlagInfoOrDie(flag).is_default; }
+
 // A word that is left over.
 std::unexpected<Error> UnknownCommand(const std::string& word, std::string_view command) {
   const std::string quoted = '"' + word + '"';
@@ -248,6 +261,16 @@ Status ReadWords(Arguments& arguments, CommandLine& line) {
   if (line.command == CommandLine::Command::kSetAside) {
     line.set_aside = {std::exchange(words, {}), FLAGS_topic, FLAGS_append, FLAGS_all};
   }
+  if (line.command == CommandLine::Command::kBackup) {
+    line.backup = {std::exchange(words, {}), FLAGS_read_data, {.as_json = FLAGS_json}};
+    if (WasGiven("max_age")) line.backup.report.age_max_seconds = FLAGS_max_age;
+    for (const std::string_view topic : SplitList(FLAGS_topic))
+      line.backup.report.topics.emplace_back(topic);
+    return {};
+  }
+  if (FLAGS_read_data || FLAGS_json || WasGiven("max_age"))
+    return Fail(Errc::kInvalidArgument,
+                "--read_data, --max_age and --json are only valid with backup");
   if (!words.empty() && IsPropertiesFile(words.front()) && FLAGS_config.empty()) {
     FLAGS_config = words.front();
     words.erase(words.begin());
@@ -260,8 +283,6 @@ Status ReadWords(Arguments& arguments, CommandLine& line) {
   }
   return arguments.unknown_flag ? std::unexpected(*arguments.unknown_flag) : Status();
 }
-
-bool WasGiven(const char* flag) { return !gflags::GetCommandLineFlagInfoOrDie(flag).is_default; }
 
 // Who has taken a file over from Kafka would look for the data where the file says.
 void TellWhereDataIs(const ConfigMap& properties, std::ostream& notes) {
@@ -396,6 +417,8 @@ Status AddFound(ConfigMap variables, CommandLine& line) {
 
 Status AddRestore(CommandLine& line) {
   using enum CommandLine::Command;
+  if (FLAGS_take_over && !FLAGS_restore)
+    return Fail(Errc::kInvalidArgument, "--take_over is only valid with --restore");
   if (!FLAGS_restore && !WasGiven("restore_topics")) return {};
   if ((line.command != kRun && line.command != kContainer) || line.join || line.found ||
       !line.from.empty() || !line.seed.empty() || WasGiven("proxy")) {
@@ -403,12 +426,12 @@ Status AddRestore(CommandLine& line) {
                 "--restore is only valid with run and container, and without --join, --found, "
                 "--from, --seed and --proxy");
   }
-  line.restore.emplace();
+  line.restore = {.takes_from_live_owner = FLAGS_take_over};
   line.properties["remote.log.storage.system.enable"] = "true";
   if (!WasGiven("restore_topics")) return {};
   for (const std::string_view topic : SplitList(FLAGS_restore_topics))
-    line.restore->emplace_back(topic);
-  if (line.restore->empty())
+    line.restore->topics.emplace_back(topic);
+  if (line.restore->topics.empty())
     return Fail(Errc::kInvalidArgument, "--restore_topics needs a list of topics");
   line.properties["gneiss.remote.read.only"] = "true";
   return {};

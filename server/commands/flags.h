@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "protocol/base/result.h"
+#include "server/commands/bucket_command.h"
 #include "server/commands/set_aside_command.h"
 #include "server/metadata/scram_credential.h"
 #include "server/metadata/topic_config.h"
+#include "server/remote/restore.h"
 
 namespace gneiss::server {
 
@@ -24,6 +26,7 @@ struct CommandLine {
     kFlush,
     kRepair,
     kSetAside,
+    kBackup,
     kExportMetadata,
     kPrintApiTable
   };
@@ -45,11 +48,12 @@ struct CommandLine {
   std::string seed;         // a seed file or a directory of them; empty: none
   bool join = false;        // first take the data into the cluster
   bool standalone = false;  // or out of it
-  std::optional<std::vector<std::string>> restore;  // first restore these topics; empty: all
+  std::optional<remote::RestoreOptions> restore;
   bool found = false;                             // first bootstrap a quorum from existing metadata
   std::vector<std::filesystem::path> found_from;  // directories of Kafka's controllers
   bool as_kafka = false;                          // say that it has started in Kafka's words
   SetAsideArguments set_aside;
+  BucketArguments backup;
 };
 
 // Parses `gneiss [run|health|snapshot|repair] [server.properties] FLAGS`, in any order. An error is

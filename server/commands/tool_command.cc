@@ -24,6 +24,12 @@ void BecomeToolIfAsked(int argc, char** argv) {
     argv = help_call.data();
   }
   if (argc < 2 || std::ranges::count(kToolNames, std::string_view(argv[1])) == 0) return;
+  // Only this program can read a bucket itself.
+  const auto names_settings = [](std::string_view word) {
+    return word.starts_with("--config") || word.starts_with("--set");
+  };
+  if (std::string_view(argv[1]) == "backup" && std::any_of(argv, argv + argc, names_settings))
+    return;
   std::error_code error;
   const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
   const std::string program = (self.parent_path() / "gneiss-tools").string();

@@ -9,6 +9,7 @@ namespace gneiss::server {
 // `gneiss topics --list` and the like.
 inline constexpr std::string_view kToolNames[] = {
     "acls",
+    "backup",
     "broker-api-versions",
     "cluster",
     "configs",

@@ -240,7 +240,8 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
   ConfigMap after;
   for (const auto& config : resource.current) {
     const bool is_topic = resource.type == ConfigResourceType::kTopic;
-    if (is_topic ? IsTopicLinkConfig(config.first) : IsRemoteStateConfig(config.first))
+    if (is_topic ? IsTopicLinkConfig(config.first) || config.first == kRemoteSourceConfig
+                 : IsRemoteStateConfig(config.first))
       after.insert(config);
   }
   for (const NamedConfig& config : configs) {

@@ -284,7 +284,10 @@ BrokerConfig ResolveBrokerConfig(const BrokerConfig& broker, const MetadataImage
 
 std::string BrokerSettingInForce(const BrokerConfig& broker, const MetadataImage& image,
                                  std::string_view name) {
-  return *Layers(broker, image).Synonyms(name).front().value;
+  const std::vector<ConfigSynonym> found = Layers(broker, image).Synonyms(name);
+  // Only Kafka's settings have their default among them.
+  return found.empty() ? std::string(BrokerKeyOf(name).default_value.value_or(""))
+                       : *found.front().value;
 }
 
 std::optional<std::string> BrokerSettingIfGiven(const BrokerConfig& broker,
@@ -330,6 +333,8 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.remote_storage = has_bucket && WantsTiering(overrides);
   config.remote_backup = has_bucket && ConfigBoolean(values.Text(kRemoteBackupConfig));
   config.remote_detached = has_bucket && IsDetachedFromBucket(image);
+  config.has_remote_source = has_bucket && overrides.contains(kRemoteSourceConfig);
+  if (has_bucket) config.remote_delete_delay_ms = values.Long("gneiss.remote.delete.delay.ms");
   config.tier_epoch = TierEpochOf(overrides);
   if (WantsTiering(overrides)) ReadTiering(values, config);
   config.segment_bytes = values.Int(

@@ -73,6 +73,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/find_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_key.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_schemas.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/check_replica.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_damaged_replicas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/get_telemetry_subscriptions.cc

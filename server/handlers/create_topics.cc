@@ -7,10 +7,12 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/topic_clone.h"
+#include "server/cluster/controller/undo_source.h"
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/unauthorized.h"
+#include "server/metadata/remote_configs.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/charge.h"
 
@@ -25,6 +27,17 @@ bool MayClone(const Access& access, const protocol::CreateTopicsRequest::Creatab
   return std::ranges::all_of(topic.configs, [&](const auto& config) {
     if (config.name != kCloneSourceConfig || !config.value) return true;
     return access.MayTopic(AclOperation::kRead, *config.value) &&
+           access.MayTopic(AclOperation::kWrite, topic.name);
+  });
+}
+
+// Likewise for an undo, which brings back what somebody has deleted.
+bool MayUndo(const Access& access, const protocol::CreateTopicsRequest::CreatableTopic& topic) {
+  return std::ranges::all_of(topic.configs, [&](const auto& config) {
+    if (config.name != kRemoteSourceConfig || !config.value) return true;
+    const auto source = ParseUndoSource(*config.value).value_or(engine::UndoSource());
+    return access.MayCluster(AclOperation::kAlter) &&
+           access.MayTopic(AclOperation::kRead, source.name) &&
            access.MayTopic(AclOperation::kWrite, topic.name);
   });
 }
@@ -46,7 +59,7 @@ bool MayCreateTopic(const Access& access,
                     const protocol::CreateTopicsRequest::CreatableTopic& topic) {
   return (access.AllowsCluster(AclOperation::kCreate) ||
           access.MayTopic(AclOperation::kCreate, topic.name)) &&
-         MayClone(access, topic);
+         MayClone(access, topic) && MayUndo(access, topic);
 }
 
 boost::asio::awaitable<CreateTopicsHandler::Response> CreateTopicsHandler::Handle(

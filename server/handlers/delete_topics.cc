@@ -2,10 +2,13 @@
 #include "server/handlers/delete_topics.h"
 
 #include <algorithm>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <cstdint>
 #include <string>
 #include <utility>
 
+#include "server/backup/backup_service.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/delete_topics_plan.h"
 #include "server/handlers/common/from_client.h"
@@ -13,6 +16,7 @@
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
+#include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
 
 namespace gneiss::server {
@@ -82,12 +86,25 @@ protocol::DeleteTopicsResponse TakeUndeletable(const RequestContext& ctx,
   return response;
 }
 
-void WarnOfLocalDeletions(const RequestContext& ctx, const MetadataImage& image,
-                          const protocol::DeleteTopicsRequest& request) {
-  for (const std::string& name : request.topic_names) WarnOfLocalTopicChange(ctx, name);
+std::vector<std::string> NamesToDelete(const MetadataImage& image,
+                                       const protocol::DeleteTopicsRequest& request) {
+  std::vector<std::string> names = request.topic_names;
   for (const auto& topic : request.topics) {
     const auto found = topic.name ? image.FindTopic(*topic.name) : image.FindTopic(topic.topic_id);
-    if (found != nullptr) WarnOfLocalTopicChange(ctx, found->name);
+    if (found != nullptr) names.push_back(found->name);
+  }
+  return names;
+}
+
+// The deletion goes ahead whatever the outcome, and keeps half of the request's time.
+boost::asio::awaitable<void> UploadBeforeDeletion(RequestContext& ctx, BackupService& backup,
+                                                  std::vector<std::string> names,
+                                                  std::int32_t timeout_ms) {
+  const auto is_over =
+      backup.PrepareDeletion(std::move(names), std::chrono::milliseconds(timeout_ms / 2));
+  while (!is_over()) {
+    boost::asio::steady_timer timer(ctx.executor(), std::chrono::milliseconds(5));
+    co_await timer.async_wait(boost::asio::use_awaitable);
   }
 }
 
@@ -97,7 +114,14 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
     RequestContext& ctx, Request request) {
   const MetadataImagePtr image = ctx.server().metadata().image();
   Response hidden = TakeUndeletable(ctx, *image, request);
-  if (HasUpstream(ctx)) WarnOfLocalDeletions(ctx, *image, request);
+  if (HasUpstream(ctx)) {
+    for (const std::string& name : NamesToDelete(*image, request))
+      WarnOfLocalTopicChange(ctx, name);
+  }
+  if (const Broker* broker = ctx.server().AsBroker();
+      broker != nullptr && broker->backup() != nullptr)
+    co_await UploadBeforeDeletion(ctx, *broker->backup(), NamesToDelete(*image, request),
+                                  request.timeout_ms);
   Response response;
   // Everybody who changes metadata waits for the controller: it need not go through a long list of
   // what does not exist.

@@ -11,6 +11,7 @@
 #include "server/handlers/alter_share_group_offsets.h"
 #include "server/handlers/alter_user_scram_credentials.h"
 #include "server/handlers/api_versions.h"
+#include "server/handlers/backup.h"
 #include "server/handlers/broker_envelope.h"
 #include "server/handlers/check_replica.h"
 #include "server/handlers/common/stays_local.h"
@@ -175,7 +176,8 @@ using Handlers = HandlerList<
     FindKeyHandler,
     SyncSchemasHandler,
     ListDamagedReplicasHandler,
-    CheckReplicaHandler
+    CheckReplicaHandler,
+    BackupHandler
 >;
 // clang-format on
 

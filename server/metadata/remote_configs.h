@@ -23,5 +23,7 @@ constexpr bool IsRemoteStateConfig(std::string_view name) {
 
 // A topic config: LogConfig::tier_epoch.
 inline constexpr char kRemoteEpochConfig[] = "gneiss.remote.epoch";
+// A topic config while an undo fills the topic. DescribeConfigs shows this one.
+inline constexpr char kRemoteSourceConfig[] = "gneiss.remote.source";
 
 }  // namespace gneiss::server

@@ -68,7 +68,9 @@ struct TopicConfig {
   bool remote_storage = false;  // and the broker has it enabled
   bool remote_copy_disable = false;
   bool remote_backup = false;
-  bool remote_detached = false;  // the bucket goes on with its owner's records, not with these
+  bool remote_detached = false;    // the bucket goes on with its owner's records, not with these
+  bool has_remote_source = false;  // an undo fills it
+  std::int64_t remote_delete_delay_ms = 86'400'000;
   std::int32_t tier_epoch = 0;
   std::int64_t copy_lag_ms = 0;
   std::int64_t copy_lag_bytes = -1;

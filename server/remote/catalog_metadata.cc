@@ -10,6 +10,7 @@
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/snapshot_records.h"
 #include "server/cluster/controller/tiering_plan.h"
+#include "server/cluster/controller/undo_source.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/config/registry_keys.h"
@@ -134,24 +135,79 @@ std::optional<RemoteTopicId> FindInCatalog(const engine::CatalogContent& catalog
   };
   std::optional<RemoteTopicId> best;
   for (const auto& [id, topic] : catalog.topics) {
-    const bool is_meant = topic.name == name_or_id || id.id.ToString() == name_or_id ||
-                          id.id.ToString() + "." + std::to_string(id.epoch) == name_or_id;
-    if (is_meant && (!best || rank(id) > rank(*best))) best = id;
+    if (IsNamed(id, topic, name_or_id) && (!best || rank(id) > rank(*best))) best = id;
   }
   return best;
 }
 
+// The bucket's configs may be older, and must not delete what the data directory has kept.
+Status KeepLongerRetention(const BrokerConfig& broker, const MetadataImage& local,
+                           MetadataFold& fold) {
+  const auto is_longer = [](std::int64_t own, std::int64_t restored) {
+    return restored >= 0 && (own < 0 || own > restored);
+  };
+  for (const auto& [name, topic] : local.topics()) {
+    if (fold.image().FindTopic(topic->id) == nullptr) continue;
+    const TopicConfig own = TopicConfigIn(broker, local, name),
+                      restored = TopicConfigIn(broker, fold.image(), name);
+    ConfigMap kept;
+    if (is_longer(own.retention_ms, restored.retention_ms))
+      kept["retention.ms"] = std::to_string(own.retention_ms);
+    if (is_longer(own.retention_bytes, restored.retention_bytes))
+      kept["retention.bytes"] = std::to_string(own.retention_bytes);
+    const bool deletes = own.cleanup_delete && restored.cleanup_delete;
+    const bool compacts = own.cleanup_compact && restored.cleanup_compact;
+    if (deletes != restored.cleanup_delete || compacts != restored.cleanup_compact)
+      kept["cleanup.policy"] = deletes ? "delete" : compacts ? "compact" : "";
+    for (const auto& [key, value] : kept) {
+      auto record = ClusterConfigRecord(key, value);
+      record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kTopic);
+      record.resource_name = name;
+      GNEISS_RETURN_IF_ERROR(fold.Apply(Offset(0), record));
+    }
+  }
+  return {};
+}
+
 }  // namespace
+
+TopicConfig TopicConfigIn(const BrokerConfig& broker, const MetadataImage& image,
+                          const std::string& topic) {
+  return ResolveTopicConfig(broker, image, image.Configs(ConfigResourceType::kTopic, topic));
+}
+
+Result<ListedTopic> ReadListedTopic(const engine::CatalogTopic& topic) {
+  ListedTopic listed;
+  for (engine::format::ValueReader in(topic.metadata); in.HasMore();) {
+    const std::string bytes = in.ReadSized();
+    GNEISS_ASSIGN_OR_RETURN(const MetadataRecord record, DecodeMetadataRecord(AsBytes(bytes)));
+    if (std::holds_alternative<protocol::PartitionRecord>(record)) ++listed.partitions;
+    if (const auto* const config = std::get_if<protocol::ConfigRecord>(&record))
+      listed.configs[config->name] = config->value.value_or("");
+  }
+  if (listed.partitions == 0) return Fail(Errc::kCorrupt, "catalog: a topic has no partitions");
+  return listed;
+}
+
+Result<std::vector<engine::PartitionBackup>> PartitionsOf(const RemoteTopicId& id,
+                                                          const engine::CatalogTopic& topic) {
+  GNEISS_ASSIGN_OR_RETURN(const ListedTopic listed, ReadListedTopic(topic));
+  std::vector<engine::PartitionBackup> partitions;
+  for (std::int32_t i = 0; i < listed.partitions; ++i)
+    partitions.push_back({{topic.name, PartitionId(i)}, id, topic.use});
+  return partitions;
+}
+
+bool IsNamed(const RemoteTopicId& id, const engine::CatalogTopic& topic, const std::string& text) {
+  return topic.name == text || id.id.ToString() == text || RemoteTopicIdText(id) == text;
+}
 
 engine::RemoteMembership MembershipOf(const MetadataImage& image) {
   const ConfigMap& defaults = image.Configs(ConfigResourceType::kBroker, "");
   if (!HasRemoteOwner(image)) return {};
-  const std::vector<std::string_view> parts = Split(defaults.at(kRemoteOwnerConfig), ':');
-  if (parts.size() != 2) return {};
-  const Result<Uuid> id = Uuid::Parse(parts[0]);
-  const auto generation = ParseNumber<std::int32_t>(parts[1]);
-  if (!id || !generation) return {};
-  return {.owner = engine::RemoteOwner{*id, *generation},
+  const auto owner = ParseRemoteOwner(defaults.at(kRemoteOwnerConfig));
+  if (!owner) return {};
+  return {.owner = owner,
           .is_detached = IsDetachedFromBucket(image),
           .has_catalog = defaults.contains(kRemoteCatalogConfig)};
 }
@@ -179,8 +235,7 @@ Result<engine::CatalogUpdate> CatalogUpdateOf(const BrokerConfig& broker,
   engine::CatalogUpdate update{.metadata_offset = broker.quorum ? image.offset() : kNoOffset,
                                .may_rewind = !broker.quorum || IsInRecovery(image)};
   for (const auto& [name, topic] : image.topics()) {
-    const TopicConfig config =
-        ResolveTopicConfig(broker, image, image.Configs(ConfigResourceType::kTopic, name));
+    const TopicConfig config = TopicConfigIn(broker, image, name);
     update.content.topics[{topic->id, config.tier_epoch}] = {name,
                                                              RemoteUseOf(broker, name, config)};
   }
@@ -247,6 +302,7 @@ Result<MetadataImagePtr> RestoredImage(const BrokerConfig& broker, const engine:
     GNEISS_RETURN_IF_ERROR(fold.Apply(Offset(0), record));
   }
   GNEISS_RETURN_IF_ERROR(KeepDefaults(broker, fold));
+  GNEISS_RETURN_IF_ERROR(KeepLongerRetention(broker, local, fold));
   GNEISS_RETURN_IF_ERROR(fold.CheckComplete());
   return fold.Publish();
 }

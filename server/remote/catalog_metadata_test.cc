@@ -65,6 +65,16 @@ TEST_F(CatalogMetadataTest, TheRetentionOfALostConfigFileIsKept) {
   EXPECT_FALSE(defaults.contains("log.cleanup.policy"));
 }
 
+TEST_F(CatalogMetadataTest, TheLongerRetentionOfADetachedDirectoryIsKept) {
+  const engine::Catalog catalog{.content = Content()};
+  Apply(ClusterConfigRecord("log.retention.ms", "-1"));
+  Apply(ClusterConfigRecord("log.retention.bytes", "5"));
+  const auto topics = SelectTopics(broker_, catalog.content, {}).value();
+  const MetadataImagePtr image = RestoredImage(broker_, catalog, topics, fold_.image()).value();
+  EXPECT_EQ(image->Configs(ConfigResourceType::kTopic, "orders"),
+            (ConfigMap{{"retention.ms", "-1"}}));
+}
+
 TEST_F(CatalogMetadataTest, ADeletedTopicWhoseNameIsTakenIsSelectedById) {
   engine::CatalogContent content = Content();
   const Uuid deleted = Uuid::Random();

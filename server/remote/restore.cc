@@ -26,25 +26,48 @@ namespace {
 
 using engine::BucketRestore;
 
+constexpr std::chrono::minutes kRestorePatience{15};
+
 std::string AgeText(TimestampMs time) {
   const TimestampMs age = Clock::System().WallMs() - std::max<TimestampMs>(time, 0);
   return UtcText(time, TimePrecision::kSeconds) + " age_seconds=" + std::to_string(age / 1000);
 }
 
+// Returns whether the partition is known to be complete.
+bool ReportPartition(const engine::PartitionBackup& backup) {
+  for (const engine::BackupRange& gap : backup.gaps)
+    LOG(WARNING) << "restore: a gap, since objects are lost partition=" << backup.tp
+                 << " offsets=" << gap.begin << '-' << gap.end - 1;
+  const bool is_stale = backup.log_end > backup.stored.end;
+  LOG_IF(WARNING, is_stale) << "restore: stale, since records were not uploaded partition="
+                            << backup.tp << " offsets=" << backup.stored.end << '-'
+                            << backup.log_end - 1 << " last_upload="
+                            << (backup.uploaded_at == kNoTimestamp ? "never"
+                                                                   : AgeText(backup.uploaded_at));
+  LOG_IF(WARNING, !backup.problem.empty())
+      << "restore: may be stale partition=" << backup.tp << ": " << backup.problem;
+  return backup.gaps.empty() && !is_stale && backup.problem.empty();
+}
+
 class BrokerRestore {
  public:
-  BrokerRestore(const BrokerConfig& config, engine::Engine& engine)
-      : config_(config), engine_(engine), log_(engine.metadata_log()) {}
+  BrokerRestore(const BrokerConfig& config, engine::Engine& engine, const RestoreOptions& options)
+      : config_(config), options_(options), engine_(engine), log_(engine.metadata_log()) {}
 
-  Status Run(std::span<const std::string> wanted);
+  Status Run();
+  Status CheckMember();
 
  private:
+  Result<BucketRestore> OpenBucket(const std::string& url) const;
+  Status CheckMayTakeOver(const BucketRestore& bucket) const;
+  std::string ClusterId(const engine::Catalog& catalog) const;
   Result<bool> HasEffect(const MetadataImage& local) const;
   Status OpenPartitions(const engine::Catalog& catalog);
   Status WriteMetadata(const BucketRestore& bucket);
   void Report(const engine::Catalog& catalog) const;
 
   const BrokerConfig& config_;
+  const RestoreOptions& options_;
   engine::Engine& engine_;
   engine::MetadataLog& log_;
   const std::filesystem::path directory_ = MetadataDirOf(config_);
@@ -55,7 +78,39 @@ class BrokerRestore {
   std::vector<BucketRestore::Partition> stored_;  // those that the bucket may have records of
 };
 
-Status BrokerRestore::Run(std::span<const std::string> wanted) {
+Result<BucketRestore> BrokerRestore::OpenBucket(const std::string& url) const {
+  GNEISS_ASSIGN_OR_RETURN(auto store, MakeStore(url, config_.static_values));
+  return BucketRestore::Open(std::move(store), url, kRestorePatience);
+}
+
+Status BrokerRestore::CheckMayTakeOver(const BucketRestore& bucket) const {
+  if (is_read_only_ || options_.takes_from_live_owner) return {};
+  GNEISS_ASSIGN_OR_RETURN(const bool is_alive, bucket.IsOwnerAlive());
+  if (!is_alive) return {};
+  return Fail(Errc::kInvalidArgument,
+              "the bucket's owner is running. For a drill, add --set=gneiss.remote.read.only=true. "
+              "To take the bucket, stop its brokers or add --take_over");
+}
+
+Status BrokerRestore::CheckMember() {
+  if (!log_.GetProperty(kNodeIdProperty)) return {};
+  if (is_read_only_)
+    return Fail(
+        Errc::kInvalidArgument,
+        "the data directory belongs to a node of a cluster: name an empty one with --data_dir");
+  GNEISS_ASSIGN_OR_RETURN(const std::string url, RemoteUrlOf(config_, log_));
+  GNEISS_ASSIGN_OR_RETURN(const BucketRestore bucket, OpenBucket(url));
+  return CheckMayTakeOver(bucket);
+}
+
+// A broker with some of the topics is another cluster, from which the owner can mirror them.
+std::string BrokerRestore::ClusterId(const engine::Catalog& catalog) const {
+  if (options_.topics.empty()) return catalog.content.cluster_id;
+  return config_.first_cluster_id.empty() ? Uuid::Random().ToString() : config_.first_cluster_id;
+}
+
+Status BrokerRestore::Run() {
+  const std::vector<std::string>& wanted = options_.topics;
   GNEISS_ASSIGN_OR_RETURN(const auto local, ReplayLog(log_));
   GNEISS_ASSIGN_OR_RETURN(const bool has_effect, HasEffect(*local.image));
   LOG_IF(WARNING, !has_effect) << "--restore has no effect: the data directory is in use already";
@@ -66,8 +121,8 @@ Status BrokerRestore::Run(std::span<const std::string> wanted) {
   if (log_.GetProperty(kRestoringProperty).value_or("") != flags)
     GNEISS_RETURN_IF_ERROR(CheckIsNotBeingRestored(log_));
   GNEISS_ASSIGN_OR_RETURN(const std::string url, RemoteUrlOf(config_, log_));
-  GNEISS_ASSIGN_OR_RETURN(auto store, MakeStore(url, config_.static_values));
-  GNEISS_ASSIGN_OR_RETURN(BucketRestore bucket, BucketRestore::Open(std::move(store), url));
+  GNEISS_ASSIGN_OR_RETURN(BucketRestore bucket, OpenBucket(url));
+  LOG_IF(WARNING, bucket.has_lost_catalog()) << "restore: the catalog is lost, so its copy is used";
   const engine::Catalog& catalog = bucket.catalog();
   const auto former = MembershipOf(*local.image).owner;
   if (!local.image->topics().empty() && (!former || former->id != catalog.head.owner.id))
@@ -78,6 +133,7 @@ Status BrokerRestore::Run(std::span<const std::string> wanted) {
     return RestoredImage(config_, catalog, topics, *local.image);
   };
   GNEISS_RETURN_IF_ERROR(plan());  // what cannot be restored must not detach the owner
+  GNEISS_RETURN_IF_ERROR(CheckMayTakeOver(bucket));
   GNEISS_RETURN_IF_ERROR(log_.SetProperty(kRestoringProperty, flags));
   if (!is_read_only_) GNEISS_RETURN_IF_ERROR(bucket.TakeOver());
   GNEISS_ASSIGN_OR_RETURN(image_, plan());
@@ -104,8 +160,7 @@ Result<bool> BrokerRestore::HasEffect(const MetadataImage& local) const {
 Status BrokerRestore::OpenPartitions(const engine::Catalog& catalog) {
   std::vector<engine::Engine::PartitionToOpen> wanted;
   for (const auto& [name, topic] : image_->topics()) {
-    const TopicConfig config =
-        ResolveTopicConfig(config_, *image_, image_->Configs(ConfigResourceType::kTopic, name));
+    const TopicConfig config = TopicConfigIn(config_, *image_, name);
     if (config.link.IsCopy()) continue;
     const engine::LogConfig keeps_all{.cleanup_delete = false,
                                       .cleanup_compact = config.cleanup_compact,
@@ -119,8 +174,12 @@ Status BrokerRestore::OpenPartitions(const engine::Catalog& catalog) {
     GNEISS_ASSIGN_OR_RETURN(logs_[wanted[i].tp], opened[i]);
     const auto listed =
         catalog.content.topics.find({wanted[i].topic_id, wanted[i].config.tier_epoch});
-    if (listed != catalog.content.topics.end() && listed->second.use != engine::RemoteUse::kNone)
-      stored_.push_back({*opened[i], listed->first});
+    if (listed == catalog.content.topics.end() || listed->second.use == engine::RemoteUse::kNone)
+      continue;
+    // Kafka Streams deletes their records up to offsets that may be newer than the restored ones.
+    const bool includes_expired = wanted[i].tp.topic.ends_with("-repartition");
+    stored_.push_back(
+        {*opened[i], {wanted[i].tp, listed->first, listed->second.use}, includes_expired});
   }
   return {};
 }
@@ -130,7 +189,7 @@ Status BrokerRestore::WriteMetadata(const BucketRestore& bucket) {
   LeaderEpoch last(0);
   for (const auto& [tp, log] : logs_) last = std::max(last, log->leader_epoch());
   GNEISS_RETURN_IF_ERROR(SkipLeaderEpochs(log_, last + kEpochGap));
-  GNEISS_RETURN_IF_ERROR(log_.SetProperty(kClusterIdProperty, bucket.catalog().content.cluster_id));
+  GNEISS_RETURN_IF_ERROR(log_.SetProperty(kClusterIdProperty, ClusterId(bucket.catalog())));
   GNEISS_RETURN_IF_ERROR(ReplaceLog(log_, is_read_only_ ? *DetachedFromBucket(image_) : *image_));
   GNEISS_RETURN_IF_ERROR(bucket.Finish(log_, directory_));
   return log_.SetProperty(kRestoringProperty, "");
@@ -138,9 +197,12 @@ Status BrokerRestore::WriteMetadata(const BucketRestore& bucket) {
 
 void BrokerRestore::Report(const engine::Catalog& catalog) const {
   std::map<Uuid, TimestampMs> uploads;
+  std::size_t incomplete = 0;
   for (const BucketRestore::Partition& partition : stored_) {
-    if (partition.uploaded_at == kNoTimestamp) continue;
-    uploads[partition.topic.id] = std::max(uploads[partition.topic.id], partition.uploaded_at);
+    const engine::PartitionBackup& backup = partition.backup;
+    if (!ReportPartition(backup)) ++incomplete;
+    if (backup.uploaded_at == kNoTimestamp) continue;
+    uploads[backup.topic.id] = std::max(uploads[backup.topic.id], backup.uploaded_at);
   }
   for (const auto& [id, topic] : catalog.content.topics) {
     if (image_->FindTopic(id.id) == nullptr || (!topic.is_live && !is_read_only_)) {
@@ -154,20 +216,30 @@ void BrokerRestore::Report(const engine::Catalog& catalog) const {
     }
   }
   LOG(INFO) << "restore: done topics=" << image_->topics().size()
-            << " metadata_written=" << AgeText(catalog.written_at);
+            << " metadata_written=" << AgeText(catalog.written_at)
+            << " incomplete_partitions=" << incomplete;
+}
+
+Status RunWithEngine(const BrokerConfig& config, engine::EngineOptions engine,
+                     const RestoreOptions& options, Status (BrokerRestore::*step)()) {
+  engine.cleaner.enabled = false;
+  GNEISS_ASSIGN_OR_RETURN(const auto opened, engine::Engine::Open(std::move(engine)));
+  Status done = (BrokerRestore(config, *opened, options).*step)();
+  if (!done) done.error().detail.insert(0, "cannot restore: ");
+  const Status closed = opened->Close();
+  return done ? closed : done;
 }
 
 }  // namespace
 
 Status RestoreFromBucket(const BrokerConfig& config, const engine::EngineOptions& engine,
-                         std::span<const std::string> topics) {
-  engine::EngineOptions options = engine;
-  options.cleaner.enabled = false;
-  GNEISS_ASSIGN_OR_RETURN(const auto opened, engine::Engine::Open(std::move(options)));
-  Status restored = BrokerRestore(config, *opened).Run(topics);
-  if (!restored) restored.error().detail.insert(0, "cannot restore: ");
-  const Status closed = opened->Close();
-  return restored ? closed : restored;
+                         const RestoreOptions& options) {
+  return RunWithEngine(config, engine, options, &BrokerRestore::Run);
+}
+
+Status CheckRestoreOfMember(const BrokerConfig& config, const engine::EngineOptions& engine,
+                            const RestoreOptions& options) {
+  return RunWithEngine(config, engine, options, &BrokerRestore::CheckMember);
 }
 
 }  // namespace gneiss::server::remote

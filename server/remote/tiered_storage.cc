@@ -10,7 +10,9 @@
 
 #include "protocol/messages/incremental_alter_configs.h"
 #include "server/base/internal_topic_names.h"
+#include "server/base/text.h"
 #include "server/cluster/controller/tiering_plan.h"
+#include "server/cluster/controller/undo_source.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/config/tiering_rules.h"
@@ -51,14 +53,62 @@ constexpr Figure<RemoteUsage> kTieredTopicFigures[] = {
      &RemoteUsage::lag_bytes},
     {MetricType::Gauge, "gneiss_remote_copy_lag_seconds",
      "The longest wait of a record for its upload.", &RemoteUsage::lag_seconds},
+    {MetricType::Gauge, "gneiss_remote_dropped_bytes", "Objects that stay only for an undo.",
+     &RemoteUsage::dropped_bytes},
+    {MetricType::Gauge, "gneiss_remote_lost_objects",
+     "Objects that are missing or damaged, and not uploaded again.", &RemoteUsage::lost_objects},
     {MetricType::Gauge, "gneiss_remote_waiting_partitions",
      "Replicas that need the bucket to lead or follow.", &RemoteUsage::waiting_partitions},
     {MetricType::Gauge, "gneiss_remote_failing_partitions",
-     "Partitions whose last upload or expiry has failed.", &RemoteUsage::failing_partitions},
+     "Partitions whose last upload or expiry has failed, or that have lost objects.",
+     &RemoteUsage::failing_partitions},
 };
 
 std::int64_t NumberInForce(const TierParts& parts, const char* name) {
   return ConfigInteger(BrokerSettingInForce(parts.config, *parts.metadata.image(), name));
+}
+
+using ClusterConfigChanges = std::vector<protocol::IncrementalAlterConfigsRequest::AlterableConfig>;
+
+Status AlterClusterConfigs(Controller& controller, ClusterConfigChanges changes) {
+  protocol::IncrementalAlterConfigsRequest request;
+  request.resources.push_back(
+      {std::to_underlying(ConfigResourceType::kBroker), "", std::move(changes)});
+  const ControllerRequest who;
+  protocol::IncrementalAlterConfigsResponse response;
+  std::promise<void> promise;
+  const std::future<void> responded = promise.get_future();
+  controller.Serve({who, request, response},
+                   [promise = std::move(promise)]() mutable { promise.set_value(); });
+  responded.wait();
+  for (const auto& result : response.responses) {
+    if (result.error_code == 0) continue;
+    return Fail(Errc::kStorage,
+                "cannot note the bucket's state in the cluster's configs: " +
+                    std::string(ToString(protocol::ErrorCodeFromWire(result.error_code))));
+  }
+  return {};
+}
+
+// By the topic that each fills.
+using UndoSources = std::map<std::string, std::shared_ptr<const engine::UndoSource>>;
+
+UndoSources UndoSourcesOf(const MetadataImage& image) {
+  UndoSources sources;
+  for (const auto& [resource, configs] : image.all_configs()) {
+    const auto& [type, name] = resource;
+    if (type != ConfigResourceType::kTopic || !configs.contains(kRemoteSourceConfig)) continue;
+    if (auto source = ParseUndoSource(configs.at(kRemoteSourceConfig)))
+      sources[name] = std::make_shared<const engine::UndoSource>(std::move(*source));
+  }
+  return sources;
+}
+
+// Nothing is purged under an undo.
+std::chrono::milliseconds DelayUnlessSource(const UndoSources& sources, const Uuid& id,
+                                            std::int64_t delay_ms) {
+  const auto reads_it = [&id](const auto& one) { return one.second->topic.id == id; };
+  return std::chrono::milliseconds(std::ranges::any_of(sources, reads_it) ? INT64_MAX : delay_ms);
 }
 
 class BrokerTierHost final : public engine::TierHost {
@@ -78,16 +128,28 @@ class BrokerTierHost final : public engine::TierHost {
         .download_bytes_per_second = rate("remote.log.manager.fetch.max.bytes.per.second")};
     const MetadataImagePtr image = parts_.metadata.image();
     if (!HasRemoteOwner(*image)) return assignment;
+    const UndoSources sources = UndoSourcesOf(*image);
+    const bool has_old_peers = parts_.config.quorum && FindBrokerWithOldTiering(*image);
     for (const auto& [name, topic] : image->topics()) {
+      const auto source = sources.contains(name) ? sources.at(name) : nullptr;
       for (std::int32_t i = 0; i < std::ssize(topic->partitions); ++i) {
         const PartitionPtr found = parts_.partitions.FindReplica(name, PartitionId(i));
-        if (found == nullptr) continue;
+        if (found == nullptr || found->topic_id != topic->id) continue;
         // Recovered metadata may have forgotten that a log is tiered.
-        if (RemoteUseOf(parts_.config, name, *found->config) == engine::RemoteUse::kNone &&
-            found->log->offsets().tiered_end == kNoOffset)
-          continue;
+        const bool is_listed =
+            RemoteUseOf(parts_.config, name, *found->config) != engine::RemoteUse::kNone ||
+            found->log->offsets().tiered_end != kNoOffset;
+        if (!is_listed && source == nullptr) continue;
+        const engine::ReplicaPolicy policy{
+            .delete_delay =
+                DelayUnlessSource(sources, topic->id, found->config->remote_delete_delay_ms),
+            .is_listed = is_listed,
+            .is_backed_up = found->config->remote_backup,
+            .has_group_offsets = name == kOffsetsTopic,
+            .has_old_peers = has_old_peers,
+            .source = source};
         // Restored records must not be newer than their schemas.
-        assignment.replicas.push_back({found->log, IsSchemasTopic(parts_.config, name)});
+        assignment.replicas.push_back({found->log, IsSchemasTopic(parts_.config, name), policy});
       }
     }
     return assignment;
@@ -107,39 +169,37 @@ class BrokerTierHost final : public engine::TierHost {
   }
 
   Status OnCatalog(const engine::RemoteOwner& owner, const std::set<Uuid>& deleted) override {
-    protocol::IncrementalAlterConfigsRequest request;
-    auto& defaults = request.resources.emplace_back();
-    defaults.resource_type = std::to_underlying(ConfigResourceType::kBroker);
+    ClusterConfigChanges changes;
     if (!membership().has_catalog)
-      defaults.configs.push_back(
+      changes.push_back(
           {kRemoteCatalogConfig, std::to_underlying(ConfigOp::kSet), OwnerText(owner)});
     for (const Uuid& id : deleted | std::views::take(kRecordsPerRequestMax / 2)) {
-      defaults.configs.push_back({std::string(kRemoteDeletedPrefix) + id.ToString(),
-                                  std::to_underlying(ConfigOp::kDelete), std::nullopt});
+      changes.push_back({std::string(kRemoteDeletedPrefix) + id.ToString(),
+                         std::to_underlying(ConfigOp::kDelete), std::nullopt});
     }
-    return defaults.configs.empty() ? Status() : Alter(request);
+    return changes.empty() ? Status() : AlterClusterConfigs(parts_.controller, std::move(changes));
   }
 
   void OnChecked() override { parts_.on_checked(); }
 
- private:
-  Status Alter(const protocol::IncrementalAlterConfigsRequest& request) const {
-    const ControllerRequest who;
-    protocol::IncrementalAlterConfigsResponse response;
-    std::promise<void> promise;
-    const std::future<void> responded = promise.get_future();
-    parts_.controller.Serve({who, request, response},
-                            [promise = std::move(promise)]() mutable { promise.set_value(); });
-    responded.wait();
-    for (const auto& result : response.responses) {
-      if (result.error_code == 0) continue;
-      return Fail(Errc::kStorage,
-                  "cannot note the catalog in the cluster's configs: " +
-                      std::string(ToString(protocol::ErrorCodeFromWire(result.error_code))));
-    }
-    return {};
+  std::chrono::milliseconds DeleteDelayOf(const engine::RemoteTopicId& id,
+                                          const engine::CatalogTopic& topic) const override {
+    constexpr char kDelayConfig[] = "gneiss.remote.delete.delay.ms";
+    const MetadataImagePtr image = parts_.metadata.image();
+    ConfigMap configs = image->FindTopic(id.id) != nullptr
+                            ? image->Configs(ConfigResourceType::kTopic, topic.name)
+                            : ReadListedTopic(topic).value_or(ListedTopic()).configs;
+    const std::int64_t common = NumberInForce(parts_, kDelayConfig);
+    const std::int64_t own =
+        ParseNumber<std::int64_t>(Trim(configs[kDelayConfig])).value_or(common);
+    return DelayUnlessSource(UndoSourcesOf(*image), id.id, own);
   }
 
+  Status UploadTransactions(const std::set<ProducerId>& producers) override {
+    return parts_.upload_transactions(producers);
+  }
+
+ private:
   const TierParts parts_;
 };
 
@@ -169,7 +229,7 @@ Result<std::unique_ptr<RemoteTier>> OpenTieredStorage(const TierParts& parts) {
        .is_read_only = is_read_only,
        .task_interval = std::min(time("remote.log.manager.task.interval.ms"), kTaskIntervalMax),
        .upload_interval = std::min(time("gneiss.remote.upload.interval.ms"), kTaskIntervalMax),
-       .delete_delay = time("gneiss.remote.delete.delay.ms"),
+       .broker_id = parts.config.node_id,
        .cache_bytes = parts.cache_bytes,
        .reader_threads = count("remote.log.reader.threads"),
        .copier_threads = count("remote.log.manager.copier.thread.pool.size")});
@@ -178,10 +238,23 @@ Result<std::unique_ptr<RemoteTier>> OpenTieredStorage(const TierParts& parts) {
   return tier;
 }
 
-void AddTieredStorageMetrics(const RemoteTier* tier, MetricFamilies& out) {
+Status SetRemoteOwner(Controller& controller, const engine::RemoteOwner& owner) {
+  return AlterClusterConfigs(
+      controller, {{kRemoteOwnerConfig, std::to_underlying(ConfigOp::kSet), OwnerText(owner)}});
+}
+
+bool IgnoresBackupSetting(const BrokerConfig& config) {
+  return !HasTieredStorage(config) &&
+         ConfigBoolean(StaticSetting(config.static_values, kRemoteBackupConfig));
+}
+
+void AddTieredStorageMetrics(const BrokerConfig& config, const RemoteTier* tier,
+                             MetricFamilies& out) {
   const RemoteStats stats = tier != nullptr ? tier->Stats() : RemoteStats();
   const auto no_labels = [](const RemoteStats&) { return Labels(); };
-  AddMetrics(kTierFigures, std::span(&stats, tier != nullptr ? 1 : 0), no_labels, out);
+  AddMetrics(kTierFigures,
+             std::span(&stats, tier != nullptr || IgnoresBackupSetting(config) ? 1 : 0), no_labels,
+             out);
   for (const Figure<RemoteUsage>& figure : kTieredTopicFigures) {
     MetricFamilies::Family family = out.New(figure.type, figure.name, figure.help);
     for (const auto& [name, usage] : stats.topics | std::views::take(kTieredTopicsShownMax))

@@ -23,12 +23,20 @@ struct TierParts {
   Controller& controller;
   const PartitionTable& partitions;
   std::function<void()> on_checked;  // see TierHost
+  std::function<Status(const std::set<ProducerId>&)> upload_transactions;
   std::size_t cache_bytes = 0;
 };
 // Errors are sentences for an operator.
 Result<std::unique_ptr<engine::RemoteTier>> OpenTieredStorage(const TierParts& parts);
 
+// Sets the owner's generation in the metadata. Blocks.
+Status SetRemoteOwner(Controller& controller, const engine::RemoteOwner& owner);
+
+// Whether the static settings ask for backups, but leave tiered storage off.
+bool IgnoresBackupSetting(const BrokerConfig& config);
+
 // `tier` is null if tiered storage is off.
-void AddTieredStorageMetrics(const engine::RemoteTier* tier, MetricFamilies& out);
+void AddTieredStorageMetrics(const BrokerConfig& config, const engine::RemoteTier* tier,
+                             MetricFamilies& out);
 
 }  // namespace gneiss::server::remote

@@ -23,6 +23,9 @@ int RunSetReplication(Cluster& cluster, const Options& options);
 int RunVerify(Cluster& cluster, const Options& options);
 int RunRefetch(Cluster& cluster, const Options& options);
 
+// Without Java's class names, which only the scripts of Kafka's commands look for.
+std::string PlainText(const Failure& failure);
+
 inline constexpr std::int64_t kDefaultThrottle = 100'000'000;
 std::int64_t ThrottleOf(const Options& options);
 TimePoint DeadlineOf(const Options& options);

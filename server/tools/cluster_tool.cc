@@ -132,12 +132,6 @@ constexpr std::pair<std::string_view, int (*)(Cluster&, const Options&)> kOwnCom
     {"balance", RunBalance},      {"set-replication", RunSetReplication},
     {"verify", RunVerify},        {"refetch", RunRefetch}};
 
-// Without Java's class names, which only the scripts of Kafka's commands look for.
-std::string PlainText(const Failure& failure) {
-  if (failure.code() == protocol::ErrorCode::kNone) return failure.message();
-  return failure.message() + " (" + std::string(ToString(failure.code())) + ")";
-}
-
 void RequireOtherReplicas(Cluster& cluster, std::int32_t id) {
   cluster.UseGneissApis();
   const std::string broker = "Broker " + std::to_string(id);
@@ -226,6 +220,11 @@ std::string CommandConfig(const Options& options) {
 }
 
 }  // namespace
+
+std::string PlainText(const Failure& failure) {
+  if (failure.code() == protocol::ErrorCode::kNone) return failure.message();
+  return failure.message() + " (" + std::string(ToString(failure.code())) + ")";
+}
 
 NodeSet ChosenNodes(const Options& options) {
   NodeSet nodes;

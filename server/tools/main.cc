@@ -28,6 +28,7 @@ struct Tool {
 
 constexpr Tool kTools[] = {
     {"acls", RunAcls},
+    {"backup", RunBackup},
     {"broker-api-versions", RunBrokerApiVersions},
     {"cluster", RunCluster},
     {"configs", RunConfigs},

@@ -65,7 +65,7 @@ int WriteToolScripts(const fs::path& dir) {
   if (error) return ReportScriptError(dir, error);
   const std::string exec = ExecOfProgram(dir);
   for (const std::string_view tool : server::kToolNames) {
-    if (tool == "export") continue;  // only `gneiss export`
+    if (tool == "backup" || tool == "export") continue;  // only after `gneiss`
     for (const char* const suffix : {"", ".sh"}) {
       const fs::path path = dir / ("kafka-" + std::string(tool) + suffix);
       if (!MayReplaceScript(path)) {

@@ -9,6 +9,7 @@ namespace gneiss::tools {
 // and the same exit code, which is returned or thrown as Exit. A Failure that a tool lets through
 // is for main to report.
 int RunAcls(const Arguments& arguments);
+int RunBackup(const Arguments& arguments);
 int RunBrokerApiVersions(const Arguments& arguments);
 int RunCluster(const Arguments& arguments);
 int RunConfigs(const Arguments& arguments);

@@ -28,6 +28,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/snapshot_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/standalone_responses.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tiering_plan.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/undo_source.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_clone.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_name.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/update_features_plan.cc)

@@ -5,7 +5,10 @@
 
 #include <glog/logging.h>
 
+#include "server/base/text.h"
 #include "server/cluster/controller/features.h"
+#include "server/cluster/controller/topic_clone.h"
+#include "server/cluster/controller/undo_source.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/config/tiering_rules.h"
@@ -41,12 +44,30 @@ std::optional<bool> OwnBackupConfig(const ConfigMap& configs) {
   return found == configs.end() ? std::nullopt : std::optional(ConfigBoolean(found->second));
 }
 
+Checked<void> CheckUndoSource(const MetadataImage& image, const PlanContext& context,
+                              const std::string& topic, const ConfigMap& after) {
+  const auto source = after.find(kRemoteSourceConfig);
+  if (source == after.end() ||
+      std::ranges::count(image.Configs(ConfigResourceType::kTopic, topic), *source) > 0)
+    return {};
+  if (image.FindTopic(topic) != nullptr || IsInternalTopic(topic) ||
+      !ParseUndoSource(source->second) || after.contains(kCloneSourceConfig) ||
+      after.contains(kUpstreamModeConfig))
+    return Reject(ErrorCode::kInvalidConfig,
+                  "Only gneiss backup undo sets " + source->first + ", on a new local topic");
+  if (const auto old = FindBrokerWithOldTiering(image))
+    return Reject(ErrorCode::kInvalidConfig,
+                  "Upgrade broker " + std::to_string(old->value()) + " first");
+  return CheckAllHaveTiering(image, context);
+}
+
 Checked<void> PlanTopicTiering(const MetadataImage& image, const PlanContext& context,
                                const std::string& topic, ConfigMap& after) {
   const ConfigMap& before = image.Configs(ConfigResourceType::kTopic, topic);
   const auto backup_becomes = [&](bool value) {
     return OwnBackupConfig(after) == value && OwnBackupConfig(before) != value;
   };
+  if (auto valid = CheckUndoSource(image, context, topic, after); !valid) return valid;
   const bool is_enabled = WantsTiering(after) && !WantsTiering(before);
   if (is_enabled || backup_becomes(true)) {
     if (auto possible = CheckAllHaveTiering(image, context); !possible) return possible;
@@ -62,7 +83,14 @@ Checked<void> PlanTopicTiering(const MetadataImage& image, const PlanContext& co
   return {};
 }
 
-// Brokers note the catalog and clear deletions. Operators may attach a copy, or leave a bucket.
+bool RaisesGeneration(const std::string& before, const std::string& after) {
+  const auto former = ParseRemoteOwner(before), next = ParseRemoteOwner(after);
+  return former && next && former->id == next->id && former->generation < next->generation &&
+         next->generation < INT16_MAX;
+}
+
+// Brokers note the catalog, clear deletions and take a bucket back. Operators may attach a copy, or
+// leave a bucket.
 Checked<void> PlanRemoteState(const MetadataImage& image, const PlanContext& context,
                               ConfigMap& after) {
   const ConfigMap& before = image.Configs(ConfigResourceType::kBroker, "");
@@ -86,6 +114,9 @@ Checked<void> PlanRemoteState(const MetadataImage& image, const PlanContext& con
   for (const auto& [name, value] : after) {
     if (!IsRemoteStateConfig(name) || (before.contains(name) && before.at(name) == value)) continue;
     if (name == kRemoteCatalogConfig && is_set_to(kRemoteOwnerConfig, value)) continue;
+    if (name == kRemoteOwnerConfig && before.contains(name) &&
+        RaisesGeneration(before.at(name), value))
+      continue;
     return Reject(ErrorCode::kInvalidConfig, "Only the controller sets " + name);
   }
   return {};
@@ -95,6 +126,22 @@ Checked<void> PlanRemoteState(const MetadataImage& image, const PlanContext& con
 
 bool RegistersTiering(const BrokerImage& broker) {
   return SupportedRange(broker, kTieredStorageFeature).max > 0;
+}
+
+std::optional<BrokerId> FindBrokerWithOldTiering(const MetadataImage& image) {
+  for (const auto& [id, broker] : image.brokers()) {
+    if (SupportedRange(broker, kTieredStorageFeature).max == 1) return id;
+  }
+  return std::nullopt;
+}
+
+std::optional<engine::RemoteOwner> ParseRemoteOwner(std::string_view text) {
+  const std::vector<std::string_view> parts = Split(text, ':');
+  if (parts.size() != 2) return std::nullopt;
+  const Result<Uuid> id = Uuid::Parse(parts[0]);
+  const auto generation = ParseNumber<std::int32_t>(parts[1]);
+  if (!id || !generation) return std::nullopt;
+  return engine::RemoteOwner{*id, *generation};
 }
 
 protocol::ConfigRecord ClusterConfigRecord(std::string name, std::optional<std::string> value) {

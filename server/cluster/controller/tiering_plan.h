@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/api/bucket.h"
 #include "server/cluster/controller/plan.h"
 
 // The controller's part in tiered storage (docs/decisions/0050).
@@ -12,7 +13,13 @@ namespace gneiss::server {
 
 // Never finalized. A broker with remote.log.storage.system.enable=true registers it.
 inline constexpr std::string_view kTieredStorageFeature = "gneiss.tiered.storage";
+// 0.4.0 has level 1. Level 2 reads manifests of version 2, and serves Backup requests.
+inline constexpr std::int16_t kTieredStorageLevel = 2;
 bool RegistersTiering(const BrokerImage& broker);
+std::optional<BrokerId> FindBrokerWithOldTiering(const MetadataImage& image);
+
+// "ID:GENERATION"
+std::optional<engine::RemoteOwner> ParseRemoteOwner(std::string_view text);
 
 protocol::ConfigRecord ClusterConfigRecord(std::string name, std::optional<std::string> value);
 

@@ -32,7 +32,7 @@ protocol::BrokerRegistrationRequest DescribeSelf(const BrokerConfig& config,
     request.features.push_back({std::string(feature.name), feature.min, feature.max});
   }
   if (HasTieredStorage(config))
-    request.features.push_back({std::string(kTieredStorageFeature), 0, 1});
+    request.features.push_back({std::string(kTieredStorageFeature), 0, kTieredStorageLevel});
   return request;
 }
 

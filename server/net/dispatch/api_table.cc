@@ -21,8 +21,8 @@ bool IsPeer(const ConnectionInfo& client, const BrokerConfig& config) {
 
 bool IsOffered(const ServedApi& api, const ConnectionInfo& client, ApiServer& server) {
   if (!api.for_peers) return true;
-  const bool is_for_tools =
-      api.key == ApiKey::kListDamagedReplicas || api.key == ApiKey::kCheckReplica;
+  const bool is_for_tools = api.key == ApiKey::kListDamagedReplicas ||
+                            api.key == ApiKey::kCheckReplica || api.key == ApiKey::kBackup;
   return server.AsBroker() != nullptr && !is_for_tools
              ? IsPeer(client, server.config())
              : client.client_software_name == kSoftwareName;

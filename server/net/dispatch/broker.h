@@ -12,6 +12,7 @@
 
 namespace gneiss::server {
 
+class BackupService;
 class ClientTelemetry;
 class DeletedNames;
 class FetchMemoryBudget;
@@ -53,6 +54,7 @@ class Broker : public ApiServer {
   virtual TransactionMarkers& transaction_markers() const = 0;
   virtual PeerCalls* peer_calls() const { return nullptr; }  // null: standalone
   virtual Upstream* upstream() const { return nullptr; }     // null: none is configured
+  virtual BackupService* backup() const { return nullptr; }  // null: no tiered storage
   virtual KeyIndexer* key_indexer() const { return nullptr; }
   virtual SchemaRegistry* schema_registry() const { return nullptr; }  // null: off
   virtual SchemasLeader* schemas_leader() const { return nullptr; }

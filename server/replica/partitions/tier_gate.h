@@ -12,7 +12,8 @@
 namespace gneiss::server {
 
 // TierGate holds back a new leader that may lack tiered records, until it has checked the bucket
-// and adopted them. It would otherwise assign their offsets again. All others lead at once, so that
+// and adopted them. It would otherwise assign their offsets again. Likewise, a leader first
+// fills the log of a topic that an undo has created. All others lead at once, so that
 // they do not depend on the store. Threads: one at a time.
 class TierGate {
  public:
@@ -60,8 +61,9 @@ class TierGate {
     // The only replica never reports the end of a recovery.
     const bool is_unclean = image.is_recovering && image.replicas.size() > 1;
     if (!goes_on && is_unclean) doubted_.insert(key);
-    if (partition.config->remote_storage && doubted_.contains(key) &&
-        !partition.log->CheckAgainstTier(image.leader_epoch)) {
+    const bool may_lack = (partition.config->remote_storage && doubted_.contains(key)) ||
+                          (partition.config->has_remote_source && !goes_on);
+    if (may_lack && !partition.log->CheckAgainstTier(image.leader_epoch)) {
       return true;
     }
     doubted_.erase(key);
