@@ -141,6 +141,7 @@ soak: build-test
 	  COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
 	  $(RUN_CLUSTER) test_trouble; failed=$$?; wait $$! && exit $$failed
 	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 2)) $(RUN_CLUSTER) test_tiered.TieredTroubleTest
+	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 4)) $(RUN_CLUSTER) test_backup
 	compat-tests/run_compat.py --build_dir=build damage -- --all --seed=$$RANDOM
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
@@ -161,9 +162,10 @@ asan tsan: deps-sanitizers
 SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test upstream_client_test \
   upstream_proxy_test dead_letters_test compat_cluster_fast_failover compat_cluster_quorum_short \
   compat_upstream_short compat_share_short compat_exactly_once_librdkafka compat_registry_topic \
-  compat_upstream_proxy compat_tiered port_offer_test
+  compat_upstream_proxy compat_tiered compat_tiered_backup port_offer_test
 SHORT_asan = base_test frame_test wire_test records_test fuzz_frame fuzz_record_batch \
-  fuzz_compressed_block fuzz_log_model engine_test $(patsubst %,engine_%_test,cleaner cut damage \
+  fuzz_compressed_block fuzz_log_model fuzz_bucket_objects fuzz_s3_responses \
+  engine_test $(patsubst %,engine_%_test,cleaner cut damage \
   full_disk memory move plugin power_cut quorum read recovery refetch repair segment tier unreadable) \
   compat_librdkafka compat_kcat compat_cleanup_topics compat_exactly_once_librdkafka \
   compat_cluster_fast_failover

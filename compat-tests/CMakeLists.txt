@@ -66,6 +66,7 @@ compat_suite(registry 30 SANITIZED PART rest ARGUMENTS test_rest test_rest_acces
 compat_suite(released 90 LONG)
 compat_suite(interface 20)
 compat_suite(tiered 30 SANITIZED ARGUMENTS test_directory test_restore test_s3_faults test_credentials)
+compat_suite(tiered 25 SANITIZED PART backup ARGUMENTS test_backup)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
   test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files)
@@ -87,6 +88,8 @@ compat_suite(streams 200 LONG)
 compat_suite(crash 40 LONG)
 compat_suite(damage 150 LONG SANITIZED)
 compat_suite(tiered 20 LONG PART minio ARGUMENTS test_minio)
+compat_suite(tiered 30 LONG PART streams ARGUMENTS test_streams)
+compat_suite(cluster 60 LONG SANITIZED PART backup ARGUMENTS test_backup)
 compat_suite(cluster 20 LONG SANITIZED PART tiered ARGUMENTS test_tiered.TieredReplicasTest
   test_tiered.TieredDisksTest)
 compat_suite(cluster 700 LONG)

@@ -28,6 +28,7 @@ DISABLED = {"remote.storage.enable": "false", "remote.log.delete.on.disable": "t
 class TieredClusterCase(ClusterCase):
     bucket: pathlib.Path
     settings: dict[str, object]
+    delete_delay_ms = 0
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -42,7 +43,7 @@ class TieredClusterCase(ClusterCase):
             "log.retention.check.interval.ms": 500,
             "gneiss.remote.url": f"file://{cls.bucket}",
             "gneiss.remote.upload.interval.ms": 1000,
-            "gneiss.remote.delete.delay.ms": 0,
+            "gneiss.remote.delete.delay.ms": cls.delete_delay_ms,
             "gneiss.remote.backup": "true",
         }
         cluster = Cluster(folder, ["gneiss"] * 3, 3, cls.settings, controller_kind="gneiss")
@@ -71,15 +72,14 @@ class TieredClusterCase(ClusterCase):
 
         self.cluster.wait_for(is_clean, "the manifests to name all objects")
 
-    def restore(self, *flags: str) -> str:
-        """Returns the address of a standalone broker."""
+    def restore(self, *flags: str) -> BrokerProcess:
         command = [*shlex.split(os.environ["COMPAT_BROKER"]), *flags]
         command += [f"--set={name}={value}" for name, value in self.settings.items()]
         folder = tempfile.mkdtemp(dir=self.cluster.folder)
         broker = BrokerProcess(command, f"{folder}/data", f"{folder}/log")
         broker.start()
         self.addCleanup(lambda: self.assertEqual(broker.stop(), 0, broker.log_tail()))
-        return broker.bootstrap
+        return broker
 
 
 class TieredTopicCase(TieredClusterCase):
@@ -215,7 +215,7 @@ class TieredDisksTest(TieredTopicCase):
         self.assert_has_all()
         for node in self.cluster.everyone():
             node.kill()
-        self.assert_has_all(self.restore("--restore"))
+        self.assert_has_all(self.restore("--restore").bootstrap)
 
 
 class TieredTroubleTest(TieredClusterCase, test_trouble.TroubleTest):
