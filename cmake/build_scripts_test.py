@@ -127,7 +127,10 @@ class BuildLaterTest(FolderCase):
         self.write("build/bin/gneiss", "")
         (self.root / "tool").unlink()
         later = [HERE / "build_later.sh", self.root / "build", "1", "gneiss-tool"]
-        subprocess.run(later, check=True)
+        reader, writer = os.pipe()
+        self.addCleanup(self.enterContext(os.fdopen(reader)).read)
+        subprocess.run(later, pass_fds=[writer], check=True)
+        os.close(writer)
         self.assertEqual(self.run_tool()[0], 127)
 
     def test_a_tool_that_cannot_be_built_names_the_log(self) -> None:
