@@ -4,10 +4,12 @@ package shim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -105,7 +107,9 @@ public final class Adapted {
     else if (kind.equals("DeleteRecordsAction"))
       deleteRecords(action, context);
     else if (kind.equals("ExpectEmptyRemoteStorageAction"))
-      throw Job.current().notApplicable("plugin: lists LocalTieredStorage");
+      awaitNoObjectBelow(Hollow.field(action, "topicPartition"), Long.MAX_VALUE);
+    else if (kind.equals("DeleteTopicAction"))
+      awaitDeletions(action, context);
     else if (!dependsOnSegments(action, kind))
       action.doExecute(context);
   }
@@ -124,18 +128,46 @@ public final class Adapted {
     TopicPartition partition = Hollow.field(action, "topicPartition");
     List<ProducerRecord<String, String>> records = Hollow.field(action, "recordsToProduce");
     long start = context.nextOffset(partition);
-    context.produce(records, Hollow.field(action, "batchSize"));
-    for (BrokerLocalStorage storage : context.localStorages()) {
-      if (!context.isAssignedReplica(partition, storage.getBrokerId()))
-        continue;
-      BrokerLocalStorage_waitForAtLeastEarliestLocalOffset(
-          storage, partition, Hollow.field(action, "expectedEarliestLocalOffset"));
+    int batchSize = Hollow.field(action, "batchSize");
+    long localStart = Hollow.field(action, "expectedEarliestLocalOffset");
+    // One batch at a time, so that each becomes an object, as it becomes a segment in Kafka.
+    for (int from = 0; from < records.size(); from += batchSize) {
+      int to = Math.min(from + batchSize, records.size());
+      context.produce(records.subList(from, to), batchSize);
+      for (BrokerLocalStorage storage : context.localStorages()) {
+        if (context.isAssignedReplica(partition, storage.getBrokerId()))
+          awaitLocalStart(log(storage, partition), localStart > start ? start + to : localStart);
+      }
     }
     assertEquals(records.stream().map(record -> record.key() + "=" + record.value()).toList(),
         context.consume(partition, records.size(), start)
             .stream()
             .map(record -> record.key() + "=" + record.value())
             .toList());
+  }
+
+  /** The scenarios that count deleted segments have one record in each. */
+  private static void awaitDeletions(Object action, TieredStorageTestContext context)
+      throws Exception {
+    if (Hollow.<Boolean>field(action, "shouldDelete"))
+      context.deleteTopic(Hollow.field(action, "topic"));
+    for (Object spec : Hollow.<List<?>>field(action, "deleteSegmentSpecs")) {
+      int count = Hollow.field(spec, "eventCount");
+      awaitNoObjectBelow(Hollow.field(spec, "topicPartition"), count);
+      Job.current().deletedBefore = count;
+    }
+  }
+
+  private static void awaitNoObjectBelow(TopicPartition partition, long offset)
+      throws InterruptedException {
+    Pattern key = Pattern.compile(
+        "/" + Pattern.quote(partition.topic()) + "\\.[^/]+/" + partition.partition() + "/(\\d+)-");
+    TestUtils.waitForCondition(() -> {
+      try (var files = Files.walk(Job.current().bucket)) {
+        return files.map(file -> key.matcher(file.toString()))
+            .noneMatch(found -> found.find() && Long.parseLong(found.group(1)) < offset);
+      }
+    }, 60_000, "the bucket keeps objects of " + partition + " below " + offset);
   }
 
   private static void deleteRecords(Object action, TieredStorageTestContext context)

@@ -33,6 +33,7 @@ final class Job {
   volatile boolean isAbandoned, isAdapted;
   Object connectHandles;
   long deletedBefore;
+  volatile Path bucket;
 
   Job(Path directory, String layout, boolean ownsJaas, PrintStream log) {
     this.directory = directory;

@@ -185,11 +185,12 @@ final class Node {
         command.add("--add_scram=" + user);
     if (job.directory.toString().contains("UncleanLeaderElectionTest"))
       command.add("--http_address=127.0.0.1:0");
-    if ("true".equals(settings.get("remote.log.storage.system.enable")))
-      settings.put("gneiss.remote.url",
-          "file://"
-              + Files.createDirectories(
-                  Path.of(System.getProperty("java.io.tmpdir"), directories.clusterId().get())));
+    if ("true".equals(settings.get("remote.log.storage.system.enable"))) {
+      job.bucket = Files.createDirectories(
+          Path.of(System.getProperty("java.io.tmpdir"), directories.clusterId().get()));
+      settings.put("gneiss.remote.url", "file://" + job.bucket);
+      settings.put("gneiss.remote.delete.delay.ms", "0");
+    }
     if ("".equals(
             settings.get("group.share.persister.class.name"))) // Gneiss always stores share state
       for (String key : List.of("replication.factor", "min.isr", "num.partitions"))
