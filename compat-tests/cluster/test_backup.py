@@ -2,7 +2,7 @@
 """Accidents to a cluster and its bucket: each kind once, then at random for COMPAT_SECONDS.
 
 After each one, a restore has to return what `gneiss backup status` has promised after a check.
-COMPAT_SEED repeats the choices.
+COMPAT_SEED repeats the choices, but not the timing.
 """
 
 import contextlib
@@ -10,13 +10,14 @@ import dataclasses
 import os
 import random
 import time
-from typing import Any
+from typing import Any, ClassVar
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 import test_tiered
 from harness import backup, share
 from harness.stored import read_partitions
+from harness.wire import WireClient
 from harness.workload import create_topic
 
 SECONDS = float(os.environ.get("COMPAT_SECONDS", "0"))
@@ -39,7 +40,10 @@ class Topic:
 
 
 class BackupAccidentsTest(test_tiered.TieredClusterCase):
-    delete_delay_ms = 86_400_000
+    more_settings: ClassVar[dict[str, object]] = {
+        "gneiss.remote.delete.delay.ms": 86_400_000,
+        "gneiss.remote.final.upload.timeout.ms": 20_000,
+    }
 
     def setUp(self) -> None:
         super().setUp()
@@ -59,6 +63,7 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
             self.lose_the_catalog,
             self.lose_manifests,
             self.lose_objects,
+            self.mistype_the_retention,
         ]
         pending, end = accidents[:], time.monotonic() + SECONDS
         self.write()
@@ -89,14 +94,24 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
             (producer.commit_transaction if commits else producer.abort_transaction)(backup.SECONDS)
 
     def promise(self) -> Any:
-        for command in (["verify", "--read-data"], ["now"], ["status"]):
-            report = backup.report(self.bootstrap, *command)
-        self.assertEqual([one for one in report["problems"] if "tiered-0: offsets" not in one], [])
+        uploads = self.random.random() < 1 / 2
+        report: Any = {}
+
+        def problems() -> list[str]:
+            """Leaders may be moving."""
+            commands = [["verify", "--read-data"], *[["now"]] * uploads, ["status"]]
+            found = []
+            for command in commands:
+                report.update(backup.report(self.bootstrap, *command))
+                found += [one for one in report["problems"] if "tiered-0: offsets" not in one]
+            return found
+
+        self.assertEqual(problems() and problems(), [])
         promised = {topic.name: report["partitions"][topic.name, 0] for topic in self.topics}
         for topic in self.topics:
             own = promised[topic.name]
             self.assertEqual(own["start_offset"], topic.start, own)
-            self.assertGreater(own["end_offset"], max(topic.committed), own)
+            self.assertTrue(own["end_offset"] > max(topic.committed) or not uploads, own)
             for gap in own["gaps"]:
                 topic.lost.update(range(gap["start_offset"], gap["end_offset"]))
         return promised
@@ -130,9 +145,8 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         with contextlib.closing(Consumer(settings)) as consumer:
             consumer.commit(offsets=[position], asynchronous=False)
         before = backup.report(self.bootstrap, "status")["deleted_topics"]
-        share.checked(
-            self.cluster.ask("DeleteTopics", 3, TopicNames=[topic.name], TimeoutMs=60_000)
-        )
+        with contextlib.closing(WireClient(self.bootstrap.split(",")[0], "test")) as client:
+            share.checked(client.call("DeleteTopics", 3, TopicNames=[topic.name], TimeoutMs=60_000))
 
         def deleted() -> list[Any]:
             found = backup.report(self.bootstrap, "status")["deleted_topics"]
@@ -152,6 +166,26 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         wanted = [{"Name": topic.name, "Partitions": [{"Offset": removed.stop}]}]
         leader = self.cluster.leader(topic.name)
         share.checked(self.cluster.ask("DeleteRecords", 2, leader, Topics=wanted, TimeoutMs=60_000))
+        self.undo_removal(topic, removed)
+
+    def mistype_the_retention(self) -> None:
+        topic = self.topics[0]
+
+        def set_retention(value: str) -> None:
+            configs = [{"Name": "retention.ms", "Value": value}]
+            resource = {"ResourceType": 2, "ResourceName": topic.name, "Configs": configs}
+            share.checked(self.cluster.ask("IncrementalAlterConfigs", 1, Resources=[resource]))
+
+        def start_if_empty() -> int:
+            own = backup.report(self.bootstrap, "status")["partitions"][topic.name, 0]
+            return int(own["start_offset"] if own["start_offset"] == own["log_end_offset"] else 0)
+
+        set_retention("1")
+        start = self.wait_until(start_if_empty, "retention")
+        set_retention("-1")
+        self.undo_removal(topic, range(topic.start, start))
+
+    def undo_removal(self, topic: Topic, removed: range) -> None:
         topic.start = removed.stop
         # Objects that were dropped earlier may be lost.
         copy = Topic(self.unique("copy"), topic.committed, {*topic.lost, *range(removed.start)})
@@ -171,10 +205,15 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         self.assertIn("is running", backup.run(self.bootstrap, "take-back", codes=(1,)))
         forced.stop()
         backup.report(self.bootstrap, "take-back")
+        copy = self.unique("replaced")
+        undo = ["undo", "plain", "--replaced", f"--as={copy}"]
+        backup.run(self.bootstrap, *undo, codes=(0, backup.PROBLEMS))
+        self.assertIn(b"of the drill", dict(read_partitions(self.bootstrap, copy, 1)[0]).values())
 
     def kill_a_broker(self) -> None:
         self.random.choice(list(self.cluster.brokers.values())).kill()
         self.cluster.mend()
+        self.cluster.wait_until_complete()
 
     def lose_the_catalog(self) -> None:
         self.spoil("catalog*")
@@ -193,7 +232,7 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
             paths = sorted(self.bucket.glob(pattern), key=os.path.getmtime)
             path = self.random.choice(paths[-3:])
             with path.open("r+b") as file:
-                file.seek(self.random.randrange(path.stat().st_size + 1))
+                file.seek(int(self.random.random() * path.stat().st_size))
                 how = self.random.randrange(3)
                 if how == 0:
                     path.unlink()

@@ -8,7 +8,7 @@ import re
 import shlex
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any
+from typing import Any, ClassVar
 
 import test_trouble
 from harness.broker_process import BrokerProcess
@@ -28,7 +28,7 @@ DISABLED = {"remote.storage.enable": "false", "remote.log.delete.on.disable": "t
 class TieredClusterCase(ClusterCase):
     bucket: pathlib.Path
     settings: dict[str, object]
-    delete_delay_ms = 0
+    more_settings: ClassVar[dict[str, object]] = {}
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -43,8 +43,9 @@ class TieredClusterCase(ClusterCase):
             "log.retention.check.interval.ms": 500,
             "gneiss.remote.url": f"file://{cls.bucket}",
             "gneiss.remote.upload.interval.ms": 1000,
-            "gneiss.remote.delete.delay.ms": cls.delete_delay_ms,
+            "gneiss.remote.delete.delay.ms": 0,
             "gneiss.remote.backup": "true",
+            **cls.more_settings,
         }
         cluster = Cluster(folder, ["gneiss"] * 3, 3, cls.settings, controller_kind="gneiss")
         cls.cluster = cls.enterClassContext(cluster)

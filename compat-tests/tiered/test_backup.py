@@ -28,6 +28,7 @@ class BackupCase(TieredCase):
         self.settings |= {
             "gneiss.remote.url": f"file://{self.bucket}",
             "gneiss.remote.backup": "true",
+            "gneiss.remote.final.upload.timeout.ms": "20000",
             "log.retention.ms": "-1",
             "offsets.topic.num.partitions": "1",
             "share.coordinator.state.topic.num.partitions": "1",
@@ -157,6 +158,7 @@ class BackupTest(BackupCase):
             producer.produce("results", b"%d" % offset)
             producer.send_offsets_to_transaction([TopicPartition(TOPIC, 0, offset)], group)
             producer.commit_transaction()
+            self.assertEqual(self.committed(), offset)  # which waits for the marker
             return self.backup("now", f"--topic={TOPIC}", "--topic=__consumer_offsets", code=code)
 
         process_and_upload_offsets(5, 0)

@@ -127,16 +127,21 @@ class TierFixture : public FaultyDiskFixture {
   void UseAsBackup(bool is_compacted = false) {
     config_.tiering = Tiering::kOff;
     config_.cleanup_compact = is_compacted;
-    config_.min_cleanable_dirty_ratio = 0;
-    config_.segment_ms = 0;  // so that no object is replaced for being small
+    config_.min_cleanable_dirty_ratio = 1;  // until Compact
+    config_.segment_ms = 0;                 // so that no object is replaced for being small
     Configure();
   }
   void Compact() {
     Flush();
     CleanerOptions options;
     options.threads = 0;
-    CleanerPool(options, Clock::System(), [this] { return std::vector{log()}; }).CleanDirtiest();
-    EXPECT_EQ(log_->offsets().clean_end, log_->offsets().log_end);
+    CleanerPool pool(options, Clock::System(), [this] { return std::vector{log()}; });
+    config_.min_cleanable_dirty_ratio = 0;
+    log_->SetConfig(config_);
+    EXPECT_TRUE(ComesTrue([&] {  // the engine's own cleaner may get there first
+      pool.CleanDirtiest();
+      return log_->offsets().clean_end == log_->offsets().log_end;
+    }));
   }
   // Serves the request to its end.
   PartitionBackup Serve(const BackupRequest& request) {

@@ -46,7 +46,7 @@ Result<bool> AwaitNextReport(ObjectStore& store, const RemoteOwner& owner,
   for (const auto& [key, report] : seen) {
     if (report.head.owner == owner && report.interval_ms > 0 &&
         Clock::System().WallMs() - report.written_at < kClockSkewMaxMs)
-      wait = std::max(wait, SilenceMaxOf(report));
+      wait = std::max({wait, SilenceMaxOf(report), kReportIntervalMax});
   }
   if (wait.count() == 0) return false;
   LOG(INFO) << "restore: checking that the bucket's owner has stopped seconds="

@@ -132,6 +132,18 @@ TEST_F(BucketRestoreTest, ALostManifestIsRebuiltFromTheObjectsAndNamed) {
   EXPECT_EQ(other_.ReadBothTiers(), (Values{"a", "c"}));
 }
 
+TEST_F(BucketRestoreTest, AManifestWithAGapDoesNotAdoptALateUploadOfTheFormerOwner) {
+  AppendTiered({"a", "b"});
+  std::filesystem::remove(Objects().front());
+  ASSERT_TRUE(Restore(true));
+  Append({"late"});
+  EXPECT_FALSE(TryTier());
+  other_.membership_.owner->generation = 1;
+  ASSERT_TRUE(other_.owner_->Follow(other_.membership_));
+  other_.AppendTiered({"c"});
+  EXPECT_EQ(other_.ReadBothTiers(), (Values{"b", "c"}));
+}
+
 TEST_F(BucketRestoreTest, AnOlderManifestCostsNoNewerObject) {
   AppendTiered({"a"});
   std::filesystem::copy(ManifestPath(), remote_ / "older");

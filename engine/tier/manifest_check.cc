@@ -84,11 +84,13 @@ Status CheckObject(const PartitionBucket& bucket, RemoteObject& object, CheckDep
   return {};
 }
 
-Status AddUnnamedObjects(const PartitionBucket& bucket, Manifest& manifest) {
+Status AddUnnamedObjects(const PartitionBucket& bucket, Manifest& manifest, bool only_for_lost) {
   std::vector<RemoteObject> pool = manifest.objects;
   for (const std::string& key : bucket.Unnamed(bucket.listed())) {
     const std::optional<RemoteObject> named = ParseObjectKey(bucket.prefix(), key);
     if (!named) continue;
+    const auto overlapped = manifest.From(named->begin);
+    if (only_for_lost && (overlapped.empty() || !overlapped.front().is_lost())) continue;
     Status added = ConfirmingLoss([&]() -> Status {
       RemoteObject object = *named;
       object.begun_at = object.uploaded_at = bucket.now();
@@ -97,7 +99,7 @@ Status AddUnnamedObjects(const PartitionBucket& bucket, Manifest& manifest) {
       GNEISS_RETURN_IF_ERROR(RecoverObject(bytes, object, epochs));
       if (bucket.listed().contains(key + kReplacedSuffix)) {
         manifest.dropped.push_back({object, bucket.now(), true});
-      } else {
+      } else if (!only_for_lost || object.end <= overlapped.front().end) {
         pool.push_back(object);
         manifest.epochs.insert(manifest.epochs.end(), epochs.begin(), epochs.end());
       }
@@ -125,8 +127,8 @@ Result<bool> LoadAndCheck(PartitionBucket& bucket, RemoteUse use, Offset known_e
       GNEISS_RETURN_IF_ERROR(CheckObject(bucket, object, CheckDepth::kTails));
   }
   const bool is_outdated = manifest.end() < known_end;
-  if (!bucket.has_manifest() || is_outdated || manifest.HasLost())
-    GNEISS_RETURN_IF_ERROR(AddUnnamedObjects(bucket, manifest));
+  GNEISS_RETURN_IF_ERROR(
+      AddUnnamedObjects(bucket, manifest, bucket.has_manifest() && !is_outdated));
   const bool is_rebuilt =
       !loaded || is_outdated || (!bucket.has_manifest() && !manifest.objects.empty());
   if (is_rebuilt) GNEISS_RETURN_IF_ERROR(bucket.CheckUnchanged());
@@ -158,6 +160,7 @@ Status RevertTakeover(PartitionBucket& bucket, const RocksPartitionLog& log) {
   manifest.epochs = log.EpochStarts();
   std::erase_if(manifest.epochs,
                 [&](const auto& one) { return one.start_offset >= manifest.end(); });
+  for (RemoteObject& one : manifest.objects) one.state = std::min(one.state, ObjectState::kLost);
   manifest.is_diverged = false;
   manifest.clean_end = Offset(0);
   bucket.Assume(std::move(manifest));

@@ -92,8 +92,9 @@ Result<bool> TieredPartition::Turn(TimestampMs now, const std::function<Result<b
   // Neither an outage nor a hanging transaction may fill the disk.
   const bool is_blocked = view.local.last_stable < view.local.high_watermark &&
                           manifest().end() >= view.local.last_stable;
-  const bool holds =
-      is_backup() && view.leads && !is_blocked && (claimed_in_ || (ran && view.family == nullptr));
+  const bool holds = is_backup() && view.leads && !is_blocked && ran && policy_.is_listed &&
+                     services_.owner.is_attached() &&
+                     (bucket_.has_manifest() || view.family == nullptr);
   log_->HoldRetention(holds ? std::optional(manifest().end()) : std::nullopt);
   return ran;
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "protocol/base/backoff.h"
 #include "server/backup/undo_plan.h"
 #include "server/base/internal_topic_names.h"
 #include "server/base/text.h"
@@ -76,7 +77,11 @@ Status SaveGroupOffsets(Broker& broker, OffsetsClient& offsets, engine::ObjectSt
   for (const std::string& name : topics) {
     if (image->FindTopic(name) != nullptr) notes[name] = empty;
   }
-  const GroupList list = broker.groups().List();
+  const TimePoint deadline = Clock::System().Now() + std::chrono::seconds(3);
+  Backoff poll(std::chrono::milliseconds(5), std::chrono::milliseconds(100));
+  GroupList list = broker.groups().List();
+  while (list.error == ErrorCode::kCoordinatorLoadInProgress && poll.Sleep(deadline))
+    list = broker.groups().List();
   GNEISS_RETURN_IF_ERROR(CheckCoordinator(list.error));
   for (const ListedGroup& one : list.groups) {
     if (one.type != kShareGroupType) {
