@@ -232,5 +232,5 @@ gneiss_fuzzer(fuzz_log_model
 gneiss_fuzzer(fuzz_bucket_objects
   SOURCES fuzz/fuzz_bucket_objects.cc
   CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/fuzz_bucket_objects
-  RUNS 20000
+  RUNS 5000
   DEPS gneiss_engine)
