@@ -20,6 +20,28 @@ bool IsGapBatch(const records::BatchHeader& batch) {
   return batch.record_count == 0 && !batch.has_producer_id() && batch.max_timestamp == kNoTimestamp;
 }
 
+Result<bool> AllHeaders(const PartitionLog& log, Offset from, Offset end,
+                        const std::function<bool(const records::BatchHeader&)>& holds) {
+  while (from < end) {
+    GNEISS_ASSIGN_OR_RETURN(const ReadView read, log.Read(from, {256 << 10, end}));
+    if (read.batches.empty()) break;
+    for (const SharedBytes& batch : read.batches) {
+      GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
+      if (!holds(header)) return false;
+      from = header.next_offset();
+    }
+  }
+  return true;
+}
+
+Result<bool> HasAllRecords(const PartitionLog& log, Offset from, Offset end) {
+  GNEISS_ASSIGN_OR_RETURN(const bool has_no_gap, AllHeaders(log, from, end, [&](const auto& batch) {
+                            return batch.record_count >=
+                                   batch.next_offset() - std::exchange(from, batch.next_offset());
+                          }));
+  return has_no_gap && from >= end;
+}
+
 std::optional<EpochEnd> EndOfEpochForConsumer(const PartitionLog& log, LeaderEpoch epoch,
                                               ReadTier tier) {
   const Offset log_end = log.offsets().log_end;

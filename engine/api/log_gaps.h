@@ -11,6 +11,12 @@ namespace gneiss::engine {
 
 bool IsGapBatch(const records::BatchHeader& batch);
 
+// Whether `holds` for each batch of [from, end); it stops at the first for which not. Blocks.
+Result<bool> AllHeaders(const PartitionLog& log, Offset from, Offset end,
+                        const std::function<bool(const records::BatchHeader&)>& holds);
+// Whether each offset of [from, end) has a record. Blocks.
+Result<bool> HasAllRecords(const PartitionLog& log, Offset from, Offset end);
+
 // As PartitionLog::EndOffsetForEpoch, but the next epoch starts with its first real batch. Reads
 // the log. Nothing: with ReadTier::kMemory, if that would block.
 std::optional<EpochEnd> EndOfEpochForConsumer(const PartitionLog& log, LeaderEpoch epoch,

@@ -21,6 +21,10 @@ std::string DamageNoteKey(std::string_view family_name) {
   return static_cast<char>(KeySpace::kDamageNote) + std::string(family_name);
 }
 
+std::string LossMarkerKey(std::string_view family_name) {
+  return static_cast<char>(KeySpace::kLossMarker) + std::string(family_name);
+}
+
 std::string EncodeDamageNote(const DamageNote& note) {
   std::string out = NewValue();
   Put(out, static_cast<std::uint8_t>(note.cause));

@@ -40,6 +40,11 @@ std::string DamageNoteKey(std::string_view family_name);
 std::string EncodeDamageNote(const DamageNote& note);
 Result<DamageNote> DecodeDamageNote(std::string_view value);
 
+// In the state column family, with the value of a hole: this compacted log is served without
+// records that damage has taken. Its backup cannot tell them from those that compaction has
+// removed.
+std::string LossMarkerKey(std::string_view family_name);
+
 // In the metadata store: a copy of the partition state that cannot be rebuilt from the log.
 struct StateBackup {
   LogStart log_start{};

@@ -82,6 +82,7 @@ enum class KeySpace : std::uint8_t {
   kPartition = 2,
   kPendingClone = 3,
   kDamageNote = 10,
+  kLossMarker = 12,
 };
 
 // The byte behind topic id and partition. ON DISK: never renumber.

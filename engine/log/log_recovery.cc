@@ -157,8 +157,10 @@ Status LogRecovery::Rebuild(const PartitionState& loaded) {
   if (parts_.config.cleanup_compact) {
     is_outdated_ = is_outdated_ || (!is_sole() && found.mixed_from);
     // Without a MANIFEST, the input files of the last compaction may have come back.
-    return WriteFacts(state(),
-                      {{format::FirstDirtyKey(ref), format::EncodeFirstDirty(loaded.log_start())}});
+    StateFacts facts{{format::FirstDirtyKey(ref), format::EncodeFirstDirty(loaded.log_start())}};
+    if (is_sole() && !gaps.empty() && note_.cause != LossCause::kPowerCut)
+      facts.push_back({format::LossMarkerKey(name_), format::EncodeHole(gaps.front().begin)});
+    return WriteFacts(state(), facts);
   }
   if (!found.gap) return {};
   if (!is_sole()) return note_hole(found.gap->begin);

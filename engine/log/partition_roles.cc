@@ -178,8 +178,16 @@ void RocksPartitionLog::FailWaits(std::vector<ReplicaWaits::Wait> waits, const S
 // it follows again, it could be elected without all that lies behind.
 void RocksPartitionLog::KeepHole() {
   if (!state_.hole()) return;
+  const Offset first_lost = *state_.hole();
+  StateFacts facts = state_.ForgetHole();
+  if (config_.cleanup_compact && first_lost < log_end_ && family_ != nullptr)
+    facts.push_back({format::LossMarkerKey(family_->name()), format::EncodeHole(first_lost)});
+  EnqueueUnawaited(std::move(facts));
+}
+
+void RocksPartitionLog::EnqueueUnawaited(StateFacts facts) {
   Commit commit;
-  commit.facts = state_.ForgetHole();
+  commit.facts = std::move(facts);
   commit.admission = committer().AdmitAlways();
   commit.done = [](const Status&) {};
   Enqueue(std::move(commit));

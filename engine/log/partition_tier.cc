@@ -9,6 +9,7 @@
 #include "engine/api/log_gaps.h"
 #include "engine/format/lost_records.h"
 #include "engine/log/rocks_partition_log.h"
+#include "engine/state/read_fact.h"
 
 namespace gneiss::engine {
 namespace {
@@ -101,11 +102,27 @@ Status RocksPartitionLog::AppendRecovered(LeaderEpoch as, std::vector<SharedByte
 // If the write is lost, the next read of the state comes here again.
 void RocksPartitionLog::ForgetEarlierTier() {
   if (!state_.tier() || state_.tier()->epoch >= config_.tier_epoch || !CheckThere()) return;
-  Commit commit;
-  commit.facts = state_.SetTier(std::nullopt);
-  commit.admission = committer().AdmitAlways();
-  commit.done = [](const Status&) {};
-  Enqueue(std::move(commit));
+  EnqueueUnawaited(state_.SetTier(std::nullopt));
+}
+
+Result<bool> RocksPartitionLog::HasLossMarker() const {
+  const MutexLock lock(mutex_);
+  GNEISS_RETURN_IF_ERROR(CheckOpen());
+  if (family_ == nullptr || !config_.cleanup_compact) return false;
+  GNEISS_ASSIGN_OR_RETURN(
+      const auto marker,
+      ReadFact(place_.store->state(), format::LossMarkerKey(family_->name()), format::DecodeHole));
+  return marker.has_value();
+}
+
+Status RocksPartitionLog::RemoveLossMarker() {
+  {
+    const MutexLock lock(mutex_);
+    GNEISS_RETURN_IF_ERROR(CheckOpen());
+    if (family_ == nullptr) return {};
+    EnqueueUnawaited({{format::LossMarkerKey(family_->name()), std::nullopt}});
+  }
+  return AwaitLog([this](auto done) { Sync(std::move(done)); });
 }
 
 bool RocksPartitionLog::UsesLocalRetention() const {

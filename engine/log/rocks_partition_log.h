@@ -213,6 +213,9 @@ class RocksPartitionLog final : public PartitionLog,
     std::int64_t written_bytes = 0;  // since Open
   };
   TierView GetTierView() const EXCLUDES(mutex_);
+  // See format::LossMarkerKey.
+  Result<bool> HasLossMarker() const EXCLUDES(mutex_);
+  Status RemoveLossMarker() EXCLUDES(mutex_);
   // retention.ms stops there, where the backup ends. Not persisted.
   void HoldRetention(std::optional<Offset> from) EXCLUDES(mutex_);
   void EndTierNeed(const TierView& served) EXCLUDES(mutex_);
@@ -300,6 +303,7 @@ class RocksPartitionLog final : public PartitionLog,
   void Submit(Commit&& commit) REQUIRES(mutex_);
   void RequestFamily() REQUIRES(mutex_);
   void Enqueue(Commit&& commit) REQUIRES(mutex_);
+  void EnqueueUnawaited(StateFacts facts) REQUIRES(mutex_);
   void NoteFacts(const Commit& commit) REQUIRES(mutex_);
   // Whose leave a write needs.
   Committer& committer() const REQUIRES(mutex_) {

@@ -193,6 +193,10 @@ bool IsDamageNoteKey(std::string_view key) {
   return key.starts_with(format::DamageNoteKey("")) && IsName(key.substr(1));
 }
 
+bool IsLossMarkerKey(std::string_view key) {
+  return key.starts_with(format::LossMarkerKey("")) && IsName(key.substr(1));
+}
+
 std::string DamageNoteText(const format::DamageNote& note) {
   std::string text =
       "cause=" + std::to_string(static_cast<int>(note.cause)) + " file=" + QuotedText(note.file);
@@ -202,7 +206,8 @@ std::string DamageNoteText(const format::DamageNote& note) {
 }
 
 bool IsBatchKey(std::string_view key) {
-  return key.size() == sizeof(format::BatchKey) && !NameIn(key) && !IsDamageNoteKey(key);
+  return key.size() == sizeof(format::BatchKey) && !NameIn(key) && !IsDamageNoteKey(key) &&
+         !IsLossMarkerKey(key);
 }
 
 std::optional<std::string> KeyText(std::string_view key) {
@@ -225,6 +230,7 @@ std::optional<std::string> KeyText(std::string_view key) {
   if (const auto of = format::DecodeStateBackupKey(key))
     return PartitionText(*of) + " state-backup";
   if (IsDamageNoteKey(key)) return "damage-note family=" + std::string(key.substr(1));
+  if (IsLossMarkerKey(key)) return "loss-marker family=" + std::string(key.substr(1));
   if (const auto moving = format::DecodeMoveKey(key)) return PartitionText(*moving) + " move";
   if (const auto copy = format::DecodeCopyKey(key)) {
     return PartitionText(copy->partition) + " copy " + PlaceText(copy->place);
@@ -258,6 +264,7 @@ std::optional<std::string> ValueText(std::string_view key, std::string_view valu
   }
   if (IsDamageNoteKey(key))
     return Words<format::DamageNote>(format::DecodeDamageNote(value), DamageNoteText);
+  if (IsLossMarkerKey(key)) return Words<Offset>(format::DecodeHole(value), OffsetText);
   if (format::DecodeMoveKey(key)) {
     return Words<Uuid>(format::DecodeMove(value),
                        [](const Uuid& id) { return "directory_id=" + id.ToString(); });

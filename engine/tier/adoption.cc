@@ -51,13 +51,17 @@ Result<bool> HasLostBackup(const RocksPartitionLog& log, const Manifest& backup)
   if (start.reason == LogStartReason::kMissing && start.log_start > backup.end()) return true;
   if (Covers(log, backup)) return false;
   if (log.offsets().log_end < backup.end()) return true;
-  const auto epoch = EndOfEpochForConsumer(log, backup.EpochAt(backup.end() - 1), ReadTier::kAll);
-  if (epoch->end_offset < backup.end()) return true;
-  GNEISS_ASSIGN_OR_RETURN(const ReadView last, log.Read(backup.end() - 1, {1, backup.end()}));
-  if (last.batches.empty()) return false;
-  GNEISS_ASSIGN_OR_RETURN(const auto header,
-                          records::BatchHeader::Parse(last.batches.front().view()));
-  return !IsGapBatch(header);
+  Offset same_end = log.EndOffsetForEpoch(backup.EpochAt(backup.end() - 1)).end_offset;
+  if (same_end < start.log_start) return true;
+  const auto continues = [&same_end](const records::BatchHeader& batch) {
+    if (!IsGapBatch(batch) || batch.base_offset > same_end) return false;
+    same_end = std::max(same_end, batch.next_offset());
+    return true;
+  };
+  GNEISS_ASSIGN_OR_RETURN(
+      const bool has_only_gaps,
+      AllHeaders(log, std::min(same_end, backup.end() - 1), backup.end(), continues));
+  return !has_only_gaps || same_end < backup.end();
 }
 
 Status Adopt(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucket& bucket,

@@ -53,7 +53,11 @@ Result<bool> TieredPartition::Serve(const BackupRequest& request, Cursor& cursor
   const View view = log_->GetTierView();
   if (!view.is_open || !view.leads || RemoteRoleOf(*log_, view) != role_)
     return Fail(Errc::kNotLeader, "this broker does not lead it now");
-  if (view.family == nullptr || !policy_.is_listed) return true;
+  if (!policy_.is_listed) return true;
+  if (view.family == nullptr) {
+    if (request.producers.empty()) GNEISS_RETURN_IF_ERROR(Run(now));
+    return true;
+  }
   if (services_.owner.is_detached())
     return Fail(Errc::kStorage, "this broker only reads the bucket");
   if (request.kind == kUpload) return ServeUpload(request, cursor, now);

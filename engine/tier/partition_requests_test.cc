@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <fstream>
 
+#include "engine/state/holes.h"
 #include "engine/testing/tier_fixture.h"
 #include "engine/tier/broker_reports.h"
 
@@ -20,6 +21,18 @@ class BackupUpkeepTest : public testing::TierFixture {
     testing::TierReplica other(*this);
     EXPECT_TRUE(other.Restore(false).value().gaps.empty());
     return other.ReadBothTiers();
+  }
+  // Restarts as after gneiss repair has given up the batch.
+  void LoseBatch(Offset at) {
+    const format::BatchKey key = format::EncodeBatchKey(at);
+    const auto lost = log()->GetView()->family->name();
+    ASSERT_TRUE(store().state().db().Delete({}, family(), {key.data(), key.size()}).ok());
+    ASSERT_TRUE(AddDamageNote(store().state(), lost,
+                              {.cause = format::LossCause::kAccepted, .lost = {{at, at + 1}}}));
+    CloseTier();
+    Reopen();
+    Reopen();
+    OpenTier();
   }
 };
 
@@ -139,6 +152,45 @@ TEST_F(BackupUpkeepTest, RecordsThatConfigsHoldBackCountAsLagOfABackup) {
   clock_.Advance(5000);
   Tier();
   EXPECT_EQ(partition_->usage().lag_seconds, 5U);
+}
+
+TEST_F(BackupUpkeepTest, TheBackupOfARepairedCompactedLogStaysForTheDelay) {
+  UseAsBackup(true);
+  AppendTiered({"a", "b", "c"});
+  const auto before = Objects();
+  LoseBatch(Offset(1));
+  Tier();
+  EXPECT_EQ(Restored(), (Values{"a", "c"}));
+  Compact();
+  clock_.Advance(9999);
+  Tier();
+  EXPECT_TRUE(std::ranges::includes(Objects(), before));
+  clock_.Advance(1);
+  Tier();
+  EXPECT_EQ(Objects().size(), partition_->usage().objects);
+}
+
+TEST_F(BackupUpkeepTest, ASmallObjectIsNotReplacedFromARepairedLog) {
+  config_.tiering = Tiering::kOff;
+  config_.local_retention_bytes = -1;
+  Configure();
+  AppendTiered({"a", "b", "c"});
+  ASSERT_EQ(Objects().size(), 1U);
+  LoseBatch(Offset(1));
+  AppendTiered({"d"});
+  EXPECT_EQ(Restored(), (Values{"a", "b", "c", "d"}));
+}
+
+TEST_F(BackupUpkeepTest, ALeaderOnAnEmptyDiskReportsWhatItHasLost) {
+  UseAsBackup();
+  AppendTiered({"a"});
+  testing::TierReplica other(*this);
+  other.UseAsBackup();
+  other.Lead(2);
+  EXPECT_FALSE(other.TryTier());
+  const PartitionBackup backup = other.Verify();
+  EXPECT_EQ(backup.stored.end, Offset(1));
+  EXPECT_TRUE(backup.problem.contains("has lost"));
 }
 
 TEST(BrokerReportsTest, AFollowerOrTheSilenceOfAllReplicasRevealsAStalePartition) {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/tier/partition_uploader.h"
 
+#include <glog/logging.h>
+
 #include "engine/api/await_log.h"
+#include "engine/api/log_gaps.h"
 
 namespace gneiss::engine::tier {
 namespace {
@@ -47,9 +50,21 @@ Status PartitionUploader::ReplaceAll() {
   next_.clean_end = log_.offsets().clean_end;
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(const bool has_batch, HasBatchBefore(stable));
-    if (!has_batch) return Commit();
+    if (!has_batch) break;
     GNEISS_RETURN_IF_ERROR(AddObject(stable, false));
   }
+  GNEISS_ASSIGN_OR_RETURN(const bool has_loss, log_.HasLossMarker());
+  if (!has_loss) return Commit();
+  for (const RemoteObject& object : bucket_.manifest()->objects) {
+    if (object.is_lost()) continue;  // the commit keeps these
+    GNEISS_RETURN_IF_ERROR(bucket_.MarkReplaced(object));
+    next_.dropped.push_back({object, now_, true});
+  }
+  GNEISS_RETURN_IF_ERROR(Commit());
+  LOG(WARNING) << "tiered storage: the log has lost records; during the delete delay, gneiss "
+                  "backup undo --replaced returns its earlier backup partition="
+               << log_.topic_partition();
+  return log_.RemoveLossMarker();
 }
 
 Result<bool> PartitionUploader::Repair() {
@@ -104,7 +119,8 @@ bool PartitionUploader::ReplacesLast(const UploadBacklog& backlog) const {
   return last.begin >= std::max(view_.local.log_start, log_.offsets().clean_end) &&
          !last.is_lost() && last.batch_bytes < std::min(kSmallObjectBytes, ObjectBytesOf(config)) &&
          span < config.segment_ms && fits(span, config.retention_ms) &&
-         fits(bytes, config.retention_bytes) && fits(bytes, config.local_retention_bytes);
+         fits(bytes, config.retention_bytes) && fits(bytes, config.local_retention_bytes) &&
+         HasAllRecords(log_, last.begin, last.end).value_or(false);  // damage may have taken some
 }
 
 Result<std::int64_t> PartitionUploader::AddObject(Offset bound, bool replaces_last) {

@@ -24,7 +24,7 @@ class PartitionUploader {
 
   // Adds the objects that are due, up to about 64 MiB. Returns the bytes of the new batches.
   Result<std::int64_t> Extend(const UploadBacklog& backlog, std::chrono::milliseconds interval);
-  // Replaces all objects by the stable part of the log.
+  // Replaces all objects by the stable part of the log. After a loss they stay for the delay.
   Status ReplaceAll();
   // Uploads the first lost object that is all local, or the local part of a placeholder. Returns
   // whether there was one. REQUIRES: the log was never compacted.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "engine/api/log_gaps.h"
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::engine::tier {
@@ -14,15 +15,12 @@ Status PendingProducers::Update(const PartitionLog& log, const RocksPartitionLog
   cuts_ = view.cuts;
   from_ = from;
   std::erase_if(ends_, [from](const auto& one) { return one.second <= from; });
-  for (next_ = std::max(next_, from); next_ < view.local.log_end;) {
-    GNEISS_ASSIGN_OR_RETURN(const ReadView read, log.Read(next_, {1 << 20, view.local.log_end}));
-    if (read.batches.empty()) break;
-    for (const SharedBytes& batch : read.batches) {
-      GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
-      next_ = header.next_offset();
-      if (header.is_transactional()) ends_[header.producer_id] = next_;
-    }
-  }
+  GNEISS_RETURN_IF_ERROR(
+      AllHeaders(log, std::max(next_, from), view.local.log_end, [this](const auto& batch) {
+        next_ = batch.next_offset();
+        if (batch.is_transactional()) ends_[batch.producer_id] = next_;
+        return true;
+      }));
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "engine/api/await_log.h"
+#include "engine/api/log_gaps.h"
 #include "engine/housekeeping/retention_plan.h"
 #include "engine/tier/adoption.h"
 #include "engine/tier/manifest_check.h"
@@ -24,18 +25,14 @@ Result<bool> NothingMore(const Status& status) {
   return false;
 }
 
-// A replica does not know how far the log was compacted that it has copied.
-Result<bool> HasCompactedBatches(const PartitionLog& log, Offset from, Offset end) {
-  while (from < end) {
-    GNEISS_ASSIGN_OR_RETURN(const ReadView read, log.Read(from, {1 << 20, end}));
-    if (read.batches.empty()) break;
-    for (const SharedBytes& batch : read.batches) {
-      GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
-      if (header.record_count < header.next_offset() - from) return true;
-      from = header.next_offset();
-    }
-  }
-  return false;
+std::unexpected<Error> Unattached() {
+  return Fail(Errc::kStorage, "the catalog was not reached yet");
+}
+
+std::unexpected<Error> Diverged() {
+  return Fail(Errc::kStorage,
+              "the backup has records that the log has lost: begin anew by setting the topic's "
+              "gneiss.remote.backup to false and back, then get them with gneiss backup undo");
 }
 
 }  // namespace
@@ -104,7 +101,8 @@ Result<bool> TieredPartition::RunOn(const View& view, TimestampMs now) {
   if (!view.is_open || RemoteRoleOf(*log_, view) != role_) return false;
   if (view.need == TierNeed::kCheck) return Recover(view);
   if (view.need == TierNeed::kAdoption) return NothingMore(AdoptAsFollower(view));
-  if (view.family == nullptr || !policy_.is_listed) return false;
+  if (!policy_.is_listed) return false;
+  if (view.family == nullptr) return NothingMore(CheckUnwritten(view));
   const Offset from =
       view.tier ? view.tier->end
                 : std::max(view.local.log_start, is_backup() ? manifest().end() : Offset(0));
@@ -140,7 +138,7 @@ Status TieredPartition::Load() {
 // The catalog is read last: without it a missing manifest may be that of an unmounted volume.
 Status TieredPartition::Claim(const View& view) {
   BucketOwner& owner = services_.owner;
-  if (!owner.is_attached()) return Fail(Errc::kStorage, "the catalog was not reached yet");
+  if (!owner.is_attached()) return Unattached();
   claimed_in_.reset();
   const Offset known_end = view.tier && !view.tier->empty() ? view.tier->end : Offset(0);
   GNEISS_ASSIGN_OR_RETURN(const bool is_rebuilt, LoadAndCheck(bucket_, role_.use, known_end));
@@ -317,9 +315,25 @@ Status TieredPartition::CheckNotDiverged() {
     next.is_diverged = true;
     GNEISS_RETURN_IF_ERROR(bucket_.Commit(std::move(next)));
   }
-  return Fail(Errc::kStorage,
-              "the backup has records that the log has lost: begin anew by setting the topic's "
-              "gneiss.remote.backup to false and back, then get them with gneiss backup undo");
+  return Diverged();
+}
+
+// A log that was never written gets no manifest. It may have one because its disk was replaced.
+Status TieredPartition::CheckUnwritten(const View& view) {
+  if (!is_backup() || !view.leads || services_.owner.is_detached()) return {};
+  if (checked_unwritten_in_ == view.leader_epoch) return {};
+  if (!services_.owner.is_attached()) return Unattached();
+  PartitionBucket found(*services_.store, bucket_.prefix());
+  Status loaded = found.Load();
+  if (!loaded && !IsLoss(loaded)) return loaded;
+  if (!loaded) GNEISS_RETURN_IF_ERROR(LoadAndCheck(found, role_.use));
+  const bool is_own = !loaded || found.manifest()->owner == services_.owner.owner();
+  if (is_own && !found.manifest()->From(view.local.log_end).empty()) {
+    bucket_.Assume(*found.manifest());
+    return Diverged();
+  }
+  checked_unwritten_in_ = view.leader_epoch;
+  return {};
 }
 
 Result<bool> TieredPartition::BackUp(const View& view, TimestampMs now) {
@@ -334,14 +348,17 @@ Result<bool> TieredPartition::BackUp(const View& view, TimestampMs now) {
   const bool has_erased =
       is_compacted && local.clean_end > manifest().clean_end && !objects.empty() &&
       std::abs(now - objects.front().begun_at) >= services_.upload_interval.count();
-  if (lost == 0 && !has_erased) {
+  // At once, since the next leader would not know of the loss.
+  GNEISS_ASSIGN_OR_RETURN(const bool has_loss, log_->HasLossMarker());
+  if (lost == 0 && !has_erased && !has_loss) {
     const Offset end = manifest().end();
     bool is_compacted_beyond = local.clean_end > end;
     if (!is_compacted_beyond && view.config.cleanup_compact && !objects.empty() &&
         manifest().EpochAt(end) != view.leader_epoch &&
         backlog_.IsDue(view.config, services_.upload_interval)) {
-      GNEISS_ASSIGN_OR_RETURN(is_compacted_beyond,
-                              HasCompactedBatches(*log_, end, local.last_stable));
+      // A replica does not know how far the log was compacted that it has copied.
+      GNEISS_ASSIGN_OR_RETURN(const bool has_all, HasAllRecords(*log_, end, local.last_stable));
+      is_compacted_beyond = !has_all;
     }
     if (!is_compacted_beyond && Covers(*log_, manifest())) return Extend(view);
     if (!backlog_.HasWaited(services_.upload_interval)) return false;

@@ -85,6 +85,7 @@ class TieredPartition {
   Result<bool> Import(const View& view);
   Result<bool> Lead(const View& view, TimestampMs now);
   Status CheckNotDiverged();
+  Status CheckUnwritten(const View& view);
   PartitionUploader Uploader(const View& view);
   Result<bool> ServeUpload(const BackupRequest& request, Cursor& cursor, TimestampMs now);
   Result<bool> ServeVerify(CheckDepth depth, Cursor& cursor, TimestampMs now);
@@ -105,7 +106,7 @@ class TieredPartition {
   PartitionBucket bucket_;
   const std::shared_ptr<RemoteReader> reader_;
   UploadBacklog backlog_;
-  std::optional<LeaderEpoch> claimed_in_;
+  std::optional<LeaderEpoch> claimed_in_, checked_unwritten_in_;
   int uploads_ = 0;
   ReplicaPolicy policy_;
   PendingProducers producers_;

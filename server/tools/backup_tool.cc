@@ -40,7 +40,7 @@ constexpr OptionSpec kUndoOptions[] = {
     {"topic", Takes::kValue, "name|id", "The topic. --topic may be left out."},
     {"as", Takes::kValue, "name", "The topic to create. Default: the same name."},
     {"expired", Takes::kNothing, "", "The records that retention or DeleteRecords has removed."},
-    {"replaced", Takes::kNothing, "", "The records that take-back has replaced."},
+    {"replaced", Takes::kNothing, "", "The records that take-back or a repair has replaced."},
     {"replication-factor", Takes::kValue, "number", "Default: the one that the topic had."}};
 constexpr OptionSpec kTakeBackOptions[] = {
     kBootstrapServer,
