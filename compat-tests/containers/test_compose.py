@@ -13,7 +13,7 @@ import docker
 
 import image
 from exchange import ExchangeCase
-from harness.ports import free_port
+from harness.ports import reserve_port
 
 FILES = pathlib.Path(__file__).resolve().parent / "compose"
 ALICE = {
@@ -64,7 +64,7 @@ class ComposeCase(ExchangeCase):
 
     def setUp(self) -> None:
         client()
-        self.port = free_port()
+        self.port = reserve_port()
         self.project = self.unique("compose")
         self.environment = dict(os.environ, IMAGE=image.name(), PORT=str(self.port))
 

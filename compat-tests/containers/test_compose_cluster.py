@@ -12,7 +12,8 @@ import docker
 from docker.models.containers import Container
 
 import image
-from test_compose import ALICE, FILES, ComposeCase, HealthTimer, free_port
+from harness.ports import reserve_port
+from test_compose import ALICE, FILES, ComposeCase, HealthTimer
 
 OWN_FILE = image.ROOT / "docker-compose.yml"
 
@@ -34,10 +35,10 @@ class ComposeClusterTest(ComposeCase):
     def check(self, file: pathlib.Path, inner_port: int, *options: str, **settings: str) -> None:
         """The cluster survives new containers, and then a kill of the active controller."""
         self.file = file
-        ports = {f"GNEISS_PORT_{node}": str(free_port()) for node in (1, 2, 3)}
+        ports = {f"GNEISS_PORT_{node}": str(reserve_port()) for node in (1, 2, 3)}
         self.environment.update(ports, GNEISS_IMAGE=image.name())
-        self.environment.update({f"GNEISS_HTTP_PORT_{n}": str(free_port()) for n in (1, 2, 3)})
-        self.environment.update({f"GNEISS_REGISTRY_PORT_{n}": str(free_port()) for n in (1, 2, 3)})
+        self.environment.update({f"GNEISS_HTTP_PORT_{n}": str(reserve_port()) for n in (1, 2, 3)})
+        self.environment.update({f"GNEISS_REGISTRY_PORT_{n}": str(reserve_port()) for n in (1, 2, 3)})
         servers = ",".join(f"localhost:{port}" for port in ports.values())
         self.addCleanup(self.compose, *options, "down", "--volumes", "--timeout", "1")
         self.up(*options)

@@ -21,7 +21,7 @@ import image
 from exchange import ExchangeCase
 from harness.certificates import Authority
 from harness.control_plane import CommandError, ControlPlane, Namespace, require
-from harness.ports import free_port
+from harness.ports import reserve_port
 from harness.stored import check_partition, read_partitions
 from harness.waiting import wait_until
 from harness.writers import Writer
@@ -46,7 +46,7 @@ class ChartTest(ExchangeCase):
         self.space = Namespace(self.plane)
         self.kubelet = Kubelet(self.space, self.folder)
         self.addCleanup(self.kubelet.close)
-        port = free_port()
+        port = reserve_port()
         self.bootstrap = f"{HOST.format(id=0)}:{port}"
         self.security: dict[str, str] = {}
         self.values: dict[str, Any] = {
@@ -306,7 +306,7 @@ class ChartTest(ExchangeCase):
         self.assert_voters(3)
 
     def test_client_certificates_are_turned_on_later_behind_a_node_port(self) -> None:
-        port = free_port()
+        port = reserve_port()
         self.bootstrap = f"127.0.0.1:{port}"
         external = {"type": "NodePort", "firstNodePort": port, "allowAnonymous": True}
         self.deploy(replicas=1, controllers=1, external=external)

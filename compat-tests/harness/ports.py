@@ -12,7 +12,7 @@ def hold_port(host: str, port: int = 0) -> socket.socket:
     return holder
 
 
-def reserve_port(host: str, port: int = 0) -> int:
+def reserve_port(host: str = "127.0.0.1", port: int = 0) -> int:
     """Likewise, until this process ends."""
     holder = hold_port(host, port)
     reserved = int(holder.getsockname()[1])
@@ -21,6 +21,6 @@ def reserve_port(host: str, port: int = 0) -> int:
 
 
 def free_port() -> int:
-    """Not reserved: for a server that may lack SO_REUSEADDR."""
+    """Not reserved, so not for tests: for a benchmark's server that may lack SO_REUSEADDR."""
     with hold_port("127.0.0.1") as holder:
         return int(holder.getsockname()[1])

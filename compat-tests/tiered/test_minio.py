@@ -10,7 +10,7 @@ import urllib.request
 
 from harness import backup
 from harness.certificates import Authority
-from harness.ports import free_port
+from harness.ports import reserve_port
 from harness.process import Process
 from harness.waiting import wait_until
 from tiered_case import ACCESS_KEY, SECRET_KEY, TOPIC, TieredCase, s3_settings
@@ -26,7 +26,7 @@ class MinioTest(TieredCase):
         authority.issue("public", "/CN=minio")
         (certs / "public.key").rename(certs / "private.key")
         (self.folder / "minio/bucket").mkdir(parents=True)
-        address = f"127.0.0.1:{free_port()}"
+        address = f"127.0.0.1:{reserve_port()}"
         command = ["minio", "server", f"--address={address}", f"--certs-dir={certs}", "minio"]
         server = Process(command, self.folder / "minio.log", self.folder)
         server.environment = {
@@ -76,7 +76,7 @@ class MinioTest(TieredCase):
     def test_the_log_names_the_setting_that_is_wrong(self) -> None:
         wrong = {
             "gneiss.remote.url": "s3://missing",
-            "gneiss.remote.s3.endpoint": f"https://127.0.0.1:{free_port()}",
+            "gneiss.remote.s3.endpoint": f"https://127.0.0.1:{reserve_port()}",
             "gneiss.remote.s3.access.key.id": "unknown",
             "gneiss.remote.s3.secret.access.key": "mistyped",
             "gneiss.remote.s3.ca.location": str(Authority(self.folder).certificate),

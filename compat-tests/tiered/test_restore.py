@@ -10,7 +10,7 @@ from confluent_kafka import TopicPartition
 
 from harness import backup, records, share
 from harness.clients import Record
-from harness.ports import free_port
+from harness.ports import reserve_port
 from tiered_case import TOPIC, TieredCase
 
 BUCKET = "bucket"
@@ -81,7 +81,7 @@ class RestoreTest(TieredCase):
         )
 
     def test_all_comes_back_after_the_loss_of_the_disk(self) -> None:
-        registry = f"http://127.0.0.1:{free_port()}"
+        registry = f"http://127.0.0.1:{reserve_port()}"
         self.settings |= {
             "gneiss.remote.backup": "true",
             "schema.registry.listeners": registry,
@@ -181,7 +181,7 @@ class RestoreTest(TieredCase):
         self.assert_reads_back("local", [Record(b"kept")])
 
     def found_quorum(self, name: str) -> None:
-        address = f"127.0.0.1:{free_port()}"
+        address = f"127.0.0.1:{reserve_port()}"
         voter = {
             "process.roles": "broker,controller",
             "node.id": "1",
