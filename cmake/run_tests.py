@@ -92,7 +92,7 @@ def main() -> int:
         lines = sorted(notes(text)) or ["Nothing was skipped or excused."]
         forbidden = list(forbidden_skips(text, pathlib.Path(allowed))) if allowed else []
         forbidden += unmatched(text, flags.only)
-        print(*failures(text), "", *lines, *forbidden, sep="\n")
+        print("", *lines, *forbidden, *failures(text), sep="\n")
         code = code or int(bool(forbidden))
     return code
 
