@@ -154,7 +154,7 @@ bench: deps-test
 # Sanitizer runs: all C++ tests, and the suites that compat-tests/CMakeLists.txt marks SANITIZED.
 asan tsan build-asan-short build-tsan-short: export JOB_MIB = 3000
 asan tsan: deps-sanitizers
-	cmake --preset $@ $(SELECTION) -DGNEISS_SERVER_OPTIONS= -DGNEISS_TESTS=ON
+	cmake --preset $@ $(SELECTION) -DGNEISS_SERVER_OPTIONS= -DGNEISS_SANITIZE_LINES=ON -DGNEISS_TESTS=ON
 	$(BUILD) build-$@ -j $(JOBS) --target all long_test_programs
 	cmake/run_tests.py build-$@/test.xml --test-dir build-$@ -j $(JOBS) -LE compat '--only=$(ONLY)'
 
@@ -174,7 +174,8 @@ build-asan-short: SERVER_OPTIONS = -fno-sanitize=undefined
 build-tsan-short: SUITE_PROGRAMS = gneiss-tools
 build-asan-short build-tsan-short: build-%-short: deps-sanitizers
 	cmake --preset $* -DGNEISS_TESTS=ON -DGNEISS_UNITY=$(UNITY) '-DGNEISS_ONLY_TESTS=$(SHORT_$*)' \
-	  -DGNEISS_SERVER_OPTIONS=$(SERVER_OPTIONS)
+	  -DGNEISS_SERVER_OPTIONS=$(SERVER_OPTIONS) -DGNEISS_SANITIZE_LINES=OFF \
+	  -DGNEISS_GO_CACHE=$(CURDIR)/build/go-cache
 	$(BUILD) build-$* -j $(JOBS) --target unit_tests $(filter fuzz_%,$(SHORT_$*)) \
 	  gneiss gneiss_raft compat_faulty_disk $(SUITE_PROGRAMS)
 

@@ -7,5 +7,8 @@ command -v micromamba >/dev/null || {
   exit 1
 }
 "$(dirname "$0")/../packaging/install_deps.sh" build raft package test long sanitizers containers
+# Debian's Python needs a third less CPU time than one that pyenv has built, and has no shim.
+mkdir -p "$1/python"
+ln -sf /usr/bin/python3 "$1/python/"
 micromamba create -qy -p "$(realpath -m "$1")/tools" -c conda-forge \
   docker-compose etcd kubernetes-client kubernetes-helm kubernetes-server minio-server

@@ -6,6 +6,8 @@ option(GNEISS_OPTIMIZE_ALL "In a release build, also optimize libraries off the 
 option(GNEISS_WERROR "Treat every warning as an error" OFF)
 option(GNEISS_LIBFUZZER "Build the fuzzers as libFuzzer programs" OFF)
 set(GNEISS_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined or thread")
+option(GNEISS_SANITIZE_LINES "Line numbers in sanitizer reports: a tenth of the build time" ON)
+set(GNEISS_GO_CACHE ${PROJECT_BINARY_DIR}/go-cache CACHE PATH "Go's build cache")
 set(GNEISS_SERVER_OPTIONS "" CACHE STRING "More compiler options for server/")
 set(GNEISS_ONLY_TESTS "" CACHE STRING "Compile only the GoogleTest entries that match these regexes")
 set(GNEISS_UNITY large CACHE STRING "large, or small: a slower build that needs less memory")
@@ -70,7 +72,7 @@ foreach(linker lld-${compiler_major} lld)  # or else the system's, which is slow
 endforeach()
 if(GNEISS_SANITIZE)
   add_compile_options(-fsanitize=${GNEISS_SANITIZE} -fno-omit-frame-pointer
-    -fno-sanitize-recover=all -g1)
+    -fno-sanitize-recover=all $<IF:$<BOOL:${GNEISS_SANITIZE_LINES}>,-g1,-g0>)
   add_link_options(-fsanitize=${GNEISS_SANITIZE})
 endif()
 if(GNEISS_LIBFUZZER)

@@ -21,7 +21,7 @@ if(GNEISS_CROSS_ARCH)
     "${go_target} --target=${CMAKE_C_COMPILER_TARGET} '--sysroot=${CMAKE_SYSROOT}'")
 endif()
 set(go ${CMAKE_COMMAND} -E env --unset=GOROOT GO111MODULE=off GOENV=off GOFLAGS= GOPROXY=off
-  GOTOOLCHAIN=local GOPATH=${GNEISS_GOPATH} GOCACHE=${PROJECT_BINARY_DIR}/go-cache CGO_ENABLED=1
+  GOTOOLCHAIN=local GOPATH=${GNEISS_GOPATH} GOCACHE=${GNEISS_GO_CACHE} CGO_ENABLED=1
   ${go_target} ${GNEISS_GO})
 
 # Go writes a header beside the library, so it builds elsewhere.
