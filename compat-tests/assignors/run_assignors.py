@@ -239,6 +239,7 @@ def main():
     java = Assignors(
         [
             "java",
+            *packages.FRUGAL_JVM,
             "-cp",
             os.pathsep.join([str(classes), archives]),
             "gneiss.assignors.KafkaAssignors",

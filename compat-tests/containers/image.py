@@ -21,6 +21,17 @@ FROM_BUILD = "COPY --from=build /src/build/"
 TAG = "8.0.0"
 
 
+@functools.cache
+def engine() -> docker.DockerClient:
+    """A new client asks for the version, for which Podman searches Debian's package database."""
+    return docker.from_env(timeout=600)
+
+
+@functools.cache
+def engine_version() -> dict[str, str]:
+    return dict(engine().version()["Components"][0])
+
+
 def without_build(dockerfile: str) -> str:
     """All but the first stage, which compiles the programs: they come from here."""
     first = dockerfile.index("\nFROM ")
@@ -70,7 +81,5 @@ def name() -> str:
         shutil.copy(ROOT / "LICENSE", context)
         stages = without_build((ROOT / "Dockerfile").read_text(encoding="utf-8"))
         (context / "Dockerfile").write_text(stages, encoding="utf-8")
-        docker.from_env(timeout=600).images.build(
-            path=folder, tag=tag, rm=True, buildargs=arguments
-        )
+        engine().images.build(path=folder, tag=tag, rm=True, buildargs=arguments)
     return tag

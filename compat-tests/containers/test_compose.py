@@ -9,7 +9,6 @@ import threading
 import unittest
 
 import confluent_kafka.admin
-import docker
 
 import image
 from exchange import ExchangeCase
@@ -43,7 +42,7 @@ class HealthTimer:
         self._thread = threading.Thread(target=self._run)
 
     def __enter__(self) -> None:
-        engine = docker.from_env().version()["Components"][0]["Name"]
+        engine = image.engine_version()["Name"]
         if engine.startswith("Podman") and shutil.which("podman"):
             self._thread.start()
 
@@ -54,7 +53,7 @@ class HealthTimer:
 
     def _run(self) -> None:
         while not self._ended.wait(0.3):
-            for container in docker.from_env().containers.list(filters=self._filter):
+            for container in image.engine().containers.list(filters=self._filter):
                 check = ["podman", "healthcheck", "run", container.id]
                 subprocess.run(check, check=False, capture_output=True)
 
@@ -102,7 +101,7 @@ class ComposeTest(ComposeCase):
 
     def has_init_ended(self) -> bool:
         labels = [f"com.docker.compose.project={self.project}", "com.docker.compose.service=init"]
-        containers = docker.from_env().containers.list(all=True, filters={"label": labels})
+        containers = image.engine().containers.list(all=True, filters={"label": labels})
         if not containers or containers[0].status != "exited":
             return False
         code = containers[0].attrs["State"]["ExitCode"]

@@ -8,7 +8,6 @@ import urllib.request
 from typing import Any
 
 import confluent_kafka.admin
-import docker
 from docker.models.containers import Container
 
 import image
@@ -22,7 +21,7 @@ class ComposeClusterTest(ComposeCase):
     def nodes(self) -> list[Container]:
         """Those that run, in the order of their node ids."""
         label = {"label": f"com.docker.compose.project={self.project}"}
-        return sorted(docker.from_env().containers.list(filters=label), key=lambda one: one.name)
+        return sorted(image.engine().containers.list(filters=label), key=lambda one: one.name)
 
     def up(self, *options: str) -> None:
         with HealthTimer(self.project):
@@ -38,7 +37,9 @@ class ComposeClusterTest(ComposeCase):
         ports = {f"GNEISS_PORT_{node}": str(reserve_port()) for node in (1, 2, 3)}
         self.environment.update(ports, GNEISS_IMAGE=image.name())
         self.environment.update({f"GNEISS_HTTP_PORT_{n}": str(reserve_port()) for n in (1, 2, 3)})
-        self.environment.update({f"GNEISS_REGISTRY_PORT_{n}": str(reserve_port()) for n in (1, 2, 3)})
+        self.environment.update(
+            {f"GNEISS_REGISTRY_PORT_{n}": str(reserve_port()) for n in (1, 2, 3)}
+        )
         servers = ",".join(f"localhost:{port}" for port in ports.values())
         self.addCleanup(self.compose, *options, "down", "--volumes", "--timeout", "1")
         self.up(*options)

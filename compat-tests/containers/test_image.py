@@ -23,7 +23,7 @@ TOOLS += ("streams-application-reset",)
 
 class ImageTest(ExchangeCase):
     def setUp(self) -> None:
-        self.engine = docker.from_env()
+        self.engine = image.engine()
 
     def start(self, **options: object) -> docker.models.containers.Container:
         """Returns when the broker says that it serves."""

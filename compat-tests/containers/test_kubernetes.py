@@ -5,7 +5,6 @@ import re
 import urllib.request
 from typing import Any
 
-import docker
 import kubernetes_validate
 import yaml
 from docker.models.containers import Container
@@ -69,7 +68,7 @@ class SchemaTest(CompatCase):
 
 class PodsTest(CompatCase):
     def setUp(self) -> None:
-        self.engine = docker.from_env()
+        self.engine = image.engine()
         self.network = self.engine.networks.create(self.unique("pods"))
         self.addCleanup(self.network.remove)
         self.pods: dict[int, Container] = {}

@@ -14,8 +14,6 @@ import sys
 import threading
 from collections.abc import Sequence
 
-import docker
-
 import image
 from exchange import ExchangeCase
 from harness import java_programs, packages
@@ -114,7 +112,7 @@ class ModulesTest(ExchangeCase):
 
     def test_rust(self) -> None:
         self.need("cargo")
-        engine = docker.from_env().version()["Components"][0]
+        engine = image.engine_version()
         if engine["Name"].startswith("Podman") and engine["Version"].startswith("4."):
             self.skipTest("podman 4 does not tell the addresses of ports, which the module reads")
         folder = folder_with(["Cargo.toml", "main.rs"], ["cargo", "build", "--quiet"])

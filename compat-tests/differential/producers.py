@@ -357,10 +357,14 @@ def describe(talk: TransactionConversation, *transactional_ids: str) -> None:
     )
 
 
+# By broker: how far its __transaction_state was read, and the last value of each id.
+_STATES_READ: dict[str, tuple[int, dict[str, bytes | None]]] = {}
+
+
 def read_states(talk: TransactionConversation, *transactional_ids: str) -> None:
     """What the coordinator has stored last of each of these ids."""
-    found: dict[str, dict[str, Any] | None] = {}
-    offset = 0
+    broker = next(iter(talk.topic_ids.values()))  # a later broker may get the same address
+    offset, found = _STATES_READ.get(broker, (0, {}))
     while True:
         answer = talk.ask(
             "Fetch",
@@ -382,15 +386,15 @@ def read_states(talk: TransactionConversation, *transactional_ids: str) -> None:
             offset = batch.next_offset
             for key, value in [] if batch.is_control else batch.records:
                 name = wire.decode("TransactionLogKey", 0, (key or b"")[2:])["TransactionalId"]
-                if name in transactional_ids:
-                    found[name] = _state(value)
+                found[name] = value
         if offset >= part["HighWatermark"]:
             break
+    _STATES_READ[broker] = offset, found
     for name in transactional_ids:
         talk.record(
             talk.numbered(f"the coordinator's log of {name}"),
             "TransactionLogValue",
-            found.get(name) or {"Deleted": name in found},
+            _state(found.get(name)) or {"Deleted": name in found},
         )
 
 

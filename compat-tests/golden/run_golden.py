@@ -52,6 +52,7 @@ def main():
     ours = [str(options.build_dir.resolve() / "tests" / "golden_messages")]
     java = [
         "java",
+        *packages.FRUGAL_JVM,
         "-Dfile.encoding=UTF-8",
         "-cp",
         os.pathsep.join([str(classes), archives]),

@@ -241,6 +241,7 @@ class MirrorMakerTest(PageCase):
         with open(self.folder / "mirror.properties", "a", encoding="utf-8") as settings:
             for what in ("emit.checkpoints", "sync.group.offsets", "refresh.groups"):
                 settings.write(f"{what}.interval.seconds=1\n")
+            settings.write("plugin.discovery=service_load\n")
         with open(self.folder / "mirror.log", "wb") as log:
             process = subprocess.Popen(
                 [*WITH_PARENT, "sh", "-ec", f"exec {mirror}"],

@@ -110,6 +110,7 @@ def start_kafka(build_dir):
     return Side(
         [
             "java",
+            *packages.FRUGAL_JVM,
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
             "-cp",
             os.pathsep.join([str(classes), archives]),
