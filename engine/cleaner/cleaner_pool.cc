@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/database/flush.h"
 #include "engine/rocks/rocks_options.h"
 
 namespace gneiss::engine {
@@ -145,8 +146,7 @@ Status CleanerPool::RollIfDue(RocksPartitionLog& log, const RocksPartitionLog::C
     }
     GNEISS_ASSIGN_OR_RETURN(whole, std::move(taken));
   }
-  return FromRocks(view.family->db().Flush(FlushAtOnce(), view.family->handle()),
-                   "flush " + view.family->name());
+  return FromRocks(FlushFamily(*view.family), "flush " + view.family->name());
 }
 
 void CleanerPool::Clean(const Candidate& candidate) {

@@ -3,9 +3,11 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <thread>
 
 #include "engine/base/rocksdb_releases.h"
+#include "engine/database/flush.h"
 #include "engine/rocks/rocks_options.h"
 
 namespace gneiss::engine {
@@ -14,6 +16,13 @@ namespace {
 // RocksDB needs a few milliseconds to recover by itself, unless the disk is full again.
 constexpr std::chrono::milliseconds kRecoveryPause{1};
 constexpr int kPausesMax = 200;
+
+// Nothing if the current WAL is not found.
+std::optional<bool> HasDamagedEnd(rocksdb::DB& db, RocksFileSystem& file_system) {
+  std::unique_ptr<rocksdb::LogFile> log;
+  if (!db.GetCurrentWalFile(&log).ok()) return std::nullopt;
+  return file_system.faults().IsDamaged(log->PathName().substr(1));  // "/000123.log"
+}
 
 }  // namespace
 
@@ -98,9 +107,15 @@ rocksdb::Status FullDiskRecovery::AwaitRecovery() {
 }
 
 bool FullDiskRecovery::LogIsDamaged() const {
-  std::unique_ptr<rocksdb::LogFile> log;
-  if (!db_.GetCurrentWalFile(&log).ok()) return true;
-  return file_system_.faults().IsDamaged(log->PathName().substr(1));  // "/000123.log"
+  return HasDamagedEnd(db_, file_system_).value_or(true);
+}
+
+rocksdb::Status FlushFamilies(const Family& any, const rocksdb::FlushOptions& options,
+                              const std::vector<rocksdb::ColumnFamilyHandle*>& handles) {
+  // A flush is what saves the records of a WAL that is missing.
+  if (HasDamagedEnd(any.db(), any.file_system()).value_or(false))
+    return rocksdb::Status::NoSpace("a write to the WAL has failed");
+  return any.db().Flush(options, handles);
 }
 
 }  // namespace gneiss::engine

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/database/flush.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
 #include "engine/testing/log_fixture.h"
@@ -111,6 +112,18 @@ class FullDiskTest : public testing::LogFixture {
 
 // RocksDB does not count a family that it cannot drop as a failure: it would end the process when
 // it resumes, and delete the MANIFEST that CURRENT names.
+TEST_F(FullDiskTest, AFlushAfterAFailedWriteDoesNotPreventTheRecovery) {
+  Append({"a"});
+  const auto written = store().PartitionFamilies().at(0);
+  disk().FailWrites(On::kWal, NoSpace());
+  EXPECT_FALSE(TryAppend(BatchOf({"refused"})));
+  FlushFamily(*written).PermitUncheckedError();
+  EndFaults();
+  ExpectAppendsGoOn("b");
+  EXPECT_TRUE(FlushFamily(*written).ok());
+  EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
+}
+
 TEST_F(FullDiskTest, TopicsThatAreDeletedOnAFullDiskAreGoneWhenThereIsRoom) {
   Append({"a"});
   for (const bool kill : {false, true}) {

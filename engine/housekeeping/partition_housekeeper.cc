@@ -10,6 +10,7 @@
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
+#include "engine/database/flush.h"
 #include "engine/database/partition_reader.h"
 #include "engine/housekeeping/file_check.h"
 #include "engine/housekeeping/file_rewrite.h"
@@ -39,7 +40,7 @@ Status FlushInBackground(Family& family) {
   }
   rocksdb::FlushOptions options = FlushAtOnce();
   options.wait = false;
-  return FromRocks(family.db().Flush(options, family.handle()), "flush " + family.name());
+  return FromRocks(FlushFamily(family, options), "flush " + family.name());
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
+#include "engine/database/flush.h"
 #include "engine/database/partition_reader.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/store/pending_clones.h"
@@ -146,8 +147,7 @@ Result<std::int64_t> PartitionCopy::CopyPiece(Offset to) {
 
 Status PartitionCopy::Flush() {
   unflushed_ = 0;
-  return FromRocks(family_->db().Flush(FlushAtOnce(), family_->handle()),
-                   "flush " + family_->name());
+  return FromRocks(FlushFamily(*family_), "flush " + family_->name());
 }
 
 // The facts as they are now; those that change from now on are noted by the log.

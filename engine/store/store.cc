@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/database/flush.h"
 #include "engine/database/log_check.h"
 #include "engine/store/segment_recovery.h"
 
@@ -290,7 +291,7 @@ Status Store::Flush(const rocksdb::FlushOptions& options,
                     std::span<const std::shared_ptr<Family>> families) {
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   for (const auto& family : families) handles.push_back(family->handle());
-  return FromRocks(db().Flush(options, handles), "flush " + options_.path.string());
+  return FromRocks(FlushFamilies(*state_, options, handles), "flush " + options_.path.string());
 }
 
 Status Store::BeginFlush() {

@@ -10,6 +10,7 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
+#include "engine/database/flush.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/state/holes.h"
 #include "engine/store/store.h"
@@ -35,7 +36,7 @@ void FlushManyDeletions(const Family& state) {
   if (deletions < kDeletionsMax) return;
   rocksdb::FlushOptions options = FlushAtOnce();
   options.wait = false;
-  state.db().Flush(options, state.handle()).PermitUncheckedError();  // the next drop tries again
+  FlushFamily(state, options).PermitUncheckedError();  // the next drop tries again
 }
 
 }  // namespace
