@@ -16,6 +16,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 import test_tiered
 from harness import backup, share
+from harness.disks import State
 from harness.stored import read_partitions
 from harness.wire import WireClient
 from harness.workload import create_topic
@@ -59,6 +60,7 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
             self.delete_a_topic,
             self.delete_records,
             self.drill,
+            self.fill_a_disk,
             self.kill_a_broker,
             self.lose_the_catalog,
             self.lose_manifests,
@@ -209,6 +211,18 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         undo = ["undo", "plain", "--replaced", f"--as={copy}"]
         backup.run(self.bootstrap, *undo, codes=(0, backup.PROBLEMS))
         self.assertIn(b"of the drill", dict(read_partitions(self.bootstrap, copy, 1)[0]).values())
+
+    def fill_a_disk(self) -> None:
+        broker = self.random.choice(list(self.cluster.brokers.values()))
+        disk = self.cluster.fit_disk(broker)
+        replicas = sorted(self.cluster.brokers, key=lambda node: node != broker.id)
+        for topic in self.topics:
+            self.cluster.move_leader(topic.name, replicas)
+        self.write()
+        with disk.being(State.FULL):
+            backup.report(self.bootstrap, "now")
+        self.cluster.mend()
+        self.cluster.wait_until_complete()
 
     def kill_a_broker(self) -> None:
         self.random.choice(list(self.cluster.brokers.values())).kill()

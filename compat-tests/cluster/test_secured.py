@@ -42,8 +42,8 @@ def settings_of(user: str) -> dict[str, str]:
     }
 
 
-class SecuredTest(unittest.TestCase):
-    def setUp(self) -> None:
+class SecuredCase(unittest.TestCase):
+    def start_controller(self, kind: str, broker_settings: dict[str, str]) -> None:
         scratch = self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["COMPAT_WORK_DIR"]))
         # The controller accepts a second removal of a token until the first one is committed.
         slow_commits = {**settings_of("admin"), "controller.quorum.append.linger.ms": 300}
@@ -51,9 +51,9 @@ class SecuredTest(unittest.TestCase):
             pathlib.Path(scratch),
             ["gneiss"] * 2,
             1,
-            settings_of("broker"),
+            settings_of("broker") | broker_settings,
             slow_commits,
-            controller_kind="java",
+            controller_kind=kind,
         )
         self.addCleanup(self.cluster.end)
         (self.controller,) = self.cluster.controllers.values()
@@ -87,7 +87,10 @@ class SecuredTest(unittest.TestCase):
             lambda: f"the brokers: {[node.log_tail() for node in self.cluster.brokers.values()]}",
         )
 
+
+class SecuredTest(SecuredCase):
     def test_brokers_join_and_survive_a_token_that_is_expired_twice(self) -> None:
+        self.start_controller("java", {})
         first, second = self.cluster.brokers.values()
         second.start()  # it learns the id from the first
         self.cluster.wait_for(lambda: "cluster id is not known" in second.log_tail(), "its search")
