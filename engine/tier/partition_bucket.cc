@@ -97,7 +97,9 @@ Status PartitionBucket::Replace(Manifest next, std::set<std::string> candidates)
     candidates.insert(ObjectKey(prefix_, object));
   }
   for (const DroppedObject& one : next.dropped) {
-    if (IsPastDelay(one)) candidates.insert(ObjectKey(prefix_, one.object));
+    if (!IsPastDelay(one)) continue;
+    candidates.insert(ObjectKey(prefix_, one.object));
+    if (one.is_replaced) candidates.insert(ObjectKey(prefix_, one.object) + kReplacedSuffix);
   }
   std::erase_if(next.dropped, std::bind_front(&PartitionBucket::IsPastDelay, this));
   next.nonce = Uuid::Random();
