@@ -51,7 +51,7 @@ def failures(report: str) -> Iterator[str]:
         output = entry.findtext("system-out") or ""
         found = FAILURE.search(output)
         excerpt = output[found.start() :] if found else output[-EXCERPT_CHARACTERS:]
-        yield f"failed: {entry.get('name')}:\n{excerpt[:EXCERPT_CHARACTERS]}"
+        yield f"failed: {entry.get('name')}:\n{excerpt[:EXCERPT_CHARACTERS].rstrip()}"
 
 
 def forbidden_skips(report: str, allowed: pathlib.Path) -> Iterator[str]:

@@ -64,9 +64,10 @@ class RunTestsTest(unittest.TestCase):
         )
 
     def test_a_failed_entry_fails_the_run(self) -> None:
-        code, lines = self.run_entries(good="true", bad="printf '\\377\\001'; false")
+        code, lines = self.run_entries(good="true", bad="printf '\\377\\001 why'; false")
         self.assertNotEqual(code, 0)
-        self.assertEqual(lines, ["Nothing was skipped or excused."])
+        self.assertEqual(lines[:2], ["Nothing was skipped or excused.", "failed: bad:"])
+        self.assertIn("why", lines[2])
 
     def allow_skips(self, patterns: str) -> None:
         path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "allowed")
