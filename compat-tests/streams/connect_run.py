@@ -20,6 +20,13 @@ WORKERS = 2
 CONNECTOR = "org.apache.kafka.connect.file.FileStreamSourceConnector"
 PAUSE_SECONDS = 0.005
 LISTENING = re.compile(r"REST server listening at http://127\.0\.0\.1:(\d+)/")
+# The Java producer's sender looks for unsent batches before it takes the next request. If it is
+# preempted in between, EndTxn overtakes all records of the transaction. Kafka refuses that too.
+OVERTAKEN_IN_BROKER = b"invalid transaction state id=connect-lines-0 state=CompleteCommit"
+OVERTAKEN_IN_WORKER = (
+    b"Aborting producer batches due to fatal error\n"
+    b"org.apache.kafka.common.errors.InvalidTxnStateException"
+)
 SETTINGS = {
     "group.id": "connect",
     "listeners": "http://127.0.0.1:0",
@@ -71,6 +78,7 @@ class ConnectTrouble(Trouble):
     topics = ("lines",)
     result = "lines"
     partitions = 1
+    _was_overtaken = False
 
     def begin(self) -> list[child.Child]:
         archives = packages.classpath(
@@ -109,6 +117,19 @@ class ConnectTrouble(Trouble):
 
     def started(self) -> None:
         self.wait(self._create_connector, lambda: "the connector to be taken")
+
+    def supervise(self, worker: child.Child) -> None:
+        """Connect does not restart a task that has failed."""
+        super().supervise(worker)
+        if (
+            not self._was_overtaken
+            and OVERTAKEN_IN_BROKER in (self.folder / "broker.log").read_bytes()
+            and OVERTAKEN_IN_WORKER in worker.log.read_bytes()
+            and worker.running
+        ):
+            self._was_overtaken = True
+            print(f"\nexcused: {worker.log.stem} sent EndTxn before its records, and is restarted")
+            self._kill(worker)
 
     def finish(self) -> int:
         self._lines.stop()

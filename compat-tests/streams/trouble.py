@@ -99,8 +99,11 @@ class Trouble:
             if time.monotonic() > deadline:
                 raise AssertionError(f"gave up waiting for {what()}")
             for worker in self._workers:
-                worker.mend()
+                self.supervise(worker)
             time.sleep(0.02)
+
+    def supervise(self, worker: child.Child) -> None:
+        worker.mend()
 
     def _kill(self, victim: child.Child | None) -> None:
         print(f"kills {victim.log.stem if victim else 'the broker'}", flush=True)
