@@ -12,7 +12,9 @@ import test_secured
 from harness import backup, share
 from harness.cluster import CLUSTER_ID
 
-CREATE, ALTER_CONFIGS = 5, 11
+READ, CREATE, ALTER_CONFIGS = 3, 5, 11
+TOPIC, GROUP = 2, 3
+GROUPS = "abcdef"  # one for each partition of __consumer_offsets, so both brokers coordinate some
 SASL = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN"}
 
 
@@ -31,6 +33,8 @@ class SecuredBackupTest(test_secured.SecuredCase):
         }
         self.start_controller("gneiss", settings)
         acls = [test_secured.CLUSTER_ACTION | {"Operation": one} for one in (CREATE, ALTER_CONFIGS)]
+        read = test_secured.CLUSTER_ACTION | {"Operation": READ, "ResourceName": "*"}
+        acls += [read | {"ResourceType": one} for one in (TOPIC, GROUP)]
         share.checked(self.connect(self.controller).call("CreateAcls", 3, Creations=acls))
         for broker in self.cluster.brokers.values():
             broker.start(f"--cluster_id={CLUSTER_ID}")
@@ -57,10 +61,11 @@ class SecuredBackupTest(test_secured.SecuredCase):
         for partition in range(2):
             producer.produce("orders", b"%d" % partition, partition=partition)
         self.assertEqual(producer.flush(backup.SECONDS), 0)
-        consumer = Consumer({**settings, "group.id": "readers"})
-        self.addCleanup(consumer.close)
+        consumers = [Consumer({**settings, "group.id": group}) for group in GROUPS]
         position = TopicPartition("orders", 0, 1)
-        consumer.commit(offsets=[position], asynchronous=False)
+        for consumer in consumers:
+            self.addCleanup(consumer.close)
+            consumer.commit(offsets=[position], asynchronous=False)
 
         share.checked(self.client.call("DeleteTopics", 3, TopicNames=["orders"], TimeoutMs=60_000))
         self.cluster.wait_for(
@@ -69,7 +74,8 @@ class SecuredBackupTest(test_secured.SecuredCase):
         refusal = backup.run(bootstrap, "undo", "orders", self.flag_for("broker"), codes=(1,))
         self.assertIn("Authorization failed", refusal)
         backup.run(bootstrap, "undo", "orders", admin)
-        self.assertEqual(consumer.committed([position])[0].offset, 1)
-        consumer.assign([TopicPartition("orders", partition, 0) for partition in range(2)])
-        values = [one.value() for one in consumer.consume(2, backup.SECONDS)]
+        for consumer in consumers:
+            self.assertEqual(consumer.committed([position])[0].offset, 1)
+        consumers[0].assign([TopicPartition("orders", partition, 0) for partition in range(2)])
+        values = [one.value() for one in consumers[0].consume(2, backup.SECONDS)]
         self.assertCountEqual(values, [b"0", b"1"])
