@@ -221,7 +221,7 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         self.write()
         with disk.being(State.FULL):
             backup.report(self.bootstrap, "now")
-        self.cluster.mend()
+        self.write()  # waits until the store has resumed
         self.cluster.wait_until_complete()
 
     def kill_a_broker(self) -> None:
