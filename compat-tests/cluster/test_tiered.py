@@ -26,6 +26,7 @@ DISABLED = {"remote.storage.enable": "false", "remote.log.delete.on.disable": "t
 
 
 class TieredClusterCase(ClusterCase):
+    broker_kind = "gneiss"
     bucket: pathlib.Path
     settings: dict[str, object]
     more_settings: ClassVar[dict[str, object]] = {}
@@ -47,7 +48,7 @@ class TieredClusterCase(ClusterCase):
             "gneiss.remote.backup": "true",
             **cls.more_settings,
         }
-        cluster = Cluster(folder, ["gneiss"] * 3, 3, cls.settings, controller_kind="gneiss")
+        cluster = Cluster(folder, [cls.broker_kind] * 3, 3, cls.settings, controller_kind="gneiss")
         cls.cluster = cls.enterClassContext(cluster)
 
     @contextlib.contextmanager
