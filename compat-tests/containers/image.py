@@ -22,9 +22,9 @@ TAG = "8.0.0"
 
 
 @functools.cache
-def engine() -> docker.DockerClient:
+def engine(timeout: int = 60) -> docker.DockerClient:
     """A new client asks for the version, for which Podman searches Debian's package database."""
-    return docker.from_env(timeout=600)
+    return docker.from_env(timeout=timeout)
 
 
 @functools.cache
@@ -81,5 +81,5 @@ def name() -> str:
         shutil.copy(ROOT / "LICENSE", context)
         stages = without_build((ROOT / "Dockerfile").read_text(encoding="utf-8"))
         (context / "Dockerfile").write_text(stages, encoding="utf-8")
-        engine().images.build(path=folder, tag=tag, rm=True, buildargs=arguments)
+        engine(timeout=600).images.build(path=folder, tag=tag, rm=True, buildargs=arguments)
     return tag

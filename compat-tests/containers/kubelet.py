@@ -59,7 +59,7 @@ class Kubelet:
         self.held: set[str] = set()  # pods that do not start, as if they could not be scheduled
         self.logs: list[str] = []  # of the pods that are gone
         self.exit_codes: list[tuple[str, int]] = []
-        self.engine = image.engine()
+        self.engine = image.engine(timeout=180)
         self._image = image.name()
         self.network = self.engine.networks.create(space.name)
         self._space = space
