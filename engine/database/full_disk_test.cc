@@ -110,8 +110,6 @@ class FullDiskTest : public testing::LogFixture {
   }
 };
 
-// RocksDB does not count a family that it cannot drop as a failure: it would end the process when
-// it resumes, and delete the MANIFEST that CURRENT names.
 TEST_F(FullDiskTest, AFlushAfterAFailedWriteDoesNotPreventTheRecovery) {
   Append({"a"});
   const auto written = store().PartitionFamilies().at(0);
@@ -124,6 +122,8 @@ TEST_F(FullDiskTest, AFlushAfterAFailedWriteDoesNotPreventTheRecovery) {
   EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
 }
 
+// RocksDB does not count a family that it cannot drop as a failure: it would end the process when
+// it resumes, and delete the MANIFEST that CURRENT names.
 TEST_F(FullDiskTest, TopicsThatAreDeletedOnAFullDiskAreGoneWhenThereIsRoom) {
   Append({"a"});
   for (const bool kill : {false, true}) {

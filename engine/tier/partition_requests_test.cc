@@ -31,7 +31,7 @@ class BackupUpkeepTest : public testing::TierFixture {
                               {.cause = format::LossCause::kAccepted, .lost = {{at, at + 1}}}));
     CloseTier();
     Reopen();
-    Reopen();
+    Reopen();  // the loss has to be known after a further restart too
     OpenTier();
   }
 };
