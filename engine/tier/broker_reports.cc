@@ -44,16 +44,18 @@ Result<bool> AwaitNextReport(ObjectStore& store, const RemoteOwner& owner,
   constexpr TimestampMs kClockSkewMaxMs = 30 * 60'000;  // S3 allows each side half of that
   std::chrono::milliseconds wait{0};
   for (const auto& [key, report] : seen) {
-    if (report.head.owner == owner && report.interval_ms > 0 &&
-        Clock::System().WallMs() - report.written_at < kClockSkewMaxMs)
+    const bool is_recent = Clock::System().WallMs() - report.written_at < kClockSkewMaxMs;
+    // An owner that has just taken the bucket over serves clients before its first report.
+    if (report.head.owner == owner ? report.interval_ms > 0 && is_recent
+                                   : report.head.owner.generation < owner.generation)
       wait = std::max({wait, SilenceMaxOf(report), kReportIntervalMax});
   }
   if (wait.count() == 0) return false;
   LOG(INFO) << "restore: checking that the bucket's owner has stopped seconds="
             << wait.count() / 1000;
-  const auto is_new = [&seen](const auto& entry) {
+  const auto is_new = [&](const auto& entry) {
     const auto& [key, report] = entry;
-    return report.interval_ms > 0 &&
+    return report.interval_ms > 0 && report.head.owner.generation >= owner.generation &&
            (!seen.contains(key) || seen.at(key).written_at != report.written_at);
   };
   // By count, since an outage of the store also silences the owner.

@@ -32,6 +32,18 @@ TEST_F(BucketRestoreTest, ItDetachesTheFormerOwner) {
   EXPECT_EQ(other_.ReadBothTiers(), Values{"a"});
 }
 
+TEST_F(BucketRestoreTest, ANewOwnerWithoutAReportIsWaitedFor) {
+  AppendTiered({"a"});
+  const auto report = [this](const CatalogHead& head, TimestampMs at) {
+    return tier::Overwrite(*bucket_, "brokers/1", tier::EncodeBrokerReport({head, at, 1000}));
+  };
+  ASSERT_TRUE(report(owner_->catalog()->catalog.head, 1));
+  ASSERT_TRUE(Restore(true));
+  const BucketRestore seen = BucketRestore::Open(bucket_, "url").value();
+  ASSERT_TRUE(report(seen.catalog().head, 2));
+  EXPECT_TRUE(seen.IsOwnerAlive().value());
+}
+
 TEST_F(BucketRestoreTest, ABackupFollowsTheLogStartAndIsReadWithoutAWrite) {
   BackUp(false);
   AppendTiered({"a", "b", "c"});
