@@ -108,6 +108,10 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
                 found += [one for one in report["problems"] if "tiered-0: offsets" not in one]
             return found
 
+        self.wait_until(
+            lambda: "undo is not finished" not in str(backup.report(self.bootstrap, "status")),
+            "all brokers to see the end of an undo",
+        )
         self.assertEqual(problems() and problems(), [])
         promised = {topic.name: report["partitions"][topic.name, 0] for topic in self.topics}
         for topic in self.topics:
@@ -166,8 +170,9 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         backup.report(self.bootstrap, "now")
         removed = range(topic.start, self.random.randint(topic.start + 1, max(topic.committed)))
         wanted = [{"Name": topic.name, "Partitions": [{"Offset": removed.stop}]}]
-        leader = self.cluster.leader(topic.name)
-        share.checked(self.cluster.ask("DeleteRecords", 2, leader, Topics=wanted, TimeoutMs=60_000))
+        leader = self.cluster.brokers[self.cluster.leader(topic.name)].place.address
+        with contextlib.closing(WireClient(leader, "test", backup.SECONDS)) as client:
+            share.checked(client.call("DeleteRecords", 2, Topics=wanted, TimeoutMs=60_000))
         self.undo_removal(topic, removed)
 
     def mistype_the_retention(self) -> None:

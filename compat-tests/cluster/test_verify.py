@@ -5,6 +5,8 @@ import contextlib
 import os
 import shutil
 import subprocess
+from collections.abc import Callable
+from typing import Any
 
 from confluent_kafka import Producer
 
@@ -34,8 +36,16 @@ class VerifyTest(ClusterToolCase):
             self.skipTest("other brokers cannot be verified")
         super().setUp()
 
+    def await_metadata(self, holds: Callable[[Any], bool]) -> None:
+        """Brokers apply a change some time after the controller has acknowledged it."""
+        running = [one.id for one in self.cluster.brokers.values() if one.running]
+        self.cluster.wait_for(
+            lambda: all(holds(self.cluster.metadata(one)) for one in running), "the metadata"
+        )
+
     def forget_aborted_transactions(self, node: Node) -> None:
         node.stop()
+        self.await_metadata(lambda seen: node.id not in [one["NodeId"] for one in seen["Brokers"]])
         self.assertIn(
             "because the broker is down: t-0", self.tool("cluster verify --topic t", NOT_OK)
         )
@@ -80,6 +90,7 @@ class VerifyTest(ClusterToolCase):
     def test_traffic_and_elections_raise_no_alarm(self) -> None:
         load = self.run_beside(Records(self.cluster, "records"))
         self.run_beside(Keys(self.cluster, "keys"))
+        self.await_metadata(lambda seen: "keys" in [one["Name"] for one in seen["Topics"]])
         for replicas in ([1, 2, 3], [2, 3, 1], [3, 1, 2]):
             load.wait_for_progress()
             verify = self.spawn("cluster verify")
