@@ -24,5 +24,15 @@ TEST(Crc32cTest, ThatOfTwoRunsComesFromTheValueOfEach) {
   }
 }
 
+TEST(Crc32cTest, UncachedBytesHaveTheSameValue) {
+  std::mt19937 random(5);
+  std::string text(200'000, '\0');
+  for (char& c : text) c = static_cast<char>(random());
+  for (const std::size_t size : {0U, 7U, 15'871U, 15'872U, 31'745U, 63'488U, 80'000U, 199'997U}) {
+    const auto bytes = AsBytes(text).subspan(3, size);
+    EXPECT_EQ(Crc32cOfUncached(bytes), Crc32c(bytes)) << size;
+  }
+}
+
 }  // namespace
 }  // namespace gneiss
