@@ -198,6 +198,19 @@ class KilledJointWriteTest : public testing::SegmentedFixture,
       if (CanJoin(*log_, *log)) return log;
     }
   }
+  static void AppendJoint(const std::vector<Log>& logs) {
+    std::vector<std::future<Result<AppendResult>>> answers;
+    std::vector<JointAppend> appends;
+    for (const Log& log : logs) {
+      auto promise = std::make_shared<std::promise<Result<AppendResult>>>();
+      answers.push_back(promise->get_future());
+      appends.push_back({.log = log, .batch = BatchOf({"joint"}), .done = [promise](auto result) {
+                           promise->set_value(std::move(result));
+                         }});
+    }
+    AppendTogether(std::move(appends));
+    for (auto& answer : answers) answer.wait();
+  }
   static std::string LastOf(Engine& engine, const TopicPartition& tp, const Uuid& topic_id) {
     const Log log = *engine.OpenPartition(tp, topic_id, testing::kForEver);
     const Offset end = log->offsets().log_end;
@@ -213,17 +226,7 @@ TEST_P(KilledJointWriteTest, TheLastIsNotThereWithoutTheOthers) {
   Log busy = OpenBusy();
   const TopicPartition busy_tp = busy->topic_partition();
   disk().CutPowerAfter(GetParam());
-  std::vector<std::future<Result<AppendResult>>> answers;
-  std::vector<JointAppend> appends;
-  for (const Log& log : {log_, busy}) {
-    auto promise = std::make_shared<std::promise<Result<AppendResult>>>();
-    answers.push_back(promise->get_future());
-    appends.push_back({.log = log, .batch = BatchOf({"joint"}), .done = [promise](auto result) {
-                         promise->set_value(std::move(result));
-                       }});
-  }
-  AppendTogether(std::move(appends));
-  for (auto& answer : answers) answer.wait();
+  AppendJoint({log_, busy});
   busy.reset();
   Abandon();
   EngineOptions options;
@@ -233,6 +236,35 @@ TEST_P(KilledJointWriteTest, TheLastIsNotThereWithoutTheOthers) {
   const std::string last = LastOf(*engine, busy_tp, topic_id_);
   if (last == "joint") EXPECT_EQ(LastOf(*engine, tp_, topic_id_), "joint");
   if (GetParam() == 100) EXPECT_EQ(last, "joint");
+}
+
+TEST_P(KilledJointWriteTest, TheLastIsNotDurableBeforeASyncedSegment) {
+  engine_options_.segments.busy_bytes = 100;
+  config_.flush_messages = 1;
+  Reopen();
+  Append({"first"});
+  Log busy = OpenBusy();
+  const TopicPartition busy_tp = busy->topic_partition();
+  disk().CutPowerAfter(GetParam());
+  AppendJoint({std::exchange(busy, nullptr), log_});
+  LosePower();
+  if (ReadAll().back() == "joint" || GetParam() == 100)
+    EXPECT_EQ(LastOf(*engine_, busy_tp, topic_id_), "joint");
+}
+
+TEST_F(KilledJointWriteTest, ASyncedTransactionalBatchInASegmentSyncsTheWalToo) {
+  engine_options_.segments.busy_bytes = 1000;
+  Reopen();
+  Append({"first"});
+  Log busy = OpenBusy();
+  busy->SetConfig({.retention_ms = -1, .flush_messages = 1});
+  ASSERT_TRUE(testing::AppendAndWait(*busy, BatchOf({"synced"})));
+  Append({"the transaction's state"});
+  ASSERT_TRUE(
+      testing::AppendAndWait(*busy, BatchOf({"data"}, {.producer_id = 7, .transactional = true})));
+  busy.reset();
+  LosePower();
+  EXPECT_EQ(ReadAll().size(), 2U);
 }
 
 INSTANTIATE_TEST_SUITE_P(After, KilledJointWriteTest, ::testing::Values(0, 1, 2, 3, 100));

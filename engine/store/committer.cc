@@ -41,6 +41,10 @@ constexpr std::chrono::microseconds kDelayMin{500};
 // Of the thread of a burst.
 constexpr int kHereGroupsMax = 4;
 
+bool IsTransactional(const Commit::Batch& batch) {
+  return records::BatchHeader::Parse(batch.header.bytes())->is_transactional();
+}
+
 }  // namespace
 
 Committer::Committer(std::shared_ptr<Family> state, CommitterOptions options)
@@ -463,16 +467,21 @@ bool Committer::BuildBatch(std::vector<Commit>& group, rocksdb::Status& status) 
   const TimePoint now = options_.clock->Now();
   std::vector<format::StateFact> segmented;
   bool sync = false, sync_log = false;
+  bool joins_synced_segment = false;  // which is fsynced only after the WAL
   for (std::size_t i = 0; i < group.size(); ++i) {
     Commit& commit = group[i];
-    if (commit.is_proof && !commit.batch->family->segments().StayInLog()) {
+    joins_synced_segment = joins_synced_segment && commit.joins_previous;
+    if (commit.is_proof &&
+        (!commit.batch->family->segments().StayInLog() || joins_synced_segment)) {
       PutBack(group, i);
       break;
     }
     if (commit.late_facts) commit.facts = commit.late_facts();
     const bool in_segment = segments_.Take(commit, now, segmented);
     sync = sync || commit.sync;
-    sync_log = sync_log || (commit.sync && !in_segment);
+    joins_synced_segment = joins_synced_segment || (commit.sync && in_segment);
+    // The WAL may have the transaction's state and offsets.
+    sync_log = sync_log || (commit.sync && (!in_segment || IsTransactional(*commit.batch)));
     if (!commit.batch || in_segment) continue;
     status = batch_.AddRecords(*commit.batch);
     if (!status.ok()) break;
