@@ -26,6 +26,7 @@ gneiss_library(gneiss_engine
     store/disk_guard.cc store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc
     store/segment_indexer.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
     store/store_counters.cc
+    segment/segment_journal.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
@@ -66,7 +67,7 @@ gneiss_library(gneiss_engine_cold COLD
     tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc
     tier/backup_download.cc tier/broker_reports.cc tier/deletion_notes.cc tier/manifest_check.cc
     tier/partition_requests.cc tier/partition_tasks.cc tier/pending_producers.cc
-    verify/verification.cc
+    verify/verification.cc segment/journal_replay.cc
   DEPS gneiss_engine)
 target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
 set_target_properties(gneiss_engine PROPERTIES LINK_INTERFACE_MULTIPLICITY 3)  # for GNU ld
@@ -119,6 +120,7 @@ gneiss_test(engine_segment_test
     files/sst_format_test.cc segment/segment_faults_test.cc segment/segment_order_test.cc
     segment/segment_races_test.cc segment/segment_return_test.cc segment/segment_test.cc
     segment/segmented_log_test.cc segment/segment_shutdown_test.cc segment/segment_index_test.cc
+    segment/segment_journal_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_full_disk_test

@@ -43,11 +43,13 @@ class PowerCutTest : public testing::FaultyDiskFixture {
   // Partitions have segments, never, always, or from the second batch on; until somebody asks for
   // files, or all the time in turn.
   void ChooseSegments(std::mt19937& random) {
-    constexpr std::size_t kBusyBytes[] = {0, 1, 100, 100};
+    constexpr std::size_t kBusyBytes[] = {0, 1, 15, 100};
     SegmentOptions& segments = engine_options_.segments;
     segments.busy_bytes = kBusyBytes[random() % 4];
     segments.look_interval = std::chrono::milliseconds(random() % 2 == 0 ? 1 : 1'000'000);
     segments.full_bytes_max = random() % 2 == 0 ? 0 : std::size_t{1} << 30;
+    segments.journal_segments_min = random() % 4 == 0 ? 2 : 1;
+    segments.journal_file_bytes = random() % 2000;
   }
 };
 

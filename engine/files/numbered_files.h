@@ -24,17 +24,24 @@ inline std::uint64_t FileNumberOf(const std::string& name) {
   return std::strtoull(name.c_str() + (name.find('-') + 1), nullptr, 10);
 }
 
-// Oldest first. What cannot be listed is left out.
+// Oldest first.
 inline std::vector<std::filesystem::path> NumberedFiles(const std::filesystem::path& database,
-                                                        const char* extension) {
+                                                        const char* extension,
+                                                        std::error_code& error) {
   std::vector<std::filesystem::path> files;
-  std::error_code error;
   for (std::filesystem::directory_iterator it(database, error), end; !error && it != end;
        it.increment(error)) {
     if (it->path().extension() == extension) files.push_back(it->path());
   }
   std::ranges::sort(files, ByNumber());
   return files;
+}
+
+// What cannot be listed is left out.
+inline std::vector<std::filesystem::path> NumberedFiles(const std::filesystem::path& database,
+                                                        const char* extension) {
+  std::error_code ignored;
+  return NumberedFiles(database, extension, ignored);
 }
 
 inline bool HasTablesOrWals(const std::filesystem::path& database) {

@@ -16,6 +16,7 @@
 #include "engine/base/sync_directory.h"
 #include "engine/repair/metadata_salvage.h"
 #include "engine/repair/store_salvage.h"
+#include "engine/segment/segment_journal.h"
 #include "protocol/base/private_directory.h"
 
 namespace gneiss::engine {
@@ -113,6 +114,8 @@ Result<RepairReport> RepairStore(const RepairOptions& options) {
   }
   const std::filesystem::path work = WorkplaceOf(options.store);
   GNEISS_RETURN_IF_ERROR(ClearWorkplace(options.store, work));
+  if (!options.dry_run)
+    GNEISS_RETURN_IF_ERROR(ReplayJournal(options.store, *rocksdb::FileSystem::Default()));
   RepairReport report;
   const Status repaired = options.store.filename() == format::kMetadataDirectory
                               ? Repair<MetadataSalvage>(options, work, report)

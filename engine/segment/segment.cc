@@ -99,6 +99,7 @@ rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
         .PermitUncheckedError();
     allocated_ = end;
   }
+  if (copy_ != nullptr) copy_->append(text);
   return file->Append(rocksdb::Slice(text.data(), text.size()), rocksdb::IOOptions(), nullptr);
 }
 
@@ -157,7 +158,8 @@ std::size_t Segment::WriteBlock(std::span<const Batch> batches, rocksdb::IOStatu
   return count;
 }
 
-rocksdb::IOStatus Segment::Append(std::span<const Batch> batches) {
+rocksdb::IOStatus Segment::Append(std::span<const Batch> batches, std::string* copy) {
+  copy_ = copy;
   rocksdb::IOStatus status;
   while (!batches.empty() && status.ok()) {
     batches = batches.subspan(WriteBlock(batches, status));
@@ -226,6 +228,23 @@ void Segment::StartWriteback() {
 void Segment::NoteNameSynced() {
   MutexLock lock(mutex_);
   name_synced_ = true;
+}
+
+bool Segment::is_durable() const {
+  const MutexLock lock(mutex_);
+  if (sync_failure_) return false;
+  return file_.sealed || is_retired_ ||
+         (name_synced_ && std::max(synced_, journaled_) == contents_.end);
+}
+
+void Segment::NoteJournaled() {
+  const MutexLock lock(mutex_);
+  journaled_ = contents_.end;
+}
+
+std::uint32_t Segment::last_checksum() const {
+  const MutexLock lock(mutex_);
+  return contents_.last_checksum;
 }
 
 Status Segment::Sync() {
@@ -411,13 +430,14 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
   segment->written_ = contents.end;
   segment->allocated_ = contents.end;
   MutexLock lock(segment->mutex_);
-  if (!file.sealed) {
+  // Seal frees the blocks that are allocated behind the end, which is soon enough for a few.
+  if (!file.sealed && (contents.end < mapping->size() || contents.end > kAllocatedMin)) {
     GNEISS_ASSIGN_OR_RETURN(const auto writable, directory->Reopen(file));
-    // Also where nothing is to be cut off: blocks may be allocated behind the end.
     GNEISS_RETURN_IF_ERROR(FromRocks(
         writable->Truncate(contents.end, rocksdb::IOOptions(), nullptr), "cut " + path.string()));
   }
   directory->AddUnindexed(static_cast<std::int64_t>(contents.end));
+  if (indexed < contents.end) segment->mapping_ = mapping;  // for the replay
   segment->SetIndexed(indexed);
   segment->recovered_facts_end_ = facts_end;
   segment->facts_ = std::move(index.facts);

@@ -70,13 +70,18 @@ class Segment {
   // ---- Writing ----
 
   // In the file when it returns, with the kernel: a killed process loses nothing of it.
-  rocksdb::IOStatus Append(std::span<const Batch> batches);
+  // The same bytes are appended to `copy`.
+  rocksdb::IOStatus Append(std::span<const Batch> batches, std::string* copy = nullptr);
   // `facts`: what the appended batches have changed.
   void Publish(std::vector<format::StateFact> facts = {}) EXCLUDES(mutex_);
   Status Undo() EXCLUDES(mutex_);
 
   // Fsyncs what is published. After a failure nobody knows what is on disk, and it fails for ever.
   Status Sync() EXCLUDES(mutex_, sync_mutex_);
+  // Whether what is published survives a power cut, by Sync or by the journal.
+  bool is_durable() const EXCLUDES(mutex_);
+  void NoteJournaled() EXCLUDES(mutex_);
+  std::uint32_t last_checksum() const EXCLUDES(mutex_);
   // Errors: those of Sync. The index is only a shortcut, so a failure to write it is none.
   Status WriteIndex() EXCLUDES(mutex_, sync_mutex_);
   // After damage was found: the next start reads the whole file, and mends it.
@@ -241,6 +246,7 @@ class Segment {
   std::uint64_t written_ = 0;    // with what is still buffered
   std::uint64_t allocated_ = 0;  // on the disk
   std::uint32_t written_checksum_ = 0;
+  std::string* copy_ = nullptr;     // during Append
   bool torn_ = false;               // there is more behind it, which could not be cut off
   std::vector<Entry> new_entries_;  // not published
   std::vector<Block> new_blocks_;
@@ -253,6 +259,7 @@ class Segment {
   SegmentDirectory::WritableFile writable_ GUARDED_BY(mutex_);
   Contents contents_ GUARDED_BY(mutex_);
   std::uint64_t synced_ GUARDED_BY(mutex_) = 0;  // so much of it
+  std::uint64_t journaled_ GUARDED_BY(mutex_) = 0;
   std::uint64_t written_back_ GUARDED_BY(mutex_) = 0;
   std::uint64_t indexed_ GUARDED_BY(mutex_) = 0;
   Offset recovered_facts_end_ GUARDED_BY(mutex_) = begin_;

@@ -42,6 +42,7 @@ class SegmentDirectory {
       std::filesystem::path path, std::shared_ptr<rocksdb::FileSystem> file_system);
 
   const std::filesystem::path& path() const { return path_; }
+  rocksdb::FileSystem& file_system() const { return *file_system_; }
   std::filesystem::path PathOf(const SegmentFile& file) const { return path_ / file.Name(); }
 
   // What was there when it was opened, by family, oldest first.

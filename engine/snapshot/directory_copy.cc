@@ -16,6 +16,7 @@
 #include "engine/files/synced_sizes.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_directory.h"
+#include "engine/segment/segment_journal.h"
 #include "engine/snapshot/staged_directory.h"
 
 namespace gneiss::engine {
@@ -61,9 +62,9 @@ Status CopySegments(const fs::path& from, const fs::path& to, FileTransfer& tran
   for (fs::directory_iterator it(from, error), end; !error && it != end; it.increment(error)) {
     const std::string name = it->path().filename();
     const auto segment = SegmentFile::Parse(name);
-    if (!segment) continue;
-    GNEISS_RETURN_IF_ERROR(segment->sealed ? transfer.Link(it->path(), to / name)
-                                           : transfer.Copy(it->path(), to / name));
+    if (!segment && !name.ends_with(kJournalExtension)) continue;
+    GNEISS_RETURN_IF_ERROR(segment && segment->sealed ? transfer.Link(it->path(), to / name)
+                                                      : transfer.Copy(it->path(), to / name));
   }
   if (error) return Fail(Errc::kStorage, "list " + from.string() + ": " + error.message());
   return transfer.SyncDirectory(to);

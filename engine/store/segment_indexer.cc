@@ -72,6 +72,9 @@ void WriteBehind(const std::vector<std::shared_ptr<Family>>& families) {
 Status IndexAllSegments(const std::vector<std::shared_ptr<Family>>& families,
                         std::uint64_t bytes_left, std::size_t threads) {
   std::vector<UnindexedPartition> partitions = ListUnindexed(families);
+  // A start reads so little as fast as it would read an index.
+  const std::uint64_t small = std::min(bytes_left, std::uint64_t{32} << 10);
+  std::erase_if(partitions, [small](const auto& one) { return one.bytes <= small; });
   for (; !partitions.empty() && partitions.back().bytes <= bytes_left; partitions.pop_back())
     bytes_left -= partitions.back().bytes;
   return IndexPartitions(partitions, threads, [] { return true; });

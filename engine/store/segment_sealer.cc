@@ -31,9 +31,13 @@ constexpr std::uint64_t kTurnBytes = std::uint64_t{64} << 20;  // that have to b
 constexpr std::size_t kSealThreads = 4;
 // What has just become segmented is flushed together.
 constexpr std::chrono::milliseconds kPause{100};
+constexpr std::chrono::milliseconds kPauseAfterRecovery{1000};
 // More than it takes to have RocksDB take a segment over.
 constexpr std::uint64_t kNotesBytes = std::uint64_t{16} << 10;
 constexpr std::uint64_t kIndexBytesPerBatch = 64;
+
+// Of any store, since they share the CPUs.
+std::atomic<TimePoint> last_recovery_at;
 
 // What a full segment counts for: besides its bytes a descriptor, and memory for batches and facts.
 std::size_t CostOf(const Segment& segment) {
@@ -98,6 +102,11 @@ void SegmentSealer::Add(const std::shared_ptr<Family>& family) {
   wake_.NotifyAll();
 }
 
+void SegmentSealer::AddRecovered(const std::shared_ptr<Family>& family) {
+  last_recovery_at = Clock::System().Now();
+  Add(family);
+}
+
 void SegmentSealer::Wake() {
   committer_.SetRoomIsComing(true);  // it may be long until this thread gets to MakeRoom
   MutexLock lock(mutex_);
@@ -155,7 +164,10 @@ void SegmentSealer::Run() {
       if (!woken_ && !stopping_) wake_.WaitFor(mutex_, std::max(until, Steady::duration(1)));
       if (!stopping_) wake_.WaitFor(mutex_, kPause);
       if (stopping_) return;
-      woken_ = false;
+      const auto pause = std::min(options_.look_interval, kPauseAfterRecovery);
+      woken_ = Clock::System().Now() - last_recovery_at.load() < pause &&
+               !ProcessMemory::Own().IsShort();
+      if (woken_) continue;
     }
     const Families families = Segmented();
     if (ProcessMemory::Own().IsShort()) MakeRoom(families);

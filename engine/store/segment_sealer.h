@@ -49,6 +49,9 @@ class SegmentSealer {
 
   // This partition is segmented now.
   void Add(const std::shared_ptr<Family>& family) EXCLUDES(mutex_);
+  // The same at startup. Ingestion then waits for a moment, so that it does not slow down the
+  // recovery of the other partitions.
+  void AddRecovered(const std::shared_ptr<Family>& family) EXCLUDES(mutex_);
   // There is a full segment.
   void Wake() EXCLUDES(mutex_);
 

@@ -8,14 +8,24 @@
 #include <utility>
 
 #include "engine/base/fault_point.h"
+#include "engine/base/parallel.h"
 #include "engine/base/rocks_status.h"
+#include "engine/segment/segment_journal.h"
 #include "engine/store/committer.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
 
 // An fsync of its own is worth so much that is written once instead of twice.
 constexpr std::size_t kSyncedAloneBytes = std::size_t{64} << 10;
+// The same for what a partition has in a group, if the alternative is the journal.
+constexpr std::size_t kJournaledBytesMax = std::size_t{256} << 10;
+// With so much in the average segment of a group, concurrent fsyncs beat writing it twice.
+constexpr std::size_t kJournaledMeanMax = std::size_t{24} << 10;
+constexpr std::size_t kSyncThreads = 16;
+// Smaller synced batches are written twice either way, so segments pay off only at a higher rate.
+constexpr std::size_t kSyncedBusyFactor = 8;
 // A longer list of batches is not kept for the next group.
 constexpr std::size_t kSpareBatchesMax = 8;
 
@@ -24,6 +34,12 @@ bool IsOfPartition(const format::StateFact& fact) {
 }
 
 }  // namespace
+
+SegmentWrites::SegmentWrites(Options options)
+    : options_(std::move(options)),
+      busy_limit_(options_.busy_bytes),
+      syncers_("segment-sync",
+               {.threads_max = kSyncThreads - 1, .idle_max = std::chrono::seconds(2)}) {}
 
 SegmentWrites::Share& SegmentWrites::ShareOf(const std::shared_ptr<Family>& family) {
   SegmentList& list = family->segments();
@@ -75,21 +91,21 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
                            .max_timestamp = header->max_timestamp,
                            .header = batch.header.bytes(),
                            .records = batch.records.view()});
-  if (commit.sync) awaited_.push_back(family);
+  share.bytes += commit.admission.bytes;
+  if (commit.sync && !std::exchange(share.is_awaited, true)) awaited_.push_back(family);
   if (commit.sync_by && std::ranges::find(due_, family) == due_.end()) due_.push_back(family);
   TakeFacts(commit, share);
   return true;
 }
 
 bool SegmentWrites::IsBusy(SegmentList& list, const Commit& commit, TimePoint now) {
-  // Who waits for an fsync of little shares that of the log with all others.
-  const bool shares = commit.sync && commit.admission.bytes < kSyncedAloneBytes;
+  const std::size_t bytes = commit.admission.bytes;
   std::size_t limit = busy_limit_.At(now);
   if (options_.memory != nullptr) limit = options_.memory->Scale(limit);
-  if (shares) limit = std::max(limit, std::size_t{1});
-  if (list.BecomesBusy(shares ? 0 : commit.admission.bytes, now, limit)) return true;
+  const bool shares_fsync = commit.sync && bytes < kSyncedAloneBytes;
+  if (list.BecomesBusy(shares_fsync ? bytes / kSyncedBusyFactor : bytes, now, limit)) return true;
   // What can get no segments is not to push others into theirs.
-  if (!shares && !list.kept_back()) busy_limit_.Add(commit.admission.bytes);
+  if (!list.kept_back()) busy_limit_.Add(bytes);
   return false;
 }
 
@@ -107,6 +123,8 @@ rocksdb::Status SegmentWrites::Open(const Share& share) {
   const Offset begin = share.batches.front().base_offset;
   if (list.open() != nullptr && list.open()->end() != begin) list.CloseOpen();
   if (list.open() != nullptr) return rocksdb::Status::OK();
+  if (const Status forgotten = options_.journal->Forget({share.family->id(), begin}); !forgotten)
+    return ToRocks(forgotten.error());
   Result<std::shared_ptr<Segment>> segment =
       Segment::Create(options_.directory, share.family->id(), begin);
   if (!segment) return ToRocks(segment.error());
@@ -114,12 +132,34 @@ rocksdb::Status SegmentWrites::Open(const Share& share) {
   return rocksdb::Status::OK();
 }
 
+// A segment's first write gets its own fsync, so a replay never has to create a file.
+bool SegmentWrites::SuitsJournal(const Share& share) {
+  if (!share.is_awaited || share.bytes >= kJournaledBytesMax) return false;
+  const std::shared_ptr<Segment>& open = share.family->segments().open();
+  return open != nullptr && open->file_bytes() > 0 && open->is_durable();
+}
+
+bool SegmentWrites::UsesJournal() const {
+  std::size_t count = 0, bytes = 0;
+  for (const Share& share : shares_) {
+    if (!SuitsJournal(share)) continue;
+    ++count;
+    bytes += share.bytes;
+  }
+  return count >= options_.journal_segments_min && bytes < count * kJournaledMeanMax &&
+         !ProcessMemory::Own().IsShort();
+}
+
 rocksdb::Status SegmentWrites::Write() {
   GNEISS_FAULT_POINT("segment.before_write");
+  const bool uses_journal = !awaited_.empty() && UsesJournal();
   for (const Share& share : shares_) {
     if (share.batches.empty()) continue;
     if (rocksdb::Status opened = Open(share); !opened.ok()) return opened;
-    rocksdb::IOStatus written = share.family->segments().open()->Append(share.batches);
+    const std::shared_ptr<Segment>& open = share.family->segments().open();
+    rocksdb::IOStatus written = uses_journal && SuitsJournal(share)
+                                    ? options_.journal->Append(open, share.batches)
+                                    : open->Append(share.batches);
     if (!written.ok()) return written;
   }
   GNEISS_FAULT_POINT("segment.before_log");
@@ -157,22 +197,31 @@ void SegmentWrites::Publish() {
 
 // All segments of a partition: what was written before is older.
 rocksdb::Status SegmentWrites::SyncAll(const std::vector<std::shared_ptr<Family>>& families) {
-  // The disk gets all of it before anybody waits for the first.
-  for (const auto& family : families) {
-    const auto& open = family->segments().open();
-    if (families.size() > 1 && open != nullptr) open->BeginSync();
-  }
+  if (families.empty()) return rocksdb::Status::OK();
+  SegmentList::Segments unsynced;
   for (const auto& family : families) {
     const auto segments = family->segments().segments();
     if (segments == nullptr) continue;
-    for (const auto& segment : *segments) {
-      if (const Status synced = segment->Sync(); !synced) return ToRocks(synced.error());
-    }
+    std::ranges::remove_copy_if(*segments, std::back_inserter(unsynced), &Segment::is_durable);
   }
-  return rocksdb::Status::OK();
+  // The disk gets all of it before anybody waits for the first.
+  if (unsynced.size() > 1) std::ranges::for_each(unsynced, &Segment::BeginSync);
+  // Concurrent fsyncs share flushes of the disk's cache. Stacks count against the memory limit.
+  constexpr std::size_t kHeadroomPerThread = std::size_t{256} << 20;
+  const std::size_t threads =
+      std::min(kSyncThreads, 1 + ProcessMemory::Own().Headroom() / kHeadroomPerThread);
+  std::vector<Status> synced(unsynced.size());
+  RunInParallel(syncers_, unsynced.size(), threads,
+                [&](std::size_t i) { synced[i] = unsynced[i]->Sync(); });
+  rocksdb::Status worst;
+  for (const Status& one : synced) {
+    if (!one && (worst.ok() || MayPass(worst))) worst = ToRocks(one.error());
+  }
+  return worst;
 }
 
 rocksdb::Status SegmentWrites::Sync() {
+  if (!awaited_.empty()) bytes_ += options_.journal->Commit();
   const rocksdb::Status synced = SyncAll(std::exchange(awaited_, {}));
   for (const auto& family : std::exchange(written_, {})) {
     SegmentList& list = family->segments();
@@ -194,6 +243,7 @@ bool SegmentWrites::IsForFileAlone(const Commit& commit) const {
 }
 
 rocksdb::Status SegmentWrites::Undo() {
+  if (!awaited_.empty()) options_.journal->Discard();
   rocksdb::Status all_undone;
   for (const Share& share : shares_) {
     SegmentList& list = share.family->segments();

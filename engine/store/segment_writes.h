@@ -16,10 +16,12 @@
 #include "engine/store/busy_limit.h"
 #include "engine/store/memtable_memory.h"
 #include "protocol/base/clock.h"
+#include "protocol/base/worker.h"
 
 namespace gneiss::engine {
 
 struct Commit;
+class SegmentJournal;
 
 // SegmentWrites is what a group of commits writes into segments. All of it is written before the
 // rest of the group goes into RocksDB's log, and seen after that; if any of it fails, every file
@@ -34,9 +36,10 @@ class SegmentWrites {
     std::shared_ptr<const MemtableMemory> memory = nullptr;
     std::function<void(const std::shared_ptr<Family>&)> on_begin = nullptr;  // one is segmented now
     std::function<void()> on_full = nullptr;  // a segment wants to be taken over
+    SegmentJournal* journal = nullptr;        // set with `directory`
+    std::size_t journal_segments_min = 0;
   };
-  explicit SegmentWrites(Options options)
-      : options_(std::move(options)), busy_limit_(options_.busy_bytes) {}
+  explicit SegmentWrites(Options options);
 
   // What all memtables of the store may take in a second. Threads: any.
   void SetRoom(std::size_t bytes) { busy_limit_.SetRoom(bytes); }
@@ -81,11 +84,15 @@ class SegmentWrites {
     std::vector<format::StateFact> told;     // by the batches
     std::vector<format::StateFact> written;  // by others, into the state family
     bool began = false;                      // the partition is segmented since this group
+    std::size_t bytes = 0;
+    bool is_awaited = false;  // a commit waits for an fsync
   };
   Share& ShareOf(const std::shared_ptr<Family>& family);
   void TakeFacts(Commit& commit, Share& share);
   rocksdb::Status Open(const Share& share);
-  static rocksdb::Status SyncAll(const std::vector<std::shared_ptr<Family>>& families);
+  static bool SuitsJournal(const Share& share);
+  bool UsesJournal() const;
+  rocksdb::Status SyncAll(const std::vector<std::shared_ptr<Family>>& families);
 
   bool IsBusy(SegmentList& list, const Commit& commit, TimePoint now);
 
@@ -98,6 +105,7 @@ class SegmentWrites {
   std::vector<std::shared_ptr<Family>> due_;      // the same, by Commit::sync_by
   std::size_t bytes_ = 0;
   bool needs_log_sync_ = false;
+  Worker syncers_;
 };
 
 }  // namespace gneiss::engine

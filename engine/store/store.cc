@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/flush.h"
 #include "engine/database/log_check.h"
+#include "engine/segment/segment_journal.h"
 #include "engine/store/segment_recovery.h"
 
 namespace gneiss::engine {
@@ -52,6 +53,7 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
   std::filesystem::remove_all(options.path / kCloneDirectory, ignored);
   std::filesystem::remove_all(options.path / kCloneTemporary, ignored);
   std::filesystem::remove(options.path / kRefetchFile, ignored);
+  GNEISS_RETURN_IF_ERROR(ReplayJournal(options.path, *options.file_system));
   std::shared_ptr<Store> store(new Store(std::move(options)));
   const StoreOptions& opened = store->options_;
   rocksdb::DBOptions db_options = StoreDbOptions(opened.budget);
@@ -92,7 +94,9 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
                        .busy_bytes = opened.segments.busy_bytes,
                        .memory = opened.memory,
                        .on_begin = [self](const auto& family) { self->sealer_->Add(family); },
-                       .on_full = [self] { self->sealer_->Wake(); }}});
+                       .on_full = [self] { self->sealer_->Wake(); },
+                       .journal = store->journal_.get(),
+                       .journal_segments_min = opened.segments.journal_segments_min}});
   if (store->segments_ != nullptr) {
     store->sealer_ =
         std::make_unique<SegmentSealer>(store->database_, store->segments_, *store->committer_,
@@ -107,6 +111,15 @@ Status Store::OpenSegments() {
   const std::filesystem::path path = options_.path / format::kSegmentsDirectory;
   if (options_.segments.busy_bytes == 0 && !std::filesystem::exists(path)) return {};
   GNEISS_ASSIGN_OR_RETURN(segments_, SegmentDirectory::Open(path, options_.file_system));
+  journal_ = std::make_shared<SegmentJournal>(
+      segments_,
+      SegmentJournal::Options{
+          .file_bytes = options_.segments.journal_file_bytes,
+          .is_low_on_space = [disk = options_.disk] { return disk != nullptr && disk->low(); },
+          .on_failure =
+              [this](const Error& error) {
+                committer_->ReportFailure(rocksdb::Status::IOError(error.detail));
+              }});
   SetSegmentBudget(options_.budget);
   segments_->SetUnindexedMax(options_.segments.unindexed_bytes_max);
   std::set<std::uint32_t> known;
@@ -133,7 +146,7 @@ Result<std::shared_ptr<ProducerCache>> Store::RecoverSegments(const format::Part
   GNEISS_ASSIGN_OR_RETURN(
       auto producers, engine::RecoverSegments(segments_, *state_, ref, family,
                                               options_.clock->WallMs(), replication, set_aside));
-  if (producers != nullptr) sealer_->Add(family);
+  if (producers != nullptr) sealer_->AddRecovered(family);
   const MutexLock lock(mutex_);
   if (!segments_->Left(family->id()).empty()) recovered_.insert(family->id());
   return producers;

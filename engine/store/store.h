@@ -157,6 +157,8 @@ class Store {
   void Erase(const format::PartitionRef& ref) EXCLUDES(mutex_);
 
   StoreHealth health() const;
+  // Whether it is writable, and so many more bytes would not leave its disk low on space.
+  bool HasRoomFor(std::uint64_t bytes) const;
   // kCorrupt: there is damage that only reopening the store repairs. Blocks.
   Status FindDamage() const;
   // Lists the directory.
@@ -217,6 +219,7 @@ class Store {
       GUARDED_BY(mutex_);
 
   std::shared_ptr<SegmentDirectory> segments_;  // null: there are none
+  std::shared_ptr<SegmentJournal> journal_;     // with segments_
   std::unique_ptr<FamilyMaker> maker_;
   std::unique_ptr<Committer> committer_;
   std::unique_ptr<SegmentSealer> sealer_;  // with segments_

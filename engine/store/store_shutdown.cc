@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "engine/base/rocks_status.h"
+#include "engine/segment/segment_journal.h"
 #include "engine/store/store.h"
 
 namespace gneiss::engine {
@@ -76,12 +77,14 @@ void Store::Stop() {
   worker_.Stop();
   if (sealer_ != nullptr) sealer_->Stop();
   if (committer_ != nullptr) committer_->Stop();
+  if (journal_ != nullptr) journal_->Stop();
   if (maker_ != nullptr) maker_->Stop();
 }
 
 Status Store::Sync(TimePoint deadline) {
   Status synced = committer_->health();
   if (synced) synced = SyncSegments(1);  // appends may have been queued until Stop
+  if (synced && journal_ != nullptr) synced = journal_->Checkpoint();
   if (synced) synced = FlushForRestart(deadline);
   // A shutdown that has lost records is not a clean one.
   GNEISS_RETURN_IF_ERROR(FindUnusableSegment());
@@ -127,6 +130,7 @@ void Store::WriteOptionsFile() {
 void Store::Release() {
   sealer_.reset();
   committer_.reset();
+  journal_.reset();
   maker_.reset();
   {
     MutexLock lock(mutex_);

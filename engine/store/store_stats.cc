@@ -52,6 +52,11 @@ StoreHealth Store::health() const {
   return health.error().code == Errc::kDiskFull ? StoreHealth::kDiskFull : StoreHealth::kFailed;
 }
 
+bool Store::HasRoomFor(std::uint64_t bytes) const {
+  return health() == StoreHealth::kWritable &&
+         (options_.disk == nullptr || options_.disk->HasRoomFor(bytes));
+}
+
 StoreStats Store::Stats() const {
   StoreStats stats;
   stats.path = options_.path.string();

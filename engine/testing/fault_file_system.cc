@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "engine/format/format.h"
+#include "engine/segment/segment_journal.h"
 
 namespace gneiss::engine::testing {
 namespace {
@@ -18,6 +19,7 @@ rocksdb::IOStatus NoPower() { return rocksdb::IOStatus::IOError("the power is cu
 using On = FaultFileSystem::On;
 
 On KindOf(const std::filesystem::path& path) {
+  if (path.extension() == kJournalExtension) return On::kJournal;
   if (path.parent_path().filename() == format::kSegmentsDirectory) return On::kSegments;
   const std::string name = path.filename();
   if (name.ends_with(".log")) return On::kWal;

@@ -31,7 +31,7 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   // From now on writes to, or fsyncs of, such files fail like this; OK ends it. With NoSpace the
   // first half of what is written to a segment or the MANIFEST arrives. What an fsync that failed
   // was to make safe never will be, though later ones say OK: so Linux has it.
-  enum class On { kWal, kSegments, kManifest, kOthers };
+  enum class On { kWal, kSegments, kJournal, kManifest, kOthers };
   void FailWrites(On files, rocksdb::IOStatus status) EXCLUDES(mutex_);
   void FailSyncs(On files, rocksdb::IOStatus status) EXCLUDES(mutex_);
   void FailWalWrites(rocksdb::IOStatus status) { FailWrites(On::kWal, std::move(status)); }
@@ -104,8 +104,8 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   bool HasPower() REQUIRES(mutex_);
   bool power_cut_ GUARDED_BY(mutex_) = false;
   int operations_left_ GUARDED_BY(mutex_) = -1;                // negative: the power stays
-  std::array<rocksdb::IOStatus, 4> write_ GUARDED_BY(mutex_);  // by On
-  std::array<rocksdb::IOStatus, 4> sync_ GUARDED_BY(mutex_);
+  std::array<rocksdb::IOStatus, 5> write_ GUARDED_BY(mutex_);  // by On
+  std::array<rocksdb::IOStatus, 5> sync_ GUARDED_BY(mutex_);
   std::function<void()> before_wal_sync_ GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<File>> files_ GUARDED_BY(mutex_);  // by their names
   std::vector<NewName> new_names_ GUARDED_BY(mutex_);                      // oldest first
