@@ -142,6 +142,7 @@ soak: build-test
 	  $(RUN_CLUSTER) test_trouble; failed=$$?; wait $$! && exit $$failed
 	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 2)) $(RUN_CLUSTER) test_tiered.TieredTroubleTest
 	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 4)) $(RUN_CLUSTER) test_backup
+	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 4)) $(RUN_CLUSTER) test_compression.CompressedTroubleTest
 	compat-tests/run_compat.py --build_dir=build damage -- --all --seed=$$RANDOM
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"

@@ -90,6 +90,7 @@ compat_suite(damage 150 LONG SANITIZED)
 compat_suite(tiered 20 LONG PART minio ARGUMENTS test_minio)
 compat_suite(tiered 30 LONG PART streams ARGUMENTS test_streams)
 compat_suite(cluster 60 LONG SANITIZED PART backup ARGUMENTS test_backup test_backup_secured)
+compat_suite(cluster 20 LONG SANITIZED PART compression ARGUMENTS test_compression.CompressionTest)
 compat_suite(cluster 20 LONG SANITIZED PART tiered ARGUMENTS test_tiered.TieredReplicasTest
   test_tiered.TieredDisksTest)
 compat_suite(cluster 700 LONG)

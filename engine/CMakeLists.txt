@@ -25,9 +25,9 @@ gneiss_library(gneiss_engine
     state/stored_producers.cc state/transaction_index.cc store/busy_limit.cc store/committer.cc
     store/disk_guard.cc store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc
     store/segment_indexer.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
-    store/store_counters.cc
+    store/store_counters.cc files/compressed_blocks.cc rocks/compressed_output.cc
     segment/segment_journal.cc
-  DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared)
+  DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared zstd::zstd)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
 
@@ -67,7 +67,7 @@ gneiss_library(gneiss_engine_cold COLD
     tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc
     tier/backup_download.cc tier/broker_reports.cc tier/deletion_notes.cc tier/manifest_check.cc
     tier/partition_requests.cc tier/partition_tasks.cc tier/pending_producers.cc
-    verify/verification.cc segment/journal_replay.cc
+    verify/verification.cc housekeeping/file_compressor.cc segment/journal_replay.cc
   DEPS gneiss_engine)
 target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
 set_target_properties(gneiss_engine PROPERTIES LINK_INTERFACE_MULTIPLICITY 3)  # for GNU ld
@@ -173,7 +173,7 @@ gneiss_test(engine_cleaner_test
     cleaner/key_map_test.cc
     cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc
     cleaner/cut_log_cleaner_test.cc cleaner/replica_cleaner_test.cc
-    key_index/key_index_test.cc
+    key_index/key_index_test.cc housekeeping/file_compressor_test.cc
   DEPS gneiss_engine_testing)
 
 # The same over segments. Left out are tests that count files, or need a batch to stay in memory.

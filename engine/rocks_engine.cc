@@ -69,6 +69,11 @@ std::vector<HeldPartition> HeldAmong(const std::vector<std::shared_ptr<RocksPart
   return held;
 }
 
+// More than there are cores, for a start with an empty page cache.
+std::size_t OpenersMax() {
+  return std::size_t{4} * std::max(2U, std::thread::hardware_concurrency());
+}
+
 // How many threads each closer may use to wait for fsyncs. Their stacks count against RLIMIT_DATA.
 std::size_t SyncThreadsPerCloser() {
   constexpr std::size_t kStackBytes = std::size_t{8} << 20, kThreadsMax = 32;
@@ -84,9 +89,12 @@ void CloseSegments(const std::vector<std::shared_ptr<Store>>& stores, TimePoint 
   // Flushes of small memtables mostly wait for fsyncs, too.
   rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(
       static_cast<int>(std::min(threads, 2 * stores.size())), rocksdb::Env::Priority::HIGH);
+  // More than about 32 fsyncs at a time only contend.
+  const std::size_t threads_each =
+      std::min(threads, 32 / std::clamp<std::size_t>(stores.size(), 1, kClosers));
   std::vector<Status> results(stores.size());
   RunInParallel(stores.size(), kClosers,
-                [&](std::size_t i) { results[i] = stores[i]->SyncSegments(threads); });
+                [&](std::size_t i) { results[i] = stores[i]->SyncSegments(threads_each); });
   RunInParallel(stores.size(), kClosers, [&](std::size_t i) {
     if (results[i]) results[i] = stores[i]->IngestSegmentsUntil(deadline);
     LOG_IF(WARNING, !results[i]) << "segments stay until the next start store="
@@ -350,9 +358,9 @@ std::vector<Engine::OpenedPartition> RocksEngine::OpenPartitions(
   if (fresh.empty()) return opened;
   const std::vector<Result<Place>> places = stores_->Find(refs);
   std::vector<std::shared_ptr<RocksPartitionLog>> logs(fresh.size());
-  RunInParallel(fresh.size(), fresh.size() / kLogsPerOpener + 1, [&](std::size_t i) {
-    opened[fresh[i]] = OpenLog(partitions[fresh[i]], places[i], logs[i]);
-  });
+  RunInParallel(
+      fresh.size(), std::min(fresh.size() / kLogsPerOpener + 1, OpenersMax()),
+      [&](std::size_t i) { opened[fresh[i]] = OpenLog(partitions[fresh[i]], places[i], logs[i]); });
   for (std::size_t i = 0; i < fresh.size(); ++i) {
     if (logs[i] == nullptr) continue;
     const std::int64_t lost = logs[i]->records_lost_at_open();
@@ -652,6 +660,7 @@ EngineStats RocksEngine::Stats(std::size_t partitions_max) const {
                                 .log_start = offsets.log_start,
                                 .high_watermark = offsets.high_watermark,
                                 .size_bytes = log->size_bytes(),
+                                .disk_bytes = log->DiskBytes(),
                                 .retention = log->retention_status(),
                                 .cleaning = cleaner_ ? cleaner_->StatusOf(*log) : std::nullopt});
   }

@@ -23,10 +23,13 @@ class Kind:
     roles: tuple[str, ...] = ROLES
     states: tuple[str, ...] = STATES
     damages: tuple[str, ...] = DAMAGES
+    is_compressed: bool = False
 
     def files(self, data: pathlib.Path) -> list[pathlib.Path]:
         """Oldest first."""
         found = [data / name for name in names_in(data) if re.fullmatch(self.pattern, name)]
+        if self.is_compressed:
+            found = [path for path in found if b"ZSTD" in path.read_bytes()]
         # The end of the property rocksdb.column.family.name, and its value.
         mark = f"name{self.family}".encode()
         return [path for path in found if not self.family or mark in path.read_bytes()]
@@ -63,6 +66,7 @@ KINDS = [
     Kind("reserve", "(quorum/)?reserve", damages=DAMAGES[:4]),
     *_database("store", _STORE),
     *(Kind(f"sst-{name}", _STORE + _SST, family) for name, family in _FAMILIES.items()),
+    Kind("sst-compressed", _STORE + _SST, _FAMILIES["log"], is_compressed=True),
     Kind("store-options", _STORE + r"/OPTIONS-\d+", states=("stopped",)),
     Kind("segment", _STORE + r"/segments/[-\d]+\.open", states=("running", *STATES[2:])),
     *_database("metadata", "metadata"),
@@ -79,6 +83,7 @@ OTHERS = {
     r"control\.sock": "a socket, which every start creates",
     _STORE + "/segments": "a directory",
     _STORE + r"/(segment-index(/.*)?|segments/[-\d]+\.sst)": "SegmentFileMatrixTest has them",
+    _STORE + r"/segments/\d+\.journal": "SegmentJournalTest has it, with and without a power cut",
     r".*(\.(dbtmp|tmp|new|taken)|\.repair(/.*)?|/anew-\d+(/.*)?)": "a start removes it unread",
     r".*damaged(-\w+)?(/.*)?|set-aside(/.*)?": "no client is served from it",
     r"FIRST_USERS|BOOTSTRAP|SEEDING": "read before there are records",

@@ -23,7 +23,7 @@ import file_kinds
 from scenario import Case, Scenario
 
 # These kinds are repaired differently in a cluster.
-REPAIRED = "store-(wal|manifest)|sst-(state|log|compacted)|segment|metadata-sst"
+REPAIRED = "store-(wal|manifest)|sst-(state|log|compacted|compressed)|segment|metadata-sst"
 
 
 def all_cases() -> list[Case]:

@@ -47,6 +47,8 @@ class Scenario:
             "gneiss.remote.url": f"file://{folder}/bucket",
         }
         more = bucket if case.kind.name == "remote-owner" else {}
+        if case.kind.is_compressed:
+            more = {"gneiss.storage.compression": "zstd", "gneiss.storage.compression.lag.ms": "0"}
         if (case.kind.name, case.damage, case.state) == ("store", "delete", "all-killed"):
             more = {"min.insync.replicas": "2"}  # or the lost replica may be the last of the ISR
         self._nodes = Deployment(stack, folder, 1 if self._is_alone else 3, more)
@@ -96,6 +98,9 @@ class Scenario:
             leader = self._nodes.nodes[self._case.role == "follower"]
             self._retry(lambda: self._nodes.elect(leader))
         self._model.write_round()
+        if self._case.kind.is_compressed:
+            files = functools.partial(self._case.kind.files, self._data)
+            wait_until(files, "a compressed file", SECONDS, retry_on=(FileNotFoundError,))
         self._victim.sleep()
         if not any(map(pathlib.Path.is_dir, self._case.kind.files(self._data))):
             self._keep_older_version()
@@ -109,7 +114,7 @@ class Scenario:
     def _flush_with_ldb(self) -> None:
         """A broker writes these SSTs only after megabytes."""
         kind = self._case.kind
-        if not kind.pattern.endswith("sst") or kind.files(self._data):
+        if not kind.pattern.endswith("sst") or kind.is_compressed or kind.files(self._data):
             return
         ldb = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "bin/gneiss-ldb")
         family = kind.family or "default"

@@ -79,6 +79,7 @@ struct PartitionStats {
   Offset log_start;
   Offset high_watermark;
   std::int64_t size_bytes = 0;
+  std::optional<std::uint64_t> disk_bytes{};
   RetentionStatus retention{};
   std::optional<CleaningStatus> cleaning = {};  // of a compacted partition
 };

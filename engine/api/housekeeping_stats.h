@@ -21,6 +21,8 @@ struct HousekeepingStats {
   std::uint64_t files_merged = 0;
   std::uint64_t merge_bytes_read = 0;
   std::uint64_t merge_bytes_written = 0;
+  std::uint64_t compression_bytes_read = 0;
+  std::uint64_t compression_bytes_written = 0;
   std::uint64_t postponed = 0;  // RocksDB was using the files
 };
 

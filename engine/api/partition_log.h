@@ -78,6 +78,8 @@ struct LogConfig {
   std::int64_t copy_lag_bytes = -1;
   // Rises when a topic gives up its objects. The log then starts with its local records.
   std::int32_t tier_epoch = 0;
+  // If set, SSTs of this age are compressed.
+  std::optional<std::int64_t> compression_lag_ms{};
   bool operator==(const LogConfig&) const = default;
 };
 
@@ -294,6 +296,8 @@ class PartitionLog {
   // and the size of all objects.
   virtual std::optional<TimestampMs> RemoteTimestampNear(Offset /*offset*/) const { return {}; }
   virtual std::optional<std::uint64_t> RemoteBytes() const { return {}; }
+  // The size of its SSTs and segments, and of the memtables that stand for its share of the WAL.
+  virtual std::optional<std::uint64_t> DiskBytes() const { return {}; }
 
   // For a follower that has got OFFSET_MOVED_TO_TIERED_STORAGE: in the background the log restarts
   // at the tiered end. Its leader holds the local log start for some seconds, to let it follow.

@@ -61,7 +61,7 @@ CleanableRange Measure(const std::vector<LogFile>& files, Offset log_start, Offs
   for (const LogFile& file : files) {
     if (file.max_offset < log_start) continue;
     const Offset end = file.max_offset + 1;
-    const auto bytes = static_cast<std::uint64_t>(file.file_bytes);
+    const auto bytes = static_cast<std::uint64_t>(file.uncompressed_bytes());
     range.clean_bytes += Share(bytes, begin, end, log_start, from);
     range.dirty_bytes += Share(bytes, begin, end, from, range.to);
     begin = std::max(begin, end);

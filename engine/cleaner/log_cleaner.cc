@@ -13,7 +13,9 @@
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
+#include "engine/housekeeping/file_rewrite.h"
 #include "engine/log/earlier_epochs.h"
+#include "engine/rocks/compressed_output.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_iterator.h"
 
@@ -124,7 +126,7 @@ std::set<Offset> EpochStartsBelow(const PartitionLog& log, Offset end) {
 
 std::uint64_t BytesOf(const LogFiles& files) {
   std::int64_t bytes = 0;
-  for (const LogFile& file : files.files()) bytes += file.file_bytes;
+  for (const LogFile& file : files.files()) bytes += file.uncompressed_bytes();
   return static_cast<std::uint64_t>(bytes);
 }
 
@@ -247,7 +249,7 @@ Status LogCleaner::CleanPieces(Run& run, RocksPartitionLog& log) {
     for (const LogFile& file : run.files.files()) {
       if (file.max_offset < from) continue;
       if (file.min_offset >= run.rules->end) break;
-      bytes += static_cast<std::uint64_t>(file.file_bytes);
+      bytes += static_cast<std::uint64_t>(file.uncompressed_bytes());
       if (!piece.files.empty() && bytes > run.piece_bytes_max) break;
       piece.files.push_back(file);
     }
@@ -335,6 +337,8 @@ Status LogCleaner::Rewrite(Run& run, const RocksPartitionLog& log, const Piece& 
   if (log.cuts() != run.cuts) return Fail(Errc::kNotFound, "the log was truncated concurrently");
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kNoCompression;
+  std::optional<CompressedOutput> compressed;
+  if (KeepsCompression(piece.files)) compressed.emplace(options);
   options.output_file_size_limit = run.piece_bytes_max;
   std::vector<std::string> inputs, outputs;
   for (const LogFile& file : piece.files) inputs.push_back(file.name);

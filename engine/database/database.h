@@ -90,6 +90,7 @@ class Family {
   rocksdb::ColumnFamilyHandle* handle_;
   const std::shared_ptr<FilterRules> rules_ = std::make_shared<FilterRules>();
   std::atomic<bool> claimed_ = false;
+  std::atomic<std::uint32_t> refused_claims_ = 0;
   SegmentList segments_;
   TableList tables_;
 };
@@ -101,10 +102,14 @@ class Family {
 class FamilyClaim {
  public:
   // Nothing while somebody else has it.
-  static std::optional<FamilyClaim> Try(std::shared_ptr<Family> family) {
-    if (family->claimed_.exchange(true, std::memory_order_acquire)) return std::nullopt;
-    return FamilyClaim(std::move(family));
+  static std::optional<FamilyClaim> Try(std::shared_ptr<Family> family, bool is_urgent = true) {
+    if (!family->claimed_.exchange(true, std::memory_order_acquire))
+      return FamilyClaim(std::move(family));
+    if (is_urgent) ++family->refused_claims_;
+    return std::nullopt;
   }
+  // How often an urgent Try has failed. It rises while somebody waits.
+  static std::uint32_t Refusals(const Family& family) { return family.refused_claims_; }
   ~FamilyClaim() {
     if (family_ != nullptr) family_->claimed_.store(false, std::memory_order_release);
   }

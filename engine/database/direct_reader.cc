@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/database/batch_cursor.h"
+#include "engine/files/compressed_blocks.h"
 #include "engine/files/data_blocks.h"
 #include "engine/files/table_mappings.h"
 #include "protocol/base/page_tables.h"
@@ -17,10 +18,14 @@ namespace {
 // one before has ended, and returns false to give the read up.
 class DirectRead {
  public:
-  DirectRead(const std::shared_ptr<const Family>& family, Offset from, const ReadLimits& limits)
-      : family_(family), limits_(limits), next_(from) {}
+  DirectRead(const std::shared_ptr<const Family>& family, Offset from, const ReadLimits& limits,
+             bool uses_index)
+      : family_(family), limits_(limits), uses_index_(uses_index), next_(from) {}
 
-  std::optional<ReadView> Run() && {
+  // After Run has given up: a table's blocks could not be walked in place.
+  bool may_be_compressed() const { return may_be_compressed_; }
+
+  std::optional<ReadView> Run() {
     // Listed first: a segment that RocksDB ingests meanwhile is in both places, never in none.
     const auto segments = family_->segments().segments();
     const Offset rocks_end = segments != nullptr ? segments->front()->begin() : limits_.upper_bound;
@@ -38,9 +43,9 @@ class DirectRead {
  private:
   bool WantsBelow(Offset end) const { return !is_done_ && next_ < end; }
 
+  bool MustTakeBatch() const { return limits_.at_least_one_batch && view_.batches.empty(); }
   bool Fits(std::size_t bytes) const {
-    return view_.bytes + bytes <= limits_.bytes_max ||
-           (limits_.at_least_one_batch && view_.batches.empty());
+    return view_.bytes + bytes <= limits_.bytes_max || MustTakeBatch();
   }
 
   [[gnu::always_inline]] void Offer(Offset base_offset, Offset last_offset,
@@ -75,6 +80,37 @@ class DirectRead {
     return !file->lost();
   }
 
+  // Only the index tells where a compressed block ends. It is not verified, so the first block must
+  // begin the file or not be after next_, and the others must follow it without a gap.
+  bool ReadByIndex(const TableMappings::Table& table, Offset end) {
+    const sst::IndexBlock index(table.mapping->Slice(table.index.at, table.index.bytes));
+    const auto found = index.Find(next_);
+    if (!found) return false;
+    std::optional<std::uint64_t> position;
+    for (std::size_t i = *found; WantsBelow(end);) {
+      is_done_ = !MustTakeBatch() && !sst::HasMemoryForBlocks();
+      if (is_done_) break;
+      const auto entry = index.At(i);
+      if (!entry || (position && entry->block.at != *position)) return false;
+      const auto block = sst::LoadBlock(table.mapping, entry->block);
+      if (!block) return false;
+      sst::DataBlockReader reader(block->view());
+      if (!reader.NextBatch()) return false;
+      if (!position && entry->block.at != 0 && reader.base_offset() > next_) {
+        --i;  // compaction may have removed next_
+        continue;
+      }
+      view_.batches.BeginRun(block->owner(), /*is_mapped=*/block->owner() == table.mapping);
+      do {
+        Offer(reader.base_offset(), reader.last_offset(), reader.batch());
+      } while (!is_done_ && reader.NextBatch());
+      if (!is_done_ && !reader.is_at_restarts()) return false;
+      position = entry->block.at + entry->block.bytes + sst::kTrailerBytes;
+      ++i;
+    }
+    return !table.mapping->lost();
+  }
+
   bool ReadTables() {
     const auto tables = family_->tables().Current(family_->db(), family_->handle());
     if (tables == nullptr) return false;
@@ -83,11 +119,16 @@ class DirectRead {
       const auto table = TableMappings::OfProcess().Get(family_->file_system(),
                                                         family_->db().GetName(), listed->number);
       if (!table || table->mapping->size() != listed->bytes) return false;
+      if (uses_index_) {
+        if (!ReadByIndex(*table, listed->last_key + 1)) return false;
+        continue;
+      }
       const auto bytes = table->mapping->Slice(0, table->mapping->size());
       const auto blocks = next_ <= listed->first_key
                               ? bytes.first(table->index.at)
                               : sst::DataBlocksFrom(bytes, table->index, next_);
-      if (!blocks || !ReadBlocks(table->mapping, *blocks, listed->last_key + 1)) return false;
+      may_be_compressed_ = !blocks || !ReadBlocks(table->mapping, *blocks, listed->last_key + 1);
+      if (may_be_compressed_) return false;
     }
     return true;
   }
@@ -118,16 +159,20 @@ class DirectRead {
 
   const std::shared_ptr<const Family>& family_;
   const ReadLimits limits_;
+  const bool uses_index_;
   ReadView view_;
   Offset next_;
   bool is_done_ = false;
+  bool may_be_compressed_ = false;
 };
 
 }  // namespace
 
 std::optional<ReadView> ReadDirectly(const std::shared_ptr<const Family>& family, Offset from,
                                      const ReadLimits& limits) {
-  return DirectRead(family, from, limits).Run();
+  DirectRead in_place(family, from, limits, /*uses_index=*/false);
+  if (auto view = in_place.Run(); !in_place.may_be_compressed()) return view;
+  return DirectRead(family, from, limits, /*uses_index=*/true).Run();
 }
 
 }  // namespace gneiss::engine

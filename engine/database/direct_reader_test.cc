@@ -10,7 +10,9 @@
 #include <string>
 
 #include "engine/database/partition_reader.h"
+#include "engine/files/compressed_blocks.h"
 #include "engine/files/table_mappings.h"
+#include "engine/housekeeping/file_rewrite.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/damage.h"
 #include "engine/testing/segmented_fixture.h"
@@ -43,6 +45,15 @@ class DirectReaderTest : public testing::SegmentedFixture {
     rocksdb::CompactRangeOptions options;
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
     ASSERT_TRUE(Partition()->db().CompactRange(options, family(), nullptr, nullptr).ok());
+  }
+
+  void CompressTables() {
+    TakeOver();
+    ASSERT_TRUE(testing::ComesTrue([this] {
+      LogFiles files;
+      return files.Refresh(Partition()) &&
+             RewriteFiles(Partition(), files.files(), INT64_MAX, {.compresses = true}).value().done;
+    }));
   }
 
   ReadLimits Everything(ReadTier tier = ReadTier::kAll) const {
@@ -106,6 +117,41 @@ class DirectReaderTest : public testing::SegmentedFixture {
 
   std::mt19937 random_{35};
 };
+
+TEST_F(DirectReaderTest, AgreesWithTheIteratorOnCompressedTablesWithGaps) {
+  std::string noise(140'000, '\0');  // its block is stored uncompressed
+  for (char& c : noise) c = static_cast<char>(random_());
+  Append({noise});
+  const Offset removed = Append({"at the start of a block"});
+  AppendMixed(200);
+  TakeOver();
+  Delete(removed.value());
+  RewriteTables();
+  CompressTables();
+  AppendMixed(20);
+  TakeOver();
+  AppendMixed(20);
+  ExpectSameAsIterator();
+}
+
+TEST_F(DirectReaderTest, ServesNoDamagedByteOfACompressedTable) {
+  for (const char filler : {'a', 'b'}) Append({std::string(132'000, filler)});
+  Append({"c"});
+  CompressTables();
+  ExpectNoDamageIsServed(TablePath());
+}
+
+TEST_F(DirectReaderTest, ReadsOfCompressedTablesGetShorterWhileOthersHoldTheMemory) {
+  constexpr std::size_t kBatches = 40;
+  for (std::size_t i = 0; i < kBatches; ++i) Append({std::string(900'000, 'v')});
+  CompressTables();
+  std::vector<ReadView> held;
+  while (sst::HasMemoryForBlocks() && held.size() < 20)
+    held.push_back(Read(Offset(0), Everything()).value());
+  EXPECT_EQ(Read(Offset(0), Everything())->batches.size(), 1U);
+  held.clear();
+  EXPECT_EQ(Read(Offset(0), Everything())->batches.size(), kBatches);
+}
 
 TEST_F(DirectReaderTest, AgreesWithTheIteratorAcrossTablesMemtableAndSegments) {
   AppendMixed(150);

@@ -70,12 +70,18 @@ class DataBlockReader {
     const std::byte* const trailer = at_ + restart_bytes;
     std::uint32_t checksum = 0;
     std::memcpy(&checksum, trailer + 1, sizeof checksum);
-    if (*trailer != kNoCompression || MaskedCrc(Crc32c({block_, trailer + 1})) != checksum) {
-      return false;
-    }
+    const std::span<const std::byte> covered(block_, trailer + 1);
+    const std::uint32_t crc =
+        batch_.size() < kPrefetchDistance ? Crc32c(covered) : Crc32cOfUncached(covered);
+    if (*trailer != kNoCompression || MaskedCrc(crc) != checksum) return false;
     block_ = at_ = trailer + kTrailerBytes;
     restarts_ = 0;
     return true;
+  }
+
+  // For one block without its trailer: whether all of its entries were read.
+  bool is_at_restarts() const {
+    return restarts_ > 0 && left() == (restarts_ + 1) * sizeof(std::uint32_t);
   }
 
   std::size_t left() const { return static_cast<std::size_t>(end_ - at_); }
@@ -107,6 +113,30 @@ class DataBlockReader {
   std::uint64_t base_ = 0;
   std::uint64_t last_ = 0;
   std::span<const std::byte> batch_;
+};
+
+// IndexBlock searches a table's index in place. It is not verified. Each entry is a restart point:
+//   entry := 0x00 key-length:1 key block-position:varint64 block-size:varint64 ...
+class IndexBlock {
+ public:
+  struct Entry {
+    Offset last_offset;
+    BlockHandle block{};
+  };
+
+  explicit IndexBlock(std::span<const std::byte> bytes);
+
+  std::optional<Entry> At(std::size_t i) const;
+  // The first block that ends at or after `offset`, or else the last.
+  std::optional<std::size_t> Find(Offset offset) const;
+
+ private:
+  static constexpr std::size_t kWordBytes = sizeof(std::uint32_t);
+
+  std::size_t WordAt(std::size_t at) const;
+
+  const std::span<const std::byte> bytes_;
+  std::size_t size_ = 0;
 };
 
 // The data blocks of `table` from one that begins at or before `offset`, or from the first. Nothing

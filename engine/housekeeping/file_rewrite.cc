@@ -10,17 +10,28 @@
 #include <vector>
 
 #include "engine/base/rocks_status.h"
+#include "engine/rocks/compressed_output.h"
 
 namespace gneiss::engine {
 
+bool KeepsCompression(std::span<const LogFile> files) {
+  std::int64_t surplus = 0;
+  for (const LogFile& file : files)
+    surplus += file.is_compressed ? file.batch_bytes : -file.batch_bytes;
+  return surplus > 0;
+}
+
 Result<RewriteResult> RewriteFiles(const std::shared_ptr<Family>& family,
-                                   std::span<const LogFile> files, std::int64_t bytes_max) {
-  const std::optional<FamilyClaim> claim = FamilyClaim::Try(family);
+                                   std::span<const LogFile> files, std::int64_t bytes_max,
+                                   const RewriteOptions& how) {
+  const std::optional<FamilyClaim> claim = FamilyClaim::Try(family, /*is_urgent=*/false);
   if (!claim) return RewriteResult{};
   std::vector<std::string> names;
   for (const LogFile& file : files) names.push_back(file.name);
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kNoCompression;
+  std::optional<CompressedOutput> compressed;
+  if (how.compresses) compressed.emplace(options, how.pace);
   options.output_file_size_limit = static_cast<std::uint64_t>(bytes_max);
   // CompactFiles works on the calling thread, whose counter tells the blocks that were read.
   const std::uint64_t& bytes_read = rocksdb::get_perf_context()->block_read_byte;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "engine/base/fault_point.h"
+#include "engine/housekeeping/file_compressor.h"
 
 // One round over all partitions:
 //
@@ -46,13 +47,17 @@ constexpr milliseconds kLogStartWaitMax{5'000};
 
 }  // namespace
 
-Housekeeper::Housekeeper(Options options) : options_(options), thread_([this] { Run(); }) {}
+Housekeeper::Housekeeper(Options options)
+    : options_(options),
+      compressor_(std::make_unique<FileCompressor>(*options.clock)),
+      thread_([this] { Run(); }) {}
 
 Housekeeper::~Housekeeper() { Stop(); }
 
 void Housekeeper::Stop() {
   attention_->Stop();
   if (thread_.joinable()) thread_.join();
+  compressor_->Stop();
 }
 
 void Housekeeper::Add(const std::shared_ptr<RocksPartitionLog>& log) {
@@ -62,7 +67,9 @@ void Housekeeper::Add(const std::shared_ptr<RocksPartitionLog>& log) {
 
 HousekeepingStats Housekeeper::stats() const {
   MutexLock lock(mutex_);
-  return stats_;
+  HousekeepingStats stats = stats_;
+  compressor_->AddStats(stats);
+  return stats;
 }
 
 void Housekeeper::Run() {
@@ -99,6 +106,7 @@ void Housekeeper::MakeRound() {
 void Housekeeper::LookAtAll() {
   MakeRound();
   Tend(std::chrono::nanoseconds::max());
+  compressor_->CompressAll();
 }
 
 void Housekeeper::LookAt(const AttentionList::Listed& listed) {
@@ -205,7 +213,10 @@ bool Housekeeper::Tend(std::chrono::nanoseconds budget) {
   bool finished = true;
   for (; at != keepers_.end() && finished; ++at) {
     PartitionHousekeeper& keeper = at->second;
-    if (!keeper.NeedsTending()) continue;
+    const bool needs_tending = keeper.NeedsTending();
+    if (const auto log = keeper.wants_compression() ? keeper.log() : nullptr)
+      compressor_->Watch(log);
+    if (!needs_tending) continue;
     keeper.DropExpired(counting_);
     while (finished && keeper.Merge(counting_)) finished = !time_is_up();
     if (time_is_up()) finished = false;

@@ -20,6 +20,8 @@
 
 namespace gneiss::engine {
 
+class FileCompressor;
+
 // Housekeeper applies retention to all partitions of an engine and joins their small files, on one
 // thread. Every check interval it looks at every partition, and at once at those on the attention
 // list; every few seconds it tends the files of those that were flushed or compacted since.
@@ -42,8 +44,8 @@ class Housekeeper {
   void Add(const std::shared_ptr<RocksPartitionLog>& log) EXCLUDES(mutex_);
   void Stop();
 
-  // What the thread does every check interval, and all merging that is to be done besides. For
-  // tests and measurements, which have their own time.
+  // What the thread does every check interval, and all merging and compression that is to be done
+  // besides. For tests and measurements, which have their own time.
   void LookAtAll() EXCLUDES(work_mutex_);
 
   HousekeepingStats stats() const EXCLUDES(mutex_);
@@ -86,6 +88,7 @@ class Housekeeper {
   std::vector<std::weak_ptr<RocksPartitionLog>> arrivals_ GUARDED_BY(mutex_);
   HousekeepingStats stats_ GUARDED_BY(mutex_);
 
+  const std::unique_ptr<FileCompressor> compressor_;
   std::thread thread_;  // last: it uses all of the above
 };
 

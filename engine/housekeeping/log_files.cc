@@ -48,6 +48,7 @@ void TakeProperties(const rocksdb::TableProperties& table, LogFile& file) {
     return seconds != 0 ? static_cast<TimestampMs>(seconds) * kMsPerSecond : listed;
   };
   file.written_first = or_listed(table.creation_time);
+  file.is_compressed = table.compression_name == "ZSTD";
   const std::optional<BatchProperties> batches = ReadBatchProperties(table);
   if (!batches) {
     const bool is_cut_alone = HoldsNoBatches(table) || file.max_offset == kBehindAll;

@@ -23,6 +23,10 @@ struct LogFile {
   std::int64_t batch_bytes = 0;
   std::int64_t file_bytes = 0;
   bool damaged = false;  // as far as is known: it is not to be rewritten
+  bool is_compressed = false;
+
+  // What merging and log compaction go by, so that compression does not change their results.
+  std::int64_t uncompressed_bytes() const { return is_compressed ? batch_bytes : file_bytes; }
 };
 
 // LogFiles knows the SSTs of one family. It reads the properties of files that it does not know

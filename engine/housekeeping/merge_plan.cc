@@ -22,12 +22,12 @@ class Window {
   bool Fits(const LogFile& next, const MergeRules& rules) const {
     const TimestampMs from = std::min(first_written_, next.written_first);
     const TimestampMs to = std::max(last_written_, next.written_first);
-    return bytes_ + next.file_bytes <= rules.bytes_max && to - from <= rules.span_ms_max;
+    return bytes_ + next.uncompressed_bytes() <= rules.bytes_max && to - from <= rules.span_ms_max;
   }
   void Add(const LogFile& file) {
     ++range_.count;
-    bytes_ += file.file_bytes;
-    largest_ = std::max(largest_, file.file_bytes);
+    bytes_ += file.uncompressed_bytes();
+    largest_ = std::max(largest_, file.uncompressed_bytes());
     first_written_ = std::min(first_written_, file.written_first);
     last_written_ = std::max(last_written_, file.written_first);
   }
@@ -57,7 +57,7 @@ MergeRules MergeRulesOf(const LogConfig& config) {
 
 std::optional<MergeRange> ChooseMerge(std::span<const LogFile> files, const MergeRules& rules) {
   const auto may_merge = [&](const LogFile& file) {
-    return file.level > 0 && !file.damaged && file.file_bytes * 2 <= rules.bytes_max;
+    return file.level > 0 && !file.damaged && file.uncompressed_bytes() * 2 <= rules.bytes_max;
   };
   for (std::size_t first = 0; first < files.size(); ++first) {
     if (!may_merge(files[first])) continue;

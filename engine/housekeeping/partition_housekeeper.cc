@@ -29,6 +29,7 @@ constexpr std::size_t kDropFilesMax = 256;
 std::int64_t MemoryAgeMax(const LogConfig& config, std::chrono::milliseconds check_interval) {
   std::int64_t age = config.segment_ms;
   if (config.cleanup_delete && config.retention_ms >= 0) age = std::min(age, config.retention_ms);
+  if (config.compression_lag_ms) age = std::min(age, *config.compression_lag_ms);
   return std::max<std::int64_t>(age, check_interval.count());
 }
 
@@ -321,6 +322,7 @@ void PartitionHousekeeper::FlushHidden(const View& view) {
 
 bool PartitionHousekeeper::NeedsTending() {
   const std::optional<View> view = GetView();
+  wants_compression_ = view && view->config.compression_lag_ms;
   if (!view || !Refresh(*view)) return false;
   const Offset durable = view->family->rules()->drop_below();
   return may_merge_ || (!files_.files().empty() && files_.files().front().max_offset < durable);
@@ -341,7 +343,8 @@ bool PartitionHousekeeper::Merge(HousekeepingStats& stats) {
   const std::span<const LogFile> files(files_.files().data() + range->first, range->count);
   GNEISS_FAULT_POINT("merge.before_rewrite");
   const Result<RewriteResult> result =
-      RewriteFiles(view->family, files, split ? view->config.segment_bytes : rules.bytes_max);
+      RewriteFiles(view->family, files, split ? view->config.segment_bytes : rules.bytes_max,
+                   {.compresses = KeepsCompression(files)});
   if (!result) {
     Report(result.error(), "merge");
     return NoteDamaged(*view->family, files, FileCheck::kWhole);  // the others may be worth another

@@ -52,6 +52,7 @@ class PartitionHousekeeper {
 
   // Whether there may be something to drop or to merge.
   bool NeedsTending();
+  bool wants_compression() const { return wants_compression_; }  // as of that call
 
  private:
   using View = RocksPartitionLog::View;
@@ -86,6 +87,7 @@ class PartitionHousekeeper {
   Offset files_end_;            // with full segments
   bool may_merge_ = false;      // the files have changed since none was worth it
   std::vector<LogPart> parts_;  // kept for its memory
+  bool wants_compression_ = false;
   Offset log_start_seen_;
   std::optional<Memory> memory_;     // as last looked at
   Offset memory_start_ = kNoOffset;  // and since when its oldest batch is known to be there

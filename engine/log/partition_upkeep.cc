@@ -47,6 +47,21 @@ void RocksPartitionLog::SetForecast(const LogSize::Forecast& forecast) {
   size_.SetForecast(forecast);
 }
 
+std::optional<std::uint64_t> RocksPartitionLog::DiskBytes() const {
+  const Result<ReadBounds> bounds = BoundsForRead();
+  if (!bounds) return std::nullopt;
+  if (bounds->family == nullptr) return 0;
+  const Family& family = *bounds->family;
+  std::uint64_t files = 0, memtables = 0;
+  family.db().GetIntProperty(family.handle(), rocksdb::DB::Properties::kLiveSstFilesSize, &files);
+  family.db().GetIntProperty(family.handle(), rocksdb::DB::Properties::kCurSizeAllMemTables,
+                             &memtables);
+  if (const auto segments = family.segments().segments()) {
+    for (const auto& segment : *segments) files += segment->file_bytes();
+  }
+  return files + memtables;
+}
+
 void RocksPartitionLog::ForgetSize() {
   MutexLock lock(mutex_);
   size_.Forget();

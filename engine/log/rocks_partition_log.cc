@@ -250,7 +250,11 @@ void RocksPartitionLog::SetConfig(const LogConfig& config) {
 
 void RocksPartitionLog::FitSegments() {
   family_->segments().SetOwner(ref_);
-  family_->segments().SetBytesMax(config_.segment_bytes);
+  // A truncation or a shutdown may have to wait until a file is compressed.
+  constexpr std::int64_t kCompressedAtOnce = std::int64_t{32} << 20;
+  family_->segments().SetBytesMax(config_.compression_lag_ms
+                                      ? std::min(config_.segment_bytes, kCompressedAtOnce)
+                                      : config_.segment_bytes);
 }
 
 Status RocksPartitionLog::CheckOpen() const {

@@ -88,6 +88,7 @@ class RocksPartitionLog final : public PartitionLog,
   bool WatchRemote(Offset from, const std::function<void()>& wake) const override;
   std::optional<TimestampMs> RemoteTimestampNear(Offset offset) const override;
   std::optional<std::uint64_t> RemoteBytes() const override;
+  std::optional<std::uint64_t> DiskBytes() const override;
   void AdoptTier(LeaderEpoch as) override;
   void HoldLocalStart() override;
   bool CheckAgainstTier(LeaderEpoch as) override;

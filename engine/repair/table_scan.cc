@@ -10,6 +10,8 @@
 #include <string>
 
 #include "engine/base/rocks_status.h"
+#include "engine/files/compressed_blocks.h"
+#include "engine/files/data_blocks.h"
 #include "engine/files/unreadable_table.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_scan.h"
@@ -102,6 +104,21 @@ void SalvageBlocks(const std::filesystem::path& file, const EntryFunction& entry
     return {};
   };
   if (!ScanSegment(file, SegmentFile(), give)) return;  // nothing can be read at all
+}
+
+// So can a compressed one, up to the first block that is damaged or not compressed.
+void SalvageCompressedBlocks(const std::filesystem::path& file, const EntryFunction& entry) {
+  const auto table = FileMapping::OpenWhole(file);
+  if (!table) return;
+  for (auto block = sst::CompressedBlockAt(**table, 0); block;
+       block = sst::CompressedBlockAt(**table, block->at + block->bytes + sst::kTrailerBytes)) {
+    const auto contents = sst::LoadBlock(*table, *block);
+    if (!contents) return;
+    for (sst::DataBlockReader reader(contents->view()); reader.NextBatch();) {
+      const format::BatchKey key = format::EncodeBatchKey(reader.last_offset());
+      entry({key.data(), key.size()}, AsText(reader.batch()));
+    }
+  }
 }
 
 // The footer has no checksum: with a wrong one blocks may seem to be empty.
@@ -199,6 +216,7 @@ std::optional<std::vector<format::OffsetRange>> SalvageTable(const std::filesyst
       return skipped;
     }
   }
+  if (!any) SalvageCompressedBlocks(file, count);
   if (!any) SalvageBlocks(file, entry);
   return std::nullopt;
 }

@@ -7,6 +7,7 @@
 
 #include "engine/base/rocksdb_releases.h"
 #include "engine/rocks/batch_properties.h"
+#include "engine/rocks/compressed_output.h"
 #include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
@@ -48,6 +49,9 @@ rocksdb::BlockBasedTableOptions TableOptions() {
   // The CRC goes through our instruction (rocksdb_crc32c.h). RocksDB's default, XXH3, is built for
   // SSE2 in Debian's package and took more than half of the CPU time of reading a file.
   table.checksum = rocksdb::kCRC32c;
+  table.flush_block_policy_factory = CompressedOutput::NewPolicyFactory();
+  table.enable_index_compression = false;  // fetches search it in place
+  table.verify_compression = true;         // the original is deleted afterwards
   return table;
 }
 
@@ -81,7 +85,8 @@ rocksdb::DBOptions StoreDbOptions(const StoreBudget& budget) {
   // Two flushes: one waits for the disk's fsync while the other writes, or a steady load of large
   // batches stalls at half the disk's speed.
   options.max_background_flushes = 2;
-  options.max_background_compactions = std::max(1, budget.background_threads - 1);
+  // A paced CompactFiles takes one for seconds. RocksDB uses the second if level 0 grows.
+  options.max_background_compactions = std::max(2, budget.background_threads - 1);
   // A value in a mapped block is served from where it lies.
   options.allow_mmap_reads = true;
   options.advise_random_on_open = false;  // readahead: 605 MB/s cold instead of 57
@@ -95,7 +100,7 @@ rocksdb::DBOptions StoreDbOptions(const StoreBudget& budget) {
 
 rocksdb::ColumnFamilyOptions PartitionFamilyOptions(const StoreBudget& budget) {
   rocksdb::ColumnFamilyOptions options;
-  options.compression = rocksdb::kNoCompression;  // batches come compressed if anyone wants it
+  options.compression = rocksdb::kNoCompression;  // but see CompressedOutput
   options.bottommost_compression = rocksdb::kNoCompression;
   options.num_levels = 2;  // each further level costs every family memory
   options.arena_block_size = std::size_t{4} << 10;
@@ -123,7 +128,9 @@ rocksdb::ColumnFamilyOptions StateFamilyOptions() {
   options.level0_slowdown_writes_trigger = 10'000;
   options.level0_stop_writes_trigger = 10'000;
   options.write_buffer_size = std::size_t{8} << 20;
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions()));
+  rocksdb::BlockBasedTableOptions table = TableOptions();
+  table.block_size = std::size_t{4} << 10;  // each lookup verifies a whole block
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
 }
 

@@ -20,6 +20,7 @@
 #include "server/config/remote_keys.h"
 #include "server/config/seed_format_key.h"
 #include "server/config/share_keys.h"
+#include "server/config/storage_keys.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/schema_ids_config.h"
 
@@ -272,6 +273,7 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (const ConfigKey* console = Find(kConsoleKeys, name)) return *console;
   if (const ConfigKey* registry = Find(kRegistryKeys, name)) return *registry;
   if (const ConfigKey* remote = Find(kRemoteKeys, name)) return *remote;
+  if (const ConfigKey* storage = Find(kStorageKeys, name)) return *storage;
   // Rates that have no default and that Kafka describes only when they are set: bytes per second.
   constexpr std::string_view kReplicationRates[] = {
       "follower.replication.throttled.rate",
@@ -319,6 +321,7 @@ std::string_view NearestBrokerKey(std::string_view name) {
   for (const ConfigKey& key : kConsoleKeys) names.push_back(key.name);
   for (const ConfigKey& key : kRegistryKeys) names.push_back(key.name);
   for (const ConfigKey& key : kRemoteKeys) names.push_back(key.name);
+  for (const ConfigKey& key : kStorageKeys) names.push_back(key.name);
   return NearestName(name, names);
 }
 

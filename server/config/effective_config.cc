@@ -335,6 +335,8 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.remote_detached = has_bucket && IsDetachedFromBucket(image);
   config.has_remote_source = has_bucket && overrides.contains(kRemoteSourceConfig);
   if (has_bucket) config.remote_delete_delay_ms = values.Long("gneiss.remote.delete.delay.ms");
+  if (values.Text("gneiss.storage.compression") == "zstd")
+    config.storage_compression_lag_ms = values.Long("gneiss.storage.compression.lag.ms");
   config.tier_epoch = TierEpochOf(overrides);
   if (WantsTiering(overrides)) ReadTiering(values, config);
   config.segment_bytes = values.Int(

@@ -6,6 +6,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,7 @@ struct TopicConfig {
   int gzip_level = -1;
   int lz4_level = 9;
   int zstd_level = 3;
+  std::optional<std::int64_t> storage_compression_lag_ms{};  // unset: no compression
   std::int64_t delete_retention_ms = 86'400'000;
   std::int64_t flush_messages = kLongMax;
   std::int64_t flush_ms = kLongMax;

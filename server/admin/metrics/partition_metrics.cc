@@ -86,11 +86,14 @@ void AddPartitionMetrics(const engine::EngineStats& stats, MetricFamilies& out) 
                         "The offset after the last record that consumers see.");
   auto size = out.Gauge("gneiss_partition_size_bytes",
                         "Bytes of the batches from the log start to the end.");
+  auto disk = out.Gauge("gneiss_partition_disk_bytes",
+                        "Bytes that the partition takes on disk, after storage compression.");
   for (const PartitionStats& partition : stats.partitions) {
     const Labels labels = LabelsOf(partition);
     start.Add(labels, static_cast<double>(partition.log_start.value()));
     high.Add(labels, static_cast<double>(partition.high_watermark.value()));
     size.Add(labels, static_cast<double>(partition.size_bytes));
+    if (partition.disk_bytes) disk.Add(labels, *partition.disk_bytes);
   }
   AddRetention(stats.partitions, out);
   AddCleaning(stats.partitions, out);

@@ -80,6 +80,10 @@ constexpr Figure<HousekeepingStats> kHousekeepingMetrics[] = {
      &HousekeepingStats::merge_bytes_read},
     {MetricType::Counter, "gneiss_merge_written_bytes_total", "Bytes written to merge small files.",
      &HousekeepingStats::merge_bytes_written},
+    {MetricType::Counter, "gneiss_compression_read_bytes_total",
+     "Bytes of files before storage compression.", &HousekeepingStats::compression_bytes_read},
+    {MetricType::Counter, "gneiss_compression_written_bytes_total",
+     "Bytes of files after storage compression.", &HousekeepingStats::compression_bytes_written},
 };
 
 constexpr Figure<CleanerStats> kCleanerMetrics[] = {

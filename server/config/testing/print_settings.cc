@@ -9,6 +9,7 @@
 #include "server/config/registry_keys.h"
 #include "server/config/remote_keys.h"
 #include "server/config/share_keys.h"
+#include "server/config/storage_keys.h"
 
 namespace {
 
@@ -32,5 +33,6 @@ int main() {
   PrintKeys("Broker", gneiss::server::kConsoleKeys);
   PrintKeys("Broker", gneiss::server::kRegistryKeys);
   PrintKeys("Broker", gneiss::server::kRemoteKeys);
+  PrintKeys("Broker", gneiss::server::kStorageKeys);
   PrintKeys("Group", gneiss::server::GroupKeys());
 }

@@ -61,6 +61,7 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   config.max_compaction_lag_ms = topic.max_compaction_lag_ms;
   config.min_cleanable_dirty_ratio = topic.min_cleanable_dirty_ratio;
   config.flush_messages = topic.flush_messages;
+  config.compression_lag_ms = topic.storage_compression_lag_ms;
   config.flush_ms = topic.flush_ms;
   config.producer_id_expiration_ms = topic.producer_id_expiration_ms;
   // On followers too: any of them may be the leader when the replica returns.

@@ -59,15 +59,16 @@ void AddTopicSums(const TopicImage& topic, const TopicFigures& figures, boost::j
   out["size_bytes"] = OrNull(bytes);
 }
 
-// No Kafka API has it, so it is known only for this broker's replicas, and to who gets the local
-// size.
-std::optional<std::int64_t> RemoteSize(ClusterReader& reader, const TopicFigures& figures,
-                                       const PartitionSet& partitions) {
+// No Kafka API has these, so they are known only for this broker's replicas, and to who gets the
+// local size.
+std::optional<std::int64_t> ReplicaSize(ClusterReader& reader, const TopicFigures& figures,
+                                        const PartitionSet& partitions,
+                                        decltype(&engine::PartitionLog::DiskBytes) size) {
   std::int64_t sum = 0;
   for (const TopicPartition& tp : partitions) {
     const PartitionPtr replica =
         reader.request().broker.partitions().FindReplica(tp.topic, tp.partition);
-    const auto bytes = replica != nullptr ? replica->log->RemoteBytes() : std::nullopt;
+    const auto bytes = replica != nullptr ? (*replica->log.*size)() : std::nullopt;
     if (!bytes || !figures.sizes.contains(tp)) return std::nullopt;
     sum += static_cast<std::int64_t>(*bytes);
   }
@@ -193,18 +194,30 @@ JsonResult GetTopic(ClusterReader& reader, const History& history) {
   const PartitionSet all = PartitionsOf(*topic);
   const bool is_tiered =
       WantsTiering(reader.image()->Configs(ConfigResourceType::kTopic, topic->name));
+  const bool is_compressed = std::ranges::any_of(all, [&](const TopicPartition& tp) {
+    const PartitionPtr replica = request.broker.partitions().FindReplica(tp.topic, tp.partition);
+    return replica != nullptr && replica->config->storage_compression_lag_ms;
+  });
+  const auto add_sizes = [&](const PartitionSet& of, boost::json::object& to) {
+    using engine::PartitionLog;
+    if (is_tiered)
+      to["remote_size_bytes"] =
+          OrNull(ReplicaSize(reader, figures, of, &PartitionLog::RemoteBytes));
+    if (is_compressed)
+      to["disk_size_bytes"] = OrNull(ReplicaSize(reader, figures, of, &PartitionLog::DiskBytes));
+  };
   std::vector<TopicPartition> ordered(all.begin(), all.end());
   boost::json::array partitions;
   for (const TopicPartition& tp : paging.PageOf(ordered)) {
     boost::json::object row{{"partition", tp.partition.value()},
                             {"size_bytes", OrNull(ValueAt(figures.sizes, tp))}};
-    if (is_tiered) row["remote_size_bytes"] = OrNull(RemoteSize(reader, figures, {tp}));
+    add_sizes({tp}, row);
     AddReplicas(*reader.FindPartition(tp), row);
     AddBounds(ValueAt(figures.bounds, tp), row);
     partitions.emplace_back(std::move(row));
   }
   boost::json::object out = TopicSummary(*topic, figures, request.access, history);
-  if (is_tiered) out["remote_size_bytes"] = OrNull(RemoteSize(reader, figures, all));
+  add_sizes(all, out);
   out["protected"] = reader.IsProtected(topic->name);
   out["id"] = topic->id.ToString();
   out["partitions"] = std::move(partitions);

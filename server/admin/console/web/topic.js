@@ -15,11 +15,11 @@ import { button, card, heading, link, paged, stats, table, tabs } from "./widget
 const TABS = ["records", "groups", "partitions", "configs"];
 
 function sizeFields(topic) {
-  if (!("remote_size_bytes" in topic)) return [["Size", "size_bytes"]];
   return [
-    ["Local size", "size_bytes"],
+    ["remote_size_bytes" in topic ? "Local size" : "Size", "size_bytes"],
+    ["On disk", "disk_size_bytes"],
     ["Remote size", "remote_size_bytes"],
-  ];
+  ].filter(([, field]) => field in topic);
 }
 
 function summary(topic) {
