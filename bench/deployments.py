@@ -44,12 +44,20 @@ class Deployment(abc.ABC):
     @abc.abstractmethod
     def create(self, topic: str, partitions: int) -> None: ...
 
+    def configure(self, topic: str, configs: dict[str, str]) -> None:
+        changes = [{"Name": name, "Value": value} for name, value in configs.items()]
+        resource = {"ResourceType": 2, "ResourceName": topic, "Configs": changes}
+        self._change("IncrementalAlterConfigs", 1, Resources=[resource])
+
     def delete(self, topic: str) -> None:
-        with contextlib.closing(WireClient(f"{HOST}:{self.server.port}", "bench", 120)) as client:
-            response: Any = client.call("DeleteTopics", 4, TopicNames=[topic], TimeoutMs=60_000)
-        if response["Responses"][0]["ErrorCode"]:
-            sys.exit(f"{self.server.name} does not delete {topic}: {response}")
+        self._change("DeleteTopics", 4, TopicNames=[topic], TimeoutMs=60_000)
         self.settle()
+
+    def _change(self, api: str, version: int, **fields: Any) -> None:
+        with contextlib.closing(WireClient(f"{HOST}:{self.server.port}", "bench", 120)) as client:
+            response: Any = client.call(api, version, **fields)
+        if response["Responses"][0]["ErrorCode"]:
+            sys.exit(f"{self.server.name} refuses {api}: {response}")
 
     def load(self, **workload: object) -> Figures:
         return brokers.load(self.flags.raw_load, self.server, **workload)

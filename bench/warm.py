@@ -41,7 +41,7 @@ def warm_up(row: Row, on: Deployment, steady: int, seconds_max: float) -> bool:
         began, compiled = time.monotonic(), on.compiler_seconds()
         if began >= deadline:
             return False
-        rate = row.rate(row.run(on))
+        rate = row.rate(row.warm_up(on))
         cores = (on.compiler_seconds() - compiled) / (time.monotonic() - began)
         windows.append(Window(rate, cores))
         progress(f"warm-up, {row.title}: rate {table.number(rate)}, compiler {cores:.2f} cores")
@@ -139,10 +139,12 @@ def print_versions(flags: argparse.Namespace) -> None:
 def parse_flags() -> argparse.Namespace:
     parser = brokers.flag_parser(__doc__ or "")
     parser.add_argument("--raw_load", default=str(ROOT / "build/bin/raw_load"))
+    parser.add_argument("--load", default=str(ROOT / "build/bin/broker_bench"))
     parser.add_argument(
         "--rows", nargs="+", choices=ROWS, default=list(ROWS), metavar="ROW", help=", ".join(ROWS)
     )
     parser.add_argument("--seconds", type=float, default=3, help="of one run of a load")
+    parser.add_argument("--fsync_seconds", type=float, default=30, help="the same with fsync")
     parser.add_argument(
         "--megabytes", type=int, default=2000, help="the most that one run writes; fills follow it"
     )

@@ -6,6 +6,7 @@ import dataclasses
 import sys
 import time
 
+import brokers
 import machine
 from brokers import Figures
 from deployments import Cluster, Deployment, SingleBroker
@@ -20,7 +21,7 @@ Flags = dict[str, object]  # of raw_load
 
 @dataclasses.dataclass
 class Row(abc.ABC):
-    """On each broker: prepare() once, run() for each warm-up window and round, then finish()."""
+    """On each broker: prepare(), warm_up() for each window, run() for each round, finish()."""
 
     title: str
     partitions: int
@@ -38,6 +39,9 @@ class Row(abc.ABC):
     @abc.abstractmethod
     def run(self, on: Deployment) -> Figures:
         """By unit."""
+
+    def warm_up(self, on: Deployment) -> Figures:
+        return self.run(on)
 
     def finish(self, on: Deployment) -> None:
         on.delete(TOPIC)
@@ -97,6 +101,36 @@ class BulkProduce(Produce):
         return figures
 
 
+class SyncedProduce(Row):
+    """With flush.messages=1 on a new topic, for --fsync_seconds: long enough for the background
+    work to count."""
+
+    def prepare(self, on: Deployment) -> None:
+        super().prepare(on)
+        on.configure(TOPIC, {"flush.messages": "1"})
+        on.settle()
+
+    def run(self, on: Deployment) -> Figures:
+        figures = self._measure(on, seconds=on.flags.fsync_seconds, **self.produce)
+        self.finish(on)
+        self.prepare(on)
+        return figures
+
+    def warm_up(self, on: Deployment) -> Figures:
+        return self._measure(on, seconds=on.flags.seconds, **self.produce)
+
+
+class ClientProduce(BulkProduce):
+    """Through librdkafka, with broker_bench's flags."""
+
+    def _measure(self, on: Deployment, **_: object) -> Figures:
+        megabytes = self._megabytes(on)
+        flags = {"topic": TOPIC, "records": megabytes * 1000, "record_bytes": 1000, **self.produce}
+        with on.measured():
+            ran = brokers.load(on.flags.load, on.server, **flags)
+        return {MB_PER_S: ran["mb_per_s"], CPU: on.usage.cpu_seconds / (megabytes / 1000)}
+
+
 @dataclasses.dataclass
 class Fetch(Row):
     """Readers replay the topic from the page cache for --seconds."""
@@ -109,6 +143,17 @@ class Fetch(Row):
 
     def run(self, on: Deployment) -> Figures:
         return self._measure(on, workload="fetch", seconds=on.flags.seconds, **self.fetch)
+
+
+class FirstFetch(Fetch):
+    """One reader reads each byte of a new topic once, so no cache of the broker's can help."""
+
+    def run(self, on: Deployment) -> Figures:
+        on.quiesce()
+        figures = self._measure(on, workload="fetch", passes=1)
+        self.finish(on)
+        self.prepare(on)
+        return figures
 
 
 class ColdFetch(Fetch):
@@ -195,6 +240,8 @@ ROWS: dict[str, Row] = {
         volume=0.25,
         goal=(1.0, 1.2),
     ),
+    "once-large": FirstFetch("one reader reads 256 KB batches once", 6, LARGE, {}, volume=0.3),
+    "once-tiny": FirstFetch("one reader reads 200 B records once", 24, TINY, {}, volume=0.1),
     "produce-large": BulkProduce(
         "produce 256 KB batches, 2 connections, 5 in flight", 6, LARGE, goal=(2.2, 0.34)
     ),
@@ -229,6 +276,21 @@ ROWS: dict[str, Row] = {
         WIDE,
         volume=0.25,
         goal=(1.7, 0.45),
+    ),
+    "fsync-medium": SyncedProduce(
+        "fsync 6 batches of 16 KB a request, 24 partitions", 24, MEDIUM, units=(MB_PER_S, CPU, P99)
+    ),
+    "fsync-wide": SyncedProduce(
+        "fsync 500 batches of 1 KB a request, 2000 partitions",
+        2000,
+        WIDE,
+        units=(MB_PER_S, CPU, P99),
+    ),
+    "fsync-connections": SyncedProduce(
+        "fsync one 200 B record a request, 200 connections",
+        24,
+        {"record_bytes": 200, "connections": 200},
+        units=(REQUESTS_PER_S, CPU),
     ),
     "tail": Tail(
         "50 readers at the tail, 100 batches of 16 KB a second",
@@ -270,6 +332,13 @@ ROWS: dict[str, Row] = {
     ),
     "replicated": BulkProduce(
         "produce 256 KB batches, replication factor 3", 6, LARGE, volume=0.3, cluster=True
+    ),
+    "replicated-client": ClientProduce(
+        "librdkafka produces 1 KB records, replication factor 3",
+        6,
+        {"replicas": 3},
+        volume=0.3,
+        cluster=True,
     ),
     "catch-up": CatchUp("an empty follower catches up on 16 KB batches", 6, MEDIUM, cluster=True),
 }
