@@ -61,7 +61,9 @@ def classpath(work_dir: str | pathlib.Path, pom: str | pathlib.Path, **propertie
             goal = [DEPENDENCY_PLUGIN + ":build-classpath", f"-Dmdep.outputFile={written}"]
             options = " ".join([*FRUGAL_JVM, os.environ.get("MAVEN_OPTS", "")])
             with locked(work_dir, "maven"):  # its local repository has no lock
-                download("Maven", [*maven, *goal], variables={"MAVEN_OPTS": options})
+                # The options for a broker may name another collector.
+                own = {"MAVEN_OPTS": options, "JDK_JAVA_OPTIONS": ""}
+                download("Maven", [*maven, *goal], variables=own)
             written.rename(cached)
         return cached.read_text().strip()
 
