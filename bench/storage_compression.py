@@ -70,9 +70,9 @@ def replay(on: SingleBroker, state: str) -> Figures:
 
 def latencies(on: SingleBroker, state: str) -> Figures:
     """End to end, at 2000 records a second."""
-    load = {"topic": "live", "record_bytes": 50, "rate": 2000, "seconds": 2}
-    client = brokers.load(on.flags.load, on.server, workload="latency", **load)
-    raw = on.load(workload="tail", **load)
+    load = {"record_bytes": 50, "rate": 2000, "seconds": 2}
+    client = brokers.load(on.flags.load, on.server, workload="latency", topic=state, **load)
+    raw = on.load(workload="tail", topic="live", **load)
     return {
         f"{state}: p99, librdkafka (ms)": client["p99_ms"],
         f"{state}: p99, raw requests (ms)": raw["p99_ms"],
