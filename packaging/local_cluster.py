@@ -28,19 +28,26 @@ LOG_TAIL_LINES = 5
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
+def reserve_port(wanted: int) -> int:
+    """Until this process ends, the system does not pick it for others. A node can listen on it."""
+    with socket.socket() as holder:
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            holder.bind((HOST, wanted))
+        except (OSError, OverflowError) as error:
+            sys.exit(f"cannot listen on port {wanted}: {error}; choose another --port")
+        port = int(holder.getsockname()[1])
+        holder.detach()
+    return port
+
+
 def choose_ports(first: int) -> list[int]:
     """Of the brokers, then of the controllers. Exits if one is in use."""
-    ports = []
-    with contextlib.ExitStack() as held:
-        for offset in (0, CONTROLLER_PORT_OFFSET):
-            for index in range(len(NODE_IDS)):
-                wanted = first + offset + index if first else 0
-                try:
-                    probe = held.enter_context(socket.create_server((HOST, wanted)))
-                except (OSError, OverflowError) as error:
-                    sys.exit(f"cannot listen on port {wanted}: {error}; choose another --port")
-                ports.append(probe.getsockname()[1])
-    return ports
+    return [
+        reserve_port(first + offset + index if first else 0)
+        for offset in (0, CONTROLLER_PORT_OFFSET)
+        for index in range(len(NODE_IDS))
+    ]
 
 
 def write_configs(files: list[pathlib.Path], first_port: int) -> None:

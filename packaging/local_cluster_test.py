@@ -11,6 +11,8 @@ import sys
 import tempfile
 import unittest
 
+from local_cluster import reserve_port
+
 SCRIPT = pathlib.Path(__file__).with_name("local_cluster.py")
 SECONDS = 60
 
@@ -23,7 +25,8 @@ class LocalClusterTest(unittest.TestCase):
 
     def expect(self, pattern: str) -> str:
         line = self.cluster.stdout.readline()
-        self.assertRegex(line, pattern)
+        logs = [one.read_text()[-1000:] for one in sorted(self.folder.glob("*.log"))]
+        self.assertRegex(line, pattern, "\n".join(logs))
         return re.search(pattern, line)[1]
 
     def start(self) -> None:
@@ -54,6 +57,9 @@ class LocalClusterTest(unittest.TestCase):
         self.cluster.send_signal(signal.SIGINT)
         self.assert_all_exit(0)
 
+        for config in self.folder.glob("*.properties"):
+            for port in re.findall(r"//[\d.]+:(\d+)", config.read_text()):
+                reserve_port(int(port))
         self.start()
         self.assertEqual(self.expect(r"^ready bootstrap.servers=(\S+)"), servers)
         self.expect(r"^console at (http://127.0.0.1:\d+/)")
