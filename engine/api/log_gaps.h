@@ -22,6 +22,10 @@ Result<bool> HasAllRecords(const PartitionLog& log, Offset from, Offset end);
 std::optional<EpochEnd> EndOfEpochForConsumer(const PartitionLog& log, LeaderEpoch epoch,
                                               ReadTier tier);
 
+// For a consumer whose read with `limits` was empty. If the next batch begins at or after the upper
+// bound, as it may after a repair, returns an empty batch that takes the consumer there.
+Result<ReadView> ReadGap(const PartitionLog& log, Offset from, const ReadLimits& limits);
+
 // For a follower that would take them for the start of an epoch, as Kafka's do. A view with nothing
 // else keeps them, so that the follower advances.
 void RemoveGapBatches(ReadView& view);

@@ -240,6 +240,9 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
     read.bytes_max = std::min(wanted, limits::kFetchBytesOnLoopMax - bytes_);
   }
   Result<engine::ReadView> view = item.partition->log->Read(item.target->fetch_offset, read);
+  if (view && view->batches.empty() && read.at_least_one_batch &&
+      upper_bound < offsets.high_watermark)
+    view = engine::ReadGap(*item.partition->log, item.target->fetch_offset, read);
   if (!view) {
     if (view.error().code == Errc::kWouldBlock) return Outcome::kWouldBlock;
     answer.awaits_download = view.error().code == Errc::kRemotePending;

@@ -80,6 +80,21 @@ class FetchPassTest : public ::testing::Test {
   std::size_t readable_ = 0;
 };
 
+TEST_F(FetchPassTest, AConsumerPassesLostRecordsBeforeAnOpenTransaction) {
+  struct LogWithoutItsFirstBatch : FakePartitionLog {
+    using FakePartitionLog::FakePartitionLog;
+    Result<engine::ReadView> Read(Offset from, const engine::ReadLimits& limits) const override {
+      return FakePartitionLog::Read(std::max(from, Offset(4)), limits);
+    }
+  };
+  logs_[0] = std::make_shared<LogWithoutItsFirstBatch>(TopicPartition{"t", PartitionId(0)});
+  logs_[0]->Put(4);
+  logs_[0]->SetLastStable(logs_[0]->Put());
+  const auto answers = Read({.bound = FetchBound::kLastStableOffset, .bytes_max = kMegabyte});
+  ASSERT_EQ(answers[0].view.bytes, records::kHeaderBytes);
+  EXPECT_EQ(OffsetBehind(answers[0].view.batches.back()), Offset(4));
+}
+
 TEST_F(FetchPassTest, EveryPartitionIsReadUpToItsHighWatermark) {
   logs_[0]->Put(2);
   logs_[0]->Put(3);
