@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/format/lost_records.h"
-
 namespace gneiss::engine {
 namespace {
 
@@ -60,22 +58,6 @@ std::optional<EpochEnd> EndOfEpochForConsumer(const PartitionLog& log, LeaderEpo
     end.end_offset = *behind;
   }
   return end;
-}
-
-Result<ReadView> ReadGap(const PartitionLog& log, Offset from, const ReadLimits& limits) {
-  GNEISS_ASSIGN_OR_RETURN(
-      const ReadView next,
-      log.Read(from, {.bytes_max = 1, .upper_bound = log.offsets().log_end, .tier = limits.tier}));
-  ReadView gap;
-  if (next.batches.empty()) return gap;
-  GNEISS_ASSIGN_OR_RETURN(const auto header,
-                          records::BatchHeader::Parse(next.batches.front().view()));
-  if (header.base_offset < limits.upper_bound) return gap;
-  const Offset last = limits.upper_bound - 1;
-  gap.batches.push_back(
-      SharedBytes::CopyOf(BatchOfLost(last, last + 1, log.EpochAt(last)).bytes()));
-  gap.bytes = records::kHeaderBytes;
-  return gap;
 }
 
 void RemoveGapBatches(ReadView& view) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "engine/api/commit_burst.h"
+#include "engine/api/log_gaps.h"
 #include "engine/database/batch_cursor.h"
 #include "engine/database/direct_reader.h"
 #include "engine/database/partition_reader.h"
@@ -314,6 +315,22 @@ Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) 
   if (!view.batches.empty()) BeginGapAt(from, view.batches);
   if (from < bounds.earlier.end) RestampEarlierBatches(view, bounds.earlier);
   return view;
+}
+
+Result<ReadView> ReadGap(const PartitionLog& log, Offset from, const ReadLimits& limits) {
+  GNEISS_ASSIGN_OR_RETURN(
+      const ReadView next,
+      log.Read(from, {.bytes_max = 1, .upper_bound = log.offsets().log_end, .tier = limits.tier}));
+  ReadView gap;
+  if (next.batches.empty()) return gap;
+  GNEISS_ASSIGN_OR_RETURN(const auto header,
+                          records::BatchHeader::Parse(next.batches.front().view()));
+  if (header.base_offset < limits.upper_bound) return gap;
+  const Offset last = limits.upper_bound - 1;
+  gap.batches.push_back(
+      SharedBytes::CopyOf(BatchOfLost(last, last + 1, log.EpochAt(last)).bytes()));
+  gap.bytes = records::kHeaderBytes;
+  return gap;
 }
 
 Result<ReadView> RocksPartitionLog::ReadStored(const ReadBounds& bounds, Offset from,
