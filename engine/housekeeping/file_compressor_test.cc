@@ -80,12 +80,13 @@ TEST_F(FileCompressorTest, FilesThatWouldNotShrinkOrAreDamagedAreLeftAlone) {
   std::mt19937 random(1);
   std::string noise(50'000, '\0');
   for (char& c : noise) c = static_cast<char>(random());
+  WriteFile();  // to be damaged: the compressor gets to it last, and then pauses
   Put({{"noise", noise}});
   Flush();
-  for (int i = 0; i < 2; ++i) WriteFile();
+  WriteFile();
   ASSERT_TRUE(testing::ComesTrue([this] { return Files()[1].level > 0; }));
   const std::vector<LogFile> before = Files();
-  testing::FlipByteAt(store().path() / before[1].name, 20'000);
+  testing::FlipByteAt(store().path() / before[0].name, 20'000);
   SetLag(0);
   Compress(2);
   EXPECT_EQ(Files()[0].name, before[0].name);
