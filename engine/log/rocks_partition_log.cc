@@ -50,6 +50,20 @@ RocksPartitionLog::RocksPartitionLog(Options options, const LogConfig& config)
       replication_(options_.replication),
       producers_checked_(options_.clock->WallMs()) {}
 
+namespace {
+
+// A kill may have come between a write and its fsync. The producer's retry is acknowledged without
+// another write, and so is what a follower has.
+Status SyncRecoveredSegments(const Family& family, const LogConfig& config) {
+  const auto segments = family.segments().segments();
+  constexpr std::int64_t kNever = std::numeric_limits<std::int32_t>::max();
+  if (segments == nullptr || std::min(config.flush_messages, config.flush_ms) >= kNever) return {};
+  for (const auto& segment : *segments) GNEISS_RETURN_IF_ERROR(segment->Sync());
+  return {};
+}
+
+}  // namespace
+
 Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options options,
                                                                    const LogConfig& config) {
   const std::shared_ptr<Store> store_of_log = options.place.store;
@@ -73,6 +87,7 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
       // again.
       const Replication copies = config.is_mirrored ? Replication::kReplicated : log->replication_;
       GNEISS_ASSIGN_OR_RETURN(replayed, store.RecoverSegments(log->ref_, log->family_, copies));
+      GNEISS_RETURN_IF_ERROR(SyncRecoveredSegments(*log->family_, config));
     }
     GNEISS_RETURN_IF_ERROR(log->LoadAndRecover(replayed.get()));
     log->records_lost_at_open_ = config.is_mirrored ? 0 : log->state_.lost_at_end();

@@ -197,6 +197,21 @@ TEST_F(SegmentJournalTest, DamageAndAPowerCutTakeThePartitionOfflineAndSpareTheL
   EXPECT_EQ(ReadAll(), (Values{written_[0], written_[1], written_[3]}));
 }
 
+TEST_F(SegmentJournalTest, ARetryThatIsAcknowledgedAfterAKillIsDurable) {
+  config_.flush_messages = 1000;  // stands for a kill between the write and its fsync
+  Reopen();
+  Next("a");
+  const records::ValidatedBatch retry = NextBatch("b");
+  Next("b");
+  Abandon();
+  config_.flush_messages = 1;
+  Open();
+  EXPECT_TRUE(TryAppend(retry)->duplicate);
+  CutPower();
+  Open();
+  EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
+}
+
 TEST_F(SegmentJournalTest, ItDoesNotReplaceWhatAnOlderReleaseHasWrittenSince) {
   Write(4);
   CutPower();
