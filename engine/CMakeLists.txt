@@ -5,7 +5,7 @@
 add_library(gneiss_rocksdb_crc32c OBJECT rocks/rocksdb_file_locks.cc rocks/rocksdb_crc32c.cc)
 target_link_libraries(gneiss_rocksdb_crc32c PUBLIC gneiss_base)
 
-# What runs for each batch or record.
+# What runs for each batch or record, or for each partition at startup.
 gneiss_library(gneiss_engine
   SOURCES
     api/batch_list.cc api/commit_burst.cc api/headroom_policy.cc api/log_gaps.cc
@@ -26,12 +26,14 @@ gneiss_library(gneiss_engine
     store/disk_guard.cc store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc
     store/segment_indexer.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
     store/store_counters.cc files/compressed_blocks.cc rocks/compressed_output.cc
-    segment/segment_journal.cc
+    segment/segment_journal.cc segment/segment_directory.cc segment/segment_restore.cc
+    store/segment_recovery.cc log/log_recovery.cc store/store_families.cc stores/store_set.cc
+    metadata/log_end_writer.cc rocks_engine.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared zstd::zstd)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
 
-# Startup, maintenance and tiered storage. The two libraries need each other.
+# Repair, maintenance and tiered storage. The two libraries need each other.
 gneiss_library(gneiss_engine_cold COLD
   SOURCES
     base/sync_directory.cc cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/log_cleaner.cc
@@ -45,22 +47,22 @@ gneiss_library(gneiss_engine_cold COLD
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
     housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/committed_scan.cc
     key_index/key_store.cc key_index/rocks_key_index.cc log/earlier_epochs.cc log/in_doubt.cc
-    log/log_recovery.cc log/state_rebuild.cc
-    log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc metadata/log_end_writer.cc
+    log/state_rebuild.cc
+    log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc
     metadata/move_table.cc metadata/placement_table.cc metadata/rocks_metadata_log.cc
     move/copy_check.cc move/log_move.cc move/partition_copy.cc move/partition_mover.cc
     quorum/rocks_quorum_store.cc rebind/rebind.cc refetch/batch_source.cc refetch/file_refetch.cc
     repair/cut_manifest.cc repair/metadata_salvage.cc
     repair/repair.cc repair/store_salvage.cc repair/store_salvage_report.cc
     repair/store_salvage_segments.cc repair/table_scan.cc repair/wal_cuts.cc rocks/rocks_logger.cc
-    rocks/rocks_options.cc rocks_engine.cc segment/segment_directory.cc segment/segment_restore.cc
+    rocks/rocks_options.cc
     segment/segment_rewrite.cc set_aside/entry_directory.cc set_aside/entry_reader.cc
     snapshot/database_cut.cc snapshot/directory_copy.cc snapshot/engine_snapshot.cc
     snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
-    store/family_maker.cc store/pending_clones.cc store/segment_recovery.cc store/store_families.cc
+    store/family_maker.cc store/pending_clones.cc
     store/store_set_aside.cc store/store_shutdown.cc store/store_stats.cc stores/data_directory.cc
     stores/descriptors.cc stores/directory_repair.cc
-    stores/found_data.cc stores/membership.cc stores/store_set.cc
+    stores/found_data.cc stores/membership.cc
     stores/write_ahead_logs.cc tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc
     tier/bucket_restore.cc tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc
     tier/object_format.cc tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
