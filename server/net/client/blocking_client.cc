@@ -258,7 +258,7 @@ Result<SharedBytes> BlockingClient::ReceiveFrame() {
   std::string frame;
   for (auto left = static_cast<std::size_t>(size); left > 0;) {
     const std::size_t begin = frame.size(), piece = std::min(left, kPieceMax);
-    frame.resize(begin + piece);
+    frame.resize_and_overwrite(begin + piece, [&](char*, std::size_t) { return begin + piece; });
     GNEISS_RETURN_IF_ERROR(ReceiveExactly(std::as_writable_bytes(std::span(frame)).subspan(begin)));
     left -= piece;
   }
