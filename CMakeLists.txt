@@ -66,7 +66,7 @@ if(GNEISS_TESTS)
     add_test(NAME lint_cpp_test
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp_test.py)
     # A commit of main at which this entry has passed in CI. Advance it when this entry gets slow.
-    set(tidy_passed fe8a0b8a)
+    set(tidy_passed c73ba606)
     cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
