@@ -4,6 +4,7 @@ java" this shows that the clients get them from Apache Kafka, too."""
 
 import contextlib
 import functools
+import json
 from collections.abc import Callable, Iterator
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
@@ -18,7 +19,7 @@ from harness.workload import create_topic
 from harness.writers import RECONNECT
 from test_coordinators import GROUP, coordinator_of
 
-TRANSACTION_SECONDS = 3
+TRANSACTION_SECONDS = 6
 
 
 class ExcusesTest(ClusterCase):
@@ -26,11 +27,14 @@ class ExcusesTest(ClusterCase):
         """The producer, and what sends a record."""
         topic = self.unique("timeout")
         create_topic(self.bootstrap, topic, partitions=1)
+        self.statistics = ""
         producer = Producer(
             {
                 "bootstrap.servers": self.bootstrap,
                 "transactional.id": topic,
                 "transaction.timeout.ms": TRANSACTION_SECONDS * 1000,
+                "statistics.interval.ms": 100,
+                "stats_cb": functools.partial(setattr, self, "statistics"),
                 **RECONNECT,
             }
         )
@@ -51,6 +55,16 @@ class ExcusesTest(ClusterCase):
         finally:
             self.cluster.network.heal()
 
+    def wait_for_expiry(self, producer: Producer) -> None:
+        """librdkafka reports the records first, and fails their transaction a moment later."""
+
+        def has_failed() -> bool:
+            producer.poll(0.1)
+            return bool(json.loads(self.statistics)["eos"]["txn_state"] == "AbortableError")
+
+        producer.flush(SETTLE_SECONDS)
+        self.cluster.wait_for(has_failed, "the transaction to fail")
+
     def assert_fails(self, code: int, call: Callable[[float], None]) -> None:
         with self.assertRaises(KafkaException) as raised:
             retried(call, SETTLE_SECONDS)
@@ -69,14 +83,14 @@ class ExcusesTest(ClusterCase):
         producer, produce = self.begin_second_transaction()
         with self.outage():
             produce()
-            producer.flush(SETTLE_SECONDS)
+            self.wait_for_expiry(producer)
         self.assert_fails(KafkaError._TIMED_OUT, producer.commit_transaction)
 
     def test_the_abort_of_a_transaction_that_no_partition_has_joined_is_refused(self) -> None:
         producer, produce = self.begin_second_transaction()
         with self.outage():
             produce()
-            producer.flush(SETTLE_SECONDS)
+            self.wait_for_expiry(producer)
             self.cluster.network.drop_connections_of(CLIENTS)  # with the request to join
         self.assert_fails(KafkaError.INVALID_TXN_STATE, producer.abort_transaction)
 
