@@ -13,6 +13,7 @@ from harness.stored import read_partitions
 VALUES = [b"%d" % number + bytes(100_000) for number in range(100)]
 NOT_OK = 2
 SETTINGS = {
+    "broker.session.timeout.ms": 9000,  # the default: a busy machine must not fence a broker
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "allow.everyone.if.no.acl.found": "true",
     "min.insync.replicas": 1,

@@ -15,7 +15,7 @@ from typing import Any, ClassVar
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 import test_tiered
-from harness import backup, share
+from harness import backup, retries, share
 from harness.disks import State
 from harness.stored import read_partitions
 from harness.wire import WireClient
@@ -149,7 +149,7 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         position = TopicPartition(topic.name, 0, max(topic.committed))
         settings = {"bootstrap.servers": self.bootstrap, "group.id": "readers"}
         with contextlib.closing(Consumer(settings)) as consumer:
-            consumer.commit(offsets=[position], asynchronous=False)
+            retries.commit(consumer, position)
         before = backup.report(self.bootstrap, "status")["deleted_topics"]
         with contextlib.closing(WireClient(self.bootstrap.split(",")[0], "test")) as client:
             share.checked(client.call("DeleteTopics", 3, TopicNames=[topic.name], TimeoutMs=60_000))

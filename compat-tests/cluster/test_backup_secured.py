@@ -9,7 +9,7 @@ from typing import Any
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 import test_secured
-from harness import backup, share
+from harness import backup, retries, share
 from harness.cluster import CLUSTER_ID
 
 READ, CREATE, ALTER_CONFIGS = 3, 5, 11
@@ -65,7 +65,7 @@ class SecuredBackupTest(test_secured.SecuredCase):
         position = TopicPartition("orders", 0, 1)
         for consumer in consumers:
             self.addCleanup(consumer.close)
-            consumer.commit(offsets=[position], asynchronous=False)
+            retries.commit(consumer, position)
 
         share.checked(self.client.call("DeleteTopics", 3, TopicNames=["orders"], TimeoutMs=60_000))
         self.cluster.wait_for(

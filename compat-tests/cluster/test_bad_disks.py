@@ -18,8 +18,9 @@ from harness.nodes import Node
 from harness.workload import Records, create_topic, differences
 
 SETTINGS = {
+    "broker.session.timeout.ms": 9000,  # the default: a busy machine must not fence a broker
     "gneiss.log.scan.interval.ms": 0,
-    "gneiss.log.dir.stall.timeout.ms": 3000,
+    "gneiss.log.dir.stall.timeout.ms": 6000,
     "replica.lag.time.max.ms": 10 * SETTLE_SECONDS * 1000,  # no leader shrinks an ISR
 }
 RECORDS = 12

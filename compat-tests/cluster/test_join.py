@@ -50,13 +50,14 @@ class JoinTest(ClusterCase):
                 topic = self.unique(f"tools-{node}")
                 create = ["--create", "--topic", topic, "--partitions", "2"]
                 self.run_tool("topics", *create, "--replication-factor", "3")
+                self.await_partitions(topic, bool)
                 self.run_tool("topics", "--alter", "--topic", topic, "--partitions", "3")
+                self.await_partitions(topic, lambda found: bool(found[2:]))
                 described = self.run_tool("topics", "--describe", "--topic", topic)
                 self.assertEqual(described.count("Leader:"), 3)
                 entity = ["--entity-type", "topics", "--entity-name", topic]
                 self.run_tool("configs", *entity, "--alter", "--add-config", "retention.ms=5000")
-                configs = self.run_tool("configs", *entity, "--describe")
-                self.assertIn("retention.ms=5000", configs)
+                self.await_configs(entity, lambda shown: "retention.ms=5000" in shown)
                 self.produce(topic, ["one", "two"])
                 self.assertEqual(sorted(self.consume(topic, 2)), ["one", "two"])
                 offsets = self.run_tool("get-offsets", "--topic", topic)

@@ -26,7 +26,7 @@ class PlacementTest(ClusterToolCase):
         self.cluster.ask(
             "Metadata", 9, node.id, Topics=[{"Name": "t"}], AllowAutoTopicCreation=True
         )
-        self.cluster.leader("t")
+        self.await_partitions("t", bool)
         partitions = self.cluster.partitions("t", node.id).values()
         self.assertEqual([len(one["ReplicaNodes"]) for one in partitions], [2] * 5)
 

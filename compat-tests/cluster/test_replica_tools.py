@@ -73,6 +73,7 @@ class NativeToolsTest(ClusterCase):
         self.write_to(topic, *(os.urandom(500_000) for _ in range(20)))
         move = self.reassignment(topic, 2)
         self.assertIn("limit was set to 1000 B/s\n", self.tool(move + "--execute --throttle 1000"))
+        self.await_partitions(topic, lambda found: found[0]["ReplicaNodes"] == [2, 1])
         controllers = f" --bootstrap-controller {self.cluster.quorum}"
         for where in ("", controllers):
             self.assertEqual(

@@ -58,5 +58,5 @@ class ThrottleTest(ClusterCase):
         self.run_tool("reassign-partitions", "--reassignment-json-file", str(plan), "--verify")
         for kind, name in [("topics", topic), ("brokers", str(leader)), ("brokers", str(copy))]:
             entity = ["--entity-type", kind, "--entity-name", name]
-            self.assertNotIn("throttled", self.run_tool("configs", *entity, "--describe"))
+            self.await_configs(entity, lambda shown: "throttled" not in shown)
         self.assert_nothing_wrong(differences(self.cluster, [topic]))

@@ -5,8 +5,6 @@ import contextlib
 import os
 import shutil
 import subprocess
-from collections.abc import Callable
-from typing import Any
 
 from confluent_kafka import Producer
 
@@ -35,13 +33,6 @@ class VerifyTest(ClusterToolCase):
         if set(broker_kinds()) != {"gneiss"}:
             self.skipTest("other brokers cannot be verified")
         super().setUp()
-
-    def await_metadata(self, holds: Callable[[Any], bool]) -> None:
-        """Brokers apply a change some time after the controller has acknowledged it."""
-        running = [one.id for one in self.cluster.brokers.values() if one.running]
-        self.cluster.wait_for(
-            lambda: all(holds(self.cluster.metadata(one)) for one in running), "the metadata"
-        )
 
     def forget_aborted_transactions(self, node: Node) -> None:
         node.stop()
@@ -82,6 +73,7 @@ class VerifyTest(ClusterToolCase):
 
         self.forget_aborted_transactions(self.cluster.brokers[1])
         self.cluster.start_and_wait(self.cluster.add("gneiss"))
+        self.await_metadata(lambda seen: len(seen["Brokers"]) == len(self.cluster.brokers))
         self.assertIn("broker 1 differs", self.tool("cluster drain 3", NOT_OK))
         self.assertEqual(self.replicas("t"), {1, 2, 3})
         self.tool("cluster set-replication 1 --topic t")
@@ -156,6 +148,7 @@ class VerifyTest(ClusterToolCase):
             self.cluster.wait_for(
                 lambda: len(self.cluster.partitions("t")[0]["IsrNodes"]) < 3, "the ISR to shrink"
             )
+            self.await_metadata(lambda seen: {4, 5, 6} <= {b["NodeId"] for b in seen["Brokers"]})
             self.assertIn("with a full disk", self.tool("cluster status", NOT_OK))
             self.tool("cluster balance")
             self.assertEqual(self.replicas("t"), {4, 5, 6})

@@ -6,12 +6,14 @@ import pathlib
 import re
 import urllib.request
 from typing import Any
+from urllib.error import HTTPError
 
 import confluent_kafka.admin
 from docker.models.containers import Container
 
 import image
 from harness.ports import reserve_port
+from harness.waiting import wait_until
 from test_compose import ALICE, FILES, ComposeCase, HealthTimer
 
 OWN_FILE = image.ROOT / "docker-compose.yml"
@@ -57,7 +59,8 @@ class ComposeClusterTest(ComposeCase):
         self.assertIn("orders\n", self.run_inside(f"kafka-topics {inside} --list"))
         if file == OWN_FILE:
             self.assertEqual(self.http("GNEISS_HTTP_PORT_1", "/topics/orders")["name"], "orders")
-            self.http("GNEISS_REGISTRY_PORT_1", "/subjects/s/versions", {"schema": '"int"'})
+            register = ("GNEISS_REGISTRY_PORT_1", "/subjects/s/versions", {"schema": '"int"'})
+            wait_until(lambda: self.http(*register), "the registry", 45, retry_on=(HTTPError,))
             self.assertEqual(self.http("GNEISS_REGISTRY_PORT_2", "/subjects"), ["s"])
         quorum = self.run_inside(f"kafka-metadata-quorum {inside} describe --replication")
         roles = sorted(re.findall(r"^(\d)\s.*\s(Leader|Follower)\s*$", quorum, re.MULTILINE))

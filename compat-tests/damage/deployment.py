@@ -21,6 +21,7 @@ from model import SECONDS, UnavailableError
 
 HOST = "127.0.0.1"
 SETTINGS = {
+    "broker.session.timeout.ms": 9000,  # the default: a busy machine must not fence a broker
     "offsets.topic.num.partitions": 1,
     "transaction.state.log.num.partitions": 1,
     "share.coordinator.state.topic.num.partitions": 1,

@@ -243,7 +243,7 @@ class Cluster:
         """Waits for one that runs."""
 
         def found() -> int:
-            broker = int(self.partitions(topic)[partition]["LeaderId"])
+            broker = int(self.partitions(topic).get(partition, {}).get("LeaderId", -1))
             return broker if broker in self.brokers and self.brokers[broker].running else 0
 
         return int(self.wait_for(found, f"a leader of {topic}-{partition}"))

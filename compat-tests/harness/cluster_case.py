@@ -6,8 +6,8 @@ import pathlib
 import shutil
 import tempfile
 import unittest
-from collections.abc import Mapping, Sequence
-from typing import Protocol, TypeVar
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Protocol, TypeVar
 
 from confluent_kafka import Producer
 
@@ -77,9 +77,29 @@ class ClusterCase(ToolCase):
     def write_to(self, topic: str, *values: bytes) -> None:
         """Returns when all replicas in sync of its first partition have them."""
         producer = Producer({"bootstrap.servers": self.bootstrap, "acks": "all", "log_level": 0})
-        for value in values:
-            producer.produce(topic, value, partition=0)
-        self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
+        # A new leader may refuse the first batch and accept the next, which would reorder them.
+        for part in (values[:1], values[1:]):
+            for value in part:
+                producer.produce(topic, value, partition=0)
+            self.assertEqual(producer.flush(SETTLE_SECONDS), 0)
+
+    def await_metadata(self, holds: Callable[[Any], bool]) -> None:
+        """Brokers apply a change some time after the controller has acknowledged it."""
+        running = [one.id for one in self.cluster.brokers.values() if one.running]
+        self.cluster.wait_for(
+            lambda: all(holds(self.cluster.metadata(one)) for one in running), "the metadata"
+        )
+
+    def await_partitions(self, topic: str, holds: Callable[[list[Any]], bool]) -> None:
+        self.await_metadata(
+            lambda seen: any(
+                one["Name"] == topic and holds(one["Partitions"]) for one in seen["Topics"]
+            )
+        )
+
+    def await_configs(self, entity: Sequence[str], holds: Callable[[str], bool]) -> None:
+        describe = ["configs", *entity, "--describe"]
+        self.cluster.wait_for(lambda: holds(self.run_tool(*describe)), f"the configs of {entity}")
 
     def await_log(self, node: Node, text: str) -> None:
         self.cluster.wait_for(lambda: text.encode() in node.log.read_bytes(), text)

@@ -8,7 +8,9 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from confluent_kafka import KafkaError, KafkaException
+from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
+
+from harness.waiting import wait_until
 
 COORDINATOR_ERRORS = {
     KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
@@ -82,3 +84,18 @@ def retried(call: Callable[..., Any], *arguments: Any) -> Any:
             if not error.args[0].retriable() or time.monotonic() > deadline:
                 raise
             print(f"{call.__name__} is called again after {error}", file=sys.stderr, flush=True)
+
+
+def commit(consumer: Consumer, position: TopicPartition) -> None:
+    """librdkafka retries only twice, which is too little for a coordinator that is loading."""
+
+    def is_committed() -> bool:
+        try:
+            consumer.commit(offsets=[position], asynchronous=False)
+        except KafkaException as error:
+            if error.args[0].code() not in COORDINATOR_ERRORS:
+                raise
+            return False
+        return True
+
+    wait_until(is_committed, "the commit", GIVE_UP_SECONDS)

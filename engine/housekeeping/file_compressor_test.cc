@@ -43,6 +43,7 @@ class FileCompressorTest : public testing::CleanerFixture {
   }
   void Compress(std::ptrdiff_t left = 0) {
     ASSERT_TRUE(Await([&] { return CountUncompressed() == left; }));
+    engine_->housekeeper().LookAtAll();  // waits until the compressor has released the files
   }
   std::string Bytes() const {
     std::string bytes;
