@@ -43,7 +43,7 @@ FOLDERS = {
         "cluster/migration security config metadata base/loops engine/stores <boost/asio>",
     "server/proxy_server":
         "broker admin/metrics upstream/client net net/client net/client/calls net/counters "
-        "net/dispatch security config base/loops <boost/asio>",
+        "admin/console net/http net/dispatch security config base/loops <boost/asio> <boost/json>",
     "server/broker":
         "registry/rest registry/service "
         "seed set_aside backup remote cluster/migration "
@@ -87,6 +87,7 @@ FOLDERS = {
         "remote upstream/offsets coordinator/group coordinator/group/share replica/partitions "
         "cluster/member cluster/controller net/dispatch security config metadata <boost/json>",
     "server/remote":
+        "remote/aws "
         "admin/metrics coordinator/group/records coordinator/runtime replica/partitions security "
         "cluster/member cluster/controller config metadata engine/format <boost/json> <openssl>",
     "server/handlers/common":
@@ -126,6 +127,7 @@ FOLDERS = {
         "coordinator/group/protocol upstream/client <boost/asio>",
     "server/upstream":
         "upstream/topics upstream/proxy upstream/mirror upstream/forward upstream/offsets "
+        "coordinator/group coordinator/group/offsets "
         "upstream/client replica/partitions net/dispatch config metadata net/client/calls",
     "server/upstream/proxy":
         "upstream/topics upstream/offsets upstream/client replica/partitions metadata "
@@ -154,7 +156,8 @@ FOLDERS = {
         "replica/partitions replica/replication cluster/member cluster/controller config "
         "metadata base/loops <boost/asio> net/client net/client/calls",
     "server/upstream/client":
-        "net/client config metadata net/client/calls",
+        "remote/aws net/client security config metadata net/client/calls",
+    "server/remote/aws": "security <boost/json>",
     "server/coordinator/group":
         "coordinator/group/share "
         "coordinator/group/streams "

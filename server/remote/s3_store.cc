@@ -15,7 +15,7 @@
 #include "protocol/base/big_endian.h"
 #include "protocol/base/crc32c.h"
 #include "protocol/base/shared_bytes.h"
-#include "server/remote/xml_texts.h"
+#include "server/remote/aws/xml_texts.h"
 
 namespace gneiss::server::remote {
 namespace {

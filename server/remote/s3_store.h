@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "engine/api/object_store.h"
-#include "server/remote/s3_client.h"
+#include "server/remote/aws/s3_client.h"
 
 namespace gneiss::server::remote {
 

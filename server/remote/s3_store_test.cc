@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "server/remote/s3_signature.h"
+#include "server/remote/aws/s3_signature.h"
 #include "server/remote/testing/scripted_s3.h"
 
 namespace gneiss::server::remote {

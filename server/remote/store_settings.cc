@@ -5,7 +5,6 @@
 
 #include <sys/stat.h>
 
-#include <cstdlib>
 #include <utility>
 
 #include "protocol/base/text.h"
@@ -15,19 +14,12 @@
 namespace gneiss::server::remote {
 namespace {
 
-std::string Variable(const char* name) {
-  const char* const value = std::getenv(name);
-  return value != nullptr ? std::string(Trim(value)) : std::string();
-}
-
 Result<CredentialsSource> ReadCredentials(const ConfigMap& settings, const std::string& region) {
   const std::string kind = LowerCase(StaticSetting(settings, "gneiss.remote.s3.credentials"));
-  if (kind != "keys") return MakeCredentialsSource(kind, region, Variable);
+  if (kind != "keys") return MakeCredentialsSource(kind, region, AwsVariable);
   S3Keys keys{StaticSetting(settings, "gneiss.remote.s3.access.key.id"),
               StaticSetting(settings, "gneiss.remote.s3.secret.access.key")};
-  if (keys.access_key_id.empty() && keys.secret_access_key.empty())
-    keys = {Variable("AWS_ACCESS_KEY_ID"), Variable("AWS_SECRET_ACCESS_KEY"),
-            Variable("AWS_SESSION_TOKEN")};
+  if (keys.access_key_id.empty() && keys.secret_access_key.empty()) keys = KeysOfEnvironment();
   if (keys.IsValid()) return [keys](const CredentialsCall&) -> Result<S3Keys> { return keys; };
   return Fail(Errc::kInvalidArgument,
               "S3 needs gneiss.remote.s3.access.key.id and gneiss.remote.s3.secret.access.key, or "
@@ -37,7 +29,7 @@ Result<CredentialsSource> ReadCredentials(const ConfigMap& settings, const std::
 std::string RegionOf(const ConfigMap& settings) {
   constexpr char kKey[] = "gneiss.remote.s3.region";
   for (const char* const name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
-    if (!settings.contains(kKey) && !Variable(name).empty()) return Variable(name);
+    if (!settings.contains(kKey) && !AwsVariable(name).empty()) return AwsVariable(name);
   }
   return StaticSetting(settings, kKey);
 }

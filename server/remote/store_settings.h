@@ -7,7 +7,7 @@
 #include "engine/api/bucket.h"
 #include "engine/api/object_store.h"
 #include "server/config/broker_config.h"
-#include "server/remote/s3_client.h"
+#include "server/remote/aws/s3_client.h"
 
 // From the static settings gneiss.remote.* to a store. Errors are sentences for an operator. They
 // do not repeat a URL, which might hold a password.

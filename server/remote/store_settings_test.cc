@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/remote/xml_texts.h"
+#include "server/remote/aws/xml_texts.h"
 
 namespace gneiss::server::remote {
 namespace {

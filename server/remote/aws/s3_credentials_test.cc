@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/remote/s3_credentials.h"
+#include "server/remote/aws/s3_credentials.h"
 
 #include <map>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/remote/xml_texts.h"
+#include "server/remote/aws/xml_texts.h"
 
 #include <expat.h>
 
@@ -13,8 +13,9 @@ namespace {
 
 struct ExpatLibrary : SharedLibrary {
   ExpatLibrary()
-      : SharedLibrary("libexpat.so.1",
-                      "an s3:// URL in gneiss.remote.url needs Expat: install libexpat1") {}
+      : SharedLibrary(
+            "libexpat.so.1",
+            "AWS_MSK_IAM or an s3:// URL in gneiss.remote.url needs Expat: install libexpat1") {}
   GNEISS_LIBRARY_FUNCTION(create, XML_ParserCreate);
   GNEISS_LIBRARY_FUNCTION(destroy, XML_ParserFree);
   GNEISS_LIBRARY_FUNCTION(set_data, XML_SetUserData);

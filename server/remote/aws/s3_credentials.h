@@ -34,18 +34,25 @@ using CredentialsCall = std::function<Result<std::string>(const CredentialsReque
 // Errors never repeat a response.
 using CredentialsSource = std::function<Result<S3Keys>(const CredentialsCall&)>;
 
+inline constexpr char kS3CredentialsKey[] = "gneiss.remote.s3.credentials";
+
+std::string AwsVariable(const char* name);  // of the environment; empty if it is not set
+S3Keys KeysOfEnvironment();
+
 // `kind` is web-identity, container or instance. `variable` returns one of AWS's environment
-// variables, or an empty text. Errors are sentences for an operator.
+// variables, or an empty text. Errors are sentences that name `setting`.
 Result<CredentialsSource> MakeCredentialsSource(
     const std::string& kind, const std::string& region,
-    const std::function<std::string(const char*)>& variable);
+    const std::function<std::string(const char*)>& variable,
+    const std::string& setting = kS3CredentialsKey);
 
 // S3Credentials renews keys at half of their lifetime. While that fails or is under way, callers
 // get the old ones until those expire. Threads: any.
 class S3Credentials {
  public:
-  S3Credentials(CredentialsSource source, const Clock& clock)
-      : source_(std::move(source)), clock_(clock) {}
+  S3Credentials(CredentialsSource source, const Clock& clock,
+                const char* setting = kS3CredentialsKey)
+      : source_(std::move(source)), clock_(clock), setting_(setting) {}
 
   Result<S3Keys> Get(const CredentialsCall& call) EXCLUDES(mutex_);
   // The server does not accept them. Returns whether the next Get may give others.
@@ -54,6 +61,7 @@ class S3Credentials {
  private:
   const CredentialsSource source_;
   const Clock& clock_;
+  const char* const setting_;
   Mutex mutex_;
   CondVar renewed_;
   Result<S3Keys> keys_ GUARDED_BY(mutex_) = Fail(Errc::kStorage, "no credentials yet");

@@ -11,7 +11,7 @@
 
 #include "engine/api/object_store.h"
 #include "protocol/base/mutex.h"
-#include "server/remote/s3_credentials.h"
+#include "server/remote/aws/s3_credentials.h"
 
 namespace gneiss::server::remote {
 
@@ -46,6 +46,9 @@ class S3Client {
   // Loads libcurl, and has to succeed before any other call. The error is a sentence.
   static Status Load();
   static std::string Escape(std::string_view text);
+  static Result<std::string> CallEndpoint(const std::string& ca_file,
+                                          const std::atomic<bool>& is_interrupted,
+                                          const CredentialsRequest& call);
 
   explicit S3Client(S3Options options) : options_(std::move(options)) {}
   virtual ~S3Client() = default;
@@ -59,7 +62,6 @@ class S3Client {
   using Handle = std::unique_ptr<void, void (*)(void*)>;
 
   Result<Response> SendOnce(const Request& request, bool& may_retry) EXCLUDES(mutex_);
-  Result<std::string> CallEndpoint(const CredentialsRequest& call) const;
   Handle TakeHandle() EXCLUDES(mutex_);
   void Configure(void* handle, const Request& request) const;
 

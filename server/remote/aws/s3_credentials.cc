@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/remote/s3_credentials.h"
+#include "server/remote/aws/s3_credentials.h"
 
+#include <cstdlib>
 #include <ctime>
 
 #include <glog/logging.h>
@@ -10,8 +11,8 @@
 
 #include "server/base/read_file.h"
 #include "server/base/text.h"
-#include "server/remote/s3_client.h"
-#include "server/remote/xml_texts.h"
+#include "server/remote/aws/s3_client.h"
+#include "server/remote/aws/xml_texts.h"
 
 namespace gneiss::server::remote {
 namespace {
@@ -126,18 +127,29 @@ Result<CredentialsSource> InstanceSource(const TextByName& variable) {
 
 }  // namespace
 
+std::string AwsVariable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value != nullptr ? std::string(Trim(value)) : std::string();
+}
+
+S3Keys KeysOfEnvironment() {
+  return {AwsVariable("AWS_ACCESS_KEY_ID"), AwsVariable("AWS_SECRET_ACCESS_KEY"),
+          AwsVariable("AWS_SESSION_TOKEN")};
+}
+
 bool S3Keys::IsValid() const {
   return !secret_access_key.empty() && RE2::FullMatch(access_key_id, "[!-~]+") &&
          FitsHeader(session_token);
 }
 
 Result<CredentialsSource> MakeCredentialsSource(const std::string& kind, const std::string& region,
-                                                const TextByName& variable) {
+                                                const TextByName& variable,
+                                                const std::string& setting) {
   Result<CredentialsSource> source = kind == "web-identity" ? WebIdentitySource(region, variable)
                                      : kind == "container"  ? ContainerSource(variable)
                                      : kind == "instance"   ? InstanceSource(variable)
                                                           : Fail(Errc::kInvalidArgument, "unknown");
-  if (!source) source.error().detail.insert(0, "gneiss.remote.s3.credentials=" + kind + ": ");
+  if (!source) source.error().detail.insert(0, setting + "=" + kind + ": ");
   return source;
 }
 
@@ -170,10 +182,9 @@ Result<S3Keys> S3Credentials::Get(const CredentialsCall& call) {
   const TimestampMs half = fresh ? (fresh->expires_at.value_or(INT64_MAX) - now) / 2 : 0;
   earliest_renewal_ = now + kRenewalRetryMs;
   renew_at_ = now + std::max(half, kRenewalRetryMs);
-  if (!fresh)
-    fresh = Fail(Errc::kStorage, fresh.error().detail + ": check gneiss.remote.s3.credentials");
+  if (!fresh) fresh = Fail(Errc::kStorage, fresh.error().detail + ": check " + setting_);
   if (fresh || !is_usable(keys_)) return keys_ = std::move(fresh);
-  LOG_EVERY_T(WARNING, 60) << "tiered storage: cannot renew credentials: " << fresh.error().detail;
+  LOG_EVERY_T(WARNING, 60) << "AWS: cannot renew credentials: " << fresh.error().detail;
   return keys_;
 }
 

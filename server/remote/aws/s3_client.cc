@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/remote/s3_client.h"
+#include "server/remote/aws/s3_client.h"
 
 #include <curl/curl.h>
 
@@ -10,7 +10,7 @@
 
 #include "protocol/base/backoff.h"
 #include "server/base/shared_library.h"
-#include "server/remote/s3_signature.h"
+#include "server/remote/aws/s3_signature.h"
 
 namespace gneiss::server::remote {
 namespace {
@@ -23,9 +23,9 @@ constexpr std::uint64_t kS3ErrorBytesMax = 64 << 10;
 
 struct CurlLibrary : SharedLibrary {
   CurlLibrary()
-      : SharedLibrary(
-            "libcurl.so.4",
-            "an s3:// URL in gneiss.remote.url needs libcurl 7.88 or later: install libcurl4") {
+      : SharedLibrary("libcurl.so.4",
+                      "AWS_MSK_IAM or an s3:// URL in gneiss.remote.url needs libcurl 7.88 or "
+                      "later: install libcurl4") {
     if (Check()) global_init(CURL_GLOBAL_DEFAULT);
   }
   GNEISS_LIBRARY_FUNCTION(global_init, curl_global_init);
@@ -156,12 +156,14 @@ Result<S3Client::Response> S3Client::Send(const Request& request) {
 }
 
 // An error does not name the URL, whose path may be a secret.
-Result<std::string> S3Client::CallEndpoint(const CredentialsRequest& call) const {
+Result<std::string> S3Client::CallEndpoint(const std::string& ca_file,
+                                           const std::atomic<bool>& is_interrupted,
+                                           const CredentialsRequest& call) {
   const CurlLibrary& curl = Curl();
   std::vector<std::string> lines = call.headers;
   std::vector<curl_slist> headers = HeaderList(lines);
   const Request limits{.target = {}};
-  S3Transfer transfer{limits, is_interrupted_};
+  S3Transfer transfer{limits, is_interrupted};
   const Handle owned(curl.create(), curl.destroy);
   void* const handle = owned.get();
   if (handle == nullptr) throw std::bad_alloc();
@@ -173,7 +175,7 @@ Result<std::string> S3Client::CallEndpoint(const CredentialsRequest& call) const
   curl.set(handle, CURLOPT_TIMEOUT, 2 * kS3ConnectSeconds);
   if (!headers.empty()) curl.set(handle, CURLOPT_HTTPHEADER, headers.data());
   if (!call.may_use_proxy) curl.set(handle, CURLOPT_PROXY, "");
-  if (!options_.ca_file.empty()) curl.set(handle, CURLOPT_CAINFO, options_.ca_file.c_str());
+  if (!ca_file.empty()) curl.set(handle, CURLOPT_CAINFO, ca_file.c_str());
   if (std::string_view(call.method) != "GET")
     curl.set(handle, CURLOPT_POSTFIELDS, call.body.c_str());
   const CURLcode code = curl.perform(handle);
@@ -217,7 +219,8 @@ void S3Client::Configure(void* handle, const Request& request) const {
 Result<S3Client::Response> S3Client::SendOnce(const Request& request, bool& may_retry) {
   const CurlLibrary& curl = Curl();
   GNEISS_ASSIGN_OR_RETURN(const S3Keys keys,
-                          credentials_.Get(std::bind_front(&S3Client::CallEndpoint, this)));
+                          credentials_.Get(std::bind_front(&CallEndpoint, options_.ca_file,
+                                                           std::cref(is_interrupted_))));
   std::vector<std::string> lines = request.headers;
   SignS3Request(request.method, options_.bucket_url + request.target, options_.region, keys,
                 Clock::System().WallMs(), lines);
