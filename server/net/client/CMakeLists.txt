@@ -1,7 +1,7 @@
 # The Kafka client of brokers, upstream and the tools. It does not link the engine.
 gneiss_library(gneiss_client
   SOURCES api_versions.cc blocking_client.cc input_waiter.cc interrupter.cc peer_connection.cc
-          secure_client.cc stall_timer.cc calls/fetch.cc calls/produce.cc
+          route.cc secure_client.cc stall_timer.cc calls/fetch.cc calls/produce.cc
   DEPS gneiss_credentials gneiss_common gneiss_messages gneiss_frame gneiss_records)
 # Its settings, and the calls that carry no records.
 gneiss_library(gneiss_client_cold PART_OF gneiss_client_support
@@ -20,5 +20,5 @@ target_sources(gneiss_server_cold PRIVATE
 
 gneiss_test(peers_test
   SOURCES api_versions_test.cc blocking_client_test.cc client_properties_test.cc peers_test.cc
-          peer_security_test.cc calls_test.cc token_endpoint_test.cc
+          peer_security_test.cc calls_test.cc route_test.cc token_endpoint_test.cc
   DEPS gneiss_server_testing)

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -17,6 +19,7 @@
 #include <unistd.h>
 
 #include "server/net/client/interrupter.h"
+#include "server/net/client/route.h"
 #include "server/net/client/stall_timer.h"
 
 namespace gneiss::server {
@@ -59,15 +62,36 @@ Result<ResolvedAddresses> LookUpHost(const std::string& host, std::uint16_t port
   return ResolvedAddresses(found, &::freeaddrinfo);
 }
 
+// One lookup serves all connections that wait for it, of which a proxy has thousands.
+struct SharedLookup {
+  static std::shared_ptr<SharedLookup> Of(const std::string& address) {
+    constexpr std::chrono::seconds kJoinableFor{1};
+    static auto& mutex = *new Mutex;
+    static auto& recent = *new std::map<std::string, std::shared_ptr<SharedLookup>>;
+    const MutexLock lock(mutex);
+    std::erase_if(recent, [oldest = After(-kJoinableFor)](const auto& entry) {
+      return entry.second.use_count() == 1 || entry.second->began < oldest;
+    });
+    return recent.try_emplace(address, std::make_shared<SharedLookup>()).first->second;
+  }
+
+  const Deadline began = After({});
+  std::once_flag once;
+  Result<ResolvedAddresses> found;
+};
+
 Result<ResolvedAddresses> ResolveHost(const std::string& host, std::uint16_t port,
                                       std::chrono::milliseconds timeout,
                                       const RemoteOptions* remote) {
   if (remote == nullptr) return LookUpHost(host, port);
   if (auto numeric = LookUpHost(host, port, AI_NUMERICHOST)) return numeric;
-  const auto found = std::make_shared<Result<ResolvedAddresses>>();
-  const Status ran = remote->interrupter.Run([=] { *found = LookUpHost(host, port); }, timeout);
+  const auto lookup = SharedLookup::Of(HostAndPort(host, port));
+  const auto look_up = [=] {
+    std::call_once(lookup->once, [&] { lookup->found = LookUpHost(host, port); });
+  };
+  const Status ran = remote->interrupter.Run(look_up, timeout);
   if (!ran) return Fail(ran.error().code, "DNS lookup: " + ran.error().detail);
-  return *found;
+  return lookup->found;
 }
 
 void CloseSocket(int fd, const RemoteOptions* remote) {
@@ -100,20 +124,39 @@ Result<int> ConnectTo(const addrinfo& address, Deadline deadline, const RemoteOp
   return fd;
 }
 
+Result<int> ConnectToHost(const HostPort& peer, std::chrono::milliseconds timeout,
+                          const RemoteOptions* remote) {
+  GNEISS_ASSIGN_OR_RETURN(const ResolvedAddresses found,
+                          ResolveHost(peer.host, peer.port, timeout, remote));
+  Result<int> fd = Fail(Errc::kNotFound, peer.host + " has no address");
+  for (const addrinfo* address = found.get(); address != nullptr && !fd;
+       address = address->ai_next) {
+    fd = ConnectTo(*address, After(timeout), remote);
+  }
+  return fd;
+}
+
 }  // namespace
 
 Result<BlockingClient> BlockingClient::Connect(const std::string& host, std::uint16_t port,
                                                std::chrono::milliseconds timeout,
                                                const RemoteOptions* remote) {
-  GNEISS_ASSIGN_OR_RETURN(const ResolvedAddresses found, ResolveHost(host, port, timeout, remote));
-  Result<int> fd = Fail(Errc::kNotFound, host + " has no address");
-  for (const addrinfo* address = found.get(); address != nullptr && !fd;
-       address = address->ai_next) {
-    fd = ConnectTo(*address, After(timeout), remote);
-  }
-  if (!fd) return std::unexpected(fd.error());
+  const Route direct;
+  const Route& route = remote != nullptr && remote->route != nullptr ? *remote->route : direct;
+  const HostPort target = route.TargetOf({host, port});
+  const HostPort peer = route.tunnel ? route.tunnel->address : target;
+  const auto failed = [&](Error error) {
+    const std::string via = route.tunnel ? "tunnel " : "mapped to ";
+    if (peer != HostPort{host, port})
+      error.detail.insert(0, via + HostAndPort(peer.host, peer.port) + ": ");
+    return std::unexpected(std::move(error));
+  };
+  const Result<int> fd = ConnectToHost(peer, timeout, remote);
+  if (!fd) return failed(fd.error());
   BlockingClient client(*fd, timeout, remote);
   client.host_ = host;
+  const Status opened = route.tunnel ? OpenTunnel(client, *route.tunnel, target) : Status();
+  if (!opened) return failed(opened.error());
   return client;
 }
 

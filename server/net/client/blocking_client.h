@@ -24,6 +24,7 @@
 namespace gneiss::server {
 
 class Interrupter;
+struct Route;
 
 struct ByteCounts {
   std::atomic<std::uint64_t> sent = 0;
@@ -35,6 +36,7 @@ struct ByteCounts {
 struct RemoteOptions {
   Interrupter& interrupter;
   ByteCounts& bytes;
+  const Route* route = nullptr;  // null: directly
 };
 inline constexpr std::int32_t kRemoteResponseBytesMax = 256 << 20;
 
@@ -101,6 +103,7 @@ class BlockingClient {
   Status CheckCorrelationId(std::int32_t expected) const;  // of the last response
 
   Status SendRaw(std::span<const std::byte> bytes);
+  Status ReceiveExactly(std::span<std::byte> into);
   Result<SharedBytes> ReceiveFrame();  // without its size prefix
   // Ok once the peer has closed; anything else it sends meanwhile is dropped.
   Status WaitUntilClosed();
@@ -124,7 +127,6 @@ class BlockingClient {
   // At least one byte.
   Result<std::size_t> ReceiveSome(std::span<std::byte> into,
                                   std::chrono::steady_clock::time_point deadline);
-  Status ReceiveExactly(std::span<std::byte> into);
 
   int fd_ = -1;
   std::string host_;

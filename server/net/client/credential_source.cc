@@ -42,21 +42,26 @@ class PeerEntrance {
     return {};
   }
 
+  Status BeginTransport(BlockingClient& client, const std::string& host) const {
+    if (!UsesTls(source_.protocol)) return {};
+    GNEISS_ASSIGN_OR_RETURN(const ClientTls tls, OrLast(source_.read_tls(), last_tls_));
+    return BeginTls(client, tls.context, host, tls.host_check);
+  }
+
   Result<RenewAfter> Begin(BlockingClient& client, const std::string& host) const {
-    if (UsesTls(source_.protocol)) {
-      GNEISS_ASSIGN_OR_RETURN(const ClientTls tls, OrLast(source_.read_tls(), last_tls_));
-      GNEISS_RETURN_IF_ERROR(BeginTls(client, tls.context, host, tls.host_check));
-    }
+    GNEISS_RETURN_IF_ERROR(BeginTransport(client, host));
     if (!UsesSasl(source_.protocol)) return RenewAfter(0);
     if (!source_.negotiates_sasl_version) return LogInTo(client);
     GNEISS_ASSIGN_OR_RETURN(const std::int16_t version, NegotiateSaslVersion(client));
+    last_version_ = version;
     return LogInTo(client, version);
   }
 
   Result<RenewAfter> LogInTo(BlockingClient& client,
-                             std::int16_t version = kSaslWithLifetime) const {
+                             std::optional<std::int16_t> version = {}) const {
     GNEISS_ASSIGN_OR_RETURN(const SaslLogin login, ReadLogin());
-    GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer, LogIn(client, login, version));
+    GNEISS_ASSIGN_OR_RETURN(const LoginAnswer answer,
+                            LogIn(client, login, version.value_or(last_version_)));
     if (answer.code == protocol::ErrorCode::kNone) return ReauthenticationDelay(answer.lifetime);
     is_login_stale_ = true;
     if (source_.on_refusal) source_.on_refusal(answer);
@@ -89,6 +94,7 @@ class PeerEntrance {
 
   const CredentialSource source_;
   mutable std::atomic<bool> is_login_stale_ = false;
+  mutable std::atomic<std::int16_t> last_version_ = kSaslWithLifetime;
   mutable Mutex mutex_;  // for the two below
   mutable std::optional<ClientTls> last_tls_;
   mutable std::optional<SaslLogin> last_login_;
@@ -103,7 +109,8 @@ Result<SecureConnection> SecureConnectionOf(CredentialSource source) {
   return SecureConnection{
       .begin = [entrance](BlockingClient& client,
                           const std::string& host) { return entrance->Begin(client, host); },
-      .renew_login = [entrance](BlockingClient& client) { return entrance->LogInTo(client); }};
+      .renew_login = [entrance](BlockingClient& client) { return entrance->LogInTo(client); },
+      .begin_tls = std::bind_front(&PeerEntrance::BeginTransport, entrance)};
 }
 
 }  // namespace gneiss::server

@@ -29,13 +29,15 @@ void Interrupter::SetSocket(int fd) {
 Status Interrupter::Run(std::function<void()> call, std::chrono::milliseconds timeout) {
   const auto is_done = std::make_shared<bool>(false);
   // Never destroyed: the process does not wait for an abandoned call when it exits.
-  static Worker& worker = *new Worker("client-lookup", {.threads_max = 64, .queued_max = 1024});
-  GNEISS_RETURN_IF_ERROR(worker.Post([state = state_, is_done, owned = std::move(call)] {
-    owned();
-    const MutexLock lock(state->mutex);
-    *is_done = true;
-    state->changed.NotifyAll();
-  }));
+  static Worker& worker = *new Worker("client-lookup", {.threads_max = 64, .queued_max = 1 << 16});
+  GNEISS_RETURN_IF_ERROR(
+      worker.Post([state = state_, awaited = std::weak_ptr(is_done), owned = std::move(call)] {
+        if (awaited.expired()) return;
+        owned();
+        const MutexLock lock(state->mutex);
+        if (const auto done = awaited.lock()) *done = true;
+        state->changed.NotifyAll();
+      }));
   const MutexLock lock(state_->mutex);
   while (!*is_done) {
     if (state_->is_interrupted) return Fail(Errc::kShuttingDown, "interrupted");

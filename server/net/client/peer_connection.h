@@ -30,6 +30,8 @@ struct SecureConnection {
   std::function<Result<std::chrono::milliseconds>(BlockingClient&, const std::string& host)>
       begin{};
   std::function<Result<std::chrono::milliseconds>(BlockingClient&)> renew_login{};
+  // The first half of `begin`. `renew_login` then logs in, without an ApiVersions request.
+  std::function<Status(BlockingClient&, const std::string& host)> begin_tls{};
 };
 
 struct PeerOptions {

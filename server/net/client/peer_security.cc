@@ -91,14 +91,16 @@ Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
 }
 
 Result<SecureConnection> ReadRemoteSecurity(const std::string& name,
-                                            const ClientProperties& properties) {
+                                            const ClientProperties& properties,
+                                            const std::optional<SaslLogin>& login) {
   GNEISS_ASSIGN_OR_RETURN(const SecurityProtocol security, ReadClientProtocol(properties));
   return SecureConnectionOf(
       {.name = "cluster=" + name,
        .protocol = security,
        .read_tls =
            [shared = std::make_shared<SharedClientTls>(properties)] { return shared->Current(); },
-       .read_login = [properties] { return ReadClientCredentials(properties); },
+       .read_login = [properties,
+                      login] { return login ? *login : ReadClientCredentials(properties); },
        .negotiates_sasl_version = true});
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "protocol/base/result.h"
@@ -33,8 +34,9 @@ Result<SecureConnection> ReadPeerSecurity(const PeerListener& listener,
                                           const std::function<ConfigMap()>& settings);
 
 // The same for the brokers of another cluster, from a Kafka client's settings. `name` is for the
-// log.
+// log. `login` replaces their credentials.
 Result<SecureConnection> ReadRemoteSecurity(const std::string& name,
-                                            const ClientProperties& properties);
+                                            const ClientProperties& properties,
+                                            const std::optional<SaslLogin>& login = std::nullopt);
 
 }  // namespace gneiss::server

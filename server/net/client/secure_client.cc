@@ -15,12 +15,14 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <poll.h>
+#include <tuple>
 
 #include "protocol/base/base64.h"
 #include "protocol/base/mutex.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
 #include "server/base/text.h"
+#include "server/net/client/handshake_load.h"
 #include "server/net/client/interrupter.h"
 #include "server/security/hashes.h"
 #include "server/security/kerberos_client.h"
@@ -109,7 +111,9 @@ std::string WhyNoTls(const SSL* connection) {
 Status Shake(SSL* connection, int fd, std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (true) {
+    ++ComputingTlsHandshakes();
     const int result = SSL_connect(connection);
+    --ComputingTlsHandshakes();
     if (result == 1) return {};
     const int error = SSL_get_error(connection, result);
     if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) {
@@ -162,6 +166,23 @@ std::string Escaped(const std::string& user) {
   return out;
 }
 
+// A proxy authenticates thousands of connections with one password, and RFC 5802 lets it keep this.
+std::string CachedSaltedPassword(HashKind hash, const std::string& password,
+                                 const std::string& salt, int iterations) {
+  struct Last {
+    Mutex mutex;
+    std::tuple<HashKind, std::string, std::string, int> input;
+    std::string salted;
+  };
+  static auto& last = *new Last;
+  const MutexLock lock(last.mutex);
+  if (std::tuple input(hash, password, salt, iterations); input != last.input) {
+    last.salted = StretchedKey(hash, password, salt, iterations);
+    last.input = std::move(input);
+  }
+  return last.salted;
+}
+
 // RFC 5802, without a channel binding.
 Result<LoginAnswer> SayScram(BlockingClient& client, std::int16_t version, const SaslLogin& login,
                              HashKind hash) {
@@ -182,7 +203,9 @@ Result<LoginAnswer> SayScram(BlockingClient& client, std::int16_t version, const
   if (!both_nonces.starts_with(nonce) || both_nonces == nonce || salt.empty()) {
     return Denied("the broker's SCRAM challenge has an invalid nonce or salt");
   }
-  const std::string salted = StretchedKey(hash, login.password, salt, iterations);
+  const std::string salted = client.remote() != nullptr
+                                 ? CachedSaltedPassword(hash, login.password, salt, iterations)
+                                 : StretchedKey(hash, login.password, salt, iterations);
   const std::string without_proof = "c=biws,r=" + both_nonces;
   const std::string exchanged = first + "," + answer + "," + without_proof;
   std::string proof = HmacOf(hash, salted, "Client Key");
@@ -200,12 +223,18 @@ Result<LoginAnswer> SayScram(BlockingClient& client, std::int16_t version, const
   return Told(last);
 }
 
+// A short timeout for a broker of another cluster does not limit its token endpoint or KDC.
+std::chrono::milliseconds CredentialsTimeout(const BlockingClient& client) {
+  constexpr std::chrono::milliseconds kRemoteMin{10'000};
+  return client.remote() != nullptr ? std::max(client.timeout(), kRemoteMin) : client.timeout();
+}
+
 // A token endpoint may be slow, and a connection to another cluster must not delay a shutdown.
 Result<std::string> AwaitBearerMessage(const BlockingClient& client, const SaslLogin& login) {
   if (client.remote() == nullptr) return login.bearer_message();
   const auto message = std::make_shared<Result<std::string>>();
   GNEISS_RETURN_IF_ERROR(client.remote()->interrupter.Run(
-      [message, login] { *message = login.bearer_message(); }, client.timeout()));
+      [message, login] { *message = login.bearer_message(); }, CredentialsTimeout(client)));
   return *message;
 }
 
@@ -213,6 +242,9 @@ Result<std::string> AwaitBearerMessage(const BlockingClient& client, const SaslL
 Result<LoginAnswer> SendBearerToken(BlockingClient& client, std::int16_t version,
                                     const SaslLogin& login) {
   const Result<std::string> message = AwaitBearerMessage(client, login);
+  // That is no refusal, after which all other connections would need a new token.
+  if (client.remote() != nullptr && client.remote()->interrupter.is_interrupted())
+    GNEISS_RETURN_IF_ERROR(message);
   if (!message) return Denied(message.error().detail);
   GNEISS_ASSIGN_OR_RETURN(const SaslAnswer response, Say(client, version, *message));
   if (response.error_code != 0 || response.auth_bytes.text().empty()) return Told(response);
@@ -248,8 +280,8 @@ Result<std::string> AwaitKerberosTicket(const BlockingClient& client,
   Interrupter own;
   Interrupter& interrupter = client.remote() != nullptr ? client.remote()->interrupter : own;
   const auto token = std::make_shared<Result<std::string>>();
-  const Status ran =
-      interrupter.Run([token, kerberos] { *token = kerberos->FirstToken(); }, client.timeout());
+  const Status ran = interrupter.Run([token, kerberos] { *token = kerberos->FirstToken(); },
+                                     CredentialsTimeout(client));
   if (ran) return *token;
   abandoned.Add(client.host(), kerberos);
   return Fail(ran.error().code, "waiting for the Kerberos KDC: " + ran.error().detail);

@@ -1,6 +1,8 @@
 # The Kafka client of the upstream cluster: settings, metadata, connections and counters.
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/problem_log.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/msk_login.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/upstream_route.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_brokers.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_client.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream_config.cc

@@ -9,6 +9,7 @@
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/net/client/secure_client.h"
+#include "server/upstream/client/upstream_route.h"
 
 namespace gneiss::server {
 namespace {
@@ -32,6 +33,9 @@ std::string_view ConnectAdvice(const Error& error) {
   if (error.detail.contains("sasl.oauthbearer.")) {
     return "check the token endpoint, and the client id and secret in upstream.sasl.*";
   }
+  if (error.detail.contains(" with OAUTHBEARER: "))
+    return "check the identity that upstream.sasl.* gives, and its permissions upstream";
+  if (error.detail.contains("upstream.cluster.id")) return "check where this address leads";
   if (error.detail.contains(" with GSSAPI: "))
     return "check the KDC, the keytab in upstream.sasl.jaas.config, and upstream's log";
   if (error.code == Errc::kInvalidArgument) {
@@ -168,7 +172,7 @@ void UpstreamBrokers::OnRequestFailed(const HostPort& address, TimePoint now) {
 void UpstreamBrokers::OnConnectFailed(const HostPort& address, const Error& error, TimePoint now) {
   std::string_view advice = ConnectAdvice(error);
   if (advice.empty() && !IsBootstrapServer(address)) {
-    advice = "upstream advertises this address: check its advertised.listeners and the network";
+    advice = kRouteAdvice;
   } else if (error.code == Errc::kAlreadyExists) {
     advice = "upstream.bootstrap.servers must name another cluster";
   } else if (advice.empty()) {

@@ -3,12 +3,13 @@
 
 #include <utility>
 
-#include <glog/logging.h>
 #include <re2/re2.h>
 
 #include "server/config/properties.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/client/peer_security.h"
+#include "server/upstream/client/msk_login.h"
+#include "server/upstream/client/upstream_route.h"
 
 namespace gneiss::server {
 namespace {
@@ -80,12 +81,20 @@ Status ReadUpstreamSecurity(const ConfigMap& settings, UpstreamConfig& config) {
     return WrongSetting(kProtocolKey, name,
                         "it must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
   }
+  config.uses_tls = UsesTls(*security);
+  config.uses_msk_iam = properties.Text("upstream.sasl.mechanism", "") == kMskMechanism;
+  std::optional<SaslLogin> msk_login;
+  if (config.uses_msk_iam) {
+    if (*security != SecurityProtocol::kSaslSsl)
+      return WrongSetting(kProtocolKey, name, "with AWS_MSK_IAM it must be SASL_SSL");
+    GNEISS_ASSIGN_OR_RETURN(msk_login, ReadMskLogin(properties, config.bootstrap_servers[0].host));
+  }
   for (const char* const key : {"upstream.sasl.mechanism", "upstream.sasl.jaas.config"}) {
-    if (UsesSasl(*security) && properties.Text(key, "").empty()) {
+    if (UsesSasl(*security) && !msk_login && properties.Text(key, "").empty()) {
       return WrongSetting(kProtocolKey, name, std::string("it needs ") + key);
     }
   }
-  Result<SecureConnection> secure = ReadRemoteSecurity("upstream", client);
+  Result<SecureConnection> secure = ReadRemoteSecurity("upstream", client, msk_login);
   if (!secure) {
     const std::string& why = secure.error().detail;
     if (why.starts_with("ssl.") || why.starts_with("sasl.")) {
@@ -128,13 +137,11 @@ UpstreamMode UpstreamConfig::ModeFor(std::string_view topic) const {
 Result<std::optional<UpstreamConfig>> ReadUpstreamConfig(const ConfigMap& settings) {
   const Properties properties(settings);
   const std::string_view servers = properties.Text(kUpstreamServersKey, "");
-  if (servers.empty()) {
-    LOG_IF(WARNING, !UpstreamClientProperties(settings).empty())
-        << "the upstream.* settings have no effect without " << kUpstreamServersKey;
-    return std::optional<UpstreamConfig>();
-  }
+  if (servers.empty()) return std::optional<UpstreamConfig>();
   UpstreamConfig config;
   GNEISS_ASSIGN_OR_RETURN(config.bootstrap_servers, ParseUpstreamServers(servers));
+  config.cluster_id = properties.Text("upstream.cluster.id", "");
+  GNEISS_ASSIGN_OR_RETURN(config.route, ReadUpstreamRoute(properties));
   GNEISS_RETURN_IF_ERROR(ReadUpstreamPatterns(properties, config));
   GNEISS_RETURN_IF_ERROR(ReadUpstreamSecurity(settings, config));
   std::chrono::milliseconds retention{-1};

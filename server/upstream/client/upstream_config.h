@@ -13,6 +13,7 @@
 #include "server/config/broker_config.h"
 #include "server/metadata/topic_link.h"
 #include "server/net/client/peer_connection.h"
+#include "server/net/client/route.h"
 
 namespace re2 {
 class RE2;
@@ -37,7 +38,11 @@ inline constexpr std::size_t kProduceOverheadMax = 1024;
 // The upstream.* settings.
 struct UpstreamConfig {
   std::vector<HostPort> bootstrap_servers{};
+  std::string cluster_id{};  // empty: not configured
+  Route route{};
   SecureConnection secure{};
+  bool uses_tls = false;
+  bool uses_msk_iam = false;     // MSK limits the rate of logins
   bool has_credentials = false;  // a SASL login or a client certificate
   NamePattern forward_topics{};
   NamePattern mirror_topics{};

@@ -49,6 +49,8 @@ TEST(UpstreamConfigTest, AnErrorNamesKeyAndValue) {
   for (const auto& [key, value] : ConfigMap{{"upstream.bootstrap.servers", "noport"},
                                             {"upstream.forward.topics", "a,b"},
                                             {"upstream.mirror.topics", "*"},
+                                            {"upstream.address.map", "a:1=b"},
+                                            {"upstream.tunnel.url", "socks4://a:1"},
                                             {"upstream.refresh.ms", "0"},
                                             {"upstream.sasl.mechanism", "NTLM"},
                                             {"upstream.security.protocol", "SASL_SSL"}}) {
@@ -59,9 +61,25 @@ TEST(UpstreamConfigTest, AnErrorNamesKeyAndValue) {
               HasSubstr("upstream.ssl.truststore.location=missing.pem: "));
 }
 
+TEST(UpstreamConfigTest, TheWildcardMapsAllOtherAddresses) {
+  const Route route =
+      ParseUpstream({{"upstream.address.map", "*=c:3, A:1 = [::1]:2"}}).value().route;
+  EXPECT_EQ(route.TargetOf({"a", 1}), (HostPort{"::1", 2}));
+  EXPECT_EQ(route.TargetOf({"a", 2}), (HostPort{"c", 3}));
+}
+
+TEST(UpstreamConfigTest, MskIamNeedsTlsAndIgnoresNoOption) {
+  ConfigMap settings{{"upstream.sasl.mechanism", "AWS_MSK_IAM"},
+                     {"upstream.sasl.jaas.config", "IAMLoginModule required awsRoleArn=a;"}};
+  EXPECT_THAT(UpstreamError(settings), HasSubstr("must be SASL_SSL"));
+  settings["upstream.security.protocol"] = "SASL_SSL";
+  EXPECT_THAT(UpstreamError(settings), HasSubstr("without options"));
+}
+
 TEST(UpstreamConfigTest, SecretsAreNeitherShownNorStored) {
-  for (const char* key : {"upstream.sasl.jaas.config", "upstream.ssl.keystore.key",
-                          "upstream.ssl.key.password", "upstream.sasl.password"}) {
+  for (const char* key :
+       {"upstream.sasl.jaas.config", "upstream.ssl.keystore.key", "upstream.ssl.key.password",
+        "upstream.sasl.password", "upstream.tunnel.password"}) {
     EXPECT_TRUE(IsSensitive(BrokerKeyOf(key))) << key;
     EXPECT_FALSE(CheckBrokerConfig("1", key, "x", BrokerConfig())) << key;
   }

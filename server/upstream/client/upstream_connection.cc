@@ -9,6 +9,7 @@
 #include "server/base/text.h"
 #include "server/net/client/calls/metadata.h"
 #include "server/upstream/client/upstream_client.h"
+#include "server/upstream/client/upstream_route.h"
 
 namespace gneiss::server {
 namespace {
@@ -21,7 +22,9 @@ constexpr std::int16_t kUpstreamHandshakeVersion = 2;  // Kafka 2.1
 }  // namespace
 
 UpstreamConnection::UpstreamConnection(UpstreamClient& client, BrokerId broker)
-    : client_(client), broker_(broker), remote_{interrupter_, client.bytes_} {
+    : client_(client),
+      broker_(broker),
+      remote_{interrupter_, client.bytes_, &client.config().route} {
   client_.Register(*this);
 }
 
@@ -40,6 +43,7 @@ Status UpstreamConnection::Connect(bool is_optional) {
       client_.brokers_.OnConnectFailed(address, opened.error(), Clock::System().Now());
     }
     client_.RequestBrokerRefresh();
+    if (client_.config().uses_msk_iam && opened.error().code == Errc::kInvalidArgument) break;
   }
   if (interrupter_.is_interrupted()) return Fail(Errc::kShuttingDown, "interrupted");
   return opened;
@@ -61,6 +65,12 @@ Status UpstreamConnection::Open(const HostPort& address) {
   GNEISS_ASSIGN_OR_RETURN(auto peer, PeerConnection::Open(address, options));
   peer->set_timeout(timeout_);
   GNEISS_ASSIGN_OR_RETURN(const auto response, peer->Call(client::Metadata()));
+  if (const std::string& wanted = client_.config().cluster_id;
+      !wanted.empty() && response.cluster_id != wanted) {
+    return Fail(Errc::kNotFound, "its cluster id " + Quotable(response.cluster_id.value_or("")) +
+                                     " is not upstream.cluster.id");
+  }
+  WarnOfSharedTargets(client_.config(), response);
   GNEISS_RETURN_IF_ERROR(client_.brokers_.Update(address, response));
   client_.brokers_.OnSuccess(address);
   peer_ = std::move(peer);
