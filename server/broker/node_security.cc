@@ -9,6 +9,7 @@
 
 #include "server/broker/part_options.h"
 #include "server/config/security_keys.h"
+#include "server/net/proxy_protocol.h"
 #include "server/security/tls_changes.h"
 
 namespace gneiss::server {
@@ -41,6 +42,7 @@ Result<ListenerOptions> NodeSecurity::OptionsOf(const ListenerConfig& listen,
                           ReadListenerSecurity(listen, settings, Fetcher()));
   ListenerOptions options = ListenerOptionsOf(config_, listen);
   options.security = std::move(security);
+  GNEISS_ASSIGN_OR_RETURN(options.trusted_proxies, ReadTrustedProxies(config_, listen.name));
   if (listen.protocol == SecurityProtocol::kPlaintext) return options;
   options.renew_security = [this, listen](ListenerSecurity old) {
     WatchedFiles files;

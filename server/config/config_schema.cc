@@ -16,6 +16,7 @@
 #include "server/config/disk_keys.h"
 #include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
+#include "server/config/proxy_protocol_keys.h"
 #include "server/config/registry_keys.h"
 #include "server/config/remote_keys.h"
 #include "server/config/seed_format_key.h"
@@ -291,6 +292,8 @@ ConfigKey BrokerKeyOf(std::string_view name) {
     return {.name = name, .type = ConfigType::kBoolean, .dynamic = false};
   if (name == kLogFormatKey.name) return kLogFormatKey;
   if (name == kSeedFormatKey) return kSeedFormat;
+  if (name == kProxyProtocolListenersKey || name == kProxyProtocolTrustedKey)
+    return {.name = name, .type = ConfigType::kList, .dynamic = false};
   if (name == kCoordinatorMemoryKey) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "1048576..", .dynamic = false};
   }

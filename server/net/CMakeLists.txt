@@ -13,6 +13,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_counts.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_login.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/proxy_protocol.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/foreign_protocol.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_set.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listening_sockets.cc
@@ -23,5 +24,6 @@ gneiss_test(server_net_test
           connection_counts_test.cc connection_test.cc fragment_writer_test.cc handshakes_test.cc
           listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
           response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc
+          proxy_protocol_test.cc
   DEPS gneiss_server_testing)
 gneiss_test(port_offer_test SOURCES port_offer_test.cc DEPS gneiss_server)

@@ -8,15 +8,19 @@
 
 #include <glog/logging.h>
 #include <sys/socket.h>
+#include <array>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <cerrno>
 
+#include "protocol/base/backoff.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/net/dispatch/api_server.h"
+#include "server/net/proxy_protocol.h"
 #include "server/quota/client_quotas.h"
 #include "server/security/certificate_hosts.h"
 
@@ -34,6 +38,19 @@ std::uint64_t NextNumber() {
 asio::awaitable<void> Pause(std::chrono::milliseconds time) {
   asio::steady_timer timer(co_await asio::this_coro::executor, time);
   co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+constexpr std::chrono::seconds kProxyHeaderTimeout{10};
+
+// Leaves what follows it in the socket. Errors: also kShuttingDown if the peer has closed.
+Result<ProxyHeader> TakeProxyHeader(int socket) {
+  std::array<char, kProxyHeaderBytesMax> input{};
+  const ssize_t peeked = ::recv(socket, input.data(), input.size(), MSG_PEEK | MSG_DONTWAIT);
+  if (peeked == 0 || (peeked < 0 && errno != EAGAIN)) return Fail(Errc::kShuttingDown, "closed");
+  auto header = ParseProxyHeader({input.data(), peeked < 0 ? 0 : static_cast<std::size_t>(peeked)});
+  if (header && ::recv(socket, input.data(), header->bytes, MSG_DONTWAIT) < 0)
+    return Fail(Errc::kShuttingDown, "closed");
+  return header;
 }
 
 }  // namespace
@@ -235,6 +252,43 @@ void Listener::Welcome(tcp::socket socket, LoopWithConnections& target) {
   if (error) return;  // gone already
   const tcp::endpoint local = socket.local_endpoint(error);
   if (error) return;
+  const auto has_peer = [&peer](const AddressRange& range) {
+    return range.Contains(Unmapped(peer.address()));
+  };
+  if (std::ranges::none_of(options_.trusted_proxies, has_peer))
+    return CountAndLetIn(std::move(socket), target, peer, local);
+  Supervise(services_.tasks, loops_.front()->loop.executor(), "PROXY protocol",
+            ReadProxyHeader(shared_from_this(), std::move(socket), target, peer, local));
+}
+
+// It polls, since the socket belongs to another loop. The header nearly always comes at once.
+asio::awaitable<void> Listener::ReadProxyHeader(std::shared_ptr<Listener> self, tcp::socket socket,
+                                                LoopWithConnections& target, tcp::endpoint peer,
+                                                tcp::endpoint local) {
+  const std::string& name = self->options_.listen.name;
+  // With its port it counts against max.connections, but against no limit of an address.
+  const std::string balancer = HostAndPort(Unmapped(peer.address()).to_string(), peer.port());
+  const bool is_counted = self->counts_.TryAdd(name, balancer);
+  const TimePoint deadline = Clock::System().Now() + kProxyHeaderTimeout;
+  Backoff backoff(std::chrono::milliseconds(1), std::chrono::milliseconds(50));
+  Result<ProxyHeader> header = TakeProxyHeader(socket.native_handle());
+  while (!header && header.error().code == Errc::kWouldBlock && !self->stopped_ &&
+         Clock::System().Now() < deadline) {
+    co_await Pause(std::chrono::ceil<std::chrono::milliseconds>(backoff.Next()));
+    header = TakeProxyHeader(socket.native_handle());
+  }
+  if (is_counted) self->counts_.Remove(name, balancer);
+  if (self->stopped_) co_return;
+  if (header) {
+    self->CountAndLetIn(std::move(socket), target, header->source.value_or(peer),
+                        header->destination.value_or(local));
+  } else if (header.error().code != Errc::kShuttingDown) {
+    self->services_.complaints.Closing(balancer, name, header.error().detail);
+  }
+}
+
+void Listener::CountAndLetIn(tcp::socket socket, LoopWithConnections& target,
+                             const tcp::endpoint& peer, const tcp::endpoint& local) {
   const std::string ip = Unmapped(peer.address()).to_string();
   if (!counts_.TryAdd(options_.listen.name, ip)) {
     services_.complaints.Closing(HostAndPort(ip, peer.port()), options_.listen.name,

@@ -16,6 +16,7 @@
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
+#include "server/base/address_range.h"
 #include "server/base/loops/event_loop.h"
 #include "server/config/broker_config.h"
 #include "server/net/connection.h"
@@ -51,6 +52,7 @@ struct ListenerOptions {
   bool shares_port = false;   // with listeners that let it (Listener::LetSharePort)
   bool binds_only = false;    // who connects is refused until Listen
   bool warns_if_open = true;  // to anyone
+  std::vector<AddressRange> trusted_proxies{};  // these peers begin with a PROXY protocol header
 };
 
 // A connection that is within the limits, and counted until `on_closed` is called.
@@ -133,6 +135,13 @@ class Listener : public std::enable_shared_from_this<Listener> {
   // Takes over what has changed. What cannot be read is passed over, with a line in the log.
   asio::awaitable<void> RenewSecurity();
   void Welcome(asio::ip::tcp::socket socket, LoopWithConnections& target);
+  static asio::awaitable<void> ReadProxyHeader(std::shared_ptr<Listener> self,
+                                               asio::ip::tcp::socket socket,
+                                               LoopWithConnections& target,
+                                               asio::ip::tcp::endpoint peer,
+                                               asio::ip::tcp::endpoint local);
+  void CountAndLetIn(asio::ip::tcp::socket socket, LoopWithConnections& target,
+                     const asio::ip::tcp::endpoint& peer, const asio::ip::tcp::endpoint& local);
   // One that is counted already.
   void LetIn(asio::ip::tcp::socket socket, LoopWithConnections& target,
              const asio::ip::tcp::endpoint& peer, const asio::ip::tcp::endpoint& local,
