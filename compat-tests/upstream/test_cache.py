@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """With nothing but upstream's address, the broker is a caching proxy."""
 
-from confluent_kafka import KafkaError
+from confluent_kafka import KafkaError, KafkaException
 
 from harness.records import batch
 from harness.relay import FETCH
-from upstream_case import UpstreamCase
+from upstream_case import MODE, UpstreamCase
 
 EARLIEST = -2
 
@@ -56,7 +56,10 @@ class CacheTest(UpstreamCase):
         local = self.start("cache")
         local.create(self.topic, 2)
         local.write(self.topic, [b"a"], partition=1)
+        self.assertRaisesRegex(KafkaException, "POLICY_VIOLATION", local.delete, self.topic)
+        local.alter(self.topic, MODE, "none")
         local.delete(self.topic)
+        self.await_mode(local, "cache")
         self.assertEqual(self.upstream.values(self.topic, 1), [b"a"])
 
     def test_recreated_topic_replaces_the_cache(self) -> None:

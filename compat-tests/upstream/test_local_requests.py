@@ -46,7 +46,8 @@ class LocalRequestsTest(UpstreamCase):
             self.local.alter(self.topic, "retention.ms", "1")
             with self.assertRaisesRegex(KafkaException, "POLICY_VIOLATION"):
                 self.local.delete_records(self.topic, 1)
-            self.local.delete(self.topic)
+            with self.assertRaisesRegex(KafkaException, "POLICY_VIOLATION"):
+                self.local.delete(self.topic)
             with self.assertRaisesRegex(KafkaException, "--proxy"):
                 self.local.create(self.topic)
         for api in ("AlterConfigs", "DescribeConfigs", "DeleteRecords", "DeleteTopics"):

@@ -12,12 +12,15 @@
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/delete_topics_plan.h"
 #include "server/handlers/common/from_client.h"
+#include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/replica/partitions/copy_source.h"
+#include "server/upstream/upstream.h"
 
 namespace gneiss::server {
 namespace {
@@ -96,6 +99,40 @@ std::vector<std::string> NamesToDelete(const MetadataImage& image,
   return names;
 }
 
+// The client would take upstream's topic for deleted, and the copy would return. A mirror that has
+// stopped for good is deleted in order to copy it again.
+bool IsReturningCopy(const RequestContext& ctx, const MetadataImage& image,
+                     const TopicImage& topic) {
+  if (!ReadTopicLink(image, topic.name).IsCopy() || !IsNameOfCopy(ctx, topic.name)) return false;
+  for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
+    const PartitionPtr copy = ctx.broker().partitions().Find(topic.name, PartitionId(index));
+    if (copy != nullptr && ctx.broker().upstream()->copies().StatusOf(*copy).is_detached)
+      return false;
+  }
+  return true;
+}
+
+void RefuseReturningCopies(const RequestContext& ctx, const MetadataImage& image,
+                           protocol::DeleteTopicsRequest& request,
+                           protocol::DeleteTopicsResponse& response) {
+  const auto refuses = [&](const std::shared_ptr<const TopicImage>& topic) {
+    if (topic == nullptr || !IsReturningCopy(ctx, image, *topic)) return false;
+    auto& result = response.responses.emplace_back();
+    result.name = topic->name;
+    result.topic_id = topic->id;
+    result.error_code = ToWire(ErrorCode::kPolicyViolation);
+    result.error_message =
+        "The topic is a copy: delete it in the upstream cluster, or through gneiss --proxy. To "
+        "discard only the copy, first set gneiss.upstream=none.";
+    return true;
+  };
+  std::erase_if(request.topic_names,
+                [&](const std::string& name) { return refuses(image.FindTopic(name)); });
+  std::erase_if(request.topics, [&](const auto& topic) {
+    return refuses(topic.name ? image.FindTopic(*topic.name) : image.FindTopic(topic.topic_id));
+  });
+}
+
 // The deletion goes ahead whatever the outcome, and keeps half of the request's time.
 boost::asio::awaitable<void> UploadBeforeDeletion(RequestContext& ctx, BackupService& backup,
                                                   std::vector<std::string> names,
@@ -117,6 +154,7 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
   if (HasUpstream(ctx)) {
     for (const std::string& name : NamesToDelete(*image, request))
       WarnOfLocalTopicChange(ctx, name);
+    RefuseReturningCopies(ctx, *image, request, hidden);
   }
   if (const Broker* broker = ctx.server().AsBroker();
       broker != nullptr && broker->backup() != nullptr)

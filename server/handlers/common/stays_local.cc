@@ -34,7 +34,7 @@ std::string_view LocalEffectOf(ApiKey api) {
 }
 
 std::string TopicEffectOf(ApiKey api, const TopicLink& link) {
-  if (api == ApiKey::kDeleteTopics) return "DeleteTopics deletes only the local topic";
+  if (api == ApiKey::kDeleteTopics) return "DeleteTopics never deletes upstream's topic";
   if (api == ApiKey::kCreatePartitions) return "CreatePartitions adds only local partitions";
   if (api == ApiKey::kDeleteRecords) {
     return link.IsCopy() ? "DeleteRecords is refused on a cache or mirror"

@@ -142,7 +142,8 @@ void MirrorReport::Stop(MirrorStop stop, const std::string& detail) {
   } else if (replace_) {
     advice += "the cache is discarded";
   } else {
-    advice += "set gneiss.upstream=none to keep the mirror, or delete it to copy the topic again";
+    advice +=
+        "set gneiss.upstream=none to keep the mirror, and then delete it to copy the topic again";
   }
   metrics_.SetStopped(tp_, text.reason, advice);
 }

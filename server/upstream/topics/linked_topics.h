@@ -19,7 +19,7 @@ namespace gneiss::server {
 
 // Follows the message of TOPIC_ALREADY_EXISTS.
 inline constexpr char kExistsUpstreamHint[] =
-    " DeleteTopics here deletes only the copy: delete it upstream, or through gneiss --proxy.";
+    " DeleteTopics here does not delete it: delete it upstream, or through gneiss --proxy.";
 
 // LinkedTopics keeps the linked topics in step with the upstream cluster: in the background
 // (TopicRefresher), and on a second thread for the clients that wait. Lookups that arrive while one

@@ -74,11 +74,13 @@ class LinkedTopicsTest : public testing::DataTest {
     request.topics.push_back({topic, count, std::nullopt});
     return Code(Ask<protocol::CreatePartitionsResponse>(broker, request).results.at(0).error_code);
   }
-  static void Delete(const InProcessBroker& broker, const std::string& topic) {
+  static void Delete(const InProcessBroker& broker, const std::string& topic,
+                     ErrorCode expected = ErrorCode::kNone) {
     protocol::DeleteTopicsRequest request;
     request.timeout_ms = 10'000;
     request.topics.emplace_back().name = topic;
-    EXPECT_EQ(Ask<protocol::DeleteTopicsResponse>(broker, request).responses.at(0).error_code, 0);
+    EXPECT_EQ(Ask<protocol::DeleteTopicsResponse>(broker, request).responses.at(0).error_code,
+              ToWire(expected));
   }
 
   std::optional<InProcessBroker> edge_;
@@ -105,7 +107,7 @@ TEST_F(LinkedTopicsTest, CopiesAreCreatedUpstreamOrNotAtAll) {
   EXPECT_TRUE(IsUpstream("explicit"));
   EXPECT_EQ(ModeOf("explicit"), UpstreamMode::kCache);
   EXPECT_EQ(CreateAtEdge("explicit"), ErrorCode::kTopicAlreadyExists);
-  Delete(*edge_, "explicit");
+  Delete(*edge_, "explicit", ErrorCode::kPolicyViolation);
   EXPECT_TRUE(IsUpstream("explicit"));
 
   broker_.Stop();
