@@ -22,17 +22,20 @@ namespace {
 
 using protocol::OffsetCommitRequest;
 
+bool IsOfUpstreamLink(const OffsetCommitRequest& request) {
+  return request.member_id == kCopiedOffsetsMemberId || request.member_id == kRewindMemberId;
+}
+
 ErrorCode AuthorizeCommit(const Access& access, const OffsetCommitRequest& request) {
   const bool may = MayChangeOffsets(access, AclOperation::kRead, request.group_id) &&
-                   (request.member_id != kCopiedOffsetsMemberId ||
-                    access.MayCluster(AclOperation::kClusterAction));
+                   (!IsOfUpstreamLink(request) || access.MayCluster(AclOperation::kClusterAction));
   return may ? ErrorCode::kNone : ErrorCode::kGroupAuthorizationFailed;
 }
 
 // Who commits, and by which rules of the version.
 CommitRequest ToCommit(OffsetCommitRequest request, std::int16_t version) {
   CommitRequest commit;
-  commit.is_copied = request.member_id == kCopiedOffsetsMemberId;
+  commit.is_copied = IsOfUpstreamLink(request);
   commit.caller = {{std::move(request.member_id), std::move(request.group_instance_id)},
                    request.generation_id_or_member_epoch};
   if (request.retention_time_ms >= 0) {

@@ -235,6 +235,7 @@ class ForwardSimulation final : ForwardTransport, OffsetsClient {
                                               const std::vector<CursorKey>&) override {
     return {};
   }
+  Status RewindGroups(const std::vector<CopiedPosition>&) override { return {}; }
   Status SetShareStarts(const std::string&, const std::vector<CopiedPosition>&) override {
     return {};
   }

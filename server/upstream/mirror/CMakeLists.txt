@@ -2,6 +2,7 @@
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/cache_demand.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cache_space.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/divergence_search.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/mirror.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/mirror_batches.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/mirror_checkpoints.cc

@@ -78,7 +78,8 @@ bool Mirror::NoteRead(const Partition& cache, Offset from, std::int8_t isolation
     entry.assignment.leader = {};            // a new assignment ends the fetcher's long poll
     client_.RequestRefresh(cache.tp.topic);  // routes off the event loop, and once for many
   }
-  if (HasOtherSource(client_, cache) || (mirrored.IsStale(now) && client_.is_connected()))
+  if (mirrored.has_diverged() || HasOtherSource(client_, cache) ||
+      (mirrored.IsStale(now) && client_.is_connected()))
     return false;
   if (!is_hit || from < end) return is_hit;
   return !mirrored.report().status().is_stopped && !space_.IsDiskLow(cache);

@@ -7,10 +7,13 @@
 #include <string>
 #include <utility>
 
+#include <glog/logging.h>
+
 #include "protocol/base/backoff.h"
 #include "server/base/internal_topic_names.h"
 #include "server/metadata/metadata_source.h"
 #include "server/upstream/client/upstream_client.h"
+#include "server/upstream/mirror/divergence_search.h"
 
 namespace gneiss::server {
 namespace {
@@ -24,6 +27,17 @@ std::string FormatCheckpoint(const MirrorCheckpoint& checkpoint) {
          (checkpoint.gaps.is_behind ? " 1" : " 0") +
          (checkpoint.gaps.is_upstream_empty ? " 1" : " 0");
 }
+
+std::chrono::milliseconds CheckpointIntervalOf(const Partition& partition) {
+  return std::chrono::milliseconds(
+      std::clamp<std::int64_t>(partition.config->delete_retention_ms / 10, 1'000, 60'000));
+}
+
+bool HasNewGaps(const MirrorAssignment& as) {
+  return as.mirrored->checkpoint().gaps != as.mirrored->stored_gaps();
+}
+
+}  // namespace
 
 MirrorCheckpoint ParseCheckpoint(const std::string& text) {
   std::istringstream in(text);
@@ -40,17 +54,6 @@ MirrorCheckpoint ParseCheckpoint(const std::string& text) {
   checkpoint.gaps.upstream_start = Offset(start);
   return checkpoint;
 }
-
-std::chrono::milliseconds CheckpointIntervalOf(const Partition& partition) {
-  return std::chrono::milliseconds(
-      std::clamp<std::int64_t>(partition.config->delete_retention_ms / 10, 1'000, 60'000));
-}
-
-bool HasNewGaps(const MirrorAssignment& as) {
-  return as.mirrored->checkpoint().gaps != as.mirrored->stored_gaps();
-}
-
-}  // namespace
 
 void MirrorCheckpoints::SetPartitions(Partitions partitions) {
   const MutexLock lock(mutex_);
@@ -80,6 +83,7 @@ void MirrorCheckpoints::Run() {
     const Partitions partitions = CurrentPartitions();
     Status status = Restore(partitions);
     if (status) status = Store(partitions);
+    if (status) status = RewindGroups(partitions);
     failures = status ? 0 : failures + 1;
     const TimePoint now = Clock::System().Now();
     due = status ? TimePoint::max() : now + kBackoff.After(failures);
@@ -92,7 +96,7 @@ void MirrorCheckpoints::Run() {
     } else if (failures > kQuietFailuresMax) {
       client_.problems().Report(kSubject, "caches and mirrors cannot use group gneiss.upstream (" +
                                               status.error().detail +
-                                              "); check topic __consumer_offsets");
+                                              "); check topic __consumer_offsets and upstream");
     }
   }
 }
@@ -130,6 +134,27 @@ Status MirrorCheckpoints::Restore(Partitions partitions) {
     partitions[i].mirrored->Restore(ParseCheckpoint(cursors[i].state));
   }
   return {};
+}
+
+// A cache keeps its records until this is done, so a crash cannot lose the evidence.
+Status MirrorCheckpoints::RewindGroups(Partitions partitions) {
+  std::erase_if(partitions, [](const auto& as) { return !as.mirrored->AwaitsGroupRewind(); });
+  Status searched;
+  std::vector<CopiedPosition> ends;
+  std::erase_if(partitions, [&](const MirrorAssignment& as) {
+    const Result<Offset> end = FindDivergingOffset(client_, *as.partition);
+    if (end) ends.push_back({{as.partition->tp, as.partition->topic_id}, *end, ""});
+    if (!end) searched = std::unexpected(end.error());
+    return !end;
+  });
+  if (!ends.empty()) GNEISS_RETURN_IF_ERROR(offsets_.RewindGroups(ends));
+  for (const CopiedPosition& end : ends) {
+    LOG(WARNING) << "upstream: its log was truncated, so groups beyond this offset move back; "
+                    "reset those that are running partition="
+                 << end.key.tp << " offset=" << end.offset;
+  }
+  for (const MirrorAssignment& as : partitions) as.mirrored->NoteGroupsRewound();
+  return searched;
 }
 
 Status MirrorCheckpoints::Store(Partitions partitions) {

@@ -10,6 +10,8 @@
 
 namespace gneiss::server {
 
+MirrorCheckpoint ParseCheckpoint(const std::string& text);
+
 // MirrorCheckpoints carries each partition's MirrorCheckpoint over restarts and leader changes, as
 // the metadata of an offset of the group gneiss.upstream. Only diverged mirrors, and copies that
 // are compacted or have had CopyGaps, have one. It has no thread until there is a partition.
@@ -35,6 +37,7 @@ class MirrorCheckpoints {
   Result<std::vector<StoredCursor>> Read(const Partitions& partitions);
   Status Restore(Partitions partitions);
   Status Store(Partitions partitions);
+  Status RewindGroups(Partitions partitions);
 
   UpstreamClient& client_;
   OffsetsClient& offsets_;

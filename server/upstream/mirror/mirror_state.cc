@@ -10,6 +10,13 @@
 namespace gneiss::server {
 namespace {
 
+SharedBytes EmptyBatchBetween(Offset first, Offset last) {
+  return SharedBytes::Own(records::BuildEmptiedBatch(
+      {.base_offset = first, .last_offset_delta = static_cast<std::int32_t>(last - first)}));
+}
+
+}  // namespace
+
 bool UpstreamHas(const MirrorBatch& local, std::span<const MirrorBatch> fetched,
                  bool is_compacted) {
   const auto found = std::ranges::find_if(fetched, [&local](const MirrorBatch& batch) {
@@ -20,13 +27,6 @@ bool UpstreamHas(const MirrorBatch& local, std::span<const MirrorBatch> fetched,
   }
   return is_compacted ? IsSameBeforeCompaction(local, *found) : IsSameBatch(local, *found);
 }
-
-SharedBytes EmptyBatchBetween(Offset first, Offset last) {
-  return SharedBytes::Own(records::BuildEmptiedBatch(
-      {.base_offset = first, .last_offset_delta = static_cast<std::int32_t>(last - first)}));
-}
-
-}  // namespace
 
 const MirrorBatch* MirrorState::BatchToVerify(const Log& log) const {
   if (step_ != Step::kVerify || !log.last_batch) return nullptr;

@@ -18,6 +18,9 @@ enum class Divergence : std::uint8_t {
   kMissedTombstones = 2,
 };
 
+// Whether the batches that upstream returns for the offset of `local` agree with it.
+bool UpstreamHas(const MirrorBatch& local, std::span<const MirrorBatch> fetched, bool is_compacted);
+
 // MirrorState decides where one partition of a cache or mirror fetches, and what it appends. It
 // appends nothing until it has verified that upstream still has the last local batch, and it never
 // truncates: a divergence is final. Pure. Threads: one at a time.

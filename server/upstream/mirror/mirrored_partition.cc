@@ -291,6 +291,9 @@ void MirroredPartition::Retry(std::optional<MirrorStop> stop, const std::string&
 void MirroredPartition::BackOff() { retry_at_ = Clock::System().Now() + backoff_.Next(); }
 
 void MirroredPartition::Publish() {
+  has_diverged_ = state_.divergence().has_value();
+  // Not before: a cache that cannot move back finds the same truncation again and again.
+  if (state_.is_verified()) are_groups_rewound_ = false;
   if (const auto divergence = state_.divergence()) {
     report_.Stop(StopFor(*divergence));
     store_checkpoint_();

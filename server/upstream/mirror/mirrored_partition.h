@@ -83,6 +83,10 @@ class MirroredPartition {
   MirrorCheckpoint checkpoint() const EXCLUDES(mutex_);
   CopyGaps stored_gaps() const EXCLUDES(mutex_);
   void set_stored_gaps(CopyGaps gaps) EXCLUDES(mutex_);
+  // Upstream has lost records of this cache, and groups may be beyond them.
+  bool AwaitsGroupRewind() const EXCLUDES(mutex_);
+  void NoteGroupsRewound() EXCLUDES(mutex_);
+  bool has_diverged() const { return has_diverged_; }
   // A paused cache that has not heard from upstream for upstream.refresh.ms.
   bool IsStale(TimePoint now) const { return now > stale_at_.load(); }
 
@@ -110,6 +114,7 @@ class MirroredPartition {
   std::optional<MirrorState::Log> ReadLog(const Partition& partition) REQUIRES(mutex_);
   void ReportNews(const Fetched& fetched, Offset copied_end) REQUIRES(mutex_);
   std::optional<std::chrono::milliseconds> CacheRetentionOf(const Partition& partition) const;
+  bool AwaitsGroupRewindLocked() const REQUIRES(mutex_);
   bool DiscardCache(const MirrorAssignment& as) REQUIRES(mutex_);
   std::optional<MirrorNeed> NextOfCache(const Partition& cache, TimePoint now) REQUIRES(mutex_);
   CacheDemand::Options RestartOptions(const Partition& cache) const;
@@ -131,6 +136,7 @@ class MirroredPartition {
   CacheDemand demand_;
   const std::function<void()> store_checkpoint_;
   std::atomic<bool> is_restored_ = false;
+  std::atomic<bool> has_diverged_ = false;
   std::atomic<TimePoint> stale_at_ = TimePoint::max();
   std::atomic<std::uint64_t> assignment_ = 0;
 
@@ -141,6 +147,7 @@ class MirroredPartition {
   std::optional<UpstreamSource> source_ GUARDED_BY(mutex_);
   std::optional<Offset> restart_at_ GUARDED_BY(mutex_);  // of a cache
   bool is_paused_ GUARDED_BY(mutex_) = false;            // until the next response
+  bool are_groups_rewound_ GUARDED_BY(mutex_) = false;
   Offset discarded_to_ GUARDED_BY(mutex_) = kNoOffset;
   CopyGaps stored_gaps_ GUARDED_BY(mutex_);
   TimePoint fetched_at_ GUARDED_BY(mutex_);

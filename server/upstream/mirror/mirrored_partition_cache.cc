@@ -24,6 +24,21 @@ std::optional<std::chrono::milliseconds> MirroredPartition::CacheRetentionOf(
   return client_.config().cache_retention;
 }
 
+bool MirroredPartition::AwaitsGroupRewindLocked() const {
+  return is_cache_ && !are_groups_rewound_ && state_.divergence() &&
+         state_.divergence() != Divergence::kMissedTombstones;
+}
+
+bool MirroredPartition::AwaitsGroupRewind() const {
+  const MutexLock lock(mutex_);
+  return AwaitsGroupRewindLocked();
+}
+
+void MirroredPartition::NoteGroupsRewound() {
+  const MutexLock lock(mutex_);
+  are_groups_rewound_ = state_.divergence().has_value();
+}
+
 // Empties a log that no longer matches upstream's. The topic stays, and with it the offsets of its
 // groups. False until that is done.
 bool MirroredPartition::DiscardCache(const MirrorAssignment& as) {
@@ -35,6 +50,7 @@ bool MirroredPartition::DiscardCache(const MirrorAssignment& as) {
   report_.SetBehind(true);
   report_.SetUpstreamStart(kNoOffset);
   report_.SetUpstreamEnd(kNoOffset, kNoOffset);
+  if (AwaitsGroupRewindLocked() && source_ == cache.config->link.source) return false;
   if (!restart_at_) {
     restart_at_ = offsets.log_start;
     // It waits for upstream to reach the local log end offset.
@@ -50,6 +66,7 @@ bool MirroredPartition::DiscardCache(const MirrorAssignment& as) {
   }
   source_ = cache.config->link.source;
   state_ = {};
+  has_diverged_ = false;
   return true;
 }
 

@@ -5,11 +5,16 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <set>
 #include <utility>
+
+#include <glog/logging.h>
 
 #include "protocol/base/mutex.h"
 #include "protocol/messages/alter_share_group_offsets.h"
+#include "protocol/messages/list_groups.h"
 #include "server/base/loops/live_tasks.h"
+#include "server/base/text.h"
 #include "server/cluster/controller/internal_topics.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/coordinator/group/group_coordinator.h"
@@ -180,6 +185,7 @@ Status BrokerOffsets::CommitCopiedPositions(const std::string& group,
   if (group == kUpstreamGroup) return {};  // upstream's own cursors
   CommitRequest request;
   request.is_copied = true;
+  request.caller.identity.member_id = kCopiedOffsetsMemberId;
   for (const auto& [key, offset, metadata] : positions) {
     // Upstream may allow more metadata. The position matters more.
     const bool fits =
@@ -190,6 +196,70 @@ Status BrokerOffsets::CommitCopiedPositions(const std::string& group,
                              .metadata = fits ? metadata : ""});
   }
   for (const Status& status : Commit(group, std::move(request))) GNEISS_RETURN_IF_ERROR(status);
+  return {};
+}
+
+Result<std::map<std::string, std::string>> BrokerOffsets::ListGroups() {
+  std::map<std::string, std::string> groups;
+  const auto topic = parts_.metadata.image()->FindTopic(kOffsetsTopic);
+  if (topic == nullptr) return groups;
+  std::set<BrokerId> coordinators;
+  for (const auto& partition : topic->partitions)
+    coordinators.insert(parts_.peers == nullptr ? parts_.config.node_id : partition.leader);
+  for (const BrokerId coordinator : coordinators) {
+    if (coordinator < BrokerId(0))
+      return Fail(Errc::kNotLeader, "a group coordinator is not available");
+    if (coordinator == parts_.config.node_id) {
+      const auto list = parts_.groups.List();
+      GNEISS_RETURN_IF_ERROR(CoordinatorStatus(list.error));
+      for (const auto& one : list.groups) groups[one.group] = one.protocol_type;
+      continue;
+    }
+    using Response = protocol::ListGroupsResponse;
+    const auto send = [&](auto done) {
+      parts_.peers->Send<Response>(coordinator, protocol::ListGroupsRequest(), std::move(done));
+    };
+    GNEISS_ASSIGN_OR_RETURN(const Response response, Await<Response>(send));
+    GNEISS_RETURN_IF_ERROR(CoordinatorStatus(protocol::ErrorCodeFromWire(response.error_code)));
+    for (const auto& one : response.groups) groups[one.group_id] = one.protocol_type;
+  }
+  return groups;
+}
+
+Status BrokerOffsets::RewindGroups(const std::vector<CopiedPosition>& ends) {
+  CommitRequest request;
+  request.is_copied = true;
+  request.caller.identity.member_id = kRewindMemberId;
+  request.caller.generation = 0;  // without one, 0.4.0 would take it for an ordinary commit
+  for (const auto& [key, offset, metadata] : ends)
+    request.items.push_back(
+        {.tp = key.tp, .topic_id = key.topic_id, .offset = offset, .metadata = ""});
+  GNEISS_ASSIGN_OR_RETURN(const auto groups, ListGroups());
+  for (const auto& [group, protocol_type] : groups) {
+    if (protocol_type == "share") {
+      GNEISS_RETURN_IF_ERROR(RewindShareGroup(group, ends));
+    } else if (group != kUpstreamGroup) {
+      for (const Status& status : Commit(group, request)) GNEISS_RETURN_IF_ERROR(status);
+    }
+  }
+  return {};
+}
+
+Status BrokerOffsets::RewindShareGroup(const std::string& group,
+                                       const std::vector<CopiedPosition>& ends) {
+  std::vector<CursorKey> keys;
+  for (const CopiedPosition& end : ends) keys.push_back(end.key);
+  GNEISS_ASSIGN_OR_RETURN(const std::vector<Offset> starts, ReadShareStarts(group, keys));
+  std::vector<CopiedPosition> passed;
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    if (starts[i] > ends[i].offset) passed.push_back(ends[i]);
+  }
+  Status moved = passed.empty() ? Status() : SetShareStarts(group, passed);
+  if (moved || moved.error().code != Errc::kAlreadyExists) return moved;
+  LOG(WARNING) << "upstream: a share group with members is beyond a truncation; reset its offsets, "
+                  "or it skips records group="
+               << Quotable(group) << " partition=" << passed[0].key.tp
+               << " offset=" << passed[0].offset;
   return {};
 }
 
@@ -280,8 +350,8 @@ Result<std::vector<ErrorCode>> BrokerOffsets::CommitChunk(const std::string& gro
                                                           const CommitRequest& request) {
   GNEISS_ASSIGN_OR_RETURN(const BrokerId coordinator, FindCoordinator(group));
   if (coordinator != parts_.config.node_id) {
-    client::OffsetCommit call{.group = group,
-                              .member_id = request.is_copied ? kCopiedOffsetsMemberId : ""};
+    client::OffsetCommit call{.group = group, .member_id = request.caller.identity.member_id};
+    call.member_epoch = request.caller.generation;
     for (const CommitItem& item : request.items) {
       call.partitions.push_back(
           {item.tp, item.offset, item.leader_epoch, item.metadata, item.topic_id});

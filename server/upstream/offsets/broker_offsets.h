@@ -8,6 +8,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
+#include <map>
 #include <optional>
 #include "server/coordinator/group/offsets/offset_store.h"
 #include "server/coordinator/group/protocol/group_api.h"
@@ -48,6 +49,7 @@ class BrokerOffsets final : public OffsetsClient {
   std::vector<Status> CommitCursors(const std::vector<CursorCommit>& commits) override;
   Status CommitCopiedPositions(const std::string& group,
                                const std::vector<CopiedPosition>& positions) override;
+  Status RewindGroups(const std::vector<CopiedPosition>& ends) override;
   Result<std::vector<Offset>> ReadShareStarts(const std::string& group,
                                               const std::vector<CursorKey>& keys) override;
   Status SetShareStarts(const std::string& group,
@@ -66,6 +68,8 @@ class BrokerOffsets final : public OffsetsClient {
   Result<BrokerId> FindCoordinator(const std::string& group);
   Result<protocol::ErrorCode> AlterShareOffsets(const std::string& group,
                                                 const std::vector<CopiedPosition>& starts);
+  Result<std::map<std::string, std::string>> ListGroups();  // their protocol types, by name
+  Status RewindShareGroup(const std::string& group, const std::vector<CopiedPosition>& ends);
   Result<FoundOffsets> FetchChunk(std::span<const CursorKey> keys);
   std::vector<Status> Commit(const std::string& group, CommitRequest request);
   Result<std::vector<protocol::ErrorCode>> CommitChunk(const std::string& group,

@@ -61,6 +61,10 @@ class OffsetsClient {
   virtual Status CommitCopiedPositions(const std::string& group,
                                        const std::vector<CopiedPosition>& positions) = 0;
 
+  // Moves each group that is beyond one of these offsets back to it, except for share groups with
+  // members.
+  virtual Status RewindGroups(const std::vector<CopiedPosition>& ends) = 0;
+
   // A share group's start offset for each key, in order; kNoOffset where it has none.
   virtual Result<std::vector<Offset>> ReadShareStarts(const std::string& group,
                                                       const std::vector<CursorKey>& keys) = 0;

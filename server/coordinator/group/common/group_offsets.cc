@@ -125,6 +125,8 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
     std::optional<ErrorCode> unwritten;
     if (is_cursor) {
       unwritten = AdmitCursor(group.offsets, item.tp, offset);
+    } else if (request.is_copied && request.caller.identity.member_id == kRewindMemberId) {
+      unwritten = AdmitRewind(group.offsets, item.tp, offset);
     } else if (!AdmitOffset(group, item)) {
       unwritten = ErrorCode::kInvalidCommitOffsetSize;
     } else if (request.is_copied) {

@@ -78,4 +78,14 @@ std::optional<ErrorCode> AdmitCopiedOffset(const OffsetStore& offsets, const Top
   return is_current ? std::optional(ErrorCode::kNone) : std::nullopt;
 }
 
+std::optional<ErrorCode> AdmitRewind(const OffsetStore& offsets, const TopicPartition& tp,
+                                     CommittedOffset& next) {
+  const std::optional<CommittedOffset> stored = FindOfTopicId(offsets, tp, next.topic_id);
+  if (offsets.IsBeingWritten(tp)) return kConcurrentCommitError;
+  if (!stored || stored->offset <= next.offset) return ErrorCode::kNone;
+  next.metadata = stored->metadata;
+  next.is_copied = stored->is_copied;
+  return std::nullopt;
+}
+
 }  // namespace gneiss::server

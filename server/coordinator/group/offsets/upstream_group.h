@@ -19,6 +19,8 @@ namespace gneiss::server {
 inline constexpr char kUpstreamGroup[] = "gneiss.upstream";
 // The member id of an OffsetCommit request that carries positions copied from upstream.
 inline constexpr char kCopiedOffsetsMemberId[] = "gneiss.upstream";
+// Likewise for the offsets at which upstream's log was truncated.
+inline constexpr char kRewindMemberId[] = "gneiss.upstream.rewind";
 
 // Applies to cursors in place of offset.metadata.max.bytes.
 inline constexpr std::size_t kCursorMetadataMax = 1024;
@@ -34,7 +36,7 @@ struct CursorMetadata {
 std::string FormatCursorMetadata(const CursorMetadata& metadata);
 std::optional<CursorMetadata> ParseCursorMetadata(std::string_view text);
 
-// Both return nothing if `next` is to be written, else the response for its partition.
+// These return nothing if `next` is to be written, else the response for its partition.
 
 // Accepts only the serial after the stored one, which fences a former partition leader. A commit
 // without a serial is an operator's: `next` gets the stored metadata with the next serial.
@@ -47,5 +49,9 @@ std::optional<protocol::ErrorCode> AdmitCopiedOffset(const OffsetStore& offsets,
                                                      const TopicPartition& tp,
                                                      const CommittedOffset& next,
                                                      std::chrono::milliseconds retention);
+
+// Only replaces a higher offset, of which `next` keeps the metadata.
+std::optional<protocol::ErrorCode> AdmitRewind(const OffsetStore& offsets, const TopicPartition& tp,
+                                               CommittedOffset& next);
 
 }  // namespace gneiss::server
