@@ -153,11 +153,40 @@ class CachedRangeTest(ReadCase):
         local.start()
         self.await_record(local, 18)
         self.assertEqual(self.fetch(local, 3)["ErrorCode"], UNAVAILABLE)
+        for timestamp in (EARLIEST, 3):
+            self.assertEqual(self.listed(local, timestamp), (KafkaError.LEADER_NOT_AVAILABLE, -1))
+        self.assertEqual(self.listed(local, 19), (0, 19))
+        self.assertTrue(local.log_lines("this broker has no upstream"))
         member = self.join(local, "earliest")
         for _ in range(3):
             self.assertFalse(share.acquired(member.fetch()))
         local.alter(self.topic, MODE, "none")
         self.wait_until(lambda: share.acquired(member.fetch()), "the local records")
+
+    def test_only_a_complete_cache_has_an_end_without_an_upstream(self) -> None:
+        self.fill(30, 100_000)
+        self.upstream.delete_records(self.topic, 2)
+        paused, complete = self.cache({LIMIT: 1_000_000}), self.cache()
+        self.await_record(paused, 2)
+        self.wait_until(lambda: self.checkpoint(paused).endswith(" 1 0"), "a checkpoint")
+        self.assertEqual(len(complete.read(self.topic)), 28)
+        self.wait_until(lambda: self.checkpoint(complete).endswith(" 2 0 0"), "a checkpoint")
+        for local in (paused, complete):
+            local.stop()
+            local.settings = dict(SHARES)
+            local.start()
+            local.committed(CURSORS, self.topic)
+        self.assertEqual(len(complete.read(self.topic)), 28)
+        self.assertEqual(self.accept(self.join(complete, "earliest"), 29)[0], 2)
+        self.assertEqual(self.listed(paused, -1), (KafkaError.LEADER_NOT_AVAILABLE, -1))
+        self.assertEqual(self.fetch(paused, self.held(paused)[1])["ErrorCode"], UNAVAILABLE)
+
+    def checkpoint(self, local: Broker) -> str:
+        """It ends with upstream's log start, whether the cache is behind, and a 0."""
+        local.committed(CURSORS, self.topic)
+        asked = [{"Name": self.topic, "PartitionIndexes": [0]}]
+        (topic,) = local.call("OffsetFetch", 5, GroupId=CURSORS, Topics=asked)["Topics"]
+        return str(topic["Partitions"][0]["Metadata"])
 
     def test_cache_without_a_checkpoint_is_partial(self) -> None:
         self.fill(10)
@@ -340,6 +369,45 @@ class DiscardTest(ReadCase):
         upstream.create(self.topic, 2)
         upstream.write(self.topic, values)
         return upstream
+
+    def test_groups_move_back_to_where_upstream_was_truncated(self) -> None:
+        upstream = self.start_upstream("first", [])
+        for number in range(20):
+            if number == 7:
+                upstream.back_up()
+            upstream.produce(self.topic, records.batch([b"old"]))
+        local = self.cache({"upstream.bootstrap.servers": upstream.bootstrap})
+        member = self.join(local, "earliest")
+        self.accept(member, 19)
+        member.heartbeat(MemberEpoch=-1)
+        self.await_equal(lambda: self.held(local), (0, 20))
+        for group, offset in {"behind": 5, "beyond": 15}.items():
+            local.commit(group, self.topic, offset)
+        local.stop()
+        upstream.restore()
+        upstream.write(self.topic, [b"new"] * 30)
+        local.start()
+        self.await_equal(lambda: local.committed("beyond", self.topic), 7)
+        self.await_equal(lambda: self.share_start(local, "earliest"), 7)
+        self.await_equal(lambda: local.values(self.topic), upstream.values(self.topic))
+        self.assertEqual(local.committed("behind", self.topic), 5)
+
+    def test_groups_of_all_coordinators_move_back(self) -> None:
+        upstream = self.start_upstream("first", [b"kept"])
+        upstream.back_up()
+        upstream.write(self.topic, [b"lost"])
+        link = {"upstream.bootstrap.servers": upstream.bootstrap}
+        cluster = self.enterContext(
+            Cluster(self.folder, ["gneiss"] * 3, 1, link, controller_kind="gneiss")
+        )
+        local = Endpoint(cluster.bootstrap)
+        leader = Endpoint(cluster.brokers[cluster.leader(self.topic)].place.address)
+        self.await_equal(lambda: self.fetch(leader, 0) and self.held(leader), (0, 2))
+        cluster.wait_until_complete()
+        for group in "abcdef":
+            local.commit(group, self.topic, 2)
+        upstream.restore()
+        self.await_equal(lambda: {local.committed(group, self.topic) for group in "abcdef"}, {1})
 
     def test_offsets_survive_a_truncation_and_another_cluster(self) -> None:
         first = self.start_upstream("first", [b"a", b"b"])

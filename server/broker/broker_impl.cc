@@ -51,6 +51,7 @@
 #include "server/replica/replication/replica_set.h"
 #include "server/share/dead_letters/dead_letter_producer.h"
 #include "server/upstream/client/upstream_client.h"
+#include "server/upstream/unlinked_cache.h"
 
 namespace gneiss::server {
 namespace {
@@ -433,6 +434,10 @@ void BrokerImpl::OpenSharePartitions() {
     const bool is_local = now != nullptr && !now->config->link.IsCopy();
     return upstream_ == nullptr || is_local ? nullptr : &upstream_->copies();
   };
+  const auto status_if_unlinked = [this](const Partition& cache) -> std::optional<CopyStatus> {
+    if (!IsUnlinkedCache(*this, cache)) return std::nullopt;
+    return StatusOfUnlinkedCache(*this, cache);
+  };
   share_partitions_ = std::make_unique<SharePartitionManager>(
       SharePartitionManager::Parts{.config = config_,
                                    .metadata = *metadata_,
@@ -442,7 +447,8 @@ void BrokerImpl::OpenSharePartitions() {
                                                 .dead_letters = *dead_letters_,
                                                 .storage = *storage_,
                                                 .loop = loops_.front()->loop.executor(),
-                                                .source_of = source_of}});
+                                                .source_of = source_of,
+                                                .status_if_unlinked = status_if_unlinked}});
 }
 
 void BrokerImpl::PrepareLinkedTopics() {

@@ -12,6 +12,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/upstream/client/upstream_client.h"
+#include "server/upstream/unlinked_cache.h"
 #include "server/upstream/upstream.h"
 
 namespace gneiss::server {
@@ -32,7 +33,12 @@ ErrorCode ErrorOfUnlinkedCache(const RequestContext& ctx, const FetchItem& item)
     if (!cache.leads) return ErrorCode::kNotLeaderOrFollower;
     if (upstream->copies().StatusOf(cache).is_denied) return ErrorCode::kTopicAuthorizationFailed;
   }
-  if (item.target->fetch_offset >= cache.log->offsets().log_start) return item.error;
+  const engine::LogOffsets log = cache.log->offsets();
+  const Offset from = item.target->fetch_offset;
+  if (from >= log.log_start && from < log.high_watermark) return item.error;
+  const bool is_behind =
+      IsUnlinkedCache(ctx.broker(), cache) && StatusOfUnlinkedCache(ctx.broker(), cache).is_behind;
+  if (from >= log.log_start && !is_behind) return item.error;
   return ctx.version() < kFirstFetchThatRetriesUnavailable ? ErrorCode::kNotLeaderOrFollower
                                                            : UpstreamRecords::kUnavailable;
 }

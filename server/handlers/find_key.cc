@@ -14,6 +14,7 @@
 #include "server/replica/partitions/key_indexer.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
+#include "server/upstream/unlinked_cache.h"
 
 namespace gneiss::server {
 namespace {
@@ -39,7 +40,8 @@ struct KeySearch {
       return ErrorCode::kLeaderNotAvailable;
     }
     const TopicLink& link = partition->config->link;
-    const bool is_copy = link.IsCopy() && ctx.broker().upstream() != nullptr;
+    const bool is_copy = (link.IsCopy() && ctx.broker().upstream() != nullptr) ||
+                         IsUnlinkedCache(ctx.broker(), *partition);
     if (is_copy) {
       const CopyStatus status = RequestWholeCopy(ctx, *partition);
       if (status.is_denied && !link.IsMirror()) return ErrorCode::kTopicAuthorizationFailed;

@@ -26,6 +26,7 @@
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/upstream/topics/linked_topics.h"
+#include "server/upstream/unlinked_cache.h"
 #include "server/upstream/upstream.h"
 
 namespace gneiss::server {
@@ -301,6 +302,20 @@ bool IsKnownLocally(const UpstreamOffsetQuery& query, const CopyStatus& status, 
   return !status.is_partial || (query.timestamp != kEarliest && local > log.log_start);
 }
 
+bool NamesUnlinkedCache(const Broker& broker, const ListOffsetsRequest& request) {
+  const MetadataImagePtr image = broker.metadata().image();
+  return broker.upstream() == nullptr &&
+         std::ranges::any_of(request.topics, [&image](const auto& topic) {
+           return ReadTopicLink(*image, topic.name).mode == UpstreamMode::kCache;
+         });
+}
+
+CopyStatus StatusOfListedCopy(const Broker& broker, const Partition& copy) {
+  if (IsUnlinkedCache(broker, copy)) return StatusOfUnlinkedCache(broker, copy);
+  return broker.upstream() != nullptr ? broker.upstream()->copies().StatusOf(copy)
+                                      : CopyStatus{.is_detached = true};
+}
+
 struct LocalOffset {
   OffsetAnswer* answer = nullptr;
   bool is_known = false;
@@ -352,7 +367,7 @@ asio::awaitable<void> AskUpstream(RequestContext& ctx, const ListOffsetsRequest&
       if (partition == nullptr || !partition->config->link.IsCopy()) continue;
       // A follower needs the local log's offsets. Some clients send a replica id too, but no epoch.
       if (request.replica_id >= 0 && names_epoch && partition->replicas != nullptr) continue;
-      const CopyStatus status = ctx.broker().upstream()->copies().StatusOf(*partition);
+      const CopyStatus status = StatusOfListedCopy(ctx.broker(), *partition);
       if (status.is_detached) continue;
       UpstreamOffsetQuery query{std::move(partition), timestamp};
       const LocalOffset local{&answer, IsKnownLocally(query, status, Offset(answer.offset))};
@@ -366,8 +381,9 @@ asio::awaitable<void> AskUpstream(RequestContext& ctx, const ListOffsetsRequest&
     }
   }
   if (queries.empty()) co_return;
-  const UpstreamOffsets offsets =
-      co_await ListUpstreamOffsets(ctx, queries, request.isolation_level, wait);
+  UpstreamOffsets offsets;
+  if (MayAskUpstream(ctx))
+    offsets = co_await ListUpstreamOffsets(ctx, queries, request.isolation_level, wait);
   for (const UpstreamOffsetQuery& query : queries) {
     const auto found = offsets.find(query.partition->tp);
     TakeUpstreamOffset(query, found == offsets.end() ? nullptr : &found->second,
@@ -387,7 +403,8 @@ asio::awaitable<ListOffsetsHandler::Response> ListOffsetsHandler::Handle(Request
   const PartitionQuery query(ctx, request, finder);
   std::vector<Search> searches = Answers(query, request, response);
   if (!searches.empty()) co_await RunSearches(ctx, std::move(searches), request.timeout_ms);
-  if (request.replica_id != kAnyReplica && MayAskUpstream(ctx)) {
+  if (request.replica_id != kAnyReplica &&
+      (MayAskUpstream(ctx) || NamesUnlinkedCache(broker, request))) {
     co_await AskUpstream(ctx, request, response);
   }
   if (ctx.version() < kFirstVersionWithLeaderEpochs) DropLeaderEpochs(response);

@@ -69,6 +69,8 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
     boost::asio::any_io_executor loop;
     // Null if the partition is no longer a cache or mirror, or there is no upstream.
     std::function<CopySource*(const Partition&)> source_of{};
+    // Of a cache on a broker without an upstream.
+    std::function<std::optional<CopyStatus>(const Partition&)> status_if_unlinked{};
   };
   // Runs once, on any thread and under locks: it may only post. The message is a literal.
   using AcknowledgeDone = std::move_only_function<void(ErrorCode, std::string_view)>;

@@ -136,7 +136,13 @@ void SharePartitionLeader::FindStartOffset(const ShareState& stored,
         std::max<TimestampMs>(services_.clock.WallMs() - config.offset_reset_duration.count(), 0);
   }
   CopySource* const source = Source();
-  if (source == nullptr) return FindStartInLog(stored, timestamp);
+  if (source == nullptr) {
+    const auto lacks =
+        services_.status_if_unlinked ? services_.status_if_unlinked(*partition_) : std::nullopt;
+    if (lacks && (timestamp == kStartAtLatest ? lacks->is_behind : lacks->is_partial))
+      return FinishLoad(ErrorCode::kLeaderNotAvailable, stored);
+    return FindStartInLog(stored, timestamp);
+  }
   const CopyStatus status = source->StatusOf(*partition_);
   const engine::LogOffsets log = partition_->log->offsets();
   // What the log can tell does not wait for upstream, which may be down.

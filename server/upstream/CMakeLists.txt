@@ -2,6 +2,7 @@
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/led_links.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/read_through.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/unlinked_cache.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/upstream.cc)
 
 add_subdirectory(client)

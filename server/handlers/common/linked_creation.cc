@@ -16,6 +16,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/linked_topics.h"
+#include "server/upstream/unlinked_cache.h"
 #include "server/upstream/upstream.h"
 
 namespace gneiss::server {
@@ -53,11 +54,12 @@ boost::asio::awaitable<Checked<void>> AwaitCloneSource(
   const auto source = std::ranges::find_if(
       topic.configs, [](const auto& config) { return config.name == kCloneSourceConfig; });
   std::vector<PartitionPtr> incomplete;
-  for (std::int32_t index = 0; source != topic.configs.end() && LinkedTopicsOf(ctx) != nullptr;
+  for (std::int32_t index = 0; source != topic.configs.end() && ctx.server().AsBroker() != nullptr;
        ++index) {
     PartitionPtr copy =
         ctx.broker().partitions().Find(source->value.value_or(""), PartitionId(index));
     if (copy == nullptr || !copy->config->link.IsCopy()) break;
+    if (LinkedTopicsOf(ctx) == nullptr && !IsUnlinkedCache(ctx.broker(), *copy)) break;
     incomplete.push_back(std::move(copy));
   }
   while (true) {

@@ -10,6 +10,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/proxy/proxy.h"
+#include "server/upstream/unlinked_cache.h"
 #include "server/upstream/upstream.h"
 
 namespace gneiss::server {
@@ -63,6 +64,7 @@ boost::asio::awaitable<UpstreamGroups> FetchUpstreamPositions(RequestContext& ct
 }
 
 CopyStatus RequestWholeCopy(const RequestContext& ctx, const Partition& copy) {
+  if (IsUnlinkedCache(ctx.broker(), copy)) return StatusOfUnlinkedCache(ctx.broker(), copy);
   CopySource& copies = ctx.broker().upstream()->copies();
   const CopyStatus status = copies.StatusOf(copy);
   if (copy.config->link.IsMirror()) return status;

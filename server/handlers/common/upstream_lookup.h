@@ -33,6 +33,7 @@ boost::asio::awaitable<UpstreamGroups> FetchUpstreamPositions(RequestContext& ct
                                                               std::chrono::seconds wait);
 
 // For a reader of the whole local log. A cache that lacks records starts to fetch them.
+// It also takes a cache without an upstream.
 CopyStatus RequestWholeCopy(const RequestContext& ctx, const Partition& copy);
 
 }  // namespace gneiss::server
