@@ -10,6 +10,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/config_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/effective_config.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/unread_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_dirs.cc
@@ -42,4 +43,5 @@ gneiss_test(config_test
           config_schema_test.cc controller_config_test.cc effective_config_test.cc group_config_test.cc
           listener_config_test.cc listener_settings_test.cc log_dirs_test.cc log_levels_test.cc
           properties_file_test.cc quorum_config_test.cc setting_hints_test.cc
+    unread_settings_test.cc
   DEPS gneiss_server gneiss_engine_testing)
