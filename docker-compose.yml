@@ -119,6 +119,9 @@ services:
     ports:
       - "127.0.0.1:19192-19202:19192-19202"
       - "127.0.0.1:19648:19648"
+    healthcheck:
+      test: [CMD, gneiss, health, --set=upstream.proxy.enable=true]
+      interval: 5s
     restart: unless-stopped
 
 volumes:

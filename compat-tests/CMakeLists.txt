@@ -51,7 +51,8 @@ compat_suite(cluster 20 SANITIZED PART quorum_short ARGUMENTS test_quorum.Bootst
 compat_suite(upstream 15 SANITIZED PART short ENVIRONMENT COMPAT_TOOLS=native ARGUMENTS test_manual test_cache
   test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
   test_mirror.PromotionTest.test_under_load)
-compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_security test_proxy_cluster)
+compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_security test_proxy_cluster
+  test_proxy_connections test_proxy_faults)
 compat_suite(share 10 PART limit ARGUMENTS test_state_limit.StateLimitTest
   test_low_disks.StandaloneTest)
 compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions

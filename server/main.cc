@@ -50,6 +50,7 @@
 #include "server/config/log_dirs.h"
 #include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
+#include "server/config/unread_settings.h"
 #include "server/controller_server/controller_server.h"
 #include "server/controller_server/join_listener.h"
 #include "server/net/dispatch/api_table_text.h"
@@ -297,6 +298,7 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const Comman
       copy == nullptr ? SoleVoterConfig(line.properties, options.config) : std::nullopt;
   const bool has_quorum = sole_voter && HasQuorumDirectory(options.config);
   if (has_quorum) options.config = *sole_voter;
+  for (const std::string& warning : UnreadSettingsWarnings(options.config)) LOG(WARNING) << warning;
   RunningRoles roles;
   Status started = Start(options, line, has_quorum, roles);
   Backoff restarts(DamageWatch::kInterval, std::chrono::minutes(10));  // the disk may keep failing
@@ -340,6 +342,8 @@ int RunProxy(BrokerConfig config, const CommandLine& line) {
                    "and --standalone"});
   }
   RaiseFileLimit();
+  for (const std::string& warning : UnreadSettingsWarnings(config)) LOG(WARNING) << warning;
+  proxy::UseSmallThreadStacks();
   auto started =
       proxy::ProxyServer::Start({std::move(config), line.event_loops, line.http_address});
   if (!started) return Refuse(started.error());

@@ -17,6 +17,10 @@ from upstream_case import UpstreamCase
 
 
 class Proxy(Broker):
+    def start(self) -> None:
+        super().start()
+        self.bootstrap = self._settings["bootstrap.servers"] = f"{HOST}:{self.process.port}"
+
     def page(self, path: str) -> str:
         url = f"http://{HOST}:{self.process.http_port}{path}"
         try:
@@ -42,13 +46,24 @@ class ProxyCase(UpstreamCase):
         upstream: str,
         settings: Mapping[str, object] | None = None,
         listener: str = "PLAINTEXT",
+        restarts: bool = False,
     ) -> Proxy:
+        """Unless it `restarts`, the system picks the ports of the nodes too."""
         command = [*gneiss_command(), f"--proxy={upstream}", f"--http_address={HOST}:0"]
-        proxy = Proxy(pathlib.Path(tempfile.mkdtemp(dir=self.folder)), command, settings or {})
-        proxy.ports = {listener: proxy.ports["PLAINTEXT"]}
+        proxy = Proxy(pathlib.Path(tempfile.mkdtemp(dir=self.folder)), command, {})
+        proxy.ports = {listener: proxy.ports["PLAINTEXT"] if restarts else 0}
+        proxy.settings = dict(settings or {})
         proxy.start()
         self.addCleanup(proxy.stop)
         return proxy
+
+    def start_broker(self, settings: Mapping[str, object], *flags: str) -> Broker:
+        """Another cluster."""
+        folder = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        broker = Broker(folder, [*gneiss_command(), *flags], settings)
+        broker.start()
+        self.addCleanup(broker.stop)
+        return broker
 
     def connect(self, address: str, client_id: str = "test") -> WireClient:
         return self.enterContext(contextlib.closing(WireClient(address, client_id)))

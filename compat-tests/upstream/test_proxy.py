@@ -135,6 +135,32 @@ class OperationTest(ProxyCase):
             ['a "name"\nof two lines', "Produce", [self.topic], [KafkaError.UNKNOWN_TOPIC_OR_PART]],
         )
 
+    def test_request_log_has_refused_requests_groups_and_null_for_the_unknown(self) -> None:
+        log = self.folder / "requests"
+        proxy = self.start_proxy(self.upstream.bootstrap, {LOG: log, "upstream.read.only": "true"})
+        proxy.call("Heartbeat", 4, GroupId="billing")
+        closed = (EOFError, ConnectionError)
+        self.assertRaises(closed, proxy.call, "DeleteTopics", 3, TopicNames=["orders"])
+        self.assertRaises(closed, self.connect(proxy.bootstrap).call_encoded, 1, 2, bytes(16))
+        self.await_equal(lambda: log.read_text().count("\n"), 3)
+        lines = {one["api"]: one for one in map(json.loads, log.read_text().splitlines())}
+        self.assertEqual(lines["Heartbeat"]["groups"], ["billing"])
+        self.assertEqual(
+            [lines["DeleteTopics"][key] for key in ("client_id", "topics", "refused")],
+            ["test", ["orders"], "upstream.read.only forbids DeleteTopics"],
+        )
+        self.assertEqual([lines["Fetch"][key] for key in ("topics", "errors")], [None, None])
+
+    def test_settings_of_another_mode_are_named(self) -> None:
+        settings = {"delete.topic.enable": "false", "upstream.proxy.request.log": "/dev/null"}
+        for process, ignored in zip(
+            (self.start_proxy(self.upstream.bootstrap, settings), self.start("cache", settings)),
+            settings,
+            strict=True,
+        ):
+            (line,) = process.log_lines("no effect")
+            self.assertTrue(line.endswith(f": {ignored}"), line)
+
     def test_request_log_that_is_full_or_unread_delays_nothing(self) -> None:
         full, unread = (
             self.start_proxy(self.upstream.bootstrap, {LOG: to}) for to in ("/dev/full", "stdout")
@@ -216,7 +242,7 @@ class OperationTest(ProxyCase):
             self.await_equal(lambda: proxy.series("proxy_upstream_up"), 0)
 
     def test_proxy_that_is_its_own_upstream_says_so(self) -> None:
-        proxy = self.start_proxy(self.upstream.bootstrap)
+        proxy = self.start_proxy(self.upstream.bootstrap, restarts=True)
         proxy.stop()
         proxy.command.append(f"--proxy={proxy.bootstrap}")
         proxy.start()

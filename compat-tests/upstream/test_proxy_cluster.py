@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """--proxy in front of a cluster: of Gneiss, or of Kafka with COMPAT_UPSTREAM=kafka."""
 
-from brokers import HOST, IS_KAFKA, Broker, gneiss_command
+from brokers import HOST, IS_KAFKA
 from endpoint import Endpoint
-from harness.cluster import Cluster
+from harness.cluster import CLUSTER_ID, Cluster
 from harness.records import batch
 from harness.writers import Writer
 from proxy_case import ProxyCase, nodes_of
@@ -18,7 +18,7 @@ class ProxyClusterTest(ProxyCase):
 
     def test_leaders_move_a_broker_is_added_and_the_proxy_is_killed(self) -> None:
         cluster = self.enterContext(Cluster(self.folder, [KIND] * 3, 1, controller_kind=KIND))
-        proxy = self.start_proxy(cluster.brokers[1].place.address)
+        proxy = self.start_proxy(cluster.brokers[1].place.address, restarts=True)
         proxy.create(self.topic, 3)
         writer = self.start_writer(proxy, "writer", 3)
         self.await_acknowledged(writer)
@@ -46,24 +46,15 @@ class ProxyClusterTest(ProxyCase):
 
     def test_connection_ends_when_its_broker_has_a_new_address(self) -> None:
         """Two brokers with the same node id stand for its old and its new address."""
-        old = Broker(self.folder, gneiss_command(), {})
-        old.start()
-        self.addCleanup(old.stop)
-        (self.folder / "new").mkdir()
-        new = Broker(
-            self.folder / "new",
-            gneiss_command(),
-            {"advertised.listeners": f"PLAINTEXT://{old.bootstrap}"},
-        )
-        new.start()
-        self.addCleanup(new.stop)
+        same = f"--cluster_id={CLUSTER_ID}"
+        old = self.start_broker({}, same)
+        old.create("only-old")
+        new = self.start_broker({"advertised.listeners": f"PLAINTEXT://{old.bootstrap}"}, same)
         proxy = self.start_proxy(new.bootstrap)
         self.await_equal(lambda: proxy.page("/readyz"), "ready\n")
         (address,) = nodes_of(self.connect(proxy.bootstrap)).values()
         client = self.connect(address)
-        self.assertEqual(
-            client.call("Metadata", 12)["ClusterId"], old.call("Metadata", 12)["ClusterId"]
-        )
+        self.assertIn("only-old", str(client.call("Metadata", 12, Topics=None)))
         proxy.process.sleep()  # or it would fall back to the old one
         new.stop()
         del new.settings["advertised.listeners"]
@@ -71,7 +62,4 @@ class ProxyClusterTest(ProxyCase):
         proxy.process.wake()
         self.assertEqual([*nodes_of(self.connect(proxy.bootstrap)).values()], [address])
         self.assert_closes(client)
-        self.assertEqual(
-            Endpoint(address).call("Metadata", 12)["ClusterId"],
-            new.call("Metadata", 12)["ClusterId"],
-        )
+        self.assertNotIn("only-old", str(Endpoint(address).call("Metadata", 12, Topics=None)))

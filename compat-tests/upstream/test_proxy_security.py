@@ -14,7 +14,7 @@ from confluent_kafka.admin import ScramCredentialInfo, ScramMechanism, UserScram
 from brokers import AUTHORIZATION, PASSWORD, PLAIN_MODULE, USER, Broker, gneiss_command
 from endpoint import Endpoint, send
 from harness.case import DEADLINE_SECONDS
-from harness.certificates import TokenIssuer
+from harness.certificates import TokenIssuer, openssl
 from harness.records import batch
 from harness.wire import WireClient
 from proxy_case import Proxy, ProxyCase, nodes_of
@@ -89,6 +89,7 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         self.assert_records_pass(Endpoint(proxy.bootstrap, credentials()))
         self.await_equal(lambda: proxy.page("/readyz"), "ready\n")
         self.assertIn("SaslAuthenticate", log.read_text())
+        self.assertIn(f'"principal":"User:{USER}"', log.read_text())
         self.assertNotIn(PASSWORD, log.read_text() + proxy.log.read_text())
 
     def test_node_port_serves_before_any_client_has_bootstrapped(self) -> None:
@@ -128,6 +129,20 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         self.assert_records_pass(
             Endpoint(self.start_linked(link | self.tls(), "SASL_SSL").bootstrap, client)
         )
+
+    def test_documented_tls_listener_advertises_the_name_in_its_certificate(self) -> None:
+        key, certificate = self.folder / "key", self.folder / "certificate"
+        subject = ["-subj", "/CN=proxy.test", "-addext", "subjectAltName=DNS:proxy.test"]
+        files = ["-keyout", str(key), "-out", str(certificate)]
+        openssl("req", "-x509", "-newkey", "ed25519", "-nodes", *subject, *files)
+        key.write_text(key.read_text() + certificate.read_text())
+        settings = {"ssl.keystore.location": key, "ssl.client.auth": "required"}
+        proxy = self.start_proxy(self.upstream.addresses["SASL_PLAINTEXT"], settings, "SASL_SSL")
+        client = self.connect(proxy.bootstrap)
+        context = ssl.create_default_context(cafile=certificate)
+        client.socket = context.wrap_socket(client.socket, server_hostname="proxy.test")
+        self.assertEqual(authenticate(client, TOKEN), 0)
+        self.assertRegex(*nodes_of(client).values(), "^proxy.test:")
 
     def test_sasl_listener_stays_closed_if_upstream_authenticates_nobody(self) -> None:
         proxy = self.start_proxy(self.upstream.bootstrap, listener="SASL_PLAINTEXT")
@@ -231,4 +246,4 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
 
         for name in (f"b{node}.test", "bootstrap.test"):
             self.assertEqual(nodes_of(connect(name)), {node: f"b{node}.test:{proxy.process.port}"})
-        self.assert_closes(connect("b77.test"))
+        self.assertRaises((EOFError, OSError), connect, "b77.test")

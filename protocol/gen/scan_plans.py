@@ -20,6 +20,7 @@ ROLES = {
     "ResourceType": "kResourceType",
     "TopicId": "kTopicId",
 }
+ENTITY_ROLES = {"groupId": "kGroupId", "topicName": "kTopicName"}
 FIRST_PRIVATE_KEY = 1000
 DEPTH_MAX = 8  # of wire::Scanner
 
@@ -79,7 +80,7 @@ class Planner:
 
     def field(self, field: Field, depth: int) -> list[Step]:
         assert "flex:none" not in field.flags
-        role = "kTopicName" if field.entity == "topicName" else ROLES.get(field.name, "kNone")
+        role = ENTITY_ROLES.get(field.entity or "") or ROLES.get(field.name, "kNone")
         sized = "kCompactSized" if self.is_flexible else "kInt32Sized"
         if field.base in SIZES:
             return [Step(sized if field.is_array else "kFixed", SIZES[field.base], role)]

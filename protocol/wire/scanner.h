@@ -15,6 +15,7 @@ enum class FieldRole : std::uint8_t {
   kErrorCode,
   kTopicName,
   kTopicId,
+  kGroupId,
   kResourceType,
   kResourceName,
   kAllowAutoCreation,

@@ -68,7 +68,9 @@ Status AdminServer::StartRegistry(SchemaRegistry& schemas) {
 
 Status AdminServer::AddConsole(const std::string& host, HttpServerOptions& options) {
   ConsoleConfig config = ReadConsoleConfig(parts_.config.static_values);
-  if (parts_.broker == nullptr || config.access == ConsoleAccess::kOff) return {};
+  if ((parts_.broker == nullptr && !parts_.add_guarded_routes) ||
+      config.access == ConsoleAccess::kOff)
+    return {};
   if (config.access == ConsoleAccess::kLogin && !security_->demands_login()) {
     return Fail(
         Errc::kInvalidArgument,
@@ -77,10 +79,14 @@ Status AdminServer::AddConsole(const std::string& host, HttpServerOptions& optio
   }
   auto is_secured = [this] {
     return parts_.config.authorizer.enabled || security_->demands_login() ||
-           ListenersAuthenticate();
+           parts_.upstream_authenticates || ListenersAuthenticate();
   };
-  console_ =
-      std::make_unique<Console>(*parts_.broker, ConsoleGuard(std::move(config), host, is_secured));
+  const ConsoleGuard guard(std::move(config), host, is_secured);
+  if (parts_.add_guarded_routes) {
+    parts_.add_guarded_routes(options.routes, guard);
+    return {};
+  }
+  console_ = std::make_unique<Console>(*parts_.broker, guard);
   console_->AddRoutes(options.routes);
   options.interactive_threads = limits::kHttpInteractiveThreads;
   return {};

@@ -18,6 +18,7 @@ namespace gneiss::server {
 
 class Broker;
 class Console;
+class ConsoleGuard;
 class LoopMetrics;
 class RequestSender;
 class RestServer;
@@ -36,6 +37,9 @@ class AdminServer {
     std::function<MetadataImagePtr()> image;  // gives null until the metadata is loaded
     std::string address;                      // host:port; empty: no HTTP over TCP
     Broker* broker = nullptr;                 // for the console; null on a controller
+    // Adds routes that are as restricted as the console, in its place.
+    std::function<void(RouteTable&, const ConsoleGuard&)> add_guarded_routes{};
+    bool upstream_authenticates = false;  // the clients of a proxy
   };
   explicit AdminServer(Parts parts);
   ~AdminServer();

@@ -40,6 +40,7 @@ DEFINE_string(config, "", "a server.properties file with Kafka's names");
 DEFINE_string(
     upstream, "",
     "host:port of a Kafka cluster to cache, mirror or forward to, as upstream.bootstrap.servers");
+DEFINE_bool(faults, false, "with --proxy: inject faults by rules, to test applications");
 DEFINE_string(proxy, "", "host:port of a Kafka cluster to relay all requests to; stores nothing");
 DEFINE_int32(event_loops, 0, "network threads; 0: one for each core, up to 4");
 DEFINE_string(address, "", "host:port of the broker to ask; default: its first listener");
@@ -113,17 +114,18 @@ const std::vector<CommandInfo>& Commands() {
       {"run",
        kRun,
        "[run] [FILE.properties]  start a broker",
-       {"data_dir",       "listeners",    "config",         "set",        "add_scram",
-        "add_scram_file", "http_address", "event_loops",    "seed",       "from",
-        "scratch_dir",    "cluster_id",   "join",           "standalone", "found",
-        "found_from",     "restore",      "restore_topics", "upstream",   "proxy",
-        "take_over",      "as_kafka",     "print_api_table"}},
+       {"data_dir",  "listeners",      "config",       "set",
+        "add_scram", "add_scram_file", "http_address", "event_loops",
+        "seed",      "from",           "scratch_dir",  "cluster_id",
+        "join",      "standalone",     "found",        "found_from",
+        "restore",   "restore_topics", "upstream",     "proxy",
+        "take_over", "as_kafka",       "faults",       "print_api_table"}},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
        {"set", "add_scram", "add_scram_file", "http_address", "event_loops", "seed", "from",
         "scratch_dir", "found", "found_from", "restore", "restore_topics", "take_over", "upstream",
-        "proxy"}},
+        "proxy", "faults"}},
       {"health",
        kHealth,
        "health                   exit with 0 if the broker responds",
@@ -306,6 +308,7 @@ void AddFlags(ConfigMap& properties) {
     properties["upstream.bootstrap.servers"] = FLAGS_proxy;
     properties["upstream.proxy.enable"] = "true";
   }
+  if (FLAGS_faults) properties["upstream.proxy.faults.enable"] = "true";
   if (WasGiven("data_dir")) {
     properties.erase("log.dir");
     properties["log.dirs"] = FLAGS_data_dir;

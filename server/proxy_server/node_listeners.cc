@@ -1,11 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/proxy_server/node_listeners.h"
+#include "protocol/base/crc32c.h"
 
 #include <algorithm>
 
 #include <glog/logging.h>
 
+#include "protocol/base/shared_bytes.h"
+
 namespace gneiss::server::proxy {
+
+// Listeners from 9000 to 9999 have the ports of 0.4.0, so their clients outlast an upgrade.
+// Consecutive node ids never collide.
+int UsualPortOf(BrokerId node, std::uint16_t listener_port) {
+  constexpr std::int64_t kFirstPort = 20'000, kPorts = 9'000, kSpread = 131;
+  const std::string rest =
+      std::to_string(listener_port / 1000) + " " + std::to_string(node.value() / kPorts);
+  const std::int64_t hash = rest == "9 0" ? 0 : Crc32c(AsBytes(rest));
+  return static_cast<int>(kFirstPort + (hash + listener_port * kSpread + node.value()) % kPorts);
+}
 
 Result<std::unique_ptr<NodeListeners>> NodeListeners::Open(const Parts& parts) {
   // Those behind a port that the system has picked may be taken.
@@ -42,17 +55,19 @@ Status NodeListeners::Bind(BrokerId node, int port) {
   return {};
 }
 
-// Clients that do not bootstrap again would lose a restarted proxy. So the first choice is always
-// the same port, below those that Linux and Kubernetes assign.
+// A taken port may be another proxy's. If the two could swap it at a restart, their running clients
+// would swap clusters. A listener whose own port the system picks has no clients after a restart.
 Status NodeListeners::BindAnyPort(BrokerId node) {
-  constexpr std::int64_t kFirstPort = 20'000, kPorts = 9'000, kSpread = 131;
   if (!parts_.config.node_ids.empty())
     return Fail(Errc::kNotFound, std::string("add it to ") + kNodeIdsKey);
-  if (!Bind(node, static_cast<int>(kFirstPort +
-                                   (bootstrap_->port() * kSpread + node.value()) % kPorts))) {
-    GNEISS_RETURN_IF_ERROR(Bind(node, 0));
-    LOG(WARNING) << "proxy: the usual port of node " << node
-                 << " is taken, so its port will change at a restart; see " << kNodeIdsKey;
+  const std::uint16_t port = parts_.options.listen.port;
+  Status& bound = refusals_[node];  // final, or it would take the port when the other one restarts
+  if (bound) bound = Bind(node, port == 0 ? 0 : UsualPortOf(node, port));
+  if (!bound) {
+    const std::string why = bound.error().detail;
+    if (port == 0 || bound.error().code != Errc::kAlreadyExists) bound = {};
+    return Fail(Errc::kNotFound,
+                why + "; restart with another listener port, or with " + kNodeIdsKey);
   }
   by_node_[node]->Start();
   LOG(INFO) << "proxy: listening for node=" << node << " listener=" << by_node_[node]->Uri();

@@ -15,6 +15,10 @@
 
 namespace gneiss::server::proxy {
 
+// Where a broker is served without upstream.proxy.node.ids. It is the same after a restart, for
+// clients that do not bootstrap again, and below the ports that Linux and Kubernetes assign.
+int UsualPortOf(BrokerId node, std::uint16_t listener_port);
+
 // NodeListeners is one of the configured listeners, which is for bootstrapping, and the ports or
 // TLS host names by which its clients reach each upstream broker. Threads: any.
 class NodeListeners {
@@ -42,6 +46,9 @@ class NodeListeners {
 
   const std::shared_ptr<Listener>& bootstrap() const { return bootstrap_; }
   bool requires_upstream_sasl() const { return parts_.requires_upstream_sasl; }
+  bool has_advertised_host() const {
+    return parts_.options.advertised && !parts_.options.advertised->host.empty();
+  }
   bool routes_by_sni() const {
     return parts_.config.sni && UsesTls(parts_.options.listen.protocol);
   }
@@ -57,6 +64,7 @@ class NodeListeners {
   std::shared_ptr<Listener> bootstrap_;
   mutable Mutex mutex_;
   std::map<BrokerId, std::shared_ptr<Listener>> by_node_ GUARDED_BY(mutex_);
+  std::map<BrokerId, Status> refusals_ GUARDED_BY(mutex_);
   bool is_closed_ GUARDED_BY(mutex_) = false;
 };
 

@@ -9,37 +9,19 @@
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/sasl_authenticate.h"
 #include "protocol/messages/sasl_handshake.h"
+#include "server/proxy_server/own_frames.h"
 
 namespace gneiss::server::proxy {
 namespace {
 
 using protocol::ErrorCode;
 
-template <class Request>
-Result<Request> DecodeBody(wire::Reader& in, std::int16_t version) {
-  if (version >= Request::kFirstFlexible) in.SkipTags();
-  return Request::Decode(in, version);
-}
-
-template <class Response>
-Result<OwnResponse> FrameOf(const protocol::FrameHeader& header, const Response& response,
-                            std::string refusal = "") {
-  wire::Writer out;
-  const wire::Form form = wire::FormOf(header.api_version, Response::kFirstFlexible);
-  protocol::BeginResponse(out, header.correlation_id,
-                          protocol::ResponseHeaderVersionOf(header.api_key, form));
-  GNEISS_RETURN_IF_ERROR(response.Encode(out, header.api_version));
-  GNEISS_RETURN_IF_ERROR(protocol::EndResponse(out));
-  return OwnResponse{out.TakeString(), std::move(refusal)};
-}
-
-Result<OwnResponse> RefuseVersion(protocol::FrameHeader header) {
+Result<OwnResponse> RefuseVersion(std::int32_t correlation_id) {
   using Response = protocol::ApiVersionsResponse;
   Response response;
   response.error_code = ToWire(ErrorCode::kUnsupportedVersion);
   response.api_keys = {{Response::kApiKey, Response::kMinVersion, Response::kMaxVersion}};
-  header.api_version = 0;
-  return FrameOf(header, response);
+  return FrameOf({Response::kApiKey, 0, correlation_id, std::nullopt}, response);
 }
 
 Result<OwnResponse> ChooseMechanism(const protocol::FrameHeader& header, wire::Reader& in,
@@ -94,9 +76,13 @@ OwnResponse CheckBareToken(std::string_view token, SaslSession& sasl) {
 
 Result<OwnResponse> Respond(std::span<const std::byte> request, SaslSession* sasl) {
   if (sasl != nullptr && sasl->expects_bare_token()) return CheckBareToken(AsText(request), *sasl);
+  // The rest of a newer header may have any form.
+  if (wire::Reader start(request); start.ReadInt16() == protocol::ApiVersionsRequest::kApiKey) {
+    start.ReadInt16();
+    return RefuseVersion(start.ReadInt32());
+  }
   wire::Reader in(request);
   GNEISS_ASSIGN_OR_RETURN(const protocol::FrameHeader header, protocol::ReadFrameHeader(in));
-  if (header.api_key == protocol::ApiVersionsRequest::kApiKey) return RefuseVersion(header);
   if (header.api_key == protocol::SaslHandshakeRequest::kApiKey)
     return ChooseMechanism(header, in, sasl);
   return CheckToken(header, in, sasl);

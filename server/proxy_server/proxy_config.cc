@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <glog/logging.h>
+
 #include "protocol/base/text.h"
 #include "server/base/text.h"
 #include "server/config/properties.h"
@@ -41,6 +43,9 @@ Result<SniPattern> ParseSniPattern(std::string_view text, const BrokerConfig& co
   if (!IsHost(pattern.HostOf(BrokerId(0)))) return wrong;
   if (std::ranges::none_of(config.listeners, UsesTls, &ListenerConfig::protocol))
     return WrongSetting(kSniHostKey, text, "it needs an SSL or SASL_SSL listener");
+  LOG_IF(WARNING, !text.contains('.')) << kSniHostKey << "=" << text
+                                       << ": Java sends no SNI for a name without a dot, so its "
+                                          "connections would reach the wrong broker";
   return pattern;
 }
 
@@ -126,7 +131,24 @@ Result<ProxyConfig> ReadProxyConfig(const BrokerConfig& config) {
     GNEISS_ASSIGN_OR_RETURN(read.sni, ParseSniPattern(host, config));
   }
   read.request_log = properties.Text(kRequestLogKey, "");
+  properties.Read("upstream.proxy.faults.enable", read.injects_faults);
+  read.faults_file = properties.Text(kFaultsFileKey, "");
+  if (!read.injects_faults && !read.faults_file.empty())
+    return WrongSetting(kFaultsFileKey, read.faults_file, "it needs the flag --faults");
   return read;
+}
+
+void ScopeClientAuth(BrokerConfig& config) {
+  if (EqualsIgnoringCase(Properties(config.static_values).Text("ssl.client.auth", "none"), "none"))
+    return;
+  for (const ListenerConfig& listener : config.listeners) {
+    if (listener.protocol != SecurityProtocol::kSaslSsl) continue;
+    const std::string key = "listener.name." + LowerCase(listener.name) + ".ssl.client.auth";
+    const bool is_added = config.static_values.try_emplace(key, "none").second;
+    LOG_IF(WARNING, is_added) << "ssl.client.auth does not apply to a SASL_SSL listener; to ask "
+                                 "for certificates there, set "
+                              << key;
+  }
 }
 
 }  // namespace gneiss::server::proxy

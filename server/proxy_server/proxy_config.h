@@ -19,7 +19,10 @@ inline constexpr char kEnableKey[] = "upstream.proxy.enable";
 inline constexpr char kNodeIdsKey[] = "upstream.proxy.node.ids";
 inline constexpr char kSniHostKey[] = "upstream.proxy.sni.host";
 inline constexpr char kRequestLogKey[] = "upstream.proxy.request.log";
+inline constexpr char kFaultsFileKey[] = "upstream.proxy.faults.file";
 inline constexpr std::size_t kNodesMax = 1000;
+// The ids below this get ports even before upstream has named them.
+inline constexpr std::int32_t kUsualNodeIds = 10;
 
 // The host names of the brokers behind one TLS port, such as broker-{id}.example.com.
 struct SniPattern {
@@ -44,11 +47,17 @@ struct ProxyConfig {
   std::vector<BrokerId> node_ids{};  // their ports follow the listener's; empty: any node, any port
   std::optional<SniPattern> sni{};
   std::string request_log{};  // empty: off
+  bool injects_faults = false;
+  std::string faults_file{};
 };
 
 bool IsProxy(const BrokerConfig& config);
 
 // An error names the setting. Settings that a proxy would not enforce are errors too.
 Result<ProxyConfig> ReadProxyConfig(const BrokerConfig& config);
+
+// A SASL_SSL listener that passes SASL through is served as an SSL one. This keeps the unprefixed
+// ssl.client.auth from applying to it.
+void ScopeClientAuth(BrokerConfig& config);
 
 }  // namespace gneiss::server::proxy

@@ -30,6 +30,7 @@ TEST(ProxyConfigTest, AnErrorNamesKeyAndValue) {
       {kNodeIdsKey, "-1"},
       {kNodeIdsKey, "1,1"},
       {kNodeIdsKey, "0-2147483647"},
+      {kFaultsFileKey, "rules.json"},
       {kSniHostKey, "example.com"},
       {kSniHostKey, "{id}.{id}"},
       {kSniHostKey, "b{id}:9092"},

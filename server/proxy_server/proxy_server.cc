@@ -13,8 +13,10 @@
 
 #include "server/admin/metrics/process_metrics.h"
 #include "server/admin/metrics/request_metrics.h"
+#include "server/base/read_file.h"
 #include "server/broker/part_options.h"
 #include "server/config/properties.h"
+#include "server/proxy_server/fault_routes.h"
 
 namespace gneiss::server::proxy {
 namespace {
@@ -48,6 +50,7 @@ ScramAccounts AccountsOf(const BrokerConfig& settings) {
 
 Result<std::unique_ptr<ProxyServer>> ProxyServer::Start(ProxyOptions options) {
   GNEISS_ASSIGN_OR_RETURN(ProxyConfig config, ReadProxyConfig(options.config));
+  ScopeClientAuth(options.config);
   std::unique_ptr<ProxyServer> self(new ProxyServer(std::move(options), std::move(config)));
   if (const std::string& path = self->config_.request_log; !path.empty()) {
     auto log = RequestLog::Open(path);
@@ -57,6 +60,7 @@ Result<std::unique_ptr<ProxyServer>> ProxyServer::Start(ProxyOptions options) {
     self->log_ = std::move(*log);
     self->services_.log = self->log_.get();
   }
+  if (self->config_.injects_faults) GNEISS_RETURN_IF_ERROR(self->EnableFaults());
   for (const ListenerConfig& listen : self->settings_.listeners)
     GNEISS_RETURN_IF_ERROR(self->Open(listen));
   if (self->admin_.serves_tcp()) GNEISS_RETURN_IF_ERROR(self->admin_.Start(self->Sources()));
@@ -71,6 +75,7 @@ ProxyServer::ProxyServer(ProxyOptions options, ProxyConfig config)
     : settings_(std::move(options.config)),
       config_(std::move(config)),
       counts_(ProxyQuotasOf(settings_)),
+      handshakes_(std::max<std::size_t>(2, EventLoops(options.event_loops))),
       nodes_(NodeParts(!options.http_address.empty())),
       services_{.config = config_,
                 .nodes = nodes_,
@@ -80,11 +85,7 @@ ProxyServer::ProxyServer(ProxyOptions options, ProxyConfig config)
                 .limits = LimitsOf(settings_),
                 .accounts = AccountsOf(settings_),
                 .failed_login_delay = settings_.failed_login_delay},
-      admin_({.config = settings_,
-              .security = security_,
-              .listeners = [this] { return listeners(); },
-              .image = [this] { return no_metadata_; },
-              .address = options.http_address}) {
+      admin_(AdminParts(options.http_address)) {
   while (loops_.size() < EventLoops(options.event_loops))
     loops_.push_back(std::make_unique<RelayLoop>("loop-" + std::to_string(loops_.size())));
 }
@@ -115,13 +116,43 @@ ProxyServer::~ProxyServer() {
 
 UpstreamNodes::Parts ProxyServer::NodeParts(bool serves_http) {
   const auto bind_ports = [this](BrokerId node) {
-    for (const auto& listeners : listeners_) listeners->AddressOf(node, "");
+    return std::ranges::count_if(listeners_, [node](const auto& one) {
+             return one->AddressOf(node, "").port == 0;
+           }) == 0;
   };
   const auto leads_to_self = [this](const BlockingClient& connection) {
     return std::ranges::any_of(listeners_,
                                [&](const auto& one) { return one->Accepts(connection); });
   };
-  return {config_, bind_ports, leads_to_self, std::chrono::seconds(serves_http ? 2 : 30)};
+  return {config_, bind_ports, leads_to_self, serves_http,
+          !std::ranges::all_of(settings_.listeners, UsesSasl, &ListenerConfig::protocol)};
+}
+
+AdminServer::Parts ProxyServer::AdminParts(std::string address) {
+  AdminServer::Parts parts{
+      .config = settings_,
+      .security = security_,
+      .listeners = [this] { return listeners(); },
+      .image = [this] { return no_metadata_; },
+      .address = std::move(address),
+      .upstream_authenticates =
+          config_.authentication == Authentication::kClients ||
+          std::ranges::any_of(settings_.listeners, UsesSasl, &ListenerConfig::protocol)};
+  if (config_.injects_faults)
+    parts.add_guarded_routes = std::bind_front(&AddFaultRoutes, std::ref(faults_));
+  return parts;
+}
+
+Status ProxyServer::EnableFaults() {
+  if (const std::string& path = config_.faults_file; !path.empty()) {
+    const Result<std::string> bytes = ReadFileBytes(path);
+    if (!bytes) return WrongSetting(kFaultsFileKey, path, "the file cannot be read");
+    const Status loaded = faults_.Load(DecodeText(*bytes), FaultRules::Update::kReplace);
+    if (!loaded) return WrongSetting(kFaultsFileKey, path, loaded.error().detail);
+  }
+  LOG(WARNING) << "proxy: fault injection is on; use this proxy only for tests";
+  services_.faults = &faults_;
+  return {};
 }
 
 Status ProxyServer::Open(ListenerConfig listen) {
@@ -179,7 +210,7 @@ std::vector<std::shared_ptr<Listener>> ProxyServer::listeners() const {
 
 PageSources ProxyServer::Sources() {
   const auto readiness = [this]() -> Readiness {
-    const Status health = nodes_.health();
+    const Status health = nodes_.readiness();
     return {.ready = health.has_value(),
             .text = health ? "ready\n" : "not ready\n" + health.error().detail + "\n"};
   };
@@ -205,8 +236,16 @@ std::string ProxyServer::MetricsText() const {
   AddSecurityMetrics(admin_.Tls(), out);
   out.Gauge("gneiss_proxy_upstream_up", "1 if a broker responded to the last check.")
       .Add({}, nodes_.health() ? 1.0 : 0.0);
+  const auto nodes = nodes_.Reachability();
+  auto&& node_up = out.Gauge("gneiss_proxy_node_up", "1 if clients can reach this broker.");
+  for (const auto& [id, reachable] : nodes) {
+    if (reachable) node_up.Add({{"node", std::to_string(id.value())}}, *reachable ? 1.0 : 0.0);
+  }
+  if (config_.injects_faults)
+    out.Counter("gneiss_proxy_faults_total", "Faults that were injected.")
+        .Add({}, faults_.injected());
   out.Gauge("gneiss_proxy_upstream_nodes", "Brokers that upstream has named.")
-      .Add({}, nodes_.size());
+      .Add({}, nodes.size());
   out.Counter("gneiss_proxy_connect_errors_total",
               "Failures to connect or authenticate to upstream.")
       .Add({}, nodes_.connect_errors());

@@ -35,6 +35,8 @@ class ProxyServer {
 
  private:
   ProxyServer(ProxyOptions options, ProxyConfig config);
+  Status EnableFaults();
+  AdminServer::Parts AdminParts(std::string address);
   Status Open(ListenerConfig listen);
   Result<std::shared_ptr<Listener>> Bind(ListenerOptions options, NodeListeners& owner,
                                          std::optional<BrokerId> node);
@@ -51,8 +53,9 @@ class ProxyServer {
   ConnectionCounts counts_;
   LiveTasks tasks_;
   std::unique_ptr<RequestLog> log_;
+  FaultRules faults_;
   std::vector<std::unique_ptr<RelayLoop>> loops_;
-  StoragePool handshakes_{2};
+  StoragePool handshakes_;
   std::vector<std::unique_ptr<NodeListeners>> listeners_;
   UpstreamNodes nodes_;
   RelayServices services_;

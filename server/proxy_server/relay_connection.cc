@@ -26,6 +26,9 @@ constexpr std::size_t kLoopBytesMax = std::size_t{64} << 20;
 constexpr std::size_t kUsualRequestBytes = 2 * kReadBytesMin;
 // How long the second direction may be silent after the first has ended.
 constexpr std::chrono::milliseconds kLingerMax{2000}, kLastResponseMax{30'000};
+// A client that has only ended its output looks like one that has left. It is served if upstream
+// connects within this time.
+constexpr std::chrono::milliseconds kHalfCloseGrace{250};
 
 CloseReason ReasonOf(Errc code) {
   switch (code) {
@@ -51,7 +54,6 @@ RelayConnection::RelayConnection(AcceptedConnection accepted, NodeListeners& lis
       listener_name_(accepted.info.listener),
       advertised_host_(accepted.info.advertised.host),
       on_closed_(std::move(accepted.on_closed)),
-      node_(node),
       client_(loop.base.loop.context()),
       upstream_(loop.base.loop.context()),
       session_({.admit = std::bind_front(&RelayConnection::Admit, this),
@@ -62,6 +64,8 @@ RelayConnection::RelayConnection(AcceptedConnection accepted, NodeListeners& lis
                 .log = services.log,
                 .client = std::move(accepted.peer)}),
       idle_timer_(loop.base.loop.context()) {
+  link_.node = node;
+  if (services.faults != nullptr) injection_ = std::make_unique<Injection>();
   client_.Accept(accepted.socket.release(), accepted.security.tls);
   if (accepted.security.sasl == nullptr) return;
   sasl_ = std::make_unique<SaslSession>(accepted.security.sasl, services.accounts, Clock::System(),
@@ -90,7 +94,7 @@ void RelayConnection::Start() {
     loop_.connections.insert(this);
     requests_.is_running = true;
     WatchIdleTime();
-    if (!client_.is_plain()) return HoldRequests(HandshakeTls());
+    if (!client_.is_plain()) return Hold(requests_, HandshakeTls());
     Continue(requests_, Need::kInput);
   })();
 }
@@ -117,7 +121,9 @@ void RelayConnection::Continue(Direction& direction, Result<Need> need) {
   if (&direction == &responses_) responded_.Notify();
   if (is_draining_) Drain();
   if (!need) return End(direction, need.error());
-  if (*need != Need::kInput) return HoldRequests(Await(*need));
+  if (*need != Need::kInput && &direction == &requests_) return Hold(requests_, Await(*need));
+  if (*need != Need::kInput)
+    return Hold(responses_, drops_response() ? DropResponse() : ConfirmAndSend());
   auto read = Guarded([this, &direction] { OnReadable(direction); });
   if (direction.from.may_have_input())
     return asio::post(loop_.base.loop.context(), std::move(read));
@@ -125,25 +131,25 @@ void RelayConnection::Continue(Direction& direction, Result<Need> need) {
 }
 
 void RelayConnection::OnReadable(Direction& direction) {
-  are_responses_parked_ = is_link_in_use_;  // requests are held then
+  direction.is_parked = is_link_in_use_;
   if (!is_link_in_use_) Continue(direction, Move(direction));
 }
 
-void RelayConnection::HoldRequests(asio::awaitable<Status> until) {
-  are_requests_held_ = true;
+void RelayConnection::Hold(Direction& direction, asio::awaitable<Status> until) {
+  direction.is_held = true;
   Supervise(services_.tasks, idle_timer_.get_executor(), "relay",
-            ResumeRequests(shared_from_this(), std::move(until)),
+            ResumeAfter(shared_from_this(), direction, std::move(until)),
             [self = shared_from_this()] { self->Close(CloseReason::kMemory); });
 }
 
-asio::awaitable<void> RelayConnection::ResumeRequests(std::shared_ptr<RelayConnection> self,
-                                                      asio::awaitable<Status> until) {
+asio::awaitable<void> RelayConnection::ResumeAfter(std::shared_ptr<RelayConnection> self,
+                                                   Direction& direction,
+                                                   asio::awaitable<Status> until) {
   const Status status = co_await std::move(until);
-  self->are_requests_held_ = false;
+  direction.is_held = false;
   self->active_at_ = Clock::System().Now();
-  if (!status) self->End(self->requests_, status.error());
-  if (status && !self->is_closed_)
-    self->Continue(self->requests_, self->Relay(self->requests_, {}));
+  if (!status) self->End(direction, status.error());
+  if (status && !self->is_closed_) self->Continue(direction, self->Relay(direction, {}));
 }
 
 // Before upstream is open, another thread may be in the TLS handshake.
@@ -152,7 +158,7 @@ bool RelayConnection::is_blocked() const {
 }
 
 Result<Need> RelayConnection::Move(Direction& direction) {
-  auto& [from, to, frames, carried, expects_header, is_running] = direction;
+  auto& [from, to, frames, carried, expects_header, is_running, is_held, is_parked] = direction;
   for (int turn = 1;; ++turn) {
     const bool can_splice =
         from.is_plain() && to.is_plain() && loop_.pipe.is_usable() && carried.empty();
@@ -180,8 +186,7 @@ Result<Need> RelayConnection::Relay(Direction& direction, Input arrived) {
   Input in = arrived;
   if (!carried.empty()) in = std::as_writable_bytes(std::span(carried.append(AsText(arrived))));
   loop_.output.Clear();
-  Result<Need> need = &direction == &requests_ ? OnRequests(in)
-                                               : session_.OnResponses(in, loop_.output, active_at_);
+  Result<Need> need = &direction == &requests_ ? OnRequests(in) : OnResponses(in);
   GNEISS_RETURN_IF_ERROR(direction.to.Write(loop_.output));
   if (in.size() != carried.size()) std::string(AsText(in)).swap(carried);
   return need;
@@ -221,7 +226,8 @@ void RelayConnection::WatchIdleTime() {
                                                                                : kLingerMax;
   if (limit.count() < 0) return;
   const TimePoint now = Clock::System().Now();
-  const bool is_waiting = is_link_in_use_ || (awaits_response && !are_requests_held_);
+  const bool is_pausing = pause_timer_.expiry() > now;
+  const bool is_waiting = is_link_in_use_ || (awaits_response && !requests_.is_held) || is_pausing;
   if (!ending_ && is_waiting && !is_blocked()) active_at_ = now;
   if (now - active_at_ > limit)
     return Close(ending_.value_or(is_blocked() ? CloseReason::kSlowReader : CloseReason::kIdle));
@@ -230,6 +236,48 @@ void RelayConnection::WatchIdleTime() {
   idle_timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
     if (!error && !self->is_closed_) self->WatchIdleTime();
   });
+}
+
+// The proxy is the client's only bootstrap server, so it cannot try another meanwhile.
+void RelayConnection::WatchForFirstResponse() {
+  pause_timer_.expires_after(UpstreamDirectory::kSuspectAfter);
+  pause_timer_.async_wait(Guarded([this] {
+    if (pause_timer_.expiry() > active_at_ || is_link_in_use_ || responses_.frames.size() > 0)
+      return;
+    UpstreamDirectory& directory = services_.nodes.directory();
+    if (!directory.IsSuspect(link_.address, active_at_) ||
+        directory.IsSuspect(directory.Candidates(active_at_).front(), active_at_))
+      return;
+    services_.complaints.Closing(session_.client(), listener_name_,
+                                 "its bootstrap server does not respond");
+    Close(CloseReason::kPeer);
+  }));
+}
+
+void RelayConnection::WatchForDeparture() {
+  pause_timer_.expires_after(kHalfCloseGrace);
+  pause_timer_.async_wait(Guarded([this] {
+    if (pause_timer_.expiry() <= active_at_) CloseIfClientHasLeft();
+  }));
+}
+
+// A producer without acks may leave at once, so its requests are still relayed, as are any that
+// follow the first.
+void RelayConnection::CloseIfClientHasLeft() {
+  if (!is_link_in_use_ || is_verified_ || !requests_.is_held) return;
+  wire::Reader waiting(AsBytes(requests_.carried));
+  const std::int32_t bytes = waiting.ReadInt32();
+  const bool has_more = std::cmp_greater(waiting.remaining(), bytes);
+  if (!requests_.carried.empty() &&
+      (has_more || static_cast<ApiKey>(waiting.ReadInt16()) == ApiKey::kProduce))
+    return;
+  const Input next = Input(loop_.input).first(1);
+  const Result<std::size_t> count = client_.Read(next);
+  if (!count) return Close(CloseReason::kPeer);
+  requests_.carried += AsText(next.first(*count));
+  if (*count == 0)
+    client_.descriptor().async_wait(Descriptor::wait_read,
+                                    Guarded([this] { CloseIfClientHasLeft(); }));
 }
 
 void RelayConnection::Drain() {
@@ -244,6 +292,7 @@ void RelayConnection::Close(CloseReason reason) {
   loop_.base.metrics.connections_closed[static_cast<std::size_t>(reason)].Add();
   CountBuffers();
   idle_timer_.cancel();
+  pause_timer_.cancel();
   link_.interrupter.Interrupt();
   client_.Shutdown();
   upstream_.Shutdown();

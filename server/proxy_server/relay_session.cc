@@ -46,6 +46,28 @@ std::optional<std::int16_t> AcksOf(std::span<const std::byte> body, const Relaye
   return in.ok() ? std::optional(acks) : std::nullopt;
 }
 
+Status CheckApi(std::int16_t key, std::int16_t version) {
+  const RelayedApi* const api = FindRelayedApi(key);
+  if (api == nullptr)
+    return Fail(Errc::kMalformed, "API key " + std::to_string(key) + " is not relayed");
+  if (api->key == ApiKey::kApiVersions || (version >= 0 && version <= api->version_max()))
+    return {};
+  return Fail(Errc::kMalformed, std::string(api->plans.name) + " version " +
+                                    std::to_string(version) + " is not relayed");
+}
+
+// The API's version implies that of the header. Every header begins with key, version and
+// correlation id, so an unknown one is read no further.
+bool HasKnownHeader(const RelayedApi* api, std::int16_t version) {
+  return api != nullptr && version >= 0 && version <= api->plans.max_version;
+}
+
+// What follows the client id of a known header.
+std::size_t BodyOffset(std::span<const std::byte> frame) {
+  return kClientIdBytesAt +
+         static_cast<std::size_t>(std::max<int>(At<std::int16_t>(frame, kClientIdAt), 0));
+}
+
 void ChangeSize(std::byte* prefix, std::size_t removed, std::size_t added) {
   StoreBigEndian(
       prefix, static_cast<std::uint32_t>(LoadBigEndian<std::uint32_t>(prefix) - removed + added));
@@ -82,6 +104,8 @@ Result<std::optional<Need>> RelaySession::OpenRequest(Input& in, Output& out, Ti
   if (in.size() < std::min(bytes, kClientIdBytesAt)) return Need::kInput;
   const Input frame = in.first(std::min(bytes, in.size()));
   if (IsBareToken(frame)) {
+    if (frame.size() < std::min(bytes, kSmallRequestBytes)) return Need::kInput;
+    handshake_.OnClientToken(frame.size() == bytes ? AsText(frame).substr(kFrameSizeBytes) : "");
     tokens_ = Tokens::kMore;
     awaits_token_ = true;
     passing_ = {};
@@ -90,15 +114,29 @@ Result<std::optional<Need>> RelaySession::OpenRequest(Input& in, Output& out, Ti
   }
   const auto key = At<std::int16_t>(frame, kApiKeyAt);
   const auto version = At<std::int16_t>(frame, kVersionAt);
-  GNEISS_RETURN_IF_ERROR(CheckApi(key, version));
   passing_ = {.api = FindRelayedApi(key),
               .version = version,
               .correlation_id = At<std::int32_t>(frame, kCorrelationIdAt),
               .began = now};
-  const std::size_t body = kClientIdBytesAt + static_cast<std::size_t>(std::max<int>(
-                                                  At<std::int16_t>(frame, kClientIdAt), 0));
+  if (const Status known = CheckApi(key, version); !known) return Refuse(frame, known.error());
+  return OpenCall(in, out, bytes);
+}
+
+Result<std::optional<Need>> RelaySession::OpenCall(Input& in, Output& out, std::size_t bytes) {
+  const Input frame = in.first(std::min(bytes, in.size()));
+  const RelayedApi& api = *passing_.api;
+  const std::int16_t version = passing_.version;
+  const bool is_known = HasKnownHeader(&api, version);
+  const std::size_t body = is_known ? BodyOffset(frame) : kClientIdAt;
   if (body > bytes) return Fail(Errc::kMalformed, "its client id is longer than its request");
-  if (body > frame.size()) return Need::kInput;
+  const bool is_forbidden = parts_.is_read_only && !api.is_read;
+  const bool is_observed = is_known && HandshakeObserver::Observes(api.key);
+  const std::size_t awaited =
+      std::max(body, is_forbidden || is_observed ? std::min(bytes, kSmallRequestBytes) : 0);
+  if (frame.size() < awaited) return Need::kInput;
+  if (is_forbidden)
+    return Refuse(frame,
+                  {Errc::kMalformed, "upstream.read.only forbids " + std::string(api.plans.name)});
   if (passing_.api->key == ApiKey::kProduce) {
     const std::size_t end = std::min(bytes, body + kAcksWithinBytes);
     const auto acks =
@@ -113,10 +151,14 @@ Result<std::optional<Need>> RelaySession::OpenRequest(Input& in, Output& out, Ti
                           version < 4 && bytes > body + sizeof(std::int32_t);
   if (may_create && bytes > kAddressBytesMax) return InvalidSize(in, "its Metadata request");
   if (may_create && frame.size() < bytes) return Need::kInput;
-  GNEISS_ASSIGN_OR_RETURN(const bool is_admitted, parts_.admit(passing_.api->key, version, bytes));
-  if (!is_admitted) return Need::kOwner;
+  RequestHead head{api, version, bytes, std::nullopt, passing_.has_response};
+  if (is_known) head.client_id = AsText(frame.first(body)).substr(kClientIdBytesAt);
+  const Result<bool> is_admitted = parts_.admit(head);
+  if (!is_admitted) return Refuse(frame, is_admitted.error());
+  if (!*is_admitted) return Need::kOwner;
+  if (is_observed) handshake_.OnRequest(api.key, version, frame.first(awaited).subspan(body));
   tokens_ = Tokens::kNone;
-  requests_.Open(bytes, BeginCall(frame.first(body).subspan(kClientIdBytesAt), bytes));
+  requests_.Open(bytes, BeginCall(head));
   requests_.Pass(in, body, out);
   if (may_create) {
     ChangeSize(frame.data(), bytes - body, sizeof(std::int32_t));
@@ -135,29 +177,43 @@ bool RelaySession::IsBareToken(Input frame) const {
          At<std::uint16_t>(frame, kVersionAt) > kPlausibleVersionMax;
 }
 
-Status RelaySession::CheckApi(std::int16_t key, std::int16_t version) const {
-  const RelayedApi* const api = FindRelayedApi(key);
-  if (api == nullptr)
-    return Fail(Errc::kMalformed, "API key " + std::to_string(key) + " is not relayed");
-  if (api->key != ApiKey::kApiVersions && (version < 0 || version > api->version_max())) {
-    return Fail(Errc::kMalformed, std::string(api->plans.name) + " version " +
-                                      std::to_string(version) + " is not relayed");
+std::unexpected<Error> RelaySession::Refuse(std::span<const std::byte> frame, Error error) {
+  LoggedRequest outcome;
+  outcome.refusal = error.detail;
+  LogUnrelayed(frame, std::move(outcome));
+  return std::unexpected(std::move(error));
+}
+
+void RelaySession::LogUnrelayed(std::span<const std::byte> frame, LoggedRequest outcome) {
+  if (parts_.log == nullptr) return;
+  outcome.request_bytes = kFrameSizeBytes + At<std::uint32_t>(frame, 0);
+  frame = frame.first(std::min(frame.size(), outcome.request_bytes));
+  passing_.logged = std::make_unique<LoggedRequest>(std::move(outcome));
+  if (HasKnownHeader(passing_.api, passing_.version)) {
+    const std::size_t body = BodyOffset(frame);
+    passing_.logged->client_id =
+        AsText(frame.first(body)).substr(kClientIdBytesAt, LoggedRequest::kNameBytesMax);
+    if (const wire::VersionPlans* const plans = passing_.api->plans.Of(passing_.version)) {
+      wire::Scanner scanner(plans->request);
+      for (frame = frame.subspan(body); scanner.Next(frame) == Outcome::kField;)
+        Note(scanner.field(), passing_);
+    }
   }
-  if (!parts_.is_read_only || api->is_read) return {};
-  return Fail(Errc::kMalformed, "upstream.read.only forbids " + std::string(api->plans.name));
+  Log(passing_);
 }
 
 // Returns the plan of the request, if it has to be scanned.
-const wire::ScanStep* RelaySession::BeginCall(std::span<const std::byte> client_id,
-                                              std::size_t bytes) {
+const wire::ScanStep* RelaySession::BeginCall(const RequestHead& head) {
   const RelayedApi& api = *passing_.api;
   ApiMetrics& metrics = parts_.metrics.of(api.counted);
   metrics.requests.Add();
-  metrics.request_bytes.Add(bytes);
+  metrics.request_bytes.Add(head.bytes);
   if (parts_.log != nullptr) {
     passing_.logged = std::make_unique<LoggedRequest>();
-    passing_.logged->client_id = AsText(client_id).substr(0, LoggedRequest::kNameBytesMax);
-    passing_.logged->request_bytes = bytes;
+    if (head.client_id)
+      passing_.logged->client_id = head.client_id->substr(0, LoggedRequest::kNameBytesMax);
+    passing_.logged->request_bytes = head.bytes;
+    passing_.logged->fault = std::exchange(next_fault_, {});
   }
   passing_.rewrite = api.rewrite;
   const wire::VersionPlans* const plans = api.plans.Of(passing_.version);
@@ -215,6 +271,10 @@ Result<bool> RelaySession::OpenResponse(Input& in, Output& out) {
   }
   if (!awaits_token_ && !has_sent_without_acks_)
     return Fail(Errc::kMalformed, "it matches no request; check upstream.security.protocol");
+  if (awaits_token_ && bytes <= kSmallResponseBytes) {
+    if (in.size() < bytes) return false;
+    handshake_.OnServerToken(AsText(in.first(bytes)).substr(kFrameSizeBytes));
+  }
   responses_.Open(bytes, nullptr);
   if (!awaits_token_) responses_.Omit(bytes);  // Event Hubs responds to acks=0
   return true;
@@ -233,6 +293,8 @@ Result<bool> RelaySession::OpenResponseTo(Call& call, std::size_t bytes, Input& 
     // Re-authentication needs version 1.
     if (!std::exchange(has_begun_sasl_, true) && call.version == 0) tokens_ = Tokens::kFirst;
   }
+  if (HandshakeObserver::Observes(call.api->key))
+    handshake_.OnResponse(call.api->key, call.version, body);
   NewHead head;
   if (has_new_head) {
     GNEISS_ASSIGN_OR_RETURN(head, RewriteHead(*call.api, call.version, body, parts_.advertise));
@@ -287,6 +349,8 @@ void RelaySession::Note(const wire::Scanner::Field& field, Call& call) {
       (field.role == FieldRole::kResourceName && call.resource_type == kTopicResource)) {
     call.logged->AddTopic(AsText(field.value));
     if (is_response) last_topic_ = AsText(field.value).substr(0, LoggedRequest::kNameBytesMax);
+  } else if (field.role == FieldRole::kGroupId && !is_response) {
+    call.logged->AddGroup(AsText(field.value));
   } else if (field.role == FieldRole::kTopicId) {
     const Uuid id = wire::Reader(field.value).ReadUuid();
     const ApiKey key = call.api->key;
@@ -307,12 +371,18 @@ void RelaySession::Complete(Call& call, std::optional<std::size_t> response_byte
     metrics.total.Observe(now - call.began);
   }
   if (!call.logged) return;
+  call.logged->response_bytes = response_bytes;
+  call.logged->latency = now - call.began;
+  Log(call);
+}
+
+void RelaySession::Log(Call& call) {
   LoggedRequest& logged = *call.logged;
-  logged.api = call.api->plans.name;
+  logged.api = call.api != nullptr ? call.api->plans.name : "Unknown";
+  logged.is_scanned = call.api != nullptr && call.api->plans.Of(call.version) != nullptr;
+  logged.user = handshake_.has_chosen_mechanism() ? handshake_.user() : user_;
   logged.version = call.version;
   logged.correlation_id = call.correlation_id;
-  logged.response_bytes = response_bytes;
-  logged.latency = now - call.began;
   parts_.log->Add(parts_.client, upstream_, logged);
 }
 

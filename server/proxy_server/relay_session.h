@@ -9,12 +9,14 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/proxy_server/frame_stream.h"
+#include "server/proxy_server/handshake_observer.h"
 #include "server/proxy_server/request_log.h"
 #include "server/proxy_server/rewrite.h"
 
@@ -38,12 +40,14 @@ class RelaySession {
   static constexpr std::size_t kSmallResponseBytes = std::size_t{32} << 10;
   // The brokers at the start of a Metadata response, or the endpoints at the end of another.
   static constexpr std::size_t kAddressBytesMax = std::size_t{256} << 10;
+  // So much is awaited of a request that is observed or refused.
+  static constexpr std::size_t kSmallRequestBytes = std::size_t{8} << 10;
   // The other responses that are rewritten.
   static constexpr std::size_t kWholeResponseBytesMax = std::size_t{16} << 20;
 
   struct Parts {
     // Whether to relay a request now. It is asked again for one that it has held back.
-    std::function<Result<bool>(ApiKey key, std::int16_t version, std::size_t bytes)> admit;
+    std::function<Result<bool>(const RequestHead&)> admit;
     Advertise advertise;
     LoopMetrics& metrics;
     std::size_t request_bytes_max;
@@ -59,6 +63,11 @@ class RelaySession {
   // The connection has ended: accounts for the requests without a response.
   void End(TimePoint now);
 
+  // Logs a request that is not relayed, by what has arrived of it. `outcome` says why.
+  // REQUIRES: `admit` has held it back.
+  void LogUnrelayed(std::span<const std::byte> frame, LoggedRequest outcome);
+  std::unexpected<Error> Refuse(std::span<const std::byte> frame, Error error);  // likewise
+
   FrameStream& requests() { return requests_; }
   FrameStream& responses() { return responses_; }
   bool is_idle() const { return in_flight_.empty() && !responses_.is_open(); }
@@ -66,6 +75,9 @@ class RelaySession {
   bool has_begun_sasl() const { return has_begun_sasl_; }
   const std::string& client() const { return parts_.client; }
   void set_upstream(std::string address) { upstream_ = std::move(address); }
+  void set_user(std::string user) { user_ = std::move(user); }  // whom the proxy has authenticated
+  void set_next_fault(std::string_view action) { next_fault_ = action; }
+  const HandshakeObserver& handshake() const { return handshake_; }
 
  private:
   struct Call {
@@ -81,9 +93,10 @@ class RelaySession {
 
   // None: the frame is open.
   Result<std::optional<Need>> OpenRequest(Input& in, Output& out, TimePoint now);
+  Result<std::optional<Need>> OpenCall(Input& in, Output& out, std::size_t bytes);
   bool IsBareToken(Input frame) const;
-  Status CheckApi(std::int16_t key, std::int16_t version) const;
-  const wire::ScanStep* BeginCall(std::span<const std::byte> client_id, std::size_t bytes);
+  const wire::ScanStep* BeginCall(const RequestHead& head);
+  void Log(Call& call);
   // These return false if they need more input.
   bool ScanRequest(Input& in, Output& out);
   Result<bool> OpenResponse(Input& in, Output& out);
@@ -94,6 +107,9 @@ class RelaySession {
 
   const Parts parts_;
   std::string upstream_;
+  std::string user_;
+  std::string_view next_fault_;
+  HandshakeObserver handshake_;
   FrameStream requests_;
   FrameStream responses_;
   Call passing_;  // the open request

@@ -17,6 +17,7 @@
 #include "protocol/messages/sasl_handshake.h"
 #include "protocol/messages/scan_plans.h"
 #include "protocol/messages/share_fetch.h"
+#include "server/proxy_server/own_responses.h"
 #include "server/proxy_server/testing/driven_session.h"
 
 namespace gneiss::server::proxy {
@@ -229,6 +230,38 @@ TEST(RelaySessionTest, BareTokensPassAndHideNoRequest) {
     EXPECT_EQ(relay.Respond(Framed(token)).value(), Framed(token));
   }
   EXPECT_FALSE(relay.Request(RequestFrame(ProduceRequest(), 7)));
+}
+
+TEST(RelaySessionTest, AuthenticationEndsWithTheMechanismsLastToken) {
+  struct Exchange {
+    std::string mechanism, first, user;
+    std::vector<std::string> replies;
+  };
+  for (const auto& [mechanism, first, user, replies] :
+       {Exchange{"PLAIN", "\0alice\0secret"s, "alice", {""}},
+        Exchange{"SCRAM-SHA-256", "n,,n=a=2Cb,r=x", "a,b", {"r=xy,s=z,i=4096", "v=proof"}},
+        Exchange{"SCRAM-SHA-256", "n,,n=id,r=x,tokenauth=true", "", {"r=xy", "v=proof"}},
+        Exchange{"GSSAPI", "ticket", "", {"", "layers", ""}}}) {
+    DrivenSession relay;
+    relay.piece = 1;
+    Through(relay, SaslHandshakeRequest{mechanism}, SaslHandshakeResponse(), 0);
+    for (const std::string& reply : replies) {
+      EXPECT_FALSE(relay.session.handshake().is_authenticated()) << mechanism;
+      ASSERT_TRUE(relay.Request(Framed(first)) && relay.Respond(Framed(reply)));
+    }
+    EXPECT_TRUE(relay.session.handshake().is_authenticated()) << mechanism;
+    EXPECT_EQ(relay.session.handshake().user(), user);
+  }
+}
+
+TEST(RelaySessionTest, TheHeaderOfANewerVersionIsNotReadBeyondItsCorrelationId) {
+  const std::string rest = "\0\x63\0\0\0\7\x7f\x7f, which is no client id"s;
+  DrivenSession relay;
+  EXPECT_EQ(relay.Request(Framed("\0\2"s + rest)).value(), Framed("\0\2"s + rest));
+  EXPECT_EQ(relay.Respond(Framed("\0\0\0\7any"s)).value(), Framed("\0\0\0\7any"s));
+  for (const std::string& read_key : {"\0\0"s, "\0\3"s, "\0\x11"s, "\0\x24"s})
+    EXPECT_FALSE(DrivenSession().Request(Framed(read_key + rest)));
+  EXPECT_TRUE(Respond(AsBytes("\0\x12"s + rest), nullptr));
 }
 
 TEST(RelaySessionTest, ReadOnlyCreatesNoTopic) {

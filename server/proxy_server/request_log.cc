@@ -37,19 +37,26 @@ std::string LineOf(std::string_view client, std::string_view upstream,
   const auto add = [&line](const char* name, const std::string& json) {
     line.append(",\"").append(name).append("\":").append(json);
   };
+  const auto add_list = [&](const char* name, const std::string& elements) {
+    add(name, request.is_scanned ? "[" + elements + "]" : "null");
+  };
   const auto name_of = [](std::int16_t code) {
     return Quoted(ToString(protocol::ErrorCodeFromWire(code)));
   };
   add("client", Quoted(client));
-  add("client_id", Quoted(request.client_id));
-  add("upstream", Quoted(upstream));
+  add("client_id", request.client_id ? Quoted(*request.client_id) : "null");
+  add("principal", request.user.empty() ? "null" : Quoted("User:" + request.user));
+  add("upstream", upstream.empty() ? "null" : Quoted(upstream));
   add("api", Quoted(request.api));
   add("version", std::to_string(request.version));
   add("correlation_id", std::to_string(request.correlation_id));
-  add("topics", "[" + Join(request.topics, ",", Quoted) + "]");
+  add_list("groups", Join(request.groups, ",", Quoted));
+  add_list("topics", Join(request.topics, ",", Quoted));
   if (request.has_more_topics) add("more_topics", "true");
-  add("error_codes", "[" + Join(request.error_codes, ",") + "]");
-  add("errors", "[" + Join(request.error_codes, ",", name_of) + "]");
+  add_list("error_codes", Join(request.error_codes, ","));
+  add_list("errors", Join(request.error_codes, ",", name_of));
+  if (!request.refusal.empty()) add("refused", Quoted(request.refusal));
+  if (!request.fault.empty()) add("fault", Quoted(request.fault));
   add("request_bytes", std::to_string(request.request_bytes));
   add("response_bytes", request.response_bytes ? std::to_string(*request.response_bytes) : "null");
   const auto micros = request.latency.count() / 1000;
@@ -65,6 +72,12 @@ void LoggedRequest::AddTopic(std::string_view name) {
   if (name.empty() || has_more_topics || std::ranges::count(topics, name) > 0) return;
   has_more_topics = topics.size() == kTopicsMax;
   if (!has_more_topics) topics.emplace_back(name);
+}
+
+void LoggedRequest::AddGroup(std::string_view name) {
+  name = name.substr(0, kNameBytesMax);
+  if (groups.size() < kTopicsMax && std::ranges::count(groups, name) == 0)
+    groups.emplace_back(name);
 }
 
 void LoggedRequest::AddError(std::int16_t code) {

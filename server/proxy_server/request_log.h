@@ -26,18 +26,24 @@ struct LoggedRequest {
   static constexpr std::size_t kNameBytesMax = 255;
 
   void AddTopic(std::string_view name);
+  void AddGroup(std::string_view name);
   void AddError(std::int16_t code);
 
-  std::string client_id;
+  std::optional<std::string> client_id;
+  std::string user;  // empty: unknown
   std::string_view api;
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
+  bool is_scanned = false;  // else its topics, groups and errors are unknown
+  std::vector<std::string> groups;
   std::vector<std::string> topics;
   bool has_more_topics = false;
   std::vector<std::int16_t> error_codes;  // distinct
   std::size_t request_bytes = 0;
   std::optional<std::size_t> response_bytes;  // none: acks=0, or the connection ended first
   std::chrono::nanoseconds latency{0};
+  std::string refusal;     // why the proxy has not relayed it
+  std::string_view fault;  // the action that was injected
 };
 
 // RequestLog writes a JSON line for each request, in the background. If the destination is too slow

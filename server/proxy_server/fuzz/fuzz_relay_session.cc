@@ -5,6 +5,7 @@
 
 #include <glog/logging.h>
 
+#include "server/proxy_server/error_responses.h"
 #include "server/proxy_server/own_responses.h"
 #include "server/proxy_server/testing/driven_session.h"
 
@@ -17,6 +18,7 @@ void Relay(std::string_view input) {
   const std::string_view request = input.substr(1, static_cast<unsigned char>(input[0]));
   const std::string_view response = input.substr(1 + request.size());
   (void)Respond(AsBytes(request), nullptr);
+  (void)RespondWithError(AsBytes(request), protocol::ErrorCode::kRequestTimedOut);
   const auto in_pieces = [&](std::size_t piece) -> Result<std::string> {
     DrivenSession relay;
     relay.piece = piece;
