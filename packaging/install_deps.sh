@@ -40,6 +40,8 @@ long=(chromium chromium-driver)
 long+=(iproute2)
 # A KDC and kinit, and GSSAPI for librdkafka.
 long+=(krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit)
+# Tunnels to upstream, and the PROXY protocol.
+long+=(haproxy openssh-client tinyproxy-bin)
 # For KafkaJS and Biome. Node from elsewhere serves as well, and Debian's npm conflicts with some.
 command -v npm >/dev/null || long+=(nodejs npm)
 # To cross-compile, and to run the result.
