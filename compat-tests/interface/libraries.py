@@ -28,7 +28,7 @@ def embedded() -> dict[str, Any]:
 def pytest_package() -> dict[str, Any]:
     """The public names, and each function's keywords with their defaults."""
     found: dict[str, Any] = {}
-    for module in ("broker.py", "plugin.py"):
+    for module in ("process.py", "faults.py", "broker.py", "plugin.py"):
         for node in ast.walk(ast.parse((PACKAGES / "pytest_gneiss" / module).read_bytes())):
             if isinstance(node, ast.FunctionDef):
                 pairs = zip(node.args.kwonlyargs, node.args.kw_defaults, strict=True)

@@ -12,7 +12,7 @@ from .broker import Broker, StartError
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
-        "gneiss(seed, snapshot, topics, partitions, schema_registry, settings, timeout): "
+        "gneiss(seed, snapshot, topics, partitions, schema_registry, faults, settings, timeout): "
         "options of the gneiss fixture; paths are relative to the test's file",
     )
 

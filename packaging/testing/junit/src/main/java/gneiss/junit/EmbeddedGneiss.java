@@ -34,6 +34,9 @@ public @interface EmbeddedGneiss {
   /** Serves the Schema Registry, and sets {@code spring.kafka.properties.schema.registry.url}. */
   boolean schemaRegistry() default false;
 
+  /** Puts a proxy in front of the broker, which injects {@link GneissBroker#faults}. */
+  boolean faults() default false;
+
   /** Broker settings by Kafka's names, each as {@code name=value}. */
   String[] brokerProperties() default {};
 

@@ -22,13 +22,14 @@ import java.util.regex.Pattern;
 /** A broker process on a free port, with throw-away data. It ends with the JVM at the latest. */
 public final class GneissBroker implements AutoCloseable {
   private static final Pattern READY =
-      Pattern.compile("ready listeners=[^:]+://([^, ]+)\\S* http=(\\S+).*? data_dir=(.*)");
+      Pattern.compile("ready listeners=[^:]+://([^, ]+)\\S* http=(\\S+).*? (?:data_dir|mode)=(.*)");
   private static final Pattern REGISTRY = Pattern.compile(" registry=([^, ]+)");
 
   private final Process process;
   private final Path directory;
   private final Matcher ready;
   private String finalLog;
+  private volatile GneissBroker proxy; // null without faults
 
   private GneissBroker(Process process, Path directory, Duration timeout) {
     this.process = process;
@@ -40,9 +41,22 @@ public final class GneissBroker implements AutoCloseable {
     return new Builder();
   }
 
-  /** The host:port of the first listener. */
+  /** The host:port of the first listener, or of the proxy that injects faults. */
   public String getBootstrapServers() {
+    return (proxy != null ? proxy : this).getDirectBootstrapServers();
+  }
+
+  /** The same without the proxy. */
+  public String getDirectBootstrapServers() {
     return ready.group(1);
+  }
+
+  /** The rules for the clients of {@link #getBootstrapServers}. */
+  public Faults faults() {
+    if (proxy == null) {
+      throw new IllegalStateException("fault injection is off: use the option faults");
+    }
+    return new Faults(proxy.getHttpUrl());
   }
 
   /** The console, its JSON API and the metrics. */
@@ -80,6 +94,9 @@ public final class GneissBroker implements AutoCloseable {
   @Override
   public synchronized void close() {
     finalLog = getLog();
+    if (proxy != null) {
+      proxy.close();
+    }
     try {
       process.getOutputStream().close();
       process.waitFor();
@@ -123,6 +140,7 @@ public final class GneissBroker implements AutoCloseable {
     private Path seed;
     private Path snapshot;
     private int partitions = 1;
+    private boolean faults;
     private Duration timeout = Duration.ofMinutes(1);
 
     private Builder() {}
@@ -159,6 +177,12 @@ public final class GneissBroker implements AutoCloseable {
       return this;
     }
 
+    /** Puts a proxy in front of the broker, which injects {@link GneissBroker#faults}. */
+    public Builder faults() {
+      faults = true;
+      return this;
+    }
+
     /** Adds settings, each as {@code name=value}. */
     public Builder brokerProperties(String... properties) {
       settings.addAll(List.of(properties));
@@ -181,12 +205,30 @@ public final class GneissBroker implements AutoCloseable {
         throw new IllegalArgumentException(
             "topics cannot be combined with seed: list the topics in the seed");
       }
+      GneissBroker broker = launch(this::flags);
+      if (faults) {
+        String upstream = "--proxy=" + broker.getDirectBootstrapServers();
+        try {
+          broker.proxy = launch(directory -> List.of("--faults", upstream));
+        } catch (RuntimeException e) {
+          broker.close();
+          throw e;
+        }
+      }
+      return broker;
+    }
+
+    private interface Flags {
+      List<String> in(Path directory) throws IOException;
+    }
+
+    private GneissBroker launch(Flags flags) {
       try {
         Path launcher = NativeBundle.launcher();
         Path directory = Files.createTempDirectory("gneiss-test-");
         // Through sh, so that a noexec mount is a failed start like any other, and is cleaned up.
         var command = new ArrayList<>(List.of("/bin/sh", launcher.toString(), directory.toString()));
-        command.addAll(flags(directory));
+        command.addAll(flags.in(directory));
         return new GneissBroker(new ProcessBuilder(command).start(), directory, timeout);
       } catch (IOException e) {
         throw new UncheckedIOException(e);

@@ -35,6 +35,9 @@ final class PublishedBroker {
     if (options.schemaRegistry()) {
       builder.schemaRegistry();
     }
+    if (options.faults()) {
+      builder.faults();
+    }
     broker = builder.start();
     if (options.schemaRegistry()) {
       properties.put("spring.kafka.properties.schema.registry.url", broker.getSchemaRegistryUrl());
