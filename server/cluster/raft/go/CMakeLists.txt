@@ -38,9 +38,12 @@ add_custom_target(gneiss_raft ALL DEPENDS ${GNEISS_RAFT_LIBRARY})
 
 if(GNEISS_TESTS)
   cmake_path(REPLACE_FILENAME GNEISS_GO gofmt OUTPUT_VARIABLE gofmt)
-  add_test(NAME go_format COMMAND ${gofmt} -d ${sources}
+  set(storm_load ${PROJECT_SOURCE_DIR}/bench/storm_load)
+  add_test(NAME go_format COMMAND ${gofmt} -d ${sources} ${storm_load}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(go_format PROPERTIES FAIL_REGULAR_EXPRESSION "@@")
   add_test(NAME go_vet COMMAND ${go} vet ${sources} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   gneiss_long_test(go_vet 15)
+  add_test(NAME go_vet_bench COMMAND ${go} vet WORKING_DIRECTORY ${storm_load})
+  gneiss_long_test(go_vet_bench 5)
 endif()

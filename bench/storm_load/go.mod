@@ -1,0 +1,3 @@
+module gneiss/bench/storm_load
+
+go 1.19
