@@ -152,11 +152,11 @@ class OperationTest(ProxyCase):
         self.assertEqual([lines["Fetch"][key] for key in ("topics", "errors")], [None, None])
 
     def test_settings_of_another_mode_are_named(self) -> None:
-        settings = {"delete.topic.enable": "false", "upstream.proxy.request.log": "/dev/null"}
-        for process, ignored in zip(
-            (self.start_proxy(self.upstream.bootstrap, settings), self.start("cache", settings)),
-            settings,
-            strict=True,
+        delay = "group.initial.rebalance.delay.ms"
+        settings = {"delete.topic.enable": "false", delay: "0", LOG: "/dev/null"}
+        for process, ignored in (
+            (self.start_proxy(self.upstream.bootstrap, settings), f"delete.topic.enable, {delay}"),
+            (self.start("cache", settings), LOG),
         ):
             (line,) = process.log_lines("no effect")
             self.assertTrue(line.endswith(f": {ignored}"), line)
