@@ -12,7 +12,7 @@ import threading
 from confluent_kafka import Message
 
 from harness import child, packages
-from trouble import Trouble, run_with_broker
+from trouble import KILLS, Trouble, run_with_broker
 
 HERE = pathlib.Path(__file__).resolve().parent
 VERSION = "4.3.1"  # the last one that has a connector for files
@@ -26,6 +26,13 @@ OVERTAKEN_IN_BROKER = b"invalid transaction state id=connect-lines-0 state=Compl
 OVERTAKEN_IN_WORKER = (
     b"Aborting producer batches due to fatal error\n"
     b"org.apache.kafka.common.errors.InvalidTxnStateException"
+)
+# A task that starts asks Connect's leader to fence its predecessors, and fails if that worker has
+# just been killed. The request does not involve the broker, and it fails with Kafka too.
+LOST_LEADER = (
+    b"will not recover until manually restarted\n"
+    b"org.apache.kafka.connect.runtime.rest.errors.ConnectRestException: "
+    b"IO Error trying to forward REST request"
 )
 SETTINGS = {
     "group.id": "connect",
@@ -94,6 +101,7 @@ class ConnectTrouble(Trouble):
         )
         self._path = self.folder / "lines.txt"
         self._lines = Lines(self._path)
+        self._lost_leader: list[child.Child] = []
         level = "-Dorg.slf4j.simpleLogger"
         self._first, *others = [
             child.Child(
@@ -129,6 +137,16 @@ class ConnectTrouble(Trouble):
         ):
             self._was_overtaken = True
             print(f"\nexcused: {worker.log.stem} sent EndTxn before its records, and is restarted")
+            self._kill(worker)
+        if (
+            len(self._lost_leader) < KILLS
+            and worker.log.read_bytes().count(LOST_LEADER) > self._lost_leader.count(worker)
+            and worker.running
+        ):
+            self._lost_leader.append(worker)
+            print(
+                f"\nexcused: {worker.log.stem} could not reach Connect's leader, and is restarted"
+            )
             self._kill(worker)
 
     def finish(self) -> int:
