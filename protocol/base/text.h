@@ -15,6 +15,12 @@ std::string_view Trim(std::string_view text);
 // Removes only spaces, tabs, CR and LF from both ends.
 std::string_view TrimWhitespace(std::string_view text);
 
+// Removes the UTF-8 byte order mark with which some editors begin a file.
+inline std::string_view WithoutByteOrderMark(std::string_view text) {
+  constexpr std::string_view kMark = "\xef\xbb\xbf";
+  return text.starts_with(kMark) ? text.substr(kMark.size()) : text;
+}
+
 // Keeps empty parts: n separators give n + 1 parts.
 std::vector<std::string_view> Split(std::string_view text, char separator);
 

@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "protocol/base/text.h"
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
 
@@ -142,14 +143,13 @@ Status AddSetting(std::string_view line, ConfigMap& settings) {
 }  // namespace
 
 Result<ConfigMap> ParseProperties(std::string_view text) {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   const bool is_marked = text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff");
   if (is_marked || text.contains('\0')) {
     return Fail(
         Errc::kInvalidArgument,
         "it is in UTF-16, as Windows PowerShell writes it, or not a text; save it as UTF-8");
   }
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  text = WithoutByteOrderMark(text);
   ConfigMap settings;
   while (std::optional<std::string> line = TakeLogicalLine(text)) {
     GNEISS_RETURN_IF_ERROR(AddSetting(DecodeText(*std::move(line)), settings));

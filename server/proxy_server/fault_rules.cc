@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <utility>
 
+#include "protocol/base/text.h"
 #include "server/admin/console/json_api.h"
 #include "server/base/text.h"
 #include "server/net/counters/loop_metrics.h"
@@ -110,8 +111,7 @@ bool Applies(const FaultRules::Rule& rule, const RequestHead& request) {
 std::string_view Fault::name() const { return kFaultActions[std::to_underlying(action)]; }
 
 Status FaultRules::Load(std::string_view json, Update update) {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  if (json.starts_with(kByteOrderMark)) json.remove_prefix(kByteOrderMark.size());
+  json = WithoutByteOrderMark(json);
   boost::json::error_code error;
   const boost::json::value parsed = boost::json::parse(json, error);
   if (error) return InvalidRule("the rules are not JSON: " + error.message());

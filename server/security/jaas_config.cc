@@ -12,6 +12,7 @@
 #include <sstream>
 #include <utility>
 
+#include "protocol/base/text.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 
@@ -173,8 +174,7 @@ Result<std::vector<JaasEntry>> ParseJaasConfig(std::string_view text) {
 }
 
 Result<std::map<std::string, std::vector<JaasEntry>>> ParseJaasFile(std::string_view text) {
-  constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
-  if (text.starts_with(kUtf8Mark)) text.remove_prefix(kUtf8Mark.size());
+  text = WithoutByteOrderMark(text);
   JaasTokens in(text);
   GNEISS_RETURN_IF_ERROR(in.Next());
   std::map<std::string, std::vector<JaasEntry>> sections;

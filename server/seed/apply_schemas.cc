@@ -32,8 +32,7 @@ Result<std::string> SchemaTextOf(const Schema& schema) {
   if (size > registry::kSchemaBytesMax) return schema.source.Refuse("file", path + " is too large");
   Result<std::string> text = server::ReadFileBytes(path);
   if (!text) return schema.source.Refuse("file", "cannot read " + path);
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (text->starts_with(kByteOrderMark)) text->erase(0, kByteOrderMark.size());
+  *text = std::string(WithoutByteOrderMark(*text));
   return text;
 }
 

@@ -7,6 +7,7 @@
 
 #include <re2/re2.h>
 
+#include "protocol/base/text.h"
 #include "server/base/text.h"
 #include "server/tools/options.h"
 #include "server/tools/text.h"
@@ -54,8 +55,7 @@ bool AddToResetPlan(const std::string& group, std::span<const std::string> field
 }  // namespace
 
 ResetPlan ReadResetPlan(std::string_view text, const std::optional<std::string>& single_group) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  text = WithoutByteOrderMark(text);
   ResetPlan plan;
   for (const std::string_view line : Split(text, '\n')) {
     if (Trim(line).empty()) continue;

@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "protocol/base/text.h"
 #include "protocol/base/utf8.h"
 #include "server/registry/protobuf/confluent_grammar.h"
 
@@ -103,7 +104,7 @@ std::string SourceText::Tokenize(std::string_view text, WorkBudget& budget) {
 }
 
 Status SourceText::Parse(std::string_view text, WorkBudget& budget) {
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  text = WithoutByteOrderMark(text);
   const std::string checked = Tokenize(text, budget);
   GNEISS_RETURN_IF_ERROR(status());
   pb::io::ArrayInputStream input(checked.data(), static_cast<int>(checked.size()));
