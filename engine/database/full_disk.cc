@@ -40,6 +40,7 @@ void FullDiskRecovery::BeforeWrite() {
 // What RocksDB does not get over it calls fatal, at the next attempt at the latest.
 rocksdb::Status FullDiskRecovery::Resume() {
   MutexLock turn(file_system_.faults().manifest_turn());
+  file_system_.faults().BeginResuming();
   rocksdb::Status resumed = TryResume();
   if (!resumed.ok()) {
     return resumed.severity() >= rocksdb::Status::kFatalError
@@ -112,6 +113,8 @@ bool FullDiskRecovery::LogIsDamaged() const {
 
 rocksdb::Status FlushFamilies(const Family& any, const rocksdb::FlushOptions& options,
                               const std::vector<rocksdb::ColumnFamilyHandle*>& handles) {
+  if (any.file_system().faults().is_resuming())
+    return rocksdb::Status::NoSpace("the store has not resumed yet");
   // A flush is what saves the records of a WAL that is missing.
   if (HasDamagedEnd(any.db(), any.file_system()).value_or(false))
     return rocksdb::Status::NoSpace("a write to the WAL has failed");

@@ -61,6 +61,10 @@ class FullDiskTest : public testing::LogFixture {
     const auto result = AppendWhenThereIsRoom(*log_, {value});
     ASSERT_TRUE(result.has_value()) << result.error().detail;
     EXPECT_EQ(result->base_offset, end);
+    // The recovery's compactions must not meet the next fault: RocksDB loses a flush job that
+    // starts just after another job has failed (docs/rocksdb-bugs.md).
+    ASSERT_TRUE(store().db().PauseBackgroundWork().ok());
+    ASSERT_TRUE(store().db().ContinueBackgroundWork().ok());
   }
 
   // So many that each store has several.
@@ -120,6 +124,18 @@ TEST_F(FullDiskTest, AFlushAfterAFailedWriteDoesNotPreventTheRecovery) {
   ExpectAppendsGoOn("b");
   EXPECT_TRUE(FlushFamily(*written).ok());
   EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
+}
+
+TEST_F(FullDiskTest, NoFlushIsQueuedBetweenAttemptsToResume) {
+  Append({"a"});
+  const auto written = store().PartitionFamilies().at(0);
+  for (const On files : {On::kWal, On::kOthers}) disk().FailWrites(files, NoSpace());
+  EXPECT_FALSE(TryAppend(BatchOf({"refused"})));
+  ASSERT_TRUE(ComesTrue([&] { return written->file_system().faults().is_resuming(); }));
+  EXPECT_TRUE(FlushFamily(*written).ToString().contains("has not resumed"));
+  EndFaults();
+  ExpectAppendsGoOn("b");
+  EXPECT_TRUE(FlushFamily(*written).ok());
 }
 
 // RocksDB does not count a family that it cannot drop as a failure: it would end the process when

@@ -55,6 +55,7 @@ void DiskFaults::KeepFilesUntilResumed(rocksdb::DB& db) {
 }
 
 void DiskFaults::HasResumed(rocksdb::DB& db) {
+  is_resuming_ = false;
   int kept = kept_files_.exchange(0);
   if (kResumeEnablesFileDeletions) return;
   for (; kept > 0; --kept) EnableFileDeletions(db).PermitUncheckedError();

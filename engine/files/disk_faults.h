@@ -35,6 +35,9 @@ class DiskFaults : public rocksdb::FileSystemWrapper {
   // Deletes none of the files of `db` until it has resumed: the MANIFEST on disk may name them.
   void KeepFilesUntilResumed(rocksdb::DB& db);
   void HasResumed(rocksdb::DB& db);
+  // From the first attempt to resume until one has succeeded.
+  void BeginResuming() { is_resuming_ = true; }
+  bool is_resuming() const { return is_resuming_; }
   // Whether a write or an fsync of this log has failed. `name`: without the directory.
   bool IsDamaged(const std::string& log_name) const EXCLUDES(mutex_);
 
@@ -54,6 +57,7 @@ class DiskFaults : public rocksdb::FileSystemWrapper {
 
   Mutex manifest_turn_;
   std::atomic<int> kept_files_ = 0;  // how often they are to be kept until it has resumed
+  std::atomic<bool> is_resuming_ = false;
   mutable Mutex mutex_;
   rocksdb::IOStatus manifest_failure_ GUARDED_BY(mutex_);
   std::string damaged_log_ GUARDED_BY(mutex_);  // the newest; without the directory
