@@ -9,6 +9,7 @@
 #include <string>
 #include <thread>
 
+#include "engine/files/unreadable_table.h"
 #include "engine/housekeeping/log_files.h"
 #include "engine/testing/log_fixture.h"
 
@@ -69,6 +70,18 @@ TEST_P(DamagedFooterTest, OfTheNewestFileHidesNoOther) {
   EXPECT_EQ(ReadFrom(Offset(0)), (testing::Values{"0", "1", "2", "3", "4"}));
   EXPECT_FALSE(Read(Offset(5), {.bytes_max = 1, .upper_bound = Offset(6)}).has_value());
   EXPECT_EQ(ReadFrom(Offset(6)), (testing::Values{"6"}));
+}
+
+TEST_P(DamagedFooterTest, ADamagedRestartCountOfThePropertiesCostsOnlyItsFile) {
+  const std::filesystem::path file = store().path() / Files().at(2).name;
+  Close();
+  const std::uint64_t last_byte = FooterOf(file)->meta_index.at - sst::kTrailerBytes - 1;
+  std::fstream(file, std::ios::in | std::ios::out | std::ios::binary)
+      .seekp(static_cast<std::streamoff>(last_byte))
+      .put('\x80');  // announces a hash index
+  Open();
+  EXPECT_FALSE(Read(Offset(2), {.bytes_max = 1, .upper_bound = Offset(6)}).has_value());
+  EXPECT_EQ(ReadFrom(Offset(3)), (testing::Values{"3", "4", "5"}));
 }
 
 INSTANTIATE_TEST_SUITE_P(OfFlushesAndOfSegments, DamagedFooterTest, ::testing::Bool());

@@ -55,6 +55,11 @@ rocksdb::IOStatus MappedTable::Read(std::uint64_t offset, std::size_t size,
   std::copy_n(result->data(), result->size(), scratch);
   if (lost_pages_.any()) return ReadFromDisk(offset, size, options, result, scratch, debug);
   *result = rocksdb::Slice(scratch, result->size());
+  if (const std::uint64_t at = properties_end_at_;
+      offset < at && at + sst::kPropertiesEnd.size() <= offset + result->size() &&
+      !ToText(*result).substr(at - offset).starts_with(sst::kPropertiesEnd)) {
+    return rocksdb::IOStatus::Corruption("damaged properties in " + name_);
+  }
   if (data_end_ != 0 || offset + size != file_bytes_) return read;
   // The first thing that is read of an SST.
   const auto footer = sst::ReadFooter({result->data(), result->size()}, file_bytes_);
@@ -62,6 +67,7 @@ rocksdb::IOStatus MappedTable::Read(std::uint64_t offset, std::size_t size,
     return rocksdb::IOStatus::Corruption("damaged footer in " + name_);
   }
   data_end_ = footer->index.at;
+  properties_end_at_ = sst::PropertiesEndAt(*footer).value_or(0);
   return read;
 }
 

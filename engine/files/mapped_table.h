@@ -39,6 +39,7 @@ class MappedTable : public rocksdb::FSRandomAccessFileOwnerWrapper {
   const std::uint64_t file_bytes_;
   mutable std::atomic<std::uint64_t> data_end_ = 0;  // until the footer was read: nowhere
   mutable std::atomic<int> data_reads_ = 0;          // saturates
+  mutable std::atomic<std::uint64_t> properties_end_at_ = 0;
   mutable std::atomic<bool> reported_ = false;
   const LostPages lost_pages_;  // last: it goes before the mapping
 };

@@ -282,6 +282,7 @@ std::optional<Footer> ReadFooter(std::string_view text, std::uint64_t file_bytes
   if (text.size() != kFooterBytes) return std::nullopt;
   const bool has_checksums = text.front() == kCrc32cChecksum || text.front() == kXxh3Checksum;
   text.remove_prefix(1);
+  const std::string_view stored = text;
   const auto take_handle = [&]() -> std::optional<BlockHandle> {
     const auto at = TakeVarint64(text), bytes = TakeVarint64(text);
     if (!at || !bytes || *at > file_bytes || *bytes > file_bytes - *at) return std::nullopt;
@@ -293,8 +294,16 @@ std::optional<Footer> ReadFooter(std::string_view text, std::uint64_t file_bytes
   const std::string_view rest = text.substr(0, text.size() - sizeof kFormatVersion - sizeof kMagic);
   return Footer{.has_checksums = has_checksums,
                 .rest_is_empty = std::ranges::all_of(rest, [](char byte) { return byte == 0; }),
+                .is_canonical = TableEndWriter(0).Finish(*meta_index, *index).ends_with(stored),
                 .meta_index = *meta_index,
                 .index = *index};
+}
+
+std::optional<std::uint64_t> PropertiesEndAt(const Footer& footer) {
+  constexpr std::size_t kDistance = kPropertiesEnd.size() + sizeof(std::uint32_t);
+  // The footer of format version 6 has an empty handle in this place.
+  if (footer.meta_index.bytes == 0 || footer.meta_index.at < kDistance) return std::nullopt;
+  return footer.meta_index.at - kDistance;
 }
 
 std::optional<ReadBlock> ReadDataBlock(std::string_view rest, Checksum checksum) {

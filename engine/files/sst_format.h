@@ -86,10 +86,17 @@ struct Footer {
   // As it is behind the two places. Other bytes there are the only sign of damage that has spared
   // them.
   bool rest_is_empty = false;
+  bool is_canonical = false;  // byte for byte what we or RocksDB write for these two places
   BlockHandle meta_index;
   BlockHandle index;  // behind the data blocks
 };
 std::optional<Footer> ReadFooter(std::string_view text, std::uint64_t file_bytes);
+
+// A properties block ends with one restart point at 0, its count and "not compressed". RocksDB
+// parses that before it verifies the checksum, and fails an assertion on some other values.
+inline constexpr std::string_view kPropertiesEnd{"\0\0\0\0\1\0\0\0\0", 9};
+// Where that is in the table: the properties come last before the metaindex block.
+std::optional<std::uint64_t> PropertiesEndAt(const Footer& footer);
 
 // The properties of a table that TableEnd has written, from its bytes from `end_at` on. Nothing if
 // they are damaged.

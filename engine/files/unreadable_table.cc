@@ -53,6 +53,16 @@ class StandIn : public rocksdb::FSRandomAccessFile {
   const std::string name_;
 };
 
+bool HasValidPropertiesEnd(const std::string& name, const sst::Footer& footer) {
+  const std::optional<std::uint64_t> at = sst::PropertiesEndAt(footer);
+  if (!at) return true;
+  std::array<char, sst::kPropertiesEnd.size()> text{};
+  std::ifstream file(name, std::ios::binary);
+  file.seekg(static_cast<std::streamoff>(*at)).read(text.data(), std::ssize(text));
+  // RocksDB reports a failed read with its cause.
+  return !file || std::ranges::equal(text, sst::kPropertiesEnd);
+}
+
 }  // namespace
 
 std::optional<sst::Footer> FooterOf(const std::string& name) {
@@ -69,7 +79,11 @@ rocksdb::Status OpenTable(const std::string& name, rocksdb::SstFileReader& reade
                           Checksums checksums) {
   const std::optional<sst::Footer> footer = FooterOf(name);
   const bool sound = footer && (footer->has_checksums || checksums == Checksums::kDoWithout);
-  return sound ? reader.Open(name) : rocksdb::Status::Corruption("damaged footer in " + name);
+  if (!sound) return rocksdb::Status::Corruption("damaged footer in " + name);
+  if (!HasValidPropertiesEnd(name, *footer)) {
+    return rocksdb::Status::Corruption("damaged properties in " + name);
+  }
+  return reader.Open(name);
 }
 
 bool IsReadableTable(const std::string& name) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Flips bits in the files of a store. GNEISS_FLIPS: how many stores are damaged (6 in each of
-// three tests); GNEISS_FLIP_SEED: the flips of an earlier run.
+// three tests); GNEISS_FLIP_SEED: the flips of an earlier run; GNEISS_FLIP_TAIL_BYTES: how much of
+// the end of a table is flipped bit by bit.
 #include "engine/repair/repair.h"
 
 #include <gtest/gtest.h>
@@ -17,6 +18,7 @@
 #include <string>
 
 #include "engine/files/store_directories.h"
+#include "engine/repair/table_scan.h"
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/replicated_log.h"
@@ -106,12 +108,16 @@ class RepairTest : public ::testing::Test {
   }
 
   static void FlipBit(const fs::path& file, std::mt19937& random) {
-    const auto at = static_cast<std::streamoff>(random() % fs::file_size(file));
+    FlipBit(file, random() % (8 * fs::file_size(file)));
+  }
+
+  static void FlipBit(const fs::path& file, std::uintmax_t bit) {
+    const auto at = static_cast<std::streamoff>(bit / 8);
     std::fstream bytes(file, std::ios::in | std::ios::out | std::ios::binary);
     bytes.seekg(at);
     const auto old = static_cast<char>(bytes.get());
     bytes.seekp(at);
-    bytes.put(static_cast<char>(old ^ (1 << random() % 8)));
+    bytes.put(static_cast<char>(old ^ (1 << bit % 8)));
   }
 
   // Every value that is read has to be the one that was written there.
@@ -457,6 +463,21 @@ TEST_F(RepairSegmentsTest, ABitFlippedAnywhereCostsNoMoreThanItsBlock) {
     EXPECT_LE(lost, 1);
     ASSERT_NO_FATAL_FAILURE(CheckRepaired(directory.path(), *report));
     ASSERT_FALSE(HasFailure());
+  }
+}
+
+// No checksum covers the footer, and RocksDB parses the properties before it verifies theirs.
+TEST_F(RepairSegmentsTest, EachBitFlippedAtTheEndOfATableIsFound) {
+  const auto tail = static_cast<std::uintmax_t>(FromEnvironment("GNEISS_FLIP_TAIL_BYTES", 128));
+  for (const fs::path& store : {StorePath(), pristine_ / "store-00"}) {
+    const fs::path file = FilesOf(store, ".sst").front();
+    const std::uintmax_t size = fs::file_size(file);
+    for (std::uintmax_t bit = 8 * (size - std::min(size, tail)); bit < 8 * size; ++bit) {
+      FlipBit(file, bit);
+      EXPECT_NE(CheckTable(file, {}).damage, "") << "bit " << bit << " of " << size << " bytes";
+      FlipBit(file, bit);
+    }
+    EXPECT_EQ(CheckTable(file, {}).damage, "");
   }
 }
 

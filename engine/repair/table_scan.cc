@@ -135,8 +135,8 @@ rocksdb::Status ReadThrough(rocksdb::SstFileReader& reader,
 
 rocksdb::Status CheckFooter(const std::filesystem::path& file) {
   const std::optional<sst::Footer> footer = FooterOf(file);
-  return footer && footer->rest_is_empty ? rocksdb::Status::OK()
-                                         : rocksdb::Status::Corruption("the footer is damaged");
+  return footer && footer->is_canonical ? rocksdb::Status::OK()
+                                        : rocksdb::Status::Corruption("the footer is damaged");
 }
 
 // Damage of the properties that is no matter to who reads the file alone, but to RocksDB.
