@@ -30,10 +30,11 @@ Status Interrupter::Run(std::function<void()> call, std::chrono::milliseconds ti
   const auto is_done = std::make_shared<bool>(false);
   // Never destroyed: the process does not wait for an abandoned call when it exits.
   static Worker& worker = *new Worker("client-lookup", {.threads_max = 64, .queued_max = 1 << 16});
-  GNEISS_RETURN_IF_ERROR(
-      worker.Post([state = state_, awaited = std::weak_ptr(is_done), owned = std::move(call)] {
+  GNEISS_RETURN_IF_ERROR(worker.Post(
+      [state = state_, awaited = std::weak_ptr(is_done), owned = std::move(call)]() mutable {
         if (awaited.expired()) return;
         owned();
+        owned = nullptr;  // once it is done, the process may exit and finalize its libraries
         const MutexLock lock(state->mutex);
         if (const auto done = awaited.lock()) *done = true;
         state->changed.NotifyAll();

@@ -127,6 +127,16 @@ TEST(UpstreamStopTest, AbandonsACallThatCannotBeCancelled) {
   release.set_value();
 }
 
+TEST(InterrupterTest, ACallIsNotDoneUntilWhatItOwnsIsDestroyed) {
+  std::promise<void> returned;
+  std::shared_ptr<void> slow_to_destroy(
+      nullptr, [future = returned.get_future().share()](void*) { future.wait(); });
+  Interrupter interrupter;
+  EXPECT_FALSE(
+      interrupter.Run([owned = std::move(slow_to_destroy)] {}, std::chrono::milliseconds(100)));
+  returned.set_value();
+}
+
 TEST(UpstreamSecurityTest, AuthenticatesOverTlsAndExplainsFailures) {
   const auto key = testing::MakeCertificate("broker", "");
   testing::InProcessBroker upstream(
