@@ -303,6 +303,7 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
              "a request " + std::string(request.api().name) + " of version " +
                  std::to_string(request.version()) + ": " + served.error().detail);
   } else if (request.close_reason()) {
+    if (!request.admitted()) has_last_response_ = true;  // or the next request would overtake it
     const bool is_write = request.api_key() == ApiKey::kProduce;
     BreakOff(request.slot(), is_write ? CloseReason::kFailedWrite : CloseReason::kBadRequest,
              *request.close_reason());

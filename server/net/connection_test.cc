@@ -89,6 +89,22 @@ TEST(ConnectionTest, AdmittedProducesOverlapAndAreAnsweredInOrder) {
   EXPECT_EQ(server.Started(), (Tokens{1, 2, 3, 4}));
 }
 
+TEST(ConnectionTest, AProduceDoesNotPassOneThatWasGivenUp) {
+  ScriptedServer server;
+  RawClient client = server.Connect();
+  client.SendRaw(ScriptedRequest(Scripted::kGatedProduce, 1) +
+                 ScriptedRequest(Scripted::kGatedProduce, testing::kGivenUpToken) +
+                 ScriptedRequest(Scripted::kGatedProduce, 3));
+  server.AwaitStarted(testing::kGivenUpToken);
+  RawClient other = server.Connect();  // gives the loop some turns
+  other.SendRaw(ScriptedRequest(Scripted::kEcho, 7));
+  EXPECT_EQ(NextToken(other), 7);
+  server.Open(1);
+  EXPECT_EQ(NextToken(client), 1);
+  EXPECT_TRUE(client.ClosedByPeer());
+  EXPECT_EQ(server.Started(), (Tokens{1, testing::kGivenUpToken, 7}));
+}
+
 TEST(ConnectionTest, AProduceDoesNotPassAnotherRequest) {
   ScriptedServer server;
   RawClient client = server.Connect();

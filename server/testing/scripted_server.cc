@@ -108,6 +108,11 @@ asio::awaitable<void> AwaitGate(RequestContext& ctx, std::int32_t token) {
 template <class Script>
 asio::awaitable<Status> ServeGated(RequestContext& ctx, wire::Reader in, wire::Writer& out) {
   const std::int32_t token = in.ReadInt32();
+  if (token == kGivenUpToken) {
+    ScriptOf<Script>(ctx).Start(token);
+    ctx.CloseConnection("scripted break");
+    co_return Status();
+  }
   if (ctx.api_key() == ApiKey::kProduce) ctx.LetNextBegin();
   ScriptOf<Script>(ctx).Start(token);
   co_await AwaitGate<Script>(ctx, token);

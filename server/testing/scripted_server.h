@@ -36,6 +36,9 @@ enum class Scripted : std::int16_t {
   kTaken = 16,       // as kGatedProduce, but keeps nothing of the request
 };
 
+// A gated request with it closes the connection instead of admitting.
+inline constexpr std::int32_t kGivenUpToken = -1;
+
 struct ScriptedOptions {
   ConnectionLimits limits{};
   ConnectionQuotas quotas{.total = 1'000'000, .per_ip = 1'000'000, .per_ip_overrides = {}};
