@@ -19,6 +19,7 @@ class Step:
     command: str
     stdin: str = ""
     file: str = ""  # the content of FILE
+    config: str = ""  # if any, the content of a file for --command-config
     until: str = ""  # run it again until its output matches
     ordered: bool = False  # the order of the lines is compared too
     alone: bool = False  # in a JVM of its own, which it ends itself
@@ -249,7 +250,10 @@ def _data():
         ("of an unknown topic", "absent", 1),
     ]:
         partition = f'{{"topic":"{topic}","partition":0,"offset":{offset}}}'
-        yield Step(title, delete, file=f'{{"version":1,"partitions":[{partition}]}}')
+        offsets = f'{{"version":1,"partitions":[{partition}]}}'
+        # The Java client asks for an unknown topic without a pause, until its timeout.
+        config = "request.timeout.ms=5000\ndefault.api.timeout.ms=5000" if topic == "absent" else ""
+        yield Step(title, delete, file=offsets, config=config)
     yield Step("after deletion", get + "--topic dotted.name --time -2")
     yield Step("of a topic", "log-dirs" + ADDRESS + "--describe --topic-list one")
     yield Step(

@@ -20,6 +20,7 @@ from harness.tools import NATIVE, TOOLS, NativeRunner, ToolRunner, java_command
 from tool_steps import STEPS
 
 UNTIL_SECONDS = 90  # includes the start of a JVM beside other suites
+POLL_SECONDS = 0.2
 
 EXCLUDED = {
     "AclCommand": "security",
@@ -140,6 +141,10 @@ class ToolsProgram:
 
     def _run(self, step, runner, beside):
         arguments = [self._fill(word, step) for word in step.arguments]
+        if step.config:
+            config = self._folder / "step.properties"
+            config.write_text(step.config, encoding="utf-8")
+            arguments += ["--command-config", str(config)]
         if step.runs_on:
             beside.enter_context(_running(self._command(step), arguments))
             return
@@ -150,6 +155,7 @@ class ToolsProgram:
             code, out, err = self._outcome(step, arguments, runner)
             if re.search(step.until, out, re.DOTALL) or time.monotonic() > deadline:
                 break
+            time.sleep(POLL_SECONDS)
         path = f"{step.tool}/{step.title}"
         self._lines[f"{path}/exit"] = str(code)
         self._add(path + "/out", out, step)

@@ -124,11 +124,11 @@ final class Run {
   static boolean within(long seconds, Callable<Boolean> condition) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     try {
-      while (!condition.call()) {
+      for (long pauseMs = 2; !condition.call(); pauseMs = Math.min(2 * pauseMs, 50)) {
         if (System.nanoTime() > deadline) {
           return false;
         }
-        Thread.sleep(2);
+        Thread.sleep(pauseMs);
       }
     } catch (Exception error) {
       throw new AssertionError(error);
