@@ -234,5 +234,26 @@ TEST_F(SegmentedLogTest, RetentionSeesWhatLiesInMemtablesBeforeAFullSegment) {
   EXPECT_EQ(ReadAll(), (Values{"young", old}));
 }
 
+TEST_F(SegmentedLogTest, ACrashKeepsEpochsInSegmentsAlthoughALaterOneIsStored) {
+  for (const int epoch : {1, 2, 3}) {
+    ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(epoch)));
+    Append({"a"});
+    Append({"b"});
+  }
+  ASSERT_TRUE(Partition()->segments().segmented());
+  ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(4)));
+  ASSERT_TRUE(AdvanceLogStart(Offset(2)));  // stores epoch 4
+  Append({"c"});
+  for (int crashes = 0; crashes < 2; ++crashes) {
+    Abandon();
+    Open();
+    std::vector<int> epochs;
+    for (Offset offset{1}; offset < Offset(7); offset = offset + 1)
+      epochs.push_back(log_->EpochAt(offset).value());
+    EXPECT_EQ(epochs, (std::vector{-1, 2, 2, 3, 3, 4}));
+    Flush();
+  }
+}
+
 }  // namespace
 }  // namespace gneiss::engine

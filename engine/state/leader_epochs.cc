@@ -13,6 +13,17 @@ void LeaderEpochs::Begin(LeaderEpoch epoch, Offset start) {
   dirty_ = true;
 }
 
+void LeaderEpochs::Insert(LeaderEpoch epoch, Offset start) {
+  const auto next = std::ranges::lower_bound(epochs_, epoch, {},
+                                             [](const Entry& entry) { return entry.start.epoch; });
+  if (next == epochs_.end() || next->start.epoch == epoch || next->start.start_offset <= start)
+    return;
+  const std::vector<Entry> later(next, epochs_.end());
+  epochs_.erase(next, epochs_.end());
+  Begin(epoch, start);
+  epochs_.insert(epochs_.end(), later.begin(), later.end());
+}
+
 void LeaderEpochs::TruncateFrom(Offset end) {
   while (!epochs_.empty() && epochs_.back().start.start_offset >= end) {
     Forget(epochs_.back());

@@ -18,6 +18,8 @@ class LeaderEpochs {
   // Epoch `epoch` begins at `start`, the log's end. Epochs that are not above the newest are
   // ignored; older epochs in which nothing was written are forgotten.
   void Begin(LeaderEpoch epoch, Offset start);
+  // For a replay: adds a missing epoch before later ones that are known already.
+  void Insert(LeaderEpoch epoch, Offset start);
 
   std::vector<format::EpochStart> Starts() const;
   LeaderEpoch latest() const;

@@ -345,6 +345,9 @@ Status PartitionState::FactsSince(const Family& state, const std::shared_ptr<con
       GNEISS_RETURN_IF_ERROR(
           producers.Fetch(batch.header().producer_id, {state, family.get(), ref}));
     }
+    // A new log start or tiered end stores the current epoch, ahead of those in segments.
+    if (batch.header().next_offset() > replayed.visible_start().offset)
+      replayed.epochs_.Insert(batch.header().leader_epoch, batch.header().base_offset);
     tell(batch.header().base_offset, replayed.Take(batch.header(), marker, now));
     GNEISS_RETURN_IF_ERROR(cursor->Next());
   }
