@@ -30,6 +30,11 @@ namespace {
 constexpr std::size_t kOwnRequestBytesMax = std::size_t{64}
                                             << 10;  // without sasl.server.max.receive.size
 
+// With its size field. REQUIRES: `in` has that field.
+std::size_t WholeFrameBytes(std::span<const std::byte> in) {
+  return protocol::kFrameSizeBytes + LoadBigEndian<std::uint32_t>(in.data());
+}
+
 }  // namespace
 
 asio::awaitable<Status> RelayConnection::HandshakeTls() {
@@ -141,14 +146,12 @@ Result<Need> RelayConnection::OnRequests(Input& in) {
     GNEISS_ASSIGN_OR_RETURN(const Need need, session_.OnRequests(in, loop_.output, active_at_));
     if (need != Need::kOwner) return need;
     if (interlude_ == Interlude::kFault && injection_->pending->action == Fault::Action::kError)
-      return in.size() - protocol::kFrameSizeBytes < LoadBigEndian<std::uint32_t>(in.data())
-                 ? Need::kInput
-                 : need;
+      return in.size() < WholeFrameBytes(in) ? Need::kInput : need;
     if (interlude_ != Interlude::kRespond) return need;
   }
   if (in.size() < protocol::kFrameSizeBytes) return Need::kInput;
   if (sasl_ != nullptr && sasl_->expects_bare_token() &&
-      LoadBigEndian<std::int32_t>(in.data()) == 0)
+      WholeFrameBytes(in) == protocol::kFrameSizeBytes)
     return Need::kOwner;  // GSSAPI has an empty token
   GNEISS_ASSIGN_OR_RETURN(
       const std::size_t bytes,
@@ -194,8 +197,7 @@ asio::awaitable<Status> RelayConnection::Await(Need need) {
 // REQUIRES: it has arrived whole.
 std::string RelayConnection::TakeRequest() {
   std::string request = std::move(requests_.carried);
-  const std::size_t bytes =
-      protocol::kFrameSizeBytes + LoadBigEndian<std::uint32_t>(AsBytes(request).data());
+  const std::size_t bytes = WholeFrameBytes(AsBytes(request));
   requests_.carried = request.substr(bytes);
   request.resize(bytes);
   return request;
