@@ -25,7 +25,10 @@ class CompatCase(unittest.TestCase):
         return f"compat-{stem}-{uuid.uuid4().hex[:10]}"
 
     def wait_until(
-        self, condition: Callable[[], Found], what: str, seconds: float = DEADLINE_SECONDS
+        self,
+        condition: Callable[[], Found],
+        what: str | Callable[[], str],
+        seconds: float = DEADLINE_SECONDS,
     ) -> Found:
         """Polls `condition` until it returns something true, and returns that."""
         return wait_until(condition, what, seconds)

@@ -203,7 +203,16 @@ class BackupTest(BackupCase):
         self.start({"remote.log.storage.system.enable": "false"})
         self.wait_for_log("backs nothing up")
         self.assertIn("\ngneiss_remote_writable 0", self.page("/metrics"))
-        self.assertIn("system.enable=true", self.backup("status", code=backup.PROBLEMS))
+        share.create_topic(self.call, TOPIC, 3)
+        cause, _ = self.backup("status", code=backup.PROBLEMS).splitlines()
+        self.assertIn("system.enable=true", cause)
+
+    def test_a_topic_without_a_backup_is_named_with_the_remedy(self) -> None:
+        self.start({"gneiss.remote.backup": "false"})
+        share.create_topic(self.call, TOPIC, 1)
+        output = self.backup("now")
+        self.assertIn(f"Not backed up, for lack of gneiss.remote.backup=true: {TOPIC}", output)
+        self.assertNotIn("The backup has no problems", output)
 
     def run_restore(self, command: str, name: str) -> None:
         words = [self.program[0], *shlex.split(command)[1:]]

@@ -156,7 +156,12 @@ class TieredCase(OwnBrokerCase, ClientCase):
 
     def wait_until_remote(self) -> None:
         end = self.offset(LATEST)
-        self.wait_until(lambda: self.offset(LOCAL) == end, "all records to be only remote")
+
+        def describe() -> str:
+            offsets = f"local: {self.offset(LOCAL)}, tiered: {self.offset(LATEST_TIERED)}"
+            return f"all records to be only remote; {offsets}\n{self.broker.log_tail()}"
+
+        self.wait_until(lambda: self.offset(LOCAL) == end, describe)
 
     def wait_for_storage_error(self) -> None:
         def has_failed() -> bool:

@@ -103,7 +103,7 @@ void PrintBackupTable(const std::vector<BackedUpPartition>& partitions, std::ost
 }
 
 void PrintReportAsText(const protocol::BackupResponse& report, std::ostream& out) {
-  PrintBackupTable(report.partitions, out);
+  if (!report.partitions.empty()) PrintBackupTable(report.partitions, out);
   std::set<std::string> without_backup;
   std::int64_t repaired = 0;
   for (const BackedUpPartition& one : report.partitions) {
@@ -111,13 +111,20 @@ void PrintReportAsText(const protocol::BackupResponse& report, std::ostream& out
     repaired += one.repaired_objects;
   }
   if (!without_backup.empty())
-    out << "Not backed up: " << PrintableText(Join(without_backup, ", ")) << '\n';
+    out << "Not backed up, for lack of gneiss.remote.backup=true: "
+        << PrintableText(Join(without_backup, ", ")) << '\n';
   if (repaired > 0)
     out << "Lost objects that were uploaded again since the brokers' start: " << repaired << '\n';
   for (const auto& one : report.deleted_topics) out << DeletedTopicText(one) << '\n';
   for (const std::string& problem : report.problems)
     out << "Problem: " << PrintableText(problem) << '\n';
-  out << (report.problems.empty() ? "The backup has no problems.\n" : "The backup has problems.\n");
+  if (!report.problems.empty()) {
+    out << "The backup has problems.\n";
+  } else {
+    out << (without_backup.empty()
+                ? "The backup has no problems.\n"
+                : "Some topics have no backup. What is backed up has no problems.\n");
+  }
 }
 
 }  // namespace

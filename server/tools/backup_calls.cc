@@ -112,6 +112,10 @@ BackupCalls::Response BackupCalls::OnAll(protocol::BackupAction action,
       if (RankOfEntry(one) > RankOfEntry(known)) known = one;
     }
   }
+  // If every broker has failed, a line for each partition would only bury the cause.
+  const auto is_unknown = [](const auto& entry) { return entry.second.use == "unknown"; };
+  if (topics.empty() && !all.problems.empty() && std::ranges::all_of(partitions, is_unknown))
+    return all;
   for (auto& [name, one] : partitions) all.partitions.push_back(std::move(one));
   return all;
 }

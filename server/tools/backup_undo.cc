@@ -26,12 +26,13 @@ UndoPlan FetchUndoPlan(BackupCalls& calls, const std::string& source, BackupActi
   if (action == BackupAction::kPlanUndoExpired) calls.OnAll(BackupAction::kUpload, {source});
   UndoPlan plan = calls.OnAny(action, {source});
   if (plan.deleted_topics.empty() && action == BackupAction::kPlanUndoDeleted)
-    throw CommandFailed(
-        "The bucket has no deleted topic " + source +
-        ". For records that retention or DeleteRecords has removed, add --expired --as NAME.");
+    throw CommandFailed("The bucket has no deleted topic " + source +
+                        ". It keeps a topic that had gneiss.remote.backup=true or was tiered, for "
+                        "gneiss.remote.delete.delay.ms. For records that retention or "
+                        "DeleteRecords has removed, add --expired --as NAME.");
   if (plan.deleted_topics.empty()) throw CommandFailed("The bucket has no topic " + source + ".");
   if (plan.partitions.empty())
-    throw CommandFailed("Several topics had that name. Give --topic one of their ids.\n" +
+    throw CommandFailed("Several topics had that name. Give one of their ids in its place.\n" +
                         Join(plan.deleted_topics, "\n", server::DeletedTopicText));
   const auto has_records = [action](const auto& one) {
     return action == BackupAction::kPlanUndoExpired ? one.expired_from_offset < one.start_offset
