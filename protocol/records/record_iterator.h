@@ -77,6 +77,10 @@ struct RecordView {
   std::optional<std::string_view> key = std::nullopt;
   std::optional<std::string_view> value = std::nullopt;
   HeaderRange headers = {};
+
+  std::size_t size_of_fields() const {
+    return key.value_or("").size() + value.value_or("").size() + headers.bytes().size();
+  }
 };
 
 // Where the offsets of a batch's records may lie.

@@ -106,6 +106,8 @@ Failure CheckBatch(const RecordBatchView& batch, const ValidationRules& rules) {
   }
   if (Status crc = batch.VerifyCrc(); !crc.has_value()) return Refuse(std::move(crc.error()));
   if (Failure failure = CheckCounts(header)) return failure;
+  if (header.record_count > rules.records_max)
+    return Refuse(Errc::kMessageTooLarge, std::to_string(header.record_count) + " records");
   if (of_client && header.is_control()) {
     return Refuse(Errc::kInvalidRecord, "control batch from a client");
   }

@@ -40,6 +40,7 @@ struct ValidationRules {
   // A batch that decompresses to more is refused as too large: a bound of time, not of memory, as
   // validation never holds the plain records.
   std::size_t decompressed_bytes_max = std::size_t{1} << 30;
+  std::int32_t records_max = std::numeric_limits<std::int32_t>::max();  // more are too large
 };
 
 struct RecordError {

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "protocol/records/event_headers.h"
+
+#include <charconv>
+#include <cstdint>
+#include <string>
+
+namespace gneiss::records {
+namespace {
+
+std::unexpected<Error> BadHeader(std::string_view name, const char* problem) {
+  return Fail(Errc::kInvalidArgument, "the header " + std::string(name) + " " + problem);
+}
+
+Result<std::optional<std::string_view>> OnlyHeader(const HeaderRange& headers,
+                                                   std::string_view name) {
+  std::optional<std::string_view> found;
+  for (const HeaderView& header : headers) {
+    if (header.key != name) continue;
+    if (found) return BadHeader(name, "is repeated");
+    if (!header.value) return BadHeader(name, "is null");
+    found = header.value;
+  }
+  return found;
+}
+
+std::optional<std::int64_t> ParseDigits(std::string_view text) {
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  if (error != std::errc() || end != text.end() || text.starts_with('-')) return std::nullopt;
+  return number;
+}
+
+}  // namespace
+
+Result<std::optional<Offset>> ExpectedOffsetOf(const HeaderRange& headers) {
+  GNEISS_ASSIGN_OR_RETURN(const auto text, OnlyHeader(headers, kExpectedOffsetHeader));
+  if (!text) return std::nullopt;
+  if (*text == "-1") return kNoOffset;
+  if (const auto number = ParseDigits(*text)) return Offset(*number);
+  return BadHeader(kExpectedOffsetHeader, "must be an offset or -1, as decimal text");
+}
+
+Result<std::optional<TimestampMs>> DeliverAtOf(const HeaderRange& headers) {
+  constexpr std::size_t kDigits = 13;  // which tells milliseconds from seconds and microseconds
+  GNEISS_ASSIGN_OR_RETURN(const auto text, OnlyHeader(headers, kDeliverAtHeader));
+  if (!text) return std::nullopt;
+  if (const auto number = ParseDigits(*text); number && text->size() == kDigits) return number;
+  return BadHeader(kDeliverAtHeader, "must be epoch milliseconds, as 13 decimal digits");
+}
+
+Result<std::optional<std::string_view>> DeliverKeyOf(const HeaderRange& headers) {
+  return OnlyHeader(headers, kDeliverKeyHeader);
+}
+
+}  // namespace gneiss::records
