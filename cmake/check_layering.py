@@ -47,7 +47,7 @@ FOLDERS = {
     "server/broker":
         "registry/rest registry/service "
         "seed set_aside backup remote cluster/migration "
-        "share "
+        "share delay "
         "coordinator/share coordinator/runtime coordinator/transaction/state "
         "share/dead_letters internal_client replica/disks "
         "upstream upstream/offsets upstream/client "
@@ -121,7 +121,7 @@ FOLDERS = {
         "<boost/asio>",
     "server/admin/telemetry": "admin/metrics config metadata <google/protobuf>",
     "server/admin/metrics":
-        "share share/lag share/dead_letters replica/disks coordinator/runtime "
+        "delay share share/lag share/dead_letters replica/disks coordinator/runtime "
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
         "coordinator/group/protocol upstream/client <boost/asio>",
@@ -152,6 +152,8 @@ FOLDERS = {
         "coordinator/share/state replica/partitions cluster/member config metadata "
         "net/client/calls",
     "server/share/partition": "coordinator/share/state config",
+    "server/delay":
+        "replica/partitions replica/replication config metadata net/client net/client/calls",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "
         "metadata base/loops <boost/asio> net/client net/client/calls",
@@ -241,7 +243,7 @@ FOLDERS = {
     "engine/tier": "cleaner housekeeping log state database files rocks format",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
     "engine/refetch": "housekeeping log database files format <rocksdb>",
-    "engine/key_index": "cleaner database rocks format <rocksdb>",
+    "engine/key_index": "log state database rocks format <rocksdb>",
     "engine/verify": "cleaner log state",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database files rocks format <rocksdb>",

@@ -10,7 +10,7 @@ gneiss_library(gneiss_engine
   SOURCES
     api/batch_list.cc api/commit_burst.cc api/headroom_policy.cc api/log_gaps.cc
     api/partition_log.cc api/shipped_batches.cc base/rocks_status.cc cleaner/cleaning_judge.cc
-    cleaner/key_hash.cc cleaner/key_map.cc cleaner/transaction_scan.cc database/batch_cursor.cc
+    base/key_hash.cc cleaner/key_map.cc cleaner/transaction_scan.cc database/batch_cursor.cc
     database/direct_reader.cc database/partition_reader.cc database/table_list.cc
     files/data_blocks.cc files/disk_faults.cc files/file_mapping.cc files/log_frame.cc
     files/mapped_table.cc files/passing_errors.cc files/rocks_file_system.cc files/sst_format.cc
@@ -29,6 +29,8 @@ gneiss_library(gneiss_engine
     segment/segment_journal.cc segment/segment_directory.cc segment/segment_restore.cc
     store/segment_recovery.cc log/log_recovery.cc store/store_families.cc stores/store_set.cc
     metadata/log_end_writer.cc rocks_engine.cc
+    key_index/committed_scan.cc key_index/index_write.cc key_index/key_conditions.cc
+    key_index/key_store.cc key_index/key_timers.cc log/partition_keys.cc state/key_tail.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared zstd::zstd)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
@@ -45,8 +47,8 @@ gneiss_library(gneiss_engine_cold COLD
     files/unreadable_table.cc files/wal_scan.cc format/metadata_format.cc
     housekeeping/file_check.cc housekeeping/file_rewrite.cc housekeeping/housekeeper.cc
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
-    housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/committed_scan.cc
-    key_index/key_store.cc key_index/rocks_key_index.cc log/earlier_epochs.cc log/in_doubt.cc
+    housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/key_lookups.cc
+    key_index/rocks_key_index.cc log/earlier_epochs.cc log/in_doubt.cc
     log/state_rebuild.cc
     log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc
     metadata/move_table.cc metadata/placement_table.cc metadata/rocks_metadata_log.cc
@@ -175,6 +177,7 @@ gneiss_test(engine_cleaner_test
     cleaner/key_map_test.cc
     cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc
     cleaner/cut_log_cleaner_test.cc cleaner/replica_cleaner_test.cc
+    key_index/key_conditions_test.cc key_index/key_timers_test.cc
     key_index/key_index_test.cc housekeeping/file_compressor_test.cc
   DEPS gneiss_engine_testing)
 

@@ -111,6 +111,7 @@ enum class ApiKey : std::int16_t {
   kCheckReplica = 20006,
   // From `gneiss backup` and from other brokers.
   kBackup = 20007,
+  kListWaitingRecords = 20008,  // between Gneiss brokers
 };
 
 }  // namespace gneiss::protocol

@@ -6,10 +6,13 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "engine/api/partition_log.h"
 #include "protocol/base/result.h"
+#include "protocol/records/record_iterator.h"
 
 namespace gneiss::engine {
 
@@ -20,10 +23,56 @@ struct ScanBudget {
   std::int64_t bytes = 0;
 };
 
+struct KeyedRecord {
+  std::string_view key;
+  bool is_tombstone = false;
+  std::optional<Offset> expected{};  // of the key's newest record; kNoOffset: none, or a tombstone
+};
+
+struct KeyConflict {
+  std::int32_t index = 0;  // in the batch
+  Offset expected;
+  Offset actual;
+};
+
+// The keys of one batch with what the index knows of them, for one PartitionLog::Append. If that
+// refuses the batch for them, it says why here before it returns. Destroy it soon: it pins memory.
+struct PreparedKeys {
+  virtual ~PreparedKeys() = default;
+
+  std::vector<KeyConflict> conflicts;  // with kInvalidRecord
+  bool is_outdated = false;            // with kWouldBlock: prepare them again
+};
+
+struct HistoryRange {
+  Offset from;
+  Offset to;  // exclusive
+  std::size_t limit = 0;
+  bool is_backward = false;
+};
+
+// A pending record of a delay topic.
+struct Timer {
+  TimestampMs time = 0;  // later than its header says if it was postponed
+  Offset offset{};
+  std::string key{};
+  std::string value{};
+  std::string header_bytes{};
+  std::int32_t header_count = 0;
+
+  records::HeaderRange headers() const { return {AsBytes(header_bytes), header_count}; }
+};
+
+struct DueTimers {
+  std::vector<Timer> timers{};          // by time, then offset
+  std::optional<TimestampMs> oldest{};  // also of those that wait for a transaction
+};
+
 // KeyIndex maps record keys to the offset of their newest committed record, in a RocksDB of its
 // own. It is derived from the logs and lags them: a lookup scans what is not indexed yet. An index
 // that is lost, damaged or no longer matches its log is rebuilt.
-// Threads: Find any; Retain and Update one at a time. All calls block.
+// For conditions and timers the leader also keeps the keys beyond the index in memory, as its tail.
+// Threads: any. All calls block, unless they say otherwise.
 class KeyIndex {
  public:
   virtual ~KeyIndex() = default;
@@ -39,9 +88,45 @@ class KeyIndex {
   // lookup, which can be retried; those of PartitionLog::Read.
   virtual Result<std::optional<TimestampOffset>> Find(const PartitionLog& log, std::string_view key,
                                                       ScanBudget& budget) = 0;
+  // The offsets of such records in `range`, in its direction. Without KeyUse::kHistory only the
+  // newest record counts. Errors as for Find.
+  virtual Result<std::vector<Offset>> History(const PartitionLog& log, std::string_view key,
+                                              const HistoryRange& range, ScanBudget& budget) = 0;
+
+  // ---- For a leader. These fail with kWouldBlock while index and tail do not cover its log. ----
+
+  // Whether they do, and the tail has room for a batch of this producer. Does not block.
+  virtual bool HasRoom(const PartitionLog& log, ProducerId producer) const = 0;
+  // `batch` has one element for each record.
+  virtual Result<std::unique_ptr<PreparedKeys>> Prepare(const PartitionLog& log,
+                                                        std::span<const KeyedRecord> batch) = 0;
+
+  // False if ReadDue would find nothing, or fail for lack of a tail. Does not block.
+  virtual bool MayHaveDueTimers(const PartitionLog& log, TimestampMs now) const = 0;
+  // Up to 1000 timers or 1 MiB, without those whose key has a newer record or one of an open
+  // transaction. One call at a time for each log.
+  virtual Result<DueTimers> ReadDue(const PartitionLog& log, TimestampMs now) = 0;
+  // The times and offsets of the next timers, due or not, as far as the log is indexed.
+  virtual Result<std::vector<TimestampOffset>> ListTimers(const PartitionLog& log,
+                                                          std::size_t limit) = 0;
+  // Moves timers in this replica's index, unless they were replaced or cancelled.
+  virtual Status Postpone(const PartitionLog& log, std::span<const Timer> timers,
+                          TimestampMs time) = 0;
+  // As far as the log is indexed.
+  virtual Result<std::int64_t> CountTimers(const PartitionLog& log) = 0;
+};
+
+// In distinct keys, of 50 to 150 bytes each. The last batch may exceed them.
+struct KeyTailLimits {
+  std::int64_t partition = 131'072;
+  std::int64_t shared = 4 * partition;
+  // So many may be in any tail, up to twice the shared limit. Long transactions thus stall only
+  // their own partitions.
+  std::int64_t reserved = 1024;
+  std::int64_t unindexed_offsets = 32'768;  // below the last stable offset
 };
 
 // Touches nothing before the first Retain or Update.
-std::unique_ptr<KeyIndex> MakeKeyIndex(std::filesystem::path directory);
+std::unique_ptr<KeyIndex> MakeKeyIndex(std::filesystem::path directory, KeyTailLimits limits = {});
 
 }  // namespace gneiss::engine

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/records/no_op_batch.h"
+
 namespace gneiss::engine {
 namespace {
 
@@ -36,8 +38,8 @@ Result<bool> AllHeaders(const PartitionLog& log, Offset from, Offset end,
 
 Result<bool> HasAllRecords(const PartitionLog& log, Offset from, Offset end) {
   GNEISS_ASSIGN_OR_RETURN(const bool has_no_gap, AllHeaders(log, from, end, [&](const auto& batch) {
-                            return batch.record_count >=
-                                   batch.next_offset() - std::exchange(from, batch.next_offset());
+                            return !records::LacksRecordsFrom(
+                                std::exchange(from, batch.next_offset()), batch);
                           }));
   return has_no_gap && from >= end;
 }

@@ -38,6 +38,15 @@ enum class Tiering : std::uint8_t {
   kNoUploads  // remote.log.copy.disable
 };
 
+// What the key index holds for a log. With all but kLookups each append of records needs
+// AppendTerms::keys, and log compaction stops where the index ends. ON DISK: never renumber.
+enum class KeyUse : std::uint8_t {
+  kLookups = 0,  // or the log is not indexed
+  kConditions = 1,
+  kHistory = 2,  // conditions, and every offset of each key
+  kTimers = 3,   // conditions, and the timers of a delay topic
+};
+
 // The part of a topic's configuration that the log acts on. May change at any time.
 // Defaults are Kafka's.
 struct LogConfig {
@@ -80,6 +89,9 @@ struct LogConfig {
   std::int32_t tier_epoch = 0;
   // If set, SSTs of this age are compressed.
   std::optional<std::int64_t> compression_lag_ms{};
+  KeyUse key_use = KeyUse::kLookups;
+  // Releases before 0.5.0 would ignore a config of the topic, and must not open the log.
+  bool has_event_config = false;
   bool operator==(const LogConfig&) const = default;
 };
 
@@ -136,6 +148,8 @@ enum class Acks : std::uint8_t {
   kInSync,   // once it is below the high watermark
 };
 
+struct PreparedKeys;  // see key_index.h
+
 // What an append has to keep to besides the rules for all.
 struct AppendTerms {
   // The leader epoch in which the batch was looked through: if the log is in another one by now it
@@ -148,7 +162,8 @@ struct AppendTerms {
   // Of a transaction marker: from 2 on it carries the epoch that its producer goes on with
   // (KIP-890), which is higher than that of the transaction.
   std::int16_t transaction_version = 0;
-  bool sync = false;  // waits for an fsync, whatever flush.messages says
+  bool sync = false;             // waits for an fsync, whatever flush.messages says
+  PreparedKeys* keys = nullptr;  // used only during the call
 };
 
 enum class ReadTier {

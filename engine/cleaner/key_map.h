@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "engine/cleaner/key_hash.h"
+#include "engine/base/key_hash.h"
 #include "protocol/base/ids.h"
 
 namespace gneiss::engine {

@@ -102,6 +102,7 @@ Status TakeFact(const format::FactKey& key, std::string_view value, Source& sour
     case FactKind::kProducersAt:
     case FactKind::kEarlierEpochs:
     case FactKind::kHole:
+    case FactKind::kEvents:
       return {};
     case FactKind::kTier:
       return Fail(Errc::kInvalidArgument, "A tiered topic cannot be cloned.");
@@ -214,6 +215,7 @@ Result<std::optional<std::string>> FactAt(const format::FactKey& key, const std:
     case FactKind::kCut:
     case FactKind::kHole:
     case FactKind::kTier:
+    case FactKind::kEvents:
     case FactKind::kProducersAt:  // the clone has no other copies
       return std::nullopt;
     case FactKind::kProducer:

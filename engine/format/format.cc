@@ -344,6 +344,10 @@ Result<Offset> DecodeFirstDirty(std::string_view value) {
   return DecodeOffset(value, "first dirty offset");
 }
 
+StateFact EventsFact(const PartitionRef& ref) {
+  return {FactKeyOf(ref, FactKind::kEvents), NewValue()};
+}
+
 std::string TierKey(const PartitionRef& ref) { return FactKeyOf(ref, FactKind::kTier); }
 std::string EncodeTier(const Tier& tier) {
   std::string out = EncodeOffset(tier.end);

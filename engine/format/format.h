@@ -97,8 +97,9 @@ enum class FactKind : std::uint8_t {
   kCut = 8,          // only where the end of the log was cut off once
   kProducersAt = 9,  // one key per offset
   kEarlierEpochs = 10,
-  kHole = 11,  // only after damage
-  kTier = 12,  // only with tiered storage
+  kHole = 11,    // only after damage
+  kTier = 12,    // only with tiered storage
+  kEvents = 13,  // only with LogConfig::has_event_config
 };
 
 // Whose family it is. The topic's name is not proof: a topic may be deleted and made again.
@@ -167,6 +168,9 @@ struct Tier {
 std::string TierKey(const PartitionRef& ref);
 std::string EncodeTier(const Tier& tier);
 Result<Tier> DecodeTier(std::string_view value);
+
+// events: has no body. Releases that do not know the kind leave the partition offline.
+StateFact EventsFact(const PartitionRef& ref);
 
 // checkpoint: where the log ended at a clean shutdown. A log that ends before it has lost records.
 struct Checkpoint {

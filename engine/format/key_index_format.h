@@ -3,9 +3,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "engine/api/key_index.h"
 #include "engine/format/value_codec.h"
 
 // ON DISK: the keys and values of key-index/. What does not decode is rebuilt from the logs.
@@ -13,6 +15,9 @@ namespace gneiss::engine::format {
 
 inline constexpr char kKeyIndexCheckpointPrefix = 'c';  // + partition
 inline constexpr char kKeyIndexEntryPrefix = 'k';       // + partition + hash of the record key
+inline constexpr char kKeyIndexHistoryPrefix = 'h';     // + build id + hash + offset
+inline constexpr char kKeyIndexTimerPrefix = 't';       // + build id + time + offset
+inline constexpr char kKeyIndexWritePrefix = 'n';       // + the number of the last write
 inline constexpr char kKeyIndexSecretKey[] = "s";       // of the hash
 inline constexpr std::size_t kKeyIndexPartitionBytes = kUuidBytes + 4;
 
@@ -23,6 +28,47 @@ inline std::string KeyIndexPartition(const Uuid& topic_id, PartitionId partition
   return out;
 }
 
+inline std::string KeyIndexNumbered(char prefix, std::uint64_t number) {
+  std::string out(1, prefix);
+  Put(out, number);
+  return out;
+}
+
+inline std::string KeyIndexTimerKey(std::uint64_t build_id, TimestampMs time, Offset offset) {
+  std::string out = KeyIndexNumbered(kKeyIndexTimerPrefix, build_id);
+  Put(out, time);
+  Put(out, offset.value());
+  return out;
+}
+
+// Of a history entry or a timer.
+inline Offset KeyIndexOffsetOf(std::string_view key) {
+  return Offset(ValueReader(key.substr(key.size() - sizeof(Offset))).Read<std::int64_t>());
+}
+
+inline std::string EncodeTimer(std::string_view key, std::string_view value,
+                               const records::HeaderRange& headers) {
+  std::string out;
+  PutSized(out, key);
+  PutSized(out, value);
+  PutSized(out, AsText(headers.bytes()));
+  Put(out, headers.size());
+  return out;
+}
+
+inline Result<Timer> DecodeTimer(std::string_view key, std::string_view value) {
+  ValueReader position(key.substr(1 + sizeof(std::uint64_t))), in(value);
+  Timer timer{.time = position.Read<std::int64_t>(),
+              .offset = Offset(position.Read<std::int64_t>()),
+              .key = in.ReadSized(),
+              .value = in.ReadSized(),
+              .header_bytes = in.ReadSized(),
+              .header_count = in.Read<std::int32_t>()};
+  GNEISS_RETURN_IF_ERROR(position.Finish("timer key"));
+  GNEISS_RETURN_IF_ERROR(in.Finish("timer"));
+  return timer;
+}
+
 // How far a partition is indexed, and what its log was like then.
 struct KeyIndexCheckpoint {
   Offset end{};
@@ -30,6 +76,11 @@ struct KeyIndexCheckpoint {
   Offset log_start{};
   Offset clean_end{};
   std::int64_t rewind_id = 0;
+  // The rest is stored only with another use than lookups.
+  KeyUse use = KeyUse::kLookups;
+  // Random, and new with each rebuild. So iterators can ignore range deletions.
+  std::uint64_t build_id = 0;
+  std::int64_t timers = 0;
 
   bool operator==(const KeyIndexCheckpoint&) const = default;
 
@@ -39,17 +90,26 @@ struct KeyIndexCheckpoint {
     Put(out, log_start.value());
     Put(out, clean_end.value());
     Put(out, rewind_id);
+    if (use == KeyUse::kLookups) return out;
+    Put(out, static_cast<std::uint8_t>(use));
+    Put(out, build_id);
+    Put(out, timers);
     return out;
   }
 
   static Result<KeyIndexCheckpoint> Decode(std::string_view value) {
     ValueReader in(value);
     GNEISS_RETURN_IF_ERROR(in.ReadVersion("key index checkpoint"));
-    const KeyIndexCheckpoint checkpoint{.end = Offset(in.Read<std::int64_t>()),
-                                        .last_epoch = LeaderEpoch(in.Read<std::int32_t>()),
-                                        .log_start = Offset(in.Read<std::int64_t>()),
-                                        .clean_end = Offset(in.Read<std::int64_t>()),
-                                        .rewind_id = in.Read<std::int64_t>()};
+    KeyIndexCheckpoint checkpoint{.end = Offset(in.Read<std::int64_t>()),
+                                  .last_epoch = LeaderEpoch(in.Read<std::int32_t>()),
+                                  .log_start = Offset(in.Read<std::int64_t>()),
+                                  .clean_end = Offset(in.Read<std::int64_t>()),
+                                  .rewind_id = in.Read<std::int64_t>()};
+    if (in.HasMore()) {
+      checkpoint.use = static_cast<KeyUse>(in.Read<std::uint8_t>());
+      checkpoint.build_id = in.Read<std::uint64_t>();
+      checkpoint.timers = in.Read<std::int64_t>();
+    }
     GNEISS_RETURN_IF_ERROR(in.Finish("key index checkpoint"));
     return checkpoint;
   }
@@ -58,18 +118,21 @@ struct KeyIndexCheckpoint {
 struct KeyIndexEntry {
   Offset offset{};
   bool is_tombstone = false;
+  std::optional<TimestampMs> timer{};  // its time
 
   std::string Encode() const {
     std::string out;
     Put(out, is_tombstone ? ~offset.value() : offset.value());
+    if (timer) Put(out, *timer);
     return out;
   }
 
   static Result<KeyIndexEntry> Decode(std::string_view value) {
     ValueReader in(value);
     const auto stored = in.Read<std::int64_t>();
+    const auto time = in.HasMore() ? std::optional(in.Read<std::int64_t>()) : std::nullopt;
     GNEISS_RETURN_IF_ERROR(in.Finish("key index entry"));
-    return KeyIndexEntry{Offset(stored < 0 ? ~stored : stored), stored < 0};
+    return KeyIndexEntry{Offset(stored < 0 ? ~stored : stored), stored < 0, time};
   }
 };
 

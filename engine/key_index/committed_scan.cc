@@ -13,7 +13,8 @@ namespace {
 constexpr std::size_t kKeyScanReadBytes = 256 << 10;
 constexpr std::size_t kKeyScanRecordOverhead = 8;  // about the lengths and deltas of a record
 
-// Returns about the size of the batch's records after decompression.
+}  // namespace
+
 Result<std::size_t> VisitKeyedRecords(const records::RecordBatchView& batch, Offset from, Offset to,
                                       const KeyedRecordVisitor& visit) {
   records::IterateOptions options;
@@ -24,13 +25,10 @@ Result<std::size_t> VisitKeyedRecords(const records::RecordBatchView& batch, Off
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
     if (!record) return bytes;
-    bytes += kKeyScanRecordOverhead + record->key.value_or("").size() +
-             record->value.value_or("").size() + record->headers.bytes().size();
+    bytes += kKeyScanRecordOverhead + record->size_of_fields();
     if (record->key && record->offset >= from && record->offset < to) visit(*record);
   }
 }
-
-}  // namespace
 
 Result<Offset> ScanCommitted(const PartitionLog& log, Offset from, Offset to, ScanBudget& budget,
                              const KeyedRecordVisitor& visit) {

@@ -11,6 +11,10 @@ namespace gneiss::engine {
 
 using KeyedRecordVisitor = std::function<void(const records::RecordView&)>;
 
+// Visits those in [from, to). Returns about the size of the batch's records after decompression.
+Result<std::size_t> VisitKeyedRecords(const records::RecordBatchView& batch, Offset from, Offset to,
+                                      const KeyedRecordVisitor& visit);
+
 // Visits the records in [from, to) that have a key and were not aborted, until the budget runs out.
 // Returns where it stopped. REQUIRES: `to` is not above the last stable offset.
 // After an error the records visited must be discarded. kOutOfRange: retention, log compaction or a

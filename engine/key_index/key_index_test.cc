@@ -122,7 +122,7 @@ TEST_F(KeyIndexTest, IsRebuiltWhenAnIndexedRecordIsMissing) {
     const auto store = KeyStore::Open(path_).value();
     const std::string partition = format::KeyIndexPartition(topic_id_, tp_.partition);
     rocksdb::WriteBatch batch;
-    store->Add(batch, partition, "a", {Offset(1)});
+    batch.Put(store->EntryKey(partition, "a"), format::KeyIndexEntry{Offset(1)}.Encode());
     ASSERT_TRUE(store->Commit(batch, partition, *store->FindCheckpoint(partition)));
   }
   Index();

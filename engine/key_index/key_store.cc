@@ -3,15 +3,18 @@
 
 #include <rocksdb/compaction_filter.h>
 #include <rocksdb/experimental.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
 
+#include <algorithm>
 #include <system_error>
 #include <utility>
 
 #include "engine/base/rocks_status.h"
 #include "engine/database/database.h"
 #include "engine/rocks/rocks_options.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -20,12 +23,20 @@ namespace {
 class ObsoleteKeyFilter final : public rocksdb::CompactionFilter {
  public:
   explicit ObsoleteKeyFilter(KeyStore::Checkpoints checkpoints)
-      : checkpoints_(std::move(checkpoints)) {}
+      : checkpoints_(std::move(checkpoints)) {
+    for (const auto& [partition, checkpoint] : checkpoints_)
+      log_starts_[checkpoint.build_id] = checkpoint.log_start;
+  }
 
   const char* Name() const override { return "gneiss.ObsoleteKeys"; }
 
   bool Filter(int /*level*/, const rocksdb::Slice& key, const rocksdb::Slice& value,
               std::string* /*new_value*/, bool* /*value_changed*/) const override {
+    if (ToText(key).starts_with(format::kKeyIndexHistoryPrefix)) {
+      const auto start =
+          log_starts_.find(format::ValueReader(ToText(key).substr(1)).Read<std::uint64_t>());
+      return start != log_starts_.end() && format::KeyIndexOffsetOf(ToText(key)) < start->second;
+    }
     if (!ToText(key).starts_with(format::kKeyIndexEntryPrefix)) return false;
     const auto found = checkpoints_.find(ToText(key).substr(1, format::kKeyIndexPartitionBytes));
     const auto entry = format::KeyIndexEntry::Decode(ToText(value));
@@ -36,6 +47,7 @@ class ObsoleteKeyFilter final : public rocksdb::CompactionFilter {
 
  private:
   const KeyStore::Checkpoints checkpoints_;
+  std::map<std::uint64_t, Offset> log_starts_;  // by build id
 };
 
 class ObsoleteKeyFilterFactory final : public rocksdb::CompactionFilterFactory {
@@ -67,15 +79,24 @@ rocksdb::Options KeyStoreOptions(const KeyStore& store) {
   options.listeners = {std::make_shared<NoAutomaticRecovery>()};
   options.max_bgerror_resume_count = 0;
   options.compaction_filter_factory = std::make_shared<ObsoleteKeyFilterFactory>(store);
-  options.max_open_files = 32;
+  const std::size_t memory = ProcessMemory::Own().limit();
+  options.write_buffer_size = std::min<std::size_t>(memory / 64, 12 << 20);
+  options.memtable_whole_key_filtering = true;
+  options.memtable_prefix_bloom_size_ratio = 0.03;
+  // An open file holds up to 1 MiB.
+  options.max_open_files = static_cast<int>(std::clamp<std::size_t>(memory / 8 >> 20, 32, 256));
+  options.table_cache_numshardbits = 0;
   options.num_levels = 6;
   options.level_compaction_dynamic_level_bytes = true;
   // Short compactions, because the stores share RocksDB's background threads.
-  options.max_bytes_for_level_base = 32 << 20;
-  options.target_file_size_base = 8 << 20;
+  options.max_bytes_for_level_base = 64 << 20;
+  options.target_file_size_base = 16 << 20;
   rocksdb::BlockBasedTableOptions table;
-  table.no_block_cache = true;  // the page cache is enough for one Get per lookup
-  table.block_size = 16 << 10;
+  // Lookups are random, so the page cache is enough. Filters and indexes stay with the open files:
+  // in a block cache they cost each lookup more than its read.
+  table.no_block_cache = true;
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(8));
+  table.index_block_restart_interval = 4;
   table.checksum = rocksdb::kCRC32c;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
@@ -102,6 +123,7 @@ Result<std::shared_ptr<KeyStore>> KeyStore::Open(const std::filesystem::path& di
   store->db_ = {database, &database->db()};
   GNEISS_RETURN_IF_ERROR(store->LoadCheckpoints());
   GNEISS_RETURN_IF_ERROR(store->LoadSecret());
+  GNEISS_RETURN_IF_ERROR(store->LoadWriteNumber());
   return store;
 }
 
@@ -118,18 +140,55 @@ Status KeyStore::LoadSecret() {
   return in.Finish("key index secret");
 }
 
-Status KeyStore::LoadCheckpoints() {
-  const std::string prefix(1, format::kKeyIndexCheckpointPrefix);
+// After a power cut RocksDB replays a WAL file even if the one before it has lost its end, and the
+// checkpoints would vouch for missing entries. Each write deletes the number of the one before, so
+// such a gap leaves two numbers.
+rocksdb::Status KeyStore::Write(rocksdb::WriteBatch& batch) {
+  batch.Delete(format::KeyIndexNumbered(format::kKeyIndexWritePrefix, write_number_));
+  batch.Put(format::KeyIndexNumbered(format::kKeyIndexWritePrefix, ++write_number_), "");
+  return db_->Write(rocksdb::WriteOptions(), &batch);
+}
+
+Status KeyStore::LoadWriteNumber() {
+  const auto visit = [this](std::string_view key, std::string_view) -> Result<bool> {
+    if (write_number_ != 0) return Fail(Errc::kCorrupt, "the key index lacks some of its writes");
+    write_number_ = format::ValueReader(key.substr(1)).Read<std::uint64_t>();
+    return true;
+  };
+  GNEISS_RETURN_IF_ERROR(
+      Scan({format::kKeyIndexWritePrefix}, {format::kKeyIndexWritePrefix + 1}, false, visit));
+  if (write_number_ != 0) return {};
+  rocksdb::WriteBatch first;
+  GNEISS_RETURN_IF_ERROR(FromRocks(Write(first), "write to the key index"));
+  return FromRocks(db_->SyncWAL(), "sync the key index");
+}
+
+Status KeyStore::Scan(const std::string& begin, const std::string& end, bool is_backward,
+                      const Visitor& visit) const {
+  if (begin >= end) return {};
+  const rocksdb::Slice lower(begin), upper(end);
   rocksdb::ReadOptions read;
-  read.ignore_range_deletions = true;  // none covers a checkpoint; see docs/rocksdb-bugs.md
+  read.ignore_range_deletions = true;  // see docs/rocksdb-bugs.md
+  read.iterate_lower_bound = &lower;
+  read.iterate_upper_bound = &upper;
   const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(read));
-  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next()) {
-    GNEISS_ASSIGN_OR_RETURN(const auto checkpoint,
-                            format::KeyIndexCheckpoint::Decode(ToText(it->value())));
-    const MutexLock lock(mutex_);
-    checkpoints_.emplace(ToText(it->key()).substr(1), checkpoint);
+  for (is_backward ? it->SeekToLast() : it->SeekToFirst(); it->Valid();
+       is_backward ? it->Prev() : it->Next()) {
+    GNEISS_ASSIGN_OR_RETURN(const bool goes_on, visit(ToText(it->key()), ToText(it->value())));
+    if (!goes_on) break;
   }
-  return FromRocks(it->status(), "read the key index's checkpoints");
+  return FromRocks(it->status(), "read the key index");
+}
+
+Status KeyStore::LoadCheckpoints() {
+  const auto visit = [this](std::string_view key, std::string_view value) -> Result<bool> {
+    GNEISS_ASSIGN_OR_RETURN(const auto checkpoint, format::KeyIndexCheckpoint::Decode(value));
+    const MutexLock lock(mutex_);
+    checkpoints_.emplace(key.substr(1), checkpoint);
+    return true;
+  };
+  return Scan({format::kKeyIndexCheckpointPrefix}, {format::kKeyIndexCheckpointPrefix + 1}, false,
+              visit);
 }
 
 KeyStore::Checkpoints KeyStore::checkpoints() const {
@@ -167,16 +226,26 @@ Result<KeyStore::Lookup> KeyStore::Get(const std::string& partition, std::string
   return lookup;
 }
 
-void KeyStore::Add(rocksdb::WriteBatch& batch, const std::string& partition, std::string_view key,
-                   const format::KeyIndexEntry& entry) const {
-  batch.Put(EntryKey(partition, key), entry.Encode());
+Result<std::optional<format::KeyIndexEntry>> KeyStore::GetEntry(const std::string& partition,
+                                                                std::string_view key) const {
+  std::string value;
+  const rocksdb::Status status = db_->Get(rocksdb::ReadOptions(), EntryKey(partition, key), &value);
+  return DecodeIfFound<format::KeyIndexEntry>(status, value);
+}
+
+std::string KeyStore::HistoryKey(std::uint64_t build_id, std::string_view key,
+                                 Offset offset) const {
+  // Half of the hash is enough: the reader of a history compares the keys.
+  std::string out = format::KeyIndexNumbered(format::kKeyIndexHistoryPrefix, build_id);
+  format::Put(out, hasher_(key).first);
+  format::Put(out, offset.value());
+  return out;
 }
 
 Status KeyStore::Commit(rocksdb::WriteBatch batch, const std::string& partition,
                         const format::KeyIndexCheckpoint& checkpoint) {
   batch.Put(format::kKeyIndexCheckpointPrefix + partition, checkpoint.Encode());
-  GNEISS_RETURN_IF_ERROR(
-      FromRocks(db_->Write(rocksdb::WriteOptions(), &batch), "write to the key index"));
+  GNEISS_RETURN_IF_ERROR(FromRocks(Write(batch), "write to the key index"));
   const MutexLock lock(mutex_);
   checkpoints_[partition] = checkpoint;
   return {};
@@ -189,12 +258,18 @@ Status KeyStore::Drop(const std::vector<std::string>& partitions) {
   for (const std::string& partition : partitions) {
     const std::string begin = format::kKeyIndexEntryPrefix + partition;
     ranges.emplace_back(begin, begin + std::string(sizeof(KeyHash) + 1, '\xff'));
-    batch.DeleteRange(begin, ranges.back().second);
+    if (const auto last = FindCheckpoint(partition); last && last->use != KeyUse::kLookups) {
+      for (const char prefix : {format::kKeyIndexHistoryPrefix, format::kKeyIndexTimerPrefix}) {
+        ranges.emplace_back(format::KeyIndexNumbered(prefix, last->build_id),
+                            format::KeyIndexNumbered(prefix, last->build_id + 1));
+      }
+    }
     batch.Delete(format::kKeyIndexCheckpointPrefix + partition);
     const MutexLock lock(mutex_);
     checkpoints_.erase(partition);
   }
-  rocksdb::Status status = db_->Write(rocksdb::WriteOptions(), &batch);
+  for (const auto& [begin, end] : ranges) batch.DeleteRange(begin, end);
+  rocksdb::Status status = Write(batch);
   // Frees the space even if nothing is written any more.
   if (status.ok()) status = db_->Flush(FlushAtOnce());
   for (const auto& range : ranges) {

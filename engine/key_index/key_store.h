@@ -5,6 +5,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/cleaner/key_hash.h"
+#include "engine/base/key_hash.h"
 #include "engine/format/key_index_format.h"
 #include "protocol/base/mutex.h"
 
@@ -37,18 +38,29 @@ class KeyStore {
   };
   Result<Lookup> Get(const std::string& partition, std::string_view key) const;
 
-  void Add(rocksdb::WriteBatch& batch, const std::string& partition, std::string_view key,
-           const format::KeyIndexEntry& entry) const;
+  Result<std::optional<format::KeyIndexEntry>> GetEntry(const std::string& partition,
+                                                        std::string_view key) const;
+  std::string EntryKey(const std::string& partition, std::string_view key) const;
+  std::string HistoryKey(std::uint64_t build_id, std::string_view key, Offset offset) const;
+
+  // Visits history entries or timers in [begin, end), while `visit` returns true. What it saw
+  // counts only if the checkpoint still has their build id afterwards.
+  using Visitor = std::function<Result<bool>(std::string_view key, std::string_view value)>;
+  Status Scan(const std::string& begin, const std::string& end, bool is_backward,
+              const Visitor& visit) const;
+
   Status Commit(rocksdb::WriteBatch batch, const std::string& partition,
                 const format::KeyIndexCheckpoint& checkpoint) EXCLUDES(mutex_);
   Status Drop(const std::vector<std::string>& partitions) EXCLUDES(mutex_);
 
  private:
   Status LoadSecret();
+  Status LoadWriteNumber();
+  rocksdb::Status Write(rocksdb::WriteBatch& batch);
   Status LoadCheckpoints() EXCLUDES(mutex_);
-  std::string EntryKey(const std::string& partition, std::string_view key) const;
 
   KeyHasher hasher_{0, 0};
+  std::uint64_t write_number_ = 0;  // the writer's
   mutable Mutex mutex_;
   Checkpoints checkpoints_ GUARDED_BY(mutex_);
   std::shared_ptr<rocksdb::DB> db_;  // last: its compactions read the checkpoints

@@ -114,6 +114,8 @@ bool JointWrite::Admit() {
 
 Status JointWrite::Check(Part& part) const {
   RocksPartitionLog& log = *part.log;
+  if (log.config_.key_use != KeyUse::kLookups)  // only markers join
+    GNEISS_RETURN_IF_ERROR(log.AdmitKeys(part.batch.header, nullptr));
   GNEISS_ASSIGN_OR_RETURN(part.admission, log.committer().Admit(part.batch.size_in_bytes()));
   if (!part.batch.header.has_producer_id()) return {};
   GNEISS_ASSIGN_OR_RETURN(const auto duplicate,

@@ -43,6 +43,7 @@ class LogRecovery {
   // Of a replica of a compacted topic, after Run: it has lost records whose tombstones or markers
   // the leader may have removed, so fetching only these would keep deleted keys.
   bool is_outdated() const { return is_outdated_; }
+  bool has_lost_records() const { return !note_.lost.empty(); }  // after Run
 
  private:
   bool is_sole() const { return parts_.replication == Replication::kNone; }

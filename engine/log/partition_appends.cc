@@ -83,6 +83,13 @@ std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::Valida
     if (!verdict) return std::unexpected(verdict.error());
     if (*verdict) return AnswerDuplicate(**verdict, terms.acks, done);
   }
+  // After the producer's check, or a retry would conflict with itself.
+  if (config_.key_use != KeyUse::kLookups) {
+    if (Status keys = AdmitKeys(batch.header, terms.keys); !keys) {
+      committer().Withdraw(*admission);
+      return std::unexpected(std::move(keys.error()));
+    }
+  }
 
   const CommittedBatch committed = WillCommit(batch, terms.acks);
   Commit commit = MakeCommit(std::move(batch), *marker, *admission);
@@ -177,6 +184,7 @@ Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker
   CHECK_GE(header.leader_epoch, role_epoch_) << "partition=" << options_.tp;
   if (header.has_producer_id()) ForgetIdleProducers(now, commit.facts);
   if (header.is_transactional()) pending_transactions_.End(header.producer_id);
+  if (marker) EndTransactionInTail(header.producer_id, marker->type);
   batch.stamped.SetBaseOffset(header.base_offset);
   batch.stamped.SetLeaderEpoch(header.leader_epoch);
   commit.admission = admission;

@@ -95,6 +95,7 @@ Status RocksPartitionLog::BecomeFollower(LeaderEpoch epoch) {
     state_.ForgetEmptyEpochs();  // the new leader may have begun its own there
     replication_ = Replication::kReplicated;
     follows_ = true;
+    DiscardKeysLocked();
     role_epoch_ = epoch;
     waits = waits_.TakeAll();
   }

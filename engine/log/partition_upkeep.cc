@@ -159,7 +159,7 @@ RocksPartitionLog::CleaningView RocksPartitionLog::cleaning_view() const {
       .offsets = now,
       .first_dirty = known ? state_.first_dirty() : now.log_start,
       .cuts = cuts_,
-      .keep_from = KeptFrom()};
+      .keep_from = CleanableEnd()};
 }
 
 std::uint64_t RocksPartitionLog::cuts() const {

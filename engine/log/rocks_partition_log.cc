@@ -93,6 +93,7 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
     log->records_lost_at_open_ = config.is_mirrored ? 0 : log->state_.lost_at_end();
     log->end_at_open_ = log->log_end_;
     log->FillGap();
+    log->WriteEventsFact();
     store.Register(log);  // here, or the end of a full disk could be missed
   }
   Truncation::GoOn(log);
@@ -114,6 +115,7 @@ Status RocksPartitionLog::LoadAndRecover(ProducerCache* replayed) {
     GNEISS_RETURN_IF_ERROR(NoteHole(place_.store->state(), ref_, state_.log_start()));
   GNEISS_ASSIGN_OR_RETURN(const bool has_changed, recovery.Run(state_));
   was_outdated_at_open_ = recovery.is_outdated();
+  had_losses_at_open_ = recovery.has_lost_records();
   return has_changed || state_.lacks_start() ? ReadBackLocked(options_.ended_at) : Status();
 }
 
@@ -135,6 +137,7 @@ Status RocksPartitionLog::ReadBackLocked(Offset ended_at, ProducerCache* replaye
   Result<PartitionState> loaded = PartitionState::Load(place_.store->state(), family_.get(), ref_,
                                                        gaps, ended_at, replication_, replayed);
   damaged_ = !loaded;
+  DiscardKeysLocked();
   if (!loaded) return std::unexpected(std::move(loaded.error()));
   state_ = std::move(*loaded);
   ForgetEarlierTier();
@@ -203,6 +206,7 @@ void RocksPartitionLog::ReadBack(const Store& store) {
                  << " error=" << status.error().detail;
     } else {
       FillGap();
+      WriteEventsFact();
       if (!follows_ && role_epoch_ != kNoLeaderEpoch) KeepHole();
     }
     high_watermark = high_watermark_;
@@ -257,7 +261,9 @@ void RocksPartitionLog::SetConfig(const LogConfig& config) {
   {
     MutexLock lock(mutex_);
     if (config == config_) return;
-    config_ = config;
+    if (config.key_use != config_.key_use) DiscardKeysLocked();
+    const bool had_event_config = std::exchange(config_, config).has_event_config;
+    if (!had_event_config) WriteEventsFact();
     ForgetEarlierTier();
     if (family_ != nullptr) FitSegments();
   }

@@ -29,6 +29,8 @@
 
 namespace gneiss::engine {
 
+class KeyTail;
+
 // With a smaller segment.bytes than this the housekeeper makes a family's memtables smaller.
 inline constexpr std::int64_t kSmallSegmentBytes = std::int64_t{64} << 20;
 
@@ -195,6 +197,24 @@ class RocksPartitionLog final : public PartitionLog,
   // nothing to write or no way to.
   bool WriteCheckpoint(std::move_only_function<void(const Status&)> done) EXCLUDES(mutex_);
 
+  // ---- For the key index. ----
+
+  struct KeyView {
+    KeyUse use = KeyUse::kLookups;
+    bool leads = false;
+    std::uint64_t generation = 0;   // another one: what was read of the log's end may be wrong
+    std::shared_ptr<KeyTail> tail;  // null: appends of records are refused
+  };
+  bool had_losses_at_open() const { return had_losses_at_open_; }  // anywhere in the log
+  KeyView key_view() const EXCLUDES(mutex_);
+  // `tail` has the keys up to `end`, and gets all later ones. False if the log has moved on.
+  bool InstallKeyTail(std::shared_ptr<KeyTail> tail, Offset end, std::uint64_t generation) const
+      EXCLUDES(mutex_);
+  // Log compaction stops there. Not persisted.
+  void SetIndexedEnd(Offset end, std::uint64_t generation) const EXCLUDES(mutex_);
+  // Undoes both, and begins a new generation.
+  void DiscardKeys() const EXCLUDES(mutex_);
+
   // ---- For tiered storage. ----
 
   void SetRemoteLog(std::shared_ptr<RemoteLog> remote) EXCLUDES(mutex_);
@@ -285,6 +305,12 @@ class RocksPartitionLog final : public PartitionLog,
                                                                 const Marker& marker,
                                                                 const AppendTerms& terms)
       REQUIRES(mutex_);
+  // Refuses a batch whose conditions do not hold, and otherwise adds its keys to the tail.
+  Status AdmitKeys(records::BatchHeader batch, PreparedKeys* prepared) REQUIRES(mutex_);
+  void EndTransactionInTail(ProducerId producer, records::ControlType outcome) REQUIRES(mutex_);
+  void DiscardKeysLocked() const REQUIRES(mutex_) { keys_ = {.generation = keys_.generation + 1}; }
+  void WriteEventsFact() REQUIRES(mutex_);
+  std::optional<Offset> CleanableEnd() const REQUIRES(mutex_);
   // Brings a cold producer into memory, at least until the mutex is released.
   Status FetchProducer(ProducerId id) REQUIRES(mutex_);
   StoredProducers stored_producers() const REQUIRES(mutex_) {
@@ -369,6 +395,7 @@ class RocksPartitionLog final : public PartitionLog,
   std::int64_t records_lost_at_open_ = 0;
   Offset end_at_open_{0};
   bool was_outdated_at_open_ = false;
+  bool had_losses_at_open_ = false;
   mutable std::atomic<bool> needs_replacement_ = false, is_found_wrong_ = false;
   WatermarkWatchers watchers_;
   WatermarkWatchers end_watchers_;
@@ -425,6 +452,12 @@ class RocksPartitionLog final : public PartitionLog,
     std::optional<Offset> retention_held_from;
   };
   TierWaits tier_waits_ GUARDED_BY(mutex_);
+  struct Keys {
+    std::uint64_t generation = 0;
+    std::shared_ptr<KeyTail> tail{};
+    Offset indexed_end{0};
+  };
+  mutable Keys keys_ GUARDED_BY(mutex_);
   bool is_being_cut_ GUARDED_BY(mutex_) = false;  // by Truncation
   bool cut_is_final_ GUARDED_BY(mutex_) = false;  // it is being written, whatever comes
   CondVar cut_is_over_;

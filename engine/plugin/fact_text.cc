@@ -53,6 +53,8 @@ std::string FactKeyText(const FactKey& key) {
       return partition + " hole";
     case FactKind::kTier:
       return partition + " tier";
+    case FactKind::kEvents:
+      return partition + " events";
     case FactKind::kSegmented:
       return partition + " segmented";
     case FactKind::kCut:
@@ -122,6 +124,8 @@ std::string FactText(const FactKey& key, std::string_view value) {
       return Words<Offset>(format::DecodeFirstDirty(value), OffsetText);
     case FactKind::kHole:
       return Words<Offset>(format::DecodeHole(value), OffsetText);
+    case FactKind::kEvents:
+      return "true";
     case FactKind::kTier:
       return Words<format::Tier>(format::DecodeTier(value), [](const auto& tier) {
         return "log_start=" + OffsetText(tier.log_start.offset) + " end=" + OffsetText(tier.end);

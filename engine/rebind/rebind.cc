@@ -112,6 +112,7 @@ class StoreRebinding {
       case FactKind::kAbortedTransaction:
       case FactKind::kFirstDirty:
       case FactKind::kCut:
+      case FactKind::kEvents:
         return true;
       case FactKind::kProducer: {
         GNEISS_ASSIGN_OR_RETURN(const ProducerId id, format::DecodeProducerKey(fact.rest));

@@ -445,6 +445,7 @@ Status PartitionState::TakeFact(std::string_view key_text, std::string_view valu
       GNEISS_ASSIGN_OR_RETURN(hole_, format::DecodeHole(value));
       return {};
     }
+    case FactKind::kEvents:
     case FactKind::kSegmented:  // SegmentRecovery has acted on it
       return {};
   }

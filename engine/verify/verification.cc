@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "engine/cleaner/key_hash.h"
+#include "engine/base/key_hash.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/state/stored_producers.h"
 

@@ -7,6 +7,7 @@
 
 #include "server/backup/backup_responses.h"
 #include "server/cluster/controller/undo_source.h"
+#include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/remote_configs.h"
 #include "server/remote/catalog_metadata.h"
@@ -34,6 +35,8 @@ std::vector<engine::RemoteTopicId> UndoCandidates(const MetadataImage& image,
 
 // Records that a live topic has lost must not be removed again.
 ConfigMap ConfigsOfUndo(ConfigMap configs, const engine::UndoSource& source, bool keeps_all) {
+  // The live topic, or upstream, delivers these timers.
+  if (keeps_all || ReadTopicLink(configs).IsCopy()) configs.erase(kDelayTargetConfig);
   std::erase_if(configs, [keeps_all](const auto& config) {
     const std::string& name = config.first;
     return name == kRemoteEpochConfig || name.starts_with("gneiss.clone.") ||

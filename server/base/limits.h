@@ -233,4 +233,9 @@ inline constexpr std::size_t kGroupsDescribedMax = 10'000;
 inline constexpr std::size_t kTopicPatternBytesMax = 32767;
 inline constexpr std::int64_t kTopicPatternMemoryMax = std::int64_t{8} << 20;
 
+// A batch for a topic with conditional append, delayed delivery or order by key. Every replica must
+// be able to hold it decompressed and to hash its keys, or it would block all later records.
+inline constexpr std::int32_t kEventBatchBytesMax = 8 << 20;
+inline constexpr std::int32_t kEventBatchRecordsMax = 65'536;
+
 }  // namespace gneiss::server::limits

@@ -232,6 +232,7 @@ Status BrokerImpl::OpenData() {
                                    *engine_, *metadata_, *partitions_);
   OpenCoordinators();
   OpenSharePartitions();
+  OpenDelays();
   PrepareLinkedTopics();
   if (remote_tier_ != nullptr)
     backup_ = std::make_unique<BackupService>(*this, *remote_tier_, *offsets_);
@@ -650,6 +651,7 @@ void BrokerImpl::OpenMetrics() {
       .share_lag = {*metadata_, *partitions_, share_persister(), peer_calls()},
       .config = config_,
       .dead_letters = *dead_letters_,
+      .delays = *delays_,
       .fetch_memory = fetch_memory_,
       .fetch_sessions = *fetch_sessions_,
       .quotas = quotas_,
@@ -673,6 +675,7 @@ Status BrokerImpl::Serve() {
   transactions_->Start();
   cursor_retention_->Start();
   key_indexer_->Start();
+  delays_->Start();
   idle_trim_ = std::make_unique<IdleTrim>(loops_.front()->loop.context(), tasks_, *storage_);
   idle_trim_->Start();
   work_loops_.Start();
@@ -711,6 +714,7 @@ Status BrokerImpl::Serve() {
     serves_peers_only_ = false;
   }
   if (admin_.has_console()) StartConsole();
+  delays_->OnBrokerReady();
   listeners_are_open_ = true;
   return {};
 }
@@ -731,6 +735,18 @@ void BrokerImpl::StartConsole() {
   admin_.StartConsole(sender_.Get(), std::move(metrics));
 }
 
+void BrokerImpl::OpenDelays() {
+  const auto route_to = [this](BrokerId leader, const std::string& target) {
+    if (cluster_ != nullptr && leader != config_.node_id)
+      return cluster_->timer_peers(target).To(leader);
+    return InternalClient(dead_letter_sender_.Get(),
+                          {.client_id = "gneiss-timers", .is_broker = true})
+        .To(leader);
+  };
+  delays_ = std::make_unique<DelayService>(
+      DelayService::Parts{*metadata_, *partitions_, key_indexer_->index(), route_to});
+}
+
 void BrokerImpl::CloseConnections() {
   listeners_.Close();
   asio::post(loops_.front()->loop.context(), [this] { idle_trim_->Stop(); });
@@ -746,6 +762,7 @@ Status BrokerImpl::Stop() {
   admin_.Stop();                                    // it asks the engine
   Status stopped;
   if (std::exchange(serving_, false)) {
+    delays_->Drain();
     const bool uploads = backup_ != nullptr && listeners_are_open_;
     if (uploads && cluster_ != nullptr) backup_->UploadBeforeStop(/*is_last=*/false);
     if (cluster_ != nullptr) cluster_->Leave(limits::kLeaveMax);
@@ -762,6 +779,7 @@ Status BrokerImpl::Stop() {
     share_persister_->Stop();
     share_coordinator_->Stop();
     if (cluster_ != nullptr) cluster_->Stop();  // and of those that wait for other nodes
+    delays_->Stop();
     if (upstream_ != nullptr) upstream_->Stop();
     if (!tasks_.WaitForNone(limits::kStopTimeout)) {
       stopped = Fail(Errc::kTimedOut, std::to_string(tasks_.count()) +

@@ -34,6 +34,7 @@
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/share/routing_share_persister.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
+#include "server/delay/delay_service.h"
 #include "server/internal_client/lazy_sender.h"
 #include "server/net/complaint_log.h"
 #include "server/net/connection.h"
@@ -148,6 +149,7 @@ class BrokerImpl final : public Broker {
   void OpenCoordinators();
   void OpenShareCoordinator(const std::function<void()>& shed_load);
   void OpenSharePartitions();
+  void OpenDelays();
   // What linked topics need even in a start without an upstream cluster.
   void PrepareLinkedTopics();
   void OpenUpstream(UpstreamConfig config);
@@ -205,6 +207,7 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<PartitionTable> partitions_;
   std::unique_ptr<engine::RemoteTier> remote_tier_;  // null: off
   std::unique_ptr<KeyIndexer> key_indexer_;
+  std::unique_ptr<DelayService> delays_;
   std::unique_ptr<FetchSessionCache> fetch_sessions_;
   std::unique_ptr<ProducerIdAllocator> producer_ids_;
   std::optional<engine::HeadroomPolicy> headroom_;

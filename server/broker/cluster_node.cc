@@ -32,6 +32,13 @@ PeerOptions OptionsFor(const BrokerConfig& config, const std::string& purpose,
           .cluster_id = cluster_id};
 }
 
+std::deque<PeerCalls> TimerPeers(const PeerCalls::Parts& parts) {
+  constexpr std::size_t kCount = 16;
+  std::deque<PeerCalls> all;
+  while (all.size() < kCount) all.emplace_back(parts);
+  return all;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ClusterNode>> ClusterNode::Join(const Parts& parts) {
@@ -107,6 +114,10 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
           {.metadata = *member_,
            .listener = config_.inter_broker_listener,
            .options = OptionsFor(config_, "dead-letters", ways.to_brokers, member_->cluster_id())}),
+      timer_peers_(TimerPeers(
+          {.metadata = *member_,
+           .listener = config_.inter_broker_listener,
+           .options = OptionsFor(config_, "timers", ways.to_brokers, member_->cluster_id())})),
       share_state_peers_(
           {.metadata = *member_,
            .listener = config_.inter_broker_listener,
@@ -231,6 +242,7 @@ void ClusterNode::Stop() {
   peers_.Stop();
   marker_peers_.Stop();
   dead_letter_peers_.Stop();
+  for (PeerCalls& peers : timer_peers_) peers.Stop();
   share_state_peers_.Stop();
   controller_.Stop();
 }

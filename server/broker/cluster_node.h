@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -62,6 +63,9 @@ class ClusterNode {
   PeerCalls& console_peers() { return console_peers_; }
   PeerCalls& registry_peers() { return registry_peers_; }
   PeerCalls& dead_letter_peers() { return dead_letter_peers_; }
+  PeerCalls& timer_peers(const std::string& target) {
+    return timer_peers_[std::hash<std::string>()(target) % timer_peers_.size()];
+  }
   PeerCalls& share_state_peers() { return share_state_peers_; }
 
   // Before partitions are opened. `previous`: the metadata that the last run has stored.
@@ -109,11 +113,12 @@ class ClusterNode {
   DiskMonitor disks_;
   ForwardingController controller_;
   PeerCalls peers_;
-  PeerCalls marker_peers_;       // of transaction_calls_
-  PeerCalls console_peers_;      // separate, so that the console delays no transaction
-  PeerCalls registry_peers_;     // of the Schema Registry, which stops them
-  PeerCalls dead_letter_peers_;  // separate, since a Produce may wait long for replicas
-  PeerCalls share_state_peers_;  // busy with every acknowledgement
+  PeerCalls marker_peers_;             // of transaction_calls_
+  PeerCalls console_peers_;            // separate, so that the console delays no transaction
+  PeerCalls registry_peers_;           // of the Schema Registry, which stops them
+  PeerCalls dead_letter_peers_;        // separate, since a Produce may wait long for replicas
+  std::deque<PeerCalls> timer_peers_;  // several, so that a slow target delays few others
+  PeerCalls share_state_peers_;        // busy with every acknowledgement
   TransactionCalls transaction_calls_;
   Replication replication_;
   ReplicaCatchUp catch_up_;

@@ -14,6 +14,7 @@
 #include "server/cluster/migration/initial_snapshot.h"
 #include "server/cluster/migration/kafka_log.h"
 #include "server/cluster/migration/seed_quorum.h"
+#include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
 
 namespace gneiss::server {
@@ -53,6 +54,11 @@ Status ExportMetadata(BrokerConfig config, const std::filesystem::path& to, std:
   }
   SourceLog log = **read;
   GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(*log.image));
+  if (const auto topic = FirstEventTopic(*log.image)) {
+    return Fail(Errc::kInvalidArgument, "topic " + *topic +
+                                            " has conditional append, delayed delivery or order by "
+                                            "key, which need Gneiss controllers: delete it first");
+  }
   log.is_copy = true;
   GNEISS_ASSIGN_OR_RETURN(const RaftSnapshot snapshot, MigrationSnapshot(log));
   std::error_code error;

@@ -21,6 +21,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/security_keys.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/served_check.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/standalone_warning.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/event_topics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/tiering_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/setting_hints.cc)
 target_link_libraries(gneiss_server_cold PRIVATE ${GNEISS_RE2})

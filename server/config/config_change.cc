@@ -11,6 +11,7 @@
 #include "server/config/broker_config_parser.h"
 #include "server/config/client_metrics_config.h"
 #include "server/config/config_schema.h"
+#include "server/config/event_topics.h"
 #include "server/config/group_config.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/remote_configs.h"
@@ -61,6 +62,7 @@ ConfigResult<void> CheckTopicConfigs(const ConfigMap& before, const ConfigMap& c
     return RefuseConfig(ErrorCode::kInvalidConfig,
                         "min.compaction.lag.ms must not be above max.compaction.lag.ms");
   }
+  if (auto valid = CheckEventConfigs(before, configs); !valid) return valid;
   return CheckTiering(before, configs, broker);
 }
 
@@ -195,6 +197,11 @@ ConfigResult<void> Apply(ConfigResourceType type, const ConfigChange& change,
 
 }  // namespace
 
+bool IsTrueIn(const ConfigMap& configs, const char* name) {
+  const auto found = configs.find(name);
+  return found != configs.end() && ConfigBoolean(found->second);
+}
+
 ConfigResult<ConfigMap> ConfigsOfNewTopic(std::span<const NamedConfig> configs,
                                           const BrokerConfig& broker) {
   ConfigMap result;
@@ -240,7 +247,8 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
   ConfigMap after;
   for (const auto& config : resource.current) {
     const bool is_topic = resource.type == ConfigResourceType::kTopic;
-    if (is_topic ? IsTopicLinkConfig(config.first) || config.first == kRemoteSourceConfig
+    if (is_topic ? IsTopicLinkConfig(config.first) || IsEventConfig(config.first) ||
+                       config.first == kRemoteSourceConfig
                  : IsRemoteStateConfig(config.first))
       after.insert(config);
   }

@@ -71,4 +71,7 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
                                        std::span<const NamedConfig> configs,
                                        const BrokerConfig& broker);
 
+// False if the boolean config is not set.
+bool IsTrueIn(const ConfigMap& configs, const char* name);
+
 }  // namespace gneiss::server

@@ -10,6 +10,7 @@
 #include "server/config/broker_config_parser.h"
 #include "server/config/broker_rules.h"
 #include "server/config/client_metrics_config.h"
+#include "server/config/event_topics.h"
 #include "server/config/log_levels.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/remote_configs.h"
@@ -121,6 +122,11 @@ class Layers {
   const ConfigMap& cluster_;
   const ConfigMap& file_;
 };
+
+// An offset that a power cut frees for another record could match a stale expectation.
+bool SyncsByDefault(const ConfigMap& overrides) {
+  return !overrides.contains("flush.messages") && ReadEventConfig(overrides).has_conditions;
+}
 
 // A resource's own values and where they are said to come from.
 struct Overrides {
@@ -313,7 +319,8 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.lz4_level = values.Int("compression.lz4.level");
   config.zstd_level = values.Int("compression.zstd.level");
   config.delete_retention_ms = values.Long("delete.retention.ms");
-  config.flush_messages = values.Long("flush.messages");
+  config.events = ReadEventConfig(overrides);
+  config.flush_messages = SyncsByDefault(overrides) ? 1 : values.Long("flush.messages");
   // Kafka lets log.flush.interval.ms be negative: always due.
   config.flush_ms = std::max<std::int64_t>(values.Long("flush.ms"), 0);
   config.max_compaction_lag_ms = values.Long("max.compaction.lag.ms");
@@ -367,6 +374,10 @@ std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
   std::vector<ConfigEntry> entries;
   entries.reserve(TopicKeys().size());
   for (const ConfigKey& key : TopicKeys()) {
+    if (key.name == "flush.messages" && SyncsByDefault(overrides)) {
+      entries.push_back(MakeEntry(key, {{std::string(key.name), "1", ConfigSource::kDefault}}));
+      continue;
+    }
     entries.push_back(
         MakeEntry(key, TopicSynonyms(key, layers, overrides), DefaultValue(key, layers)));
   }

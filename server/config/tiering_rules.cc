@@ -12,11 +12,6 @@
 namespace gneiss::server {
 namespace {
 
-bool IsTrueIn(const ConfigMap& configs, const char* name) {
-  const auto found = configs.find(name);
-  return found != configs.end() && ConfigBoolean(found->second);
-}
-
 std::unexpected<ConfigError> RefuseTiering(std::string message) {
   return RefuseConfig(protocol::ErrorCode::kInvalidConfig, std::move(message));
 }

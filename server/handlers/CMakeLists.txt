@@ -8,6 +8,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/produce.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_answer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_schema_ids.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/produce_conditions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_transaction.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
@@ -72,6 +73,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/expire_delegation_token.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_key.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/list_waiting_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_schemas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/backup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/check_replica.cc

@@ -26,7 +26,8 @@ constexpr ApiKey kConsoleApis[] = {ApiKey::kProduce,
                                    ApiKey::kStreamsGroupDescribe,
                                    ApiKey::kDescribeShareGroupOffsets,
                                    ApiKey::kAlterShareGroupOffsets,
-                                   ApiKey::kFindKey};
+                                   ApiKey::kFindKey,
+                                   ApiKey::kListWaitingRecords};
 
 }  // namespace
 

@@ -8,6 +8,7 @@
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/topic_clone.h"
 #include "server/cluster/controller/undo_source.h"
+#include "server/config/event_topics.h"
 #include "server/handlers/common/change_bound.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/linked_creation.h"
@@ -42,6 +43,14 @@ bool MayUndo(const Access& access, const protocol::CreateTopicsRequest::Creatabl
   });
 }
 
+// The writers of a delay topic write to its target, with the permission of its creator.
+bool MayDeliver(const Access& access, const protocol::CreateTopicsRequest::CreatableTopic& topic) {
+  return std::ranges::all_of(topic.configs, [&](const auto& config) {
+    return config.name != kDelayTargetConfig || !config.value ||
+           access.MayTopic(AclOperation::kWrite, *config.value);
+  });
+}
+
 // Who may create a topic need not be allowed to see how it is set up.
 void HideConfigs(const Access& access,
                  protocol::CreateTopicsResponse::CreatableTopicResult& topic) {
@@ -59,7 +68,7 @@ bool MayCreateTopic(const Access& access,
                     const protocol::CreateTopicsRequest::CreatableTopic& topic) {
   return (access.AllowsCluster(AclOperation::kCreate) ||
           access.MayTopic(AclOperation::kCreate, topic.name)) &&
-         MayClone(access, topic) && MayUndo(access, topic);
+         MayClone(access, topic) && MayUndo(access, topic) && MayDeliver(access, topic);
 }
 
 boost::asio::awaitable<CreateTopicsHandler::Response> CreateTopicsHandler::Handle(

@@ -20,6 +20,11 @@ namespace gneiss::server {
 namespace {
 
 constexpr std::int64_t kFindKeyScanBytesMax = 16 << 20;
+constexpr std::int32_t kFindKeyHistoryMax = 10'000;
+
+ErrorCode FindKeyError(Errc code) {
+  return code == Errc::kResourceExhausted ? ErrorCode::kOffsetNotAvailable : ToKafka(code);
+}
 
 struct KeySearch {
   const RequestContext& ctx;
@@ -39,6 +44,7 @@ struct KeySearch {
         partition->log->offsets().high_watermark < partition->replicas->epoch_start()) {
       return ErrorCode::kLeaderNotAvailable;
     }
+    if (request.limit > 0) return SearchHistory(*partition);
     const TopicLink& link = partition->config->link;
     const bool is_copy = (link.IsCopy() && ctx.broker().upstream() != nullptr) ||
                          IsUnlinkedCache(ctx.broker(), *partition);
@@ -48,15 +54,26 @@ struct KeySearch {
       if (status.is_behind) return ErrorCode::kLeaderNotAvailable;
     }
     const auto found = index.Find(*partition->log, request.key.text(), budget);
-    if (!found) {
-      const Errc code = found.error().code;
-      return code == Errc::kResourceExhausted ? ErrorCode::kOffsetNotAvailable : ToKafka(code);
-    }
+    if (!found) return FindKeyError(found.error().code);
     if (is_copy && !*found) {
       const CopyStatus status = RequestWholeCopy(ctx, *partition);
       if (status.is_partial || status.is_behind) return ErrorCode::kLeaderNotAvailable;
     }
     if (*found) response.matches.push_back({id, (*found)->offset.value(), (*found)->timestamp});
+    return ErrorCode::kNone;
+  }
+
+  ErrorCode SearchHistory(const Partition& partition) {
+    if (request.limit > kFindKeyHistoryMax) return ErrorCode::kInvalidRequest;
+    // The caller may have seen a promotion that this broker has not.
+    if (!partition.config->events.has_conditions) return ErrorCode::kLeaderNotAvailable;
+    engine::HistoryRange range{Offset(0), Offset(INT64_MAX),
+                               static_cast<std::size_t>(request.limit), request.is_backward};
+    (range.is_backward ? range.to : range.from) = Offset(request.start_offset);
+    const auto found = index.History(*partition.log, request.key.text(), range, budget);
+    if (!found) return FindKeyError(found.error().code);
+    for (const Offset offset : *found)
+      response.matches.push_back({partition.tp.partition.value(), offset.value(), kNoTimestamp});
     return ErrorCode::kNone;
   }
 

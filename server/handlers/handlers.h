@@ -58,6 +58,7 @@
 #include "server/handlers/list_offsets.h"
 #include "server/handlers/list_partition_reassignments.h"
 #include "server/handlers/list_transactions.h"
+#include "server/handlers/list_waiting_records.h"
 #include "server/handlers/metadata.h"
 #include "server/handlers/offset_commit.h"
 #include "server/handlers/offset_delete.h"
@@ -177,7 +178,8 @@ using Handlers = HandlerList<
     SyncSchemasHandler,
     ListDamagedReplicasHandler,
     CheckReplicaHandler,
-    BackupHandler
+    BackupHandler,
+    ListWaitingRecordsHandler
 >;
 // clang-format on
 

@@ -26,6 +26,7 @@
 #include "server/handlers/common/replica_wait.h"
 #include "server/handlers/produce_answer.h"
 #include "server/handlers/produce_batch.h"
+#include "server/handlers/produce_conditions.h"
 #include "server/handlers/produce_schema_ids.h"
 #include "server/handlers/produce_transaction.h"
 #include "server/handlers/produce_upstream.h"
@@ -45,7 +46,7 @@
 //     records.
 //  2. What belongs to a transaction is entered there, with its coordinator if it is the first.
 //  3. Validate checks the batches: here if they are small, else on a storage thread, for the
-//     event loop serves other connections, too. Then schema ids, if the topic asks for that.
+//     event loop serves other connections, too. Then schema ids and keys, if the topic asks.
 //  4. Append hands all batches to their logs in one go, so that they join one write.
 //  5. LetNextBegin lets the connection's next request begin: the order of these batches is fixed.
 //  6. The answer waits until all batches are written and, with acks=all, until the in-sync replicas
@@ -350,7 +351,7 @@ std::shared_ptr<Appends> BeginAppends(RequestContext& ctx, const ProduceRequest&
   if (ctx.broker().upstream() != nullptr) DropOvertaking(ctx, batches);
   std::shared_ptr<Appends> appends = Append(ctx, request.acks, batches, wait);
   if (wait) wait->Begin(ReplicaTime(request.timeout_ms, batches));
-  ctx.LetNextBegin();  // the order of these batches is fixed
+  if (FinishConditions(ctx, batches)) ctx.LetNextBegin();  // the order of these batches is fixed
   return appends;
 }
 
@@ -380,6 +381,7 @@ class PendingProduce final : public PendingResponse {
     batches_ = PlanBatches(ctx_, request, response_);
     if (std::ranges::any_of(batches_, IsPassedThrough)) return false;
     if (std::ranges::any_of(batches_, NeedsSchemaIds)) return false;
+    if (std::ranges::any_of(batches_, HasConditions)) return false;
     if (acks_ == kAllReplicas) DropUnsafe(batches_);
     if (!ValidateOnLoop(batches_, ctx_.version(), ctx_.broker().clock().WallMs())) return false;
     engine::CommitBurst burst;
@@ -450,6 +452,10 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
   if (std::ranges::any_of(batches, NeedsSchemaIds)) {
     DropRefused(batches);
     co_await ValidateSchemaIds(ctx, batches);
+  }
+  if (std::ranges::any_of(batches, HasConditions)) {
+    DropRefused(batches);
+    if (!co_await PrepareConditions(ctx, request.timeout_ms, batches)) co_return response;
   }
 
   if (passed) {

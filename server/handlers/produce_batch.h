@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 
+#include "engine/api/key_index.h"
 #include "engine/api/partition_log.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/messages/produce.h"
@@ -22,7 +24,8 @@ struct ProduceBatch {
   ProduceAnswer* answer = nullptr;  // in the response under way
   std::optional<records::ValidationResult> validated{};
   engine::AppendTerms terms{};
-  std::size_t bytes = 0;  // of the records, which the log has by then
+  std::size_t bytes = 0;                         // of the records, which the log has by then
+  std::unique_ptr<engine::PreparedKeys> keys{};  // until it is appended
 };
 
 inline void Refuse(ErrorCode error, ProduceAnswer& answer) {

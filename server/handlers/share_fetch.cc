@@ -100,6 +100,23 @@ bool EndsShareWait(const ShareFetchItem& item) {
          (error != ErrorCode::kNone && item.leader != nullptr && !item.result.is_denied_upstream);
 }
 
+// A client that fetches ahead sends its acknowledgements only after this fetch, which may be
+// waiting for just those. So a member that blocks a key waits only as long as it has held the
+// record. Returns when to look again: a record that it holds may get a successor meanwhile.
+TimePoint ShortenWaitOfKeyHolder(const ShareFetchItems& items, std::string_view member,
+                                 TimePoint now, TimePoint& deadline) {
+  constexpr TimePoint::duration kWaitMin = std::chrono::milliseconds(10);
+  TimePoint next = deadline;
+  for (const ShareFetchItem& item : items) {
+    const auto held = item.leader != nullptr ? item.leader->KeysHeldBy(member) : std::nullopt;
+    if (!held) continue;
+    const TimePoint end = now + std::max(now - held->since, kWaitMin);
+    next = std::min(next, end);
+    if (held->is_blocking) deadline = std::min(deadline, end);
+  }
+  return next;
+}
+
 boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareRequest& share,
                                                  ShareFetchItems& items, ShareFetchLimits bounds,
                                                  TimePoint deadline) {
@@ -133,8 +150,10 @@ boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareReque
       // A fetch that skips aborted batches wakes itself, and would not let other requests run.
       co_await boost::asio::post(ctx.executor(), boost::asio::use_awaitable);
     }
+    const TimePoint until =
+        ShortenWaitOfKeyHolder(items, bounds.acquire.member, ctx.broker().clock().Now(), deadline);
     ctx.metrics().parked_fetches.Add();
-    co_await wakeup->Wait(ctx, deadline);
+    co_await wakeup->Wait(ctx, until);
     ctx.metrics().parked_fetches.Subtract(1);
   }
 }

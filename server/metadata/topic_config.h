@@ -42,6 +42,14 @@ struct SchemaValidation {
   SubjectNameStrategy strategy = SubjectNameStrategy::kTopicName;
 };
 
+// See server/config/event_topics.h.
+struct EventConfig {
+  bool is_any_set = false;      // even if it rests
+  bool has_conditions = false;  // a delay topic has them too
+  bool key_order = false;
+  std::optional<std::string> delay_target{};
+};
+
 // TopicConfig holds a topic's effective settings, parsed: what the broker acts on. Defaults are
 // Kafka 4.4's. The text forms, synonyms and sources live in config/config_schema.h.
 struct TopicConfig {
@@ -85,6 +93,7 @@ struct TopicConfig {
   TopicLink link;                          // gneiss.upstream, gneiss.upstream.source
   SchemaValidation key_schema;             // confluent.key.*
   SchemaValidation value_schema;           // confluent.value.*
+  EventConfig events;
   std::int64_t producer_id_expiration_ms =
       86'400'000;  // the broker's; topics have none of their own
 };

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
+
 #include "protocol/records/validate.h"
+#include "server/base/limits.h"
 #include "server/metadata/topic_config.h"
 
 namespace gneiss::server {
@@ -37,6 +40,13 @@ inline records::ValidationRules ValidationRulesOf(const TopicConfig& config) {
     rules.codec = config.codec;
     rules.level = CompressionLevelOf(config);
   }
+  if (config.events.is_any_set) {
+    rules.max_message_bytes = std::min(rules.max_message_bytes, limits::kEventBatchBytesMax);
+    rules.decompressed_bytes_max = limits::kEventBatchBytesMax;
+    rules.records_max = limits::kEventBatchRecordsMax;
+  }
+  // A missing key is misuse there, which has another error code.
+  if (config.events.has_conditions) rules.keys = records::KeyRule::kOptional;
   return rules;
 }
 

@@ -3,6 +3,7 @@
 
 #include "protocol/messages/incremental_alter_configs.h"
 #include "server/config/config_change.h"
+#include "server/config/event_topics.h"
 #include "server/seed/apply.h"
 
 namespace gneiss::seed {
@@ -36,7 +37,10 @@ Status AlterRestoredTopics(const Seed& seed, const server::MetadataImage* origin
     requests.back().resources.push_back({std::to_underlying(kTopic), topic.name, {}});
     const server::ConfigMap& wanted =
         original != nullptr ? original->Configs(kTopic, topic.name) : unchecked;
+    const bool keeps_policy =
+        server::ReadEventConfig(*target.broker.metadata().image(), topic.name).has_conditions;
     for (const auto& [name, value] : unchecked) {
+      if (keeps_policy && name == "cleanup.policy") continue;
       const bool is_set = wanted.contains(name);
       requests.back().resources.back().configs.push_back(
           {name,

@@ -135,6 +135,11 @@ std::size_t RestoredBytesMax(const TopicConfig& config) {
 
 // An append that fails halfway can be neither undone nor resumed.
 Status CheckTopicAccepts(const SetAsideEntries& entries, const TopicConfig& config) {
+  if (config.events.has_conditions) {
+    return Fail(Errc::kInvalidArgument,
+                "the topic has conditional append or delayed delivery, and these records were "
+                "decided on another state of their keys. Restore to a new topic.");
+  }
   for (const engine::SetAsideEntry& entry : entries) {
     const auto validate = [&](std::string batch, std::int32_t) -> Status {
       const auto valid = records::ValidateForAppend(

@@ -2,12 +2,54 @@
 #include "server/share/share_log_read.h"
 
 #include <algorithm>
+#include <functional>
+#include <string_view>
 #include <utility>
 
 #include "protocol/records/aborted_filter.h"
 #include "protocol/records/record_batch.h"
+#include "protocol/records/record_iterator.h"
+#include "server/base/limits.h"
 
 namespace gneiss::server {
+namespace {
+
+constexpr std::size_t kHashedKeysPerReadMax = 16'384;
+
+// Returns about the size of the records.
+Result<std::size_t> HashBatch(const SharedBytes& bytes, HashedKeys& hashed) {
+  GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
+  GNEISS_ASSIGN_OR_RETURN(auto iterator,
+                          records::RecordIterator::Open(
+                              batch, {.decompressed_bytes_max = limits::kEventBatchBytesMax}));
+  std::size_t size = 0;
+  while (!batch.header().is_control()) {
+    if (hashed.keys.size() >= kHashedKeysPerReadMax) return size;
+    GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
+    if (!record) break;
+    size += record->size_of_fields();
+    if (!record->key || record->offset.value() < hashed.end) continue;
+    hashed.keys.push_back({record->offset.value(), std::hash<std::string_view>()(*record->key)});
+    hashed.end = record->offset.value() + 1;
+  }
+  hashed.end = batch.header().next_offset().value();
+  return size;
+}
+
+}  // namespace
+
+Result<HashedKeys> HashKeys(const ShareLogRead& read, std::int64_t from) {
+  HashedKeys hashed{.end = from};
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < read.batches.size(); ++i) {
+    if (read.batches[i].last < from) continue;
+    const Result<std::size_t> size = HashBatch(read.view.batches[i], hashed);
+    if (!size && hashed.end == from) return std::unexpected(size.error());
+    bytes += size.value_or(0);
+    if (hashed.end <= read.batches[i].last || bytes >= limits::kEventBatchBytesMax) break;
+  }
+  return hashed;
+}
 
 Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const ShareReadRange& range,
                                        std::size_t bytes_max, engine::ReadTier tier) {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "engine/api/partition_log.h"
 #include "server/replica/partitions/copy_source.h"
 #include "server/share/partition/acquisition.h"
+#include "server/share/partition/key_order.h"
 
 namespace gneiss::server {
 
@@ -16,7 +18,10 @@ struct ShareReadRange {
   Offset wanted_end;    // the fetch cannot acquire batches that begin here or later
   Offset readable_end;  // the high watermark, or the last stable offset
   bool read_committed = false;
-  std::int64_t rewind_id = 0;  // of the log that has this readable end
+  std::int64_t rewind_id = 0;                // of the log that has this readable end
+  std::optional<std::int64_t> hashed_end{};  // with order by key
+
+  bool NeedsKeys() const { return hashed_end && *hashed_end < wanted_end.value(); }
 };
 
 struct ShareLogRead {
@@ -32,6 +37,10 @@ Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const Sh
 // The same for what a cache has read from upstream.
 ShareLogRead ReadForShareFetch(const UpstreamRecords& upstream, const ShareReadRange& range,
                                std::size_t bytes_max);
+
+// The keys of `read` from offset `from` on: up to a bound on the work, or to a batch that cannot be
+// decoded. Fails if that is the first one. Not for an event loop.
+Result<HashedKeys> HashKeys(const ShareLogRead& read, std::int64_t from);
 
 // The batches that contain acquired offsets, without a copy.
 engine::BatchList AcquiredBatches(const ShareLogRead& read,

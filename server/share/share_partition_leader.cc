@@ -151,6 +151,17 @@ std::optional<SharePartitionStats> SharePartitionLeader::Stats() const {
                              .redeliveries = counts.redeliveries};
 }
 
+std::vector<BlockingRecord> SharePartitionLeader::BlockingRecords() const {
+  const MutexLock lock(mutex_);
+  return state_ == nullptr ? std::vector<BlockingRecord>() : state_->BlockingRecords();
+}
+
+std::optional<HeldKeys> SharePartitionLeader::KeysHeldBy(std::string_view member) const {
+  if (!partition_->config->events.key_order) return std::nullopt;
+  const MutexLock lock(mutex_);
+  return state_ == nullptr ? std::nullopt : state_->KeysHeldBy(member);
+}
+
 Offset SharePartitionLeader::ReadableEnd(const engine::LogOffsets& offsets) const {
   return config_.read_committed ? offsets.last_stable : offsets.high_watermark;
 }
@@ -168,12 +179,9 @@ std::optional<ShareReadRange> SharePartitionLeader::PlanRead(std::int32_t max_re
     return std::nullopt;
   }
   if (!next) return std::nullopt;
-  // Records inside the window may be held or finished, and then do not count.
-  const std::int64_t window = config_.max_record_locks;
-  const std::int64_t in_flight = max_records == 1 ? 0 : state_->end_offset() - *next;
-  const Offset wanted_end(*next + std::min(window, in_flight + max_records));
-  return ShareReadRange{Offset(*next), wanted_end, ReadableEnd(offsets), config_.read_committed,
-                        offsets.rewind_id};
+  return ShareReadRange{Offset(*next),        Offset(state_->WantedEnd(*next, max_records)),
+                        ReadableEnd(offsets), config_.read_committed,
+                        offsets.rewind_id,    state_->HashedEnd()};
 }
 
 CopySource* SharePartitionLeader::Source() const {
@@ -195,6 +203,7 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
     ShareReadRange range = *planned;
     if (cache != nullptr && (cache->StatusOf(*partition_).is_denied ||
                              !cache->NoteRead(*partition_, range.from, IsolationOf(range)))) {
+      if (range.NeedsKeys() && tier == engine::ReadTier::kMemory) return std::nullopt;
       const auto read = ReadMiss(*cache, range, limits.bytes_max, result);
       if (!read || (read->view.bytes > limits.bytes_max && !limits.at_least_one_batch)) break;
       Acquire(limits, range, *read, result);
@@ -208,6 +217,7 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
       SetMiss(Miss::kNone);
     if (range.from >= range.readable_end) break;
     range.wanted_end = std::min(range.wanted_end, range.readable_end);
+    if (range.NeedsKeys() && tier == engine::ReadTier::kMemory) return std::nullopt;
     Result<ShareLogRead> read = ReadForShareFetch(log, range, limits.bytes_max, tier);
     if (!read) {
       const Errc code = read.error().code;
@@ -234,13 +244,21 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
 
 void SharePartitionLeader::Acquire(const ShareFetchLimits& limits, const ShareReadRange& range,
                                    const ShareLogRead& read, ShareFetchResult& result) {
+  const std::int64_t hash_from = std::max(range.from.value(), range.hashed_end.value_or(0));
+  const Result<HashedKeys> keys = range.NeedsKeys() ? HashKeys(read, hash_from) : HashedKeys();
   Update([&](SharePartition& state, TimePoint now) {
+    if (keys) state.AddKeys(*keys);
     if (read.batches.empty()) {
       state.Skip(range.from.value(), range.readable_end.value() - 1, now);
     } else {
       result.acquired = state.Acquire(limits.acquire, range.from.value(), read.batches, now);
     }
   });
+  if (!keys && result.acquired.empty()) {
+    LOG_BURST(WARNING, "a share group cannot read the key of its next record")
+        << LogFields() << " offset=" << hash_from << ": " << keys.error().detail;
+    result.error = ErrorCode::kCorruptMessage;
+  }
   engine::BatchList batches = AcquiredBatches(read, result.acquired);
   result.batch_count = batches.size();
   for (Fragment& run : std::move(batches).ToFragments()) result.records.Append(std::move(run));

@@ -95,6 +95,8 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   const Partition& partition() const { return *partition_; }
   void SetConfig(const SharePartitionConfig& config) EXCLUDES(mutex_);
   std::optional<SharePartitionStats> Stats() const EXCLUDES(mutex_);
+  std::vector<BlockingRecord> BlockingRecords() const EXCLUDES(mutex_);
+  std::optional<HeldKeys> KeysHeldBy(std::string_view member) const EXCLUDES(mutex_);
 
   // Returns nullopt if the read needs ReadTier::kAll.
   std::optional<ShareFetchResult> Fetch(const ShareFetchLimits& limits, engine::ReadTier tier)

@@ -215,7 +215,9 @@ void SharePartitionLeader::FinishLoad(ErrorCode error, const ShareState& stored)
       SetAlarm(services_.clock.Now() + kShareLoadBackoff);
       return;
     }
-    state_ = std::make_unique<SharePartition>(stored, config_);
+    state_ = std::make_unique<SharePartition>(
+        stored, config_,
+        partition_->config->events.key_order ? ShareOrder::kByKey : ShareOrder::kNone);
     checked_at_ = services_.clock.Now();
   }
   CheckStateIfDue();

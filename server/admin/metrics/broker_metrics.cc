@@ -19,6 +19,7 @@
 #include "server/base/limits.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
+#include "server/delay/delay_service.h"
 #include "server/net/memory_budget.h"
 #include "server/quota/client_quotas.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
@@ -29,6 +30,7 @@ namespace gneiss::server {
 
 void BrokerMetrics::AddTo(MetricFamilies& out) const {
   AddLoops(out);
+  AddDelays(out);
   AddMemory(out);
   AddFetchSessions(out);
   AddQuotas(out);
@@ -109,6 +111,24 @@ void BrokerMetrics::AddGroups(MetricFamilies& out) const {
                                      .read_time_max = limits::kMetricLagReadMax});
   AddGroupMetrics(metrics, shown, lag, out);
   AddShareMetrics(parts_, shown, out);
+}
+
+void BrokerMetrics::AddDelays(MetricFamilies& out) const {
+  auto pending = out.Gauge("gneiss_delay_pending_records", "Timers that are not delivered yet.");
+  auto overdue =
+      out.Gauge("gneiss_delay_overdue_seconds", "How long the oldest timer has been due.");
+  auto delivered = out.Counter("gneiss_delay_delivered_records_total", "Timers delivered.");
+  auto refused = out.Counter("gneiss_delay_refused_records_total",
+                             "Deliveries of a timer that its target has refused.");
+  std::size_t shown = 0;
+  for (const auto& [topic, stats] : parts_.delays.Stats()) {
+    if (++shown > limits::kMetricTopicsMax) break;
+    const Labels labels{{"topic", topic}};
+    if (stats.pending) pending.Add(labels, static_cast<double>(*stats.pending));
+    overdue.Add(labels, static_cast<double>(stats.overdue_ms) / 1000);
+    delivered.Add(labels, stats.delivered);
+    refused.Add(labels, stats.refused);
+  }
 }
 
 }  // namespace gneiss::server

@@ -20,6 +20,7 @@ namespace gneiss::server {
 
 class ClientQuotas;
 class DeadLetterQueue;
+class DelayService;
 class FetchMemoryBudget;
 class FetchSessionCache;
 class GroupCoordinator;
@@ -51,6 +52,7 @@ class BrokerMetrics {
     ShareLagSources share_lag;
     const BrokerConfig& config;
     const DeadLetterQueue& dead_letters;
+    const DelayService& delays;
     const FetchMemoryBudget& fetch_memory;
     const FetchSessionCache& fetch_sessions;
     const ClientQuotas& quotas;
@@ -64,6 +66,7 @@ class BrokerMetrics {
   void AddTo(MetricFamilies& out) const;
 
  private:
+  void AddDelays(MetricFamilies& out) const;
   void AddLoops(MetricFamilies& out) const;
   void AddMemory(MetricFamilies& out) const;
   void AddFetchSessions(MetricFamilies& out) const;

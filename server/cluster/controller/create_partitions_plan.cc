@@ -12,6 +12,7 @@
 
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replica_placement.h"
+#include "server/config/event_topics.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/recovery_plan.h"
 
@@ -91,6 +92,11 @@ Checked<void> Grow(const MetadataImage& image, const PlanContext& context, const
   }
   Checked<std::int32_t> missing = MissingPartitions(*topic, request.count);
   if (!missing) return std::unexpected(std::move(missing.error()));
+  if (ReadEventConfig(image, topic->name).has_conditions) {
+    return Reject(ErrorCode::kPolicyViolation,
+                  "A topic with conditional append or delayed delivery cannot get more partitions: "
+                  "its keys would move.");
+  }
   Checked<std::vector<ReplicaList>> replicas =
       ChooseReplicas(image, context, *topic, request, *missing);
   if (!replicas) return std::unexpected(std::move(replicas.error()));

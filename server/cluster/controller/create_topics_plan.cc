@@ -11,11 +11,14 @@
 #include <utility>
 #include <vector>
 
+#include "server/base/text.h"
+#include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replica_placement.h"
 #include "server/cluster/controller/tiering_plan.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/config_change.h"
 #include "server/config/effective_config.h"
+#include "server/config/event_topics.h"
 
 namespace gneiss::server {
 namespace {
@@ -185,6 +188,38 @@ Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
   return PlaceReplicas(image, context, topic.name, count, replication_factor);
 }
 
+Checked<void> CheckNewEventTopic(const MetadataImage& image, const PlanContext& context,
+                                 const std::string& name, const ConfigMap& configs) {
+  if (!ReadEventConfig(configs).is_any_set) return {};
+  if (configs.contains(kCloneSourceConfig) || IsInternalTopic(name)) {
+    return Reject(ErrorCode::kInvalidConfig,
+                  "A clone or an internal topic cannot have conditional append, delayed delivery "
+                  "or order by key: its records are not checked.");
+  }
+  if (const auto found = configs.find(kDelayTargetConfig); found != configs.end()) {
+    const std::string& target = found->second;
+    if (!CheckTopicName(target) || IsInternalTopic(target) || target == "__cluster_metadata") {
+      return Reject(ErrorCode::kInvalidConfig,
+                    found->first + "=" + Quotable(target) +
+                        " must be the name of a topic that is not internal.");
+    }
+  }
+  if (!context.IsQuorum()) return {};
+  // Any broker may be assigned a replica later, and any controller may become the active one.
+  const auto check = [](const auto& nodes, const std::string& role) -> Checked<void> {
+    for (const auto& [id, node] : nodes) {
+      if (SupportedRange(node, kEventsFeature).max > 0) continue;
+      return Reject(ErrorCode::kInvalidConfig,
+                    "Conditional append, delayed delivery and order by key need Gneiss 0.5.0 or "
+                    "later on all nodes: upgrade or unregister " +
+                        role + " " + std::to_string(id.value()) + ".");
+    }
+    return {};
+  };
+  if (Checked<void> brokers = check(image.brokers(), "broker"); !brokers) return brokers;
+  return check(image.controllers(), "controller");
+}
+
 Checked<TopicDraft> DraftTopic(const MetadataImage& image, const PlanContext& context,
                                const Collisions& collisions, const Creatable& topic) {
   if (std::optional<Refusal> refusal = CheckName(image, collisions, topic.name)) {
@@ -198,6 +233,8 @@ Checked<TopicDraft> DraftTopic(const MetadataImage& image, const PlanContext& co
   Checked<void> tiering =
       PlanRemoteConfigs(image, context, {ConfigResourceType::kTopic, topic.name}, *configs);
   if (!tiering) return std::unexpected(std::move(tiering.error()));
+  Checked<void> events = CheckNewEventTopic(image, context, topic.name, *configs);
+  if (!events) return std::unexpected(std::move(events.error()));
 
   if (context.IsQuorum() && configs->contains(kCloneSourceConfig)) {
     return Reject(ErrorCode::kInvalidConfig,

@@ -71,6 +71,9 @@ inline const Feature* FindFeature(std::string_view name) {
 // controller that registers it elects the longest log.
 inline constexpr std::string_view kUncleanRecoveryFeature = "gneiss.unclean.recovery";
 
+// Never finalized. A broker that registers it enforces the configs of server/config/event_topics.h.
+inline constexpr std::string_view kEventsFeature = "gneiss.events";
+
 // The features that our controller quorum can finalize.
 inline std::vector<Feature> QuorumFeatures() {
   std::vector<Feature> features(kFeatures.begin(), kFeatures.end());
@@ -82,6 +85,7 @@ inline std::vector<Feature> QuorumFeatures() {
 inline std::vector<Feature> MemberFeatures() {
   std::vector<Feature> features = QuorumFeatures();
   features.push_back({kUncleanRecoveryFeature, 0, 1});
+  features.push_back({kEventsFeature, 0, 1});
   return features;
 }
 

@@ -6,6 +6,7 @@ target_sources(gneiss_server PRIVATE
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/key_indexer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/marker_wait.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/watched_topics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_markers.cc)
 
 gneiss_test(partition_table_test

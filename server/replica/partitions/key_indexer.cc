@@ -8,7 +8,7 @@
 
 #include <glog/logging.h>
 
-#include "server/config/config_schema.h"
+#include "server/config/event_topics.h"
 
 namespace gneiss::server {
 namespace {
@@ -21,49 +21,39 @@ constexpr std::chrono::seconds kKeyIndexRetryInterval{5};
 
 bool HasKeyIndex(const MetadataImage& image, const std::string& topic) {
   const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, topic);
-  const auto found = configs.find("gneiss.key.index");
-  return found != configs.end() && ConfigBoolean(found->second);
+  return IsTrueIn(configs, "gneiss.key.index") || ReadEventConfig(configs).has_conditions;
 }
 
 KeyIndexer::KeyIndexer(const std::filesystem::path& data_dir, const engine::Engine& engine,
                        MetadataSource& metadata, const PartitionTable& partitions)
     : directory_(data_dir / engine::kKeyIndexDirectory),
       engine_(engine),
-      metadata_(metadata),
-      partitions_(partitions),
+      topics_(metadata, partitions, HasKeyIndex),
       index_(engine::MakeKeyIndex(directory_)) {}
 
 void KeyIndexer::Start() {
-  OnMetadataChange(MetadataImage(), *metadata_.image());
-  metadata_.Subscribe(std::bind_front(&KeyIndexer::OnMetadataChange, this));
+  topics_.Start([this] { Wake(); });
   std::error_code error;
-  if (!std::filesystem::exists(directory_, error)) return;
-  const MutexLock lock(mutex_);
-  Wake();  // to remove it, if no topic wants it any more
-}
-
-void KeyIndexer::OnMetadataChange(const MetadataImage& before, const MetadataImage& after) {
-  for (const auto& [type, name] : ChangedConfigs(before, after)) {
-    if (type != ConfigResourceType::kTopic) continue;
-    const MutexLock lock(mutex_);
-    if (!HasKeyIndex(after, name)) {
-      topics_.erase(name);
-    } else if (topics_.insert(name).second) {
-      Wake();
-    }
-  }
+  // To remove it, if no topic wants it any more.
+  if (std::filesystem::exists(directory_, error)) Wake();
 }
 
 void KeyIndexer::Wake() {
-  if (!std::exchange(is_started_, true)) worker_.Start([this] { Run(); });
+  if (!is_started_.exchange(true)) worker_.Start([this] { Run(); });
   worker_.Wake();
+}
+
+bool KeyIndexer::IsDiskFull(const engine::PartitionLog& log) const {
+  const auto store = engine_.StoreOf(log.topic_id(), log.topic_partition().partition);
+  return store && store->health == engine::StoreHealth::kDiskFull;
 }
 
 void KeyIndexer::Run() {
   Logs retained;
   TimePoint retry_at{};
   while (!worker_.is_stopping()) {
-    const Logs logs = IndexedLogs();
+    Logs logs;
+    for (const PartitionPtr& replica : topics_.Replicas()) logs.push_back(replica->log);
     if (logs != retained || Clock::System().Now() >= retry_at) {
       if (const Status status = index_->Retain(logs); !status) {
         LOG_EVERY_T(WARNING, 60) << "cannot use the key index error=" << status.error().detail;
@@ -76,34 +66,12 @@ void KeyIndexer::Run() {
   }
 }
 
-KeyIndexer::Logs KeyIndexer::IndexedLogs() {
-  std::set<std::string> names;
-  {
-    const MutexLock lock(mutex_);
-    names = topics_;
-  }
-  const MetadataImagePtr image = metadata_.image();
-  Logs logs;
-  for (const std::string& name : names) {
-    const auto topic = image->FindTopic(name);
-    if (topic == nullptr) continue;
-    for (std::int32_t i = 0; std::cmp_less(i, topic->partitions.size()); ++i) {
-      const PartitionPtr replica = partitions_.FindReplica(name, PartitionId(i));
-      if (replica != nullptr) logs.push_back(replica->log);
-    }
-  }
-  return logs;
-}
-
 bool KeyIndexer::Update(const Logs& logs) {
   bool has_more = false;
   for (const auto& log : logs) {
     if (worker_.is_stopping()) break;
     const TopicPartition& tp = log->topic_partition();
-    if (failed_.contains(tp)) continue;
-    // The last free space is left to the stores.
-    const auto store = engine_.StoreOf(log->topic_id(), tp.partition);
-    if (store && store->health == engine::StoreHealth::kDiskFull) continue;
+    if (failed_.contains(tp) || IsDiskFull(*log)) continue;
     const Result<bool> more = index_->Update(*log);
     if (!more) failed_.insert(tp);
     if (!more && more.error().code != Errc::kNotFound) {
@@ -118,11 +86,7 @@ bool KeyIndexer::Update(const Logs& logs) {
 void KeyIndexer::Pause(const Logs& logs) {
   // Idle partitions must not keep a core busy, however many they are.
   const auto interval = kKeyIndexPollInterval * (1 + std::ssize(logs) / 500);
-  bool is_unused = false;
-  {
-    const MutexLock lock(mutex_);
-    is_unused = topics_.empty() && logs.empty();
-  }
+  const bool is_unused = topics_.empty() && logs.empty();
   worker_.WaitFor(is_unused ? Worker::Duration::max() : interval);
 }
 

@@ -68,6 +68,12 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   config.keeps_tombstones =
       topic.cleanup_compact && partition.isr.size() < partition.replicas.size();
   config.uses_keep_from = topic.link.IsForward();
+  config.has_event_config = topic.events.is_any_set;
+  if (topic.events.delay_target) {
+    config.key_use = engine::KeyUse::kTimers;
+  } else if (topic.events.has_conditions) {
+    config.key_use = topic.cleanup_compact ? engine::KeyUse::kConditions : engine::KeyUse::kHistory;
+  }
   config.is_mirrored = topic.link.IsCopy();
   config.clean_since = partition.history.clean_since;
   config.tier_epoch = topic.tier_epoch;

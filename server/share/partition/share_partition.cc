@@ -57,13 +57,15 @@ std::vector<ShareStateBatch> BatchesToWrite(std::span<const InFlightRange> range
 
 }  // namespace
 
-SharePartition::SharePartition(const ShareState& stored, const SharePartitionConfig& config)
+SharePartition::SharePartition(const ShareState& stored, const SharePartitionConfig& config,
+                               ShareOrder order)
     : config_(config),
       epochs_{.state_epoch = stored.state_epoch,
               .leader_epoch = stored.leader_epoch,
               .log_epoch = stored.log_epoch,
               .state_id = stored.state_id},
       records_(stored.start_offset) {
+  if (order == ShareOrder::kByKey) key_order_.emplace();
   for (const ShareStateBatch& batch : stored.batches) Load(batch);
   records_.Compact();
   if (start_offset() > stored.start_offset) ScheduleWrite(TimePoint());
@@ -109,7 +111,7 @@ bool SharePartition::IsIdle() const {
 }
 
 std::int64_t SharePartition::WindowRoom() const {
-  if (!config_.sparse_window) return config_.max_record_locks - (end_offset() - start_offset());
+  if (!is_sparse()) return config_.max_record_locks - (end_offset() - start_offset());
   if (records_.ranges().size() >= kMaxRanges) return 0;
   std::int64_t room = config_.max_record_locks;
   for (const InFlightRange& range : records_.ranges()) {
@@ -120,10 +122,66 @@ std::int64_t SharePartition::WindowRoom() const {
 
 std::optional<std::int64_t> SharePartition::NextFetchOffset() const {
   for (const InFlightRange& range : records_.ranges()) {
-    if (range.IsAcquirable()) return range.first;
+    if (!range.IsAcquirable()) continue;
+    const std::int64_t first =
+        key_order_ ? key_order_->NextUnblocked(range.first, range.last) : range.first;
+    if (first <= range.last) return first;
   }
   if (WindowRoom() <= 0) return std::nullopt;
   return end_offset();
+}
+
+std::int64_t SharePartition::WantedEnd(std::int64_t next, std::int32_t max_records) const {
+  // Records inside the window may be held or finished, and then do not count.
+  const std::int64_t window = config_.max_record_locks;
+  const std::int64_t in_flight = max_records == 1 ? 0 : end_offset() - next;
+  const std::int64_t end = next + std::min(window, in_flight + max_records);
+  if (!key_order_ || key_order_->hashed_end() < end_offset() || WindowRoom() > window / 4)
+    return end;
+  // Behind a busy key, each fetch would read the whole window in order to admit one more record.
+  std::int64_t last = -1;
+  for (const InFlightRange& range : records_.Overlapping(next, end - 1)) {
+    if (!range.IsAcquirable()) continue;
+    const auto parts = key_order_->UnblockedParts({range.first, range.last});
+    if (!parts.empty()) last = parts.back().last;
+  }
+  return last < next ? end : std::min(end, last + 1);
+}
+
+std::optional<std::int64_t> SharePartition::HashedEnd() const {
+  return key_order_.transform(&KeyOrder::hashed_end);
+}
+
+void SharePartition::AddKeys(const HashedKeys& keys) {
+  if (key_order_) key_order_->Add(keys, records_);
+}
+
+std::vector<BlockingRecord> SharePartition::BlockingRecords() const {
+  std::vector<BlockingRecord> blocking;
+  if (!key_order_) return blocking;
+  for (const KeyOrder::Entry& entry : key_order_->entries()) {
+    if (entry.waiting == 0) continue;
+    for (const InFlightRange& range : records_.Overlapping(entry.offset, entry.offset)) {
+      blocking.push_back({entry.offset, entry.waiting, range.delivery_count});
+      if (range.member != nullptr) blocking.back().member = *range.member;
+    }
+  }
+  return blocking;
+}
+
+std::optional<HeldKeys> SharePartition::KeysHeldBy(std::string_view member) const {
+  std::optional<HeldKeys> held;
+  if (!key_order_) return held;
+  for (const KeyOrder::Entry& entry : key_order_->entries()) {
+    if (entry.is_blocked) continue;
+    for (const InFlightRange& range : records_.Overlapping(entry.offset, entry.offset)) {
+      if (range.state != DeliveryState::kAcquired || !range.IsOwnedBy(member)) continue;
+      if (!held) held = HeldKeys{TimePoint::min()};
+      held->since = std::max<TimePoint>(held->since, range.deadline - config_.lock_duration);
+      held->is_blocking = held->is_blocking || entry.waiting > 0;
+    }
+  }
+  return held;
 }
 
 std::vector<AcquiredRange> SharePartition::Acquire(const AcquireRequest& request,
@@ -142,7 +200,13 @@ std::vector<AcquiredRange> SharePartition::Acquire(const AcquireRequest& request
       room -= batch.last + 1 - end_offset();
       records_.ExtendTo(std::min(batch.last, end_offset() + kAdmittedOffsetsMax - 1));
     }
-    if (!batch.aborted) plan.Add(batch, records_, is_new);
+    if (batch.aborted) continue;
+    if (!key_order_) {
+      plan.Add(batch, records_, is_new);
+      continue;
+    }
+    for (const ShareLogBatch& part : key_order_->UnblockedParts(batch))
+      plan.Add(part, records_, is_new);
   }
   std::vector<AcquiredRange> acquired = std::move(plan).Take();
   if (!acquired.empty()) Lock(request.member, acquired, now);
@@ -184,15 +248,16 @@ void SharePartition::Skip(std::int64_t first, std::int64_t last, TimePoint now) 
 }
 
 // The write carries only the start offset and the count: a new leader finds these offsets in the
-// log again.
+// log again. With order by key they are stored, since another replica may not have compacted them.
 void SharePartition::ArchiveAvailable(std::int64_t first, std::int64_t last, TimePoint now) {
   if (last < first) return;
   records_.ExtendTo(last);
   for (InFlightRange& range : records_.Isolate(first, last)) {
     if (!range.IsAvailable()) continue;
     range.state = DeliveryState::kArchived;
+    range.dirty = range.dirty || key_order_.has_value();
     Unlock(range, now);
-    ScheduleWrite(now + kWriteDelay);
+    ScheduleWrite(key_order_ ? now : now + kWriteDelay);
   }
 }
 
@@ -325,7 +390,8 @@ std::optional<ShareState> SharePartition::TakeWrite(TimePoint now) {
     if (range.IsTerminal()) complete += range.size();
   }
   state.batches =
-      BatchesToWrite(records_.Overlapping(state.start_offset, end_offset()), config_.sparse_window);
+      BatchesToWrite(records_.Overlapping(state.start_offset, end_offset()), is_sparse());
+  if (key_order_) key_order_->BeginWrite(records_);
   state.delivery_complete_count = static_cast<std::int32_t>(
       std::min<std::int64_t>(complete, std::numeric_limits<std::int32_t>::max()));
   return state;
@@ -347,6 +413,7 @@ void SharePartition::CompleteWrite(bool success, TimePoint now) {
     }
   }
   if (!success) ScheduleWrite(now + kWriteDelay);
+  if (success && key_order_) key_order_->OnWritten();
   records_.Compact();
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "server/share/partition/acknowledgements.h"
 #include "server/share/partition/acquisition.h"
 #include "server/share/partition/in_flight_records.h"
+#include "server/share/partition/key_order.h"
 
 namespace gneiss::server {
 
@@ -41,6 +43,22 @@ struct SharePartitionCounts {
   std::int64_t redeliveries = 0;  // since the state was loaded
 };
 
+// A record for which later ones of its key wait.
+struct BlockingRecord {
+  std::int64_t offset = 0;
+  std::int32_t waiting = 0;
+  std::int16_t delivery_count = 0;
+  std::optional<std::string> member{};
+};
+
+// Of the records with a key that one member holds.
+struct HeldKeys {
+  std::chrono::steady_clock::time_point since;  // the latest acquisition or renewal
+  bool is_blocking = false;
+};
+
+enum class ShareOrder : std::uint8_t { kNone, kByKey };
+
 // SharePartition is the delivery state of one partition for one share group (KIP-932), without I/O
 // or a clock. After construction and after each change its owner calls TakeWrite, TakeDeadLetters
 // and NextDeadline, and wakes a waiting fetch if NextFetchOffset is below the end of the log.
@@ -59,7 +77,8 @@ class SharePartition {
 
   // The epochs of `stored` go into every write.
   // REQUIRES: stored.start_offset is resolved (not -1) and durable.
-  SharePartition(const ShareState& stored, const SharePartitionConfig& config);
+  SharePartition(const ShareState& stored, const SharePartitionConfig& config,
+                 ShareOrder order = ShareOrder::kNone);
 
   const SharePartitionConfig& config() const { return config_; }
   void SetConfig(const SharePartitionConfig& config) { config_ = config; }
@@ -70,6 +89,8 @@ class SharePartition {
 
   // The lowest offset that can be acquired; nullopt while the window is full.
   std::optional<std::int64_t> NextFetchOffset() const;
+  // A fetch from `next` for this many records needs no batch that begins here or later.
+  std::int64_t WantedEnd(std::int64_t next, std::int32_t max_records) const;
   // `batches` are consecutive batches of the log, read from `fetch_offset`, which NextFetchOffset
   // returned at any earlier time. Offsets before and between them are skipped. The result ascends.
   std::vector<AcquiredRange> Acquire(const AcquireRequest& request, std::int64_t fetch_offset,
@@ -77,6 +98,13 @@ class SharePartition {
   // Archives the available offsets in [first, last], which hold nothing to deliver: they are below
   // the log start offset, or were compacted. REQUIRES: first <= end_offset().
   void Skip(std::int64_t first, std::int64_t last, TimePoint now);
+
+  // With order by key: the offset from which AddKeys must precede Acquire. Otherwise nullopt.
+  std::optional<std::int64_t> HashedEnd() const;
+  // `keys` are of batches as Acquire takes them, from any earlier HashedEnd on.
+  void AddKeys(const HashedKeys& keys);
+  std::vector<BlockingRecord> BlockingRecords() const;
+  std::optional<HeldKeys> KeysHeldBy(std::string_view member) const;
 
   // Applies all of `batches` or none. `renew_allowed` is the request's IsRenewAck.
   AcknowledgeOutcome Acknowledge(std::string_view member,
@@ -107,6 +135,7 @@ class SharePartition {
 
  private:
   void Load(const ShareStateBatch& batch);
+  bool is_sparse() const { return config_.sparse_window || key_order_.has_value(); }
   std::int64_t WindowRoom() const;
   void ArchiveAvailable(std::int64_t first, std::int64_t last, TimePoint now);
   void Lock(std::string_view member, std::span<const AcquiredRange> acquired, TimePoint now);
@@ -119,6 +148,7 @@ class SharePartition {
   SharePartitionConfig config_;
   ShareState epochs_;  // without batches
   InFlightRecords records_;
+  std::optional<KeyOrder> key_order_;
   std::optional<TimePoint> write_due_;
   bool write_in_progress_ = false;
   std::int64_t redeliveries_ = 0;

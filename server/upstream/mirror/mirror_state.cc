@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 #include "protocol/records/batch_builder.h"
+#include "protocol/records/no_op_batch.h"
 
 namespace gneiss::server {
 namespace {
@@ -82,7 +83,7 @@ std::vector<SharedBytes> MirrorState::Copy(const Log& log, const Fetched& fetche
     // Upstream's log may start within a batch, and its empty batches may have been merged.
     const bool overlaps = header.base_offset < end && !is_empty;
     if (overlaps && header.record_count > 0) divergence_ = Divergence::kOtherRecords;
-    if (refuses_gaps && header.record_count < header.next_offset() - end) {
+    if (refuses_gaps && records::LacksRecordsFrom(end, header)) {
       divergence_ = Divergence::kMissedTombstones;
     }
     if (divergence_) return {};

@@ -8,6 +8,7 @@
 
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
+#include "server/config/event_topics.h"
 
 namespace gneiss::server {
 namespace {
@@ -32,10 +33,11 @@ bool HasConfigPrefix(std::string_view name, std::span<const std::string_view> pr
 }
 
 bool IsValidForCopy(const std::string& name, const std::string& value, std::size_t replicas) {
-  constexpr std::size_t kValueBytesMax = 64;
+  constexpr std::size_t kValueBytesMax = 64, kTopicNameBytesMax = 249;
   const ConfigKey* const key = FindTopicKey(name);
   if (key == nullptr || HasConfigPrefix(name, kForeignConfigPrefixes)) return false;
-  if (value.size() > kValueBytesMax || !CheckConfigValue(*key, value)) return false;
+  const std::size_t bytes_max = name == kDelayTargetConfig ? kTopicNameBytesMax : kValueBytesMax;
+  if (value.size() > bytes_max || !CheckConfigValue(*key, value)) return false;
   // The copy must still take writes with one replica down.
   return name != "min.insync.replicas" || ConfigInteger(value) == 1 ||
          std::cmp_less(ConfigInteger(value), replicas);

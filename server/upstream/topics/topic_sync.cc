@@ -15,6 +15,7 @@
 #include "server/cluster/controller/link_configs.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/config_change.h"
+#include "server/config/event_topics.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/copy_plan.h"
 
@@ -176,6 +177,7 @@ std::vector<std::string> TopicSync::RemovedConfigs(const std::string& topic,
   const MutexLock lock(mutex_);
   const CopiedValues& copied = copied_configs_[topic];
   for (const auto& config : current) {
+    if (IsEventConfig(config.first)) continue;
     if (copied.contains(config) && !wanted.contains(config.first)) removed.push_back(config.first);
   }
   return removed;
@@ -188,6 +190,13 @@ ConfigMap TopicSync::ConfigsToCopy(
   const auto local = image->FindTopic(name);
   ConfigCopy configs =
       CopiedConfigs(described, local == nullptr ? 1 : local->partitions.front().replicas.size());
+  // Only a new copy can get these.
+  std::erase_if(configs.copied, [&](const auto& config) {
+    const bool is_late = local != nullptr && IsEventConfig(config.first) &&
+                         !image->Configs(ConfigResourceType::kTopic, name).contains(config.first);
+    if (is_late) configs.skipped.insert(config.first);
+    return is_late;
+  });
   if (local != nullptr && !configs.skipped.empty()) {
     std::string text = "configs of topic " + name + " are not copied, as they do not apply here:";
     for (const std::string& config : configs.skipped) text.append(" ").append(config);

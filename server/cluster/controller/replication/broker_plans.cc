@@ -14,6 +14,7 @@
 #include "server/cluster/controller/replication/node_registration.h"
 #include "server/cluster/controller/replication/partition_planner.h"
 #include "server/cluster/controller/tiering_plan.h"
+#include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_fold.h"
@@ -79,6 +80,8 @@ ErrorCode CheckBrokerFeatures(const MetadataImage& image,
   for (const auto& [name, level] : image.features()) {
     if (SupportedRange(request, name).max < level) return ErrorCode::kUnsupportedVersion;
   }
+  if (SupportedRange(request, kEventsFeature).max == 0 && FirstEventTopic(image))
+    return ErrorCode::kUnsupportedVersion;
   if (SupportedRange(request, kTieredStorageFeature).max == 0 && !CheckHasNoTieredTopics(image))
     return ErrorCode::kUnsupportedVersion;
   return ErrorCode::kNone;

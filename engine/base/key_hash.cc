@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "engine/cleaner/key_hash.h"
+#include "engine/base/key_hash.h"
 
 #include <bit>
 #include <cstddef>

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/config/event_topics.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "server/base/text.h"
+#include "server/config/config_schema.h"
+#include "server/config/tiering_rules.h"
+
+namespace gneiss::server {
+namespace {
+
+std::unexpected<ConfigError> RefuseEventConfig(std::string message) {
+  return RefuseConfig(protocol::ErrorCode::kInvalidConfig, std::move(message));
+}
+
+// The broker's default does not count, because it can change.
+bool StatesOnlyCompaction(const ConfigMap& configs) {
+  const auto found = configs.find("cleanup.policy");
+  if (found == configs.end()) return false;
+  return SplitList(found->second) == std::vector<std::string_view>{"compact"};
+}
+
+}  // namespace
+
+EventConfig ReadEventConfig(const ConfigMap& configs) {
+  const auto target = configs.find(kDelayTargetConfig);
+  const bool has_conditions =
+      target != configs.end() || IsTrueIn(configs, kConditionalAppendConfig);
+  EventConfig config{.key_order = IsTrueIn(configs, kShareKeyOrderConfig)};
+  config.is_any_set = has_conditions || config.key_order;
+  if (!has_conditions || ReadTopicLink(configs).IsCopy()) return config;
+  config.has_conditions = true;
+  if (target != configs.end()) config.delay_target = std::string(Trim(target->second));
+  return config;
+}
+
+EventConfig ReadEventConfig(const MetadataImage& image, const std::string& topic) {
+  return ReadEventConfig(image.Configs(ConfigResourceType::kTopic, topic));
+}
+
+ConfigResult<void> CheckEventConfigs(const ConfigMap& before, const ConfigMap& after) {
+  for (const auto& [name, value] : before) {
+    if (IsEventConfig(name) && !after.contains(name))
+      return RefuseEventConfig(name + " cannot be removed from a topic");
+  }
+  const EventConfig config = ReadEventConfig(after);
+  if (!config.has_conditions) return {};
+  const std::string name = config.delay_target ? kDelayTargetConfig : kConditionalAppendConfig;
+  if (WantsTiering(after)) return RefuseEventConfig("A tiered topic cannot have " + name);
+  if (StatesOnlyCompaction(after)) return {};
+  if (config.delay_target)
+    return RefuseEventConfig(name + " needs cleanup.policy=compact, so that no timer expires");
+  if (after.contains("retention.ms")) return {};
+  return RefuseEventConfig(name +
+                           " needs retention.ms (-1 keeps all records) or cleanup.policy=compact "
+                           "on the topic, because a key that has expired counts as new");
+}
+
+std::optional<std::string> FirstEventTopic(const MetadataImage& image) {
+  for (const auto& [resource, configs] : image.all_configs()) {
+    if (resource.first == ConfigResourceType::kTopic && ReadEventConfig(configs).is_any_set)
+      return resource.second;
+  }
+  return std::nullopt;
+}
+
+}  // namespace gneiss::server

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "engine/api/key_index.h"
+#include "server/metadata/metadata_source.h"
+#include "server/net/client/calls/produce.h"
+#include "server/replica/partitions/partition_table.h"
+
+namespace gneiss::server {
+
+// What has become of the timers of one round. Those in neither list may or may not have arrived.
+struct Delivery {
+  std::vector<engine::Timer> delivered{};
+  std::vector<engine::Timer> refused{};  // by the target's rules
+  Status status{};                       // the last failure of the others
+};
+
+// TimerTarget produces timers to the target of their delay topic. It sends a Produce with acks=all
+// even to this broker, so that the target's rules apply. Threads: any; it blocks.
+class TimerTarget {
+ public:
+  struct Parts {
+    MetadataSource& metadata;
+    Clock& clock;
+    std::function<Result<client::Produce::Reply>(BrokerId, const client::Produce&)> produce;
+    // Fsyncs this broker's replicas of these partitions, if it has any.
+    std::function<Status(std::span<const TopicPartition>)> sync;
+  };
+  explicit TimerTarget(Parts parts) : parts_(std::move(parts)) {}
+
+  Delivery Deliver(const Partition& source, std::vector<engine::Timer> timers) const;
+
+ private:
+  const Parts parts_;
+};
+
+}  // namespace gneiss::server

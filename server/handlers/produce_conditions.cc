@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/handlers/produce_conditions.h"
+
+#include <algorithm>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "protocol/base/backoff.h"
+#include "protocol/records/event_headers.h"
+#include "protocol/records/murmur2.h"
+#include "server/base/limits.h"
+#include "server/base/loops/storage_pool.h"
+#include "server/metadata/metadata_source.h"
+#include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/charge.h"
+#include "server/replica/partitions/key_indexer.h"
+
+namespace gneiss::server {
+namespace {
+
+// Their keys are in memory together, at 56 bytes each.
+constexpr std::int64_t kConditionalRecordsPerRequestMax =
+    std::int64_t{4} * limits::kEventBatchRecordsMax;
+constexpr std::size_t kReportedConflictsMax = 1000;
+// Also for a producer with acks=0 that has closed its connection already.
+constexpr std::chrono::milliseconds kKeyIndexWaitMin{1000};
+
+// After a retriable error, the second batch of a new producer could overtake its first.
+void CloseForKeyIndex(RequestContext& ctx, const ProduceBatch& batch) {
+  ctx.CloseConnection(
+      "a write waited for the key index, which is being rebuilt or is held back by an open "
+      "transaction or by replicas, partition=" +
+      batch.partition->tp.ToString());
+}
+
+struct KeyedRecordRules {
+  const Partition& partition;
+  std::size_t partition_count = 0;
+  bool is_idempotent = false;
+  // A seed brings records whose expectations refer to another log.
+  bool ignores_conditions = false;
+
+  // The detail of an error is for the producer.
+  Result<engine::KeyedRecord> Check(const records::RecordView& record) const {
+    if (!record.key) return Fail(Errc::kInvalidArgument, "the topic needs a key in each record");
+    const std::size_t home = records::Murmur2(*record.key) % partition_count;
+    if (std::cmp_not_equal(home, partition.tp.partition.value())) {
+      return Fail(
+          Errc::kInvalidArgument,
+          "the key belongs in partition " + std::to_string(home) +
+              ": use Java's partitioner, which in librdkafka is partitioner=murmur2_random");
+    }
+    GNEISS_ASSIGN_OR_RETURN(auto expected, records::ExpectedOffsetOf(record.headers));
+    if (ignores_conditions) expected.reset();
+    if (expected && !is_idempotent)
+      return Fail(Errc::kInvalidArgument, "gneiss.expected.offset needs enable.idempotence=true");
+    if (partition.config->events.delay_target) {
+      GNEISS_RETURN_IF_ERROR(records::DeliverKeyOf(record.headers));
+      GNEISS_ASSIGN_OR_RETURN(const auto time, records::DeliverAtOf(record.headers));
+      if (record.value && !time)
+        return Fail(Errc::kInvalidArgument, "a timer needs the header gneiss.deliver.at");
+    }
+    return engine::KeyedRecord{*record.key, !record.value.has_value(), expected};
+  }
+};
+
+// Misuse is answered, and is no error here. kWouldBlock: try again.
+Status PrepareKeysOf(const RequestContext& ctx, ProduceBatch& batch) {
+  const Partition& partition = *batch.partition;
+  const auto topic = ctx.broker().metadata().image()->FindTopic(partition.topic_id);
+  if (topic == nullptr || topic->partitions.empty()) return Fail(Errc::kNotLeader, "no such topic");
+  GNEISS_ASSIGN_OR_RETURN(const auto view, records::RecordBatchView::Parse(batch.records.view()));
+  GNEISS_ASSIGN_OR_RETURN(
+      auto iterator,
+      records::RecordIterator::Open(view, {.decompressed_bytes_max = limits::kEventBatchBytesMax}));
+  const KeyedRecordRules rules{partition, topic->partitions.size(), view.header().has_producer_id(),
+                               ctx.origin() == RequestOrigin::kBroker};
+  std::vector<engine::KeyedRecord> keyed;
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
+    if (!record) break;
+    const Result<engine::KeyedRecord> checked = rules.Check(*record);
+    if (!checked) {
+      Refuse(ErrorCode::kPolicyViolation, *batch.answer);
+      batch.answer->error_message = checked.error().detail;
+      batch.answer->record_errors.push_back({record->index, checked.error().detail});
+      return {};
+    }
+    keyed.push_back(*checked);
+  }
+  GNEISS_ASSIGN_OR_RETURN(batch.keys,
+                          ctx.broker().key_indexer()->index().Prepare(*partition.log, keyed));
+  batch.terms.keys = batch.keys.get();
+  return {};
+}
+
+bool NeedsKeys(const ProduceBatch& batch) {
+  return HasConditions(batch) && batch.answer->error_code == 0;
+}
+
+// Returns a batch that has to wait, and then keeps no keys: their pins would keep tails full.
+const ProduceBatch* PrepareAllKeys(const RequestContext& ctx, std::vector<ProduceBatch>& batches) {
+  std::int64_t count = 0;
+  for (ProduceBatch& batch : batches) {
+    if (!NeedsKeys(batch)) continue;
+    count += (*batch.validated)->header.record_count;
+    const Status prepared = count > kConditionalRecordsPerRequestMax
+                                ? Fail(Errc::kMessageTooLarge, "too many records")
+                                : PrepareKeysOf(ctx, batch);
+    if (prepared) continue;
+    if (prepared.error().code == Errc::kWouldBlock) {
+      for (ProduceBatch& other : batches) other.keys.reset();
+      return &batch;
+    }
+    Refuse(ToKafka(prepared.error().code), *batch.answer);
+  }
+  return nullptr;
+}
+
+const ProduceBatch* FirstWithoutRoom(Broker& broker, const std::vector<ProduceBatch>& batches) {
+  for (const ProduceBatch& batch : batches) {
+    const Partition& partition = *batch.partition;
+    if (!NeedsKeys(batch) || broker.key_indexer()->index().HasRoom(
+                                 *partition.log, (*batch.validated)->header.producer_id))
+      continue;
+    const PartitionPtr current =
+        broker.partitions().Find(partition.tp.topic, partition.tp.partition);
+    const bool leads = current != nullptr && current->log == partition.log;
+    if (leads && !broker.key_indexer()->IsDiskFull(*partition.log)) return &batch;
+    Refuse(ToKafka(leads ? Errc::kDiskFull : Errc::kNotLeader), *batch.answer);
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+asio::awaitable<bool> PrepareConditions(RequestContext& ctx, std::int32_t timeout_ms,
+                                        std::vector<ProduceBatch>& batches) {
+  using std::chrono::milliseconds;
+  Broker& broker = ctx.broker();
+  const TimePoint start = Clock::System().Now();
+  const auto prepare = [&] {
+    const ThreadTime time(ctx);
+    return PrepareAllKeys(ctx, batches);
+  };
+  for (Backoff backoff(milliseconds(1), milliseconds(20));;) {
+    const ProduceBatch* waiting = FirstWithoutRoom(broker, batches);
+    if (waiting == nullptr) waiting = co_await broker.storage().Run(prepare);
+    if (waiting == nullptr) break;
+    if (Clock::System().Now() - start >=
+        std::max(milliseconds(ctx.closed() ? 0 : timeout_ms), kKeyIndexWaitMin)) {
+      CloseForKeyIndex(ctx, *waiting);
+      co_return false;
+    }
+    if (!backoff.is_at_max()) broker.key_indexer()->Wake();
+    asio::steady_timer pause(ctx.executor(), backoff.Next());
+    co_await pause.async_wait(asio::use_awaitable);
+  }
+  std::erase_if(batches, [](const ProduceBatch& batch) { return batch.answer->error_code != 0; });
+  co_return true;
+}
+
+bool FinishConditions(RequestContext& ctx, std::vector<ProduceBatch>& batches) {
+  bool stays_open = true;
+  for (ProduceBatch& batch : batches) {
+    const std::unique_ptr<engine::PreparedKeys> keys = std::move(batch.keys);
+    if (keys == nullptr) continue;
+    if (keys->is_outdated && std::exchange(stays_open, false)) CloseForKeyIndex(ctx, batch);
+    ProduceAnswer& answer = *batch.answer;
+    for (const auto& [index, expected, actual] : keys->conflicts) {
+      if (answer.record_errors.size() == kReportedConflictsMax) break;
+      const std::string text = "conflict expected=" + std::to_string(expected.value()) +
+                               " actual=" + std::to_string(actual.value());
+      if (!answer.error_message) answer.error_message = text;
+      answer.record_errors.push_back({index, text});
+    }
+  }
+  return stays_open;
+}
+
+}  // namespace gneiss::server
