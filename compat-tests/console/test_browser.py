@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The console's pages in headless Chromium, against a real broker and real clients."""
 
+import contextlib
 import csv
 import json
 import os
@@ -11,6 +12,9 @@ from browser import ENTER, ESCAPE, LEFT, TAB
 from browser_case import BrowserCase
 from harness.case import DEADLINE_SECONDS
 from harness.console_case import ALL_CHANGES, LOGIN, REGISTRY
+from harness.event_topics import CONDITIONAL, DELIVER_AT, KEY_ORDER, delay_to
+from harness.share import ShareMember, acquired
+from harness.wire import WireClient
 
 OFFSETS = ".record summary > :nth-child(3)"
 MARKUP = "<img src=x onerror=alert(1)>/?#%ü"
@@ -78,6 +82,37 @@ class BrowserTest(BrowserCase):
         self.page.expect("main", r"(?i)Local size 0 B Remote size [1-9]")
         self.page.reload()
         self.page.expect(".record", "old")
+
+    def test_history_timers_and_blocked_keys(self) -> None:
+        self.api("/topics", {"name": "jobs", "configs": CONDITIONAL | KEY_ORDER})
+        self.api("/topics", {"name": "later", "configs": delay_to("jobs")})
+        for key in "abaa":
+            self.produce("jobs", "job", key=key)
+        self.open("topics/jobs?key=a")
+        self.expect_offsets([3, 2, 0])
+        self.page.expect("[role=status]", "by the key index · 3 scanned")
+
+        self.produce("later", MARKUP, key="call", headers={DELIVER_AT: "4102444800000"})
+        self.open("topics/later")
+        self.page.click("Timers")
+        self.page.expect("main", "1 pending timer for jobs.*2100-01-01 09:00:00.000 call <img")
+
+        start = [{"TopicName": "jobs", "Partitions": [{"StartOffset": 0}]}]
+        call = self.enterContext(contextlib.closing(WireClient(self.bootstrap, "app"))).call
+        call("FindCoordinator", 3, Key="workers")
+        self.wait_until(
+            lambda: (
+                not call("AlterShareGroupOffsets", 0, GroupId="workers", Topics=start)["ErrorCode"]
+            ),
+            "the group's coordinator",
+        )
+        topic_id = call("Metadata", 12, Topics=[{"Name": "jobs"}])["Topics"][0]["TopicId"]
+        member = ShareMember(call, "workers", "holder", topic_id)
+        self.wait_until(lambda: member.poll_assignment("jobs"), "the assignment")
+        self.wait_until(lambda: acquired(member.fetch()), "the first records")
+        self.page.click("jobs")
+        self.page.click("Blocked")
+        self.page.expect("main", "workers: 1 blocked key.* a job 0 0 2 1 holder")
 
     def test_filters_survive_a_reload(self) -> None:
         self.open("topics/numbers")

@@ -20,6 +20,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/json_api.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/key_encodings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/key_lookup.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/waiting_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/paging.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_decoder.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/record_filter.cc

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/base/backoff.h"
 #include "protocol/messages/gneiss/find_key.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/key_encodings.h"
@@ -21,7 +20,6 @@ namespace {
 
 constexpr std::string_view kKeyLookupParameters[] = {"partition", "format", "key_format",
                                                      "value_format", "max_field_bytes"};
-constexpr std::chrono::milliseconds kKeyLookupRetryMax{1000}, kKeyLookupBackoff{50};
 constexpr std::chrono::seconds kKeyScanTimeMax{2};
 
 // One attempt. kWouldBlock: another one may succeed shortly.
@@ -176,12 +174,7 @@ Result<boost::json::object> LookUpKey(const ConsoleRequest& request, const Topic
                           ParseRenderOptions(query, {.field_bytes_max = 1 << 20}));
   GNEISS_ASSIGN_OR_RETURN(const auto key,
                           KeyEncodings::Parse(request, request.http.path_parameters.at("key")));
-  const TimePoint deadline = Clock::System().Now() + kKeyLookupRetryMax;
-  for (Backoff backoff(kKeyLookupBackoff, kKeyLookupBackoff);;) {
-    auto record = KeyLookup{request, topic, key, partition, render}.Run();
-    if (record || record.error().code != Errc::kWouldBlock || !backoff.Sleep(deadline))
-      return record;
-  }
+  return RetryKeyRead([&] { return KeyLookup{request, topic, key, partition, render}.Run(); });
 }
 
 }  // namespace gneiss::server::console

@@ -101,11 +101,6 @@ Result<RecordQuery> ParseRecordQuery(const HttpParameters& query, std::size_t pa
   GNEISS_ASSIGN_OR_RETURN(parsed.options, ParseScanOptions(query));
   GNEISS_ASSIGN_OR_RETURN(parsed.cursor, CursorOfQuery(query, parsed.options, partition_count));
   GNEISS_ASSIGN_OR_RETURN(parsed.uses_key_index, QueryChooses(query, "key_index", "true", "false"));
-  if (parsed.cursor.size() > kQueryPartitionsMax) {
-    return Fail(Errc::kInvalidArgument,
-                "a request reads at most " + std::to_string(kQueryPartitionsMax) +
-                    " partitions; choose them with the parameter partition");
-  }
   for (const auto& [partition, start] : parsed.cursor) {
     if (partition >= 0 && std::cmp_less(partition, partition_count)) continue;
     return KafkaFailure(protocol::ErrorCode::kUnknownTopicOrPartition,

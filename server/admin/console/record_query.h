@@ -29,6 +29,9 @@ struct RecordQuery {
   RecordCursor cursor{};  // not empty; its partitions exist
   ScanOptions options{};
   bool uses_key_index = false;  // to skip what follows the last committed record of the key
+  // The key's history on a topic with conditions. Writers decide by it, so any failure is an error.
+  bool is_history = false;
+  std::optional<std::vector<std::int64_t>> offsets{};  // of one partition, ascending: only these
 };
 
 // Leaves the key filter to the caller, because that takes schemas.

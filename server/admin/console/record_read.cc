@@ -3,14 +3,18 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "protocol/base/backoff.h"
 #include "protocol/messages/gneiss/find_key.h"
+#include "protocol/records/murmur2.h"
 #include "server/admin/console/json_api.h"
 #include "server/admin/console/key_encodings.h"
 #include "server/admin/console/record_decoder.h"
 #include "server/admin/console/record_query.h"
+#include "server/config/event_topics.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/client/calls/fetch.h"
 #include "server/net/client/calls/list_offsets.h"
@@ -19,12 +23,17 @@
 namespace gneiss::server::console {
 namespace {
 
+std::int32_t PartitionOfKey(const TopicImage& topic, std::string_view key) {
+  return static_cast<std::int32_t>(records::Murmur2(key) % topic.partitions.size());
+}
+
 // The state of one request. A partition that fails does not stop the others.
 class RecordPageReader {
  public:
   RecordPageReader(const ConsoleRequest& request, const TopicImage& topic, RecordQuery query)
       : request_(request), topic_(topic), query_(std::move(query)) {
-    for (const auto& [index, start] : query_.cursor) partitions_.push_back({.index = index});
+    for (const auto& [index, start] : query_.cursor)
+      partitions_.push_back({.index = index, .listed = query_.offsets});
   }
 
   Result<boost::json::object> Read() {
@@ -36,6 +45,16 @@ class RecordPageReader {
     const std::int64_t remaining = Remaining();
     ScanResult result = ScanRecords(partitions_, query_.options, fetch, request_.broker.clock());
     const auto has_failed = [](const ScanPartition& one) { return one.error.has_value(); };
+    const auto failed = std::ranges::find_if(partitions_, has_failed);
+    if (query_.is_history && failed != partitions_.end())
+      return Fail(Errc::kWouldBlock, *failed->error);
+    const auto has_listed = [](const ScanPartition& one) {
+      return one.listed && !one.listed->empty();
+    };
+    if (query_.is_history && result.records.empty() && result.scanned == 0 &&
+        std::ranges::any_of(partitions_, has_listed))
+      return Fail(Errc::kWouldBlock,
+                  "the key's records were just replaced, or a quota applies; try again");
     if (result.records.empty() && std::ranges::all_of(partitions_, has_failed)) {
       return Fail(Errc::kInternal, *partitions_.front().error);
     }
@@ -64,8 +83,49 @@ class RecordPageReader {
         if (!listed) partition->error = listed.error().detail;
         partition->position = partition->error ? -1 : StartOf(*partition);
       }
-      if (query_.uses_key_index) SkipByKeyIndex(leader, led);
+      if (query_.uses_key_index && !query_.is_history) SkipByKeyIndex(leader, led);
     }
+    if (!query_.uses_key_index || !query_.is_history) return {};
+    has_used_key_index_ = true;
+    for (ScanPartition& one : partitions_) {
+      if (one.Remaining(query_.options) > 0) GNEISS_RETURN_IF_ERROR(ListHistory(one));
+    }
+    return {};
+  }
+
+  Status ListHistory(ScanPartition& one) const {
+    const ScanOptions& options = query_.options;
+    // On a compacted topic only the newest record counts, which may be beyond the listed end.
+    const StartPosition start = query_.cursor.at(one.index);
+    const bool is_from_end =
+        options.is_backward && !start.is_timestamp && start.value == StartPosition::kLatestOffset;
+    std::set<std::int64_t> offsets;
+    for (const std::string& key : options.filter.key->stored) {
+      if (PartitionOfKey(topic_, key) != one.index) continue;
+      const protocol::FindKeyRequest find{topic_.id,
+                                          {one.index},
+                                          SharedBytes::CopyOf(key),
+                                          static_cast<std::int32_t>(options.limit + 1),
+                                          is_from_end ? INT64_MAX : one.position,
+                                          options.is_backward};
+      const auto response =
+          request_.kafka.To(LeaderOf(one.index)).Call<protocol::FindKeyResponse>(find);
+      if (!response) return Fail(Errc::kWouldBlock, response.error().detail);
+      const Status found =
+          CheckErrorCode(response->error_code,
+                         "the key index of " + NameOf(one.index) + " is not ready; try again");
+      if (!found) return Fail(Errc::kWouldBlock, found.error().detail);
+      for (const auto& match : response->matches) offsets.insert(match.offset);
+    }
+    // Records may have been committed since the bounds were listed.
+    if (!offsets.empty())
+      one.last_stable_offset = std::max(one.last_stable_offset, *offsets.rbegin() + 1);
+    one.high_watermark = std::max(one.high_watermark, one.last_stable_offset);
+    if (is_from_end) one.position = one.last_stable_offset;
+    std::vector<std::int64_t>& listed = one.listed.emplace(offsets.begin(), offsets.end());
+    if (options.is_backward) std::ranges::reverse(listed);
+    one.has_unlisted = listed.size() > options.limit;
+    if (one.has_unlisted) listed.resize(options.limit);
     return {};
   }
 
@@ -138,9 +198,10 @@ class RecordPageReader {
 
   Result<FetchedBatches> Fetch(std::int32_t index, std::int64_t offset, Isolation isolation) {
     const TopicPartition tp{topic_.name, PartitionId(index)};
-    const client::Fetch call{.partitions = {{tp, Offset(offset), kNoLeaderEpoch, topic_.id}},
-                             .isolation_level = std::to_underlying(isolation),
-                             .partition_bytes_max = kScanFetchBytes};
+    const client::Fetch call{
+        .partitions = {{tp, Offset(offset), kNoLeaderEpoch, topic_.id}},
+        .isolation_level = std::to_underlying(isolation),
+        .partition_bytes_max = partitions_.front().listed ? 1 : kScanFetchBytes};
     const auto reply = request_.kafka.To(LeaderOf(index)).Call(call);
     if (!reply && reply.error().code == Errc::kResourceExhausted) return FetchedBatches();
     if (!reply) return std::unexpected(reply.error());
@@ -193,10 +254,40 @@ class RecordPageReader {
   bool has_used_key_index_ = false;
 };
 
+// Reads only the key's partition, so that the others may be offline.
+Result<boost::json::object> ReadKeyHistory(const ConsoleRequest& request, const TopicImage& topic,
+                                           RecordQuery query) {
+  RecordCursor wanted;
+  for (const std::string& key : query.options.filter.key->stored) {
+    const auto found = query.cursor.find(PartitionOfKey(topic, key));
+    if (found != query.cursor.end()) wanted.insert(*found);
+  }
+  if (query.uses_key_index && !wanted.empty()) query.cursor = std::move(wanted);
+  return RetryKeyRead([&] {
+    const auto current = request.broker.metadata().image()->FindTopic(topic.id);  // its leaders
+    return ReadRecordPage(request, current != nullptr ? *current : topic, query);
+  });
+}
+
 }  // namespace
+
+Result<boost::json::object> RetryKeyRead(const std::function<Result<boost::json::object>()>& read) {
+  constexpr std::chrono::milliseconds kRetryMax{1000}, kBackoff{50};
+  const TimePoint deadline = Clock::System().Now() + kRetryMax;
+  for (Backoff backoff(kBackoff, kBackoff);;) {
+    auto result = read();
+    if (result || result.error().code != Errc::kWouldBlock || !backoff.Sleep(deadline))
+      return result;
+  }
+}
 
 Result<boost::json::object> ReadRecordPage(const ConsoleRequest& request, const TopicImage& topic,
                                            RecordQuery query) {
+  if (query.cursor.size() > kQueryPartitionsMax) {
+    return Fail(Errc::kInvalidArgument,
+                "a request reads at most " + std::to_string(kQueryPartitionsMax) +
+                    " partitions; choose them with the parameter partition");
+  }
   if (!query.options.decoder)
     query.options.decoder = MakeRecordDecoder(request, topic.name, query.options.render);
   return RecordPageReader(request, topic, std::move(query)).Read();
@@ -209,6 +300,8 @@ Result<boost::json::object> ReadTopicRecords(const ConsoleRequest& request,
   const HttpParameters& parameters = request.http.target.query;
   query.uses_key_index = query.uses_key_index && parameters.contains("key") &&
                          HasKeyIndex(*request.broker.metadata().image(), topic.name);
+  query.is_history = query.uses_key_index && query.options.isolation == Isolation::kCommitted &&
+                     ReadEventConfig(*request.broker.metadata().image(), topic.name).has_conditions;
   if (parameters.contains("key")) {
     GNEISS_ASSIGN_OR_RETURN(KeyEncodings key, KeyEncodings::Parse(request, parameters.at("key")));
     key.AddVersionsOfSubject(topic);
@@ -216,6 +309,7 @@ Result<boost::json::object> ReadTopicRecords(const ConsoleRequest& request,
     query.uses_key_index = query.uses_key_index && key.is_complete();
     query.options.filter.key = key.forms();
   }
+  if (query.is_history) return ReadKeyHistory(request, topic, std::move(query));
   return ReadRecordPage(request, topic, std::move(query));
 }
 

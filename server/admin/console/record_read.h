@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <functional>
 
 #include "server/admin/console/console_routes.h"
 #include "server/admin/console/record_query.h"
@@ -14,5 +15,8 @@ Result<boost::json::object> ReadRecordPage(const ConsoleRequest& request, const 
 // Likewise, for the query in the request's URL.
 Result<boost::json::object> ReadTopicRecords(const ConsoleRequest& request,
                                              const TopicImage& topic);
+
+// Repeats `read` for up to a second while it fails with kWouldBlock.
+Result<boost::json::object> RetryKeyRead(const std::function<Result<boost::json::object>()>& read);
 
 }  // namespace gneiss::server::console

@@ -5,6 +5,7 @@
 #include "server/admin/console/key_lookup.h"
 #include "server/admin/console/record_produce.h"
 #include "server/admin/console/record_read.h"
+#include "server/admin/console/waiting_records.h"
 #include "server/base/text.h"
 #include "server/metadata/metadata_source.h"
 
@@ -35,6 +36,12 @@ void AddRecordRoutes(ConsoleRoutes& routes) {
   });
   routes.Get("/topics/{topic}/keys/{key}", [](const ConsoleRequest& request) {
     return RespondForTopic(request, AclOperation::kRead, LookUpKey);
+  });
+  routes.Get("/topics/{topic}/timers", [](const ConsoleRequest& request) {
+    return RespondForTopic(request, AclOperation::kRead, ReadTopicTimers);
+  });
+  routes.Get("/topics/{topic}/blocked", [](const ConsoleRequest& request) {
+    return RespondForTopic(request, AclOperation::kRead, ReadBlockedKeys);
   });
   routes.Post("/topics/{topic}/records", ConsoleAction::kProduce,
               [](const ConsoleRequest& request) {

@@ -99,12 +99,17 @@ class PartitionScanner {
       : state_(state), options_(state.options), partition_(partition), start_(partition.position) {}
 
   ScanPage Run() {
-    const Status status = options_.is_backward ? Backward() : Forward();
+    const Status status = Scan();
     if (!status) partition_.error = status.error().detail;
     return std::move(page_);
   }
 
  private:
+  Status Scan() {
+    if (partition_.listed) return ReadListed(*partition_.listed);
+    return options_.is_backward ? Backward() : Forward();
+  }
+
   bool MustStop() const {
     if (partition_.Remaining(options_) == 0 || page_.IsFull(options_)) return true;
     if (partition_.position == start_) return false;  // however slow, a scan makes progress
@@ -144,6 +149,29 @@ class PartitionScanner {
         if (MustStop()) return {};
       }
     }
+    return {};
+  }
+
+  Status ReadListed(std::span<const std::int64_t> offsets) {
+    while (!offsets.empty()) {
+      if (MustStop()) return {};
+      const std::int64_t first = offsets.front();
+      GNEISS_ASSIGN_OR_RETURN(const auto batches, Read(first));
+      if (batches.empty()) return {};
+      // With a key filter, one pass takes all listed records of the batch.
+      const ScanBatch& batch = batches.front();
+      std::size_t count = 1;
+      while (options_.filter.key && count < offsets.size() &&
+             offsets[count] >= batch.base_offset() && offsets[count] < batch.next_offset())
+        ++count;
+      const std::int64_t last = offsets[count - 1];
+      GNEISS_RETURN_IF_ERROR(Consume(batch, std::min(first, last), std::max(first, last) + 1));
+      if (partition_.position != (options_.is_backward ? last : last + 1)) return {};
+      offsets = offsets.subspan(count);
+    }
+    if (partition_.has_unlisted) return {};
+    partition_.position =
+        options_.is_backward ? partition_.log_start_offset : partition_.EndFor(options_.isolation);
     return {};
   }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include <boost/json/array.hpp>
 
@@ -36,6 +37,9 @@ struct ScanPartition {
   std::int64_t high_watermark = -1;
   std::int64_t position = -1;  // the next offset to read; going backward, one above it
   std::optional<std::string> error{};
+  // If set, only these offsets are read. They lie ahead of the position, in the scan's direction.
+  std::optional<std::vector<std::int64_t>> listed{};
+  bool has_unlisted = false;  // more may follow the last of them
 
   std::int64_t EndFor(Isolation isolation) const {
     return isolation == Isolation::kCommitted ? last_stable_offset : high_watermark;

@@ -31,7 +31,7 @@ const FOLLOW_LAG_MAX = 10_000;
 // The key index finds a key's newest record. A longer log is scanned for older ones only on request.
 const KEY_HISTORY_OFFSETS_MAX = 10_000;
 
-function readingFields({ query, hasRegistry }, partitionCount) {
+function readingFields({ query, hasRegistry }, partitionCount, hasHistory) {
   const formats = { auto: "Auto", ...(hasRegistry && { schema: "Schema" }), ...PLAIN_FORMATS };
   const partition =
     query.partition ?? (partitionCount > PARTITIONS_MAX ? `0-${PARTITIONS_MAX - 1}` : "");
@@ -56,7 +56,7 @@ function readingFields({ query, hasRegistry }, partitionCount) {
       select(
         "isolation",
         { read_uncommitted: "All records", read_committed: "Committed" },
-        query.isolation,
+        query.isolation ?? (hasHistory ? "read_committed" : undefined),
       ),
     ),
   ];
@@ -100,6 +100,7 @@ function requestOf({ partition, position, offset, time, ...filters }) {
 
 export class RecordBrowser {
   #page;
+  #hasHistory;
   #form;
   #rows = h("div");
   #problems = h("div.stack");
@@ -114,8 +115,10 @@ export class RecordBrowser {
   #scanned = 0;
   #indexed = false;
 
-  constructor(page, partitionCount) {
+  // hasHistory: the key index has all committed records of a key, not only the newest.
+  constructor(page, partitionCount, hasHistory) {
     this.#page = page;
+    this.#hasHistory = hasHistory;
     const onsubmit = (event) => {
       event.preventDefault();
       this.#start(this.#following);
@@ -127,7 +130,7 @@ export class RecordBrowser {
     this.#form = h(
       "form.stack",
       { onsubmit, onchange },
-      h("div.toolbar.options", readingFields(page, partitionCount)),
+      h("div.toolbar.options", readingFields(page, partitionCount, hasHistory)),
       h(
         "div.toolbar",
         filterFields(page.query),
@@ -232,9 +235,10 @@ export class RecordBrowser {
       button("Cancel", () => this.#stop("Cancelled", true), { class: "plain" }),
     );
     this.#report("Searching…");
+    const { key_index: usesIndex, direction, isolation } = this.#request;
+    const isHistory = this.#hasHistory && isolation === "read_committed";
     for (;;) {
-      const newestOnly =
-        this.#found === 0 && this.#request.key_index && this.#request.direction === "backward";
+      const newestOnly = this.#found === 0 && usesIndex && direction === "backward" && !isHistory;
       const response = await this.#read(newestOnly ? 1 : wanted - this.#found, "append", signal);
       const left = `${plural(response.remaining, "offset")} left`;
       if (response.done)

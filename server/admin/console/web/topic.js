@@ -6,6 +6,7 @@ import { REPLICA_COLUMNS } from "./cluster.js";
 import { topicConfigs } from "./configs.js";
 import { deleteRecords, deleteTopic } from "./deletions.js";
 import { h, patch } from "./dom.js";
+import { eventTabs, hasHistory, topicBlockedKeys, topicTimers } from "./events.js";
 import { byteRate, bytes, count, rate } from "./format.js";
 import { topicGroups } from "./groups.js";
 import { produceRecord } from "./produce.js";
@@ -13,6 +14,12 @@ import { RecordBrowser } from "./records.js";
 import { button, card, heading, link, paged, stats, table, tabs } from "./widgets.js";
 
 const TABS = ["records", "groups", "partitions", "configs"];
+// The tabs that load their own content.
+const LISTS = new Map([
+  ["groups", topicGroups],
+  ["timers", topicTimers],
+  ["blocked", topicBlockedKeys],
+]);
 
 function sizeFields(topic) {
   return [
@@ -61,7 +68,7 @@ function actionButtons(page, topic, onChanged) {
 }
 
 export function topicPage(page) {
-  const tab = TABS.includes(page.tab) ? page.tab : "records";
+  const tab = TABS.includes(page.tab) || LISTS.has(page.tab) ? page.tab : "records";
   const actions = h("div.row");
   const list = h("div.stack");
   let browser;
@@ -71,14 +78,14 @@ export function topicPage(page) {
   };
   const render = (topic, pager) => {
     if (tab === "records" && !browser) {
-      browser = new RecordBrowser(page, topic.partition_count);
+      browser = new RecordBrowser(page, topic.partition_count, hasHistory(topic));
       list.append(browser.element);
     }
-    if (tab === "groups" && !list.firstChild) list.append(topicGroups(page));
+    if (LISTS.has(tab) && !list.firstChild) list.append(LISTS.get(tab)(page));
     patch(actions, actionButtons(page, topic, refresh));
     return [
       summary(topic),
-      tabs(TABS, ["topics", page.name], tab),
+      tabs([...TABS, ...eventTabs(topic)], ["topics", page.name], tab),
       tab === "partitions" && card(null, partitionTable(topic), pager(topic.partition_count)),
       tab === "configs" && topicConfigs(page, topic, refresh),
     ];
