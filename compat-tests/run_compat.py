@@ -45,6 +45,7 @@ SUITES = [
     "groups",
     "exactly-once",
     "share",
+    "events",
     "streams",
     "tiered",
     "crash",
@@ -70,6 +71,7 @@ STARTS_ITS_OWN_BROKER = {
     "crash",
     "damage",
     "differential",
+    "events",
     "exactly-once",
     "groups",
     "helm",
@@ -85,7 +87,14 @@ STARTS_ITS_OWN_BROKER = {
     "tiered",
     "upstream",
 }
-NEEDS_GNEISS = {"containers", "damage", "migrate", "released", "upstream"}
+NEEDS_GNEISS = {
+    "containers",
+    "damage",
+    "events",
+    "migrate",
+    "released",
+    "upstream",
+}
 SKIPPED = 77
 
 # Without the first every test with a group would wait three seconds for members who are not to

@@ -52,6 +52,8 @@ _FAMILIES = {
     "state": "state",
     "log": "events-0",
     "compacted": "table-0",
+    "conditional": "ledger-0",
+    "delay": "timers-0",
     "offsets": "__consumer_offsets-0",
     "transactions": "__transaction_state-0",
     "share": "__share_group_state-0",

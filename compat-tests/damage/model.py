@@ -1,51 +1,40 @@
 # SPDX-License-Identifier: Apache-2.0
 """The workload of the damage matrix, and what clients have to see of it."""
 
-import dataclasses
 import functools
+import http
+import itertools
 from collections.abc import Callable
-from typing import Any
 
-from harness import records, share
+from harness import event_topics, records, share
+from harness.deployment import SECONDS, UnavailableError
+from harness.event_topics import Get
+from harness.raw_producer import RawProducer, list_offset, produce
 from harness.share import Call
 from harness.waiting import wait_until
 
-SECONDS = 90
 COMPACTED = {
     "cleanup.policy": "compact",
     "segment.ms": "100",
     "delete.retention.ms": "100",
     "min.cleanable.dirty.ratio": "0.0",
 }
-TOPICS = {"events": {}, "quiet": {}, "table": COMPACTED | {"gneiss.key.index": "true"}}
+# Their default would also fsync the records of the other topics.
+UNSYNCED = {"flush.messages": str(2**63 - 1)}
+TOPICS = {
+    "events": {},
+    "quiet": {},
+    "table": COMPACTED | {"gneiss.key.index": "true"},
+}
+EVENT_TOPICS = {
+    "ledger": event_topics.CONDITIONAL | UNSYNCED,
+    "timers": event_topics.delay_to("due") | COMPACTED | UNSYNCED,
+}
+COMPACTED_TOPICS = ("table", "timers")
 BUSY_BYTES = 70_000  # give a partition segments
 KEYS = 6
 
 Record = tuple[int, bytes | None, bytes | None]  # offset, key, value
-
-
-class UnavailableError(Exception):
-    """A request has got an error, or no response."""
-
-
-@dataclasses.dataclass
-class Producer:
-    transactional_id: str | None
-    id: int
-    epoch: int
-    sequences: dict[str, int] = dataclasses.field(default_factory=dict)
-    pending: list[tuple[str, Record]] = dataclasses.field(default_factory=list)
-
-    @property
-    def fields(self) -> dict[str, Any]:
-        ids = {"ProducerId": self.id, "ProducerEpoch": self.epoch}
-        return {"TransactionalId": self.transactional_id, **ids}
-
-
-def list_offset(call: Call, topic: str, timestamp: int) -> int:
-    wanted = [{"Name": topic, "Partitions": [{"Timestamp": timestamp}]}]
-    response = call("ListOffsets", 7, ReplicaId=-1, Topics=wanted)
-    return int(response["Topics"][0]["Partitions"][0]["Offset"])
 
 
 def read(call: Call, topic: str, committed: bool) -> list[Record]:
@@ -76,19 +65,30 @@ def live_keys(log: list[Record]) -> list[Record]:
 class Model:
     """`call` retries until some broker responds without an error."""
 
-    def __init__(self, call: Call) -> None:
+    def __init__(self, call: Call, has_event_topics: bool) -> None:
         self._call = call
-        self._written: dict[str, list[Record]] = {topic: [] for topic in TOPICS}
+        self._event_topics = EVENT_TOPICS if has_event_topics else {}
+        self._topics = TOPICS | self._event_topics
+        self._written: dict[str, list[Record]] = {topic: [] for topic in self._topics}
         self._hidden: set[tuple[str, Record]] = set()  # aborted, or in an open transaction
-        self._starts = dict.fromkeys(TOPICS, 0)
-        self._ends = dict.fromkeys(TOPICS, 0)
+        self._starts = dict.fromkeys(self._topics, 0)
+        self._ends = dict.fromkeys(self._topics, 0)
         self._retries: dict[str, tuple[bytes, int]] = {}
         self._rounds = 0
-        for name, configs in TOPICS.items():
+        for name, configs in self._topics.items():
             share.create_topic(call, name, 1, configs)
+        if has_event_topics:
+            share.create_topic(call, "due", 1)
         for key_type in (0, 1):  # creates the coordinators' topics
             call("FindCoordinator", 3, Key="any", KeyType=key_type)
-        self._plain, self._short, self._long = map(self._producer, (None, "short", "long"))
+        self._plain, self._short, self._long = (
+            RawProducer(call, name) for name in (None, "short", "long")
+        )
+        self._prober = RawProducer(call)
+        self._pending: dict[RawProducer, list[tuple[str, Record]]] = {
+            self._short: [],
+            self._long: [],
+        }
         self._consume_shared()
         for number in range(KEYS):
             self._send(self._plain, "table", b"k0-%d" % number, 300)
@@ -99,11 +99,12 @@ class Model:
         self._rounds += 1
         self._send(self._plain, "events", b"large", BUSY_BYTES)
         for number in range(KEYS):
-            self._begin(self._short)
-            for topic in TOPICS:
+            self._short.begin(*self._topics)
+            for topic in self._topics:
                 self._send(self._short, topic, b"t%d" % number, 9000 if topic == "events" else 300)
                 self._send(self._plain, topic, b"k%d-%d" % (self._rounds, number), 300)
-            self._send(self._plain, "table", b"k%d-%d" % (self._rounds - 1, number), None)
+            for topic in ("table", *self._event_topics):
+                self._send(self._plain, topic, b"k%d-%d" % (self._rounds - 1, number), None)
             self._end(self._short, commits=number % 2 == 1)
         offsets = [{"Name": "events", "Partitions": [{"CommittedOffset": self._rounds}]}]
         self._call("OffsetCommit", 8, GroupId=f"group-{self._rounds}", Topics=offsets)
@@ -112,20 +113,23 @@ class Model:
             deleted = [{"Name": "quiet", "Partitions": [{"Offset": 4}]}]
             self._call("DeleteRecords", 2, Topics=deleted, TimeoutMs=5000)
             wait_until(self._have_tombstones_expired, "log compaction", SECONDS, 0.1)
-        self._begin(self._long)
-        for topic in TOPICS:
+        self._long.begin(*self._topics)
+        for topic in self._topics:
             self._send(self._long, topic, b"open", 300)
-            self._send(self._plain, topic, b"last", 300)
+            # A timer that is replaced beyond the last stable offset counts, but is not listed.
+            key = b"last-%d" % self._rounds if topic == "timers" else b"last"
+            self._send(self._plain, topic, key, 300)
 
     def commit_open_transaction(self) -> None:
-        if self._long.pending:
+        if self._pending[self._long]:
             self._end(self._long, commits=True)
 
-    def checks(self, look_up: Callable[[str], int]) -> dict[str, Callable[[Call], None]]:
+    def checks(self, get: Get) -> dict[str, Callable[[Call], None]]:
         """Each raises UnavailableError, or AssertionError for a wrong result."""
         return {
-            **{topic: functools.partial(self._check_topic, topic) for topic in TOPICS},
-            "keys": lambda _: self._check_keys(look_up),
+            **{topic: functools.partial(self._check_topic, topic) for topic in self._topics},
+            "keys": lambda _: self._check_keys(get),
+            "index": functools.partial(self._check_index, get),
             "offsets": self._check_offsets,
             "transactions": self._check_transactions,
             "share": self._check_share_group,
@@ -139,10 +143,38 @@ class Model:
             assert not extra, f"{topic} serves {extra}"
             assert seen == sorted(set(seen)), f"{topic} has duplicates, or is out of order"
             expected = self._expected(topic, committed=True)
-            missing = set(live_keys(expected) if topic == "table" else expected)
+            missing = set(live_keys(expected) if topic in COMPACTED_TOPICS else expected)
             missing -= set(read(call, topic, committed=False))
             unreported = sorted(one[0] for one in missing if intact(topic, one[0]))
             assert not unreported, f"{topic} lacks the offsets {unreported}"
+
+    def check_index_after_loss(self, get: Get, call: Call) -> None:
+        """Whatever the logs have lost, the index has lost too."""
+        if not self._event_topics:
+            return
+
+        def logs(committed: bool) -> dict[str, list[Record]]:
+            return {topic: read(call, topic, committed) for topic in EVENT_TOPICS}
+
+        stable = logs(committed=True)
+        try:
+            self._compare_reads(get, stable)
+        except AssertionError as error:
+            if logs(committed=True) != stable:
+                raise UnavailableError("a transaction has ended meanwhile") from error
+            raise
+        self._compare_conditions(call, logs(committed=False), self._plain_keys())
+
+    def check_delivery(self) -> None:
+        """The last check. REQUIRES: no transaction is open."""
+        if not self._event_topics:
+            return
+        offset, key, _ = live_keys(self._expected("timers", committed=True))[0]
+        self._plain.send(
+            "timers", event_topics.record(key, b"moved", expected=offset, at=event_topics.PAST)
+        )
+        seen = wait_until(lambda: read(self._call, "due", committed=True), "a delivery", SECONDS)
+        assert {one[1:] for one in seen} == {(key, b"moved")}, f"{seen} were delivered"
 
     def log_ends(self) -> dict[str, int]:
         return dict(self._ends)
@@ -151,28 +183,69 @@ class Model:
         log = [one for one in self._written[topic] if one[0] >= self._starts[topic]]
         if not committed:
             return log
-        open_from = [one[0] for name, one in self._long.pending if name == topic]
+        open_from = [one[0] for name, one in self._pending[self._long] if name == topic]
         end = min([self._ends[topic], *open_from])
         return [one for one in log if one[0] < end and (topic, one) not in self._hidden]
 
     def _check_topic(self, topic: str, call: Call) -> None:
         end = list_offset(call, topic, -1)
         assert end == self._ends[topic], f"{topic} ends at {end}, not at {self._ends[topic]}"
-        for committed in (True,) if topic == "table" else (True, False):
+        for committed in (True,) if topic in COMPACTED_TOPICS else (True, False):
             seen, expected = read(call, topic, committed), self._expected(topic, committed)
             extra = [one[:2] for one in seen if one not in expected]
-            if topic == "table":
+            if topic in COMPACTED_TOPICS:
                 seen, expected = live_keys(seen), live_keys(expected)
             differing = sorted(one[:2] for one in set(seen) ^ set(expected))
             assert seen == expected and not extra, f"{topic} {committed=}: {extra=} {differing=}"
         batch, offset = self._retries[topic]
-        assert self._produce(call, None, topic, batch) == offset, f"{topic} stores a retry twice"
+        assert produce(call, topic, batch)["BaseOffset"] == offset, f"{topic} stores a retry twice"
 
-    def _check_keys(self, look_up: Callable[[str], int]) -> None:
+    def _check_keys(self, get: Get) -> None:
         live = {key: offset for offset, key, _ in live_keys(self._expected("table", True))}
         for key in ("t0", "t1", "k1-0", f"k{self._rounds}-0"):
-            offset = look_up(key)
+            offset = get(f"/topics/table/keys/{key}", [http.HTTPStatus.NOT_FOUND]).get("offset", -1)
             assert offset == live.get(key.encode(), -1), f"the key {key} is found at {offset}"
+
+    def _plain_keys(self) -> list[str]:
+        """No transaction writes them."""
+        return ["absent", "last", "k1-0", f"k{self._rounds - 1}-5", f"k{self._rounds}-0"]
+
+    def _check_index(self, get: Get, call: Call) -> None:
+        if not self._event_topics:
+            return
+        self._compare_reads(get, {topic: self._expected(topic, True) for topic in EVENT_TOPICS})
+        counted = {
+            topic: [one for one in self._written[topic] if (topic, one) not in self._hidden]
+            for topic in EVENT_TOPICS
+        }
+        self._compare_conditions(call, counted, ["t0", "t1", *self._plain_keys()])
+
+    def _compare_reads(self, get: Get, logs: dict[str, list[Record]]) -> None:
+        for key in ("t0", "t1", "open", *self._plain_keys()):
+            seen = [one["offset"] for one in event_topics.history(get, "ledger", key)]
+            expected = [one[0] for one in logs["ledger"] if one[1] == key.encode()]
+            assert seen == expected, f"the history of {key} is {seen}, not {expected}"
+        page = get("/topics/timers/timers?limit=100")
+        timers = [
+            (one["offset"], one["key"]["data"].encode(), one["value"]["data"].encode())
+            for one in page["timers"]
+        ]
+        live = live_keys(logs["timers"])
+        extra = [one[:2] for one in timers if one not in live]
+        assert not extra, f"the timers {extra} are pending"
+        if (timers, page["pending"]) != (live, len(live)):  # the list lags like the index
+            found = f"{len(timers)} are listed and {page['pending']} count"
+            raise UnavailableError(f"of {len(live)} timers, {found}")
+
+    def _compare_conditions(
+        self, call: Call, logs: dict[str, list[Record]], keys: list[str]
+    ) -> None:
+        for topic, key in itertools.product(logs, keys):
+            own = [one for one in logs[topic] if one[1] == key.encode()]
+            offset, _, value = own[-1] if own else (-1, None, None)
+            actual = event_topics.newest_offset(call, self._prober, topic, key)
+            right = [offset] if value else [offset, -1]
+            assert actual in right, f"a condition finds {key} of {topic} at {actual}, not {right}"
 
     def _check_offsets(self, call: Call) -> None:
         for number in range(1, self._rounds + 1):
@@ -186,7 +259,9 @@ class Model:
         if not seen:  # it lists only what it has loaded
             call("DescribeTransactions", 0, TransactionalIds=["long"])
             raise UnavailableError("the coordinator has just loaded")
-        assert seen == {self._short.id: False, self._long.id: bool(self._long.pending)}, listed
+        assert seen == {self._short.id: False, self._long.id: bool(self._pending[self._long])}, (
+            listed
+        )
 
     def _check_share_group(self, call: Call) -> None:
         groups = [{"GroupId": "workers", "Topics": None}]
@@ -196,7 +271,7 @@ class Model:
 
     def _consume_shared(self) -> None:
         topic_id = share.create_topic(self._call, "jobs", 1)
-        self._produce(self._call, None, "jobs", records.batch([b"job"] * 10))
+        produce(self._call, "jobs", records.batch([b"job"] * 10))
         share.configure_group(self._call, "workers", {"share.auto.offset.reset": "earliest"})
         member = share.ShareMember(self._call, "workers", "A" * 21 + "Q", topic_id)
         wait_until(lambda: member.poll_assignment("jobs"), "an assignment", SECONDS)
@@ -208,47 +283,23 @@ class Model:
         self._send(self._plain, "table", b"filler", 10)
         return all(value for _, _, value in read(self._call, "table", committed=False))
 
-    def _producer(self, name: str | None) -> Producer:
-        given = self._call("InitProducerId", 4, TransactionalId=name, TransactionTimeoutMs=900_000)
-        return Producer(name, given["ProducerId"], given["ProducerEpoch"])
-
-    # These versions keep the producer's epoch, so only the markers separate its transactions.
-    def _begin(self, producer: Producer) -> None:
-        fields = producer.fields | {"Topics": [{"Name": one, "Partitions": [0]} for one in TOPICS]}
-        self._call("AddPartitionsToTxn", 3, **{f"V3AndBelow{k}": v for k, v in fields.items()})
-
-    def _end(self, producer: Producer, commits: bool) -> None:
-        def is_complete() -> bool:
-            ids = [producer.transactional_id]
-            states = self._call("DescribeTransactions", 0, TransactionalIds=ids)
-            return "Complete" in states["TransactionStates"][0]["TransactionState"]
-
-        self._call("EndTxn", 3, Committed=commits, **producer.fields)
-        wait_until(is_complete, "the markers", SECONDS, 0.005)
-        self._ends = {topic: list_offset(self._call, topic, -1) for topic in TOPICS}
+    def _end(self, producer: RawProducer, commits: bool) -> None:
+        producer.end(commits)
+        self._ends = {topic: list_offset(self._call, topic, -1) for topic in self._topics}
         if commits:
-            self._hidden -= set(producer.pending)
-        producer.pending = []
+            self._hidden -= set(self._pending[producer])
+        self._pending[producer] = []
 
-    def _send(self, producer: Producer, topic: str, key: bytes, size: int | None) -> None:
+    def _send(self, producer: RawProducer, topic: str, key: bytes, size: int | None) -> None:
         """Without a size, a tombstone."""
-        sequence = producer.sequences[topic] = producer.sequences.get(topic, -1) + 1
-        value = None if size is None else f"{topic} {producer.id} {sequence}".ljust(size).encode()
-        attributes = records.TRANSACTIONAL if producer.transactional_id else 0
-        batch = records.batch(
-            [value], records.BEGAN_MS, producer.id, producer.epoch, sequence, attributes, key
-        )
-        offset = self._produce(self._call, producer.transactional_id, topic, batch)
+        text = f"{topic} {producer.id} {len(self._written[topic])}"
+        value = None if size is None else text.ljust(size).encode()
+        at = event_topics.FAR if topic == "timers" and value else None
+        offset = producer.send(topic, event_topics.record(key, value, at=at))
         self._written[topic].append((offset, key, value))
         self._ends[topic] = offset + 1
         if producer.transactional_id:
-            producer.pending.append((topic, (offset, key, value)))
-            self._hidden.add(producer.pending[-1])
+            self._pending[producer].append((topic, (offset, key, value)))
+            self._hidden.add(self._pending[producer][-1])
         else:
-            self._retries[topic] = batch, offset
-
-    @staticmethod
-    def _produce(call: Call, name: str | None, topic: str, batch: bytes) -> int:
-        data = [{"Name": topic, "PartitionData": [{"Records": batch}]}]
-        response = call("Produce", 9, TransactionalId=name, Acks=-1, TimeoutMs=4000, TopicData=data)
-        return int(response["Responses"][0]["PartitionResponses"][0]["BaseOffset"])
+            self._retries[topic] = producer.last_batch, offset

@@ -13,15 +13,21 @@ import subprocess
 from collections.abc import Callable
 
 import file_kinds
-from deployment import Deployment
 from harness.control import why_not_ready
+from harness.deployment import SECONDS, Deployment, UnavailableError
 from harness.nodes import Node, kill_together
 from harness.waiting import wait_until
-from model import SECONDS, Model, UnavailableError
+from model import Model
 
 # A standalone broker keeps records offline, or refuses to start, only after damage to these.
 SOLE_COPIES = "store|store-wal|segment|sst-(?!state).*|metadata|metadata-(wal|sst)"
+# A conditional topic and a delay topic make a case half as long again, so only these have them.
+WITH_EVENT_TOPICS = "key-index.*|sst-(conditional|delay|state)|store|store-(wal|manifest)"
 STARTING = re.compile("Error|Disconnected|is being opened")
+SETTINGS = {
+    "gneiss.log.scan.interval.ms": "0",
+    "metadata.log.max.record.bytes.between.snapshots": "2000",  # a standalone broker gets an SST
+}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -51,12 +57,12 @@ class Scenario:
             more = {"gneiss.storage.compression": "zstd", "gneiss.storage.compression.lag.ms": "0"}
         if (case.kind.name, case.damage, case.state) == ("store", "delete", "all-killed"):
             more = {"min.insync.replicas": "2"}  # or the lost replica may be the last of the ISR
-        self._nodes = Deployment(stack, folder, 1 if self._is_alone else 3, more)
+        self._nodes = Deployment(stack, folder, 1 if self._is_alone else 3, SETTINGS | more)
         self._victim = self._nodes.nodes[0]
         self._data = self._victim.place.folder / "data"
         self._older = folder / "older"
         self._nodes.await_ready()
-        self._model = Model(self._nodes.call)
+        self._model = Model(self._nodes.call, bool(re.fullmatch(WITH_EVENT_TOPICS, case.kind.name)))
         self._may_look_like_power_cut = False
         self._synced_ends: dict[str, int] = {}
         self.done = "nothing"
@@ -163,7 +169,7 @@ class Scenario:
     def _check(self, node: Node) -> None:
         if not self._is_alone:
             self._nodes.elect(node)
-        for check in self._model.checks(functools.partial(self._nodes.look_up, node)).values():
+        for check in self._model.checks(functools.partial(self._nodes.get, node)).values():
             check(functools.partial(self._nodes.ask, node))
 
     def _check_each_replica(self) -> None:
@@ -174,6 +180,7 @@ class Scenario:
         self._check_each_replica()
         self._model.commit_open_transaction()
         self._retry(lambda: self._check(self._victim))
+        self._model.check_delivery()
         self._nodes.await_ready()
         if not self._is_alone:
             address = self._victim.place.address
@@ -192,8 +199,8 @@ class Scenario:
     def _unavailable(self) -> list[str]:
         """Of a standalone broker. Everything else has to be right."""
         failed = []
-        look_up = functools.partial(self._nodes.look_up, self._victim)
-        for name, check in self._model.checks(look_up).items():
+        get = functools.partial(self._nodes.get, self._victim)
+        for name, check in self._model.checks(get).items():
             try:
                 check(functools.partial(self._nodes.ask, self._victim))
             except UnavailableError:
@@ -255,3 +262,5 @@ class Scenario:
             return not any(name == topic and int(a) <= offset <= int(b) for name, a, b in lost)
 
         self._model.check_after_loss(self._nodes.call, is_intact)
+        get = functools.partial(self._nodes.get, self._victim)
+        self._retry(lambda: self._model.check_index_after_loss(get, self._nodes.call))

@@ -2,11 +2,13 @@
 """Record batches for raw Produce requests, and what raw Fetch answers hold."""
 
 import dataclasses
+import gzip
 import struct
 import time
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
-TRANSACTIONAL, CONTROL = 0x10, 0x20  # of a batch's attributes
+GZIP, TRANSACTIONAL, CONTROL = 0x01, 0x10, 0x20  # of a batch's attributes
 ABORT, COMMIT = 0, 1  # types of the markers that end a transaction
 HEADER = struct.Struct(">qiibIhiqqqhii")
 
@@ -42,6 +44,16 @@ def varint(number: int) -> bytes:
     return out + bytes([number])
 
 
+class NewRecord(NamedTuple):
+    key: bytes | None
+    value: bytes | None
+    headers: Sequence[tuple[str, bytes | None]] = ()
+
+
+def _sized(data: bytes | None) -> bytes:
+    return varint(-1) if data is None else varint(len(data)) + data
+
+
 def batch(
     values: Sequence[bytes | None],
     timestamp: int = BEGAN_MS,
@@ -52,28 +64,39 @@ def batch(
     key: bytes | None = None,
 ) -> bytes:
     """A batch of records that all have this key."""
-    records = b""
-    for delta, value in enumerate(values):
-        body = (
-            b"\0"
-            + varint(0)
-            + varint(delta)
-            + (varint(-1) if key is None else varint(len(key)) + key)
-            + (varint(-1) if value is None else varint(len(value)) + value)
-            + varint(0)
-        )
-        records += varint(len(body)) + body
+    new = [NewRecord(key, value) for value in values]
+    return batch_of(new, timestamp, producer_id, epoch, sequence, attributes)
+
+
+def batch_of(
+    new: Sequence[NewRecord],
+    timestamp: int = BEGAN_MS,
+    producer_id: int = -1,
+    epoch: int = -1,
+    sequence: int = -1,
+    attributes: int = 0,
+    compressed: bool = False,
+) -> bytes:
+    parts = []
+    for delta, (key, value, headers) in enumerate(new):
+        body = b"\0\0" + varint(delta) + _sized(key) + _sized(value) + varint(len(headers))
+        for name, data in headers:
+            body += _sized(name.encode()) + _sized(data)
+        parts.append(_sized(body))
+    records = b"".join(parts)
+    if compressed:
+        records, attributes = gzip.compress(records, 1), attributes | GZIP
     checked = (
         struct.pack(
             ">hiqqqhii",
             attributes,
-            len(values) - 1,
+            len(new) - 1,
             timestamp,
             timestamp,
             producer_id,
             epoch,
             sequence,
-            len(values),
+            len(new),
         )
         + records
     )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A standalone broker or three combined nodes, as the damage matrix needs them."""
+"""A standalone broker or three combined nodes, behind the same raw and HTTP requests."""
 
 import contextlib
 import http.client
@@ -8,17 +8,20 @@ import os
 import pathlib
 import shlex
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from harness import nodes, share
+from harness.console_case import Response, exchange
 from harness.control import why_not_ready
+from harness.disks import Disk
+from harness.network import Network
 from harness.nodes import Node, Place
 from harness.ports import hold_port
 from harness.waiting import wait_until
 from harness.wire import WireClient
-from model import SECONDS, UnavailableError
 
+SECONDS = 90
 HOST = "127.0.0.1"
 SETTINGS = {
     "broker.session.timeout.ms": 9000,  # the default: a busy machine must not fence a broker
@@ -26,24 +29,35 @@ SETTINGS = {
     "transaction.state.log.num.partitions": 1,
     "share.coordinator.state.topic.num.partitions": 1,
     "log.cleaner.backoff.ms": 100,
-    "gneiss.log.scan.interval.ms": 0,
-    "metadata.log.max.record.bytes.between.snapshots": 2000,  # a standalone broker gets an SST
 }
 
 
+class UnavailableError(Exception):
+    """A request has got an error, or no response."""
+
+
 class Deployment:
-    """Runs until `stack` is closed. Nodes talk to each other without relays."""
+    """Runs until `stack` is closed. Nodes start on what `folder` has in node-ID/data."""
 
     def __init__(
-        self, stack: contextlib.ExitStack, folder: pathlib.Path, size: int, more: Mapping[str, str]
+        self,
+        stack: contextlib.ExitStack,
+        folder: pathlib.Path,
+        size: int,
+        more: Mapping[str, str],
+        network: Network | None = None,
+        has_faulty_disks: bool = False,
     ) -> None:
+        """Without a `network`, nodes talk to each other without relays."""
+
         def port() -> int:
             return int(stack.enter_context(hold_port(HOST)).getsockname()[1])
 
         def place(node: int, second: Place | None = None) -> Place:
             own = port()
             (folder / f"node-{node}").mkdir(exist_ok=True)
-            return Place(node, folder / f"node-{node}", HOST, own, own, None, second)
+            relay = network.add(node, HOST, own) if network else own
+            return Place(node, folder / f"node-{node}", HOST, own, relay, network, second)
 
         self._command = shlex.split(os.environ["COMPAT_BROKER"])
         places = [place(node, place(node)) for node in range(1, size + 1)]
@@ -59,29 +73,56 @@ class Deployment:
         self._http_ports = {node: port() for node in self.nodes}
         self._clients: dict[Node, WireClient] = {}
         self._order = list(self.nodes)  # the last to succeed comes first
+        self._away: set[Node] = set()
+        self.disks = {node: Disk(node.place.folder) for node in self.nodes if has_faulty_disks}
+        for node, disk in self.disks.items():
+            node.environment = disk.environment
         for node in self.nodes:
             stack.callback(node.kill)
             stack.callback(self._disconnect, node)
             self.start(node)
 
-    def start(self, node: Node) -> None:
+    @property
+    def bootstrap(self) -> str:
+        return ",".join(node.place.address for node in self.nodes)
+
+    @property
+    def present(self) -> list[Node]:
+        return [node for node in self.nodes if node not in self._away]
+
+    @contextlib.contextmanager
+    def without(self, node: Node) -> Iterator[None]:
+        """Meanwhile it is asked only by name, so it may be down."""
+        self._away.add(node)
+        try:
+            yield
+        finally:
+            self._away.remove(node)
+
+    def http_address(self, node: Node) -> str:
+        return f"{HOST}:{self._http_ports[node]}"
+
+    def start(self, node: Node, *flags: str) -> None:
         self._disconnect(node)
-        node.start(f"--http_address={HOST}:{self._http_ports[node]}")
+        node.start(f"--http_address={self.http_address(node)}", *flags)
 
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         command = [self._command[0], *arguments]
         return subprocess.run(command, capture_output=True, text=True, check=False, timeout=SECONDS)
 
-    def ask(self, node: Node, api: str, version: int, **fields: Any) -> Any:
+    def ask(
+        self, node: Node, api: str, version: int, allowed: Collection[int] = (), **fields: Any
+    ) -> Any:
+        """Raises UnavailableError after an error code that is not `allowed`."""
         assert node.running, f"node {node.id} has ended with {node.process.returncode}"
         try:
             if node not in self._clients:
-                self._clients[node] = WireClient(node.place.address, "damage", 10)
+                self._clients[node] = WireClient(node.place.address, "test", 10)
             response = self._clients[node].call(api, version, **fields)
         except (OSError, EOFError) as error:
             self._disconnect(node)
             raise UnavailableError(f"{api} to node {node.id}: {error!r}") from error
-        if codes := share.errors(response):
+        if codes := share.errors(response) - set(allowed):
             raise UnavailableError(f"{api} to node {node.id}: errors {codes}")
         return response
 
@@ -90,7 +131,7 @@ class Deployment:
 
         def attempt() -> Any:
             errors = []
-            for node in self._order:
+            for node in [one for one in self._order if one not in self._away]:
                 try:
                     response = self.ask(node, api, version, **fields)
                 except UnavailableError as error:
@@ -102,19 +143,20 @@ class Deployment:
 
         return wait_until(attempt, api, SECONDS, retry_on=(UnavailableError,))
 
-    def look_up(self, node: Node, key: str) -> int:
-        """The offset of a key of `table`, or -1."""
-        connection = http.client.HTTPConnection(HOST, self._http_ports[node], timeout=SECONDS)
+    def request(self, node: Node, path: str, body: object = None, user: str = "") -> Response:
+        """A GET, or with `body` a POST of it as JSON."""
+        connection = http.client.HTTPConnection(self.http_address(node), timeout=SECONDS)
         try:
-            with contextlib.closing(connection):
-                connection.request("GET", f"/topics/table/keys/{key}")
-                response = connection.getresponse()
-                body = response.read()
+            return exchange(connection, "GET" if body is None else "POST", path, body, user, {})
         except OSError as error:
             raise UnavailableError(repr(error)) from error
-        if response.status not in (http.HTTPStatus.OK, http.HTTPStatus.NOT_FOUND):
-            raise UnavailableError(body)
-        return int(json.loads(body).get("offset", -1))
+
+    def get(self, node: Node, path: str, allowed: Collection[int] = ()) -> Any:
+        """The JSON. Raises UnavailableError after a status other than 200 and those `allowed`."""
+        response = self.request(node, path)
+        if response.status not in (http.HTTPStatus.OK, *allowed):
+            raise UnavailableError(f"{path}: {response.status} {response.text}")
+        return json.loads(response.text)
 
     def await_ready(self) -> None:
         def reasons() -> str:
