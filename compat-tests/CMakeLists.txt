@@ -86,6 +86,7 @@ compat_suite(share 130 LONG ARGUMENTS test_kills.KillsTest.test_all_clients_in_o
   test_metrics.ClusterTest test_java
   test_joining)
 compat_suite(events 60 LONG SANITIZED)
+compat_suite(events-oracle 60 LONG SANITIZED)
 compat_suite(streams 200 LONG)
 compat_suite(crash 40 LONG)
 compat_suite(damage 150 LONG SANITIZED)
