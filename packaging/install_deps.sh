@@ -38,6 +38,8 @@ containers=(aardvark-dns buildah conmon iptables mmdebstrap netavark podman runc
 long=(chromium chromium-driver)
 # For the network namespace of Kafka's own tests.
 long+=(iproute2)
+# For the C++ program of docs/clients.md.
+long+=(g++)
 # A KDC and kinit, and GSSAPI for librdkafka.
 long+=(krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit)
 # Tunnels to upstream, and the PROXY protocol.
