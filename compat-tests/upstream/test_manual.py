@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands of docs/upstream.md. COMPAT_TOOLS=native replaces Kafka's tools with ours."""
+"""The commands of the three upstream pages. COMPAT_TOOLS=native runs our tools, not Kafka's."""
 
 import shlex
 import shutil
@@ -13,7 +13,7 @@ from upstream_case import CURSORS, MODE, UpstreamCase
 
 @unittest.skipUnless(shutil.which("kcat"), "needs kcat")
 class ManualTest(UpstreamCase):
-    def follow(self, heading: str) -> list[str]:
+    def follow(self, page: str, heading: str) -> list[str]:
         """Starts the broker of a section, and returns its other commands."""
         self.local = Broker(self.folder / "local", gneiss_command(), {})
         self.local.folder.mkdir()
@@ -22,7 +22,7 @@ class ManualTest(UpstreamCase):
             "localhost:9092": self.local.bootstrap,
             "orders": self.topic,
         }
-        self.page = Page(self.folder, words, DOCS / "upstream.md")
+        self.page = Page(self.folder, words, DOCS / page)
         for tool in ("configs", "consumer-groups"):
             self.page.add_program(f"kafka-{tool}.sh", command_of(tool))
         start, *commands = "".join(self.page.commands(heading)).splitlines()
@@ -35,14 +35,14 @@ class ManualTest(UpstreamCase):
 
     def test_cache(self) -> None:
         self.create_upstream()
-        produce, consume = self.follow("Cache")
+        produce, consume = self.follow("cache.md", "Start a cache")
         self.page.run(produce)
         self.assertEqual(self.page.run(consume), "one\n")
         self.assert_copied(self.local)
 
     def test_store_and_forward(self) -> None:
         with self.relay.outage():
-            produce, describe = self.follow("Store and forward")
+            produce, describe = self.follow("forward.md", "Forward topics")
             self.page.run(produce)
             self.await_equal(lambda: self.local.committed(CURSORS, "sensor.hall"), 0)
             output = self.page.run(describe)
@@ -53,7 +53,7 @@ class ManualTest(UpstreamCase):
     def test_mirror(self) -> None:
         self.create_upstream()
         self.upstream.write(self.topic, [b"one"])
-        produce, consume, promote, describe = self.follow("Mirror")
+        produce, consume, promote, describe = self.follow("mirror.md", "Migrate with a mirror")
         self.page.run(produce)
         self.assertEqual(self.page.run(consume), "one\ntwo\n")
         self.page.run(promote)
