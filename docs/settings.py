@@ -51,26 +51,45 @@ def code(text: str) -> str:
     return f"`{text}`" if text else ""
 
 
-def row(setting: Setting) -> str:
+def broker_name(setting: Setting) -> str:
+    return code(setting.name) + (" (dynamic)" if setting.dynamic == "yes" else "")
+
+
+def row(setting: Setting, of_broker: dict[str, Setting]) -> str:
     allowed = ", ".join(map(code, re.split("[|,]", setting.allowed)))
     cells = [
-        code(setting.name),
+        broker_name(setting) if setting.scope == "Broker" else code(setting.name),
         code(setting.default),
         TYPES[int(setting.type)] + (f": {allowed}" if allowed else ""),
-        setting.dynamic if setting.scope == "Broker" else code(setting.broker_name),
         setting.meaning.replace("|", "\\|"),
     ]
+    if setting.scope != "Broker":
+        default = of_broker.get(setting.broker_name)
+        cells.insert(3, broker_name(default) if default else "")
     return f"| {' | '.join(cells)} |\n"
+
+
+def is_repeated(setting: Setting, settings: list[Setting]) -> bool:
+    """Whether the row of a topic or group setting says all about this one."""
+    return setting.scope == "Broker" and any(
+        one.scope != "Broker"
+        and (one.broker_name, one.type, one.default, one.allowed)
+        == (setting.name, setting.type, setting.default, setting.allowed)
+        for one in settings
+    )
 
 
 def section(scope: str, settings: list[Setting], with_effect: set[str]) -> str:
     own = [setting for setting in settings if setting.scope == scope]
-    fourth = "dynamic" if scope == "Broker" else "default from the broker's"
+    of_broker = {setting.name: setting for setting in settings if setting.scope == "Broker"}
+    listed = [one for one in own if one.name in with_effect and not is_repeated(one, settings)]
+    titles = ["name", "default", "type and values", "meaning"]
+    if scope != "Broker":
+        titles.insert(3, "broker setting")
     ignored = ", ".join(code(one.name) for one in own if one.name not in with_effect)
     return (
-        f"\n## {scope} settings\n\n"
-        f"| name | default | type and values | {fourth} | meaning |\n|---|---|---|---|---|\n"
-        + "".join(row(one) for one in own if one.name in with_effect)
+        f"\n## {scope} settings\n\n| {' | '.join(titles)} |\n{'|---' * len(titles)}|\n"
+        + "".join(row(one, of_broker) for one in listed)
         + f"\n{textwrap.fill(f'**Without effect:** {ignored}.', 120)}\n"
     )
 

@@ -29,15 +29,18 @@ def settings() -> dict[str, dict[str, Any]]:
             name: {"default": _code(row[1])} for row in _rows(other) for name in _code(row[0])
         }
     }
+    inherited = {}  # broker settings that have no row of their own
     for section in sections:
-        found[section.split()[0].lower()] = {
-            name.strip("`"): {
+        scope = section.split()[0].lower()
+        for name, default, values, fourth, *_ in _rows(section):
+            found.setdefault(scope, {})[_code(name)[0]] = entry = {
                 "type": values.partition(":")[0],
                 "default": default.strip("`"),
                 "accepts": _code(values) or ["*"],
             }
-            for name, default, values, *_ in _rows(section)
-        }
+            if scope != "broker" and fourth:
+                inherited[_code(fourth)[0]] = entry
+    found["broker"] = inherited | found["broker"]
     return found
 
 
