@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Gneiss in front of Apache Kafka, beside a warm MirrorMaker 2. docs/upstream.md has the method.
+"""Gneiss in front of Apache Kafka, beside a warm MirrorMaker 2. README.md has the method.
 
 bench/upstream.py [--rows mirrormaker link proxy distant] [--upstream Gneiss]
 """
