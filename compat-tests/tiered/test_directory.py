@@ -31,6 +31,7 @@ class DirectoryTest(TieredCase):
     def test_the_commands_of_the_manual(self) -> None:
         self.start()
         page = self.manual("tiered-storage.md")
+        page.words["gneiss-data"] = "data"
         create, offsets, dump = page.commands("Tier a topic")
         page.run(create)
         self.produce(TOPIC, [Record(bytes(100_000))] * 30)
