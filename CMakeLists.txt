@@ -39,7 +39,8 @@ if(GNEISS_TESTS)
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_layering_test.py)
   add_test(NAME run_tests_test
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/run_tests_test.py)
-  foreach(test cmake/build_scripts_test packaging/install_deps_test compat-tests/harness/packages_test)
+  foreach(test cmake/build_scripts_test packaging/install_deps_test compat-tests/harness/packages_test
+               docs/links_test)
     cmake_path(GET test FILENAME name)
     add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -P ${PROJECT_SOURCE_DIR}/${test}.py)
     set_tests_properties(${name} PROPERTIES TIMEOUT 300)
@@ -65,8 +66,8 @@ if(GNEISS_TESTS)
     set_tests_properties(lint_cpp PROPERTIES COST 15)
     add_test(NAME lint_cpp_test
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp_test.py)
-    # A commit of main at which this entry has passed in CI. Advance it when this entry gets slow.
-    set(tidy_passed c73ba606)
+    # A commit of main at which this entry has passed in .ci/run. Advance it when it gets slow.
+    set(tidy_passed a2a44542)
     cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
@@ -89,6 +90,7 @@ if(GNEISS_TESTS)
   set_tests_properties(image_has_the_libraries PROPERTIES SKIP_RETURN_CODE 77)
   add_test(NAME packages COMMAND ${PROJECT_SOURCE_DIR}/packaging/package_test.sh ${PROJECT_BINARY_DIR})
   set_tests_properties(packages PROPERTIES SKIP_RETURN_CODE 77 COST 30)
+  gneiss_sanitized_test(packages)
   if(NOT GNEISS_SANITIZE)  # the plugin is preloaded into programs without the sanitizer
     add_test(NAME on_disk_format_page
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/on_disk_format_test.py

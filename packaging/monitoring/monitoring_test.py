@@ -80,14 +80,6 @@ class MonitoringTest(unittest.TestCase):
         for query, summary in zip(alert_fields("expr"), alert_fields("summary"), strict=True):
             self.assertFalse(mistakes(query, summary), query)
 
-    def test_each_alert_points_to_a_section_of_the_manual(self) -> None:
-        self.assertEqual(len(alert_fields("runbook")), len(alert_fields("expr")))
-        for runbook in alert_fields("runbook"):
-            page, _, anchor = runbook.partition("#")
-            headings = re.findall(r"(?m)^#+ (.*)", (ROOT / page).read_text().lower())
-            anchors = [re.sub(r"[^\w -]", "", heading).replace(" ", "-") for heading in headings]
-            self.assertIn(anchor, ["", *anchors], runbook)
-
 
 if __name__ == "__main__":
     unittest.main()
