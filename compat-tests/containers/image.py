@@ -12,6 +12,7 @@ import tempfile
 import unittest
 
 import docker
+from docker.models.containers import Container
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ("gneiss", "gneiss-tools", "gneiss-ldb", "gneiss-sst-dump")
@@ -19,6 +20,7 @@ RAFT_LIBRARY = "lib/gneiss/libgneiss_raft.so"
 FROM_BUILD = "COPY --from=build /src/build/"
 # Some modules read the tag as the version of Confluent's image, and ask for a new one.
 TAG = "8.0.0"
+START_ATTEMPTS = 3
 
 
 @functools.cache
@@ -83,3 +85,25 @@ def name() -> str:
         (context / "Dockerfile").write_text(stages, encoding="utf-8")
         engine(timeout=600).images.build(path=folder, tag=tag, rm=True, buildargs=arguments)
     return tag
+
+
+def start(
+    client: docker.DockerClient, command: list[str] | None = None, **options: object
+) -> Container:
+    """Starts a container of the image, and another one if the engine fails before its program runs.
+
+    Podman chooses a free port when it creates a container, but binds it only at the start.
+    """
+    attempt = 1
+    while True:
+        container = client.containers.create(name(), command, detach=True, **options)
+        try:
+            container.start()
+        except docker.errors.APIError as error:
+            container.remove(force=True, v=True)
+            if attempt == START_ATTEMPTS or not error.is_server_error():
+                raise
+            print(f"\nexcused: a container did not start: {error.explanation}", flush=True)
+            attempt += 1
+        else:
+            return container

@@ -60,7 +60,7 @@ class Kubelet:
         self.logs: list[str] = []  # of the pods that are gone
         self.exit_codes: list[tuple[str, int]] = []
         self.engine = image.engine(timeout=180)
-        self._image = image.name()
+        image.name()  # builds it, in the thread of the test
         self.network = self.engine.networks.create(space.name)
         self._space = space
         self._folder = folder
@@ -154,8 +154,8 @@ class Kubelet:
         mounts = {one["mountPath"]: volumes[one["name"]] for one in main["volumeMounts"]}
         host = f"{name}.{spec.get('subdomain', 'none')}.{self._space.name}.svc.cluster.local"
         endpoint = self.engine.api.create_endpoint_config(aliases=[host])
-        container = self.engine.containers.run(
-            self._image,
+        container = image.start(
+            self.engine,
             main.get("args", []),
             entrypoint=main["command"],
             environment={one["name"]: self._value(name, one) for one in main["env"]},
@@ -174,7 +174,6 @@ class Kubelet:
             ports=self._ports(name, main),
             healthcheck={"test": ["NONE"]},
             labels=[self._space.name],
-            detach=True,
         )
         container.reload()
         return container

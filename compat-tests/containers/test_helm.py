@@ -333,15 +333,14 @@ class ChartTest(ExchangeCase):
     def start_minio(self, user: str, password: str) -> str:
         require("minio")
         switches = ("MINIO_UPDATE", "MINIO_BROWSER", "MINIO_CALLHOME_ENABLE")
-        server = self.kubelet.engine.containers.run(
-            image.name(),
+        server = image.start(
+            self.kubelet.engine,
             ["sh", "-c", "mkdir -p /tmp/s3/bucket && exec /minio server /tmp/s3"],
             name=f"s3-{self.space.name}",
             environment={"MINIO_ROOT_USER": user, "MINIO_ROOT_PASSWORD": password}
             | dict.fromkeys(switches, "off"),
             volumes=[f"{shutil.which('minio')}:/minio:ro"],
             network=self.kubelet.network.name,
-            detach=True,
         )
         self.addCleanup(server.remove, force=True, v=True)
         self.wait_until(lambda: b"API:" in server.logs(), "MinIO")

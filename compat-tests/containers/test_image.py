@@ -27,8 +27,8 @@ class ImageTest(ExchangeCase):
 
     def start(self, **options: object) -> docker.models.containers.Container:
         """Returns when the broker says that it serves."""
-        container = self.engine.containers.run(
-            image.name(), detach=True, ports={"9092/tcp": ("127.0.0.1", None)}, **options
+        container = image.start(
+            self.engine, None, ports={"9092/tcp": ("127.0.0.1", None)}, **options
         )
         self.addCleanup(container.remove, force=True, v=True)
         log = b""
@@ -43,6 +43,15 @@ class ImageTest(ExchangeCase):
         code, output = container.exec_run(list(command))
         self.assertEqual(code, 0, output.decode())
         return output.decode()
+
+    def output_of(self, *command: str, **options: object) -> str:
+        """Docker's own `run` removes the container before it has read the log."""
+        container = image.start(self.engine, list(command), **options)
+        self.addCleanup(container.remove, force=True, v=True)
+        code = container.wait(timeout=STOP_SECONDS)["StatusCode"]
+        output = container.logs().decode()
+        self.assertEqual(code, 0, output)
+        return output
 
     def test_without_settings_it_serves_as_a_common_user(self) -> None:
         container = self.start()
@@ -185,17 +194,13 @@ class ImageTest(ExchangeCase):
                 self.run_in(container, *run, "--bootstrap-server", "localhost:9092")
 
     def test_a_tool_is_meant_where_debian_has_a_program_of_its_name(self) -> None:
-        output = self.engine.containers.run(image.name(), ["groups", "--version"], remove=True)
-        self.assertNotIn("coreutils", output.decode())
+        self.assertNotIn("coreutils", self.output_of("groups", "--version"))
 
     def test_users_of_the_group_root_may_put_files_beside_scripts_and_settings(self) -> None:
         """Such are those without a name in the image, as `user: "1001"` gives them."""
         folders = "/etc/kafka /etc/kafka/docker /etc/confluent/docker /opt/kafka /opt/kafka/config"
         script = f"for folder in {folders}; do [ -w $folder ] || echo $folder; done"
-        output = self.engine.containers.run(
-            image.name(), ["sh", "-c", script], user="1001", remove=True
-        )
-        self.assertEqual(output.decode().split(), [])
+        self.assertEqual(self.output_of("sh", "-c", script, user="1001"), "")
 
     def test_users_may_be_made_before_the_start(self) -> None:
         """As scripts do it for Kafka with KRaft, whose users are in its metadata."""
@@ -263,7 +268,4 @@ class ImageTest(ExchangeCase):
         # Where 3.x has its settings, compose files that start it by hand name them.
         paths.append("/opt/kafka/config/kraft/server.properties")
         script = "for name; do command -v $name >/dev/null || [ -r $name ] || echo $name; done"
-        output = self.engine.containers.run(
-            image.name(), ["sh", "-c", script, "sh", *names, *paths], remove=True
-        )
-        self.assertEqual(output.decode().split(), [])
+        self.assertEqual(self.output_of("sh", "-c", script, "sh", *names, *paths), "")

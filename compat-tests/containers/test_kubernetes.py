@@ -81,8 +81,8 @@ class PodsTest(CompatCase):
     def start(self, index: int, volume: Any) -> None:
         security = CONTAINER["securityContext"]
         endpoint = self.engine.api.create_endpoint_config(aliases=[dns_name(index)])
-        pod = self.engine.containers.run(
-            image.name(),
+        pod = image.start(
+            self.engine,
             CONTAINER["args"],
             environment=variables_of(index),
             hostname=pod_name(index),
@@ -93,7 +93,6 @@ class PodsTest(CompatCase):
             network=self.network.name,
             networking_config={self.network.name: endpoint},
             ports={port_named("http"): ("127.0.0.1", None)},
-            detach=True,
         )
         self.addCleanup(pod.remove, force=True)
         pod.reload()
