@@ -28,7 +28,8 @@ GOOGLETEST_SKIP = re.compile(
     r"^\S+: Skipped\n(.*)\n(?:.*\n)*?\[  SKIPPED \] (\S+).* \(\d+ ms\)$", re.MULTILINE
 )
 FAILURE = re.compile(r"^(\S+: Failure$|F\d+ |FAIL: |ERROR: |.*Sanitizer: )", re.MULTILINE)
-EXCERPT_CHARACTERS = 1200
+LIBRARY_FRAME = re.compile(r'^  File ".*/lib/python3.*\n(    .*\n)*', re.MULTILINE)
+EXCERPT_CHARACTERS = 2000
 
 
 def notes(report: str) -> Iterator[str]:
@@ -48,7 +49,7 @@ def failures(report: str) -> Iterator[str]:
     for entry in ElementTree.fromstring(report).iter("testcase"):
         if entry.find("failure") is None:
             continue
-        output = entry.findtext("system-out") or ""
+        output = LIBRARY_FRAME.sub("", entry.findtext("system-out") or "")
         found = FAILURE.search(output)
         excerpt = output[found.start() :] if found else output[-EXCERPT_CHARACTERS:]
         yield f"failed: {entry.get('name')}:\n{excerpt[:EXCERPT_CHARACTERS].rstrip()}"

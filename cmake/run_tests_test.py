@@ -69,6 +69,13 @@ class RunTestsTest(unittest.TestCase):
         self.assertEqual(lines[:2], ["Nothing was skipped or excused.", "failed: bad:"])
         self.assertIn("why", lines[2])
 
+    def test_frames_of_libraries_do_not_hide_the_cause(self) -> None:
+        frames = '  File "/usr/lib/python3.11/x.py", line 1, in f\n    f()\n' * 100
+        _, lines = self.run_entries(
+            bad=f"cat <<'END'\nERROR: test\n{frames}OSError: why\nEND\nfalse"
+        )
+        self.assertEqual(lines[2:], ["ERROR: test", "OSError: why"])
+
     def allow_skips(self, patterns: str) -> None:
         path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "allowed")
         path.write_text(patterns)
