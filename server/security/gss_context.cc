@@ -40,6 +40,12 @@ struct GssLibrary : SharedLibrary {
   GNEISS_LIBRARY_FUNCTION(resolve_cache, krb5_cc_resolve);
   GNEISS_LIBRARY_FUNCTION(free_krb5, krb5_free_context);
   GNEISS_LIBRARY_FUNCTION(free_realm, krb5_free_default_realm);
+  GNEISS_LIBRARY_FUNCTION(parse_principal, krb5_parse_name);
+  GNEISS_LIBRARY_FUNCTION(free_principal, krb5_free_principal);
+  GNEISS_LIBRARY_FUNCTION(read_key, krb5_kt_read_service_key);
+  GNEISS_LIBRARY_FUNCTION(free_key, krb5_free_keyblock);
+  GNEISS_LIBRARY_FUNCTION(error_message, krb5_get_error_message);
+  GNEISS_LIBRARY_FUNCTION(free_message, krb5_free_error_message);
   GNEISS_LIBRARY_FUNCTION(default_realm, krb5_get_default_realm);
   GNEISS_LIBRARY_FUNCTION(init_krb5, krb5_init_context);
   GNEISS_LIBRARY_FUNCTION(get_profile, krb5_get_profile);
@@ -116,6 +122,22 @@ Result<Krb5Context> OpenKrb5() {
   if (Gss().init_krb5(&context) != 0)
     return Fail(Errc::kInvalidArgument, "krb5.conf, or a file that it includes, is invalid");
   return Krb5Context(context, Gss().free_krb5);
+}
+
+// Not through GSSAPI: MIT Kerberos 1.20 leaks the principal there if the keytab lacks it.
+Status FindKeyInKeytab(std::string keytab, const std::string& name) {
+  GNEISS_ASSIGN_OR_RETURN(const Krb5Context krb5, OpenKrb5());
+  krb5_principal principal = nullptr;
+  krb5_keyblock* key = nullptr;
+  krb5_error_code code = Gss().parse_principal(krb5.get(), name.c_str(), &principal);
+  if (code == 0) code = Gss().read_key(krb5.get(), keytab.data(), principal, 0, 0, &key);
+  Gss().free_key(krb5.get(), key);
+  Gss().free_principal(krb5.get(), principal);
+  if (code == 0) return {};
+  const char* const message = Gss().error_message(krb5.get(), code);
+  Status failure = Fail(Errc::kInvalidArgument, message);
+  Gss().free_message(krb5.get(), message);
+  return failure;
 }
 
 }  // namespace
@@ -215,8 +237,11 @@ Status CheckKeytab(const std::string& path, const std::string& principal) {
   std::error_code unreadable;
   if (!std::filesystem::is_regular_file(path, unreadable))
     return invalid("the file cannot be read");
-  const Status found = GssContext().Acquire(GssContext::Role::kAcceptor, principal,
-                                            {{"keytab", "FILE:" + path}, {"rcache", "none:"}});
+  const std::string keytab = "FILE:" + path;
+  const Status found = principal.empty()
+                           ? GssContext().Acquire(GssContext::Role::kAcceptor, principal,
+                                                  {{"keytab", keytab}, {"rcache", "none:"}})
+                           : FindKeyInKeytab(keytab, principal);
   return found ? found : invalid(found.error().detail);
 }
 
