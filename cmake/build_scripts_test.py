@@ -38,7 +38,7 @@ class JobsTest(FolderCase):
         self.write("proc/self/cgroup", cgroups)
         done = subprocess.run(
             [HERE / "jobs.sh", self.root],
-            env=os.environ | {"OMP_NUM_THREADS": "16"},  # what nproc then prints
+            env={"PATH": os.environ["PATH"], "OMP_NUM_THREADS": "16"},  # what nproc then prints
             capture_output=True,
             text=True,
             check=True,
