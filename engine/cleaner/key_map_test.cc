@@ -50,7 +50,7 @@ TEST(KeyMapTest, TheSmallestMapHoldsNothingAndStillAnswers) {
 }
 
 TEST(KeyMapTest, AgreesWithAnOrdinaryMap) {
-  const unsigned seed = std::random_device()();
+  const auto seed = static_cast<unsigned>(::testing::UnitTest::GetInstance()->random_seed());
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937 random(seed);
   constexpr int kCount = 5'000;

@@ -73,7 +73,7 @@ TEST(OtlpMetricsTest, ADamagedMessageIsRefused) {
 }
 
 TEST(OtlpMetricsTest, NoBytesCrashIt) {
-  const auto seed = std::random_device()();
+  const auto seed = static_cast<unsigned>(::testing::UnitTest::GetInstance()->random_seed());
   SCOPED_TRACE(seed);
   std::mt19937 random(seed);
   const std::string good = OtlpGauge("gauge", 1.5) + OtlpGauge("other", 2);

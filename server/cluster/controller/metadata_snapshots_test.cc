@@ -199,7 +199,7 @@ void ExpectSameContents(const MetadataImage& a, const MetadataImage& b) {
 }
 
 TEST(SnapshotRecordsTest, TheRecordsOfAnyImageLeadBackToIt) {
-  const unsigned seed = std::random_device{}();
+  const auto seed = static_cast<unsigned>(::testing::UnitTest::GetInstance()->random_seed());
   std::printf("seed=%u\n", seed);
   for (unsigned round = 0; round < 50; ++round) {
     SCOPED_TRACE("round " + std::to_string(round));
