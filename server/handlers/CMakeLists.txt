@@ -119,7 +119,7 @@ gneiss_test(admin_handlers_test
           list_config_resources_test.cc quorum_members_test.cc sasl_test.cc
           scram_credentials_test.cc telemetry_test.cc
           update_features_test.cc without_security_test.cc acls_test.cc
-  DEPS gneiss_server_testing)
+  DEPS gneiss_server_testing gneiss_message_cases)
 
 gneiss_test(random_requests_test
   SOURCES random_requests_test.cc
@@ -147,7 +147,7 @@ gneiss_test(group_handlers_test
 
 gneiss_test(share_fetch_test
   SOURCES share_fetch_test.cc
-  DEPS gneiss_server_testing)
+  DEPS gneiss_server_testing gneiss_message_cases)
 gneiss_test(share_group_handlers_test
   SOURCES share_group_state_test.cc share_groups_test.cc
   DEPS gneiss_server_testing)

@@ -76,7 +76,8 @@ class DataTest : public ::testing::Test {
     request.timeout_ms = 10'000;
     const auto response =
         client_.Call<protocol::CreateTopicsRequest, protocol::CreateTopicsResponse>(request, 7);
-    EXPECT_EQ(response.topics.at(0).error_code, 0) << response.Describe();
+    EXPECT_EQ(response.topics.at(0).error_code, 0)
+        << response.topics.at(0).error_message.value_or("");
     return response.topics.at(0).topic_id;
   }
 
