@@ -171,11 +171,11 @@ SHORT_asan = base_test frame_test wire_test records_test fuzz_frame fuzz_record_
   compat_librdkafka compat_kcat compat_cleanup_topics compat_exactly_once_librdkafka \
   compat_cluster_fast_failover
 build-asan-short: SUITE_PROGRAMS = compat_librdkafka
-build-asan-short: SERVER_OPTIONS = -fno-sanitize=undefined
+build-asan-short: SERVER_OPTIONS = -fno-sanitize=undefined;-fsanitize-address-outline-instrumentation
 build-tsan-short: SUITE_PROGRAMS = gneiss-tools
 build-asan-short build-tsan-short: build-%-short: deps-sanitizers
 	cmake --preset $* -DGNEISS_TESTS=ON -DGNEISS_UNITY=$(UNITY) '-DGNEISS_ONLY_TESTS=$(SHORT_$*)' \
-	  -DGNEISS_SERVER_OPTIONS=$(SERVER_OPTIONS) -DGNEISS_SANITIZE_LINES=OFF \
+	  '-DGNEISS_SERVER_OPTIONS=$(SERVER_OPTIONS)' -DGNEISS_SANITIZE_LINES=OFF \
 	  -DGNEISS_GO_CACHE=$(CURDIR)/build/go-cache
 	$(BUILD) build-$* -j $(JOBS) --target unit_tests $(filter fuzz_%,$(SHORT_$*)) \
 	  gneiss gneiss_raft compat_faulty_disk $(SUITE_PROGRAMS)
