@@ -22,6 +22,8 @@ public final class Agent implements ClassFileTransformer, Opcodes {
   static final boolean ON_KAFKA = "kafka".equals(PROGRAM);
 
   private static final String K = "org/apache/kafka/";
+  private static final String KDC_HANDLER =
+      "org/apache/directory/server/kerberos/protocol/KerberosProtocolHandler";
   private static final Set<String> SERVERS = Set.of(
       "kafka/server/SharedServer", "kafka/server/BrokerServer", "kafka/server/ControllerServer");
   private static final Set<String> PARTS = Set.of("kafka/network/SocketServer",
@@ -71,6 +73,8 @@ public final class Agent implements ClassFileTransformer, Opcodes {
   @Override
   public byte[] transform(
       ClassLoader loader, String name, Class<?> old, ProtectionDomain domain, byte[] bytes) {
+    if (old == null && KDC_HANDLER.equals(name))
+      return closeAtEndOfInput(bytes);
     if (old != null || name == null || !(name.contains("kafka/")) || name.contains("/message/"))
       return null;
     ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
@@ -82,6 +86,29 @@ public final class Agent implements ClassFileTransformer, Opcodes {
         && String.valueOf(domain.getCodeSource().getLocation()).contains("-4.3."))
       visitor = new ClassRemapper(visitor, MOVED_SINCE_4_3);
     new ClassReader(bytes).accept(visitor, 0);
+    return writer.toByteArray();
+  }
+
+  /** The tests' KDC keeps a connection that its client has closed, and reads it in a busy loop. */
+  private static byte[] closeAtEndOfInput(byte[] handler) {
+    ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
+    new ClassReader(handler).accept(new ClassVisitor(ASM9, writer) {
+      @Override
+      public MethodVisitor visitMethod(
+          int access, String name, String type, String generic, String[] thrown) {
+        MethodVisitor out = super.visitMethod(access, name, type, generic, thrown);
+        if (!name.equals("inputClosed"))
+          return out;
+        GeneratorAdapter code = new GeneratorAdapter(out, access, name, type);
+        code.visitCode();
+        code.loadArg(0);
+        code.invokeInterface(Type.getArgumentTypes(type)[0],
+            Method.getMethod("org.apache.mina.core.future.CloseFuture closeNow()"));
+        code.returnValue();
+        code.endMethod();
+        return null;
+      }
+    }, 0);
     return writer.toByteArray();
   }
 
