@@ -10,9 +10,11 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import kdc
 import test_clients
 from harness import wire
 from harness.broker_process import BrokerProcess
+from harness.page import DOCS, Page
 from harness.ports import reserve_port
 from kerberos_case import MODULE, SERVICE, KerberosCase, keytab_login
 from security_case import AUTHENTICATION_FAILED, AUTHORIZER, DEADLINE, GNEISS, properties
@@ -22,6 +24,36 @@ RULES = "sasl.kerberos.principal.to.local.rules"
 OWN_MODULE = "listener.name.sasl_plaintext.gssapi.sasl.jaas.config"
 SASL_AUTHENTICATE = 36
 CONSUME = "console-consumer --topic t --partition 0 --offset 0 --max-messages"
+
+
+class PageTest(KerberosCase):
+    def test_a_broker_and_a_client_are_set_up_as_the_manual_says(self) -> None:
+        port = reserve_port("127.0.0.1")
+        self.address = f"localhost:{port}"
+        words = {
+            "broker1.example.com": "localhost",
+            "EXAMPLE.COM": kdc.REALM,
+            "://:9092": f"://127.0.0.1:{port}",
+            "broker1.example.com:9092": self.address,
+            "/etc/gneiss": str(self.folder),
+            "alice.keytab": str(self.alice),
+        }
+        page = Page(self.folder, words, DOCS / "kerberos.md")
+        page.add_program("kadmin", ["/usr/sbin/kadmin.local"])
+        self.kdc.admin("delprinc", SERVICE)
+        self.keytab.unlink()
+
+        create_keytab, settings = page.commands("Set up a broker")
+        page.run(create_keytab)
+        command = [*GNEISS, f"--config={self.write('server.properties', settings)}"]
+        self.home = self.folder
+        broker = BrokerProcess(command, self.home / "data", self.home / "log", ())
+        self.addCleanup(broker.kill)
+        broker.start()
+
+        (client_settings,) = page.commands("Set up a client")
+        self.client_file.write_text(client_settings)
+        self.assertIn("Created topic t", self.assert_accepted("topics --create --topic t"))
 
 
 class ClientsTest(KerberosCase):
