@@ -29,9 +29,10 @@ void SwitchOffExtras(rocksdb::DBOptions& options) {
 }
 
 // That of all stores together. An index has about 40 bytes for each block of 16 KB or more.
+// It has one shard: by default a shard holds 512 KB, and each lookup reads a larger index again.
 const std::shared_ptr<rocksdb::Cache>& IndexCache() {
-  static const auto& cache = *new std::shared_ptr<rocksdb::Cache>(
-      rocksdb::NewLRUCache(std::min(std::size_t{32} << 20, ProcessMemory::Own().limit() / 64)));
+  static const auto& cache = *new std::shared_ptr<rocksdb::Cache>(rocksdb::NewLRUCache(
+      std::min(std::size_t{32} << 20, ProcessMemory::Own().limit() / 64), /*num_shard_bits=*/0));
   return cache;
 }
 
