@@ -97,7 +97,7 @@ class Model:
         """Deletes the keys of the round before, and leaves a transaction open."""
         self.commit_open_transaction()
         self._rounds += 1
-        self._send(self._plain, "events", b"large", BUSY_BYTES)
+        self.write_large_record()
         for number in range(KEYS):
             self._short.begin(*self._topics)
             for topic in self._topics:
@@ -119,6 +119,9 @@ class Model:
             # A timer that is replaced beyond the last stable offset counts, but is not listed.
             key = b"last-%d" % self._rounds if topic == "timers" else b"last"
             self._send(self._plain, topic, key, 300)
+
+    def write_large_record(self) -> None:
+        self._send(self._plain, "events", b"large", BUSY_BYTES)
 
     def commit_open_transaction(self) -> None:
         if self._pending[self._long]:

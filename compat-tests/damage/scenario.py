@@ -70,6 +70,8 @@ class Scenario:
     def run(self) -> str:
         """Returns the outcome in a word."""
         self._write()
+        if self._case.kind.name == "segment":
+            wait_until(self._suspend_with_segment, "an open segment", SECONDS, 0.5)
         victim, state = self._victim, self._case.state
         if state == "all-killed":
             kill_together(self._nodes.nodes)
@@ -112,6 +114,15 @@ class Scenario:
             self._keep_older_version()
         self._victim.wake()
         self._model.write_round()
+
+    def _suspend_with_segment(self) -> bool:
+        """On a slow machine the partition counts as quiet, and RocksDB ingests its segment."""
+        self._victim.sleep()
+        if self._case.kind.files(self._data):
+            return True
+        self._victim.wake()
+        self._model.write_large_record()
+        return False
 
     def _keep_older_version(self) -> None:
         unused = shutil.ignore_patterns("reserve", "control.sock")

@@ -65,7 +65,7 @@ class Process:
     def sleep(self) -> None:
         """Returns when all of its threads are stopped, which takes a while on a busy machine."""
         self.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, self.pid, os.WSTOPPED)
+        os.waitid(os.P_PID, self.pid, os.WSTOPPED | os.WNOWAIT)  # or a second call would hang
 
     def wake(self) -> None:
         self.send_signal(signal.SIGCONT)
