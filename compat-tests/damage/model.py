@@ -47,6 +47,7 @@ def read(call: Call, topic: str, committed: bool) -> list[Record]:
         data = share.partitions_of(call("Fetch", 12, IsolationLevel=committed, Topics=topics))[0]
         aborted = [(a["FirstOffset"], a["ProducerId"]) for a in data["AbortedTransactions"] or []]
         for batch in records.batches(data["Records"] or b""):
+            assert batch.next_offset > position, f"{topic} serves {batch.base_offset} at {position}"
             position = batch.next_offset
             own = [one for one in aborted if one[0] < position and one[1] == batch.producer_id]
             if batch.is_control and batch.records and batch.records[0][0] == bytes(4):

@@ -132,11 +132,13 @@ std::optional<Segment::Blocks> Segment::BlocksFrom(Offset offset, std::size_t by
 // Resident pages are verified, too: readahead brings them from the disk unchecked.
 Result<std::size_t> Segment::Load(const StoredBatch& batch) const {
   Block block;
+  format::BatchKey first_key{};
   {
     MutexLock lock(mutex_);
     const auto behind =
         std::ranges::upper_bound(contents_.blocks, batch.index, {}, &Block::first_entry);
     block = *std::prev(behind);
+    first_key = format::EncodeBatchKey(contents_.entries[block.first_entry].last_offset);
   }
   const std::size_t bytes = block.bytes + sst::kTrailerBytes;
   const Status loaded = batch.mapping->Load(block.at, bytes);
@@ -145,7 +147,9 @@ Result<std::size_t> Segment::Load(const StoredBatch& batch) const {
     return Fail(loaded.error().code, "the segment " + file().Name() + ": " + loaded.error().detail);
   }
   const std::string_view text = AsText(batch.mapping->Slice(block.at, bytes));
-  if (!sst::ReadDataBlock(text, sst::Checksum::kVerify)) {
+  // The checksum does not cover the position: a block of another file passes it too.
+  const auto read = sst::ReadDataBlock(text, sst::Checksum::kVerify);
+  if (!read || read->entries.empty() || read->entries.front().key != first_key) {
     DiscardIndex();
     return Fail(Errc::kCorrupt, "damaged block in the segment " + file().Name() +
                                     " at=" + std::to_string(block.at));

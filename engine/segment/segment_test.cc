@@ -155,6 +155,21 @@ TEST_F(SegmentTest, ADamagedBlockIsRefusedWheneverSomebodyAsks) {
   }
 }
 
+TEST_F(SegmentTest, AnIntactBlockWithOtherOffsetsIsRefused) {
+  const auto earlier = Make(1);
+  const auto segment = Segment::Create(directory_, 7, Offset(200)).value();
+  Append(*segment, Offset(200));
+  segment->Publish();
+  std::filesystem::copy_file(directory_->PathOf(earlier->file()),
+                             directory_->PathOf(segment->file()),
+                             std::filesystem::copy_options::overwrite_existing);
+  const auto batch = segment->Find(Offset(200));
+  ASSERT_TRUE(batch.has_value() && batch->has_value());
+  const auto loaded = segment->Load(**batch);
+  ASSERT_FALSE(loaded.has_value());
+  EXPECT_EQ(loaded.error().code, Errc::kCorrupt);
+}
+
 // There may have been batches: the damaged file is to be kept. Behind the end of a mapped file a
 // touch is what it is on a bad sector.
 TEST_F(SegmentTest, AnEndThatCannotBeReadIsDamage) {
