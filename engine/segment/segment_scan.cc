@@ -79,7 +79,10 @@ Result<SegmentScan> ScanMapped(const FileMapping& mapping, const SegmentFile& fi
     const std::optional<Block> block = BlockAt(all.substr(at), scan.end);
     if (!block) {
       const auto next = FindBlock(all, at + 1, scan.end);
-      if (!next && mapping.lost()) scan.damage.push_back({.offset = at, .bytes = all.size() - at});
+      // A crash does not leave an intact block with the wrong offsets.
+      if (!next && (mapping.lost() || sst::ReadDataBlock(all.substr(at), sst::Checksum::kVerify))) {
+        scan.damage.push_back({.offset = at, .bytes = all.size() - at});
+      }
       if (!next) break;
       scan.damage.push_back({.offset = at, .bytes = *next - at});
       at = *next;

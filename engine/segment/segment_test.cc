@@ -168,6 +168,11 @@ TEST_F(SegmentTest, AnIntactBlockWithOtherOffsetsIsRefused) {
   const auto loaded = segment->Load(**batch);
   ASSERT_FALSE(loaded.has_value());
   EXPECT_EQ(loaded.error().code, Errc::kCorrupt);
+
+  const auto scan = ScanSegment(directory_->PathOf(segment->file()), segment->file(),
+                                [](SegmentBlock) { return Status(); });
+  ASSERT_TRUE(scan.has_value());
+  EXPECT_EQ(scan->damage.size(), 1u) << "or a repair would leave it";
 }
 
 // There may have been batches: the damaged file is to be kept. Behind the end of a mapped file a
