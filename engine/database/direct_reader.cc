@@ -59,13 +59,15 @@ class DirectRead {
     is_done_ = next_ >= limits_.upper_bound || view_.bytes >= limits_.bytes_max;
   }
 
-  // `end`: the offset behind the last batch of `blocks`.
+  // `end`: the offset behind the last batch of `blocks`. An offset that is missing from
+  // `contiguous_from` on means that a block of another file is in its place.
   bool ReadBlocks(const std::shared_ptr<const FileMapping>& file, std::span<const std::byte> blocks,
-                  Offset end) {
+                  Offset contiguous_from, Offset end) {
     view_.batches.BeginRun(file, /*is_mapped=*/true);
     sst::DataBlockReader reader(blocks);
     while (WantsBelow(end)) {
       if (!reader.NextBatch()) return false;
+      if (reader.base_offset() > std::max(next_, contiguous_from)) return false;
       // A block of which nothing is returned need not be read, and may be large.
       is_done_ = reader.last_offset() >= next_ && !Fits(reader.batch().size());
       if (is_done_) break;
@@ -127,7 +129,8 @@ class DirectRead {
       const auto blocks = next_ <= listed->first_key
                               ? bytes.first(table->index.at)
                               : sst::DataBlocksFrom(bytes, table->index, next_);
-      may_be_compressed_ = !blocks || !ReadBlocks(table->mapping, *blocks, listed->last_key + 1);
+      may_be_compressed_ =
+          !blocks || !ReadBlocks(table->mapping, *blocks, listed->last_key, listed->last_key + 1);
       if (may_be_compressed_) return false;
     }
     return true;
@@ -152,7 +155,7 @@ class DirectRead {
       const auto blocks = segment.BlocksFrom(next_, limits_.bytes_max - view_.bytes);
       if (!blocks) return false;
       if (limits_.tier == ReadTier::kMemory && !IsResident(blocks->bytes)) return false;
-      if (!ReadBlocks(blocks->mapping, blocks->bytes, blocks->end)) return false;
+      if (!ReadBlocks(blocks->mapping, blocks->bytes, segment.begin(), blocks->end)) return false;
     }
     return true;
   }

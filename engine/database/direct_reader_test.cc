@@ -202,6 +202,16 @@ TEST_F(DirectReaderTest, DamageToAResidentSegmentEndsTheRead) {
   EXPECT_EQ(ReadFrom(Offset(2)), testing::Values{"six"});
 }
 
+TEST_F(DirectReaderTest, AMisplacedBlockOfASegmentIsNotSkipped) {
+  for (const char* value : {"one", "two", "six"}) Append({value});
+  std::string block(std::filesystem::file_size(SegmentPath()) / 3, '\0');
+  std::fstream file(SegmentPath(), std::ios::in | std::ios::out | std::ios::binary);
+  ASSERT_TRUE(file.read(block.data(), std::ssize(block)));
+  ASSERT_TRUE(file.seekp(std::ssize(block)).write(block.data(), std::ssize(block)).flush());
+  EXPECT_EQ(ReadAll(), testing::Values{"one"});
+  EXPECT_FALSE(Read(Offset(1), Everything()).has_value());
+}
+
 TEST_F(DirectReaderTest, AnEventLoopDoesNotReadAnEvictedSegment) {
   Append({"one"});
   const int file = ::open(SegmentPath().c_str(), O_RDWR | O_CLOEXEC);
