@@ -221,7 +221,7 @@ gneiss_test(engine_damage_test
     segment/damaged_segments_test.cc
   DEPS gneiss_engine_testing)
 gneiss_test(engine_recovery_test
-  SOURCES log/log_recovery_test.cc stores/directory_repair_test.cc
+  SOURCES log/log_recovery_test.cc store/damaged_output_test.cc stores/directory_repair_test.cc
   DEPS gneiss_engine_testing)
 gneiss_test(engine_refetch_test SOURCES refetch/file_refetch_test.cc DEPS gneiss_engine_testing)
 gneiss_test(engine_repair_test SOURCES repair/repair_test.cc DEPS gneiss_engine_testing)

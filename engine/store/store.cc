@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/flush.h"
 #include "engine/database/log_check.h"
+#include "engine/files/current_file.h"
 #include "engine/segment/segment_journal.h"
 #include "engine/store/segment_recovery.h"
 
@@ -43,6 +44,13 @@ void RemoveOptionsFiles(const std::filesystem::path& path) {
     if (entry.path().filename().string().starts_with("OPTIONS-")) files.push_back(entry.path());
   }
   for (const std::filesystem::path& file : files) std::filesystem::remove(file, error);
+}
+
+// RocksDB refuses writes once the output of a flush or compaction is damaged or missing, although
+// the WAL and the inputs have all of it. Only the text survives the wrapping of such a status.
+bool IsAboutDamagedFile(const Error& failure) {
+  return failure.detail.contains("Corruption: ") ||
+         failure.detail.contains(".sst: No such file or directory");
 }
 
 }  // namespace
@@ -202,6 +210,11 @@ Status Store::Adopt(std::vector<std::shared_ptr<Family>> families) {
 Status Store::FindDamage() const {
   database_->file_system().synced_sizes().Flush();
   GNEISS_RETURN_IF_ERROR(VerifyColumnFamily(db(), state_->handle()));
+  // Without its MANIFEST the whole disk may be gone, which no restart repairs.
+  if (const Status writable = committer_->health();
+      !writable && IsAboutDamagedFile(writable.error()) && CurrentManifest(path())) {
+    return Fail(Errc::kCorrupt, writable.error().detail);
+  }
   return FindUnusableSegment();
 }
 
