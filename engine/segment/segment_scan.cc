@@ -62,6 +62,17 @@ std::optional<std::size_t> FindBlock(std::string_view file, std::size_t from, Of
   return std::nullopt;
 }
 
+// The size of the intact blocks at the start of `text` whose offsets follow on from `next`.
+std::size_t ConsecutiveBytes(std::string_view text, Offset next) {
+  std::size_t bytes = 0;
+  while (const std::optional<Block> block = BlockAt(text.substr(bytes), next)) {
+    if (block->batches.front().base_offset != next) break;
+    next = block->batches.back().last_offset + 1;
+    bytes += block->bytes;
+  }
+  return bytes;
+}
+
 }  // namespace
 
 Result<SegmentScan> ScanSegment(const std::filesystem::path& path, const SegmentFile& file,
@@ -86,6 +97,15 @@ Result<SegmentScan> ScanMapped(const FileMapping& mapping, const SegmentFile& fi
       if (!next) break;
       scan.damage.push_back({.offset = at, .bytes = *next - at});
       at = *next;
+      continue;
+    }
+    // A segment has no gaps but those that damage leaves, so these blocks belong elsewhere.
+    const Offset base_offset = block->batches.front().base_offset;
+    const bool follows_damage =
+        !scan.damage.empty() && scan.damage.back().offset + scan.damage.back().bytes == at;
+    if (base_offset != scan.end && !follows_damage && file != SegmentFile()) {
+      scan.damage.push_back({.offset = at, .bytes = ConsecutiveBytes(all.substr(at), base_offset)});
+      at += scan.damage.back().bytes;
       continue;
     }
     GNEISS_RETURN_IF_ERROR(take(block->batches));

@@ -30,6 +30,7 @@ struct SegmentScan {
 // each block whose checksum is right, in order, and goes on at the next such block behind each that
 // is not. What no whole block follows is no damage, but what a crash leaves or the index of a
 // sealed one. Errors: kStorage when the file cannot be opened, and whatever `block` returns.
+// With `SegmentFile()` for `file` the offsets may have gaps, as those of an SST do.
 using SegmentBlock = std::span<const SegmentBatch>;
 Result<SegmentScan> ScanSegment(const std::filesystem::path& path, const SegmentFile& file,
                                 const std::function<Status(SegmentBlock)>& block);

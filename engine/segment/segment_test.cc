@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <filesystem>
+#include <fstream>
 #include <iterator>
 #include <string>
 #include <vector>
@@ -173,6 +174,23 @@ TEST_F(SegmentTest, AnIntactBlockWithOtherOffsetsIsRefused) {
                                 [](SegmentBlock) { return Status(); });
   ASSERT_TRUE(scan.has_value());
   EXPECT_EQ(scan->damage.size(), 1u) << "or a repair would leave it";
+}
+
+TEST_F(SegmentTest, AScanSkipsMisplacedBlocksOfLaterOffsets) {
+  const auto segment = Make(4);
+  const auto later = Segment::Create(directory_, 7, Offset(200)).value();
+  for (const int offset : {200, 201}) Append(*later, Offset(offset));
+  const std::filesystem::path path = directory_->PathOf(segment->file());
+  std::fstream(path) << std::ifstream(directory_->PathOf(later->file())).rdbuf();
+
+  std::vector<Offset> kept;
+  const auto scan = ScanSegment(path, segment->file(), [&](SegmentBlock block) {
+    kept.push_back(block.front().base_offset);
+    return Status();
+  });
+  ASSERT_TRUE(scan.has_value());
+  EXPECT_EQ(scan->damage.size(), 1U);
+  EXPECT_EQ(kept, (std::vector{Offset(102), Offset(103)}));
 }
 
 // There may have been batches: the damaged file is to be kept. Behind the end of a mapped file a
