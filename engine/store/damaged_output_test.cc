@@ -68,6 +68,7 @@ class DamagedOutputTest : public testing::LogFixture {
   }
   void ExpectRepairByRestart() {
     EXPECT_FALSE(FindDamageForRestart(*engine_));
+    EXPECT_FALSE(engine_->Close());
     Abandon();
     Open();
     EXPECT_TRUE(FindDamageForRestart(*engine_));
