@@ -21,6 +21,8 @@ case ${CXX:-} in
 esac
 # etcd's Raft library, for the controller quorum.
 raft=(golang-go golang-etcd-server-dev)
+# For .ci/with_jemalloc.sh.
+ci=(libjemalloc2)
 # CPack finds out by them which packages a .deb depends on.
 package=(dpkg-dev file)
 # For the wheel and the jar.
