@@ -8,7 +8,7 @@ option(GNEISS_LIBFUZZER "Build the fuzzers as libFuzzer programs" OFF)
 set(GNEISS_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined or thread")
 option(GNEISS_SANITIZE_LINES "Line numbers in sanitizer reports: a tenth of the build time" ON)
 set(GNEISS_GO_CACHE ${PROJECT_BINARY_DIR}/go-cache CACHE PATH "Go's build cache")
-set(GNEISS_SERVER_OPTIONS "" CACHE STRING "More compiler options for server/")
+set(GNEISS_SERVER_OPTIONS "" CACHE STRING "More compiler options for server/ and the message cases")
 set(GNEISS_ONLY_TESTS "" CACHE STRING "Compile only the GoogleTest entries that match these regexes")
 set(GNEISS_UNITY large CACHE STRING "large, or small: a slower build that needs less memory")
 
