@@ -51,16 +51,17 @@ function(gneiss_long_test name seconds)
   set_tests_properties(${name} PROPERTIES COST ${seconds})
 endfunction()
 
-# gneiss_test(NAME [ALONE] SOURCES a_test.cc ... DEPS target ... [DEFINITIONS name=value ...]
+# gneiss_test(NAME [ALONE] [SLOW] SOURCES a_test.cc ... DEPS target ... [DEFINITIONS name=value ...]
 #             [NEEDS program ...] [ENVIRONMENT name=value ...]): one ctest entry of GoogleTest cases.
 # The entries of a top-level folder share a program, unless they are ALONE. tests/NAME is a link to
-# it, which runs only this entry's cases.
+# it, which runs only this entry's cases. SLOW entries start first.
 function(gneiss_test name)
   string(REPLACE " " "|" only "${GNEISS_ONLY_TESTS}")
   if(NOT GNEISS_TESTS OR (only AND NOT name MATCHES "^(${only})$"))
     return()
   endif()
-  cmake_parse_arguments(ARG "ALONE" "TIMEOUT" "SOURCES;DEPS;DEFINITIONS;NEEDS;ENVIRONMENT" ${ARGN})
+  cmake_parse_arguments(ARG "ALONE;SLOW" "TIMEOUT" "SOURCES;DEPS;DEFINITIONS;NEEDS;ENVIRONMENT"
+    ${ARGN})
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
@@ -85,6 +86,9 @@ function(gneiss_test name)
   add_test(NAME ${name} COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} ${PROJECT_BINARY_DIR}/tests/${name})
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "${ARG_ENVIRONMENT}")
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT})
+  if(ARG_SLOW)
+    set_tests_properties(${name} PROPERTIES COST 100)
+  endif()
   if("${ARG_SOURCES}" MATCHES "simulation_test[.]cc")  # `make soak` runs them from fresh seeds
     set_tests_properties(${name} PROPERTIES LABELS simulation)
   endif()

@@ -92,7 +92,7 @@ gneiss_library(gneiss_engine_testing COLD
 # Eviction of producers has to meet crashes, truncation, moves and compaction.
 set(eviction GNEISS_TINY_PRODUCER_CACHE=1)
 
-gneiss_test(engine_test
+gneiss_test(engine_test SLOW
   SOURCES
     engine_test.cc model_test.cc stored_bytes_test.cc
     api/shipped_batches_test.cc base/rocks_status_test.cc base/sync_directory_test.cc
@@ -134,7 +134,7 @@ gneiss_test(engine_full_disk_test
     stores/descriptors_test.cc stores/full_at_start_test.cc database/database_files_test.cc
   DEPS gneiss_engine_testing)
 
-gneiss_test(engine_cut_test
+gneiss_test(engine_cut_test SLOW
   SOURCES
     deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
     set_aside/set_aside_test.cc store/store_families_test.cc stores/lost_directory_test.cc
