@@ -67,7 +67,7 @@ if(GNEISS_TESTS)
     add_test(NAME lint_cpp_test
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp_test.py)
     # A commit of main at which this entry has passed in .ci/run. Advance it when it gets slow.
-    set(tidy_passed 9cb0daa7)
+    set(tidy_passed f191a19b)
     cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
