@@ -40,7 +40,7 @@ class Writer:
 
     def __init__(self, bootstrap, topics):
         self._topics = topics
-        self._count = 0
+        self.count = 0
         self._failed = []
         self._stopping = threading.Event()
         self._producer = Producer(
@@ -60,16 +60,16 @@ class Writer:
         self._thread.join()
         self._producer.flush(SETTLE_SECONDS)
         assert not self._failed, self._failed[0]
-        return self._count
+        return self.count
 
     def _run(self):
         while not self._stopping.wait(0.05):
             for topic in self._topics:
                 for partition in range(PARTITIONS):
                     self._producer.produce(
-                        topic, str(self._count), partition=partition, on_delivery=self._delivered
+                        topic, str(self.count), partition=partition, on_delivery=self._delivered
                     )
-            self._count += 1
+            self.count += 1
             self._producer.poll(0)
 
     def _delivered(self, error, _):
@@ -156,21 +156,21 @@ class Chaos:
         self._broker = broker
         self._chance = chance
         self._groups = [Group(protocol, broker.bootstrap, clients) for protocol in PROTOCOLS]
+        self._writer = Writer(broker.bootstrap, [group.topic for group in self._groups])
         self.wrong = []
 
     def run(self):
-        writer = Writer(self._broker.bootstrap, [group.topic for group in self._groups])
         try:
             self._start()
             steps = [self._leave, self._kill, self._pause, self._restart_broker]
             self._chance.shuffle(steps)
             for step in [self._join, *steps]:
                 self._measure(step)
-            count = writer.stop()
+            count = self._writer.stop()
             self._wait("the last commits", lambda group: group.has_read(count))
             self._end(count)
         finally:
-            writer.stop()
+            self._writer.stop()
             for group in self._groups:
                 group.close()
 
@@ -226,13 +226,21 @@ class Chaos:
         elif (code := self._broker.stop()) != 0:
             self.wrong.append(f"the broker stopped with exit code {code}")
         self._broker.start()
-        committed = [dict(group.check_commits()) for group in self._groups]
-        self._wait(
-            "commits after the restart",
-            lambda group: group.check_commits() != committed[self._groups.index(group)],
-        )
+        # librdkafka retries an interrupted OffsetCommit up to 100 ms after it has reconnected, and
+        # drops its assignment if the generation has changed by then. So the next rebalance waits:
+        # the first commit shows the reconnect, and two more span a whole commit interval.
+        for _ in range(3):
+            self._wait_for_new_commits()
         self._wait_settled()
         return [math.inf] * len(self._groups)
+
+    def _wait_for_new_commits(self) -> None:
+        """Until each partition has a commit of a record that is not yet written."""
+        count = self._writer.count + 2  # the writer may be in the middle of a round
+        self._wait(
+            "new commits of each partition",
+            lambda group: min(group.check_commits().values(), default=0) >= count,
+        )
 
     def _victim(self):
         return self._chance.choice(sorted(self._groups[0].members))
