@@ -85,6 +85,7 @@ class Group:
         self.protocol = protocol
         self.history = History()
         self.members = {}
+        self.rewinds = []
         self.wrong = []
         self._clients = itertools.cycle(clients)
         self._bootstrap = bootstrap
@@ -117,7 +118,7 @@ class Group:
         )
 
     def check_commits(self):
-        """Committed offsets never go back. Asked of a broker that is away, it says nothing."""
+        """Notes offsets that went back. Asked of a broker that is away, it says nothing."""
         asked = [TopicPartition(self.topic, partition) for partition in range(PARTITIONS)]
         try:
             found = self._reader.committed(asked, ASK_SECONDS)
@@ -126,9 +127,7 @@ class Group:
         for one in found:
             before, now = self._committed.get(one.partition, 0), max(one.offset, 0)
             if now < before:
-                self.wrong.append(
-                    f"partition {one.partition}: the committed offset went from {before} to {now}"
-                )
+                self.rewinds.append(ledger.Rewind(one.partition, before, now))
             self._committed[one.partition] = now
         return self._committed
 
@@ -293,6 +292,7 @@ class Chaos:
                 self._expect_in_order(group, member.leave())
             events = group.history.events()
             group.wrong += ledger.check_owners(events)
+            group.wrong += ledger.check_rewinds(group.history.commits(), group.rewinds)
             group.wrong += ledger.check_records(events, dict.fromkeys(range(PARTITIONS), count))
             self.wrong += [f"{group.name}: {what}" for what in group.wrong]
             print(

@@ -2,6 +2,37 @@
 """What the events of a group must add up to."""
 
 import collections
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from members import Event
+
+
+class Rewind(NamedTuple):
+    """Two successive answers of OffsetFetch, of which the second is lower."""
+
+    partition: int
+    before: int
+    after: int
+
+
+def check_rewinds(commits: Iterable[Event], rewinds: Iterable[Rewind]) -> list[str]:
+    """A committed offset goes back only if one member committed the two offsets in that order.
+
+    librdkafka does so with any broker, when it retries an OffsetCommit behind a newer one.
+    """
+    earlier: dict[tuple[str, int], set[int]] = collections.defaultdict(set)
+    requested: set[Rewind] = set()
+    for commit in commits:
+        (partition,) = commit.partitions
+        offsets = earlier[commit.member, partition]
+        requested |= {Rewind(partition, o, commit.offset) for o in offsets if o > commit.offset}
+        offsets.add(commit.offset)
+    return [
+        f"partition {one.partition}: the committed offset went from {one.before} to {one.after}"
+        for one in rewinds
+        if one not in requested
+    ]
 
 
 def check_owners(events):

@@ -3,7 +3,7 @@
 
 import unittest
 
-from ledger import check_owners, check_records, moves
+from ledger import Rewind, check_owners, check_records, check_rewinds, moves
 from members import Event
 
 
@@ -49,6 +49,18 @@ class LedgerTest(unittest.TestCase):
             read(4, "b", 1),
         ]
         self.assertEqual(check_records(taken_over, {0: 2}), [])
+
+    def test_an_offset_goes_back_only_if_its_member_committed_in_that_order(self) -> None:
+        def faults(*commits: tuple[str, int, int]) -> int:
+            events = [Event(0, member, "committed", (p,), offset) for member, p, offset in commits]
+            return len(check_rewinds(events, [Rewind(partition=0, before=9, after=5)]))
+
+        self.assertEqual(faults(("a", 0, 9), ("a", 0, 5)), 0)
+        self.assertEqual(faults(), 1)
+        self.assertEqual(faults(("a", 0, 5), ("a", 0, 9)), 1, "a lost commit")
+        self.assertEqual(faults(("a", 0, 9), ("b", 0, 5)), 1, "a member that was not fenced")
+        self.assertEqual(faults(("a", 1, 9), ("a", 1, 5)), 1, "another partition")
+        self.assertEqual(faults(("a", 0, 9), ("a", 0, 6)), 1, "another offset")
 
     def test_the_first_assignment_is_no_move(self):
         events = [

@@ -49,6 +49,18 @@ void Rebalanced(rd_kafka_t* consumer, rd_kafka_resp_err_t what,
   Say(lost ? "lost" : "revoked", *partitions);
 }
 
+void ReportCommit(rd_kafka_t*, rd_kafka_resp_err_t error, rd_kafka_topic_partition_list_t* offsets,
+                  void*) {
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+  for (int i = 0; i < offsets->cnt; ++i) {
+    const rd_kafka_topic_partition_t& one = offsets->elems[i];
+    if (one.err != RD_KAFKA_RESP_ERR_NO_ERROR || one.offset < 0) continue;
+    std::printf("committed %lld %d %lld\n", Now(), one.partition,
+                static_cast<long long>(one.offset));
+  }
+  std::fflush(stdout);
+}
+
 Settings SettingsOf(const std::string& group, const std::string& protocol) {
   Settings settings = {{"group.id", group},
                        {"auto.offset.reset", "earliest"},
@@ -69,8 +81,10 @@ Settings SettingsOf(const std::string& group, const std::string& protocol) {
 
 void Run(const Settings& settings, const std::string& topic) {
   const Handle consumer =
-      NewHandle(RD_KAFKA_CONSUMER, settings, nullptr,
-                [](rd_kafka_conf_t* conf) { rd_kafka_conf_set_rebalance_cb(conf, &Rebalanced); });
+      NewHandle(RD_KAFKA_CONSUMER, settings, nullptr, [](rd_kafka_conf_t* conf) {
+        rd_kafka_conf_set_rebalance_cb(conf, &Rebalanced);
+        rd_kafka_conf_set_offset_commit_cb(conf, &ReportCommit);
+      });
   rd_kafka_subscribe(consumer.get(), OnePartition(topic, RD_KAFKA_PARTITION_UA, 0).get());
   while (stopping == 0) {
     const Message message(rd_kafka_consumer_poll(consumer.get(), kMemberPollMs));

@@ -12,13 +12,19 @@ import sys
 import threading
 import time
 
-from confluent_kafka import Consumer
+from confluent_kafka import Consumer, KafkaError, TopicPartition
 
 SESSION_MS = 3000
 
 
 def say(event, partitions):
     print(event, time.monotonic_ns(), ",".join(str(p.partition) for p in partitions), flush=True)
+
+
+def report_commit(error: KafkaError | None, offsets: list[TopicPartition]) -> None:
+    for one in offsets:
+        if error is None and one.error is None and one.offset >= 0:
+            print("committed", time.monotonic_ns(), one.partition, one.offset, flush=True)
 
 
 class Application:
@@ -43,6 +49,7 @@ class Application:
                 "reconnect.backoff.ms": 20,
                 "reconnect.backoff.max.ms": 200,
                 "log_level": 0,
+                "on_commit": report_commit,
                 **settings,
             }
         )

@@ -17,7 +17,7 @@ class Event:
     member: str
     kind: str
     partitions: tuple
-    offset: int = -1  # of a read record
+    offset: int = -1  # of a read record, or of a commit
     value: str = ""
 
 
@@ -27,6 +27,7 @@ class History:
     def __init__(self):
         self._lock = threading.Lock()
         self._events = []
+        self._commits: list[Event] = []
 
     def add(self, event):
         with self._lock:
@@ -36,6 +37,15 @@ class History:
         """In the order of time."""
         with self._lock:
             return sorted(self._events, key=lambda event: event.time)
+
+    def add_commit(self, commit: Event) -> None:
+        with self._lock:
+            self._commits.append(commit)
+
+    def commits(self) -> list[Event]:
+        """The successful commits of librdkafka members, in the order of each one's responses."""
+        with self._lock:
+            return list(self._commits)
 
     def mark(self):
         with self._lock:
@@ -97,6 +107,11 @@ class Member:
             if kind == "read":
                 self._history.add(
                     Event(int(when), self.name, kind, (int(rest[0]),), int(rest[1]), rest[2])
+                )
+                continue
+            if kind == "committed":
+                self._history.add_commit(
+                    Event(int(when), self.name, kind, (int(rest[0]),), int(rest[1]))
                 )
                 continue
             partitions = tuple(map(int, rest[0].split(","))) if rest else ()
