@@ -115,9 +115,10 @@ class Member:
                 )
                 continue
             partitions = tuple(map(int, rest[0].split(","))) if rest else ()
+            # The history comes first: a step counts its moves as soon as owned() has changed.
+            self._history.add(Event(int(when), self.name, kind, partitions))
             self._owned = (
                 self._owned | set(partitions)
                 if kind == "assigned"
                 else self._owned - set(partitions)
             )
-            self._history.add(Event(int(when), self.name, kind, partitions))
