@@ -22,6 +22,7 @@ ALL = [
     "test_join",
     "test_links",
     "test_followers",
+    "test_stale_leader",
     "test_throttle",
     "test_failover",
     # It compares the bytes of compacted topics. The next one has a store salvaged, which flushes

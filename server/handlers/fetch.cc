@@ -171,6 +171,7 @@ PartitionLookup LookAtFollowed(const Broker& broker, const FetchTarget& target,
 
 Look LookUp(const Broker& broker, const Access& access, const FetchScope& scope,
             const Terms& terms) {
+  const bool may_be_stale = broker.metadata().MayBeStale();
   Look look{.finder = PartitionFinder(broker.partitions(), broker.metadata().image(),
                                       broker.config().node_id, access, AclOperation::kRead),
             .items = {},
@@ -188,6 +189,8 @@ Look LookUp(const Broker& broker, const Access& access, const FetchScope& scope,
       found = {nullptr, terms.refusal};
     FetchItem& item = look.items.emplace_back(&target, std::move(found.partition), found.error);
     look.has_copies = look.has_copies || CopyFetch::IsCopy(item);
+    item.may_be_stale =
+        may_be_stale && item.partition != nullptr && item.partition->is_replicated();
     if (terms.rack.empty() || item.partition == nullptr) continue;
     item.preferred_replica = ReplicaNear(*item.partition, target, terms, broker);
   }
@@ -202,6 +205,7 @@ bool WatchAll(const Look& look, FetchBound bound, FetchWaiter& waiter) {
     any = true;
     if (look.items[i].error != ErrorCode::kNone) continue;  // a cache whose log was not read
     const FetchedPartition& answer = look.answers[i];
+    if (answer.error == ErrorCode::kNotLeaderOrFollower) continue;  // the metadata may be stale
     if (answer.awaits_download) {
       waiter.WatchRemote(*look.items[i].partition->log, look.items[i].target->fetch_offset);
       continue;

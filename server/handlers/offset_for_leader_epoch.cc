@@ -44,11 +44,17 @@ boost::asio::awaitable<OffsetForLeaderEpochResponse::EpochEndOffset> EndOf(
     const OffsetForLeaderEpochRequest::OffsetForLeaderPartition& asked) {
   OffsetForLeaderEpochResponse::EpochEndOffset answer;
   answer.partition = asked.partition;
+  const bool may_be_stale = broker.metadata().MayBeStale();
   const PartitionLookup found = finder.FindInEpoch(topic, PartitionId(asked.partition),
                                                    LeaderEpoch(asked.current_leader_epoch));
   answer.error_code = ToWire(found.error);
   if (found.error != ErrorCode::kNone) co_return answer;
   const LeaderEpoch epoch(asked.leader_epoch);
+  if (may_be_stale && found.partition->is_replicated() && epoch > found.partition->leader_epoch) {
+    // The epoch may be that of a newer leader. "No such epoch" would reset the consumer.
+    answer.error_code = ToWire(ErrorCode::kNotLeaderOrFollower);
+    co_return answer;
+  }
   const engine::EpochEnd end = replica >= BrokerId(0)
                                    ? found.partition->log->EndOffsetForEpoch(epoch)
                                    : co_await EndForConsumer(broker, found.partition, epoch);

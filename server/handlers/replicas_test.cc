@@ -21,6 +21,7 @@
 #include "server/handlers/fetch.h"
 #include "server/handlers/fetch_write_batches.h"
 #include "server/handlers/list_offsets.h"
+#include "server/handlers/offset_for_leader_epoch.h"
 #include "server/handlers/produce.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -47,6 +48,17 @@ class OnePartition final : public PartitionTable {
   PartitionPtr partition_;
 };
 
+class StaleMetadata final : public MetadataSource {
+ public:
+  explicit StaleMetadata(MetadataImagePtr image) : image_(std::move(image)) {}
+  MetadataImagePtr image() const override { return image_; }
+  bool MayBeStale() const override { return true; }
+  void Subscribe(Subscriber) override {}
+
+ private:
+  MetadataImagePtr image_;
+};
+
 // A broker with another table.
 class BrokerWith final : public Broker {
  public:
@@ -56,12 +68,13 @@ class BrokerWith final : public Broker {
   }
 
   void ForbidAll() { config_.authorizer.enabled = true; }
+  void LoseControllers() { stale_ = std::make_unique<StaleMetadata>(other_.metadata().image()); }
 
   const BrokerConfig& config() const override { return config_; }
   const std::string& cluster_id() const override { return other_.cluster_id(); }
   Clock& clock() const override { return other_.clock(); }
   engine::Engine& engine() const override { return other_.engine(); }
-  MetadataSource& metadata() const override { return other_.metadata(); }
+  MetadataSource& metadata() const override { return stale_ ? *stale_ : other_.metadata(); }
   Controller& controller() const override { return other_.controller(); }
   DeletedNames& deleted_names() const override { return other_.deleted_names(); }
   PartitionTable& partitions() const override { return partitions_; }
@@ -82,6 +95,7 @@ class BrokerWith final : public Broker {
   Broker& other_;
   PartitionTable& partitions_;
   BrokerConfig config_;
+  std::unique_ptr<MetadataSource> stale_;
 };
 
 // The partition t-0, led by us, with a follower whose part the test plays.
@@ -197,6 +211,73 @@ class ReplicasTest : public DataTest {
   std::vector<std::unique_ptr<FakeRequest>> requests_;
   boost::asio::io_context loop_{1};
 };
+
+// The log has one committed record.
+class StaleLeaderTest : public ReplicasTest {
+ protected:
+  StaleLeaderTest() {
+    Lead({kSelf});
+    EXPECT_EQ(CodeOf(BeginProduce()), ErrorCode::kNone);
+  }
+
+  Fetched FetchFrom(std::int64_t offset, std::int32_t last_fetched_epoch = -1) {
+    protocol::FetchRequest request = FetchRequestFor("", 0, offset);
+    request.rack_id = "any";  // so that a follower serves it
+    request.topics[0].topic_id = topic_id_;
+    request.topics[0].partitions[0].last_fetched_epoch = last_fetched_epoch;
+    return Ask<FetchHandler>(request, 18).responses.at(0).partitions.at(0);
+  }
+  ErrorCode Validate(std::int32_t epoch) {
+    protocol::OffsetForLeaderEpochRequest request;
+    request.topics.push_back({.topic = "t", .partitions = {{.leader_epoch = epoch}}});
+    const auto response = Ask<OffsetForLeaderEpochHandler>(request, 4);
+    return protocol::ErrorCodeFromWire(response.topics.at(0).partitions.at(0).error_code);
+  }
+
+  const std::int32_t next_epoch_ = epoch_.value() + 1;
+};
+
+TEST_F(StaleLeaderTest, OnlyFreshMetadataResetAConsumerThatIsAhead) {
+  EXPECT_EQ(CodeOf(FetchFrom(2)), ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(CodeOf(FetchFrom(1, next_epoch_)), ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(Validate(next_epoch_), ErrorCode::kNone);
+  with_replicas_.LoseControllers();
+  EXPECT_EQ(CodeOf(FetchFrom(2)), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(FetchFrom(2).current_leader.leader_id, -1);
+  EXPECT_EQ(CodeOf(FetchFrom(1, next_epoch_)), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(Validate(next_epoch_), ErrorCode::kNotLeaderOrFollower);
+  FollowAnother();
+  EXPECT_EQ(CodeOf(FetchFrom(0)), ErrorCode::kNone);
+  EXPECT_EQ(CodeOf(FetchFrom(2)), ErrorCode::kNotLeaderOrFollower);
+}
+
+TEST_F(StaleLeaderTest, OtherConsumersAreServedAsBefore) {
+  with_replicas_.LoseControllers();
+  EXPECT_FALSE(FetchFrom(0).records->empty());
+  EXPECT_EQ(CodeOf(FetchFrom(1, epoch_.value())), ErrorCode::kNone);
+  EXPECT_EQ(CodeOf(FetchFrom(-1)), ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(Validate(epoch_.value()), ErrorCode::kNone);
+}
+
+TEST_F(StaleLeaderTest, TheOnlyReplicaHasNoSuccessor) {
+  auto alone = std::make_shared<Partition>(*table_.FindReplica("t", {}));
+  alone->replicas = nullptr;
+  table_.Set(std::move(alone));
+  with_replicas_.LoseControllers();
+  EXPECT_EQ(CodeOf(FetchFrom(2)), ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(Validate(next_epoch_), ErrorCode::kNone);
+}
+
+TEST_F(StaleLeaderTest, TheErrorIsDelayedLikeAnEmptyResponse) {
+  with_replicas_.LoseControllers();
+  protocol::FetchRequest request = FetchRequestFor("t", 0, 2);
+  request.min_bytes = 1;
+  request.max_wait_ms = 20;
+  const TimePoint deadline = Clock::System().Now() + std::chrono::milliseconds(request.max_wait_ms);
+  EXPECT_EQ(CodeOf(Ask<FetchHandler>(request, 11).responses.at(0).partitions.at(0)),
+            ErrorCode::kNotLeaderOrFollower);
+  EXPECT_GE(Clock::System().Now(), deadline);
+}
 
 TEST_F(ReplicasTest, AcksAllWaitsForTheReplicasInSync) {
   Lead({kSelf, kFollower});

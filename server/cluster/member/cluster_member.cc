@@ -42,6 +42,8 @@ using std::chrono::milliseconds;
 constexpr milliseconds kSilentSearch{1000};
 // A call that finds no controller returns after this, so that the log says it.
 constexpr milliseconds kPollMax{5000};
+// Twice what two idle metadata fetches take, and well below a broker's session.
+constexpr milliseconds kMetadataAgeMax{2000};
 // Between two looks whether there is something to keep.
 constexpr milliseconds kKeepInterval{1000};
 // After metadata that cannot be read: somebody has to do something about it.
@@ -280,6 +282,8 @@ MetadataImagePtr ClusterMember::image() const {
   return image_;
 }
 
+bool ClusterMember::MayBeStale() const { return PauseDetector::Now() >= fresh_until_.load(); }
+
 void ClusterMember::Start() {
   directory_reports_ =
       std::make_unique<DirectoryReports>(quorum_, parts_.peers, parts_.config.node_id,
@@ -304,6 +308,7 @@ void ClusterMember::Run() {
       SetPublishing(Clock::System().Now());
       Publish(*polled);
       SetPublishing(std::nullopt);
+      fresh_until_ = asked + kMetadataAgeMax;
       if (parts_.pause_detector != nullptr) parts_.pause_detector->HeardNews(asked);
       NoteNews();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -75,6 +76,7 @@ class ClusterMember final : public MetadataSource {
   bool IsRemoved(const Uuid& topic_id) const { return removed_topics_.contains(topic_id); }
 
   MetadataImagePtr image() const override EXCLUDES(image_mutex_);
+  bool MayBeStale() const override;
   void Subscribe(Subscriber subscriber) override { subscribers_.push_back(std::move(subscriber)); }
   // What is known of the log directories. Threads: any, until Stop has returned.
   struct Directories {
@@ -153,6 +155,8 @@ class ClusterMember final : public MetadataSource {
   Offset applied_ GUARDED_BY(image_mutex_){-1};        // all subscribers have acted on it
   bool is_unfenced_ GUARDED_BY(image_mutex_) = false;  // as of applied_
   CondVar has_applied_;
+  // Set when a metadata fetch has been applied, counting from when it was sent.
+  std::atomic<PauseDetector::Time> fresh_until_ = PauseDetector::Time(0);
 
   Mutex publishing_mutex_;
   std::optional<TimePoint> publishing_since_ GUARDED_BY(publishing_mutex_);

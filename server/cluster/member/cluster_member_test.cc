@@ -162,6 +162,22 @@ TEST_F(ClusterMemberTest, ItServesOnlyWhenItsOwnUnfencingIsApplied) {
   member->Stop();
 }
 
+TEST_F(ClusterMemberTest, MetadataAreStaleUnlessARecentFetchIsApplied) {
+  const auto member = Join().value();
+  std::promise<void> release;
+  member->Subscribe([released = release.get_future().share()](const auto&, const auto& after) {
+    if (after.FindTopic("b") != nullptr) released.wait();
+  });
+  EXPECT_TRUE(member->MayBeStale());
+  member->Start();
+  EXPECT_TRUE(engine::testing::ComesTrue([&] { return !member->MayBeStale(); }));
+  quorum_.Write({Topic("b")});
+  EXPECT_TRUE(engine::testing::ComesTrue([&] { return member->MayBeStale(); }));
+  release.set_value();
+  EXPECT_TRUE(engine::testing::ComesTrue([&] { return !member->MayBeStale(); }));
+  member->Stop();
+}
+
 TEST_F(ClusterMemberTest, ItTellsWhatOthersHaveToKnow) {
   config_.advertised_listeners = {{"PLAINTEXT", {}, "broker.example", 0}};
   config_.rack = "r1";

@@ -85,7 +85,8 @@ FetchAnswerWriter::Partition FetchAnswerWriter::PartitionOf(const FetchItem& ite
   }
   auto& records = out.records.emplace();  // never null
   for (Fragment& run : std::move(answer.view.batches).ToFragments()) records.Append(std::move(run));
-  if (answer.error == ErrorCode::kNotLeaderOrFollower ||
+  // A stale hint would send the client back here, without a refresh of its metadata.
+  if ((answer.error == ErrorCode::kNotLeaderOrFollower && !item.may_be_stale) ||
       answer.error == ErrorCode::kFencedLeaderEpoch) {
     AddLeader(*item.target, out);
   }

@@ -25,6 +25,12 @@ bool IsUrgent(ErrorCode error) {
          error == ErrorCode::kInconsistentTopicId;
 }
 
+bool MayComeFromNewerLeader(const FetchItem& item, Offset log_end) {
+  return item.may_be_stale && !item.may_be_ahead &&
+         (item.target->fetch_offset > log_end ||
+          item.target->last_fetched_epoch > item.partition->leader_epoch);
+}
+
 // One for each item; without a partition any.
 std::vector<Offset> StableAtOnce(std::span<const FetchItem> items) {
   std::vector<const engine::PartitionLog*> logs;
@@ -94,6 +100,11 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
   }
   // Taken before the read: what the answer says of the ends is never more than it could read.
   engine::LogOffsets offsets = OffsetsOf(item);
+  if (MayComeFromNewerLeader(item, offsets.log_end)) {
+    // OFFSET_OUT_OF_RANGE would reset the consumer. The response waits, or it would retry at once.
+    answer.error = ErrorCode::kNotLeaderOrFollower;
+    return Outcome::kRead;
+  }
   // The leader epochs of a copy say nothing about upstream's log.
   const bool has_epochs = !item.may_be_ahead || limits_.bound == FetchBound::kLogEnd;
   const LeaderEpoch last = item.target->last_fetched_epoch;
@@ -249,7 +260,7 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
     if (answer.awaits_download) return Outcome::kRead;
     answer = FetchedPartition();
     // Another replica will repair it or lead, and consumers do not retry after CORRUPT_MESSAGE.
-    const bool is_replicated = item.partition->replicas != nullptr || !item.partition->leads;
+    const bool is_replicated = item.partition->is_replicated();
     const Errc code = view.error().code;
     Refuse(ToKafka(code == Errc::kCorrupt && is_replicated ? Errc::kStorage : code), answer);
     return Outcome::kRead;

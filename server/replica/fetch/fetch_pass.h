@@ -41,6 +41,7 @@ struct FetchItem {
   ErrorCode error = ErrorCode::kNone;
   BrokerId preferred_replica{-1};  // who is to be asked instead; -1: nobody
   bool may_be_ahead = false;       // an offset beyond the log end waits, and is not out of range
+  bool may_be_stale = false;       // a leader that this broker has not heard of may have more
 };
 
 // FetchPass reads the partitions of a fetch once, in their order, within its limits. It begins on

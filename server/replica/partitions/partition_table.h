@@ -37,6 +37,8 @@ struct Partition {
   std::shared_ptr<TopicTraffic> traffic = nullptr;  // of the topic
   bool leads = true;                                // else it follows another broker
   std::shared_ptr<ReplicaSet> replicas = nullptr;   // where it leads others; null: there are none
+
+  bool is_replicated() const { return replicas != nullptr || !leads; }
 };
 using PartitionPtr = std::shared_ptr<const Partition>;
 
