@@ -85,7 +85,8 @@ class Group:
         self.protocol = protocol
         self.history = History()
         self.members = {}
-        self.rewinds = []
+        self.is_reconnecting = False
+        self.rewinds = []  # while reconnecting; judged at the end, when all commits are reported
         self.wrong = []
         self._clients = itertools.cycle(clients)
         self._bootstrap = bootstrap
@@ -126,8 +127,12 @@ class Group:
             return self._committed
         for one in found:
             before, now = self._committed.get(one.partition, 0), max(one.offset, 0)
-            if now < before:
+            if now < before and self.is_reconnecting:
                 self.rewinds.append(ledger.Rewind(one.partition, before, now))
+            elif now < before:
+                self.wrong.append(
+                    f"partition {one.partition}: the committed offset went from {before} to {now}"
+                )
             self._committed[one.partition] = now
         return self._committed
 
@@ -220,6 +225,8 @@ class Chaos:
 
     def _restart_broker(self):
         """Whatever moves: a broker that is away for longer than a session may lose members."""
+        for group in self._groups:
+            group.is_reconnecting = True
         if self._chance.random() < 0.5:
             self._broker.kill()
         elif (code := self._broker.stop()) != 0:
@@ -231,6 +238,8 @@ class Chaos:
         for _ in range(3):
             self._wait_for_new_commits()
         self._wait_settled()
+        for group in self._groups:
+            group.is_reconnecting = False
         return [math.inf] * len(self._groups)
 
     def _wait_for_new_commits(self) -> None:
