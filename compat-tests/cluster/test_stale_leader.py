@@ -3,10 +3,9 @@
 
 from confluent_kafka import Consumer, KafkaError, TopicPartition
 
-from harness.cluster import SETTLE_SECONDS, links
+from harness.cluster import SETTLE_SECONDS, broker_kinds, links
 from harness.cluster_case import ClusterCase
 from harness.workload import create_topic
-from test_absence import has_stores
 
 POSITION = 2  # of a consumer that has read from the new leader; the old log ends at 1
 
@@ -17,8 +16,8 @@ class StaleLeaderTest(ClusterCase):
         active = self.cluster.active_controller()
         replicas = sorted(self.cluster.brokers, key=lambda one: one == active)[:3]
         self.old, self.new = (self.cluster.brokers[one] for one in replicas[:2])
-        if not has_stores(self.old):
-            self.skipTest("a Java broker resets the consumer")
+        if broker_kinds()[self.old.id - 1] != "gneiss":
+            self.skipTest("Java brokers and older releases reset the consumer")
         self.topic = self.unique("stale")
         create_topic(self.bootstrap, self.topic, 1)
         self.cluster.move_leader(self.topic, replicas)
@@ -37,18 +36,20 @@ class StaleLeaderTest(ClusterCase):
             "the old leader to doubt its metadata",
         )
         self.assertEqual(self.fetch_error(self.old.id, 0), 0)
+        epoch = self.current("LeaderEpoch")
+        self.assertEqual(self.validation_error(epoch), KafkaError.NOT_LEADER_FOR_PARTITION)
         self.cluster.wait_for(
             lambda: self.fetch_error(self.new.id, 99) == KafkaError.OFFSET_OUT_OF_RANGE,
             "the new leader to reject an offset that does not exist",
         )
 
-        # With a leader epoch a consumer begins with OffsetForLeaderEpoch, and else with Fetch.
-        consumers = [self.consumer_at_old_leader(e) for e in (-1, self.current("LeaderEpoch"))]
+        consumers = [self.consumer_at_old_leader(one) for one in (-1, epoch)]
         early = [one.consume(1, 1) for one in consumers]  # it may find the new leader by itself
         self.cluster.network.heal()
         first = [
-            (messages or one.consume(1, SETTLE_SECONDS))[0].offset()
+            message.error() or message.offset()
             for one, messages in zip(consumers, early, strict=True)
+            for message in messages or one.consume(1, SETTLE_SECONDS)
         ]
         self.assertEqual(first, [POSITION, POSITION])
 
@@ -60,6 +61,11 @@ class StaleLeaderTest(ClusterCase):
         topics = [{"Topic": self.topic, "Partitions": [partition]}]
         response = self.cluster.ask("Fetch", 12, broker, Topics=topics)
         return int(response["Responses"][0]["Partitions"][0]["ErrorCode"])
+
+    def validation_error(self, epoch: int) -> int:
+        topics = [{"Topic": self.topic, "Partitions": [{"Partition": 0, "LeaderEpoch": epoch}]}]
+        response = self.cluster.ask("OffsetForLeaderEpoch", 4, self.old.id, Topics=topics)
+        return int(response["Topics"][0]["Partitions"][0]["ErrorCode"])
 
     def consumer_at_old_leader(self, leader_epoch: int) -> Consumer:
         consumer = Consumer(
