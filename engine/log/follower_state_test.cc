@@ -8,6 +8,7 @@
 
 #include "engine/log/log_invariants.h"
 #include "engine/testing/comes_true.h"
+#include "engine/testing/copy_live_directory.h"
 #include "engine/testing/damage.h"
 #include "engine/testing/log_fixture.h"
 #include "engine/testing/replicated_log.h"
@@ -131,8 +132,7 @@ TEST_F(FollowerLogTest, KillDuringAnErasureLeavesNoBatchesWithoutTheirState) {
     Commit commit;
     commit.admission = committer.AdmitAlways();
     commit.done = [&](const Status&) {
-      std::filesystem::copy(FollowerStore()->path(), killed.path(),
-                            std::filesystem::copy_options::recursive);
+      EXPECT_TRUE(testing::CopyLiveDirectory(FollowerStore()->path(), killed.path()));
     };
     committer.Enqueue(std::move(commit));
     engine_->DropPartition(replica_, topic_id_);
