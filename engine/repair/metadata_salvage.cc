@@ -31,7 +31,7 @@ Result<bool> MetadataSalvage::Check() {
     std::error_code error;
     if (std::filesystem::exists(table, error) && !Descriptor(table, O_RDONLY).ok())
       return FromSystem({errno, std::generic_category()}, "open " + table.string());
-    TableScan scan = CheckTable(table, MetadataOptions());
+    TableScan scan = CheckTable(table);
     if (scan.imported) scan.damage = "another file has taken its name";
     if (!scan.damage.empty()) damaged_.push_back({table.filename(), "", scan.damage});
   }

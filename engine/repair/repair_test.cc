@@ -18,9 +18,11 @@
 #include <string>
 
 #include "engine/files/store_directories.h"
+#include "engine/files/unreadable_table.h"
 #include "engine/repair/table_scan.h"
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
+#include "engine/testing/copy_live_directory.h"
 #include "engine/testing/replicated_log.h"
 #include "engine/testing/temp_dir.h"
 
@@ -370,7 +372,7 @@ class RepairSegmentsTest : public RepairTest {
     WriteInOrder(0, kRecords / 2);
     EXPECT_TRUE(engine->stores().front()->TakeAllSegmentsOver());
     WriteInOrder(kRecords / 2, kRecords);
-    fs::copy(live.path(), killed_.path(), fs::copy_options::recursive);
+    EXPECT_TRUE(testing::CopyLiveDirectory(live.path(), killed_.path()));
     logs_.clear();
   }
 
@@ -466,6 +468,18 @@ TEST_F(RepairSegmentsTest, ABitFlippedAnywhereCostsNoMoreThanItsBlock) {
   }
 }
 
+// RocksDB's block cache has the same key for a file and its copies.
+TEST_F(RepairSegmentsTest, DamagedIndexIsFoundAfterAnIntactCopyWasRead) {
+  const testing::TempDir copy;
+  fs::copy(killed_.path(), copy.path(), fs::copy_options::recursive);
+  const fs::path file = FilesOf(StorePath(), ".sst").front();
+  FlipBit(file, 8 * FooterOf(file).value().index.at);
+  ASSERT_FALSE(RepairStore({.store = copy / "store-00"}).value().damaged);
+  const auto report = RepairIt();
+  EXPECT_TRUE(report->lost.empty());
+  CheckRepaired(killed_.path(), *report);
+}
+
 // No checksum covers the footer, and RocksDB parses the properties before it verifies theirs.
 TEST_F(RepairSegmentsTest, EachBitFlippedAtTheEndOfATableIsFound) {
   const auto tail = static_cast<std::uintmax_t>(FromEnvironment("GNEISS_FLIP_TAIL_BYTES", 128));
@@ -474,10 +488,10 @@ TEST_F(RepairSegmentsTest, EachBitFlippedAtTheEndOfATableIsFound) {
     const std::uintmax_t size = fs::file_size(file);
     for (std::uintmax_t bit = 8 * (size - std::min(size, tail)); bit < 8 * size; ++bit) {
       FlipBit(file, bit);
-      EXPECT_NE(CheckTable(file, {}).damage, "") << "bit " << bit << " of " << size << " bytes";
+      EXPECT_NE(CheckTable(file).damage, "") << "bit " << bit << " of " << size << " bytes";
       FlipBit(file, bit);
     }
-    EXPECT_EQ(CheckTable(file, {}).damage, "");
+    EXPECT_EQ(CheckTable(file).damage, "");
   }
 }
 

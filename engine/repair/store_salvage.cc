@@ -184,7 +184,7 @@ StoreSalvage::Tables StoreSalvage::CheckTables() {
     const auto listed = manifest_.tables.find(file.filename());
     const bool is_listed = listed != manifest_.tables.end();
     if (is_listed ? listed->second.family.empty() : is_manifest_intact_) continue;
-    TableScan scan = CheckTable(file, table_options_);
+    TableScan scan = CheckTable(file);
     if (!is_listed && scan.is_unfinished && FileNumberOf(file.filename()) > oldest_wal) continue;
     if (is_listed && IsAnotherTable(file, scan, listed->second)) {
       replaced_.insert(file.filename());

@@ -29,7 +29,7 @@ Status StoreSalvage::CheckSegments() {
           {file, DamageText(damage), !file.sealed && MayBeUnwritten(path, damage)});
     }
     if (!file.sealed || !scan.damage.empty()) continue;
-    const TableScan table = CheckTable(path, table_options_);  // its index may be damaged, too
+    const TableScan table = CheckTable(path);  // its index may be damaged, too
     if (!table.damage.empty()) segment_damage_.push_back({file, table.damage});
   }
   return {};

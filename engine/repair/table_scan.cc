@@ -174,9 +174,10 @@ TableScan FromProperties(const std::filesystem::path& file,
 
 }  // namespace
 
-TableScan CheckTable(const std::filesystem::path& file, const rocksdb::Options& options) {
+TableScan CheckTable(const std::filesystem::path& file) {
   TableScan scan;
-  rocksdb::SstFileReader reader(options);
+  // Not a store's options: their block cache may hold the index of an intact copy of the file.
+  rocksdb::SstFileReader reader{rocksdb::Options()};
   rocksdb::Status status = OpenTable(file, reader);
   if (status.ok()) {
     const auto properties = reader.GetTableProperties();

@@ -29,7 +29,7 @@ struct TableScan {
 };
 
 // Reads a whole SST file and checks every block.
-TableScan CheckTable(const std::filesystem::path& file, const rocksdb::Options& options);
+TableScan CheckTable(const std::filesystem::path& file);
 
 // What its properties tell of an SST; nothing where it has none, as one that was being written.
 std::optional<TableScan> DescribeTable(const std::filesystem::path& file);

@@ -29,7 +29,7 @@ Status ReadSetAside(const SetAsideEntry& entry, const SetAsideVisitor& visit) {
 Result<std::vector<std::string>> FindDamagedFiles(const SetAsideEntry& entry) {
   GNEISS_ASSIGN_OR_RETURN(const auto files, FilesOfEntry(entry.path));
   const auto is_intact = [](const std::filesystem::path& file) {
-    if (file.extension() == ".sst") return CheckTable(file, rocksdb::Options()).damage.empty();
+    if (file.extension() == ".sst") return CheckTable(file).damage.empty();
     const auto scan = ScanSegment(file, SegmentFile(), [](SegmentBlock) { return Status(); });
     return scan && scan->damage.empty();
   };
