@@ -69,7 +69,7 @@ class JoinClusterTest : public ::testing::Test {
     config_.quorum.emplace();
     config_.quorum->servers = {quorum_.address()};
     config_.quorum->heartbeat_interval = milliseconds(10);
-    config_.quorum->registration_timeout = milliseconds(500);
+    config_.quorum->registration_timeout = FakeQuorum::kPatience;
   }
 
   void Append(std::int32_t partition, const Values& values,

@@ -26,10 +26,10 @@ using ::testing::HasSubstr;
 
 constexpr milliseconds kShort{50};
 
-QuorumConfig Config() {
+QuorumConfig Config(milliseconds registration_timeout = FakeQuorum::kPatience) {
   QuorumConfig config;
   config.heartbeat_interval = milliseconds(10);
-  config.registration_timeout = milliseconds(300);
+  config.registration_timeout = registration_timeout;
   return config;
 }
 
@@ -53,7 +53,9 @@ class BrokerLifecycleTest : public ::testing::Test {
   }
   std::string Refusal(ErrorCode code) {
     quorum_.AnswerRegistrations(code);
-    const Status registered = lifecycle_.Register();
+    // The timeout only ends retries, so the first attempt may take longer.
+    BrokerLifecycle lifecycle(controller_, {}, Config(kShort), Registration(), {});
+    const Status registered = lifecycle.Register();
     return registered ? "registered" : registered.error().detail;
   }
 
@@ -93,6 +95,7 @@ TEST_F(BrokerLifecycleTest, WithoutControllersNobodyWaitsLongForThemToLetItGo) {
 TEST_F(BrokerLifecycleTest, WhoLacksMetadataIsNotLetToServe) {
   Join();
   metadata_ = -1;
+  quorum_.WaitForHeartbeat([](const auto& beat) { return beat.current_metadata_offset == -1; });
   lifecycle_.Serve();
   EXPECT_FALSE(lifecycle_.WaitUntilServing(kShort));
   metadata_ = lifecycle_.epoch();

@@ -76,7 +76,7 @@ class ClusterMemberTest : public ::testing::Test {
     config_.quorum.emplace();
     config_.quorum->servers = {quorum_.address()};
     config_.quorum->heartbeat_interval = milliseconds(10);
-    config_.quorum->registration_timeout = milliseconds(500);
+    config_.quorum->registration_timeout = FakeQuorum::kPatience;
     quorum_.Write({Topic("a")});
   }
 
@@ -104,6 +104,20 @@ class ClusterMemberTest : public ::testing::Test {
   std::string Refusal() {
     const auto joined = Join();
     return joined ? "joined" : joined.error().detail;
+  }
+  // For an error that is retried until the registration times out. The same timeout bounds the
+  // steps before, so it grows until they fit.
+  std::string RefusalAfterRetries(MemoryMetadataLog& log,
+                                  std::optional<std::int64_t> clean_epoch = {}) const {
+    BrokerConfig config = config_;
+    for (milliseconds timeout(300); timeout < FakeQuorum::kPatience; timeout *= 2) {
+      config.quorum->registration_timeout = timeout;
+      const auto joined = ClusterMember::Join(
+          {.config = config, .log = log, .listeners = {}, .clean_epoch = clean_epoch});
+      if (joined) return "joined";
+      if (joined.error().code != Errc::kTimedOut) return joined.error().detail;
+    }
+    return "timed out";
   }
   // Until the image has the topic; applied by the subscriber, as everything else would.
   void WaitFor(const std::string& topic) {
@@ -221,7 +235,7 @@ TEST_F(ClusterMemberTest, ADirectoryBelongsToOneNodeOfOneCluster) {
 
 TEST_F(ClusterMemberTest, ANewDirectoryWhoseIdIsInUseMayTakeAnother) {
   quorum_.AnswerRegistrations(ErrorCode::kDuplicateBrokerRegistration);
-  EXPECT_THAT(Refusal(), HasSubstr("give this one a unique id"));
+  EXPECT_THAT(RefusalAfterRetries(log_), HasSubstr("give this one a unique id"));
   quorum_.AnswerRegistrations(ErrorCode::kNone);
   config_.node_id = BrokerId(8);
   EXPECT_EQ(Refusal(), "joined");
@@ -256,12 +270,11 @@ TEST_F(ClusterMemberTest, ALastRunThatHasDiedIsReported) {
       });
   quorum_.AnswerRegistrations(ErrorCode::kDuplicateBrokerRegistration);
   MemoryMetadataLog other;
-  const auto refused = ClusterMember::Join({.config = config_, .log = other, .listeners = {}});
-  ASSERT_FALSE(refused.has_value());
-  EXPECT_THAT(refused.error().detail, HasSubstr("another broker of this id is running"));
-  EXPECT_FALSE(Join(41).has_value());
+  const auto is_duplicate = HasSubstr("another broker of this id is running");
+  EXPECT_THAT(RefusalAfterRetries(other), is_duplicate);
+  EXPECT_THAT(RefusalAfterRetries(log_, 41), is_duplicate);
   config_.log_dirs = {backup.path()};  // with the same metadata database, so the same ids
-  EXPECT_THAT(Refusal(), HasSubstr("another broker of this id is running"));
+  EXPECT_THAT(RefusalAfterRetries(log_), is_duplicate);
   config_.log_dirs = {original.path()};
   EXPECT_EQ(reports, 0);
   EXPECT_TRUE(Join().has_value());
@@ -279,13 +292,12 @@ TEST_F(ClusterMemberTest, AVotersAddressWinsOverTheAdvertisedOne) {
 TEST_F(ClusterMemberTest, AControllerWhoseAdvertisedAddressFailsIsReachedByTheBootstrapOne) {
   const testing::FakeNode advertised;  // closes every connection
   Advertise(advertised.port());
-  config_.quorum->registration_timeout = FakeQuorum::kPatience;
   EXPECT_EQ(Refusal(), "joined");
 }
 
 TEST_F(ClusterMemberTest, WithClusterActionAloneTheFirstBrokerNeedsTheClusterIdOnce) {
   Advertise(0, ErrorCode::kClusterAuthorizationFailed);
-  EXPECT_THAT(Refusal(), HasSubstr("--cluster_id"));
+  EXPECT_THAT(RefusalAfterRetries(log_), HasSubstr("--cluster_id"));
   config_.first_cluster_id = "mistyped";
   EXPECT_THAT(Refusal(), HasSubstr("the given cluster id is mistyped"));
   config_.first_cluster_id = FakeQuorum::kClusterId;
@@ -296,7 +308,6 @@ TEST_F(ClusterMemberTest, WithClusterActionAloneTheFirstBrokerNeedsTheClusterIdO
 
 // Kafka's controllers respond so until they have replayed their first records.
 TEST_F(ClusterMemberTest, AControllerWithoutAMetadataVersionIsAskedAgain) {
-  config_.quorum->registration_timeout = FakeQuorum::kPatience;
   Advertise(quorum_.address().port, ErrorCode::kUnsupportedVersion, 2);
   EXPECT_EQ(Refusal(), "joined");
 }
@@ -304,7 +315,6 @@ TEST_F(ClusterMemberTest, AControllerWithoutAMetadataVersionIsAskedAgain) {
 TEST_F(ClusterMemberTest, WithClusterActionAloneTheClusterIdComesFromAnotherBroker) {
   Advertise(0, ErrorCode::kClusterAuthorizationFailed);
   testing::FakeNode other;
-  config_.quorum->registration_timeout = FakeQuorum::kPatience;
   const auto was_asked = std::make_shared<std::atomic<bool>>(false);
   other.On<protocol::MetadataRequest, protocol::MetadataResponse>([was_asked](const auto&, auto) {
     protocol::MetadataResponse response;
@@ -360,6 +370,7 @@ TEST_F(ClusterMemberTest, AnOlderMetadataLevelIsNamedWithItsRemedy) {
 
 TEST_F(ClusterMemberTest, WithoutControllersTheErrorSaysWhereToLook) {
   quorum_.Stop();
+  config_.quorum->registration_timeout = milliseconds(500);
   EXPECT_THAT(Refusal(), HasSubstr("check controller.quorum.bootstrap.servers"));
 }
 
