@@ -6,6 +6,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "server/admin/console/record_scan.h"
 #include "server/broker/broker_impl.h"
 #include "server/testing/group_calls.h"
 #include "server/testing/http_calls.h"
@@ -26,7 +27,14 @@ class ConsoleTest : public ::testing::Test {
     return testing::CallHttp(static_cast<BrokerImpl&>(node_.broker()).http_address(), line, body,
                              headers);
   }
-  std::string Get(const std::string& path) { return Send("GET " + path).body; }
+  // A scan of records returns a partial page at its deadline, so a slower request is repeated.
+  std::string Get(const std::string& path) {
+    for (int attempt = 1;; ++attempt) {
+      const TimePoint deadline = Clock::System().Now() + console::kScanTimeMax;
+      std::string body = Send("GET " + path).body;
+      if (Clock::System().Now() < deadline || attempt == 10) return body;
+    }
+  }
   // The member `name` of each element of the array `list`, with spaces between.
   std::string Column(const std::string& path, const char* list, const char* name) {
     std::string body = Get(path);

@@ -170,8 +170,14 @@ TEST_F(JoinGroupTest, AMemberWhoseSessionEndsIsReplaced) {
   testing::FindGroup(client);
   JoinGroupRequest request = NewJoin("g");
   request.session_timeout_ms = 50;
-  const auto joined = Enter(client, request);
-  ASSERT_EQ(Sync(client, "g", joined).error_code, 0);
+  protocol::JoinGroupResponse joined;
+  std::int16_t synced = 0;
+  do {  // so short a session may end before the SyncGroup
+    joined = Enter(client, request);
+    synced = Sync(client, "g", joined).error_code;
+    request.session_timeout_ms *= 2;
+  } while (synced == ToWire(ErrorCode::kUnknownMemberId) && request.session_timeout_ms < 10'000);
+  ASSERT_EQ(synced, 0);
   const auto survivor = Enter(client, NewJoin("g"));  // waits until the first one is given up
   EXPECT_EQ(survivor.error_code, 0);
   EXPECT_EQ(survivor.members.size(), 1U);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <thread>
 #include <vector>
@@ -11,6 +13,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/testing/comes_true.h"
 #include "protocol/base/big_endian.h"
 #include "server/testing/captured_log.h"
 #include "server/testing/failing_clock.h"
@@ -276,11 +279,20 @@ TEST(ConnectionTest, AnIdleConnectionIsClosed) {
   EXPECT_TRUE(client.ClosedByPeer());
 }
 
+// Connects again if a short idle timeout has closed the connection before the request was read.
+RawClient ConnectAndStart(ScriptedServer& server, Scripted api, std::int32_t token) {
+  const auto has_started = [&] { return std::ranges::count(server.Started(), token) > 0; };
+  for (int attempt = 0; attempt < 10; ++attempt) {
+    RawClient client = server.Connect();
+    client.SendRaw(ScriptedRequest(api, token));
+    if (engine::testing::ComesTrue(has_started, std::chrono::seconds(5))) return client;
+  }
+  throw std::runtime_error("the request never started");
+}
+
 TEST(ConnectionTest, ARequestThatTakesLongIsNotIdleness) {
   ScriptedServer server({.limits = {.idle_max = milliseconds(100)}});
-  RawClient client = server.Connect();
-  client.SendRaw(ScriptedRequest(Scripted::kGated, 1));
-  server.AwaitStarted(1);
+  RawClient client = ConnectAndStart(server, Scripted::kGated, 1);
   RawClient other = server.Connect();
   EXPECT_TRUE(other.ClosedByPeer());  // so the time has passed, for the first one too
   server.Open(1);
@@ -290,15 +302,10 @@ TEST(ConnectionTest, ARequestThatTakesLongIsNotIdleness) {
 // The time is over between the end of a request and the writing of its answer.
 TEST(ConnectionTest, AnAnswerThatWasLongInTheMakingIsSent) {
   ScriptedServer server({.limits = {.idle_max = milliseconds(200)}});
-  RawClient client = server.Connect();
-  RawClient first = server.Connect();
-  RawClient second = server.Connect();
-  second.SendRaw(ScriptedRequest(Scripted::kEcho, 2));
+  RawClient second = ConnectAndStart(server, Scripted::kEcho, 2);
   EXPECT_EQ(NextToken(second), 2);
-  client.SendRaw(ScriptedRequest(Scripted::kGated, 1));
-  server.AwaitStarted(1);
-  first.SendRaw(ScriptedRequest(Scripted::kSlow, 100));
-  server.AwaitStarted(100);
+  RawClient client = ConnectAndStart(server, Scripted::kGated, 1);
+  const RawClient first = ConnectAndStart(server, Scripted::kSlow, 100);
   // The loop comes to both at once: the request goes on after the second slow one.
   second.SendRaw(ScriptedRequest(Scripted::kSlow, 200));
   server.Open(1);

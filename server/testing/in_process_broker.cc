@@ -11,6 +11,8 @@ namespace gneiss::server::testing {
 InProcessBroker::InProcessBroker(InProcessOptions options) : options_(std::move(options)) {
   ConfigMap defaults = {{"listeners", "PLAINTEXT://127.0.0.1:0"},
                         {"log.dirs", data_dir_.path().string()},
+                        // RawClient does not retry CONCURRENT_TRANSACTIONS.
+                        {"add.partitions.to.txn.retry.backoff.max.ms", "20000"},
                         {"group.initial.rebalance.delay.ms", "0"}};
   options_.properties.merge(defaults);  // what the test gave wins
   Start();

@@ -11,7 +11,6 @@
 namespace gneiss::server::console {
 namespace {
 
-constexpr std::chrono::milliseconds kScanTimeMax{500};
 // A scan stops between batches, but `where` can take minutes for one.
 constexpr std::chrono::seconds kScanOvertimeMax{4};
 constexpr std::size_t kScanResponseBytesMax = 4 << 20;

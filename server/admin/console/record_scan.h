@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -52,6 +53,8 @@ using client::FetchedBatches;  // without bytes: nothing for now, as when the ca
 inline constexpr std::int32_t kScanFetchBytes = 256 << 10;
 using FetchBatches =
     std::function<Result<FetchedBatches>(std::int32_t partition, std::int64_t offset, Isolation)>;
+
+inline constexpr std::chrono::milliseconds kScanTimeMax{500};
 
 struct ScanResult {
   boost::json::array records{};

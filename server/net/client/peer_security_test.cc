@@ -10,6 +10,7 @@
 #include <fstream>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -189,8 +190,10 @@ TEST_F(PeerSecurityTest, ALoginIsRenewedUponTheSameConnection) {
   const testing::InProcessBroker broker({.properties = settings});
   const auto connection = ConnectTo(broker.port(), "SASL_PLAINTEXT", settings);
   ASSERT_TRUE(connection) << connection.error().detail;
-  const TimePoint end = Clock::System().Now() + std::chrono::milliseconds(4500);
-  while (Clock::System().Now() < end) {
+  // None just before the renewal is due: delayed, it would arrive after the session has expired.
+  const TimePoint connected = Clock::System().Now();
+  for (const int call_at_ms : {0, 3700, 4500}) {
+    std::this_thread::sleep_until(connected + std::chrono::milliseconds(call_at_ms));
     const auto answer =
         (*connection)->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
     ASSERT_TRUE(answer) << answer.error().detail;

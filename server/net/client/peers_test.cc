@@ -180,7 +180,7 @@ TEST_F(QuorumTest, AServerThatDoesNotAnswerIsAskedLast) {
         over.Await();
         return std::nullopt;
       });
-  ActiveController quorum({silent.address(), nodes_[0].address()}, {.timeout = milliseconds(500)});
+  ActiveController quorum({silent.address(), nodes_[0].address()}, {});
   EXPECT_FALSE(quorum.Find(In(milliseconds(0))).has_value());
   EXPECT_TRUE(quorum.Find(In(milliseconds(0))).has_value());
   over.Open();

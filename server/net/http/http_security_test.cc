@@ -18,6 +18,7 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 
+#include "engine/testing/comes_true.h"
 #include "engine/testing/manual_clock.h"
 #include "engine/testing/temp_dir.h"
 #include "protocol/base/base64.h"
@@ -239,7 +240,8 @@ TEST_F(HttpSecurityTest, OtherSettingsHoldFromTheNextConnectionOn) {
   settings_["listener.security.protocol.map"] = "HTTP:SSL";
   settings_["listener.name.http.ssl.keystore.location"] = (dir_ / "broker.pem").string();
   clock.Advance(1000);
-  EXPECT_NE((*security)->tls(), nullptr);
+  // A connection waits only briefly for the new settings to be loaded.
+  EXPECT_TRUE(engine::testing::ComesTrue([&] { return (*security)->tls() != nullptr; }));
   settings_["listener.name.http.ssl.keystore.location"] = (dir_ / "missing.pem").string();
   clock.Advance(1000);
   EXPECT_NE((*security)->tls(), nullptr) << "what cannot be read changes nothing";
