@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
 #include "engine/testing/log_fixture.h"
 #include "engine/testing/quota_file_system.h"
@@ -33,7 +34,7 @@ class DiskGuardTest : public testing::LogFixture {
     disk().Limit(dir_.path(), disk().UsedBytes() + 8 * kMegabyte);
     Open();
     Append({"first"});
-    WaitFor([&] { return std::filesystem::exists(reserve()); });
+    WaitForReserve();
   }
 
   QuotaFileSystem& disk() { return static_cast<QuotaFileSystem&>(*file_system_); }
@@ -42,6 +43,12 @@ class DiskGuardTest : public testing::LogFixture {
   template <class Condition>
   static void WaitFor(Condition condition) {
     while (!condition()) std::this_thread::yield();
+  }
+
+  // The file exists before its space is allocated.
+  void WaitForReserve() const {
+    std::error_code missing;
+    WaitFor([&] { return std::filesystem::file_size(reserve(), missing) == kMegabyte; });
   }
 
   // Appends until it is refused. The reason.
@@ -75,9 +82,16 @@ class DiskGuardTest : public testing::LogFixture {
 
 // Kafka's producers retry what they are answered then, and nothing has to be mended afterwards.
 TEST_F(DiskGuardTest, AppendsAreRefusedBeforeTheDiskIsFullAndTheRestGoesOn) {
+  // The writer pauses below the minimum, since it could outrun the guard's thread.
+  const std::uint64_t used_max = disk().UsedBytes() + kMegabyte;
+  disk().SetLimit(used_max + engine_options_.disk_free_bytes_min);
+  const Values values{std::string(50'000, 'x')};
+  while (disk().UsedBytes() <= used_max && TryAppend(BatchOf(values))) continue;
+  ASSERT_TRUE(testing::ComesTrue([&] {
+    return engine_->Stats(0).stores.front().health == StoreHealth::kDiskFull;
+  })) << "for /readyz";
   EXPECT_EQ(AppendUntilRefused(), Errc::kDiskFull);
   EXPECT_TRUE(store().committer().health().has_value()) << "RocksDB has run into it";
-  EXPECT_EQ(engine_->Stats(0).stores.front().health, StoreHealth::kDiskFull) << "for /readyz";
   EXPECT_EQ(ReadAll().front(), "first");
   EXPECT_EQ(*AdvanceLogStart(Offset(1)), Offset(1));
   const std::vector<std::string> records{"a topic is deleted"};
@@ -94,12 +108,12 @@ TEST_F(DiskGuardTest, TheReserveIsGivenUpWhenOthersFillTheVolumeAndTakenBack) {
   EXPECT_EQ(ReadAll(), Values{"first"});
   RemoveForeign();
   ExpectAppendsGoOn();
-  WaitFor([&] { return std::filesystem::exists(reserve()); });
+  WaitForReserve();
 }
 
 TEST_F(DiskGuardTest, AReserveThatSomebodyRemovesIsMadeAnew) {
   ASSERT_TRUE(std::filesystem::remove(reserve()));
-  WaitFor([&] { return std::filesystem::exists(reserve()); });
+  WaitForReserve();
 }
 
 // The reserve is what the removal is written with.
@@ -118,7 +132,7 @@ TEST_F(DiskGuardTest, ABrokerKilledOnAFullDiskStartsWithTheReserve) {
   EXPECT_EQ(AppendUntilRefused(), Errc::kDiskFull);
   // A fast writer has used the reserve up by then.
   disk().SetLimit(disk().UsedBytes() + 8 * kMegabyte);
-  WaitFor([&] { return std::filesystem::exists(reserve()); });
+  WaitForReserve();
   const Offset end = log_->offsets().log_end;
   Abandon();
   disk().SetLimit(disk().UsedBytes());

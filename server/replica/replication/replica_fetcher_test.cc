@@ -14,6 +14,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "engine/testing/comes_true.h"
 #include "server/replica/replication/followed_partitions.h"
 #include "server/testing/captured_log.h"
 #include "server/testing/fake_leader.h"
@@ -138,6 +139,9 @@ TEST_P(ReplicaFetcherTest, RecordsArriveAsTheLeaderHasThem) {
 
 TEST_P(ReplicaFetcherTest, PartitionsWithoutNewsAreNamedOnce) {
   for (std::size_t i = 0; i < kPartitions; ++i) Follow(i);
+  const auto names_the_last = ::testing::Contains(::testing::HasSubstr("2@0"));
+  ASSERT_TRUE(engine::testing::ComesTrue(
+      [&] { return ::testing::Value(leader_.requests(), names_the_last); }));
   leader_.AwaitWaiting();
   const std::size_t before = leader_.requests().size();
   leader_.Put(1);
