@@ -33,11 +33,12 @@ using testing::Values;
 
 constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
 
-std::unique_ptr<Engine> OpenOn(const std::vector<fs::path>& data_dirs) {
+std::unique_ptr<Engine> OpenOn(const std::vector<fs::path>& data_dirs,
+                               const SegmentOptions& segments = testing::SegmentsOfThisRun()) {
   EngineOptions options;
   options.data_dirs = data_dirs;
   options.metadata_dir = data_dirs.front();
-  options.segments = testing::SegmentsOfThisRun();
+  options.segments = segments;
   auto engine = Engine::Open(std::move(options));
   EXPECT_TRUE(engine) << engine.error().detail;
   return std::move(*engine);
@@ -246,13 +247,16 @@ TEST_F(SnapshotTest, AnInterruptedCopyLeavesNothing) {
 
 // The newest batches of a busy partition are not RocksDB's yet.
 TEST_F(SnapshotTest, ACopyOfAKilledBrokerHasItsSegments) {
-  Open();
+  SegmentOptions segments = testing::SegmentsOfThisRun();
+  segments.look_interval = std::chrono::hours(1);  // so that they are not ingested before the kill
+  data_dirs_ = {dir_ / "data-0"};
+  engine_ = OpenOn(data_dirs_, segments);
   const std::string large(100'000, 'x');
   for (int i = 0; i < 3; ++i) {
     ASSERT_TRUE(AppendAndWait(*Partition(*engine_, 0), BatchOf({large})));
   }
   engine_.reset();
-  if (testing::SegmentsOfThisRun().busy_bytes != 0) {
+  if (segments.busy_bytes != 0) {
     ASSERT_FALSE(fs::is_empty(data_dirs_.front() / "store-00" / "segments"));
   }
   const auto copied = CopyDataDirectories(
