@@ -174,7 +174,7 @@ TEST_F(JoinGroupTest, AMemberWhoseSessionEndsIsReplaced) {
   std::int16_t synced = 0;
   do {  // so short a session may end before the SyncGroup
     joined = Enter(client, request);
-    synced = Sync(client, "g", joined).error_code;
+    synced = joined.error_code != 0 ? joined.error_code : Sync(client, "g", joined).error_code;
     request.session_timeout_ms *= 2;
   } while (synced == ToWire(ErrorCode::kUnknownMemberId) && request.session_timeout_ms < 10'000);
   ASSERT_EQ(synced, 0);
