@@ -96,6 +96,11 @@ std::vector<format::Copy> MoveTable::Copies() const {
   return {copies_.begin(), copies_.end()};
 }
 
+Status MoveTable::EnsureWritable() {
+  const MutexLock lock(metadata_.write_mutex());
+  return metadata_.EnsureWritable("switch a placement");
+}
+
 Status MoveTable::Switch(const format::PartitionRef& ref, const format::Placement& from,
                          const format::Placement& to) {
   const format::Copy left{.partition = ref, .place = from}, filled{.partition = ref, .place = to};

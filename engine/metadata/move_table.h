@@ -43,6 +43,8 @@ class MoveTable {
   // other way round has succeeded.
   Status Switch(const format::PartitionRef& ref, const format::Placement& from,
                 const format::Placement& to) EXCLUDES(mutex_);
+  // For before a Switch: an error here leaves no doubt about the placement.
+  Status EnsureWritable();
 
  private:
   RocksMetadataLog& metadata_;

@@ -210,8 +210,7 @@ Status RocksMetadataLog::SetProperty(const std::string& name, const std::string&
   return Write(batch, "write a property");
 }
 
-Status RocksMetadataLog::Write(rocksdb::WriteBatch& batch, const char* doing, bool sync) {
-  MutexLock lock(write_mutex_);
+Status RocksMetadataLog::EnsureWritable(const char* doing) {
   if (failed_) return Fail(Errc::kStorage, "an earlier write of metadata failed");
   if (full_) {
     const rocksdb::Status resumed = recovery_.Resume();
@@ -220,6 +219,12 @@ Status RocksMetadataLog::Write(rocksdb::WriteBatch& batch, const char* doing, bo
     full_ = false;
     LOG(INFO) << "metadata can be written again";
   }
+  return {};
+}
+
+Status RocksMetadataLog::Write(rocksdb::WriteBatch& batch, const char* doing, bool sync) {
+  MutexLock lock(write_mutex_);
+  GNEISS_RETURN_IF_ERROR(EnsureWritable(doing));
   recovery_.BeforeWrite();
   rocksdb::WriteOptions options;
   options.sync = sync;

@@ -36,6 +36,8 @@ class RocksMetadataLog final : public MetadataLog {
   // fsynced unless told otherwise. `doing` is for errors. Blocks.
   Status Write(rocksdb::WriteBatch& batch, const char* doing, bool sync = true)
       EXCLUDES(write_mutex_);
+  // Resumes after a full disk. Fails while an earlier failure makes it refuse writes. Blocks.
+  Status EnsureWritable(const char* doing) REQUIRES(write_mutex_);
   // Nothing is written while somebody holds it: for a snapshot.
   Mutex& write_mutex() RETURN_CAPABILITY(write_mutex_) { return write_mutex_; }
   rocksdb::DB& db() const { return database_->db(); }

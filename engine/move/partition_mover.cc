@@ -249,10 +249,12 @@ Result<PartitionMover::Outcome> PartitionMover::HandOver(Move& move) {
 PartitionCopy::Switched PartitionMover::Relocate(const Move& move) {
   const format::PartitionRef& ref = move.log->ref();
   const format::Placement from = stores_.PlacementOf(ref);
-  const Status relocated = stores_.Relocate(ref, move.target.id);
+  const Status writable = table_.EnsureWritable();
+  const Status relocated = writable ? stores_.Relocate(ref, move.target.id) : writable;
   if (relocated) return PartitionCopy::Switched::kYes;
   LOG(ERROR) << "placement cannot be recorded partition=" << move.log->topic_partition()
              << " error=" << relocated.error().detail;
+  if (!writable) return PartitionCopy::Switched::kNo;
   // It may be on disk all the same. Writing the opposite behind it settles that.
   return table_.Switch(ref, move.target.id, from) ? PartitionCopy::Switched::kNo
                                                   : PartitionCopy::Switched::kUnknown;

@@ -21,6 +21,7 @@
 #include "engine/rocks_engine.h"
 #include "engine/store/pending_clones.h"
 #include "engine/testing/batches.h"
+#include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
 #include "engine/testing/quota_file_system.h"
 #include "engine/testing/segments_of_this_run.h"
@@ -300,6 +301,30 @@ TEST_F(PartitionMoverTest, AMoveGoesOnWhenCallingItBackFails) {
   SetRate(1e9);
   WaitUntil([&] { return engine_->Moves().empty(); });
   EXPECT_EQ(Here(), there);
+}
+
+TEST_F(PartitionMoverTest, PartitionStaysOnlineIfMetadataRefusesTheSwitch) {
+  const auto disk = std::make_shared<testing::FaultFileSystem>();
+  file_system_ = disk;
+  Reopen();
+  Append({"a"});
+  const std::size_t here = Here(), there = Elsewhere();
+  MoveALittle(there);
+  // Only the metadata database meets the failure, and refuses writes until the restart.
+  for (const auto& store : engine_->stores()) ASSERT_TRUE(store->committer().Park());
+  disk->FailWalWrites(rocksdb::IOStatus::IOError("injected"));
+  EXPECT_FALSE(engine_->metadata_log().SetProperty("any", "value"));
+  disk->FailWalWrites(rocksdb::IOStatus::OK());
+  for (const auto& store : engine_->stores()) store->committer().Unpark();
+
+  SetRate(1e9);
+  EXPECT_TRUE(testing::ComesTrue([&] { return engine_->Moves().at(0).copied_bytes == 0; }));
+  EXPECT_EQ(Here(), here);
+  EXPECT_EQ(Append({"b"}), Offset(1));
+  const Portrait before = PortraitOf(*log_);
+  Reopen();
+  MoveAndWait(there);
+  EXPECT_EQ(PortraitOf(*log_), before);
 }
 
 // It could not let go of the partition, so all would be copied in vain, over and over.
