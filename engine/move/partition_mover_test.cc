@@ -20,6 +20,7 @@
 #include "engine/move/log_move.h"
 #include "engine/rocks_engine.h"
 #include "engine/store/pending_clones.h"
+#include "engine/testing/await_reserve.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
@@ -666,7 +667,8 @@ TEST_F(FullTargetTest, AMoveWaitsForRoom) {
 }
 
 TEST_F(FullTargetTest, APartitionLeavesAFullDisk) {
-  Append({std::string(1'000'000, 'a')});
+  // Less than the reserve: if a write fills the disk, the store has to flush this to resume.
+  Append({std::string(500'000, 'a')});
   const std::size_t here = Here(), there = Elsewhere();
   log_.reset();
   ASSERT_TRUE(engine_->Close());
@@ -674,6 +676,7 @@ TEST_F(FullTargetTest, APartitionLeavesAFullDisk) {
   file_system_ = std::make_shared<testing::QuotaFileSystem>();
   disk().Limit(data_dirs_[here], std::uint64_t{1} << 30);
   Open();
+  ASSERT_TRUE(testing::AwaitReserve(data_dirs_[here], std::uint64_t{1} << 20));
   disk().SetLimit(disk().UsedBytes() + (std::uint64_t{100} << 10));
   WaitUntil([&] { return !AppendAndWait(*log_, BatchOf({"b"})); });
   MoveAndWait(there);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "engine/log/rocks_partition_log.h"
+#include "engine/testing/await_reserve.h"
 #include "engine/testing/damage.h"
 #include "engine/testing/log_fixture.h"
 #include "engine/testing/quota_file_system.h"
@@ -177,7 +178,7 @@ TEST_F(SegmentOrderTest, RecordsCanBeDeletedWhenASegmentHasFoundTheDiskFull) {
   disk().Limit(dir_.path(), disk().UsedBytes() + (std::uint64_t{8} << 20));
   Open();
   Append({"first"});
-  WaitFor([&] { return std::filesystem::exists(dir_ / format::kReserveFile); });
+  ASSERT_TRUE(testing::AwaitReserve(dir_.path(), std::uint64_t{1} << 20));
   disk().SetLimit(disk().UsedBytes());
   EXPECT_EQ(TryAppend(BatchOf({std::string(100'000, 'x')})).error().code, Errc::kDiskFull);
   Result<Offset> moved = Fail(Errc::kDiskFull, "");

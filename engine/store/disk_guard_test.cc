@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include "engine/testing/await_reserve.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
 #include "engine/testing/log_fixture.h"
@@ -45,11 +46,7 @@ class DiskGuardTest : public testing::LogFixture {
     while (!condition()) std::this_thread::yield();
   }
 
-  // The file exists before its space is allocated.
-  void WaitForReserve() const {
-    std::error_code missing;
-    WaitFor([&] { return std::filesystem::file_size(reserve(), missing) == kMegabyte; });
-  }
+  void WaitForReserve() const { EXPECT_TRUE(testing::AwaitReserve(dir_.path(), kMegabyte)); }
 
   // Appends until it is refused. The reason.
   Errc AppendUntilRefused() {
@@ -82,7 +79,7 @@ class DiskGuardTest : public testing::LogFixture {
 
 // Kafka's producers retry what they are answered then, and nothing has to be mended afterwards.
 TEST_F(DiskGuardTest, AppendsAreRefusedBeforeTheDiskIsFullAndTheRestGoesOn) {
-  // The writer pauses below the minimum, since it could outrun the guard's thread.
+  // Stop writing once free space is below the minimum, so that the guard can catch up.
   const std::uint64_t used_max = disk().UsedBytes() + kMegabyte;
   disk().SetLimit(used_max + engine_options_.disk_free_bytes_min);
   const Values values{std::string(50'000, 'x')};
