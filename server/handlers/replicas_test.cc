@@ -107,7 +107,7 @@ class ReplicasTest : public DataTest {
 
   ReplicasTest() : topic_id_(CreateTopic("t")) {}
   // What its threads hold of the loop is to go before the loop.
-  ~ReplicasTest() override { broker_.Stop(); }
+  ~ReplicasTest() override { EXPECT_NO_THROW(broker_.Stop()); }
 
   void Lead(std::vector<BrokerId> isr, std::int32_t min_insync_replicas = 1) {
     auto partition = std::make_shared<Partition>(*broker_.broker().partitions().Find("t", {}));
