@@ -240,7 +240,9 @@ TEST_F(HttpSecurityTest, OtherSettingsHoldFromTheNextConnectionOn) {
   settings_["listener.security.protocol.map"] = "HTTP:SSL";
   settings_["listener.name.http.ssl.keystore.location"] = (dir_ / "broker.pem").string();
   clock.Advance(1000);
-  // A connection waits only briefly for the new settings to be loaded.
+  // A connection waits for the new settings to be loaded, but only for half a second.
+  const TimePoint wait_end = Clock::System().Now() + std::chrono::milliseconds(500);
+  EXPECT_TRUE((*security)->tls() != nullptr || Clock::System().Now() >= wait_end);
   EXPECT_TRUE(engine::testing::ComesTrue([&] { return (*security)->tls() != nullptr; }));
   settings_["listener.name.http.ssl.keystore.location"] = (dir_ / "missing.pem").string();
   clock.Advance(1000);
