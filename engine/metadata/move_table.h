@@ -43,7 +43,7 @@ class MoveTable {
   // other way round has succeeded.
   Status Switch(const format::PartitionRef& ref, const format::Placement& from,
                 const format::Placement& to) EXCLUDES(mutex_);
-  // For before a Switch: an error here leaves no doubt about the placement.
+  // Call before Switch. If this fails, the placement is unchanged.
   Status EnsureWritable();
 
  private:

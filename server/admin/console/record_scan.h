@@ -54,6 +54,7 @@ inline constexpr std::int32_t kScanFetchBytes = 256 << 10;
 using FetchBatches =
     std::function<Result<FetchedBatches>(std::int32_t partition, std::int64_t offset, Isolation)>;
 
+// After this time a scan returns a partial page.
 inline constexpr std::chrono::milliseconds kScanTimeMax{500};
 
 struct ScanResult {

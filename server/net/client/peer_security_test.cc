@@ -183,14 +183,14 @@ TEST_F(PeerSecurityTest, ARefusedLoginSaysWhose) {
               HasSubstr("cannot authenticate as b with PLAIN: Authentication failed"));
 }
 
-// Calls go on for longer than two logins last.
+// Calls go on for longer than a login lasts.
 TEST_F(PeerSecurityTest, ALoginIsRenewedUponTheSameConnection) {
   const ConfigMap settings =
       Settings("SASL_PLAINTEXT", {{kMechanism, "PLAIN"}, {"connections.max.reauth.ms", "4000"}});
   const testing::InProcessBroker broker({.properties = settings});
   const auto connection = ConnectTo(broker.port(), "SASL_PLAINTEXT", settings);
   ASSERT_TRUE(connection) << connection.error().detail;
-  // None just before the renewal is due: delayed, it would arrive after the session has expired.
+  // The renewal is due at 3600 ms. A call just before that could be delayed past the expiry.
   const TimePoint connected = Clock::System().Now();
   for (const int call_at_ms : {0, 3700, 4500}) {
     std::this_thread::sleep_until(connected + std::chrono::milliseconds(call_at_ms));
