@@ -113,6 +113,12 @@ class PartitionMoverTest : public ::testing::Test {
     engine_.reset();
     Open();
   }
+  std::shared_ptr<testing::FaultFileSystem> ReopenOnFaultFileSystem() {
+    auto disk = std::make_shared<testing::FaultFileSystem>();
+    file_system_ = disk;
+    Reopen();
+    return disk;
+  }
 
   Offset Append(const Values& values, const From& from = {},
                 const std::vector<TimestampMs>& timestamps = {}) {
@@ -289,9 +295,7 @@ TEST_F(PartitionMoverTest, TheWishToStayCancelsAMove) {
 
 // Nothing is changed by a wish that cannot be recorded.
 TEST_F(PartitionMoverTest, AMoveGoesOnWhenCallingItBackFails) {
-  const auto disk = std::make_shared<testing::FaultFileSystem>();
-  file_system_ = disk;
-  Reopen();
+  const auto disk = ReopenOnFaultFileSystem();
   Append({"a"});
   const std::size_t here = Here(), there = Elsewhere();
   MoveALittle(there);
@@ -305,9 +309,7 @@ TEST_F(PartitionMoverTest, AMoveGoesOnWhenCallingItBackFails) {
 }
 
 TEST_F(PartitionMoverTest, PartitionStaysOnlineIfMetadataRefusesTheSwitch) {
-  const auto disk = std::make_shared<testing::FaultFileSystem>();
-  file_system_ = disk;
-  Reopen();
+  const auto disk = ReopenOnFaultFileSystem();
   Append({"a"});
   const std::size_t here = Here(), there = Elsewhere();
   MoveALittle(there);
