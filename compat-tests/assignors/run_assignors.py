@@ -17,6 +17,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness import java_programs, packages
+from harness.seeds import chosen_seed
 
 SKIPPED = 77
 
@@ -224,7 +225,7 @@ def compare(java, cpp, seed, groups):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build_dir", type=pathlib.Path, required=True)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
+    parser.add_argument("--seed", type=int, default=chosen_seed())
     parser.add_argument("--groups", type=int, default=2000)
     options = parser.parse_args()
     if not java_programs.is_installed():

@@ -15,6 +15,7 @@ from typing import Any
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness import java_programs, packages
+from harness.seeds import chosen_seed
 from random_schemas import Generator
 
 SKIPPED = 77
@@ -67,7 +68,7 @@ def differences(cases: Objects, theirs: Objects, ours: Objects) -> list[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build_dir", type=pathlib.Path, required=True)
-    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seed", type=int, default=chosen_seed())
     parser.add_argument("--pairs", type=int, default=5000)
     options = parser.parse_args()
     if not java_programs.is_installed():

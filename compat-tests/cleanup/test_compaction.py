@@ -6,15 +6,15 @@ What is left is computed here and demanded of the broker, so a run against Apach
 from a printed seed: COMPACTION_SEED repeats it.
 """
 
-import os
 import random
 import time
 import unittest
 
 from harness.clients import ClientCase, KafkaError, Record, TopicPartition
+from harness.seeds import chosen_seed
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
-SEED = int(os.environ.get("COMPACTION_SEED", random.randrange(1 << 32)))
+SEED = chosen_seed("COMPACTION_SEED")
 CLEAN_SECONDS = 60
 QUICK = {"cleanup.policy": "compact", "segment.ms": "100", "min.cleanable.dirty.ratio": "0.01"}
 

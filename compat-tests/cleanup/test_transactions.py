@@ -23,10 +23,11 @@ from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, C
 
 from harness.broker_process import BrokerProcess
 from harness.clients import ClientCase, Record
+from harness.seeds import chosen_seed
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CLEAN_LOG = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "tests", "clean_log")
-SEED = int(os.environ.get("COMPACTION_SEED", random.randrange(1 << 32)))
+SEED = chosen_seed("COMPACTION_SEED")
 CLEAN_SECONDS = 90
 STEPS = 60
 SEGMENT_MS = 100

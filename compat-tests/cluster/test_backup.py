@@ -17,6 +17,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 import test_tiered
 from harness import backup, retries, share
 from harness.disks import State
+from harness.seeds import chosen_seed
 from harness.stored import read_partitions
 from harness.wire import WireClient
 from harness.workload import create_topic
@@ -48,7 +49,7 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
 
     def setUp(self) -> None:
         super().setUp()
-        seed = int(os.environ.get("COMPAT_SEED", random.randrange(1 << 32) if SECONDS else 1))
+        seed = chosen_seed()
         self.say(f"COMPAT_SEED={seed}")
         self.random = random.Random(seed)
         self.topics = [Topic(name) for name in KINDS]

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A disk of a broker fails or is full, and others take over."""
 
-import os
 import pathlib
 import time
 
@@ -11,6 +10,7 @@ from harness.cluster_case import ClusterCase
 from harness.control import page
 from harness.disks import State
 from harness.nodes import Node
+from harness.seeds import random_bytes
 from harness.workload import Records, create_topic, differences
 from test_absence import has_stores
 
@@ -63,7 +63,7 @@ class DisksTest(ClusterCase):
         producer = Producer({"bootstrap.servers": self.bootstrap, "acks": "all"})
         for partition in partitions:
             for _ in range(records):
-                producer.produce(topic, os.urandom(size), partition=partition)
+                producer.produce(topic, random_bytes(size), partition=partition)
         self.assertEqual(producer.flush(60), 0)
 
     def without_it(self, topic: str) -> set[int]:

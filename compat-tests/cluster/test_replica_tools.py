@@ -8,6 +8,7 @@ import os
 
 from harness import tools
 from harness.cluster_case import ClusterCase
+from harness.seeds import random_bytes
 
 
 class NativeToolsTest(ClusterCase):
@@ -70,7 +71,7 @@ class NativeToolsTest(ClusterCase):
 
     def test_a_throttled_move_is_listed_changed_and_cancelled(self) -> None:
         topic = self.topic_on("1")
-        self.write_to(topic, *(os.urandom(500_000) for _ in range(20)))
+        self.write_to(topic, *(random_bytes(500_000) for _ in range(20)))
         move = self.reassignment(topic, 2)
         self.assertIn("limit was set to 1000 B/s\n", self.tool(move + "--execute --throttle 1000"))
         self.await_partitions(topic, lambda found: found[0]["ReplicaNodes"] == [2, 1])

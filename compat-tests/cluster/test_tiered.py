@@ -16,6 +16,7 @@ from harness.cluster import Cluster
 from harness.cluster_case import ClusterCase
 from harness.control import page
 from harness.nodes import Node
+from harness.seeds import random_bytes
 from harness.stored import read_partitions
 from harness.workload import create_topic, differences
 from trouble import Trouble
@@ -114,7 +115,7 @@ class TieredTopicCase(TieredClusterCase):
 
     def write(self, *dropped_on: Node) -> None:
         """Waits until these brokers have the records only in the bucket."""
-        values = [os.urandom(1000) for _ in range(20)]
+        values = [random_bytes(1000) for _ in range(20)]
         self.write_to(self.topic, *values)
         self.sent += values
         self.cluster.wait_for(

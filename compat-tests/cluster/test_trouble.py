@@ -6,13 +6,13 @@ COMPAT_TROUBLE=fill_disk,kill_broker keeps it to those kinds.
 
 import math
 import os
-import random
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from compacted import Keys
 from harness.cluster_case import ClusterCase
 from harness.excuses import Excuses
+from harness.seeds import chosen_seed
 from harness.workload import Groups, Records, Transactions, create_topic, differences
 from test_absence import has_stores
 from trouble import Trouble
@@ -26,7 +26,7 @@ class TroubleCase(ClusterCase):
     configs: Mapping[str, str] | None = None  # of the topics that are not compacted
 
     def prepare(self) -> Trouble:
-        seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+        seed = chosen_seed()
         self.say(f"COMPAT_SEED={seed}")
         first = self.unique("first")
         create_topic(self.bootstrap, first)

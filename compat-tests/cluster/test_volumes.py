@@ -14,6 +14,7 @@ from harness.cluster import START_SECONDS, Cluster, links
 from harness.cluster_case import ClusterCase
 from harness.control import page, why_not_ready
 from harness.nodes import Node, kill_together, stop_together
+from harness.seeds import chosen_seed
 from harness.workload import create_topic
 from test_elections import UNCLEAN
 from volumes import Ledger, Volumes, restorable, set_aside, values_in
@@ -165,7 +166,7 @@ class VolumesTest(VolumesCase):
 
 class RandomVolumesTest(VolumesCase):
     def test_every_acknowledged_record_is_served_or_restorable(self) -> None:
-        seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+        seed = chosen_seed()
         end = time.monotonic() + float(os.environ.get("COMPAT_SECONDS", "0"))
         while True:
             self.say(f"COMPAT_SEED={seed}")

@@ -10,10 +10,11 @@ import unittest
 
 from controller_pair import ControllerPair, broker_epoch
 from harness import java_programs
+from harness.seeds import chosen_seed
 from scripted_admin import BROKER, TOPIC, ScriptedAdmin
 from scripted_brokers import BROKERS, ScriptedBrokers
 
-SEED = int(os.environ.get("COMPAT_SEED", "1"))
+SEED = chosen_seed()
 STEPS = int(os.environ.get("COMPAT_STEPS", "2000"))
 # What a run has to provoke, or it has not compared enough.
 ERROR_CODES = {3, 6, 35, 38, 39, 41, 42, 74, 77, 80, 83, 84, 85, 95, 100, 102, 107, 108, 119}

@@ -17,6 +17,7 @@ from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.broker_process import BrokerProcess
+from harness.seeds import chosen_seed
 from harness.stored import check_partition, read_partitions
 from harness.waiting import wait_until
 from harness.writers import RECONNECT, Committer, Writer
@@ -116,7 +117,7 @@ class CrashRun:
 
 
 def main():
-    seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+    seed = chosen_seed()
     print(f"crash: {KILLS} kills, COMPAT_SEED={seed}", flush=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="crash-", dir=os.environ["COMPAT_WORK_DIR"]))
     broker = BrokerProcess(

@@ -22,6 +22,7 @@ from harness.event_topics import CONDITIONAL, KEY_ORDER, delay_to
 from harness.nodes import Node, kill_together
 from harness.ports import reserve_port
 from harness.process import WITH_PARENT
+from harness.seeds import chosen_seed
 from harness.wire import WireClient
 
 GO = pathlib.Path(__file__).resolve().parent / "go"
@@ -65,7 +66,7 @@ class OracleCase(unittest.TestCase):
             self.skipTest(str(error))
 
     def prepare(self) -> None:
-        self.seed = int(os.environ.get("COMPAT_SEED", random.randrange(1 << 32)))
+        self.seed = chosen_seed()
         self.random = random.Random(self.seed)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="events-", dir=WORK_DIR))
         self.disks: dict[int, Disk] = {}

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Delayed delivery, with raw requests."""
 
-import os
-
 from events_case import (
     NONE,
     POLICY_VIOLATION,
@@ -17,6 +15,7 @@ from events_case import (
 )
 from harness.event_topics import DELIVER_AT, FAR, INVALID_RECORD, PAST, delay_to, record
 from harness.records import NewRecord
+from harness.seeds import random_bytes
 
 DELIVER_KEY = "gneiss.deliver.key"
 
@@ -117,7 +116,7 @@ class TimersTest(EventsCase):
 
     def test_a_record_that_the_target_refuses_stays_pending_and_blocks_no_other(self) -> None:
         target = self.create({"max.message.bytes": "800"}, self.brokers.nodes[::-1])
-        timers, large = self.create(delay_to(target)), os.urandom(1000).hex()
+        timers, large = self.create(delay_to(target)), random_bytes(1000).hex()
         jobs = ["a", "b", large, "c", "d"]
         self.brokers.send(timers, *(record(job[:9], job, at=PAST) for job in jobs))
         await_equal(lambda: sorted(self.brokers.delivered(target)), list("abcd"))

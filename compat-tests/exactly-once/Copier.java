@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -36,10 +36,12 @@ public final class Copier {
     private final String life = UUID.randomUUID().toString().substring(0, 8);
     private final KafkaProducer<byte[], byte[]> producer;
     private final KafkaConsumer<byte[], byte[]> consumer;
+    private final Random random;
     private int count;
 
     private Copier(String bootstrap, String group, String target, String transactionalId) {
         this.target = target;
+        random = new Random(Long.getLong("seed", 1) + transactionalId.hashCode());
         Map<String, Object> reconnect = Map.of("bootstrap.servers", bootstrap,
                 "reconnect.backoff.ms", 20, "reconnect.backoff.max.ms", 200);
         Map<String, Object> forProducer = new HashMap<>(reconnect);
@@ -88,7 +90,7 @@ public final class Copier {
                 producer.send(copy);
             }
             producer.sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
-            if (ThreadLocalRandom.current().nextDouble() >= ABORTED) {
+            if (random.nextDouble() >= ABORTED) {
                 commit();
                 return;
             }

@@ -24,6 +24,7 @@ from confluent_kafka import (
 
 from harness.committed import RECONNECT
 from harness.retries import GIVE_UP_SECONDS, RETRY_LINE, TIMEOUT_SECONDS, retried
+from harness.seeds import chosen_seed
 
 BATCH = 20
 ABORTED = 0.15  # of all transactions, on purpose
@@ -35,6 +36,7 @@ class Copier:
     def __init__(self, bootstrap: str, group: str, source: str, target: str, name: str) -> None:
         self._source, self._target = source, target
         self._life = uuid.uuid4().hex[:8]
+        self._random = random.Random(f"{chosen_seed()} {name}")
         self._count = 0
         self._moved = False
         self._producer = Producer(
@@ -99,7 +101,7 @@ class Copier:
                 self._consumer.consumer_group_metadata(),
                 TIMEOUT_SECONDS,
             )
-            if random.random() >= ABORTED:
+            if self._random.random() >= ABORTED:
                 retried(self._producer.commit_transaction, TIMEOUT_SECONDS)
                 return
             # librdkafka may end a producer that aborts while its records wait for a retry.

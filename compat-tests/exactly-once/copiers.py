@@ -6,6 +6,7 @@ import sys
 from typing import Protocol
 
 from harness import child, java_programs, packages
+from harness.seeds import chosen_seed
 
 HERE = pathlib.Path(__file__).resolve().parent
 JVM = [
@@ -60,6 +61,7 @@ class Java:
     def command(self, bootstrap: str, number: int) -> list[str]:
         return [
             *self._jvm,
+            f"-Dseed={chosen_seed()}",
             "Copier",
             bootstrap,
             f"group-{self.name}",

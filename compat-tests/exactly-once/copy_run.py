@@ -26,6 +26,7 @@ from copiers import SOURCE, Client, Copier, Java, Librdkafka, MessageCopier
 from harness import committed, retries
 from harness.broker_process import BrokerProcess
 from harness.excuses import Excuses
+from harness.seeds import chosen_seed
 from harness.transaction_checker import Outcome, check
 from harness.transaction_writer import Writer, to_seen
 
@@ -158,7 +159,7 @@ def main() -> int:
         "message-copier": lambda: MessageCopier(work_dir),
     }
     clients = [makers[name]() for name in sys.argv[1:] or makers]
-    seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+    seed = chosen_seed()
     print(f"exactly once: {KILLS} kills, COMPAT_SEED={seed}", flush=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="exactly-once-", dir=work_dir))
     broker = BrokerProcess(

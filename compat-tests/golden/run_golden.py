@@ -10,7 +10,6 @@ Maven.
 import argparse
 import os
 import pathlib
-import random
 import shutil
 import subprocess
 import sys
@@ -18,6 +17,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from harness import java_programs, packages
+from harness.seeds import chosen_seed
 
 SKIPPED = 77
 
@@ -39,7 +39,7 @@ def run(command):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build_dir", type=pathlib.Path, required=True)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
+    parser.add_argument("--seed", type=int, default=chosen_seed())
     parser.add_argument("--rounds", type=int, default=20, help="for each message and version")
     options = parser.parse_args()
     if not java_programs.is_installed():

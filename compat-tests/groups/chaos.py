@@ -26,6 +26,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 import ledger
 from clients import CLIENTS
 from harness.broker_process import BrokerProcess
+from harness.seeds import chosen_seed
 from members import History, Member
 
 PARTITIONS = 6
@@ -313,7 +314,7 @@ class Chaos:
 def main():
     names = sys.argv[1:]
     clients = [CLIENTS[name]() for name in names]
-    seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+    seed = chosen_seed()
     print(f"groups: members of {', '.join(names)}, COMPAT_SEED={seed}", flush=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="groups-", dir=os.environ["COMPAT_WORK_DIR"]))
     broker = BrokerProcess(

@@ -2,7 +2,6 @@
 """A small language over confluent-kafka: produce these records, read a partition, join a group."""
 
 import dataclasses
-import os
 import threading
 import time
 from collections.abc import Sequence
@@ -20,6 +19,7 @@ from confluent_kafka import (
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.case import DEADLINE_SECONDS, CompatCase
+from harness.seeds import random_bytes
 
 # Not what a producer would choose, and too young for retention.
 AN_HOUR_AGO_MS = int(time.time() * 1000) - 3_600_000
@@ -259,7 +259,7 @@ def varied(count: int, seed: int = 1) -> list[Record]:
         noise = (seed * 7919 + i * 104729) % 251
         records.append(
             Record(
-                value=os.urandom(noise * 3) if i % 3 else f"text {i} ".encode() * (noise + 1),
+                value=random_bytes(noise * 3) if i % 3 else f"text {i} ".encode() * (noise + 1),
                 key=None if i % 5 == 0 else f"key-{noise}".encode(),
                 headers=tuple((f"h{n}", bytes([n, noise])) for n in range(i % 4)),
                 timestamp=AN_HOUR_AGO_MS + i * 10 + noise,

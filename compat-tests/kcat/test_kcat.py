@@ -2,7 +2,6 @@
 """kcat at the command line: what goes in comes out, and mistakes are told."""
 
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -11,6 +10,7 @@ import time
 import unittest
 
 from harness.case import DEADLINE_SECONDS, CompatCase
+from harness.seeds import random_bytes
 
 # Separators that no test data contains.
 FIELD, END = "\x1f", "\x1e"
@@ -72,7 +72,7 @@ class DataTest(KcatCase):
     def test_files_are_records_byte_for_byte(self):
         topic = self.unique("files")
         with tempfile.TemporaryDirectory() as folder:
-            contents = [bytes(range(256)) * 10, os.urandom(700_000), b"\n\n\0\n"]
+            contents = [bytes(range(256)) * 10, random_bytes(700_000), b"\n\n\0\n"]
             paths = [str(pathlib.Path(folder, str(i))) for i in range(len(contents))]
             for path, content in zip(paths, contents, strict=True):
                 pathlib.Path(path).write_bytes(content)

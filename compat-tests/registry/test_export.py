@@ -18,6 +18,7 @@ from confluent_kafka.admin import AdminClient, ConfigResource
 import fastavro
 from harness.case import DEADLINE_SECONDS
 from harness.console_case import GNEISS, WRITABLE
+from harness.seeds import chosen_seed
 from test_schema_ids import PROTO, RecordsCase, framed
 from test_seed_values import MONEY, logical, record_of
 
@@ -172,7 +173,7 @@ class ExportTest(RecordsCase):
                 self.assertEqual(self.call("GET /schemas"), schemas)
 
     def test_an_export_seeds_the_same_data(self) -> None:
-        first = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+        first = chosen_seed()
         for seed in range(first, first + int(os.environ.get("COMPAT_EXPORT_ROUNDS", "1"))):
             with self.subTest(COMPAT_SEED=seed):
                 self.check(random.Random(seed))

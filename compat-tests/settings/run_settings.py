@@ -9,7 +9,6 @@ failure can be repeated. Exit code 77: skipped, without Java or Maven.
 import argparse
 import os
 import pathlib
-import random
 import subprocess
 import sys
 import threading
@@ -19,6 +18,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 import cases
 from harness import comparison, java_programs, packages
+from harness.seeds import chosen_seed
 
 SKIPPED = 77
 ENVIRONMENT = {"SETTINGS_SEVEN": "7", "SETTINGS_CITY": "Ulm"}  # for config.providers
@@ -122,7 +122,7 @@ def start_kafka(build_dir):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build_dir", type=pathlib.Path, required=True)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
+    parser.add_argument("--seed", type=int, default=chosen_seed())
     parser.add_argument("--count", type=int, default=3000, help="how many random files and texts")
     options = parser.parse_args()
     if not java_programs.is_installed():

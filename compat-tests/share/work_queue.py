@@ -14,6 +14,7 @@ from confluent_kafka import KafkaError, Message, Producer
 from harness import committed, java_programs, packages, share
 from harness.child import Child
 from harness.packages import FRUGAL_JVM
+from harness.seeds import chosen_seed
 from journal import Journal, Position
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -32,7 +33,7 @@ SETTINGS = {
 
 
 def seeded_random() -> random.Random:
-    seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+    seed = chosen_seed()
     print(f"COMPAT_SEED={seed}", flush=True)
     return random.Random(seed)
 

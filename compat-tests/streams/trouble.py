@@ -19,6 +19,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness import child, committed, retries
 from harness.broker_process import BrokerProcess
+from harness.seeds import chosen_seed
 
 KILLS = int(os.environ.get("COMPAT_KILLS", "4"))
 PROGRESS_SECONDS = 300  # much, for a machine on which others are at work
@@ -124,7 +125,7 @@ class Trouble:
 
 def run_with_broker(name: str, trouble: type[Trouble]) -> None:
     """The whole program."""
-    seed = int(os.environ.get("COMPAT_SEED", random.SystemRandom().randrange(1 << 32)))
+    seed = chosen_seed()
     print(f"{name}: {KILLS} kills, COMPAT_SEED={seed}", flush=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"{name}-", dir=os.environ["COMPAT_WORK_DIR"]))
     broker = BrokerProcess(

@@ -15,6 +15,7 @@ from harness.broker_process import BrokerProcess
 from harness.clients import ClientCase, Record
 from harness.own_broker_case import OwnBrokerCase
 from harness.page import DOCS, Page
+from harness.seeds import random_bytes
 from harness.wire import WireClient
 
 TOPIC = "history"
@@ -102,7 +103,7 @@ class TieredCase(OwnBrokerCase, ClientCase):
     def write(self, count: int, size: int = 1000) -> None:
         """The timestamp of each record is 1000 plus its offset."""
         first = 1000 + len(self.sent)
-        more = [Record(os.urandom(size), timestamp=first + i) for i in range(count)]
+        more = [Record(random_bytes(size), timestamp=first + i) for i in range(count)]
         self.produce(TOPIC, more, batch_size=50_000, enable_idempotence=True)
         self.sent += more
 

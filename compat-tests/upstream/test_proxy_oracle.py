@@ -17,6 +17,7 @@ from harness.case import DEADLINE_SECONDS
 from harness.cluster import CLUSTER_ID, Cluster
 from harness.network import CLIENTS, Network
 from harness.nodes import Node
+from harness.seeds import chosen_seed
 from harness.writers import RECONNECT
 from proxy_case import ProxyCase
 
@@ -120,7 +121,7 @@ class OracleTest(ProxyCase):
             self.await_running_clients()
 
     def test_clients_get_what_they_get_directly(self) -> None:
-        chance = random.Random(int(os.environ.get("COMPAT_SEED", "1")))
+        chance = random.Random(chosen_seed())
         faults = [
             self.proxy_restart,
             self.broker_restart,

@@ -2,7 +2,6 @@
 """Writes under limits: a full disk here; quotas, request sizes and slow partitions upstream."""
 
 import contextlib
-import os
 import select
 from typing import Any
 
@@ -14,6 +13,7 @@ from harness.case import DEADLINE_SECONDS
 from harness.cluster import Cluster
 from harness.disks import Disk, State
 from harness.records import batch
+from harness.seeds import random_bytes
 from harness.wire import WireClient, decode
 from upstream_case import UpstreamCase
 
@@ -63,7 +63,7 @@ class FullDiskTest(UpstreamCase):
         self.relay.down()
         local, disk = self.start_on_disk("forward")
         local.create(self.topic)
-        local.write(self.topic, [os.urandom(10_000) for _ in range(100)])
+        local.write(self.topic, [random_bytes(10_000) for _ in range(100)])
         with disk.being(State.LOW):
             local.kill()
             local.start()
@@ -83,7 +83,7 @@ class FullDiskTest(UpstreamCase):
         disks = [cluster.fit_disk(node) for node in cluster.brokers.values()]
         local = Endpoint(cluster.bootstrap)
         local.create(self.topic)
-        values = [os.urandom(10_000) for _ in range(100)]
+        values = [random_bytes(10_000) for _ in range(100)]
         send(local.producer(), self.topic, values)
         with contextlib.ExitStack() as stack:
             for disk in disks:

@@ -8,7 +8,6 @@ The seed is printed and gives the same batches again. Exit code 77: skipped, wit
 """
 
 import pathlib
-import random
 import shutil
 import subprocess
 import sys
@@ -18,6 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "compat-tests"))
 
 from harness import packages
+from harness.seeds import chosen_seed
 
 BATCHES = 600
 SKIPPED = 77
@@ -25,7 +25,7 @@ SKIPPED = 77
 
 def main():
     dump_batches, build_dir = sys.argv[1:3]
-    seed = sys.argv[3] if len(sys.argv) > 3 else str(random.SystemRandom().randrange(1 << 32))
+    seed = sys.argv[3] if len(sys.argv) > 3 else str(chosen_seed())
     missing = [tool for tool in ("java", "javac", "mvn") if shutil.which(tool) is None]
     if missing:
         print(f"skipped: needs {missing}")
