@@ -58,7 +58,11 @@ class Librdkafka:
     def command(self, protocol):
         if protocol == "classic":
             return [self._program]
-        return ["env", f"LD_PRELOAD={self._newer}", self._program]
+        return [
+            "env",
+            f"LD_PRELOAD={self._newer} {os.environ.get('LD_PRELOAD', '')}",
+            self._program,
+        ]
 
 
 CLIENTS = {"python": Python, "java": Java, "librdkafka": Librdkafka}

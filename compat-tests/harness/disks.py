@@ -33,7 +33,7 @@ class Disk:
         self._state.write_bytes(State.SOUND.value)
         library = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "tests", "libcompat_faulty_disk.so")
         self.environment = {
-            "LD_PRELOAD": str(library.resolve(strict=True)),
+            "LD_PRELOAD": f"{library.resolve(strict=True)} {os.environ.get('LD_PRELOAD', '')}",
             "COMPAT_DISK_STATE": str(self._state),
         }
         for path in self._files():
