@@ -2,6 +2,7 @@
 """SCRAM by RFC 5802, the bounds on clients that have not authenticated, and their settings."""
 
 import base64
+import contextlib
 import hashlib
 import hmac
 import pathlib
@@ -73,7 +74,9 @@ class SaslTest(SecurityCase):
 
     def test_a_trickle_does_not_extend_the_time_for_authentication(self) -> None:
         self.start({"connections.max.idle.ms": 500})
-        with socket.create_connection(("127.0.0.1", self.broker.port)) as peer:
+        peer = socket.create_connection(("127.0.0.1", self.broker.port))
+        # The broker may close at any moment, so a send can be the first to notice.
+        with peer, contextlib.suppress(BrokenPipeError, ConnectionResetError):
             peer.sendall(struct.pack(">i", 4000))
             self.wait_until(lambda: select.select([peer], [], [], 0)[0] or peer.sendall(b"\0"))
 

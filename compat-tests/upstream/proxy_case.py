@@ -2,13 +2,15 @@
 """The base of the tests of --proxy."""
 
 import contextlib
+import os
 import pathlib
 import re
+import signal
 import ssl
 import tempfile
 import urllib.error
 import urllib.request
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from brokers import HOST, Broker, gneiss_command
 from harness.case import DEADLINE_SECONDS
@@ -20,6 +22,16 @@ class Proxy(Broker):
     def start(self) -> None:
         super().start()
         self.bootstrap = self._settings["bootstrap.servers"] = f"{HOST}:{self.process.port}"
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """A connection that is opened meanwhile is accepted later, so it is not idle yet."""
+        os.kill(self.process.pid, signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            yield
+        finally:
+            os.kill(self.process.pid, signal.SIGCONT)
 
     def page(self, path: str) -> str:
         url = f"http://{HOST}:{self.process.http_port}{path}"

@@ -205,10 +205,12 @@ class OperationTest(ProxyCase):
     def test_idle_connection_is_closed_but_not_one_that_waits_for_a_response(self) -> None:
         proxy = self.start_proxy(self.upstream.bootstrap, {"connections.max.idle.ms": 1000})
         self.create_upstream()
-        client = self.connect(proxy.bootstrap)
         topics = [{"Topic": self.topic, "Partitions": [{"PartitionMaxBytes": 100}]}]
-        began = time.monotonic()
-        client.call("Fetch", 12, MaxWaitMs=1500, MinBytes=1, Topics=topics)
+        with proxy.paused():
+            client = self.connect(proxy.bootstrap)
+            client.send("Fetch", 12, {"MaxWaitMs": 1500, "MinBytes": 1, "Topics": topics})
+            began = time.monotonic()
+        client.receive("Fetch", 12)
         self.assertGreater(time.monotonic() - began, 1)
         self.assertRaises(EOFError, client.read_frame)
 

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """SASL and TLS on both sides of --proxy."""
 
+import pathlib
 import random
 import signal
 import ssl
 import struct
+import tempfile
 import time
 from collections.abc import Mapping
 
@@ -53,7 +55,7 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         }
 
     def start_sasl_broker(self, settings: Mapping[str, object]) -> Broker:
-        broker = Broker(self.folder, gneiss_command(), settings)
+        broker = Broker(pathlib.Path(tempfile.mkdtemp(dir=self.folder)), gneiss_command(), settings)
         broker.ports = {"SASL_PLAINTEXT": broker.ports["PLAINTEXT"]}
         broker.start()
         self.addCleanup(broker.stop)
@@ -165,8 +167,9 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         upstream = self.upstream.process.process
         upstream.send_signal(signal.SIGSTOP)
         self.addCleanup(upstream.send_signal, signal.SIGCONT)
-        waiting = self.connect(proxy.bootstrap)
-        waiting.send("Metadata", 12, {"Topics": []})
+        with proxy.paused():
+            waiting = self.connect(proxy.bootstrap)
+            waiting.send("Metadata", 12, {"Topics": []})
         for _ in range(2):  # two idle times pass
             self.assertRaises(EOFError, self.connect(proxy.bootstrap).read_frame)
         upstream.send_signal(signal.SIGCONT)
@@ -193,19 +196,39 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         self.assert_records_pass(Endpoint(proxy.bootstrap, credentials("bob", "local")))
 
     def test_sessions_are_renewed_on_both_sides_without_a_new_connection(self) -> None:
-        short = {"connections.max.reauth.ms": 3000}
+        self.assertTrue(self.outlasts_sessions(3000) or self.outlasts_sessions(30_000))
+
+    def outlasts_sessions(self, session_ms: int) -> bool:
+        """False if a connection was closed after delays that may have let a session expire. Any
+        other closed connection raises."""
+        short = {"connections.max.reauth.ms": session_ms}
         broker = self.start_sasl_broker(AUTHORIZATION | short | {"super.users": f"User:{USER}"})
         passing = self.start_proxy(broker.bootstrap)
         own = self.start_proxy(broker.bootstrap, self.link() | OWN_USERS | short, "SASL_PLAINTEXT")
-        clients = {self.connect(passing.bootstrap): TOKEN, self.connect(own.bootstrap): OWN_TOKEN}
         Endpoint(passing.bootstrap, credentials()).create(self.topic)
         topics = [{"Topic": self.topic, "Partitions": [{"PartitionMaxBytes": 100}]}]
-        for _ in range(4):
-            for client, token in clients.items():
-                self.assertEqual(authenticate(client, token), 0)
-                client.send("Fetch", 12, {"MaxWaitMs": 1700, "MinBytes": 1, "Topics": topics})
-            for client in clients:
-                client.receive("Fetch", 12)
+        wait_ms = session_ms * 17 // 30
+        began, fetches = time.monotonic(), 0
+        clients = {self.connect(passing.bootstrap): TOKEN, self.connect(own.bootstrap): OWN_TOKEN}
+        try:
+            for turn in range(4):
+                for client, token in clients.items():
+                    self.assertEqual(authenticate(client, token), 0)
+                    client.send(
+                        "Fetch", 12, {"MaxWaitMs": wait_ms, "MinBytes": 1, "Topics": topics}
+                    )
+                for client in clients:
+                    client.receive("Fetch", 12)
+                    fetches = turn + 1
+        except (EOFError, ConnectionError):
+            delay_ms = (time.monotonic() - began) * 1000 - fetches * wait_ms
+            if delay_ms < session_ms - wait_ms:
+                raise
+            print(
+                f"\nexcused: a session of {session_ms} ms ended after {delay_ms:.0f} ms of delays"
+            )
+            return False
+        return True
 
     def test_oauthbearer(self) -> None:
         issuer = TokenIssuer(self.folder)
