@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Where a consumer starts, where it is, and how it moves."""
 
-import threading
-import time
 import unittest
 
 from harness.clients import (
@@ -133,20 +131,17 @@ class PositionsTest(ClientCase):
 
     def test_a_long_poll_ends_when_a_record_arrives(self):
         topic = self.create_topic()
+        self.produce(topic, numbered(1, "early"))
+        # Both timeouts are far beyond the deadline of wait_until.
         consumer = self.consumer(
-            fetch_wait_max_ms=6000, fetch_min_bytes=1, enable_partition_eof=True
+            fetch_wait_max_ms=240_000, socket_timeout_ms=300_000, fetch_min_bytes=1
         )
         consumer.assign([TopicPartition(topic, 0, OFFSET_BEGINNING)])
-        # Told after the first fetch; the second one is then on its way, and waits.
-        self.wait_until(lambda: consumer.poll(0.2), "the end of the empty partition")
-        writer = threading.Timer(0.5, self.produce, (topic, numbered(1)))
-        started = time.monotonic()
-        writer.start()
+        self.assertEqual(self.values(consumer, 1), ["early-0"])
+        self.assertIsNone(consumer.poll(0.5))  # the second fetch waits
+        self.produce(topic, numbered(1))
         message = self.wait_until(lambda: consumer.poll(0.2), "the record")
-        elapsed = time.monotonic() - started
-        writer.join()
         self.assertEqual(message.value(), b"value-0")
-        self.assertLess(elapsed, 5, "the fetch waited for its timeout")
 
     def test_read_committed_sees_plain_records(self):
         topic, records = self.create_topic(), numbered(50)

@@ -123,18 +123,20 @@ class PositionTest {
   }
 
   @Test
-  void aLongPollEndsWhenARecordArrives() throws InterruptedException {
-    Map<String, Integer> patient = Map.of("fetch.max.wait.ms", 8000);
-    try (KafkaConsumer<byte[], byte[]> consumer = consumer(patient)) {
+  void aLongPollEndsWhenARecordArrives() {
+    produce(numbered(topic, 1));
+    // Both timeouts are far beyond the deadline of next().
+    KafkaConsumer<byte[], byte[]> consumer =
+        consumer(Map.of("fetch.max.wait.ms", 240_000, "request.timeout.ms", 300_000));
+    try {
       consumer.assign(Set.of(partition));
       consumer.seek(partition, 0);
-      consumer.poll(Duration.ofMillis(500)); // the fetch is on its way, and waits
-      Thread writer = new Thread(() -> produce(numbered(topic, 1)));
-      long started = System.nanoTime();
-      writer.start();
       assertEquals(List.of(0L), next(consumer, 1));
-      assertTrue(Duration.ofNanos(System.nanoTime() - started).toSeconds() < 6);
-      writer.join();
+      assertTrue(consumer.poll(Duration.ofMillis(500)).isEmpty()); // the second fetch waits
+      produce(numbered(topic, 1));
+      assertEquals(List.of(1L), next(consumer, 1));
+    } finally {
+      consumer.close(Duration.ZERO); // without waiting for the third fetch
     }
   }
 
