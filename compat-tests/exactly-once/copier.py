@@ -10,6 +10,7 @@ The group must have committed offsets. If a seek overtakes librdkafka's lookup o
 offset, it repeats the lookup half a second later and reads the partition again, with any broker.
 """
 
+import os
 import random
 import sys
 import uuid
@@ -55,7 +56,8 @@ class Copier:
                 "isolation.level": "read_committed",
                 "enable.auto.commit": False,
                 "auto.offset.reset": "error",
-                "session.timeout.ms": 3000,
+                "client.id": f"copier-{os.getpid()}",  # by which copy_run.py removes a killed one
+                "session.timeout.ms": 45_000,
                 "heartbeat.interval.ms": 300,
                 **RECONNECT,
             }

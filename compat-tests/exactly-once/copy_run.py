@@ -29,8 +29,11 @@ from harness.excuses import Excuses
 from harness.seeds import chosen_seed
 from harness.transaction_checker import Outcome, check
 from harness.transaction_writer import Writer, to_seen
+from harness.waiting import wait_until
+from harness.wire import Fields, WireClient
 
 PARTITIONS = 2
+CLASSIC_GROUP = f"group-{Librdkafka.name}"
 KILLS = int(os.environ.get("COMPAT_KILLS", "9"))
 BROKER_SHARE = float(os.environ.get("COMPAT_BROKER_SHARE", "0.4"))  # of all kills
 PROGRESS_SECONDS = 300  # much, for a machine on which others are at work
@@ -45,6 +48,7 @@ class Run:
     ) -> None:
         self.wrong: list[str] = []
         self._broker = broker
+        self._killed_clients: set[str] = set()
         self._random = random.Random(seed)
         self._topics = [client.name for client in clients]
         self._admin = AdminClient({"bootstrap.servers": broker.bootstrap, **committed.RECONNECT})
@@ -54,7 +58,7 @@ class Run:
         for future in made.values():
             future.result(60)
         starts = [TopicPartition(SOURCE, partition, 0) for partition in range(PARTITIONS)]
-        settings = {"bootstrap.servers": broker.bootstrap, "group.id": f"group-{Librdkafka.name}"}
+        settings = {"bootstrap.servers": broker.bootstrap, "group.id": CLASSIC_GROUP}
         with contextlib.closing(Consumer(settings)) as consumer:  # copier.py says why
             consumer.committed(starts, 60)  # waits for the coordinator
             consumer.commit(offsets=starts, asynchronous=False)
@@ -90,12 +94,27 @@ class Run:
             with self._excuses.fault():
                 self._broker.kill()
                 self._broker.start()
+                self._remove_killed_members()  # the stored group may still have them
                 self._wait_for_progress(self._topics)
         else:
             copier = self._random.choice(self._copiers)
+            self._killed_clients.add(f"copier-{copier.pid}")
             copier.kill()
             copier.start()
+            self._remove_killed_members()
             self._wait_for_progress([copier.topic])
+
+    def _remove_killed_members(self) -> None:
+        """So the group rebalances without a session timeout that a stalled member could miss."""
+        with contextlib.closing(WireClient(self._broker.bootstrap, "copy-run")) as client:
+
+            def describe() -> Fields | None:
+                (group,) = client.call("DescribeGroups", 5, Groups=[CLASSIC_GROUP])["Groups"]
+                return None if group["ErrorCode"] else group
+
+            for member in wait_until(describe, "the coordinator", PROGRESS_SECONDS)["Members"]:
+                if member["ClientId"] in self._killed_clients:
+                    client.call("LeaveGroup", 2, GroupId=CLASSIC_GROUP, MemberId=member["MemberId"])
 
     def _wait_for_progress(self, topics: list[str]) -> None:
         """Until each of these topics has grown."""

@@ -172,8 +172,6 @@ class GroupTest(KcatCase):
                     self.bootstrap,
                     "-u",
                     "-X",
-                    "session.timeout.ms=6000",
-                    "-X",
                     "heartbeat.interval.ms=200",
                     "-X",
                     "auto.offset.reset=earliest",
@@ -222,17 +220,17 @@ class GroupTest(KcatCase):
             self.produce(topic, ["before"])
         # Round robin spreads the topics' only partitions over the members.
         strategy = ["-X", "partition.assignment.strategy=roundrobin"]
-        members = [self.start_member(group, sorted(topics), *strategy) for _ in range(2)]
-        self.wait_until(
-            lambda: (
-                self.assigned(members[0])
-                and self.assigned(members[1])
-                and self.assigned(members[0]) | self.assigned(members[1]) >= topics
-            ),
-            "shared topics",
-        )
-        survivor, victim = members
-        lost = self.assigned(victim)
+        # Only the victim's session is short. If it expires before the kill, the victim rejoins.
+        survivor, victim = [
+            self.start_member(group, sorted(topics), *strategy, "-X", f"session.timeout.ms={ms}")
+            for ms in (120_000, 6000)
+        ]
+
+        def share_of_victim() -> set[str]:
+            kept, share = self.assigned(survivor), self.assigned(victim)
+            return share if kept and kept | share >= topics else set()
+
+        lost = self.wait_until(share_of_victim, "shared topics")
         victim.kill()
         self.wait_until(lambda: self.assigned(survivor) >= topics, "the survivor to own all")
         for topic in lost:

@@ -124,12 +124,12 @@ class GroupsTest(ClientCase):
             group_id=group,
             group_instance_id="x",
             heartbeat_interval_ms=200,
-            session_timeout_ms=6000,
+            session_timeout_ms=120_000,
             group_protocol="classic",
         )
         first.subscribe([topic])
         self.wait_until(lambda: first.poll(0.1) or first.assignment(), "an assignment")
-        second = Member(self, group, [topic], group_instance_id="x")
+        second = Member(self, group, [topic], group_instance_id="x", session_timeout_ms=120_000)
         self.wait_until(second.partitions, "the second holder's assignment")
 
         def fenced():
