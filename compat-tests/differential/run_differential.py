@@ -23,6 +23,7 @@ its reason; what stands there and is none any more is named at the end.
 
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import subprocess
@@ -276,11 +277,22 @@ def run_program(name, folder, work_dir, kept):
     return sides[0].folder / f"{name}.txt", kept or sides[1].folder / f"{name}.txt"
 
 
+def check_entries() -> None:
+    """Every document has a ctest entry. One without arguments runs all of them."""
+    text = re.sub("#.*", "", (HERE.parent / "CMakeLists.txt").read_text(encoding="utf-8"))
+    missing = set(PROGRAMS)
+    for entry in re.findall(r"compat_suite\(differential\s([^)]*)", text):
+        missing -= set(entry.partition("ARGUMENTS")[2].split() or PROGRAMS)
+    if missing:
+        sys.exit(f"no entry in compat-tests/CMakeLists.txt runs {', '.join(sorted(missing))}")
+
+
 def main():
+    check_entries()
     chosen = sys.argv[1:] or list(PROGRAMS)
     work_dir = os.environ["COMPAT_WORK_DIR"]
     java_programs.kafka_options(work_dir)  # here and not in a thread, where a skip would be lost
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="differential-", dir=work_dir))
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="differential-", dir=work_dir)).resolve()
     allowed = comparison.Allowed(HERE / "differences.txt")
     documents = KafkaDocuments(work_dir)
     for name in chosen:
