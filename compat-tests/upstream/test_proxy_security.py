@@ -138,7 +138,7 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
         files = ["-keyout", str(key), "-out", str(certificate)]
         openssl("req", "-x509", "-newkey", "ed25519", "-nodes", *subject, *files)
         key.write_text(key.read_text() + certificate.read_text())
-        settings = {"ssl.keystore.location": key, "ssl.client.auth": "required"}
+        settings = {"ssl.keystore.location": key}
         proxy = self.start_proxy(self.upstream.addresses["SASL_PLAINTEXT"], settings, "SASL_SSL")
         client = self.connect(proxy.bootstrap)
         context = ssl.create_default_context(cafile=certificate)

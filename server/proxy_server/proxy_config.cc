@@ -138,17 +138,4 @@ Result<ProxyConfig> ReadProxyConfig(const BrokerConfig& config) {
   return read;
 }
 
-void ScopeClientAuth(BrokerConfig& config) {
-  if (EqualsIgnoringCase(Properties(config.static_values).Text("ssl.client.auth", "none"), "none"))
-    return;
-  for (const ListenerConfig& listener : config.listeners) {
-    if (listener.protocol != SecurityProtocol::kSaslSsl) continue;
-    const std::string key = "listener.name." + LowerCase(listener.name) + ".ssl.client.auth";
-    const bool is_added = config.static_values.try_emplace(key, "none").second;
-    LOG_IF(WARNING, is_added) << "ssl.client.auth does not apply to a SASL_SSL listener; to ask "
-                                 "for certificates there, set "
-                              << key;
-  }
-}
-
 }  // namespace gneiss::server::proxy

@@ -56,8 +56,4 @@ bool IsProxy(const BrokerConfig& config);
 // An error names the setting. Settings that a proxy would not enforce are errors too.
 Result<ProxyConfig> ReadProxyConfig(const BrokerConfig& config);
 
-// A SASL_SSL listener that passes SASL through is served as an SSL one. This keeps the unprefixed
-// ssl.client.auth from applying to it.
-void ScopeClientAuth(BrokerConfig& config);
-
 }  // namespace gneiss::server::proxy

@@ -14,7 +14,9 @@
 #include "server/admin/metrics/process_metrics.h"
 #include "server/admin/metrics/request_metrics.h"
 #include "server/base/read_file.h"
+#include "server/base/text.h"
 #include "server/broker/part_options.h"
+#include "server/config/listener_settings.h"
 #include "server/config/properties.h"
 #include "server/proxy_server/fault_routes.h"
 
@@ -46,11 +48,19 @@ ScramAccounts AccountsOf(const BrokerConfig& settings) {
   }};
 }
 
+// With users of its own, a SASL_SSL listener follows a broker's rule.
+void WarnOfIgnoredClientAuth(const ListenerSettings& settings) {
+  constexpr char kKey[] = "ssl.client.auth";
+  if (settings.FindOwn(kKey) || EqualsIgnoringCase(settings.Text(kKey), "none")) return;
+  LOG(WARNING) << "ssl.client.auth does not apply to a SASL_SSL listener with the proxy's own "
+                  "users; to ask for certificates there, set "
+               << settings.OwnName(kKey);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ProxyServer>> ProxyServer::Start(ProxyOptions options) {
   GNEISS_ASSIGN_OR_RETURN(ProxyConfig config, ReadProxyConfig(options.config));
-  ScopeClientAuth(options.config);
   std::unique_ptr<ProxyServer> self(new ProxyServer(std::move(options), std::move(config)));
   if (const std::string& path = self->config_.request_log; !path.empty()) {
     auto log = RequestLog::Open(path);
@@ -157,9 +167,12 @@ Status ProxyServer::EnableFaults() {
 
 Status ProxyServer::Open(ListenerConfig listen) {
   const bool passes_sasl = UsesSasl(listen.protocol) && !config_.has_own_users;
+  // Only the transport is ours then, so ssl.client.auth applies without the listener's prefix too.
   if (passes_sasl)
     listen.protocol =
         UsesTls(listen.protocol) ? SecurityProtocol::kSsl : SecurityProtocol::kPlaintext;
+  if (listen.protocol == SecurityProtocol::kSaslSsl)
+    WarnOfIgnoredClientAuth(ListenerSettings(settings_.static_values, listen.name));
   GNEISS_ASSIGN_OR_RETURN(ListenerOptions options,
                           security_.OptionsOf(listen, settings_.static_values));
   options.warns_if_open = false;
