@@ -30,6 +30,10 @@ struct LogOffsets {
   std::int64_t rewind_id = 0;
   Offset local_start = log_start;  // records below it are only in tiered storage
   Offset tiered_end = kNoOffset;   // all below it are uploaded; kNoOffset: the log is not tiered
+  // Of a follower: appends of an earlier role or epoch, or a truncation, are still being written.
+  // So `log_end` will change, and is no position to compare with the leader's log. Appends cannot
+  // make it true again in the same epoch.
+  bool has_earlier_writes = false;
 };
 
 enum class Tiering : std::uint8_t {
@@ -244,6 +248,8 @@ class PartitionLog {
   virtual Status BecomeLeader(LeaderEpoch epoch, Replication replication) = 0;
   Status BecomeLeader(LeaderEpoch epoch) { return BecomeLeader(epoch, Replication::kNone); }
   // This broker follows: appends are refused with kNotLeader, and those that wait fail so.
+  // Queued appends are still written. Until then ReplicatedTo has no effect, and AppendFetched
+  // fails with kWouldBlock: the leader has not seen them, so they may diverge from its log.
   virtual Status BecomeFollower(LeaderEpoch epoch) = 0;
 
   // The calls below name the epoch `as` in which they were decided. In any other they have no

@@ -153,14 +153,14 @@ void JointWrite::End(const Status& status) {
   {
     const MutexLock visibility(VisibilityMutex());
     LockAll();
-    for (const Part& part : parts_) {
-      aftermaths.push_back(part.log->EndCommit(part.committed, status));
+    for (Part& part : parts_) {
+      aftermaths.push_back(part.log->EndCommit(part.committed, status, part.done));
     }
     UnlockAll();
   }
   for (std::size_t i = 0; i < parts_.size(); ++i) {
     Part& part = parts_[i];
-    part.log->Tell(std::move(aftermaths[i]), part.committed, status, part.done);
+    part.log->Tell(std::move(aftermaths[i]), part.done);
   }
 }
 

@@ -107,8 +107,27 @@ CommittedBatch RocksPartitionLog::WillCommit(const records::ValidatedBatch& batc
                      .log_append_time = batch.log_append_time},
           .bytes = batch.size_in_bytes(),
           .max_timestamp = batch.header.max_timestamp,
-          .acks = acks,
-          .leaderships_ended = leaderships_ended_};
+          .ack = AckConditionOf(acks)};
+}
+
+AckCondition RocksPartitionLog::AckConditionOf(Acks acks) const {
+  if (acks == Acks::kWritten && replication_ == Replication::kNone) return {};
+  return {.acks = acks, .leaderships_ended = leaderships_ended_};
+}
+
+// Once the leadership has ended, the high watermark is about another leader's records, which may
+// replace these. Later waits are failed by BecomeFollower.
+RocksPartitionLog::DueResponse RocksPartitionLog::Acknowledge(const AppendResult& result,
+                                                              const AckCondition& ack,
+                                                              AppendDone& done) {
+  if (ack.leaderships_ended && *ack.leaderships_ended != leaderships_ended_)
+    return Fail(Errc::kNotLeader, "another broker leads now");
+  if (ack.acks == Acks::kWritten) return result;
+  const bool keeps_order = result.duplicate || (!is_answering_ && waits_.empty());
+  if (result.last_offset < high_watermark_ && keeps_order) return result;
+  if (!CheckOpen()) return Fail(Errc::kNotLeader, "another broker leads now");
+  waits_.Add({result, std::move(done)});
+  return std::nullopt;
 }
 
 Status RocksPartitionLog::FetchProducer(ProducerId id) {
@@ -163,13 +182,8 @@ std::optional<Result<AppendResult>> RocksPartitionLog::AnswerDuplicate(
                             .log_start_offset = state_.visible_start().offset,
                             .log_append_time = duplicate.timestamp,
                             .duplicate = true};
-  if (duplicate.last_offset >= log_end_) {
-    duplicates_.push_back({duplicate.last_offset, result, acks, std::move(done)});
-  } else if (acks == Acks::kInSync && duplicate.last_offset >= high_watermark_) {
-    waits_.Add({result, std::move(done)});
-  } else {
-    return result;
-  }
+  if (duplicate.last_offset < log_end_) return Acknowledge(result, AckConditionOf(acks), done);
+  duplicates_.push_back({duplicate.last_offset, result, AckConditionOf(acks), std::move(done)});
   return std::nullopt;
 }
 
@@ -331,13 +345,13 @@ void RocksPartitionLog::Committed(const CommittedBatch& batch, const Status& sta
   Aftermath aftermath;
   {
     MutexLock lock(mutex_);
-    aftermath = EndCommit(batch, status);
+    aftermath = EndCommit(batch, status, done);
   }
-  Tell(std::move(aftermath), batch, status, done);
+  Tell(std::move(aftermath), done);
 }
 
 RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& batch,
-                                                          const Status& status) {
+                                                          const Status& status, AppendDone& done) {
   Aftermath aftermath;
   const AppendResult& result = batch.result;
   if (status) {
@@ -349,35 +363,24 @@ RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& 
     recent_times_.Add(result.base_offset, result.last_offset, batch.max_timestamp, batch.bytes);
     aftermath.too_large = size_.Grow(batch.bytes);
   }
+  const DueResponse failure = status ? DueResponse() : std::unexpected(status.error());
+  aftermath.response = status ? Acknowledge(result, batch.ack, done) : failure;
   aftermath.duplicates = TakeDuplicates(result.last_offset);
+  for (PendingDuplicate& retry : aftermath.duplicates)
+    retry.response = status ? Acknowledge(retry.result, retry.ack, retry.done) : failure;
   aftermath.high_watermark = high_watermark_;
-  aftermath.others_wait = is_answering_ || !waits_.empty();
+  aftermath.has_due_waits = !aftermath.response && result.last_offset < high_watermark_;
   return aftermath;
 }
 
-void RocksPartitionLog::Tell(Aftermath aftermath, const CommittedBatch& batch, const Status& status,
-                             AppendDone& done) {
+void RocksPartitionLog::Tell(Aftermath aftermath, AppendDone& done) {
   if (aftermath.too_large) AskForAttention(AttentionList::Look::kRetention);
   watchers_.Raise(aftermath.high_watermark);
   if (aftermath.log_end > Offset(0)) end_watchers_.Raise(aftermath.log_end);
-  if (!status) {
-    done(std::unexpected(status.error()));
-    for (PendingDuplicate& pending : aftermath.duplicates) {
-      pending.done(std::unexpected(status.error()));
-    }
-    return;
-  }
-  const auto answer = [&](const AppendResult& result, Acks acks, AppendDone& whom) {
-    const bool is_next = result.last_offset < aftermath.high_watermark && !aftermath.others_wait;
-    if (acks == Acks::kInSync && !is_next) {
-      AnswerWhenReplicated(result, batch.leaderships_ended, whom);
-    } else {
-      whom(result);
-    }
-  };
-  answer(batch.result, batch.acks, done);
-  for (PendingDuplicate& pending : aftermath.duplicates) {
-    answer(pending.result, pending.acks, pending.done);
+  if (aftermath.response) done(std::move(*aftermath.response));
+  if (aftermath.has_due_waits) AnswerReplicated();
+  for (PendingDuplicate& retry : aftermath.duplicates) {
+    if (retry.response) retry.done(std::move(*retry.response));
   }
 }
 

@@ -91,7 +91,10 @@ Status RocksPartitionLog::BecomeFollower(LeaderEpoch epoch) {
     if (epoch < role_epoch_) return {};
     if (epoch != role_epoch_) static_cast<void>(AwaitCut());  // if it takes too long it goes on
     if (!follows_) ++leaderships_ended_;
-    if (!follows_ || role_epoch_ != epoch) replicated_to_ = high_watermark_;
+    if (!follows_ || role_epoch_ != epoch) {
+      replicated_to_ = high_watermark_;
+      earlier_appends_end_ = state_.next_offset();
+    }
     state_.ForgetEmptyEpochs();  // the new leader may have begun its own there
     replication_ = Replication::kReplicated;
     follows_ = true;
@@ -111,7 +114,7 @@ Status RocksPartitionLog::CheckLeads(LeaderEpoch as) const {
 void RocksPartitionLog::ReplicatedTo(LeaderEpoch as, Offset end) {
   {
     const MutexLock lock(mutex_);
-    if (as != role_epoch_) return;
+    if (as != role_epoch_ || HasEarlierAppends()) return;
     replicated_to_ = end;
   }
   TellReplicated();
@@ -152,23 +155,6 @@ void RocksPartitionLog::AnswerReplicated() {
     const MutexLock lock(mutex_);
     is_answering_ = false;
   }
-}
-
-// `leaderships_ended`: as it was when the batch was appended. If it has risen since, the records
-// may have been cut off, and others may be where they were.
-void RocksPartitionLog::AnswerWhenReplicated(const AppendResult& result,
-                                             std::uint64_t leaderships_ended, AppendDone& done) {
-  AppendDone refused;
-  {
-    const MutexLock lock(mutex_);
-    if (leaderships_ended_ == leaderships_ended && CheckOpen()) {
-      waits_.Add({result, std::move(done)});
-    } else {
-      refused = std::move(done);
-    }
-  }
-  if (refused) return refused(Fail(Errc::kNotLeader, "another broker leads now"));
-  AnswerReplicated();
 }
 
 void RocksPartitionLog::FailWaits(std::vector<ReplicaWaits::Wait> waits, const Status& why) {
@@ -262,6 +248,8 @@ Status RocksPartitionLog::TakeFetched(FetchedFrom source, LeaderEpoch as, Shared
   } else if (!follows_ || as != role_epoch_) {
     return Fail(Errc::kNotLeader,
                 "this replica is not a follower in epoch " + std::to_string(as.value()));
+  } else if (HasEarlierAppends()) {
+    return Fail(Errc::kWouldBlock, "appends of an earlier epoch are still being written");
   }
   // A leader's log may start within its first batch.
   const bool is_empty = state_.log_start() == state_.next_offset();

@@ -254,5 +254,138 @@ TEST_F(PartitionRolesTest, WhatAnOlderEpochSaysOfItsPartIsIgnored) {
   EXPECT_EQ(CodeOfAppend({.as = kSecond}), Errc::kInternal) << "it was taken";
 }
 
+// The log leads in kFirst and has the committed record "a". So has `leader_`, which leads in
+// kSecond and has two more.
+class StalledWritesTest : public PartitionRolesTest {
+ protected:
+  StalledWritesTest() {
+    EXPECT_TRUE(log_->BecomeLeader(kFirst, Replication::kReplicated));
+    Append({"a"});
+    log_->ReplicatedTo(kFirst, Offset(1));
+    EXPECT_TRUE(leader_->BecomeLeader(kFirst));
+    EXPECT_TRUE(testing::AppendAndWait(*leader_, BatchOf({"a"})));
+    EXPECT_TRUE(leader_->BecomeLeader(kSecond));
+    for (const char* value : {"b", "c"})
+      EXPECT_TRUE(testing::AppendAndWait(*leader_, BatchOf({value})));
+  }
+
+  // The committer writes nothing more until Resume, or the end of the test.
+  void Stall() {
+    std::promise<void> stalled;
+    const std::future<void> is_stalled = stalled.get_future();
+    log_->Sync([stalled = std::move(stalled), end = resume_.get_future()](const Status&) mutable {
+      stalled.set_value();
+      end.wait();
+    });
+    is_stalled.wait();
+  }
+  // Returns when all that was queued is written.
+  void Resume() {
+    resume_.set_value();
+    std::future<Status> synced = Start([&](auto done) { log_->Sync(std::move(done)); });
+    EXPECT_TRUE(synced.get());
+  }
+  template <class Call>
+  static std::future<Status> Start(Call call) {
+    std::promise<Status> promise;
+    std::future<Status> done = promise.get_future();
+    call([promise = std::move(promise)](Status status) mutable {
+      promise.set_value(std::move(status));
+    });
+    return done;
+  }
+  std::future<Status> StartFetched(Offset from) {
+    return Start([&](auto done) {
+      log_->AppendFetched(kSecond, BatchesOf(*leader_, from), std::move(done));
+    });
+  }
+  static bool IsRefused(std::future<Result<AppendResult>>& response) {
+    if (!IsReady(response)) return false;
+    const Result<AppendResult> result = response.get();
+    return !result && result.error().code == Errc::kNotLeader;
+  }
+
+  const std::shared_ptr<PartitionLog> leader_ = OpenLeader();
+  std::promise<void> resume_;
+};
+
+// The new leader finds no divergence in what is written so far, and sends its high watermark.
+TEST_F(StalledWritesTest, TheNextLeadersHighWatermarkAcknowledgesNothing) {
+  Stall();
+  auto response = StartInSync({"stalled"}, kProducer);
+  auto retry = StartInSync({"stalled"}, kProducer);
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  EXPECT_TRUE(log_->offsets().has_earlier_writes);
+  log_->ReplicatedTo(kSecond, Offset(3));
+  Resume();
+  EXPECT_TRUE(IsRefused(response));
+  EXPECT_TRUE(IsRefused(retry));
+  EXPECT_EQ(log_->offsets().high_watermark, Offset(1));
+  EXPECT_FALSE(log_->offsets().has_earlier_writes);
+
+  ASSERT_TRUE(Start([&](auto done) { log_->Truncate(kSecond, Offset(1), std::move(done)); }).get());
+  EXPECT_FALSE(log_->offsets().has_earlier_writes);
+  ASSERT_TRUE(StartFetched(Offset(1)).get());
+  log_->ReplicatedTo(kSecond, Offset(3));
+  EXPECT_EQ(log_->offsets().high_watermark, Offset(3));
+  EXPECT_EQ(ReadAll(), (Values{"a", "b", "c"}));
+}
+
+TEST_F(StalledWritesTest, AcksOfOneAreRefusedForRecordsThatNoOtherReplicaCanGet) {
+  Stall();
+  auto response = StartAppend(BatchOf({"stalled"}));
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  Resume();
+  EXPECT_TRUE(IsRefused(response));
+}
+
+TEST_F(StalledWritesTest, ASoleReplicaAcknowledgesWhatItWrites) {
+  ASSERT_TRUE(log_->BecomeLeader(kFirst, Replication::kNone));
+  Stall();
+  auto response = StartAppend(BatchOf({"stalled"}));
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  Resume();
+  EXPECT_TRUE(response.get());
+}
+
+// After compaction, the leader's next batch can begin where the queued appends end.
+TEST_F(StalledWritesTest, FetchedBatchesDoNotBuryADivergedTail) {
+  Stall();
+  auto response = StartInSync({"stalled"});
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  auto fetched = StartFetched(Offset(2));
+  Resume();
+  EXPECT_FALSE(fetched.get());
+  EXPECT_EQ(log_->offsets().log_end, Offset(2));
+}
+
+TEST_F(StalledWritesTest, AFollowerDoesNotCommitWhatItFetchedFromTheLeaderBefore) {
+  constexpr LeaderEpoch kThird{5};
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  Stall();
+  auto fetched = StartFetched(Offset(1));
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  EXPECT_FALSE(log_->offsets().has_earlier_writes) << "they are of this epoch";
+  ASSERT_TRUE(log_->BecomeFollower(kThird));
+  log_->ReplicatedTo(kThird, Offset(3));
+  Resume();
+  EXPECT_TRUE(fetched.get());
+  EXPECT_EQ(log_->offsets().high_watermark, Offset(1));
+}
+
+TEST_F(StalledWritesTest, ARetryToTheReelectedLeaderWaitsForItsFollowers) {
+  constexpr LeaderEpoch kThird{5};
+  Stall();
+  auto response = StartInSync({"stalled"}, kProducer);
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  ASSERT_TRUE(log_->BecomeLeader(kThird, Replication::kReplicated));
+  auto retry = StartInSync({"stalled"}, kProducer);
+  Resume();
+  EXPECT_TRUE(IsRefused(response));
+  ASSERT_FALSE(IsReady(retry));
+  log_->ReplicatedTo(kThird, Offset(2));
+  EXPECT_EQ(retry.get().value().base_offset, Offset(1));
+}
+
 }  // namespace
 }  // namespace gneiss::engine

@@ -146,6 +146,7 @@ Status RocksPartitionLog::ReadBackLocked(Offset ended_at, ProducerCache* replaye
   if (!follows_) state_.BeginEpoch(role_epoch_);
   if (family_ != nullptr) family_->rules()->DropBelow(state_.log_start());
   log_end_ = state_.next_offset();
+  earlier_appends_end_ = Offset(0);
   keep_from_ = std::min(keep_from_, log_end_);
   // A damaged disk may have lost either end of the log.
   high_watermark_ = std::clamp(high_watermark_, state_.log_start(), log_end_);
@@ -249,7 +250,8 @@ LogOffsets RocksPartitionLog::OffsetsLocked() const {
           .high_watermark = high_watermark_,
           .log_end = log_end_,
           .clean_end = state_.first_dirty(),
-          .rewind_id = rewind_id_};
+          .rewind_id = rewind_id_,
+          .has_earlier_writes = HasEarlierAppends() || (follows_ && cut_is_final_)};
 }
 
 LeaderEpoch RocksPartitionLog::leader_epoch() const {

@@ -253,11 +253,13 @@ class RocksPartitionLog final : public PartitionLog,
   friend class LogMove;
   friend class Truncation;
   using Marker = std::optional<records::TransactionMarker>;
+  using DueResponse = std::optional<Result<AppendResult>>;  // nothing: it is given later
   struct PendingDuplicate {
     Offset last_offset;
     AppendResult result;
-    Acks acks = Acks::kWritten;
+    AckCondition ack;
     AppendDone done;
+    DueResponse response = std::nullopt;
   };
   class FetchedWrite;
   enum class FetchedFrom : std::uint8_t { kLeader, kOtherCluster };
@@ -348,21 +350,27 @@ class RocksPartitionLog final : public PartitionLog,
   struct Aftermath {
     std::vector<PendingDuplicate> duplicates;
     Offset high_watermark;
-    Offset log_end{0};         // where somebody may wait for it
-    bool others_wait = false;  // for an answer that is due before this one
+    Offset log_end{0};  // where somebody may wait for it
+    DueResponse response;
+    bool has_due_waits = false;
     bool too_large = false;
   };
-  Aftermath EndCommit(const CommittedBatch& batch, const Status& status) REQUIRES(mutex_);
-  void Tell(Aftermath aftermath, const CommittedBatch& batch, const Status& status,
-            AppendDone& done) EXCLUDES(mutex_);
+  Aftermath EndCommit(const CommittedBatch& batch, const Status& status, AppendDone& done)
+      REQUIRES(mutex_);
+  void Tell(Aftermath aftermath, AppendDone& done) EXCLUDES(mutex_);
+  AckCondition AckConditionOf(Acks acks) const REQUIRES(mutex_);
+  // Decides for every written append and its retries. Takes `done` if no response is due yet.
+  DueResponse Acknowledge(const AppendResult& result, const AckCondition& ack, AppendDone& done)
+      REQUIRES(mutex_);
+  bool HasEarlierAppends() const REQUIRES(mutex_) {
+    return follows_ && log_end_ < earlier_appends_end_;
+  }
   CommittedBatch WillCommit(const records::ValidatedBatch& batch, Acks acks) const REQUIRES(mutex_);
   std::vector<PendingDuplicate> TakeDuplicates(Offset last_offset) REQUIRES(mutex_);
   void RaiseHighWatermark() REQUIRES(mutex_);
   // What follows from a higher watermark or bound.
   void TellReplicated() EXCLUDES(mutex_);
   void AnswerReplicated() EXCLUDES(mutex_);
-  void AnswerWhenReplicated(const AppendResult& result, std::uint64_t leaderships_ended,
-                            AppendDone& done) EXCLUDES(mutex_);
   static void FailWaits(std::vector<ReplicaWaits::Wait> waits, const Status& why);
   void KeepHole() REQUIRES(mutex_);
   bool HasHoleToCut() EXCLUDES(mutex_);
@@ -415,6 +423,7 @@ class RocksPartitionLog final : public PartitionLog,
   LeaderEpoch role_epoch_ GUARDED_BY(mutex_) = kNoLeaderEpoch;  // in which it leads or follows
   std::uint64_t leaderships_ended_ GUARDED_BY(mutex_) = 0;      // since Open
   Offset replicated_to_ GUARDED_BY(mutex_) = kEndless;
+  Offset earlier_appends_end_ GUARDED_BY(mutex_){0};  // the next offset when it began to follow
   ReplicaWaits waits_ GUARDED_BY(mutex_);
   bool is_answering_ GUARDED_BY(mutex_) = false;  // AnswerReplicated
   Offset last_stable_ GUARDED_BY(mutex_);

@@ -26,13 +26,20 @@ struct Admission {
   std::size_t bytes = 0;
 };
 
+// When an append that is written may be acknowledged.
+struct AckCondition {
+  Acks acks = Acks::kWritten;
+  // The log's count when it accepted the append, which fails if that has risen since. Nothing for
+  // fetched batches and for a sole replica, where a change of role truncates nothing.
+  std::optional<std::uint64_t> leaderships_ended = std::nullopt;
+};
+
 // What a partition needs to know of a batch when its commit completes.
 struct CommittedBatch {
   AppendResult result;
   std::size_t bytes = 0;
   TimestampMs max_timestamp = kNoTimestamp;
-  Acks acks = Acks::kWritten;
-  std::uint64_t leaderships_ended = 0;  // when it was appended
+  AckCondition ack{};
 };
 
 // The partition of an append, as the committer sees it. Threads: as Commit::done.

@@ -91,6 +91,8 @@ Status CatchUpToLead(const std::shared_ptr<RocksPartitionLog>& log, const Partit
     plan.objects = manifest.History(false);
     if (!plan.objects.empty()) plan.range.begin = plan.objects.front().begin;
   }
+  const auto sync = [&] { return AwaitLog([&](auto done) { log->Sync(std::move(done)); }); };
+  if (log->offsets().has_earlier_writes) GNEISS_RETURN_IF_ERROR(sync());
   if (!Covers(*log, manifest)) {
     if (!manifest.is_backup) {
       GNEISS_RETURN_IF_ERROR(Adopt(log, bucket, as));
@@ -104,7 +106,7 @@ Status CatchUpToLead(const std::shared_ptr<RocksPartitionLog>& log, const Partit
     GNEISS_ASSIGN_OR_RETURN(has_more, download.Step());
   }
   log->ReplicatedTo(as, std::max(manifest.end(), log->GetTierView().local.high_watermark));
-  return AwaitLog([&](auto done) { log->Sync(std::move(done)); });
+  return sync();
 }
 
 // The batches get the epoch of the leader that appends them, so replicas truncate as usual, and

@@ -82,7 +82,16 @@ void MemoryPartitionLog::Restart(Offset log_end, Offset known_high_watermark) {
 
 engine::LogOffsets MemoryPartitionLog::offsets() const {
   const MutexLock lock(mutex_);
-  return {log_start_, high_watermark_, high_watermark_, log_end_};
+  return {.log_start = log_start_,
+          .last_stable = high_watermark_,
+          .high_watermark = high_watermark_,
+          .log_end = log_end_,
+          .has_earlier_writes = has_earlier_writes_};
+}
+
+void MemoryPartitionLog::SetEarlierWrites(bool has_some) {
+  const MutexLock lock(mutex_);
+  has_earlier_writes_ = has_some;
 }
 
 LeaderEpoch MemoryPartitionLog::leader_epoch() const {

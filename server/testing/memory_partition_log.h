@@ -44,6 +44,9 @@ class MemoryPartitionLog final : public engine::PartitionLog {
   engine::AppendResult Put(records::ValidatedBatch batch);
   const std::vector<Batch>& batches() const NO_THREAD_SAFETY_ANALYSIS { return batches_; }
 
+  // What offsets() reports.
+  void SetEarlierWrites(bool has_some);
+
   // Fetched batches and cuts wait until Finish, as on a slow disk.
   void HoldWork();
   void AwaitWork();  // returns once there is some that is held
@@ -135,6 +138,7 @@ class MemoryPartitionLog final : public engine::PartitionLog {
   Offset replicated_to_ GUARDED_BY(mutex_){std::numeric_limits<std::int64_t>::max()};
   bool follows_ GUARDED_BY(mutex_) = false;
   LeaderEpoch role_epoch_ GUARDED_BY(mutex_) = kNoLeaderEpoch;
+  bool has_earlier_writes_ GUARDED_BY(mutex_) = false;
   bool holds_work_ GUARDED_BY(mutex_) = false;
   CondVar work_came_;
   std::deque<std::pair<Work, FetchedDone>> work_ GUARDED_BY(mutex_);

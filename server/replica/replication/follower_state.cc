@@ -30,6 +30,13 @@ std::size_t LeaderAnswer::bytes() const {
   return bytes;
 }
 
+void FollowerState::AwaitEarlierWrites(const engine::PartitionLog& log, TimePoint now) {
+  if (phase_ != Phase::kFetching || !log.offsets().has_earlier_writes) return;
+  write_pause_ = std::max(kSettlingTime, std::min(2 * write_pause_, pause_max_));
+  phase_ = Phase::kPausing;
+  pause_end_ = now + write_pause_;
+}
+
 FollowerState::Position FollowerState::Next(const engine::PartitionLog& log) {
   const engine::LogOffsets own = log.offsets();
   const bool begun = own.log_end > Offset(0);

@@ -72,12 +72,15 @@ class FollowerState {
     Offset log_start;
     Offset high_watermark;
   };
+  // Before each request. Pauses while the log has writes of an earlier epoch: the leader would
+  // compare, and count as replicated, a log that is about to change.
+  void AwaitEarlierWrites(const engine::PartitionLog& log, TimePoint now);
   // What the next request names.
   static Position Next(const engine::PartitionLog& log);
 
   // The leader's answer to a request for Next(), between which and now the log has not changed.
   LogWork Answered(const LeaderAnswer& answer, const engine::PartitionLog& log, TimePoint now);
-  // The log has grown since that request, by what was being written when it began to follow.
+  // The log has changed since that request.
   void AskedTooEarly(TimePoint now);
   // Where the leader's log starts and ends, or why it does not say.
   LogWork OnLeaderOffsets(Offset log_start, Offset log_end, const engine::PartitionLog& log,
@@ -104,7 +107,8 @@ class FollowerState {
   const std::chrono::milliseconds pause_max_;
   Phase phase_ = Phase::kFetching;
   TimePoint pause_end_;
-  int failures_ = 0;  // one after the other
+  int failures_ = 0;                          // one after the other
+  std::chrono::milliseconds write_pause_{0};  // the last one of AwaitEarlierWrites
   Offset leader_log_start_ = kNoOffset;
 };
 

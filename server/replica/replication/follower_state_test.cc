@@ -96,6 +96,18 @@ TEST_F(FollowerStateTest, AfterARequestThatCameTooEarlyItAsksAgainSoon) {
   EXPECT_EQ(state_.phase(), Phase::kFetching);
 }
 
+TEST_F(FollowerStateTest, WaitsForEarlierWritesWithGrowingPauses) {
+  log_.SetEarlierWrites(true);
+  for (const int expected : {1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1280, 1280}) {
+    state_.AwaitEarlierWrites(log_, now_);
+    EXPECT_EQ(Pause(), milliseconds(expected));
+    state_.EndPause();
+  }
+  log_.SetEarlierWrites(false);
+  state_.AwaitEarlierWrites(log_, now_);
+  EXPECT_EQ(state_.phase(), Phase::kFetching);
+}
+
 // ListOffsets reports "unknown" as -1, without an error.
 TEST_F(FollowerStateTest, UnknownLeaderOffsetsTruncateNothing) {
   EXPECT_EQ(state_.OnLeaderOffsets(Offset(0), kNoOffset, log_, now_).kind, Kind::kNone);

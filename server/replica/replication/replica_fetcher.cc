@@ -450,6 +450,8 @@ void ReplicaFetcher::ReportCut(const Slot& slot, const LogWork& work) {
 }
 
 void ReplicaFetcher::GoOn(const PartitionKey& key, Slot& slot) {
+  const TimePoint now = Now();
+  slot.state.AwaitEarlierWrites(*slot.partition->log, now);
   const FollowerState& state = slot.state;
   if (state.phase() != Phase::kFetching) session_.Unwant(key);
   switch (state.phase()) {
@@ -458,7 +460,6 @@ void ReplicaFetcher::GoOn(const PartitionKey& key, Slot& slot) {
       if (const std::optional<Offset> start = state.NewLogStart(log)) {
         log.AdvanceLogStart(*start, [](const Result<Offset>&) {});
       }
-      const TimePoint now = Now();
       if (const auto pause = PauseOf(slot, now); pause.count() > 0) {
         session_.Unwant(key);
         pauses_.emplace(now + pause, LinkMailbox::Ticket{key, slot.number});

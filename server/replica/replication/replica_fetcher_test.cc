@@ -171,6 +171,18 @@ TEST_P(ReplicaFetcherTest, ASlowPartitionDoesNotHoldUpTheOthers) {
   EXPECT_EQ(log(0).batches(), leader_.log(0).batches());
 }
 
+TEST_P(ReplicaFetcherTest, APartitionWithEarlierWritesIsNotFetchedUntilTheyAreDone) {
+  log(0).SetEarlierWrites(true);
+  leader_.Put(0);
+  Follow(0);
+  Follow(1);
+  leader_.Put(1);
+  AwaitEnd(log(1), 1);
+  EXPECT_THAT(leader_.requests(), Not(Contains(::testing::HasSubstr("0@"))));
+  log(0).SetEarlierWrites(false);
+  AwaitEnd(log(0), 1);
+}
+
 TEST_P(ReplicaFetcherTest, DamagedRecordsAreFetchedAgainWhileOthersGoOn) {
   leader_.DamageOnce(0);
   leader_.RefuseOnce(1, ErrorCode::kKafkaStorageError);
