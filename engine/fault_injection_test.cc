@@ -12,7 +12,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <cstdlib>
 #include <functional>
 #include <iterator>
 #include <limits>
@@ -30,6 +29,7 @@
 #include "engine/testing/batches.h"
 #include "engine/testing/fault_topics.h"
 #include "engine/testing/temp_dir.h"
+#include "protocol/base/testing/environment.h"
 
 extern char** environ;
 
@@ -42,11 +42,6 @@ using testing::kFaultPartitions;
 constexpr std::size_t kLivesPerDirectory = 6;
 constexpr int kDiskPointsInShort = 6;
 constexpr char kTornSegment[] = "disk.segment.torn";
-
-int FromEnvironment(const char* name, int otherwise) {
-  const char* const text = std::getenv(name);
-  return text == nullptr ? otherwise : std::atoi(text);
-}
 
 using Points = std::vector<std::pair<std::string, int>>;  // and how often they are passed
 
@@ -353,10 +348,10 @@ TEST_F(FaultInjectionTest, TheScenarioPassesEveryNamedPoint) {
 }
 
 TEST_F(FaultInjectionTest, KilledAtAnyPointItLosesNothingAcknowledged) {
-  const int seed = FromEnvironment("GNEISS_FAULT_SEED", static_cast<int>(std::random_device{}()));
+  const unsigned seed = TestSeed("GNEISS_FAULT_SEED");
   const int rounds = FromEnvironment("GNEISS_FAULT_ROUNDS", 0);
-  std::printf("GNEISS_FAULT_SEED=%d GNEISS_FAULT_ROUNDS=%d\n", seed, rounds);
-  std::mt19937 random(static_cast<unsigned>(seed));
+  std::printf("GNEISS_FAULT_SEED=%u GNEISS_FAULT_ROUNDS=%d\n", seed, rounds);
+  std::mt19937 random(seed);
   ASSERT_FALSE(Live(testing::TempDir().path(), {}));
   Points points;
   for (int i = 0; i < rounds; ++i) {

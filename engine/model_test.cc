@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <iostream>
 #include <random>
 #include <vector>
 
 #include "engine/testing/model_log.h"
 #include "engine/testing/model_traffic.h"
+#include "protocol/base/testing/environment.h"
 
 namespace gneiss::engine {
 namespace {
@@ -27,12 +27,9 @@ INSTANTIATE_TEST_SUITE_P(Seeds, ModelTest, ::testing::Range(1u, 13u));
 // The same from several threads at a time, with retention and merging. GNEISS_MODEL_STEPS makes it
 // longer, GNEISS_MODEL_SEED another one.
 TEST(ModelTrafficTest, NothingIsLostThatNoRuleLetsGo) {
-  const char* const steps = std::getenv("GNEISS_MODEL_STEPS");
-  const char* const chosen = std::getenv("GNEISS_MODEL_SEED");
-  const auto seed =
-      chosen != nullptr ? static_cast<unsigned>(std::atoi(chosen)) : std::random_device()();
+  const auto seed = TestSeed("GNEISS_MODEL_SEED");
   std::cout << "seed " << seed << "\n";
-  testing::RunTraffic(seed, steps != nullptr ? std::atoi(steps) : 3000);
+  testing::RunTraffic(seed, FromEnvironment("GNEISS_MODEL_STEPS", 3000));
 }
 
 }  // namespace

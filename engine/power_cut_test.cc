@@ -4,13 +4,13 @@
 // GNEISS_POWER_CUTS: how many times (10); GNEISS_POWER_SEED: the choices of an earlier run.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <limits>
 #include <memory>
 #include <random>
 #include <string>
 
 #include "engine/testing/faulty_disk_fixture.h"
+#include "protocol/base/testing/environment.h"
 
 namespace gneiss::engine {
 namespace {
@@ -18,11 +18,6 @@ namespace {
 using testing::BatchOf;
 using testing::From;
 using testing::Values;
-
-int FromEnvironment(const char* name, int otherwise) {
-  const char* const text = std::getenv(name);
-  return text == nullptr ? otherwise : std::atoi(text);
-}
 
 class PowerCutTest : public testing::FaultyDiskFixture {
  protected:
@@ -57,10 +52,10 @@ class PowerCutTest : public testing::FaultyDiskFixture {
 // and topics in between. What each holds afterwards is a beginning of what was written, with all
 // that was promised in it.
 TEST_F(PowerCutTest, WhatIsLostIsASuffixAndNothingThatWasPromised) {
-  const int seed = FromEnvironment("GNEISS_POWER_SEED", static_cast<int>(std::random_device{}()));
+  const unsigned seed = TestSeed("GNEISS_POWER_SEED");
   const int cuts = FromEnvironment("GNEISS_POWER_CUTS", 10);
-  std::printf("GNEISS_POWER_SEED=%d GNEISS_POWER_CUTS=%d\n", seed, cuts);
-  std::mt19937 random(static_cast<unsigned>(seed));
+  std::printf("GNEISS_POWER_SEED=%u GNEISS_POWER_CUTS=%d\n", seed, cuts);
+  std::mt19937 random(seed);
   constexpr std::size_t kPartitions = 4;
   const Uuid topic_id = Uuid::Random();
   std::vector<Offset> promised(kPartitions), written(kPartitions);

@@ -13,6 +13,7 @@
 
 #include "engine/testing/cleaner_fixture.h"
 #include "protocol/base/shared_bytes.h"
+#include "protocol/base/testing/environment.h"
 #include "protocol/records/record_iterator.h"
 
 namespace gneiss::engine {
@@ -211,7 +212,7 @@ class CleanerRandomTest : public testing::CleanerFixture {
     EXPECT_TRUE(log_->AbortedTransactions(Offset(0), log_->offsets().log_end).empty());
   }
 
-  const unsigned long seed_ = FromEnvironment("GNEISS_CLEANER_SEED", std::random_device()());
+  const unsigned long seed_ = TestSeed("GNEISS_CLEANER_SEED");
   std::mt19937 random_{static_cast<std::mt19937::result_type>(seed_)};
   std::map<Offset, Written> committed_;
   std::map<std::uint32_t, std::map<Offset, Written>> pending_;
@@ -222,7 +223,7 @@ class CleanerRandomTest : public testing::CleanerFixture {
 
 TEST_F(CleanerRandomTest, TheNewestCommittedRecordOfEachKeyIsThereAlways) {
   SCOPED_TRACE("GNEISS_CLEANER_SEED=" + std::to_string(seed_));
-  const unsigned long steps = FromEnvironment("GNEISS_CLEANER_STEPS", 400);
+  const unsigned long steps = FromEnvironment("GNEISS_CLEANER_STEPS", 400UL);
   Write();  // makes the family
   for (unsigned long i = 0; i < steps; ++i) {
     Step();

@@ -15,6 +15,7 @@
 
 #include "engine/testing/cleaner_fixture.h"
 #include "protocol/base/shared_bytes.h"
+#include "protocol/base/testing/environment.h"
 #include "protocol/records/record_iterator.h"
 
 namespace gneiss::engine {
@@ -132,7 +133,7 @@ class CleanerRetentionTest : public testing::CleanerFixture {
     housekeeper.join();
   }
 
-  const unsigned long seed_ = FromEnvironment("GNEISS_CLEANER_SEED", std::random_device()());
+  const unsigned long seed_ = TestSeed("GNEISS_CLEANER_SEED");
   std::mt19937 random_{static_cast<std::mt19937::result_type>(seed_)};
   std::map<Offset, testing::KeyValue> written_;
   int next_value_ = 0;
@@ -140,7 +141,7 @@ class CleanerRetentionTest : public testing::CleanerFixture {
 
 TEST_F(CleanerRetentionTest, TheNewestRecordOfEachKeyIsThereUnlessItsTimeIsOver) {
   SCOPED_TRACE("GNEISS_CLEANER_SEED=" + std::to_string(seed_));
-  const unsigned long steps = FromEnvironment("GNEISS_CLEANER_STEPS", 1200);
+  const unsigned long steps = FromEnvironment("GNEISS_CLEANER_STEPS", 1200UL);
   Write();  // makes the family
   for (int round = 0; round < kRounds && !HasFatalFailure(); ++round) {
     Traffic(steps / kRounds);

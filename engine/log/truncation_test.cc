@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <future>
 #include <iostream>
 #include <map>
@@ -24,6 +23,7 @@
 #include "engine/testing/batches.h"
 #include "engine/testing/replicated_log.h"
 #include "engine/testing/temp_dir.h"
+#include "protocol/base/testing/environment.h"
 
 namespace gneiss::engine {
 namespace {
@@ -422,10 +422,8 @@ class Writer {
 
 // A log follows one leader after the other. Each new one has only a part of what the last one had.
 TEST_P(TruncationTest, ACutLogIsLikeOneThatNeverHadMore) {
-  const char* const chosen = std::getenv("GNEISS_MODEL_SEED");
-  const char* const rounds = std::getenv("GNEISS_MODEL_ROUNDS");
-  const auto seed =
-      chosen != nullptr ? static_cast<unsigned>(std::atoi(chosen)) : std::random_device()();
+  const int rounds = FromEnvironment("GNEISS_MODEL_ROUNDS", 12);
+  const auto seed = TestSeed("GNEISS_MODEL_SEED");
   std::cout << "seed " << seed << "\n";
   std::mt19937 random(seed);
   Writer writer(random);
@@ -433,7 +431,7 @@ TEST_P(TruncationTest, ACutLogIsLikeOneThatNeverHadMore) {
   int epoch = 1;
   writer.Lead(leader, LeaderEpoch(epoch));
   ASSERT_TRUE(follower->BecomeFollower(LeaderEpoch(epoch)));
-  for (int round = 2; round < (rounds != nullptr ? std::atoi(rounds) : 12); ++round) {
+  for (int round = 2; round < rounds; ++round) {
     SCOPED_TRACE("round " + std::to_string(round));
     for (int part = 0; part < 4; ++part) {
       writer.Write(static_cast<int>(random() % 60));

@@ -8,7 +8,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
 #include <future>
 #include <iterator>
@@ -25,6 +24,7 @@
 #include "engine/testing/copy_live_directory.h"
 #include "engine/testing/replicated_log.h"
 #include "engine/testing/temp_dir.h"
+#include "protocol/base/testing/environment.h"
 
 namespace gneiss::engine {
 namespace {
@@ -34,11 +34,6 @@ using testing::Values;
 
 constexpr int kPartitions = 3;
 constexpr int kRecords = 400;  // per partition; the first half lies in files
-
-int FromEnvironment(const char* name, int otherwise) {
-  const char* const text = std::getenv(name);
-  return text == nullptr ? otherwise : std::atoi(text);
-}
 
 std::string ValueAt(int partition, std::int64_t offset) {
   return std::to_string(partition) + ":" + std::to_string(offset) + std::string(100, '.');
@@ -214,9 +209,9 @@ struct Flips {
   std::mt19937 random;
 
   Flips() {
-    const int seed = FromEnvironment("GNEISS_FLIP_SEED", static_cast<int>(std::random_device{}()));
-    std::printf("GNEISS_FLIP_SEED=%d GNEISS_FLIPS=%d\n", seed, count);
-    random.seed(static_cast<unsigned>(seed));
+    const unsigned seed = TestSeed("GNEISS_FLIP_SEED");
+    std::printf("GNEISS_FLIP_SEED=%u GNEISS_FLIPS=%d\n", seed, count);
+    random.seed(seed);
   }
 };
 

@@ -22,12 +22,6 @@ class CleanerFixture : public LogFixture {
  protected:
   CleanerFixture();
 
-  // A number that whoever runs the test may set.
-  static unsigned long FromEnvironment(const char* name, unsigned long otherwise) {
-    const char* const text = std::getenv(name);
-    return text == nullptr ? otherwise : std::strtoul(text, nullptr, 10);
-  }
-
   // Appends a batch of these records with the clock's time; returns its base offset.
   Offset Put(const std::vector<KeyValue>& records, records::BatchOptions options = {});
   Offset PutMarker(records::ControlType type, const From& from);

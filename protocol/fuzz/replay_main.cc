@@ -20,12 +20,13 @@
 #include <string>
 #include <vector>
 
+#include "protocol/base/testing/environment.h"
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 
 namespace {
 
 constexpr int kDefaultRuns = 200000;
-constexpr std::uint64_t kDefaultSeed = 1;
 constexpr std::size_t kInputBytesMax = 64 * 1024;
 // Processor time that one input may take, under sanitizers and on a busy machine too.
 constexpr double kSecondsMax = 20;
@@ -142,7 +143,8 @@ int main(int argc, char** argv) {
     return 2;
   }
   const int runs = argc > 2 ? std::atoi(argv[2]) : kDefaultRuns;
-  const std::uint64_t seed = argc > 3 ? std::strtoull(argv[3], nullptr, 10) : kDefaultSeed;
+  const std::uint64_t seed =
+      argc > 3 ? std::strtoull(argv[3], nullptr, 10) : gneiss::DefaultTestSeed();
   const std::vector<std::string> corpus = LoadCorpus(argv[1]);
   if (corpus.empty()) {
     std::fprintf(stderr, "no files in %s\n", argv[1]);

@@ -2,12 +2,15 @@
 // Runs the GoogleTest cases of the ctest entry by whose name the program was started; see
 // gneiss_test in cmake/GneissTests.cmake. --gtest_filter selects among them.
 
+#include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <map>
 #include <string>
 
 #include <gtest/gtest.h>
+
+#include "protocol/base/testing/environment.h"
 
 // Pairs of a source's path and its entry, up to a null pair. CMake writes them.
 extern const char* const kEntryOfSource[][2];
@@ -24,6 +27,9 @@ class FilterReset : public testing::EmptyTestEventListener {
 int main(int argc, char** argv) {
   const std::string entry = std::filesystem::path(argv[0]).filename();
   testing::InitGoogleTest(&argc, argv);
+  if (GTEST_FLAG_GET(random_seed) == 0) {  // GoogleTest would take one from the clock
+    GTEST_FLAG_SET(random_seed, static_cast<int>(std::max(gneiss::DefaultTestSeed(), 1U)));
+  }
   std::map<std::string, std::string> entry_of_source;
   for (const auto* pair = kEntryOfSource; (*pair)[0] != nullptr; ++pair)
     entry_of_source[(*pair)[0]] = (*pair)[1];

@@ -9,13 +9,11 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstdlib>
 #include <iostream>
 #include <limits>
 #include <map>
 #include <memory>
 #include <optional>
-#include <random>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,6 +22,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/base/big_endian.h"
+#include "protocol/base/testing/environment.h"
 #include "protocol/gen/testing/message_case.h"
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/create_acls.h"
@@ -99,13 +98,7 @@ class RandomRequestsTest : public ::testing::Test {
     OfferValues();
   }
 
-  static std::uint64_t FromEnvironment(const char* name, std::uint64_t otherwise) {
-    const char* text = std::getenv(name);
-    return text != nullptr ? std::strtoull(text, nullptr, 10) : otherwise;
-  }
-  static std::uint64_t SeedOfThisRun() {
-    return FromEnvironment("GNEISS_REQUEST_SEED", std::random_device()());
-  }
+  static std::uint64_t SeedOfThisRun() { return TestSeed("GNEISS_REQUEST_SEED"); }
 
   // What random content would never hit, and waits that must be short.
   void OfferValues() {
@@ -290,7 +283,7 @@ class RandomRequestsTest : public ::testing::Test {
 
 TEST_F(RandomRequestsTest, EachIsAnsweredAndTheBrokerStartsAgain) {
   SCOPED_TRACE("GNEISS_REQUEST_SEED=" + std::to_string(seed_));
-  const std::uint64_t rounds = FromEnvironment("GNEISS_REQUEST_ROUNDS", 30);
+  const std::uint64_t rounds = FromEnvironment("GNEISS_REQUEST_ROUNDS", 30U);
   for (std::uint64_t round = 0; round < rounds; ++round) {
     SetTheStage();
     for (std::size_t i = asked_.size(); i > 0; --i) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <cstdlib>
 #include <functional>
 #include <iostream>
 #include <numeric>
@@ -12,19 +11,18 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/environment.h"
+
 namespace gneiss::server::testing {
 
 // The seeds of a simulation are 1 to `count`. The environment changes that:
-// `prefix`_SEED is the first seed and `prefix`_SEEDS their number;
-// GNEISS_FRESH_SEEDS=N, as in `make soak`, takes N times as many from a random first one.
+// `prefix`_SEED, or else GNEISS_TEST_SEED, is the first seed and `prefix`_SEEDS their number;
+// GNEISS_FRESH_SEEDS=N, as in `make soak`, takes N times as many, by default from a random one.
 inline std::vector<std::uint32_t> SimulationSeeds(const std::string& prefix, std::uint32_t count) {
-  const auto number = [](const std::string& name, std::uint32_t otherwise) {
-    const char* const text = std::getenv(name.c_str());
-    return text == nullptr ? otherwise : static_cast<std::uint32_t>(std::stoul(text));
-  };
-  const std::uint32_t fresh = number("GNEISS_FRESH_SEEDS", 0);
-  const std::uint32_t first = number(prefix + "_SEED", fresh > 0 ? std::random_device()() : 1);
-  const std::uint32_t runs = number(prefix + "_SEEDS", fresh > 0 ? fresh * count : count);
+  const std::uint32_t fresh = FromEnvironment("GNEISS_FRESH_SEEDS", 0U);
+  const std::uint32_t first =
+      FromEnvironment(prefix + "_SEED", DefaultTestSeed(fresh > 0 ? std::random_device()() : 1));
+  const std::uint32_t runs = FromEnvironment(prefix + "_SEEDS", fresh > 0 ? fresh * count : count);
   std::cout << prefix << "_SEED=" << first << ' ' << prefix << "_SEEDS=" << runs << std::endl;
   std::vector<std::uint32_t> seeds(runs);
   std::iota(seeds.begin(), seeds.end(), first);
