@@ -241,7 +241,9 @@ TEST(ConnectionTest, AStalledFrameIsGivenUpWhenOthersWaitForItsMemory) {
   RawClient stalled = server.Connect();
   stalled.SendRaw(
       ScriptedRequest(Scripted::kEcho, 1, std::string(900'000, 'a')).substr(0, 800'000));
-  while (server.request_memory().used() < 512 * 1024) std::this_thread::yield();
+  // Once this frame has all its memory, only the next one can wait. A frame is timed only while
+  // another one waits, so the next one may take any time.
+  ASSERT_TRUE(engine::testing::ComesTrue([&] { return server.request_memory().used() > 800'000; }));
   RawClient waiting = server.Connect();
   waiting.SendRaw(ScriptedRequest(Scripted::kEcho, 2, std::string(900'000, 'b')));
   EXPECT_EQ(NextToken(waiting), 2);

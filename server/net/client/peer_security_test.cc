@@ -183,21 +183,35 @@ TEST_F(PeerSecurityTest, ARefusedLoginSaysWhose) {
               HasSubstr("cannot authenticate as b with PLAIN: Authentication failed"));
 }
 
-// Calls go on for longer than a login lasts.
+// Calls go on for longer than a login lasts. The renewal is due a tenth before the expiry, so a
+// call that the machine stalls for that long may fail. Only such a run is repeated, with a long
+// session.
 TEST_F(PeerSecurityTest, ALoginIsRenewedUponTheSameConnection) {
-  const ConfigMap settings =
-      Settings("SASL_PLAINTEXT", {{kMechanism, "PLAIN"}, {"connections.max.reauth.ms", "4000"}});
-  const testing::InProcessBroker broker({.properties = settings});
-  const auto connection = ConnectTo(broker.port(), "SASL_PLAINTEXT", settings);
-  ASSERT_TRUE(connection) << connection.error().detail;
-  // The renewal is due at 3600 ms. A call just before that could be delayed past the expiry.
-  const TimePoint connected = Clock::System().Now();
-  for (const int call_at_ms : {0, 3700, 4500}) {
-    std::this_thread::sleep_until(connected + std::chrono::milliseconds(call_at_ms));
-    const auto answer =
-        (*connection)->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
-    ASSERT_TRUE(answer) << answer.error().detail;
+  for (const int session_ms : {4000, 40'000}) {
+    const std::chrono::milliseconds session(session_ms);
+    const ConfigMap settings = Settings(
+        "SASL_PLAINTEXT",
+        {{kMechanism, "PLAIN"}, {"connections.max.reauth.ms", std::to_string(session_ms)}});
+    const testing::InProcessBroker broker({.properties = settings});
+    TimePoint call_began = Clock::System().Now();
+    const auto call_past_the_expiry = [&]() -> Status {
+      GNEISS_ASSIGN_OR_RETURN(const auto connection,
+                              ConnectTo(broker.port(), "SASL_PLAINTEXT", settings));
+      const TimePoint connected = Clock::System().Now();
+      for (const int percent : {0, 92, 112}) {
+        std::this_thread::sleep_until(connected + session * percent / 100);
+        call_began = Clock::System().Now();
+        const auto response =
+            connection->Call<protocol::MetadataResponse>(protocol::MetadataRequest());
+        if (!response) return std::unexpected(response.error());
+      }
+      return {};
+    };
+    const Status status = call_past_the_expiry();
+    if (status) return;
+    ASSERT_GE(Clock::System().Now() - call_began, session / 10) << status.error().detail;
   }
+  FAIL() << "a call failed in each run";
 }
 
 TEST_F(PeerSecurityTest, SettingsThatCannotWorkAreNamed) {
