@@ -69,12 +69,16 @@ class CoverageTest(unittest.TestCase):
         self.assertEqual(missing, [], "no scenario has such a step")
 
     def test_routes(self) -> None:
-        own = manual.routes("console-api.md") | manual.routes("operations.md")
+        own = manual.routes("console-api.md", "operations.md", "fault-injection.md")
         self.assert_steps({f"(?<!registry ){route}" for route in own})
         self.assert_steps({f"registry {route}" for route in manual.routes("schema-registry.md")})
 
     def test_commands(self) -> None:
         self.assert_steps({f"gneiss {name} " for name in (*manual.tools(), *options.of_broker())})
+
+    def test_subcommands(self) -> None:
+        for tool in ("backup", "cluster"):
+            self.assert_steps({f"gneiss {tool} {name} " for name in options.of_tool(tool)})
 
     def test_metrics(self) -> None:
         served = {
