@@ -15,6 +15,7 @@ import tempfile
 
 from confluent_kafka import Producer
 
+from backups import RESTORE, BackupCase
 from bucket import BucketCase
 from features import http_json
 from harness import share
@@ -34,7 +35,7 @@ WITH_REGISTRY = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,REGISTRY:PLAINTEXT"
 UNSUPPORTED_VERSION, GROUP_ID_NOT_FOUND = 35, 69
 
 
-class ReleasedTest(BucketCase, ProducersCase):
+class ReleasedTest(BackupCase, BucketCase, ProducersCase):
     maxDiff = 4000
 
     def extract(self, archive: pathlib.Path) -> pathlib.Path:
@@ -133,12 +134,22 @@ class ReleasedTest(BucketCase, ProducersCase):
         self.assertEqual(owner.stop(), 0)
 
         folder, expected = self.unpack(archive, name)  # the bucket as the release left it
-        restored = self.start_on(folder / f"{name}-bucket", "empty", "--restore")
+        restored = self.start_on(folder / f"{name}-bucket", "empty", *RESTORE[name])
         self.check_tiers(restored, expected)
         self.assertEqual(restored.stop(), 0)
 
     def check_stored_producers(self, archive: pathlib.Path, name: str) -> None:
         self.check_producers(self.extract(archive) / name)
+
+    def check_stored_events(self, archive: pathlib.Path, name: str) -> None:
+        self.start_events(self.extract(archive) / name)
+        self.check_events()
+        self.assertEqual(self.broker.stop(), 0)
+
+    def check_backup(self, archive: pathlib.Path, name: str) -> None:
+        for check in (self.check_owner, self.check_restore):
+            folder, expected = self.unpack(archive, name)
+            check(folder, name, expected)
 
     def upgrade(self, bootstrap: str, is_old: bool) -> None:
         """A start alone leaves the features as they were."""
@@ -219,6 +230,8 @@ def add_tests():
             "features": "check_stored_features",
             "bucket": "check_bucket",
             "producers": "check_stored_producers",
+            "events": "check_stored_events",
+            "backups": "check_backup",
         }[kind]
         for name in ("clean", "killed"):
             test = functools.partialmethod(getattr(ReleasedTest, check), archive, name)

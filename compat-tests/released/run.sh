@@ -10,7 +10,7 @@ python=$(python3 -c 'import sys; from harness import packages; print(packages.py
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
 if [ "${1:-}" = store ]; then
-  for kind in features bucket producers; do
+  for kind in features bucket producers events backups; do
     case $2 in *-$kind.tar.xz) exec "$python" $kind.py "$2" ;; esac
   done
   exec "$python" store.py "$2"
