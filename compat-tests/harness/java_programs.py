@@ -34,10 +34,15 @@ def compile_into(classes: pathlib.Path, archives: str, sources: Iterable[pathlib
 
 def kafka_options(work_dir: str | pathlib.Path, *classes: pathlib.Path) -> list[str]:
     """The JVM options for a class path of Kafka's archives and `classes`. With COMPAT_CLASS_DATA=1
-    they include class-data sharing, which pays where Kafka starts often."""
-    archives = packages.classpath(work_dir, KAFKA / "pom.xml")
+    they include class-data sharing, which pays where Kafka starts often. COMPAT_KAFKA_VERSION names
+    another release than the pinned one."""
+    version = os.environ.get("COMPAT_KAFKA_VERSION")
+    properties = {"kafka.version": version} if version else {}
+    archives = packages.classpath(work_dir, KAFKA / "pom.xml", **properties)
+    # Kafka 3 brings a second logger, which would take the place of ours and print nothing.
+    archives = os.pathsep.join(j for j in archives.split(os.pathsep) if "slf4j-reload4j" not in j)
     options = ["-cp", os.pathsep.join([archives, *map(str, classes)])]
-    if os.environ.get("COMPAT_CLASS_DATA") != "1":
+    if version or os.environ.get("COMPAT_CLASS_DATA") != "1":
         return options
     # A JVM ignores the file if it does not match, and would say so on stdout.
     return [f"-XX:SharedArchiveFile={_class_data(work_dir, archives)}", "-Xlog:cds*=off", *options]

@@ -126,6 +126,13 @@ std::shared_ptr<const FakeNode::Api> FakeNode::Find(std::int16_t api_key) {
   return found == apis_.end() ? nullptr : found->second;
 }
 
+void FakeNode::LimitVersion(std::int16_t api_key, std::int16_t version_max) {
+  const MutexLock lock(mutex_);
+  Api limited = *apis_.at(api_key);
+  limited.max = version_max;
+  apis_[api_key] = std::make_shared<const Api>(std::move(limited));
+}
+
 std::size_t FakeNode::calls(std::int16_t api_key) const {
   const MutexLock lock(mutex_);
   const auto found = calls_.find(api_key);

@@ -57,6 +57,8 @@ class FakeNode {
     apis_[Request::kApiKey] = std::make_shared<const Api>(std::move(api));
   }
 
+  // New connections are offered this scripted API only up to `version_max`, as by an older node.
+  void LimitVersion(std::int16_t api_key, std::int16_t version_max);
   // How many calls of this API came, answered or not.
   std::size_t calls(std::int16_t api_key) const;
   // The next response gets the correlation id of another request.

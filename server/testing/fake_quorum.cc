@@ -43,8 +43,12 @@ FakeQuorum::FakeQuorum() {
     self.port = address().port;
     return response;
   });
-  node_.On<FetchRequest, FetchResponse>(
-      [this](const FetchRequest& request, auto) { return Answer(request); });
+  node_.On<FetchRequest, FetchResponse>([this](const FetchRequest& request, std::int16_t version) {
+    constexpr std::int16_t kFirstWithEndpoints = 16;
+    FetchResponse response = Answer(request);
+    if (version < kFirstWithEndpoints) response.node_endpoints.clear();
+    return response;
+  });
   node_.On<FetchSnapshotRequest, FetchSnapshotResponse>(
       [this](const FetchSnapshotRequest& request, auto) { return Answer(request); });
   node_.On<BrokerRegistrationRequest, BrokerRegistrationResponse>(

@@ -44,6 +44,25 @@ bool MayPass(ErrorCode code) {
   }
 }
 
+// A heartbeat in the controller's version. Before Kafka 4.3 there are no cordons to report. Failed
+// directories are never left out: the controllers would keep leadership on them.
+struct HeartbeatCall {
+  using Request = BrokerHeartbeatRequest;
+  using Response = BrokerHeartbeatResponse;
+  using Reply = Response;
+
+  Request newest;
+
+  std::int16_t version_max() const { return client::kAnyVersion; }
+  Request Build(std::int16_t version) const {
+    constexpr std::int16_t kFirstWithCordons = 2;
+    Request request = newest;
+    if (version < kFirstWithCordons) request.cordoned_log_dirs.reset();
+    return request;
+  }
+  Reply Read(Response response, std::int16_t /*version*/) const { return response; }
+};
+
 }  // namespace
 
 BrokerLifecycle::BrokerLifecycle(ActiveController& quorum, const PeerOptions& options,
@@ -137,7 +156,7 @@ void BrokerLifecycle::Start() {
 void BrokerLifecycle::Run() {
   while (WaitForHeartbeat()) {
     const auto response =
-        channel_.Call<BrokerHeartbeatResponse>(MakeHeartbeat(), config_.session_timeout / 2);
+        channel_.Call(HeartbeatCall{MakeHeartbeat()}, config_.session_timeout / 2);
     if (!response) {
       NoteSilence(response.error());
     } else if (response->error_code == 0) {

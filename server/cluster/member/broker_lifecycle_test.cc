@@ -83,6 +83,22 @@ TEST_F(BrokerLifecycleTest, ItServesWhenItAsksTo) {
   EXPECT_THAT(serving.cordoned_log_dirs.value(), ElementsAre(cordoned_));
 }
 
+// Kafka 4.2 has version 1, in which a heartbeat with cordoned directories cannot be encoded.
+TEST_F(BrokerLifecycleTest, AnOlderControllerGetsFailedDirectoriesButNoCordons) {
+  quorum_.node().LimitVersion(BrokerHeartbeatRequest::kApiKey, 1);
+  const Uuid failed = Uuid::Random();
+  BrokerLifecycle lifecycle(controller_, {}, Config(), Registration(), [&] {
+    return BrokerLifecycle::Report{Offset(100), {cordoned_}, {failed}};
+  });
+  ASSERT_TRUE(lifecycle.Register());
+  lifecycle.Serve();
+  lifecycle.Start();
+  ASSERT_TRUE(lifecycle.WaitUntilServing(FakeQuorum::kPatience));
+  const auto heartbeat = quorum_.WaitForHeartbeat([](const auto&) { return true; });
+  EXPECT_THAT(heartbeat.offline_log_dirs, ElementsAre(failed));
+  EXPECT_FALSE(heartbeat.cordoned_log_dirs);
+}
+
 TEST_F(BrokerLifecycleTest, WithoutControllersNobodyWaitsLongForThemToLetItGo) {
   Join();
   quorum_.Stop();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/member/cluster_member.h"
 
+#include <algorithm>
 #include <atomic>
 #include <climits>
 #include <cstdint>
@@ -161,6 +162,34 @@ TEST_F(ClusterMemberTest, ItJoinsFencedAndServesOnceItIsStarted) {
   EXPECT_FALSE((*member)->is_serving());
   (*member)->Stop();
 }
+
+// The parameter is how many versions each API of the controller is ahead of the oldest usable one.
+class ControllerVersionsTest : public ClusterMemberTest, public ::testing::WithParamInterface<int> {
+ protected:
+  template <class Request>
+  void ServeFrom(int oldest) {
+    const int version = std::min<int>(oldest + GetParam(), Request::kMaxVersion);
+    quorum_.node().LimitVersion(Request::kApiKey, static_cast<std::int16_t>(version));
+  }
+};
+
+TEST_P(ControllerVersionsTest, ABrokerJoinsServesAndLeaves) {
+  ServeFrom<protocol::DescribeClusterRequest>(1);
+  ServeFrom<protocol::FetchRequest>(15);
+  ServeFrom<protocol::FetchSnapshotRequest>(0);
+  ServeFrom<protocol::BrokerRegistrationRequest>(0);
+  ServeFrom<protocol::BrokerHeartbeatRequest>(0);
+  quorum_.TakeSnapshot();
+  const auto member = Join();
+  ASSERT_TRUE(member.has_value()) << member.error().detail;
+  EXPECT_NE((*member)->image()->FindTopic("a"), nullptr);
+  (*member)->Start();
+  ASSERT_TRUE((*member)->WaitUntilServing(FakeQuorum::kPatience));
+  (*member)->Leave(FakeQuorum::kPatience);
+  EXPECT_FALSE((*member)->is_serving());
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, ControllerVersionsTest, ::testing::Range(0, 5));
 
 TEST_F(ClusterMemberTest, ItServesOnlyWhenItsOwnUnfencingIsApplied) {
   const auto member = Join().value();
