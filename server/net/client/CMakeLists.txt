@@ -22,3 +22,7 @@ gneiss_test(peers_test
   SOURCES api_versions_test.cc blocking_client_test.cc client_properties_test.cc peers_test.cc
           peer_security_test.cc calls_test.cc route_test.cc token_endpoint_test.cc
   DEPS gneiss_server_testing)
+if(GNEISS_TESTS)
+  add_test(NAME newer_fields_test
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/newer_fields_test.py)
+endif()

@@ -6,6 +6,8 @@
 #include "server/net/client/calls/create_topics.h"
 #include "server/net/client/calls/fetch.h"
 #include "server/net/client/calls/list_offsets.h"
+#include "server/net/client/calls/metadata.h"
+#include "server/net/client/calls/offset_commit.h"
 #include "server/net/client/calls/offset_fetch.h"
 #include "server/net/client/calls/produce.h"
 #include "server/net/client/metadata_cache.h"
@@ -61,6 +63,58 @@ TEST(TypedCallTest, AnOldBrokerIsNotAskedForTheMaxTimestamp) {
   const ListOffsets call{{{kA0, kMaxTimestamp}}};
   EXPECT_TRUE(call.Build(6).topics.empty());
   EXPECT_EQ(FirstError(call.Read({}, 6)), kUnsupportedVersion);
+}
+
+TEST(TypedCallTest, AnOldBrokerIsNotAskedForTheOffsetsOfTieredStorage) {
+  const ListOffsets latest_tiered{{{kA0, -5}}}, pending_upload{{{kA0, -6}}};
+  EXPECT_TRUE(latest_tiered.Build(8).topics.empty());
+  EXPECT_EQ(FirstError(latest_tiered.Read({}, 8)), kUnsupportedVersion);
+  EXPECT_FALSE(latest_tiered.Build(9).topics.empty());
+  EXPECT_TRUE(pending_upload.Build(10).topics.empty());
+  EXPECT_FALSE(pending_upload.Build(11).topics.empty());
+}
+
+// A version before `oldest` cannot express the call, and has to refuse it.
+template <TypedCall C>
+void ExpectEncodesFrom(std::int16_t oldest, const C& call) {
+  const Outgoing request = Outgoing::Of(call, kAnyVersion);
+  for (auto version = request.api.version_min; version <= request.api.version_max; ++version) {
+    wire::Writer out;
+    const Status encoded = request.encode(out, version);
+    EXPECT_EQ(encoded.has_value(), version >= oldest)
+        << request.api.request_name << " v" << version << " "
+        << (encoded ? "" : encoded.error().detail);
+  }
+}
+
+// Kafka 2.1, the oldest upstream, has each of these versions but that for static members.
+TEST(TypedCallTest, EachCallEncodesInEveryVersionThatCanExpressIt) {
+  const Uuid id = Uuid::Random();
+  const LeaderEpoch epoch(3);
+  ExpectEncodesFrom(0, Produce{{{kA0, {}, id}}});
+  ExpectEncodesFrom(0, CreateTopics{{{.name = "a"}}});
+  Fetch fetch{.partitions = {{kA0, Offset(5), epoch, id}},
+              .isolation_level = 1,
+              .rack = "r",
+              .replica_id = 2,
+              .session_epoch = 0};
+  ExpectEncodesFrom(0, fetch);
+  fetch.forgotten = fetch.partitions;
+  ExpectEncodesFrom(7, fetch);
+  ExpectEncodesFrom(0, ListOffsets{.partitions = {{kA0, kLatest, epoch}}, .timeout_ms = 5});
+  ExpectEncodesFrom(2, ListOffsets{.partitions = {{kA0}}, .isolation_level = 1});
+  ExpectEncodesFrom(1, Metadata{std::nullopt, true});
+  ExpectEncodesFrom(4, Metadata{std::vector<std::string>{"a"}, false});
+  ExpectEncodesFrom(0, FindCoordinator{"g"});
+  ExpectEncodesFrom(1, FindCoordinator{"t", CoordinatorType::kTransaction});
+  OffsetCommit commit{"g", {{kA0, Offset(5), epoch, "metadata", id}}, "member", 4};
+  ExpectEncodesFrom(0, commit);
+  commit.instance_id = "static";
+  ExpectEncodesFrom(7, commit);
+  OffsetFetch committed{.group = "g", .require_stable = true};
+  ExpectEncodesFrom(2, committed);
+  committed.partitions.emplace().push_back({kA0, id});
+  ExpectEncodesFrom(0, committed);
 }
 
 TEST(MetadataCacheTest, AnOvertakenResponseDoesNotMoveTheLeaderBack) {

@@ -7,10 +7,20 @@ namespace gneiss::client {
 
 namespace {
 
-// An older broker would take it for a time, and return the first offset.
+// An older broker would take it for a time, and return the first offset. That is right only for
+// kEarliestLocal, since it has no tiered storage.
 bool IsTooNew(const ListOffsets::Partition& partition, std::int16_t version) {
-  constexpr std::int16_t kFirstWithMaxTimestamp = 7;
-  return partition.timestamp == kMaxTimestamp && version < kFirstWithMaxTimestamp;
+  constexpr TimestampMs kLatestTiered = -5, kEarliestPendingUpload = -6;
+  switch (partition.timestamp) {
+    case kMaxTimestamp:
+      return version < 7;
+    case kLatestTiered:
+      return version < 9;
+    case kEarliestPendingUpload:
+      return version < 11;
+    default:
+      return false;
+  }
 }
 
 }  // namespace
