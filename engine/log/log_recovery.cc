@@ -46,7 +46,7 @@ Status LogRecovery::RestoreBackup() {
   const auto age = [](const format::Tier& of) {
     return std::tuple(of.epoch, of.end, of.log_start.offset);
   };
-  if (backup.tier.transform(age) > tier.transform(age))
+  if (backup.tier && (!tier || age(*backup.tier) > age(*tier)))
     facts.push_back({format::TierKey(ref), format::EncodeTier(*backup.tier)});
   if (const auto& earlier = backup.earlier_epochs; earlier.end > Offset(0)) {
     facts.push_back({format::EarlierEpochsKey(ref, earlier.producers_from),

@@ -39,7 +39,7 @@ std::string ToProtocGrammar(std::string_view text) {
   static const RE2& ends_name = BytePattern(R"(^\s*=)");
   std::string result;
   std::string next;
-  for (re2::StringPiece rest(text); RE2::Consume(&rest, piece, &next);) {
+  for (re2::StringPiece rest(text.data(), text.size()); RE2::Consume(&rest, piece, &next);) {
     if (next.starts_with('"') || next.starts_with('\'')) {
       result += Join(Split(next, '\0'), "\\000");
     } else if (RE2::FullMatch(next, word)) {
@@ -84,7 +84,7 @@ std::string QuoteBytesDefaults(std::string_view stored) {
       R"(((?s:.*?)\n *(?:\w+ )?bytes [-\w]+ = \d+ \[(?:\n(?: +(?:.*[^;\n])?\n)*? +)?default = ))"
       R"(((?s:.*?))((?:\n *)?\];(?m:$)|,\s+[\w.()]+ = ))");
   std::string result;
-  re2::StringPiece rest(stored);
+  re2::StringPiece rest(stored.data(), stored.size());
   for (std::string before, value, after; RE2::Consume(&rest, field, &before, &value, &after);) {
     const bool is_quoted = value.size() > 1 && value.starts_with('"') && value.ends_with('"');
     result += before + (is_quoted ? value : QuotedString(value)) + after;

@@ -65,6 +65,9 @@ void OpenParser(yaml_parser_t& parser, std::string_view text) {
                                text.size());
 }
 
+// Debian 13's RE2 takes Abseil's own string_view, to which the standard one does not convert.
+re2::StringPiece AsRe2Input(std::string_view text) { return {text.data(), text.size()}; }
+
 const RE2& SurrogatePair() {
   static const RE2& pair =
       *new RE2(R"(\\u([dD][89abAB][[:xdigit:]]{2})\\u([dD][c-fC-F][[:xdigit:]]{2}))");
@@ -77,8 +80,8 @@ void AppendJoiningSurrogates(std::string_view quoted, std::string& out) {
     std::size_t size = quoted.starts_with('\\') ? 2 : 1;
     unsigned high = 0;
     unsigned low = 0;
-    if (size == 2 && RE2::FullMatch(quoted.substr(0, kPairSize), SurrogatePair(), RE2::Hex(&high),
-                                    RE2::Hex(&low))) {
+    if (size == 2 && RE2::FullMatch(AsRe2Input(quoted.substr(0, kPairSize)), SurrogatePair(),
+                                    RE2::Hex(&high), RE2::Hex(&low))) {
       AppendUtf8(0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff), out);
       size = kPairSize;
     } else {
@@ -188,7 +191,7 @@ class YamlReader {
     const std::size_t offset = cursor_.OffsetOf(mark);
     const Node* const name = builder_.pending_name();
     static const RE2& comment = *new RE2(R"(^[ \t]+#[^\s#])");
-    if (RE2::PartialMatch(text_.substr(offset, 80), comment)) {
+    if (RE2::PartialMatch(AsRe2Input(text_.substr(offset, 80)), comment)) {
       builder_.Warn(LineOf(mark), name != nullptr ? name->text : "",
                     "is null, since # begins a comment; quote the text");
     } else if (name != nullptr && !TrimWhitespace(text_.substr(0, offset)).ends_with(':')) {
@@ -273,7 +276,7 @@ class YamlReader {
 
 Status ParseYamlDocuments(std::string_view text, DocumentBuilder& builder,
                           std::size_t& alias_bytes) {
-  if (!RE2::PartialMatch(text, SurrogatePair()))
+  if (!RE2::PartialMatch(AsRe2Input(text), SurrogatePair()))
     return YamlReader(text, builder, alias_bytes).Read();
   return YamlReader(JoinSurrogatePairs(text), builder, alias_bytes).Read();
 }
