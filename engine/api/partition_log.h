@@ -30,9 +30,9 @@ struct LogOffsets {
   std::int64_t rewind_id = 0;
   Offset local_start = log_start;  // records below it are only in tiered storage
   Offset tiered_end = kNoOffset;   // all below it are uploaded; kNoOffset: the log is not tiered
-  // Of a follower: appends of an earlier role or epoch, or a truncation, are still being written.
-  // So `log_end` will change, and is no position to compare with the leader's log. Appends cannot
-  // make it true again in the same epoch.
+  // Appends of an earlier role or epoch, or a follower's truncation, are still being written. So
+  // `log_end` is no position to fetch from, or to load state up to. Appends cannot make it true
+  // again in the same role and epoch.
   bool has_earlier_writes = false;
 };
 

@@ -51,6 +51,7 @@ Status RocksPartitionLog::BecomeLeader(LeaderEpoch epoch, Replication replicatio
     GNEISS_RETURN_IF_ERROR(AwaitCut());
     GNEISS_RETURN_IF_ERROR(CheckThere());
     if (epoch < role_epoch_) return {};
+    if (follows_ || role_epoch_ != epoch) earlier_appends_end_ = state_.next_offset();
     if (replication == Replication::kNone) {
       replicated_to_ = kEndless;
     } else if (follows_ || role_epoch_ != epoch) {
@@ -114,7 +115,7 @@ Status RocksPartitionLog::CheckLeads(LeaderEpoch as) const {
 void RocksPartitionLog::ReplicatedTo(LeaderEpoch as, Offset end) {
   {
     const MutexLock lock(mutex_);
-    if (as != role_epoch_ || HasEarlierAppends()) return;
+    if (as != role_epoch_ || (follows_ && HasEarlierAppends())) return;
     replicated_to_ = end;
   }
   TellReplicated();

@@ -373,6 +373,19 @@ TEST_F(StalledWritesTest, AFollowerDoesNotCommitWhatItFetchedFromTheLeaderBefore
   EXPECT_EQ(log_->offsets().high_watermark, Offset(1));
 }
 
+TEST_F(StalledWritesTest, ANewLeaderReportsFetchedBatchesThatAreStillQueued) {
+  constexpr LeaderEpoch kThird{5};
+  ASSERT_TRUE(log_->BecomeFollower(kSecond));
+  Stall();
+  auto fetched = StartFetched(Offset(1));
+  ASSERT_TRUE(log_->BecomeLeader(kThird, Replication::kReplicated));
+  EXPECT_TRUE(log_->offsets().has_earlier_writes);
+  log_->ReplicatedTo(kThird, Offset(100));  // as when it is alone in the ISR
+  Resume();
+  EXPECT_FALSE(log_->offsets().has_earlier_writes);
+  EXPECT_EQ(log_->offsets().high_watermark, Offset(3));
+}
+
 TEST_F(StalledWritesTest, ARetryToTheReelectedLeaderWaitsForItsFollowers) {
   constexpr LeaderEpoch kThird{5};
   Stall();

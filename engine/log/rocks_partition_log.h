@@ -362,9 +362,7 @@ class RocksPartitionLog final : public PartitionLog,
   // Decides for every written append and its retries. Takes `done` if no response is due yet.
   DueResponse Acknowledge(const AppendResult& result, const AckCondition& ack, AppendDone& done)
       REQUIRES(mutex_);
-  bool HasEarlierAppends() const REQUIRES(mutex_) {
-    return follows_ && log_end_ < earlier_appends_end_;
-  }
+  bool HasEarlierAppends() const REQUIRES(mutex_) { return log_end_ < earlier_appends_end_; }
   CommittedBatch WillCommit(const records::ValidatedBatch& batch, Acks acks) const REQUIRES(mutex_);
   std::vector<PendingDuplicate> TakeDuplicates(Offset last_offset) REQUIRES(mutex_);
   void RaiseHighWatermark() REQUIRES(mutex_);
@@ -423,7 +421,7 @@ class RocksPartitionLog final : public PartitionLog,
   LeaderEpoch role_epoch_ GUARDED_BY(mutex_) = kNoLeaderEpoch;  // in which it leads or follows
   std::uint64_t leaderships_ended_ GUARDED_BY(mutex_) = 0;      // since Open
   Offset replicated_to_ GUARDED_BY(mutex_) = kEndless;
-  Offset earlier_appends_end_ GUARDED_BY(mutex_){0};  // the next offset when it began to follow
+  Offset earlier_appends_end_ GUARDED_BY(mutex_){0};  // the next offset at the last role change
   ReplicaWaits waits_ GUARDED_BY(mutex_);
   bool is_answering_ GUARDED_BY(mutex_) = false;  // AnswerReplicated
   Offset last_stable_ GUARDED_BY(mutex_);

@@ -132,7 +132,8 @@ class CoordinatorRuntime {
   Table MakeTable(const TopicImage& topic, const Table& before) const;
   ShardPtr MakeShard(PartitionId partition, LeaderEpoch epoch) const;
   FindPartition PartitionFinder(PartitionId partition, LeaderEpoch epoch) const;
-  void Load(const Slot& slot);
+  void Load(const Slot& slot) EXCLUDES(mutex_);
+  void LoadPostponed() EXCLUDES(mutex_);
   void ScheduleRetry() EXCLUDES(mutex_);
   void RetryLoads() EXCLUDES(mutex_);
 
@@ -140,9 +141,11 @@ class CoordinatorRuntime {
   CoordinatorPartitions counts_{parts_.kind};
   DeferredLoads deferred_;
   LoopAlarm retry_{parts_.timers, [this] { parts_.storage.Post([this] { RetryLoads(); }); }};
+  LoopAlarm recheck_{parts_.timers, [this] { parts_.storage.Post([this] { LoadPostponed(); }); }};
   std::list<std::optional<LoopAlarm>> periodic_;  // a list, since each refers to itself
   mutable Mutex mutex_;
   TablePtr table_ GUARDED_BY(mutex_) = std::make_shared<const Table>();
+  std::vector<Slot> postponed_ GUARDED_BY(mutex_);  // their logs have earlier writes
   bool stopped_ GUARDED_BY(mutex_) = false;
 };
 
@@ -176,6 +179,7 @@ void CoordinatorRuntime<Shard>::Stop() {
     if (std::exchange(stopped_, true)) return;
   }
   retry_.Cancel();
+  recheck_.Cancel();
   for (std::optional<LoopAlarm>& alarm : periodic_) alarm->Cancel();
   for (const ShardPtr& shard : Shards()) shard->Close(ErrorCode::kCoordinatorNotAvailable);
 }
@@ -250,7 +254,7 @@ auto CoordinatorRuntime<Shard>::MakeShard(PartitionId partition, LeaderEpoch epo
   if (found == nullptr) return nullptr;
   ShardPtr shard = parts_.make_shard(std::move(find));
   const engine::LogOffsets offsets = found->log->offsets();
-  if (offsets.log_start == offsets.log_end) shard->StartEmpty();
+  if (offsets.log_start == offsets.log_end && !offsets.has_earlier_writes) shard->StartEmpty();
   return shard;
 }
 
@@ -267,6 +271,13 @@ template <class Shard>
 void CoordinatorRuntime<Shard>::Load(const Slot& slot) {
   const PartitionPtr found = PartitionFinder(slot.partition, slot.epoch)();
   if (found == nullptr) return slot.shard->Close(ErrorCode::kNotCoordinator);
+  // The shard would miss these records. Nothing signals their end, since they may also fail.
+  if (found->log->offsets().has_earlier_writes) {
+    const MutexLock lock(mutex_);
+    if (stopped_) return;
+    if (postponed_.empty()) recheck_.WakeAt(parts_.clock.Now() + std::chrono::milliseconds(10));
+    return postponed_.push_back(slot);
+  }
   const DeferredLoads::Load load{
       .is_loading = std::bind_front(&Shard::IsLoading, slot.shard),
       .attempt = [loader = parts_.make_loader(slot.shard), found] { return loader(*found->log); }};
@@ -274,6 +285,15 @@ void CoordinatorRuntime<Shard>::Load(const Slot& slot) {
     if (!load.attempt() && deferred_.Add(load)) ScheduleRetry();
   };
   WhenReplicated(*found->log, [&storage = parts_.storage, job] { storage.Post(job); });
+}
+
+template <class Shard>
+void CoordinatorRuntime<Shard>::LoadPostponed() {
+  std::vector<Slot> slots;
+  if (const MutexLock lock(mutex_); !stopped_) slots.swap(postponed_);
+  for (const Slot& slot : slots) {
+    if (!table()->Lacks(slot)) Load(slot);
+  }
 }
 
 template <class Shard>

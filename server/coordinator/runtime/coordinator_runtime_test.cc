@@ -9,6 +9,7 @@
 
 #include "server/testing/fake_metadata.h"
 #include "server/testing/fake_partition_log.h"
+#include "server/testing/memory_partition_log.h"
 
 namespace gneiss::server {
 namespace {
@@ -48,7 +49,7 @@ struct LeaderPartitions final : PartitionTable {
   ServedTopics Topics(std::size_t) const override { return {}; }
 
   const MetadataSource& metadata;
-  std::shared_ptr<testing::FakePartitionLog> log =
+  std::shared_ptr<engine::PartitionLog> log =
       std::make_shared<testing::FakePartitionLog>(TopicPartition{kStateTopic, PartitionId(0)});
 };
 
@@ -129,7 +130,7 @@ TEST_F(CoordinatorRuntimeTest, OfflinePartitionHasNoShard) {
 }
 
 TEST_F(CoordinatorRuntimeTest, ShardIsPublishedFirstAndLoadedOnceWhenItsLogIsReplicated) {
-  testing::FakePartitionLog& log = *partitions_.log;
+  auto& log = dynamic_cast<testing::FakePartitionLog&>(*partitions_.log);
   ASSERT_TRUE(log.BecomeLeader(LeaderEpoch(0), engine::Replication::kReplicated).has_value());
   log.Put();
   metadata_.AddTopic(kStateTopic, {1, 2});
@@ -140,6 +141,24 @@ TEST_F(CoordinatorRuntimeTest, ShardIsPublishedFirstAndLoadedOnceWhenItsLogIsRep
   DrainStorage();
   EXPECT_FALSE(runtime_.IsLoading());
   EXPECT_EQ(published_at_load_, std::vector<bool>{true});
+}
+
+// It was elected while batches that it had fetched waited for a slow disk.
+TEST_F(CoordinatorRuntimeTest, ShardIsLoadedOnlyAfterTheEarlierWritesOfItsLog) {
+  const auto log =
+      std::make_shared<testing::MemoryPartitionLog>(TopicPartition{kStateTopic, PartitionId(0)});
+  partitions_.log = log;
+  log->SetEarlierWrites(true);
+  metadata_.AddTopic(kStateTopic, {1});
+  Elect(0, 1);
+  DrainStorage();
+  EXPECT_TRUE(runtime_.IsLoading());
+  log->SetEarlierWrites(false);
+  loop_.run();
+  DrainStorage();  // the check
+  DrainStorage();  // the load
+  EXPECT_FALSE(runtime_.IsLoading());
+  EXPECT_EQ(published_at_load_, std::vector<bool>{true}) << "the replaced shard is not loaded";
 }
 
 TEST_F(CoordinatorRuntimeTest, NewLeaderEpochReplacesAndFencesOnlyThatShard) {

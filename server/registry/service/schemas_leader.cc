@@ -74,6 +74,8 @@ Status AppendSchemas(const Partition& partition, const SchemasLeader::Request& r
 PartitionPtr SchemasLeader::LedPartition(const Uuid& topic_id) const {
   PartitionPtr partition = partitions_.Find(topic_, PartitionId(0));
   if (partition == nullptr || partition->topic_id != topic_id) return nullptr;
+  // One of them may register the id that the next writer would choose.
+  if (partition->log->offsets().has_earlier_writes) return nullptr;
   if (partition->replicas != nullptr &&
       partition->log->offsets().high_watermark < partition->replicas->epoch_start()) {
     return nullptr;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/registry/service/schemas_leader.h"
 
+#include <future>
+
 #include <gtest/gtest.h>
 
+#include "engine/testing/batches.h"
 #include "engine/testing/manual_clock.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -67,6 +70,23 @@ TEST_F(SchemasLeaderTest, RejectsADivergedLogANewerEpochAndAnotherTopic) {
   request = ReadAt(1);
   request.topic_id = Uuid();
   EXPECT_EQ(leader_.Sync(request).error_code, ToWire(ErrorCode::kNotLeaderOrFollower));
+}
+
+TEST_F(SchemasLeaderTest, DoesNotServeWhileRecordsOfAnEarlierEpochAreQueued) {
+  ASSERT_TRUE(Append(1, 0));
+  const auto log = node_.broker().partitions().Find("_schemas", PartitionId(0))->log;
+  std::promise<void> stalled, resume;
+  log->Sync([&stalled, end = resume.get_future()](const Status&) {
+    stalled.set_value();
+    end.wait();  // on the committer
+  });
+  stalled.get_future().wait();
+  auto queued = engine::testing::StartAppend(*log, engine::testing::BatchOf({"queued"}));
+  ASSERT_TRUE(log->BecomeLeader(LeaderEpoch(1)));
+  EXPECT_EQ(leader_.Sync(ReadAt(1)).error_code, ToWire(ErrorCode::kNotLeaderOrFollower));
+  resume.set_value();
+  ASSERT_TRUE(queued.get());
+  EXPECT_EQ(leader_.Sync(ReadAt(1)).next_offset, 2);
 }
 
 TEST_F(SchemasLeaderTest, AWriteThatLosesTheRaceIsDecidedAgain) {
