@@ -184,15 +184,15 @@ def parse_flags():
 
 
 def run_checked(suite: str, flags: argparse.Namespace, work_dir: pathlib.Path) -> int:
-    """A sanitizer's report fails the suite, even that of a process whose end no test notices."""
+    """A crash or a sanitizer's report fails the suite, even if no test notices it."""
     with tempfile.TemporaryDirectory(prefix="reports-", dir=work_dir) as folder:
         options = {
             name: f"{os.environ.get(name, '')}:log_path='{folder}/report'"
             for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
         }
-        code = int(run_suite(suite, flags, work_dir, options))
+        code = int(run_suite(suite, flags, work_dir, options | {"COMPAT_REPORT_DIR": folder}))
         for report in sorted(pathlib.Path(folder).iterdir()):
-            print(f"{suite}: sanitizer {report.name}:\n{report.read_text(errors='replace')}")
+            print(f"ERROR: {suite}: {report.name}:\n{report.read_text(errors='replace')}")
             code = 1
     return code
 

@@ -82,7 +82,10 @@ class BrokerProcess(Process):
             if skipped := SKIPPED.search(self.log_tail()):  # Kafka could not be downloaded
                 print(f"\n{skipped[0]}", flush=True)
                 raise UnreachableError(skipped[1])
-            raise RuntimeError(f"the broker did not become ready:\n{self.log_tail()}")
+            code = self.process.returncode
+            raise RuntimeError(
+                f"the broker did not become ready:\n{self.log_tail()}\nexit code {code}"
+            )
         self.ports = {name: int(port) for name, port in LISTENER.findall(match.group(1))}
         http = HTTP.search(line)
         self.http_port = int(http.group(1)) if http else 0

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A child process with a log file: the base of brokers, cluster nodes and client programs."""
 
+import atexit
 import os
 import pathlib
 import signal
@@ -9,6 +10,14 @@ from collections.abc import Iterable, Mapping
 
 # The program does not outlive the thread that started it.
 WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]
+CRASHES = {
+    signal.SIGABRT,
+    signal.SIGBUS,
+    signal.SIGFPE,
+    signal.SIGILL,
+    signal.SIGSEGV,
+    signal.SIGTRAP,
+}
 
 
 class Process:
@@ -25,8 +34,10 @@ class Process:
         self._command = list(command)
         self._cwd = cwd
         self._process: subprocess.Popen[bytes] | None = None
+        atexit.register(self._report_crash)
 
     def spawn(self, *arguments: str, pipes_stdout: bool = False) -> None:
+        self._report_crash()
         with open(self.log, "ab") as log:
             self._process = subprocess.Popen(
                 [*self._command, *arguments],
@@ -56,6 +67,7 @@ class Process:
         if self._process is not None:
             with self._process:  # closes the pipe, and waits
                 self._process.kill()
+            self._report_crash()
 
     def send_signal(self, number: int) -> None:
         if not self.running:
@@ -74,3 +86,15 @@ class Process:
         with open(self.log, "rb") as log:
             log.seek(max(0, os.fstat(log.fileno()).st_size - bytes_max))
             return log.read().decode(errors="replace")
+
+    def _report_crash(self) -> None:
+        """To run_compat.py: the test may see only a timeout, or start the program again."""
+        folder = os.environ.get("COMPAT_REPORT_DIR")
+        number = -(self._process.poll() or 0) if self._process else 0
+        if not folder or number not in CRASHES:
+            return
+        report = pathlib.Path(folder, f"crash.{self.pid}")
+        if not report.exists():
+            tail = self.log_tail() if self.log.exists() else ""
+            name = signal.Signals(number).name
+            report.write_text(f"the process of {self.log} crashed with {name}:\n{tail}", "utf-8")

@@ -11,6 +11,7 @@ from typing import Any
 
 from harness import java_programs
 from harness.case import CompatCase
+from harness.process import CRASHES
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOOL_SECONDS = 120
@@ -177,6 +178,8 @@ class NativeRunner:
             capture_output=True,
             timeout=TOOL_SECONDS,
         )
+        if -ended.returncode in CRASHES:  # a test that polls would take it for an error
+            ended.check_returncode()
         return ended.returncode, ended.stdout.decode(), ended.stderr.decode()
 
     def close(self) -> None:
