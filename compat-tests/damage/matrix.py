@@ -20,6 +20,8 @@ import time
 import traceback
 
 import file_kinds
+from harness.seeds import chosen_seed
+from harness.shards import shard
 from scenario import Case, Scenario
 
 # These kinds are repaired differently in a cluster.
@@ -70,13 +72,16 @@ def run(case: Case, seed: int) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--all", action="store_true")
-    parser.add_argument("--seed", type=int, default=1, help="chooses the part, files and bytes")
+    parser.add_argument(
+        "--seed", type=int, default=chosen_seed(), help="chooses the part, files and bytes"
+    )
+    parser.add_argument("--shard", type=shard, default="1/1", metavar="I/N", help="every Nth case")
     parser.add_argument("--jobs", type=int, default=3)
     parser.add_argument("patterns", nargs="*", help="regular expressions for names of cases")
     flags = parser.parse_args()
     file_kinds.check_all_are_known(file_kinds.documented_names())
     cases = all_cases() if flags.all or flags.patterns else seeded_part(flags.seed)
-    cases = [case for case in cases if re.match("|".join(flags.patterns), str(case))]
+    cases = [case for case in cases if re.match("|".join(flags.patterns), str(case))][flags.shard]
     print(f"{len(cases)} of {len(all_cases())} cases, --seed={flags.seed}", flush=True)
     with concurrent.futures.ProcessPoolExecutor(flags.jobs) as pool:
         outcomes = collections.Counter(pool.map(run, cases, itertools.repeat(flags.seed)))

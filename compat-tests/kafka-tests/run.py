@@ -14,6 +14,7 @@ import zipfile
 
 import report
 from harness import java_programs, packages
+from harness.shards import shard
 
 HERE = pathlib.Path(__file__).resolve().parent
 CI_PASSES = 345  # so that the tests of ci.txt do not become inapplicable unnoticed
@@ -29,6 +30,7 @@ def parse_flags() -> argparse.Namespace:
     add = parser.add_argument
     add("tests", nargs="*", metavar="CLASS[#METHOD]", help="regular expressions; default: ci.txt")
     add("--all", action="store_true", help="all of classes.txt")
+    add("--shard", type=shard, default="1/1", metavar="I/N", help="every Nth of these classes")
     add("--nodes", choices=["quorum", "combined", "standalone"], default="quorum")
     add("--jobs", type=int, default=8, help="tests at a time")
     add("--attempts", type=int, default=3, help="later ones run with fewer tests at a time")
@@ -105,7 +107,7 @@ def execute(java: list[str], out: pathlib.Path, plan: list[str], jobs: int) -> N
 def main() -> int:
     flags = parse_flags()
     wanted = [".*"] if flags.all else flags.tests or entries("ci.txt")
-    plan = [line for test in wanted for line in select(test, flags.nodes)]
+    plan = [line for test in wanted for line in select(test, flags.nodes)][flags.shard]
     if not java_programs.is_installed():
         return packages.SKIPPED
     if subprocess.run([*ISOLATED, "true"], check=False).returncode != 0:
