@@ -30,7 +30,7 @@ class GoTest(unittest.TestCase):
 
 class RunTestsTest(unittest.TestCase):
     def run_entries(self, *options: str, **scripts: str) -> tuple[int, list[str]]:
-        """The exit code, and the lines after those of ctest."""
+        """The exit code, and the lines between those of ctest and `last_line`."""
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "clients.py").write_text(UNITTEST)
         with open(folder / "CTestTestfile.cmake", "w", encoding="utf-8") as entries:
@@ -41,7 +41,20 @@ class RunTestsTest(unittest.TestCase):
         command = [ROOT / "cmake" / "run_tests.py", folder / "report.xml", "--test-dir", folder]
         command += options
         done = subprocess.run(command, capture_output=True, errors="replace", check=False)
-        return done.returncode, done.stdout.rpartition("\n\n")[2].splitlines()
+        *lines, self.last_line = done.stdout.rpartition("\n\n")[2].splitlines()
+        return done.returncode, lines
+
+    def test_the_last_line_says_whether_anything_was_skipped(self) -> None:
+        for script, expected in {
+            "true": "complete: 2 passed, 0 failed, 0 skipped",
+            "exit 77": "incomplete: 1 passed, 0 failed, 1 skipped",
+            "echo 'excused: once'; exit 77": "incomplete: 1 passed, 0 failed, 1 skipped",
+            "echo 'skipped: a case'": "incomplete: 2 passed, 0 failed, 1 skipped",
+            "false": "failed: 1 passed, 1 failed, 0 skipped",
+            "echo 'skipped: a case'; false": "failed and incomplete: 1 passed, 1 failed, 1 skipped",
+        }.items():
+            self.run_entries(good="true", other=script)
+            self.assertEqual(self.last_line, expected)
 
     def test_each_kind_of_skip_is_named_with_its_reason(self) -> None:
         code, lines = self.run_entries(
