@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The steps of `make release-check`. Commands run in bash, in a clone of the commit under test."""
+
+import dataclasses
+import re
+from collections.abc import Iterator
+
+LAST_RELEASE = "fbe3659e"
+TRIXIE = ".ci/in_debian.sh trixie"
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    name: str
+    minutes: float  # an estimate for two 2 GHz cores, until a run has been recorded
+    command: str
+    needs: tuple[str, ...] = ()  # of BUILDS, in order
+    has_fresh_seed: bool = False
+
+
+# They run when a step needs them, once for each commit and machine, and record no result.
+BUILDS = [
+    Step("install", 3, ".ci/install.sh build/ci release"),
+    Step("programs", 15, "make build-raft"),
+    Step("tests", 15, "make build-test-long"),
+    Step("asan", 20, "make build-asan"),
+    Step("tsan", 20, "make build-tsan"),
+    Step("last-release", 10, f".ci/last_release.sh build {LAST_RELEASE} ../old"),
+    Step("trixie-programs", 15, f"{TRIXIE} make build-broker"),
+    Step("trixie-tests", 15, f"{TRIXIE} make build-test"),
+    Step("arm64-packages", 22, "make package ARCH=arm64"),
+    Step("arm64-tests", 10, "make build-test-arm64"),
+]
+INSTALLED = ("install",)
+OPTIMIZED = (*INSTALLED, "programs", "tests")
+WITH_LAST_RELEASE = (*OPTIMIZED, "last-release")
+
+# The entries of `make test-long`. Each belongs to the first group that matches its name.
+GROUPS = {
+    "cluster": "compat_cluster.*",
+    "containers": "compat_(containers|helm|interface|test_packages).*",
+    "migration": "compat_(upstream|migrate|security|manual).*",
+    "kafka": "compat_(differential|kafka_tests|controller).*",
+    "others": ".*",
+}
+RUN_TESTS = "cmake/run_tests.py build/step.xml"
+LONG_JOBS = "-j $(($(cmake/jobs.sh) + 1))"
+PODMAN = ".ci/with_podman.sh "
+CASES_MAY_SKIP = "GNEISS_ALLOWED_SKIPS=.ci/allowed_skips_instrumented.txt"
+SUITE = "compat-tests/run_compat.py"
+
+
+def step_of(entry: str) -> str:
+    return next(f"long-{name}" for name, regex in GROUPS.items() if re.fullmatch(regex, entry))
+
+
+def _groups(prefix: str, command: str, needs: tuple[str, ...]) -> Iterator[Step]:
+    earlier: list[str] = []
+    for name, regex in GROUPS.items():
+        selection = f"-R '^{regex}$'" + (f" -E '{'|'.join(earlier)}'" if earlier else "")
+        wrapper = PODMAN if name == "containers" else ""
+        yield Step(f"{prefix}-{name}", 20, f"{wrapper}{command} {LONG_JOBS} {selection}", needs)
+        earlier.append(f"^{regex}$")
+
+
+def _parts(count: int, step: Step) -> Iterator[Step]:
+    """The command gets the part's number in $PART, and `count` in $PARTS."""
+    for part in range(1, count + 1):
+        command = f"PART={part} PARTS={count}; {step.command}"
+        yield dataclasses.replace(step, name=f"{step.name}-{part}", command=command)
+
+
+def _sanitized(kind: str) -> Iterator[Step]:
+    command = f"{RUN_TESTS} --test-dir build-{kind} -j $(cmake/jobs.sh) -LE compat -I $PART,,$PARTS"
+    return _parts(4, Step(kind, 15, f"{CASES_MAY_SKIP} {command}", (*INSTALLED, kind)))
+
+
+def _kafka_tests(nodes: str, count: int) -> Iterator[Step]:
+    command = f"{SUITE} kafka-tests -- --all --nodes={nodes} --shard=$PART/$PARTS"
+    return _parts(count, Step(f"kafka-tests-{nodes}", 20, command, OPTIMIZED))
+
+
+def _soak(part: str, minutes: int, variables: str = "") -> Step:
+    return Step(f"soak-{part}", minutes, f"make soak-{part} {variables}", OPTIMIZED, True)
+
+
+STEPS = [
+    *_parts(4, Step("test", 8, "make test RETRIES=0", OPTIMIZED)),
+    *_groups("long", f"{RUN_TESTS} --test-dir build -L long", OPTIMIZED),
+    *_groups(
+        "last-release", f".ci/last_release.sh suites {LAST_RELEASE} ../old", WITH_LAST_RELEASE
+    ),
+    Step(
+        "upgrade",
+        5,
+        "COMPAT_OTHER_BROKER=$(realpath ../old/build/bin/gneiss) "
+        f"{SUITE} cluster -- test_upgrade test_backup_upgrade",
+        WITH_LAST_RELEASE,
+    ),
+    Step("lint", 25, "make lint", OPTIMIZED),
+    *_sanitized("asan"),
+    *_sanitized("tsan"),
+    *_kafka_tests("quorum", 5),
+    *_kafka_tests("standalone", 2),
+    *_kafka_tests("combined", 1),
+    _soak("simulations", 15),
+    _soak("faults", 65),
+    *_parts(2, _soak("tiered", 18, "SOAK_SECONDS=1800")),
+    _soak("backup", 18),
+    _soak("compression", 18),
+    *_parts(6, _soak("damage", 20, "SHARD=$PART/$PARTS")),
+    Step("package", 5, f"{PODMAN}packaging/install_test.sh package", OPTIMIZED),
+    Step("image", 22, f"{PODMAN}packaging/install_test.sh image", INSTALLED),
+    Step("fetch-content", 15, "packaging/install_test.sh fetch-content", INSTALLED),
+    Step(
+        "debian-13",
+        10,
+        f"{TRIXIE} .ci/smoke_test.py build/bin/gneiss; "
+        f"{TRIXIE} env GNEISS_ALLOWED_SKIPS=.ci/allowed_skips.txt make test RETRIES=0",
+        (*INSTALLED, "trixie-programs", "trixie-tests"),
+    ),
+    Step(
+        "arm64",
+        28,
+        f"{CASES_MAY_SKIP} make test-arm64",
+        (*INSTALLED, "arm64-packages", "arm64-tests"),
+    ),
+]
