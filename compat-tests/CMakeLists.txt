@@ -9,6 +9,7 @@ add_subdirectory(golden)
 add_subdirectory(groups)
 add_subdirectory(librdkafka)
 add_subdirectory(settings)
+add_subdirectory(stalls)
 
 # compat_suite(NAME SECONDS [LONG] [SANITIZED] [PART name] [ARGUMENTS word...]
 #              [ENVIRONMENT name=value...]):
@@ -52,7 +53,7 @@ compat_suite(upstream 15 SANITIZED PART short ENVIRONMENT COMPAT_TOOLS=native AR
   test_forward.ForwardTest.test_restored_data_directory_loses_no_new_record
   test_mirror.PromotionTest.test_under_load)
 compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_security test_proxy_cluster
-  test_proxy_connections test_proxy_faults)
+  test_proxy_connections test_proxy_faults test_proxy_certificates)
 compat_suite(share 10 PART limit ARGUMENTS test_state_limit.StateLimitTest
   test_low_disks.StandaloneTest)
 compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions
@@ -104,12 +105,14 @@ compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java
   test_linked_logs)
 compat_suite(cluster 80 LONG PART kafka_controllers ARGUMENTS test_join test_failover test_linked_topics
   ENVIRONMENT COMPAT_CONTROLLERS=java)
+compat_suite(cluster 120 LONG PART older_kafka ARGUMENTS test_older_kafka)
 compat_suite(cluster 100 LONG SANITIZED PART volumes ARGUMENTS test_volumes)
 compat_suite(cluster 50 LONG SANITIZED PART quorum_changes ARGUMENTS test_quorum_changes)
 compat_suite(cluster 20 LONG PART cluster_tool ARGUMENTS test_cluster_tool test_placement)
 compat_suite(cluster 40 LONG PART verify ARGUMENTS test_verify)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
+compat_suite(cluster 30 LONG SANITIZED PART stalled_leader ARGUMENTS test_stalled_leader)
 compat_suite(share 50 LONG PART cluster_limits ARGUMENTS test_state_limit.FailoverTest
   test_low_disks.ClusterTest)
 compat_suite(controller 60 LONG)
@@ -127,7 +130,15 @@ compat_suite(test-packages 60 LONG)
 compat_suite(containers 800 LONG)
 compat_suite(helm 30 LONG)
 compat_suite(interface 5 LONG PART chart ARGUMENTS test_chart)
-compat_suite(differential 900 LONG)
+compat_suite(differential 130 LONG PART admin ARGUMENTS admin)
+compat_suite(differential 100 LONG PART tools ARGUMENTS tools)
+compat_suite(differential 90 LONG PART native_tools ARGUMENTS native-tools quotas)
+compat_suite(differential 130 LONG PART groups ARGUMENTS groups more-groups share-groups
+  streams-groups)
+compat_suite(differential 100 LONG PART acls ARGUMENTS rights open-rights tokens)
+compat_suite(differential 160 LONG PART transactions ARGUMENTS transactions)
+compat_suite(differential 70 LONG PART more_transactions ARGUMENTS more-transactions
+  transaction-levels)
 compat_suite(kafka-tests 300 LONG)
 # It keeps all processors busy by itself, and many of its tests depend on timing.
 set_tests_properties(compat_kafka_tests PROPERTIES RUN_SERIAL ON)
