@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 include(cmake/GneissDefaults.cmake)
-project(gneiss VERSION 0.5.0 LANGUAGES C CXX)
+project(gneiss VERSION 0.6.0 LANGUAGES C CXX)
 
 set(oldest_Clang 19)
 set(oldest_GNU 14)
