@@ -40,7 +40,7 @@ if(GNEISS_TESTS)
   add_test(NAME run_tests_test
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/run_tests_test.py)
   foreach(test cmake/build_scripts_test packaging/install_deps_test compat-tests/harness/packages_test
-               docs/links_test)
+               cmake/retry_test cmake/release_check_test compat-tests/run_compat_test docs/links_test)
     cmake_path(GET test FILENAME name)
     add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -P ${PROJECT_SOURCE_DIR}/${test}.py)
     set_tests_properties(${name} PROPERTIES TIMEOUT 300)
@@ -67,14 +67,16 @@ if(GNEISS_TESTS)
     add_test(NAME lint_cpp_test
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp_test.py)
     # A commit of main at which this entry has passed in .ci/run. Advance it when it gets slow.
-    set(tidy_passed f191a19b)
+    set(tidy_passed fbe3659e)
     cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
               --build_dir=${PROJECT_BINARY_DIR} --jobs=${processors} --since=${tidy_passed} tidy)
     set_tests_properties(tidy_cpp PROPERTIES TIMEOUT 7200)
     gneiss_long_test(tidy_cpp 10000)
+    set_property(TEST lint_python types_python lint_web lint_cpp tidy_cpp APPEND PROPERTY LABELS linter)
   endif()
+  set_property(TEST layering links_test APPEND PROPERTY LABELS linter)
   add_test(NAME protocol_support_is_current
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/protocol_support.py
             $<TARGET_FILE:gneiss> --check)
@@ -97,4 +99,5 @@ if(GNEISS_TESTS)
               --build_dir=${PROJECT_BINARY_DIR})
     set_tests_properties(on_disk_format_page PROPERTIES TIMEOUT 300)
   endif()
+  add_subdirectory(.ci)
 endif()

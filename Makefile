@@ -5,7 +5,8 @@
 #   make test       install what the tests need, build, run the tests that follow every change
 #   make test-long  the others: clang-tidy, and the long suites with real clients and with Kafka
 #   make build      a fully optimized build, for production
-# Others: build-raft, package, compat, soak, bench, format, lint, asan, tsan, fuzz, clean.
+#   make release-check  all that .ci/run leaves out, resumably (docs/testing.md)
+# Others: build-raft, package, compat, soak, stalls, bench, format, lint, asan, tsan, fuzz, clean.
 # docs/building.md describes the variables JOBS, DEPS, UNITY and ONLY.
 
 SHELL := /bin/bash
@@ -20,6 +21,10 @@ HTTP_FLAG = --http_address=127.0.0.1:$(shell python3 -c \
 CLUSTER_FLAGS ?=
 BENCH_FLAGS ?=
 SOAK_SECONDS ?= 3600
+SHARD ?= 1/1
+RETRIES ?= 3
+RUNS ?= 20
+MINUTES ?= 150
 # Warnings are errors with CI's system and compiler; others may have warnings of their own. All
 # targets agree on this, or `make test` would compile the broker again after `make run`.
 WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debian 12 x86_64" ] \
@@ -38,9 +43,10 @@ BUILD = $(BUILD_ENV) cmake --build
 BUILD_RELEASE = $(BUILD_ENV) $(LOCKED) cmake --build build -j $(JOBS)
 # Tests wait about half of their time, so more of them run than there are processors.
 TEST_JOBS ?= $$((2 * $(JOBS) + 1))
-RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $(TEST_JOBS) '--only=$(ONLY)'
-RUN_CLUSTER = COMPAT_WORK_DIR=$(CURDIR)/build/compat COMPAT_BROKER=$(CURDIR)/build/bin/gneiss \
-  compat-tests/cluster/run.sh
+RUN_TESTS = cmake/run_tests.py build/$@.xml --test-dir build -j $(TEST_JOBS) '--only=$(ONLY)' \
+  --retries=$(RETRIES)
+RUN_CLUSTER = compat-tests/run_compat.py cluster --
+SOAK_PARTS = $(addprefix soak-,simulations faults tiered backup compression damage)
 TOOLS = gneiss-tools gneiss-ldb gneiss-sst-dump gneiss_rocksdb_plugin gneiss_embed
 PROGRAMS = gneiss $(TOOLS)
 SOURCES = $(shell git ls-files '*.cc' '*.h')
@@ -48,7 +54,8 @@ SOURCES = $(shell git ls-files '*.cc' '*.h')
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
   asan-short tsan-short cluster build-raft deps-build deps-test deps-long package-native \
   package-arm64 sysroot-arm64 test-arm64 deps-sanitizers build-broker build-test build-test-long \
-  build-asan-short build-tsan-short
+  build-asan-short build-tsan-short build-asan build-tsan deps-gate build-test-gate test-gate \
+  build-test-arm64 release-check stalls $(SOAK_PARTS)
 
 run: build-broker
 	@$(BUILD_ENV) cmake/build_later.sh build $(JOBS) $(TOOLS)
@@ -63,11 +70,8 @@ deps-build:
 deps-test:
 	@packaging/install_deps.sh build raft package test
 
-deps-long:
-	@packaging/install_deps.sh build raft package test long
-
-deps-sanitizers:
-	@packaging/install_deps.sh build raft package test sanitizers
+deps-gate deps-long deps-sanitizers: deps-%:
+	@packaging/install_deps.sh build raft package test $*
 
 build-broker: deps-build
 	@cmake/build_later.sh --stop build
@@ -104,10 +108,12 @@ package-arm64: sysroot-arm64
 	cpack --config build-arm64/CPackConfig.cmake -B build-arm64/packages
 	packaging/testing/build_packages.py --build_dir=build-arm64 --arm64_sysroot=build-arm64/sysroot
 
-# The tests of the engine and the protocol, and real clients, under qemu-user. Not part of CI.
-test-arm64: sysroot-arm64
+# The tests of the engine and the protocol, and real clients, under qemu-user.
+build-test-arm64: sysroot-arm64
 	cmake --preset arm64 -DGNEISS_TESTS=ON
 	$(BUILD) build-arm64 -j $(JOBS) --target $(PROGRAMS) gneiss_raft engine/all protocol/all
+
+test-arm64: build-test-arm64
 	packaging/arm64/emulate.sh cmake/run_tests.py build-arm64/test.xml --test-dir build-arm64 -j $(JOBS) \
 	  -R '^((engine.*|base|frame|wire|records|messages)_test|compat_(kcat|released))$$'
 
@@ -116,34 +122,57 @@ build-test: deps-test
 	$(BUILD_RELEASE)
 
 test: build-test
-	$(RUN_TESTS) -LE long
+	@cmake/flaky_list.py
 	@echo "not run: the $$(ctest --test-dir build -N -L long | sed -n 's/^Total Tests: //p') entries of make test-long"
+	$(RUN_TESTS) -LE long
 
-build-test-long: deps-long
+build-test-gate build-test-long: build-test-%: deps-%
 	$(CONFIGURE) -DGNEISS_TESTS=ON
 	$(BUILD_RELEASE) --target all long_test_programs
 
 # Fewer at once: their loads run by the clock, so waiting for a processor adds work.
-test-long: TEST_JOBS = $$((2 * $(JOBS)))
+test-gate test-long: TEST_JOBS = $$((2 * $(JOBS)))
 test-long: build-test-long
 	$(RUN_TESTS) -L long
 
+# By name too, so that a line of gate.txt that matches no entry is a failure.
+test-gate: build-test-gate
+	$(RUN_TESTS) -L long -L gate '--only=$(or $(ONLY),$(shell grep '^[a-z]' .ci/gate.txt))'
+
+release-check:
+	@packaging/install_deps.sh build
+	@cmake/release_check.py '--minutes=$(MINUTES)' '--candidate=$(CANDIDATE)' '--steps=$(STEPS)'
+
+# Repeats entries while random threads stall: make stalls ONLY=cluster_test RUNS=50
+stalls: build-test-gate
+	compat-tests/stalls/run.py --build_dir=build --runs=$(RUNS) $(foreach regex,$(ONLY),'$(regex)')
+
 # The suite with real clients against any broker: BOOTSTRAP=host:port make compat
 compat: build-test-long
-	$(RUN_TESTS) -L compat -j 1
+	$(RUN_TESTS) -L compat -j 1 --retries=0
 
 # The simulations from fresh seeds, then fault injection in a cluster of this build:
 # make soak SOAK_SECONDS=600. Each prints the variables that repeat it.
-soak: build-test
+soak:
+	$(MAKE) -j1 $(SOAK_PARTS)
+
+$(SOAK_PARTS): export GNEISS_TEST_SEED := $(or $(GNEISS_TEST_SEED),$(shell echo $$((SRANDOM >> 1))))
+$(SOAK_PARTS): build-test
+soak-simulations:
 	GNEISS_FRESH_SEEDS=10 GTEST_FILTER='*SimulationTest.*' \
 	  ctest --test-dir build -j $(JOBS) --verbose --no-tests=error -L simulation
+soak-faults:
 	export COMPAT_SECONDS=$(SOAK_SECONDS); $(RUN_CLUSTER) test_volumes.RandomVolumesTest & \
 	  COMPAT_IPV6=$${COMPAT_IPV6:-1} COMPAT_CONTROLLERS=$${COMPAT_CONTROLLERS:-combined} \
 	  $(RUN_CLUSTER) test_trouble; failed=$$?; wait $$! && exit $$failed
+soak-tiered:
 	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 2)) $(RUN_CLUSTER) test_tiered.TieredTroubleTest
+soak-backup:
 	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 4)) $(RUN_CLUSTER) test_backup
+soak-compression:
 	COMPAT_SECONDS=$$(($(SOAK_SECONDS) / 4)) $(RUN_CLUSTER) test_compression.CompressedTroubleTest
-	compat-tests/run_compat.py --build_dir=build damage -- --all --seed=$$RANDOM
+soak-damage:
+	compat-tests/run_compat.py damage -- --all --shard=$(SHARD)
 
 # Others than Kafka as well: make bench BENCH_FLAGS="--broker 'name=/path/start.sh {dir} {port}'"
 bench: deps-test
@@ -153,13 +182,15 @@ bench: deps-test
 	@bench/compare.py $(BENCH_FLAGS)
 
 # Sanitizer runs: all C++ tests, and the suites that compat-tests/CMakeLists.txt marks SANITIZED.
-asan tsan build-asan-short build-tsan-short: export JOB_MIB = 3000
-asan tsan: deps-sanitizers
-	cmake --preset $@ $(SELECTION) -DGNEISS_SERVER_OPTIONS= -DGNEISS_SANITIZE_LINES=ON -DGNEISS_TESTS=ON
-	$(BUILD) build-$@ -j $(JOBS) --target all long_test_programs
+asan tsan build-asan build-tsan build-asan-short build-tsan-short: export JOB_MIB = 3000
+build-asan build-tsan: build-%: deps-sanitizers
+	cmake --preset $* $(SELECTION) -DGNEISS_SERVER_OPTIONS= -DGNEISS_SANITIZE_LINES=ON -DGNEISS_TESTS=ON
+	$(BUILD) $@ -j $(JOBS) --target all long_test_programs
+
+asan tsan: %: build-%
 	cmake/run_tests.py build-$@/test.xml --test-dir build-$@ -j $(JOBS) -LE compat '--only=$(ONLY)'
 
-# The part of them for which CI has time: the concurrent code; the protocol, the engine and a broker.
+# A quicker part of them: the concurrent code; the protocol, the engine and a broker.
 SHORT_tsan = base_test loops_test peers_test cluster_test cluster_calls_test upstream_client_test \
   upstream_proxy_test dead_letters_test compat_cluster_fast_failover compat_cluster_quorum_short \
   compat_upstream_short compat_share_short compat_exactly_once_librdkafka compat_registry_topic \

@@ -47,7 +47,9 @@ long+=(krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit)
 # Tunnels to upstream, and the PROXY protocol.
 long+=(haproxy openssh-client tinyproxy-bin)
 # For KafkaJS and Biome. Node from elsewhere serves as well, and Debian's npm conflicts with some.
-command -v npm >/dev/null || long+=(nodejs npm)
+gate=()
+command -v npm >/dev/null || gate+=(nodejs npm)
+long+=("${gate[@]}")
 # To cross-compile, and to run the result.
 arm64=(binutils-aarch64-linux-gnu clang-19 lld-19 qemu-user)
 

@@ -12,8 +12,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       image: ${{ matrix.image }}
-      # .ci/run starts containers, whose storage cannot be on the overlay of this one.
-      options: --init ${{ matrix.command == '.ci/run' && '--privileged -v /var/lib/containers' || '' }}
+      options: --init
     env:
       OPTIMIZE_ALL: "ON"  # as the packages are built; there is time for it here
     timeout-minutes: 120
@@ -22,8 +21,6 @@ jobs:
       matrix:
         include:
           - {image: "debian:12", command: .ci/run}
-          - {image: "debian:12", command: make asan}
-          - {image: "debian:12", command: make tsan}
           - {image: "debian:13", command: make test}
           - {image: "debian:13", command: CC=gcc CXX=g++ make build}
           - {image: "ubuntu:24.04", command: make build}
@@ -33,11 +30,16 @@ jobs:
         with: {fetch-depth: 0}  # clang-tidy compares with an earlier commit
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: matrix.command == '.ci/run'
-        uses: mamba-org/setup-micromamba@v2
-      - if: matrix.command == '.ci/run'
         uses: actions/setup-go@v5
         with: {go-version: stable, cache: false}
       - if: matrix.command == '.ci/run'
         uses: actions/setup-node@v4
         with: {node-version: 20}
       - run: ${{ matrix.command }}
+      - if: always()  # the machine is discarded, and with it what a retry has left
+        uses: actions/upload-artifact@v4
+        with:
+          name: flaky-${{ strategy.job-index }}
+          path: ~/.local/state/gneiss/flaky
+          include-hidden-files: true
+          if-no-files-found: ignore
