@@ -355,6 +355,7 @@ TEST_F(StalledWritesTest, FetchedBatchesDoNotBuryADivergedTail) {
   ASSERT_TRUE(log_->BecomeFollower(kSecond));
   auto fetched = StartFetched(Offset(2));
   Resume();
+  EXPECT_TRUE(IsRefused(response));
   EXPECT_FALSE(fetched.get());
   EXPECT_EQ(log_->offsets().log_end, Offset(2));
 }
@@ -382,6 +383,7 @@ TEST_F(StalledWritesTest, ANewLeaderReportsFetchedBatchesThatAreStillQueued) {
   EXPECT_TRUE(log_->offsets().has_earlier_writes);
   log_->ReplicatedTo(kThird, Offset(100));  // as when it is alone in the ISR
   Resume();
+  EXPECT_TRUE(fetched.get());
   EXPECT_FALSE(log_->offsets().has_earlier_writes);
   EXPECT_EQ(log_->offsets().high_watermark, Offset(3));
 }
