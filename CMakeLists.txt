@@ -45,7 +45,9 @@ if(GNEISS_TESTS)
     add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -P ${PROJECT_SOURCE_DIR}/${test}.py)
     set_tests_properties(${name} PROPERTIES TIMEOUT 300)
   endforeach()
-  gneiss_long_test(packages_test 10)
+  foreach(name packages_test retry_test release_check_test)
+    gneiss_long_test(${name} 10)
+  endforeach()
   add_test(NAME changelog_has_this_version
     COMMAND sh -c "grep -E \"^## $($<TARGET_FILE:gneiss> version | cut -d' ' -f3)(:|$)\" docs/changelog.md"
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
