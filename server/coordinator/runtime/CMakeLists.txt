@@ -17,4 +17,4 @@ target_link_libraries(gneiss_server PUBLIC gneiss_state_memory)
 gneiss_test(coordinator_runtime_test
   SOURCES coordinator_log_test.cc coordinator_runtime_test.cc java_string_test.cc loop_alarm_test.cc
           state_memory_test.cc
-  DEPS gneiss_server)
+  DEPS gneiss_server_testing)
