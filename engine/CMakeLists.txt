@@ -17,6 +17,7 @@ gneiss_library(gneiss_engine
     files/table_mappings.cc files/write_timer.cc format/format.cc log/attention_list.cc
     log/joint_write.cc log/log_size.cc log/partition_appends.cc log/partition_producers.cc
     log/partition_roles.cc log/partition_tier.cc log/producer_history.cc log/read_failures.cc
+    log/partition_commits.cc log/replica_log.cc
     log/replica_waits.cc log/rocks_partition_log.cc log/watermark_watchers.cc
     rocks/batch_properties.cc rocks/log_filter.cc rocks/time_marks.cc segment/segment.cc
     segment/segment_index.cc segment/segment_list.cc segment/segment_reads.cc
@@ -49,7 +50,7 @@ gneiss_library(gneiss_engine_cold COLD
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
     housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/key_lookups.cc
     key_index/rocks_key_index.cc log/earlier_epochs.cc log/in_doubt.cc
-    log/state_rebuild.cc
+    log/state_rebuild.cc log/partition_truncation.cc
     log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc
     metadata/move_table.cc metadata/placement_table.cc metadata/rocks_metadata_log.cc
     move/copy_check.cc move/log_move.cc move/partition_copy.cc move/partition_mover.cc

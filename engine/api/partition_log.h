@@ -245,6 +245,7 @@ class PartitionLog {
 
   // This broker leads from now on: records the start of the epoch at the present log end. Older or
   // equal epochs are ignored. Where others have copies the watermark stands until ReplicatedTo.
+  // kWouldBlock, and nothing is changed, while a truncation is being written.
   virtual Status BecomeLeader(LeaderEpoch epoch, Replication replication) = 0;
   Status BecomeLeader(LeaderEpoch epoch) { return BecomeLeader(epoch, Replication::kNone); }
   // This broker follows: appends are refused with kNotLeader, and those that wait fail so.

@@ -54,7 +54,7 @@ Status RocksKeyIndex::Retain(std::span<const std::shared_ptr<PartitionLog>> logs
 bool RocksKeyIndex::NoteOpened(const RocksPartitionLog& log) {
   Progress& progress = progress_[PartitionOf(log)];
   if (progress.log.lock().get() == &log) return false;
-  progress = {.log = log.weak_from_this()};
+  progress = {.log = std::static_pointer_cast<const RocksPartitionLog>(log.shared_from_this())};
   return log.had_losses_at_open();
 }
 

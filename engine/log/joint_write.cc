@@ -137,6 +137,7 @@ void JointWrite::Enqueue() {
     RocksPartitionLog& log = *part.log;
     part.committed = log.WillCommit(part.batch, part.terms.acks);
     Commit commit = log.MakeCommit(std::move(part.batch), part.marker, *part.admission);
+    commit.batch->family = log.family_;
     if (!log.state_.bound()) log.AddBinding(commit);
     log.NoteFacts(commit);
     commit.done = [](const Status&) {};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What RocksPartitionLog does for an append, until it is answered.
+// What ReplicaLog does for an append, until it is answered.
 #include <algorithm>
 #include <chrono>
 #include <limits>
@@ -9,9 +9,8 @@
 #include <glog/logging.h>
 
 #include "engine/api/commit_burst.h"
-#include "engine/log/headroom.h"
 #include "engine/log/log_invariants.h"
-#include "engine/log/rocks_partition_log.h"
+#include "engine/log/replica_log.h"
 #include "protocol/records/control_record.h"
 
 // A batch on its way into the log:
@@ -28,7 +27,7 @@
 //  5. Committed raises the high watermark, wakes the consumers that wait for it, and answers the
 //     producer and its retries.
 //
-// After a failed write the state in memory is ahead, and ReadBack takes it from the store again.
+// After a failed write the state in memory is ahead, and Resume takes it from the store again.
 
 namespace gneiss::engine {
 namespace {
@@ -41,15 +40,13 @@ constexpr std::size_t kProducersBeforeEarlyCheck = 10'000;
 
 }  // namespace
 
-void RocksPartitionLog::Append(records::ValidatedBatch batch, const AppendTerms& terms,
-                               AppendDone done) {
+void ReplicaLog::Append(records::ValidatedBatch batch, const AppendTerms& terms, AppendDone done) {
   const CommitBurst burst;  // the committer is woken when the partition's mutex is free
   std::optional<Result<AppendResult>> answer = TryAppend(batch, terms, done);
   if (answer) done(std::move(*answer));
 }
 
-Result<RocksPartitionLog::Marker> RocksPartitionLog::MarkerOf(
-    const records::ValidatedBatch& batch) {
+Result<ReplicaLog::Marker> ReplicaLog::MarkerOf(const records::ValidatedBatch& batch) {
   if (!batch.header.is_control() || !batch.header.has_producer_id()) return std::nullopt;
   std::string whole(AsText(batch.stamped.bytes()));
   whole.append(batch.records.text());
@@ -57,9 +54,9 @@ Result<RocksPartitionLog::Marker> RocksPartitionLog::MarkerOf(
   return records::ReadMarker(view);
 }
 
-std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::ValidatedBatch& batch,
-                                                                 const AppendTerms& terms,
-                                                                 AppendDone& done) {
+std::optional<Result<AppendResult>> ReplicaLog::TryAppend(records::ValidatedBatch& batch,
+                                                          const AppendTerms& terms,
+                                                          AppendDone& done) {
   Result<Marker> marker = MarkerOf(batch);
   if (!marker) return std::unexpected(std::move(marker.error()));
 
@@ -70,23 +67,23 @@ std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::Valida
   }
   // First of all: while the store refuses writes, what is in memory may be ahead of the disk, and a
   // retry of what was lost would pass for a duplicate.
-  Result<Admission> admission = AdmitAppend(committer(), batch.size_in_bytes(),
-                                            {.topic_id = options_.topic_id,
-                                             .partition = options_.tp.partition,
-                                             .is_marker = marker->has_value(),
-                                             .sync = terms.sync,
-                                             .records = batch.records.text()});
+  Result<Admission> admission =
+      AdmitAppend(batch.size_in_bytes(), {.topic_id = options_.topic_id,
+                                          .partition = options_.tp.partition,
+                                          .is_marker = marker->has_value(),
+                                          .sync = terms.sync,
+                                          .records = batch.records.text()});
   if (!admission) return std::unexpected(std::move(admission.error()));
   if (batch.header.has_producer_id()) {
     const auto verdict = CheckProducer(batch.header, *marker, terms);
-    if (!verdict || *verdict) committer().Withdraw(*admission);
+    if (!verdict || *verdict) Withdraw(*admission);
     if (!verdict) return std::unexpected(verdict.error());
     if (*verdict) return AnswerDuplicate(**verdict, terms.acks, done);
   }
   // After the producer's check, or a retry would conflict with itself.
   if (config_.key_use != KeyUse::kLookups) {
     if (Status keys = AdmitKeys(batch.header, terms.keys); !keys) {
-      committer().Withdraw(*admission);
+      Withdraw(*admission);
       return std::unexpected(std::move(keys.error()));
     }
   }
@@ -99,8 +96,14 @@ std::optional<Result<AppendResult>> RocksPartitionLog::TryAppend(records::Valida
   return std::nullopt;
 }
 
-CommittedBatch RocksPartitionLog::WillCommit(const records::ValidatedBatch& batch,
-                                             Acks acks) const {
+Result<Admission> ReplicaLog::AdmitAppend(std::size_t bytes, const HeadroomRequest& request) {
+  Result<Admission> admission = Admit(bytes, Headroom::kNone);
+  if (!admission && admission.error().code == Errc::kDiskFull)
+    admission = Admit(bytes, HeadroomPolicy::MostGranted(request));
+  return admission;
+}
+
+CommittedBatch ReplicaLog::WillCommit(const records::ValidatedBatch& batch, Acks acks) const {
   return {.result = {.base_offset = state_.next_offset(),
                      .last_offset = state_.next_offset() + batch.header.last_offset_delta,
                      .log_start_offset = state_.visible_start().offset,
@@ -110,16 +113,15 @@ CommittedBatch RocksPartitionLog::WillCommit(const records::ValidatedBatch& batc
           .ack = AckConditionOf(acks)};
 }
 
-AckCondition RocksPartitionLog::AckConditionOf(Acks acks) const {
+AckCondition ReplicaLog::AckConditionOf(Acks acks) const {
   if (acks == Acks::kWritten && replication_ == Replication::kNone) return {};
   return {.acks = acks, .leaderships_ended = leaderships_ended_};
 }
 
 // Once the leadership has ended, the high watermark is about another leader's records, which may
 // replace these. Later waits are failed by BecomeFollower.
-RocksPartitionLog::DueResponse RocksPartitionLog::Acknowledge(const AppendResult& result,
-                                                              const AckCondition& ack,
-                                                              AppendDone& done) {
+ReplicaLog::DueResponse ReplicaLog::Acknowledge(const AppendResult& result, const AckCondition& ack,
+                                                AppendDone& done) {
   if (ack.leaderships_ended && *ack.leaderships_ended != leaderships_ended_)
     return Fail(Errc::kNotLeader, "another broker leads now");
   if (ack.acks == Acks::kWritten) return result;
@@ -130,14 +132,14 @@ RocksPartitionLog::DueResponse RocksPartitionLog::Acknowledge(const AppendResult
   return std::nullopt;
 }
 
-Status RocksPartitionLog::FetchProducer(ProducerId id) {
+Status ReplicaLog::FetchProducer(ProducerId id) {
   ProducerCache& producers = state_.producers();
   if (!producers.MayBeCold(id)) return {};
   producers.NoteWritten(log_end_, state_.next_offset());  // retries fill it without any commit
-  return producers.Fetch(id, stored_producers());
+  return LoadColdProducer(id);
 }
 
-Result<std::optional<ProducerState::Duplicate>> RocksPartitionLog::CheckProducer(
+Result<std::optional<ProducerState::Duplicate>> ReplicaLog::CheckProducer(
     const records::BatchHeader& batch, const Marker& marker, const AppendTerms& terms) {
   GNEISS_RETURN_IF_ERROR(FetchProducer(batch.producer_id));
   const ProducerState& producers = state_.producers();
@@ -162,12 +164,12 @@ Result<std::optional<ProducerState::Duplicate>> RocksPartitionLog::CheckProducer
   return duplicate;
 }
 
-TransactionTicket RocksPartitionLog::BeginTransaction(const records::BatchHeader& batch,
-                                                      FirstSequence first) {
+TransactionTicket ReplicaLog::BeginTransaction(const records::BatchHeader& batch,
+                                               FirstSequence first) {
   MutexLock lock(mutex_);
   // While the store refuses writes, the batch that has opened it may be in memory only.
   if (state_.producers().HasOpenTransaction(batch.producer_id, batch.producer_epoch) &&
-      committer().health()) {
+      IsWritable()) {
     return kNoTicket;
   }
   return pending_transactions_.Begin(batch, first, options_.clock->WallMs());
@@ -175,7 +177,7 @@ TransactionTicket RocksPartitionLog::BeginTransaction(const records::BatchHeader
 
 // A retry is answered like its original: at once if that is in the log, else together with it. As
 // its time of append it gets that of the records, as in Kafka.
-std::optional<Result<AppendResult>> RocksPartitionLog::AnswerDuplicate(
+std::optional<Result<AppendResult>> ReplicaLog::AnswerDuplicate(
     const ProducerState::Duplicate& duplicate, Acks acks, AppendDone& done) {
   const AppendResult result{.base_offset = duplicate.base_offset,
                             .last_offset = duplicate.last_offset,
@@ -188,8 +190,8 @@ std::optional<Result<AppendResult>> RocksPartitionLog::AnswerDuplicate(
 }
 
 // Gives the batch its offsets. From here on the state in memory holds it.
-Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker& marker,
-                                     const Admission& admission) {
+Commit ReplicaLog::MakeCommit(records::ValidatedBatch batch, const Marker& marker,
+                              const Admission& admission) {
   const TimestampMs now = options_.clock->WallMs();
   records::BatchHeader& header = batch.header;
   Commit commit;
@@ -202,7 +204,7 @@ Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker
   batch.stamped.SetBaseOffset(header.base_offset);
   batch.stamped.SetLeaderEpoch(header.leader_epoch);
   commit.admission = admission;
-  commit.batch = Commit::Batch{.family = family_,
+  commit.batch = Commit::Batch{.family = nullptr,
                                .key = format::EncodeBatchKey(header.last_offset()),
                                .header = batch.stamped,
                                .records = std::move(batch.records)};
@@ -210,9 +212,9 @@ Commit RocksPartitionLog::MakeCommit(records::ValidatedBatch batch, const Marker
   return commit;
 }
 
-void RocksPartitionLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
+void ReplicaLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
   if (state_.producers().is_sweeping()) {
-    state_.SweepProducers(now - config_.producer_id_expiration_ms, stored_producers(), facts);
+    SweepColdProducers(now - config_.producer_id_expiration_ms, facts);
     producers_left_ = state_.producers().count();
   }
   const bool has_doubled =
@@ -227,7 +229,7 @@ void RocksPartitionLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) 
 
 // flush.messages counts records since the last fsync that this partition asked for; the append
 // that reaches it waits for one, as in Kafka. flush.ms makes one happen in time.
-void RocksPartitionLog::ScheduleSync(const records::BatchHeader& header, Commit& commit) {
+void ReplicaLog::ScheduleSync(const records::BatchHeader& header, Commit& commit) {
   unsynced_records_ += std::int64_t{header.last_offset_delta} + 1;
   if (unsynced_records_ >= config_.flush_messages) {
     commit.sync = true;
@@ -237,111 +239,7 @@ void RocksPartitionLog::ScheduleSync(const records::BatchHeader& header, Commit&
   }
 }
 
-void RocksPartitionLog::Sync(std::move_only_function<void(Status)> done) {
-  Commit commit;
-  commit.sync = commit.syncs_segments = true;
-  Status queued = [&]() -> Status {
-    const MutexLock lock(mutex_);
-    GNEISS_RETURN_IF_ERROR(CheckOpen());
-    GNEISS_ASSIGN_OR_RETURN(commit.admission, committer().Admit(0));
-    commit.done = std::move(done);
-    if (family_requested_) {
-      waiting_.push_back(std::move(commit));  // behind the first batches
-    } else {
-      Enqueue(std::move(commit));
-    }
-    return {};
-  }();
-  if (!queued) done(std::move(queued));
-}
-
-void RocksPartitionLog::Submit(Commit&& commit) {
-  if (family_ == nullptr && moving_.next_store == nullptr) {
-    waiting_.push_back(std::move(commit));
-    return RequestFamily();
-  }
-  // While writes are held this one may land in another store, whose family has its binding.
-  if (moving_.next_store == nullptr && !state_.bound()) AddBinding(commit);
-  Enqueue(std::move(commit));
-}
-
-void RocksPartitionLog::Enqueue(Commit&& commit) {
-  if (moving_.next_store != nullptr) return waiting_.push_back(std::move(commit));
-  NoteFacts(commit);
-  if (!commit.batch) commit.family = family_;
-  place_.store->committer().Enqueue(std::move(commit));
-}
-
-void RocksPartitionLog::NoteFacts(const Commit& commit) {
-  if (!moving_.noted_facts) return;
-  for (const format::StateFact& fact : commit.facts) (*moving_.noted_facts)[fact.key] = fact.value;
-}
-
-void RocksPartitionLog::RequestFamily() {
-  if (std::exchange(family_requested_, true)) return;
-  place_.store->MakeFamily(options_.tp, options_.topic_id,
-                           [self = shared_from_this()](Result<std::shared_ptr<Family>> family) {
-                             self->FamilyMade(std::move(family));
-                           });
-}
-
-void RocksPartitionLog::AddBinding(Commit& commit) {
-  commit.facts.push_back(Store::BindingFact(*family_, ref_));
-  state_.set_bound();
-}
-
-void RocksPartitionLog::FamilyMade(Result<std::shared_ptr<Family>> family) {
-  std::vector<Commit> failed;
-  std::shared_ptr<Store> store;
-  bool dropped = false;
-  {
-    MutexLock lock(mutex_);
-    family_requested_ = false;
-    store = place_.store;
-    dropped = dropped_;
-    if (family && !dropped) {
-      family_ = std::move(*family);
-      FitSegments();
-      for (Commit& commit : waiting_) {
-        if (commit.batch) commit.batch->family = family_;
-        // Each of them, for the first may be refused (it was admitted before a disk was full) and
-        // data without its binding would have no owner at the next start.
-        AddBinding(commit);
-        Enqueue(std::move(commit));
-      }
-      waiting_ = std::vector<Commit>();  // with its memory
-      if (config_.segment_bytes < kSmallSegmentBytes) {
-        AskForAttention(AttentionList::Look::kSpace);  // the write buffer is fitted to it
-      }
-      // Until the first look has made a forecast.
-      if (config_.retention_bytes >= 0) size_.ExpireAfter(config_.retention_bytes);
-      return;
-    }
-    failed = TakeBackWaiting();
-  }
-  FailAll(std::move(failed), store->committer(),
-          family ? Status(Fail(Errc::kNotFound, "the partition was deleted"))
-                 : Status(std::unexpected(family.error())));
-  if (dropped) store->Erase(ref_);
-}
-
-// What waits was never written, so memory ran ahead.
-std::vector<Commit> RocksPartitionLog::TakeBackWaiting() {
-  if (Status status = ReadBackLocked(options_.ended_at); !status) {
-    LOG(ERROR) << "partition is offline partition=" << options_.tp
-               << " error=" << status.error().detail;
-  }
-  return std::exchange(waiting_, {});
-}
-
-void RocksPartitionLog::FailAll(std::vector<Commit> commits, Committer& admitted_by,
-                                const Status& why) {
-  for (const Commit& commit : commits) admitted_by.Withdraw(commit.admission);
-  for (Commit& commit : commits) commit.Complete(why);
-}
-
-void RocksPartitionLog::Committed(const CommittedBatch& batch, const Status& status,
-                                  AppendDone& done) {
+void ReplicaLog::Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) {
   Aftermath aftermath;
   {
     MutexLock lock(mutex_);
@@ -350,8 +248,8 @@ void RocksPartitionLog::Committed(const CommittedBatch& batch, const Status& sta
   Tell(std::move(aftermath), done);
 }
 
-RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& batch,
-                                                          const Status& status, AppendDone& done) {
+ReplicaLog::Aftermath ReplicaLog::EndCommit(const CommittedBatch& batch, const Status& status,
+                                            AppendDone& done) {
   Aftermath aftermath;
   const AppendResult& result = batch.result;
   if (status) {
@@ -360,8 +258,7 @@ RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& 
     state_.producers().NoteWritten(log_end_, state_.next_offset());
     RaiseHighWatermark();
     if (replication_ == Replication::kReplicated) aftermath.log_end = log_end_;
-    recent_times_.Add(result.base_offset, result.last_offset, batch.max_timestamp, batch.bytes);
-    aftermath.too_large = size_.Grow(batch.bytes);
+    OnWritten(batch);
   }
   const DueResponse failure = status ? DueResponse() : std::unexpected(status.error());
   aftermath.response = status ? Acknowledge(result, batch.ack, done) : failure;
@@ -373,8 +270,7 @@ RocksPartitionLog::Aftermath RocksPartitionLog::EndCommit(const CommittedBatch& 
   return aftermath;
 }
 
-void RocksPartitionLog::Tell(Aftermath aftermath, AppendDone& done) {
-  if (aftermath.too_large) AskForAttention(AttentionList::Look::kRetention);
+void ReplicaLog::Tell(Aftermath aftermath, AppendDone& done) {
   watchers_.Raise(aftermath.high_watermark);
   if (aftermath.log_end > Offset(0)) end_watchers_.Raise(aftermath.log_end);
   if (aftermath.response) done(std::move(*aftermath.response));
@@ -384,8 +280,7 @@ void RocksPartitionLog::Tell(Aftermath aftermath, AppendDone& done) {
   }
 }
 
-std::vector<RocksPartitionLog::PendingDuplicate> RocksPartitionLog::TakeDuplicates(
-    Offset last_offset) {
+std::vector<ReplicaLog::PendingDuplicate> ReplicaLog::TakeDuplicates(Offset last_offset) {
   std::vector<PendingDuplicate> taken;
   for (PendingDuplicate& pending : duplicates_) {
     if (pending.last_offset == last_offset) taken.push_back(std::move(pending));
@@ -395,7 +290,7 @@ std::vector<RocksPartitionLog::PendingDuplicate> RocksPartitionLog::TakeDuplicat
   return taken;
 }
 
-void RocksPartitionLog::RaiseHighWatermark() {
+void ReplicaLog::RaiseHighWatermark() {
   high_watermark_ = std::max(high_watermark_, std::min(log_end_, replicated_to_));
   last_stable_ = state_.transactions().LastStable(high_watermark_);
   CheckOffsetOrder(options_.tp, OffsetsLocked(), state_.next_offset());

@@ -41,7 +41,7 @@ std::optional<Offset> RocksPartitionLog::CleanableEnd() const {
   return std::min(keys_.indexed_end, KeptFrom().value_or(kEndless));
 }
 
-Status RocksPartitionLog::AdmitKeys(records::BatchHeader batch, PreparedKeys* prepared) {
+Status ReplicaLog::AdmitKeys(records::BatchHeader batch, PreparedKeys* prepared) {
   if (batch.is_control() || batch.record_count == 0) return {};
   auto* const append = dynamic_cast<TailAppend*>(prepared);
   if (append == nullptr) {
@@ -57,7 +57,7 @@ Status RocksPartitionLog::AdmitKeys(records::BatchHeader batch, PreparedKeys* pr
   return {};
 }
 
-void RocksPartitionLog::EndTransactionInTail(ProducerId producer, records::ControlType outcome) {
+void ReplicaLog::EndTransactionInTail(ProducerId producer, records::ControlType outcome) {
   if (keys_.tail != nullptr) keys_.tail->EndTransaction(producer, outcome);
 }
 

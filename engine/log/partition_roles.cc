@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What RocksPartitionLog does as one copy of several.
+// What ReplicaLog does as one copy of several.
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <limits>
 #include <memory>
 #include <string>
@@ -10,15 +9,13 @@
 
 #include "engine/api/commit_burst.h"
 #include "engine/format/lost_records.h"
-#include "engine/log/headroom.h"
-#include "engine/log/rocks_partition_log.h"
-#include "engine/log/truncation.h"
+#include "engine/log/replica_log.h"
 #include "protocol/records/control_record.h"
 
 namespace gneiss::engine {
 
 // The batches of one AppendFetched on their way: the last that ends tells what became of them.
-class RocksPartitionLog::FetchedWrite {
+class ReplicaLog::FetchedWrite {
  public:
   explicit FetchedWrite(FetchedDone done) : done_(std::move(done)) {}
 
@@ -44,13 +41,15 @@ class RocksPartitionLog::FetchedWrite {
   FetchedDone done_;
 };
 
-Status RocksPartitionLog::BecomeLeader(LeaderEpoch epoch, Replication replication) {
+Status ReplicaLog::BecomeLeader(LeaderEpoch epoch, Replication replication) {
   Offset log_end;
   {
     const MutexLock lock(mutex_);
-    GNEISS_RETURN_IF_ERROR(AwaitCut());
     GNEISS_RETURN_IF_ERROR(CheckThere());
     if (epoch < role_epoch_) return {};
+    // Its followers would fetch records that are about to go, and commit them.
+    if (pending_cut_ && follows_)
+      return Fail(Errc::kWouldBlock, "the log is still being truncated");
     if (follows_ || role_epoch_ != epoch) earlier_appends_end_ = state_.next_offset();
     if (replication == Replication::kNone) {
       replicated_to_ = kEndless;
@@ -70,27 +69,12 @@ Status RocksPartitionLog::BecomeLeader(LeaderEpoch epoch, Replication replicatio
   return {};
 }
 
-// A cut that is being written takes effect in the next epoch, too. Until then this log would tell
-// its followers, or its new leader, of records that are about to go, and they would count as
-// replicated.
-Status RocksPartitionLog::AwaitCut() {
-  constexpr std::chrono::seconds kCutMax{5};  // one write; others wait for their roles meanwhile
-  const TimePoint end = Clock::System().Now() + kCutMax;
-  while (cut_is_final_ && !closed_) {
-    const auto left = end - Clock::System().Now();
-    if (left.count() <= 0) return Fail(Errc::kStorage, "the log is still being truncated");
-    cut_is_over_.WaitFor(mutex_, left);
-  }
-  return {};
-}
-
-Status RocksPartitionLog::BecomeFollower(LeaderEpoch epoch) {
+Status ReplicaLog::BecomeFollower(LeaderEpoch epoch) {
   std::vector<ReplicaWaits::Wait> waits;
   {
     const MutexLock lock(mutex_);
     GNEISS_RETURN_IF_ERROR(CheckThere());
     if (epoch < role_epoch_) return {};
-    if (epoch != role_epoch_) static_cast<void>(AwaitCut());  // if it takes too long it goes on
     if (!follows_) ++leaderships_ended_;
     if (!follows_ || role_epoch_ != epoch) {
       replicated_to_ = high_watermark_;
@@ -107,12 +91,12 @@ Status RocksPartitionLog::BecomeFollower(LeaderEpoch epoch) {
   return {};
 }
 
-Status RocksPartitionLog::CheckLeads(LeaderEpoch as) const {
+Status ReplicaLog::CheckLeads(LeaderEpoch as) const {
   if (!follows_ && (as == kNoLeaderEpoch || as == role_epoch_)) return {};
   return Fail(Errc::kNotLeader, follows_ ? "another broker leads" : "the leader epoch has changed");
 }
 
-void RocksPartitionLog::ReplicatedTo(LeaderEpoch as, Offset end) {
+void ReplicaLog::ReplicatedTo(LeaderEpoch as, Offset end) {
   {
     const MutexLock lock(mutex_);
     if (as != role_epoch_ || (follows_ && HasEarlierAppends())) return;
@@ -121,14 +105,14 @@ void RocksPartitionLog::ReplicatedTo(LeaderEpoch as, Offset end) {
   TellReplicated();
 }
 
-bool RocksPartitionLog::HoldAt(LeaderEpoch as, Offset end) {
+bool ReplicaLog::HoldAt(LeaderEpoch as, Offset end) {
   const MutexLock lock(mutex_);
   if (as != role_epoch_ || high_watermark_ > end) return false;
   replicated_to_ = std::min(replicated_to_, end);
   return true;
 }
 
-void RocksPartitionLog::TellReplicated() {
+void ReplicaLog::TellReplicated() {
   Offset high_watermark;
   {
     const MutexLock lock(mutex_);
@@ -142,7 +126,7 @@ void RocksPartitionLog::TellReplicated() {
 // Answers come in the order of the log, so one thread gives them at a time, and takes along what
 // others find meanwhile. The end of a transaction would else overtake the offsets that it commits,
 // and these would be pending for ever.
-void RocksPartitionLog::AnswerReplicated() {
+void ReplicaLog::AnswerReplicated() {
   while (true) {
     std::vector<ReplicaWaits::Wait> answered;
     {
@@ -158,30 +142,21 @@ void RocksPartitionLog::AnswerReplicated() {
   }
 }
 
-void RocksPartitionLog::FailWaits(std::vector<ReplicaWaits::Wait> waits, const Status& why) {
+void ReplicaLog::FailWaits(std::vector<ReplicaWaits::Wait> waits, const Status& why) {
   for (ReplicaWaits::Wait& wait : waits) wait.done(std::unexpected(why.error()));
 }
 
 // A leader's log is the measure, and it is in sync from now on: were it to go back to its hole when
 // it follows again, it could be elected without all that lies behind.
-void RocksPartitionLog::KeepHole() {
+void ReplicaLog::KeepHole() {
   if (!state_.hole()) return;
   const Offset first_lost = *state_.hole();
   StateFacts facts = state_.ForgetHole();
-  if (config_.cleanup_compact && first_lost < log_end_ && family_ != nullptr)
-    facts.push_back({format::LossMarkerKey(family_->name()), format::EncodeHole(first_lost)});
+  if (config_.cleanup_compact && first_lost < log_end_) AddLossMarker(first_lost, facts);
   EnqueueUnawaited(std::move(facts));
 }
 
-void RocksPartitionLog::EnqueueUnawaited(StateFacts facts) {
-  Commit commit;
-  commit.facts = std::move(facts);
-  commit.admission = committer().AdmitAlways();
-  commit.done = [](const Status&) {};
-  Enqueue(std::move(commit));
-}
-
-bool RocksPartitionLog::HasHoleToCut() {
+bool ReplicaLog::HasHoleToCut() {
   const MutexLock lock(mutex_);
   if (state_.hole() >= log_end_) KeepHole();  // all behind it has expired
   return state_.hole().has_value();
@@ -189,8 +164,7 @@ bool RocksPartitionLog::HasHoleToCut() {
 
 // What lies behind a hole is given up only when a leader sends what is missing: until then this may
 // be the last copy of it.
-void RocksPartitionLog::AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches,
-                                      FetchedDone done) {
+void ReplicaLog::AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) {
   if (HasHoleToCut()) {
     return Truncate(as, offsets().log_end,
                     [self = shared_from_this(), as, batches = std::move(batches),
@@ -202,13 +176,13 @@ void RocksPartitionLog::AppendFetched(LeaderEpoch as, std::vector<SharedBytes> b
   AppendAll(FetchedFrom::kLeader, as, std::move(batches), std::move(done));
 }
 
-void RocksPartitionLog::AppendMirrored(LeaderEpoch as, std::vector<SharedBytes> batches,
-                                       FetchedDone done) {
+void ReplicaLog::AppendMirrored(LeaderEpoch as, std::vector<SharedBytes> batches,
+                                FetchedDone done) {
   AppendAll(FetchedFrom::kOtherCluster, as, std::move(batches), std::move(done));
 }
 
-void RocksPartitionLog::AppendAll(FetchedFrom source, LeaderEpoch as,
-                                  std::vector<SharedBytes> batches, FetchedDone done) {
+void ReplicaLog::AppendAll(FetchedFrom source, LeaderEpoch as, std::vector<SharedBytes> batches,
+                           FetchedDone done) {
   const CommitBurst burst;
   const auto write = std::make_shared<FetchedWrite>(std::move(done));
   Status taken;
@@ -220,7 +194,7 @@ void RocksPartitionLog::AppendAll(FetchedFrom source, LeaderEpoch as,
 
 // Another cluster's offsets are not trusted: later appends must not overflow, and a gap costs one
 // empty batch for every 2^31 offsets.
-Status RocksPartitionLog::CheckMirrored(LeaderEpoch as, const records::BatchHeader& header) const {
+Status ReplicaLog::CheckMirrored(LeaderEpoch as, const records::BatchHeader& header) const {
   constexpr std::int64_t kGapMax = std::int64_t{1} << 40;
   GNEISS_RETURN_IF_ERROR(CheckLeads(as));
   if (!config_.is_mirrored) return Fail(Errc::kNotLeader, "the log is not mirrored");
@@ -233,8 +207,8 @@ Status RocksPartitionLog::CheckMirrored(LeaderEpoch as, const records::BatchHead
   return {};
 }
 
-Status RocksPartitionLog::TakeFetched(FetchedFrom source, LeaderEpoch as, SharedBytes bytes,
-                                      const std::shared_ptr<FetchedWrite>& write) {
+Status ReplicaLog::TakeFetched(FetchedFrom source, LeaderEpoch as, SharedBytes bytes,
+                               const std::shared_ptr<FetchedWrite>& write) {
   GNEISS_ASSIGN_OR_RETURN(const auto view, records::RecordBatchView::Parse(bytes.view()));
   GNEISS_ASSIGN_OR_RETURN(const Marker marker, records::ReadMarker(view));
   records::BatchHeader header = view.header();
@@ -268,8 +242,8 @@ Status RocksPartitionLog::TakeFetched(FetchedFrom source, LeaderEpoch as, Shared
 // What log compaction has left out in the leader's log is a batch without records here: whoever
 // reads this log back after a crash takes a gap for lost records. It has the epoch of what follows:
 // with an older one this log would vouch for records of that epoch which the leader never had.
-Status RocksPartitionLog::FillGapBefore(const records::BatchHeader& next,
-                                        const std::shared_ptr<FetchedWrite>& write) {
+Status ReplicaLog::FillGapBefore(const records::BatchHeader& next,
+                                 const std::shared_ptr<FetchedWrite>& write) {
   constexpr std::int64_t kBatchMax = std::numeric_limits<std::int32_t>::max();
   while (state_.next_offset() < next.base_offset) {
     const Offset begin = state_.next_offset();
@@ -285,8 +259,7 @@ Status RocksPartitionLog::FillGapBefore(const records::BatchHeader& next,
 // watermark was appended just now, whatever its timestamps say. Of an older one only they tell.
 // A mirrored batch may be a pass-through write, whose retry has to be recognised after a promotion;
 // it counts as new unless a long backlog has brought many producers.
-TimestampMs RocksPartitionLog::ProducerTimeOf(const records::BatchHeader& fetched,
-                                              TimestampMs now) const {
+TimestampMs ReplicaLog::ProducerTimeOf(const records::BatchHeader& fetched, TimestampMs now) const {
   constexpr std::size_t kNewMirroredProducersMax = 1000;
   const bool is_new = config_.is_mirrored ? state_.producers().count() < kNewMirroredProducersMax
                                           : fetched.last_offset() >= replicated_to_;
@@ -295,21 +268,21 @@ TimestampMs RocksPartitionLog::ProducerTimeOf(const records::BatchHeader& fetche
   return std::min(now, std::max(fetched.max_timestamp, known != nullptr ? known->last_update : 0));
 }
 
-Status RocksPartitionLog::WriteFetched(const records::BatchHeader& header, const Marker& marker,
-                                       const records::StampedHeader& stamped, SharedBytes records,
-                                       const std::shared_ptr<FetchedWrite>& write) {
+Status ReplicaLog::WriteFetched(const records::BatchHeader& header, const Marker& marker,
+                                const records::StampedHeader& stamped, SharedBytes records,
+                                const std::shared_ptr<FetchedWrite>& write) {
   const std::size_t bytes = records::kHeaderBytes + records.size();
   const HeadroomRequest request{.topic_id = options_.topic_id,
                                 .partition = options_.tp.partition,
                                 .is_fetched = true,
                                 .is_marker = marker.has_value()};
-  GNEISS_ASSIGN_OR_RETURN(const Admission admission, AdmitAppend(committer(), bytes, request));
+  GNEISS_ASSIGN_OR_RETURN(const Admission admission, AdmitAppend(bytes, request));
   const TimestampMs now = options_.clock->WallMs();
   Commit commit;
   commit.facts = state_.Take(header, marker, ProducerTimeOf(header, now));
   if (header.has_producer_id()) ForgetIdleProducers(now, commit.facts);
   commit.admission = admission;
-  commit.batch = Commit::Batch{.family = family_,
+  commit.batch = Commit::Batch{.family = nullptr,
                                .key = format::EncodeBatchKey(header.last_offset()),
                                .header = stamped,
                                .records = std::move(records)};
@@ -328,20 +301,6 @@ Status RocksPartitionLog::WriteFetched(const records::BatchHeader& header, const
   };
   Submit(std::move(commit));
   return {};
-}
-
-void RocksPartitionLog::Truncate(LeaderEpoch as, Offset to, FetchedDone done) {
-  Truncation::Begin(shared_from_this(), {Truncation::Kind::kCut, to, as}, std::move(done));
-}
-
-void RocksPartitionLog::TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start,
-                                                FetchedDone done) {
-  // Appends from there on must not overflow.
-  if (log_start < Offset(0) || log_start.value() > kEndless.value() / 2) {
-    return done(Fail(Errc::kOutOfRange, "the leader's log start offset is not between 0 and 2^62"));
-  }
-  Truncation::Begin(shared_from_this(), {Truncation::Kind::kRestart, log_start, as},
-                    std::move(done));
 }
 
 }  // namespace gneiss::engine

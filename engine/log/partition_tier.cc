@@ -99,12 +99,6 @@ Status RocksPartitionLog::AppendRecovered(LeaderEpoch as, std::vector<SharedByte
       [&](auto done) { AppendAll(FetchedFrom::kLeader, as, std::move(batches), std::move(done)); });
 }
 
-// If the write is lost, the next read of the state comes here again.
-void RocksPartitionLog::ForgetEarlierTier() {
-  if (!state_.tier() || state_.tier()->epoch >= config_.tier_epoch || !CheckThere()) return;
-  EnqueueUnawaited(state_.SetTier(std::nullopt));
-}
-
 Result<bool> RocksPartitionLog::HasLossMarker() const {
   const MutexLock lock(mutex_);
   GNEISS_RETURN_IF_ERROR(CheckOpen());

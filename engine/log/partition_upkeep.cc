@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/fault_point.h"
 #include "engine/log/rocks_partition_log.h"
 
 namespace gneiss::engine {
@@ -87,59 +86,10 @@ RetentionStatus RocksPartitionLog::retention_status() const {
 void RocksPartitionLog::AdvanceLogStart(Offset to,
                                         std::move_only_function<void(Result<Offset>)> done) {
   MoveLogStart({.from = kNoOffset, .to = to},
-               [self = shared_from_this(), done = std::move(done)](Result<Offset> moved) mutable {
+               [self = Shared(), done = std::move(done)](Result<Offset> moved) mutable {
                  self->AskForAttention(AttentionList::Look::kSpace);
                  done(std::move(moved));
                });
-}
-
-void RocksPartitionLog::MoveLogStart(const Move& move,
-                                     std::move_only_function<void(Result<Offset>)> done) {
-  std::optional<Result<Offset>> answer = [&]() -> std::optional<Result<Offset>> {
-    MutexLock lock(mutex_);
-    if (Status open = CheckOpen(); !open) return std::unexpected(std::move(open.error()));
-    if (move.to > high_watermark_) return Fail(Errc::kOutOfRange, "above the high watermark");
-    if (move.is_local && (!state_.tier() || move.to > state_.tier()->end))
-      return Fail(Errc::kOutOfRange, "above the tiered end");
-    Result<Admission> admission = committer().Admit(0);
-    if (!admission) return std::unexpected(std::move(admission.error()));
-
-    Commit commit;
-    commit.admission = *admission;
-    commit.sync = true;  // a filter may act on it only when it cannot be lost
-    // A transaction marker that a power cut took from below the log start is not fetched again.
-    commit.syncs_segments = config_.is_mirrored;
-    // One that moves nothing waits for its fsync as well: the log start in memory may be ahead of
-    // the disk.
-    commit.facts = ApplyMove(move);
-    commit.done = [self = shared_from_this(), local = state_.log_start(),
-                   to = move.is_local ? state_.log_start() : state_.visible_start().offset,
-                   done = std::move(done)](const Status& status) mutable {
-      if (status) {
-        GNEISS_FAULT_POINT("log_start.before_filter");
-        self->LetGoBelow(local);
-        done(to);
-      } else {
-        done(std::unexpected(status.error()));
-      }
-    };
-    Enqueue(std::move(commit));
-    return std::nullopt;
-  }();
-  if (answer) done(std::move(*answer));
-}
-
-StateFacts RocksPartitionLog::ApplyMove(const Move& move) {
-  const format::LogStart to{move.to, move.reason, options_.clock->WallMs()};
-  StateFacts facts;
-  if (state_.tier() && !move.is_local && move.to > state_.visible_start().offset)
-    facts = state_.SetTier(
-        format::Tier{to, std::max(state_.tier()->end, move.to), state_.tier()->epoch});
-  if (move.to <= state_.log_start()) return facts;
-  const bool known = move.from == state_.log_start() && move.bytes >= 0;
-  size_.Shrink(known ? std::optional(move.bytes) : std::nullopt);
-  std::ranges::move(state_.AdvanceLogStart(to), std::back_inserter(facts));
-  return facts;
 }
 
 void RocksPartitionLog::LetGoBelow(Offset log_start) {

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "engine/database/batch_cursor.h"
 #include "engine/log/earlier_epochs.h"
 
 namespace gneiss::engine {
@@ -19,23 +18,19 @@ bool StartsItsEpoch(const ProducerState::Entry& entry) {
 
 Status ProducerHistory::Replay(Offset from, Offset to, const Filter& is_wanted,
                                ProducerState& producers) const {
-  const auto cursor = BatchCursor::Open(family_, ReadTier::kAll, Pinning::kPass);
-  GNEISS_RETURN_IF_ERROR(cursor->Seek(from));
-  while (cursor->valid() && cursor->base_offset() < to) {
-    GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(cursor->bytes()));
+  return reads_.batches(from, to, [&](const records::RecordBatchView& batch) -> Status {
     records::BatchHeader header = batch.header();
     header.producer_id = ServedProducerId(earlier_, header.producer_id, header.base_offset);
     if (is_wanted(header)) {
       GNEISS_ASSIGN_OR_RETURN(const auto marker, records::ReadMarker(batch));
       producers.Replay(header, marker, now_);
     }
-    GNEISS_RETURN_IF_ERROR(cursor->Next());
-  }
-  return {};
+    return {};
+  });
 }
 
 Status ProducerHistory::AddCold(std::set<ProducerId> missing, Offset at,
-                                const StoredProducers& stored, ProducerState& snapshot) const {
+                                ProducerState& snapshot) const {
   if (missing.empty()) return {};
   std::set<ProducerId> returned, searched;
   const auto classify = [&](const records::BatchHeader& batch) {
@@ -46,12 +41,12 @@ Status ProducerHistory::AddCold(std::set<ProducerId> missing, Offset at,
   const Status classified = Replay(at, Offset(INT64_MAX), classify, snapshot);
   if (!classified) returned.merge(missing);  // damage in the tail must not prevent its truncation
   for (const ProducerId id : missing) {      // unchanged since the snapshot
-    GNEISS_ASSIGN_OR_RETURN(auto entry, stored.Find(id));
+    GNEISS_ASSIGN_OR_RETURN(auto entry, reads_.producer(id));
     if (entry) snapshot.Restore(id, std::move(*entry));
   }
   // The batches that a producer's state keeps often reach back far enough, and outlast retention.
   for (const ProducerId id : returned) {
-    GNEISS_ASSIGN_OR_RETURN(auto found, stored.Find(id));
+    GNEISS_ASSIGN_OR_RETURN(auto found, reads_.producer(id));
     ProducerState::Entry entry = std::move(found).value_or(ProducerState::Entry());
     const bool is_whole =
         entry.batches.size() < format::kKeptBatches && entry.coordinator_epoch < 0;

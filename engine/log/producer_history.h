@@ -2,12 +2,10 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <set>
-#include <utility>
 
+#include "engine/log/truncation_plan.h"
 #include "engine/state/producer_state.h"
-#include "engine/state/stored_producers.h"
 
 namespace gneiss::engine {
 
@@ -15,22 +13,21 @@ namespace gneiss::engine {
 // Threads: one at a time, while nothing is appended.
 class ProducerHistory {
  public:
-  ProducerHistory(std::shared_ptr<const Family> family, const format::EarlierEpochs& earlier,
+  ProducerHistory(const TruncationReads& reads, const format::EarlierEpochs& earlier,
                   Offset log_start, TimestampMs now)
-      : family_(std::move(family)), earlier_(earlier), log_start_(log_start), now_(now) {}
+      : reads_(reads), earlier_(earlier), log_start_(log_start), now_(now) {}
 
   // Applies those batches in [from, to) to `producers` that `is_wanted` accepts.
   using Filter = std::function<bool(const records::BatchHeader&)>;
   Status Replay(Offset from, Offset to, const Filter& is_wanted, ProducerState& producers) const;
 
   // Completes `snapshot`, taken at `at`, with `missing`: producers that were cold or unknown then.
-  Status AddCold(std::set<ProducerId> missing, Offset at, const StoredProducers& stored,
-                 ProducerState& snapshot) const;
+  Status AddCold(std::set<ProducerId> missing, Offset at, ProducerState& snapshot) const;
 
  private:
   Status SearchBack(std::set<ProducerId> missing, Offset at, ProducerState& snapshot) const;
 
-  const std::shared_ptr<const Family> family_;
+  const TruncationReads& reads_;
   const format::EarlierEpochs earlier_;
   const Offset log_start_;
   const TimestampMs now_;

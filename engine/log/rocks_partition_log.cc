@@ -24,9 +24,6 @@
 namespace gneiss::engine {
 namespace {
 
-// Marks the watches of the log end among all.
-constexpr PartitionLog::WatchId kLogEndWatch = PartitionLog::WatchId{1} << 63;
-
 // A batch that only stands for a gap has borders that other copies need not have, and a follower
 // takes no batch that begins before its end.
 void BeginGapAt(Offset from, BatchList& batches) {
@@ -43,12 +40,15 @@ void BeginGapAt(Offset from, BatchList& batches) {
 }  // namespace
 
 RocksPartitionLog::RocksPartitionLog(Options options, const LogConfig& config)
-    : options_(std::move(options)),
-      ref_{options_.topic_id, options_.tp.partition},
-      place_{std::move(options_.place)},
-      config_(config),
-      replication_(options_.replication),
-      producers_checked_(options_.clock->WallMs()) {}
+    : ReplicaLog({.tp = std::move(options.tp),
+                  .topic_id = options.topic_id,
+                  .ended_at = options.ended_at,
+                  .high_watermark = options.high_watermark,
+                  .replication = options.replication,
+                  .clock = options.clock},
+                 config),
+      attention_(std::move(options.attention)),
+      place_{std::move(options.place)} {}
 
 namespace {
 
@@ -68,6 +68,7 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
                                                                    const LogConfig& config) {
   const std::shared_ptr<Store> store_of_log = options.place.store;
   const bool is_new = options.place.is_new;
+  const RecoveryOptions recovery = options.recovery;
   std::shared_ptr<RocksPartitionLog> log(new RocksPartitionLog(std::move(options), config));
   Store& store = *store_of_log;
   // The metadata has it now, whether or not its state can be read.
@@ -89,7 +90,7 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
       GNEISS_ASSIGN_OR_RETURN(replayed, store.RecoverSegments(log->ref_, log->family_, copies));
       GNEISS_RETURN_IF_ERROR(SyncRecoveredSegments(*log->family_, config));
     }
-    GNEISS_RETURN_IF_ERROR(log->LoadAndRecover(replayed.get()));
+    GNEISS_RETURN_IF_ERROR(log->LoadAndRecover(recovery, replayed.get()));
     log->records_lost_at_open_ = config.is_mirrored ? 0 : log->state_.lost_at_end();
     log->end_at_open_ = log->log_end_;
     log->FillGap();
@@ -100,23 +101,23 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
   return log;
 }
 
-Status RocksPartitionLog::LoadAndRecover(ProducerCache* replayed) {
+Status RocksPartitionLog::LoadAndRecover(const RecoveryOptions& options, ProducerCache* replayed) {
   LogRecovery recovery({.store = *place_.store,
                         .tp = options_.tp,
                         .ref = ref_,
                         .family = family_,
                         .config = config_,
                         .replication = replication_,
-                        .options = options_.recovery,
+                        .options = options,
                         .now = options_.clock->WallMs()});
   GNEISS_RETURN_IF_ERROR(recovery.RestoreBackup());
-  GNEISS_RETURN_IF_ERROR(ReadBackLocked(options_.ended_at, replayed));
+  GNEISS_RETURN_IF_ERROR(ReadBackLocked(replayed));
   if (state_.lacks_start())
     GNEISS_RETURN_IF_ERROR(NoteHole(place_.store->state(), ref_, state_.log_start()));
   GNEISS_ASSIGN_OR_RETURN(const bool has_changed, recovery.Run(state_));
   was_outdated_at_open_ = recovery.is_outdated();
   had_losses_at_open_ = recovery.has_lost_records();
-  return has_changed || state_.lacks_start() ? ReadBackLocked(options_.ended_at) : Status();
+  return has_changed || state_.lacks_start() ? Reload() : Status();
 }
 
 format::StateBackup RocksPartitionLog::BackUpState() const {
@@ -131,41 +132,19 @@ bool RocksPartitionLog::HasHole() const {
   return state_.hole().has_value();
 }
 
-Status RocksPartitionLog::ReadBackLocked(Offset ended_at, ProducerCache* replayed) {
+Status RocksPartitionLog::ReadBackLocked(ProducerCache* replayed) {
   const auto gaps =
       config_.cleanup_compact ? PartitionState::Gaps::kCompacted : PartitionState::Gaps::kLost;
-  Result<PartitionState> loaded = PartitionState::Load(place_.store->state(), family_.get(), ref_,
-                                                       gaps, ended_at, replication_, replayed);
+  Result<PartitionState> loaded = PartitionState::Load(
+      place_.store->state(), family_.get(), ref_, gaps, options_.ended_at, replication_, replayed);
   damaged_ = !loaded;
   DiscardKeysLocked();
   if (!loaded) return std::unexpected(std::move(loaded.error()));
-  state_ = std::move(*loaded);
-  ForgetEarlierTier();
-  if (replication_ == Replication::kReplicated || config_.is_mirrored) state_.EndWhereFound();
-  // An epoch in which nothing was written yet is in memory only.
-  if (!follows_) state_.BeginEpoch(role_epoch_);
+  Restore(std::move(*loaded));
   if (family_ != nullptr) family_->rules()->DropBelow(state_.log_start());
-  log_end_ = state_.next_offset();
-  earlier_appends_end_ = Offset(0);
   keep_from_ = std::min(keep_from_, log_end_);
-  // A damaged disk may have lost either end of the log.
-  high_watermark_ = std::clamp(high_watermark_, state_.log_start(), log_end_);
   recent_times_ = RecentTimes(log_end_);
-  if (replication_ == Replication::kReplicated && role_epoch_ == kNoLeaderEpoch) {
-    replicated_to_ = KnownHighWatermark();
-  }
-  RaiseHighWatermark();
   return {};
-}
-
-// What lies below it readers get at once, also while too few other copies are there to go on. If
-// the log was cut since it may be that of records that are gone.
-Offset RocksPartitionLog::KnownHighWatermark() const {
-  const Offset known = std::max(
-      state_.known_high_watermark(),
-      state_.tier() ? std::max(state_.tier()->end, state_.log_start()) : state_.log_start());
-  if (state_.cut() && options_.ended_at <= state_.cut()->ended_at) return known;
-  return std::max(known, options_.high_watermark);
 }
 
 // Where records were lost at the end stands a batch without records, as log compaction leaves them:
@@ -184,7 +163,7 @@ void RocksPartitionLog::FillGap() {
                                .records = {}};
   commit.admission = committer().AdmitAlways();
   gap_is_being_filled_ = true;
-  commit.done = [self = shared_from_this()](const Status&) {
+  commit.done = [self = Shared()](const Status&) {
     MutexLock lock(self->mutex_);
     self->gap_is_being_filled_ = false;
   };
@@ -192,7 +171,6 @@ void RocksPartitionLog::FillGap() {
 }
 
 void RocksPartitionLog::ReadBack(const Store& store) {
-  Offset high_watermark, log_end;
   {
     MutexLock lock(mutex_);
     if (dropped_ || closed_) return;
@@ -202,20 +180,15 @@ void RocksPartitionLog::ReadBack(const Store& store) {
     }
     if (&store != place_.store.get()) return;  // the partition has moved
     moving_.noted_facts.reset();               // some of them were lost
-    if (Status status = ReadBackLocked(options_.ended_at); !status) {
+    if (Status status = Resume(); !status) {
       LOG(ERROR) << "partition is offline partition=" << options_.tp
                  << " error=" << status.error().detail;
     } else {
       FillGap();
       WriteEventsFact();
-      if (!follows_ && role_epoch_ != kNoLeaderEpoch) KeepHole();
     }
-    high_watermark = high_watermark_;
-    log_end = log_end_;
   }
-  // What a failed write has left may be there after all.
-  watchers_.Raise(high_watermark);
-  end_watchers_.Raise(log_end);
+  PublishOffsets();
 }
 
 int RocksPartitionLog::log_dir_index() const {
@@ -226,37 +199,6 @@ int RocksPartitionLog::log_dir_index() const {
 std::weak_ptr<Store> RocksPartitionLog::store() const {
   MutexLock lock(mutex_);
   return place_.store;
-}
-
-LogOffsets RocksPartitionLog::offsets() const {
-  MutexLock lock(mutex_);
-  LogOffsets offsets = OffsetsLocked();
-  if (const auto& tier = state_.tier()) {
-    offsets.log_start = tier->log_start.offset;
-    offsets.tiered_end = tier->end;
-  }
-  // A follower vouches for all up to its end, and asks for what comes behind.
-  if (const std::optional<Offset> hole = state_.hole(); hole && follows_) {
-    for (Offset* const end : {&offsets.last_stable, &offsets.high_watermark, &offsets.log_end}) {
-      *end = std::min(*end, *hole);
-    }
-  }
-  return offsets;
-}
-
-LogOffsets RocksPartitionLog::OffsetsLocked() const {
-  return {.log_start = state_.log_start(),
-          .last_stable = std::max(last_stable_, state_.log_start()),
-          .high_watermark = high_watermark_,
-          .log_end = log_end_,
-          .clean_end = state_.first_dirty(),
-          .rewind_id = rewind_id_,
-          .has_earlier_writes = HasEarlierAppends() || (follows_ && cut_is_final_)};
-}
-
-LeaderEpoch RocksPartitionLog::leader_epoch() const {
-  MutexLock lock(mutex_);
-  return state_.epochs().latest();
 }
 
 void RocksPartitionLog::SetConfig(const LogConfig& config) {
@@ -279,12 +221,6 @@ void RocksPartitionLog::FitSegments() {
   family_->segments().SetBytesMax(config_.compression_lag_ms
                                       ? std::min(config_.segment_bytes, kCompressedAtOnce)
                                       : config_.segment_bytes);
-}
-
-Status RocksPartitionLog::CheckOpen() const {
-  GNEISS_RETURN_IF_ERROR(CheckThere());
-  if (!is_being_cut_ && state_.left_in_files() != format::LeftInFiles::kDeletedRange) return {};
-  return Fail(Errc::kStorage, "the log is being truncated");
 }
 
 Status RocksPartitionLog::CheckThere() const {
@@ -449,105 +385,42 @@ std::int64_t RocksPartitionLog::size_bytes() const {
 }
 
 void RocksPartitionLog::AskForAttention(AttentionList::Look look) const {
-  if (options_.attention != nullptr) options_.attention->Add(ref_, look);
+  if (attention_ != nullptr) attention_->Add(ref_, look);
 }
 
-// ---- Facts ----
-
-EpochEnd RocksPartitionLog::EndOffsetForEpoch(LeaderEpoch epoch) const {
-  MutexLock lock(mutex_);
-  const auto& earlier = state_.earlier_epochs();
-  if (earlier && epoch > state_.epochs().latest() && epoch <= earlier->last) {
-    return {LeaderEpoch(0), earlier->end};
-  }
-  return state_.epochs().EndOf(epoch, log_end_);
-}
-
-format::EarlierEpochs RocksPartitionLog::earlier_epochs() const {
-  MutexLock lock(mutex_);
-  return state_.earlier_epochs().value_or(format::EarlierEpochs());
-}
-
-LeaderEpoch RocksPartitionLog::EpochAt(Offset offset) const {
-  MutexLock lock(mutex_);
-  return state_.epochs().At(offset);
-}
-
-std::vector<AbortedTransaction> RocksPartitionLog::AbortedTransactions(Offset from,
-                                                                       Offset to) const {
-  std::vector<AbortedTransaction> aborted;
-  MutexLock lock(mutex_);
-  const auto earlier = state_.earlier_epochs().value_or(format::EarlierEpochs());
-  for (const format::AbortedTxn& txn : state_.transactions().AbortedIn(from, to)) {
-    aborted.push_back({ServedProducerId(earlier, txn.producer_id, txn.first_offset),
-                       txn.first_offset, txn.last_offset});
-  }
-  return aborted;
-}
-
-PartitionLog::WatchId RocksPartitionLog::WatchHighWatermark(Offset beyond,
-                                                            std::move_only_function<void()> wake) {
-  return watchers_.Add(beyond, std::move(wake));
-}
-
-PartitionLog::WatchId RocksPartitionLog::WatchLogEnd(Offset beyond,
-                                                     std::move_only_function<void()> wake) {
-  const WatchId id = end_watchers_.Add(beyond, std::move(wake));
-  return id == 0 ? 0 : id | kLogEndWatch;
-}
-
-void RocksPartitionLog::Unwatch(WatchId id) {
-  if ((id & kLogEndWatch) != 0) {
-    end_watchers_.Remove(id & ~kLogEndWatch);
-  } else {
-    watchers_.Remove(id);
-  }
+void RocksPartitionLog::StartTruncation(const TruncationAim& aim, FetchedDone done) {
+  Truncation::Begin(Shared(), aim, std::move(done));
 }
 
 void RocksPartitionLog::Drop() {
   std::shared_ptr<Store> store;
-  std::vector<ReplicaWaits::Wait> waits;
   {
     MutexLock lock(mutex_);
     if (closed_ || std::exchange(dropped_, true)) return;
     family_.reset();
-    waits = waits_.TakeAll();
     // Erased before its family is there it would be forgotten, and then made: FamilyMade does it.
     // So does the end of a hold, which knows where the partition has come to lie.
     if (!family_requested_ && moving_.next_store == nullptr) store = place_.store;
   }
-  watchers_.Close();
-  end_watchers_.Close();
-  FailWaits(std::move(waits), Fail(Errc::kNotFound, "the partition was deleted"));
+  EndWaits(Fail(Errc::kNotFound, "the partition was deleted"));
   if (store != nullptr) store->Erase(ref_);
 }
 
 void RocksPartitionLog::Close() {
-  std::vector<ReplicaWaits::Wait> waits;
   {
     MutexLock lock(mutex_);
     closed_ = true;
     family_.reset();
-    waits = waits_.TakeAll();
   }
-  watchers_.Close();
-  end_watchers_.Close();
-  FailWaits(std::move(waits), Fail(Errc::kShuttingDown, "the engine is closed"));
+  EndWaits(Fail(Errc::kShuttingDown, "the engine is closed"));
 }
 
 bool RocksPartitionLog::WriteCheckpoint(std::move_only_function<void(const Status&)> done) {
   MutexLock lock(mutex_);
   if (!CheckOpen() || family_ == nullptr) return false;
-  Result<Admission> admission = committer().Admit(0);
-  if (!admission) return false;
   Commit commit;
-  commit.admission = *admission;
-  commit.facts.push_back(
-      {format::CheckpointKey(ref_),
-       format::EncodeCheckpoint({.log_end = log_end_, .high_watermark = high_watermark_})});
-  commit.done = std::move(done);
-  Enqueue(std::move(commit));
-  return true;
+  commit.facts = {CheckpointFact()};
+  return EnqueueAwaited(std::move(commit), done).has_value();
 }
 
 }  // namespace gneiss::engine

@@ -14,24 +14,22 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
 #include "engine/database/file_cut.h"
-#include "engine/log/earlier_epochs.h"
-#include "engine/log/producer_history.h"
 #include "protocol/records/record_batch.h"
 
-// One cut:
+// The I/O of one truncation; its decisions are in partition_truncation.cc:
 //
 //  1. Hold lets what is queued be written and has the log refuse everything else. Retention finds
 //     no partition to look at; a compaction or a move that is under way begins anew later.
 //  2. RocksDB takes over what is in segments, so that there is one way to cut.
 //  3. ReadEnd finds the border between two batches and reads what lies behind it: which batches are
 //     to go, and whose they are.
-//  4. ProducersAt finds out what was known of these producers at the border. Nobody else's state
+//  4. ProducersBefore finds what was known of these producers at the border. Nobody else's state
 //     has changed since. It begins with the producers as they were written down last before the
 //     border (PartitionState::RememberProducers), and reads the few megabytes from there on.
 //  5. Batches, producers, epochs and aborted transactions go or change in one write, with a note
 //     that files still hold some of it. A crash finds the log before it or after it.
-//  6. TakeUpState reads back what is on disk now. Offsets and watermarks go back, and the log goes
-//     on.
+//  6. CompleteTruncation reads back what is on disk now. Offsets and watermarks go back, and the
+//     log goes on.
 //  7. CutFiles has those files written anew, behind all other cuts that wait. Until then retention
 //     and log compaction leave the partition alone, lookups by time do not believe its files, and
 //     it gets no segments: a repair would replay the deletions of 5 over the files that they
@@ -63,14 +61,10 @@ constexpr std::size_t kSingleDeletionsMax = 10'000;
 void Truncation::Begin(const std::shared_ptr<RocksPartitionLog>& log, const Aim& aim,
                        PartitionLog::FetchedDone done) {
   std::shared_ptr<Store> store;
-  bool is_done = false;
   {
     const MutexLock lock(log->mutex_);
     store = log->place_.store;
-    is_done = aim.kind == Kind::kCut && aim.offset >= log->state_.next_offset() && log->follows_ &&
-              log->role_epoch_ == aim.as && log->CheckOpen();
   }
-  if (is_done) return done({});
   const std::shared_ptr<Truncation> truncation(new Truncation(log, store, aim));
   store->RunInBackground([truncation, done = std::move(done)]() mutable {
     Status cut = truncation->Run();
@@ -107,11 +101,7 @@ Status Truncation::Run() {
   if (done) done = Hold();
   if (done) done = RunHeld();
   if (is_held_) {
-    {
-      const MutexLock lock(log_->mutex_);
-      log_->is_being_cut_ = false;
-      EndWrite();
-    }
+    log_->EndTruncation();
     log_->AskForAttention(AttentionList::Look::kRetention);
   }
   if (!done && done.error().code == Errc::kCorrupt)
@@ -135,37 +125,12 @@ Status Truncation::Hold() {
   }
 }
 
-// The cut is what a leader has told; in another epoch the log may lead, and what was to go is
-// what others are to have.
-Status Truncation::CheckFollows() const {
-  if (aim_.adopted != nullptr &&
-      (aim_.adopted->cuts != log_->cuts_ || aim_.adopted->tier.epoch < log_->config_.tier_epoch))
-    return Fail(Errc::kWouldBlock, "the log has changed since the manifest was read");
-  const bool follows_other_cluster = aim_.kind == Kind::kRestart && log_->config_.is_mirrored;
-  if ((log_->follows_ || follows_other_cluster) && log_->role_epoch_ == aim_.as) return {};
-  return Fail(Errc::kNotLeader, "this replica is not a follower in that epoch");
-}
-
-// From here on nothing can stop it: the next epoch waits for it (RocksPartitionLog::AwaitCut).
-Status Truncation::BeginWrite() {
-  CHECK(log_->is_being_cut_) << "truncation concurrent with appends partition="
-                             << log_->topic_partition();
-  GNEISS_RETURN_IF_ERROR(CheckFollows());
-  log_->cut_is_final_ = true;
-  return {};
-}
-
-void Truncation::EndWrite() {
-  log_->cut_is_final_ = false;
-  log_->cut_is_over_.NotifyAll();
-}
-
 // False as long as the log waits for its first family, or for the end of a move or of another cut.
 // `held` runs when all is written that was queued.
 Result<bool> Truncation::TryHold(std::move_only_function<void(const Status&)>& held) {
   const MutexLock lock(log_->mutex_);
   GNEISS_RETURN_IF_ERROR(log_->CheckThere());
-  GNEISS_RETURN_IF_ERROR(CheckFollows());
+  GNEISS_RETURN_IF_ERROR(log_->CheckMayTruncate(aim_));
   if (log_->is_being_cut_ || log_->family_requested_ || log_->moving_.next_store != nullptr) {
     return false;
   }
@@ -176,11 +141,8 @@ Result<bool> Truncation::TryHold(std::move_only_function<void(const Status&)>& h
     log_->RequestFamily();  // where the log begins is known by that of its family
     return false;
   }
-  Commit last;  // of nothing: done when all before it is
-  GNEISS_ASSIGN_OR_RETURN(last.admission, log_->committer().Admit(0));
-  last.done = std::move(held);
-  log_->Enqueue(std::move(last));
-  log_->is_being_cut_ = is_held_ = true;
+  GNEISS_RETURN_IF_ERROR(log_->HoldForTruncation(aim_, held));
+  is_held_ = true;
   store_ = log_->place_.store;
   family_ = log_->family_;
   return true;
@@ -190,10 +152,9 @@ Status Truncation::RunHeld() {
   if (family_ == nullptr) return {};
   GNEISS_ASSIGN_OR_RETURN(const FamilyClaim claim, ClaimFiles());
   GNEISS_ASSIGN_OR_RETURN(without_segments_, store_->TakeSegmentsOver(family_));
-  {
-    const MutexLock lock(log_->mutex_);
-    begins_anew_ = aim_.kind == Kind::kRestart || aim_.offset < log_->state_.log_start();
-  }
+  const Scope scope = log_->ScopeOf(aim_);
+  if (scope == Scope::kNothing) return {};
+  begins_anew_ = scope == Scope::kAll;
   return begins_anew_ ? BeginAnew(aim_.offset) : CutOff();
 }
 
@@ -202,7 +163,7 @@ Result<FamilyClaim> Truncation::ClaimFiles() {
     if (auto claim = FamilyClaim::Try(family_)) return std::move(*claim);
     GNEISS_RETURN_IF_ERROR(WaitForOthers());
     const MutexLock lock(log_->mutex_);
-    GNEISS_RETURN_IF_ERROR(CheckFollows());  // if it leads now, its producers wait
+    GNEISS_RETURN_IF_ERROR(log_->CheckMayTruncate(aim_));  // if it leads now, its producers wait
   }
 }
 
@@ -214,7 +175,7 @@ Status Truncation::SetAsideFrom(Offset begin) {
   SetAsideReason reason = SetAsideReason::kTruncated;
   {
     const MutexLock lock(log_->mutex_);
-    GNEISS_RETURN_IF_ERROR(CheckFollows());
+    GNEISS_RETURN_IF_ERROR(log_->CheckMayTruncate(aim_));
     // The leader's retention or a client has deleted all, or the bucket has it.
     if (begin >= log_->log_end_ && !aim_.has_diverged) return {};
     if (begins_anew_) {
@@ -232,37 +193,25 @@ Status Truncation::SetAsideFrom(Offset begin) {
 }
 
 Status Truncation::CutOff() {
-  {
-    const MutexLock lock(log_->mutex_);
-    if (aim_.offset >= log_->log_end_) return {};
-  }
   const Result<End> read = ReadEnd();
   if (!read) return ResetDamaged(read.error());
   const End& end = *read;
-  GNEISS_ASSIGN_OR_RETURN(const auto producers, ProducersAt(end));
+  GNEISS_ASSIGN_OR_RETURN(const auto producers, log_->ProducersBefore(end, Reads()));
   GNEISS_RETURN_IF_ERROR(SetAsideFrom(end.begin));
   Commit commit;
-  commit.removed = end.batches;
-  if (end.is_range) {
-    commit.cut = Commit::Cut{.family = family_, .from = format::EncodeBatchKey(end.begin)};
-  }
-  format::Cut cut;
   bool were_right = false;
   {
     const MutexLock lock(log_->mutex_);
-    GNEISS_RETURN_IF_ERROR(BeginWrite());
+    GNEISS_ASSIGN_OR_RETURN(commit, log_->BeginTailWrite(aim_, end, producers));
     were_right = !log_->state_.has_cut_files();
-    commit.facts = log_->state_.CutAt(end.begin, producers);
-    cut = log_->state_.NextCut(end.begin, end.is_range ? format::LeftInFiles::kDeletedRange
-                                                       : format::LeftInFiles::kDeletedBatches);
   }
   GNEISS_FAULT_POINT("cut.before_write");
-  GNEISS_RETURN_IF_ERROR(WriteCut(std::move(commit), cut));
+  GNEISS_RETURN_IF_ERROR(WriteCut(std::move(commit)));
   GNEISS_FAULT_POINT("cut.written");
   const bool is_in_no_file =
       !end.is_range && end.batches.size() <= kDeletedKeysMax && IsInNoFile(*family_, end.begin);
   if (!is_in_no_file) DropFilesFrom(end.begin);
-  GNEISS_RETURN_IF_ERROR(TakeUpState(end.begin));
+  GNEISS_RETURN_IF_ERROR(log_->CompleteTruncation(Scope::kTail, end.begin));
   if (end.is_range) GNEISS_RETURN_IF_ERROR(TryCutFiles());  // appends are refused until it succeeds
   if (is_in_no_file && were_right) std::ignore = NoteFilesAreCut();  // or CutFiles does it
   return {};
@@ -273,17 +222,13 @@ Result<Truncation::End> Truncation::ReadEnd() const {
   GNEISS_RETURN_IF_ERROR(cursor->Seek(aim_.offset));
   const format::EarlierEpochs earlier = log_->earlier_epochs();
   End end{.begin = aim_.offset};
-  if (cursor->valid()) end.begin = std::min(end.begin, cursor->base_offset());
   while (cursor->valid()) {
     // A range over a damaged file would stay for ever, and nothing could be appended.
     if (end.batches.size() == kSingleDeletionsMax && CanRewriteAtCut(*family_, end.begin)) {
       return RangeFrom(end.begin);
     }
     GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(cursor->bytes()));
-    end.batches.push_back(format::EncodeBatchKey(cursor->last_offset()));
-    if (header.has_producer_id()) {
-      end.producers.insert(ServedProducerId(earlier, header.producer_id, header.base_offset));
-    }
+    end.Add(header, earlier);
     GNEISS_RETURN_IF_ERROR(cursor->Next());
   }
   return end;
@@ -300,58 +245,21 @@ Result<Truncation::End> Truncation::RangeFrom(Offset begin) const {
   return end;
 }
 
-Result<PartitionState::ProducersThen> Truncation::ProducersAt(const End& end) const {
-  if (end.producers.empty() && !end.is_range) return PartitionState::ProducersThen();
-  GNEISS_ASSIGN_OR_RETURN(auto known, ProducersBefore(end.begin));
-  auto& [producers, known_at, is_partial] = known;
-  const ProducerHistory history(family_, log_->earlier_epochs(), log_->offsets().local_start,
-                                log_->options_.clock->WallMs());
-  if (const ProducerState::Entry* const cold = producers.Find(PartitionState::kColdProducers);
-      cold != nullptr || is_partial) {
-    std::set<ProducerId> missing;
-    for (const ProducerId id : end.producers) {
-      if ((is_partial || id.value() <= cold->last_update) && producers.Find(id) == nullptr)
-        missing.insert(id);
+TruncationReads Truncation::Reads() const {
+  const auto batches = [this](Offset from, Offset to, const auto& visit) -> Status {
+    const auto cursor = BatchCursor::Open(family_, ReadTier::kAll, Pinning::kPass);
+    GNEISS_RETURN_IF_ERROR(cursor->Seek(from));
+    while (cursor->valid() && cursor->base_offset() < to) {
+      GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(cursor->bytes()));
+      GNEISS_RETURN_IF_ERROR(visit(batch));
+      GNEISS_RETURN_IF_ERROR(cursor->Next());
     }
-    GNEISS_RETURN_IF_ERROR(history.AddCold(
-        std::move(missing), known_at, {store_->state(), family_.get(), log_->ref()}, producers));
-  }
-  const auto is_wanted = [&](const records::BatchHeader& header) {
-    return end.producers.contains(header.producer_id) ||
-           (end.is_range && header.is_transactional());
+    return {};
   };
-  GNEISS_RETURN_IF_ERROR(history.Replay(known_at, end.begin, is_wanted, producers));
-  PartitionState::ProducersThen then;
-  for (const ProducerId id : end.producers) {
-    const ProducerState::Entry* const entry = producers.Find(id);
-    then[id] = entry == nullptr ? std::nullopt : std::optional(*entry);
-  }
-  for (const auto& [id, entry] : producers.entries()) {
-    // Its marker may be in the range, though the producer has expired since.
-    if (end.is_range && entry.txn_first_offset != kNoOffset) then[id] = entry;
-  }
-  return then;
-}
-
-// As they were written down last before `end`. Without that: none, at the log start.
-Result<Truncation::KnownProducers> Truncation::ProducersBefore(Offset end) const {
-  KnownProducers known;
-  std::optional<Offset> remembered;
-  {
-    const MutexLock lock(log_->mutex_);
-    known.at = log_->state_.log_start();
-    for (const Offset at : log_->state_.remembered()) {
-      // One cannot be brought up to date if batches behind it are deleted or compacted.
-      if (at >= std::max(known.at, log_->state_.first_dirty()) && at <= end) remembered = at;
-    }
-    known.is_partial = !remembered && log_->state_.tier();
-  }
-  if (!remembered) return known;
-  known.at = *remembered;
-  GNEISS_ASSIGN_OR_RETURN(auto facts,
-                          PartitionState::ProducersAt(store_->state(), log_->ref(), *remembered));
-  for (auto& [id, fact] : facts) known.producers.Restore(id, std::move(fact));
-  return known;
+  const Family& state = store_->state();
+  return {
+      batches, std::bind_front(PartitionState::ProducersAt, std::cref(state), log_->ref()),
+      std::bind_front(&StoredProducers::Find, StoredProducers(state, family_.get(), log_->ref()))};
 }
 
 // All goes, whatever its offset.
@@ -367,46 +275,23 @@ Status Truncation::BeginAnew(Offset start) {
   GNEISS_RETURN_IF_ERROR(SetAsideFrom(start));
   constexpr Offset kAll{0};
   Commit commit;
-  commit.cut = Commit::Cut{.family = family_, .from = format::EncodeBatchKey(kAll)};
-  format::Cut cut;
   {
     const MutexLock lock(log_->mutex_);
-    GNEISS_RETURN_IF_ERROR(BeginWrite());
-    for (const auto& [id, entry] : log_->state_.producers().entries()) none[id] = std::nullopt;
-    commit.facts = log_->state_.CutAt(kAll, none);
-    if (aim_.adopted != nullptr) AddAdopted(commit.facts);
-    if (aim_.adopted == nullptr && log_->state_.producers().has_cold())
-      commit.erase_prefix = StoredProducers::KeyPrefix(log_->ref());
-    const format::LogStart log_start{.offset = start,
-                                     .reason = aim_.adopted != nullptr
-                                                   ? LogStartReason::kRetentionBytes
-                                                   : LogStartReason::kDeleteRecords,
-                                     .moved_at = log_->options_.clock->WallMs()};
-    commit.facts.push_back({format::LogStartKey(log_->ref()), format::EncodeLogStart(log_start)});
+    GNEISS_ASSIGN_OR_RETURN(commit, log_->BeginResetWrite(aim_, start, std::move(none)));
     if (!log_->state_.bound()) log_->AddBinding(commit);
-    cut = log_->state_.NextCut(kAll, format::LeftInFiles::kDeletedRange);
   }
   GNEISS_FAULT_POINT("cut.before_restart");
-  GNEISS_RETURN_IF_ERROR(WriteCut(std::move(commit), cut));
+  GNEISS_RETURN_IF_ERROR(WriteCut(std::move(commit)));
   GNEISS_FAULT_POINT("cut.restarted");
   DropFilesFrom(kAll);
   if (!CanRewriteAtCut(*family_, kAll)) {
     const auto dropped = DropLevelZero(*family_);
     if (dropped.IsIOError()) store_->committer().ReportFailure(dropped);
   }
-  GNEISS_RETURN_IF_ERROR(TakeUpState(start));
+  GNEISS_RETURN_IF_ERROR(log_->CompleteTruncation(Scope::kAll, start));
   GNEISS_RETURN_IF_ERROR(CutFiles());
   family_->rules()->BeginAnew(start);
   return {};
-}
-
-void Truncation::AddAdopted(StateFacts& facts) const {
-  const format::PartitionRef& ref = log_->ref();
-  facts.push_back({format::TierKey(ref), format::EncodeTier(aim_.adopted->tier)});
-  for (const auto& [epoch, start] : aim_.adopted->epochs)
-    facts.push_back({format::LeaderEpochKey(ref, epoch), format::EncodeEpochStart(start)});
-  for (const auto& [id, fact] : aim_.adopted->producers)
-    facts.push_back({format::ProducerKey(ref, id), format::EncodeProducer(fact)});
 }
 
 // A diverged tail cannot be repaired, since no other replica has it. After an unclean election this
@@ -426,66 +311,24 @@ Status Truncation::ResetDamaged(const Error& error) {
 }
 
 // Fails only when it is certain that it is not there, or when the store has failed for good.
-Status Truncation::WriteCut(Commit commit, const format::Cut& cut) {
-  commit.facts.push_back({format::CutKey(log_->ref()), format::EncodeCut(cut)});
-  commit.sync = true;  // files are about to lose the batches for good
+Status Truncation::WriteCut(Commit commit) {
+  if (commit.cut) commit.cut->family = family_;
   Status written = Write(std::move(commit));
   if (written) return {};
-  {
-    const MutexLock lock(log_->mutex_);
-    EndWrite();  // a disk may be full for long, and an election waits for nothing then
-  }
   GNEISS_RETURN_IF_ERROR(AwaitStore());
-  const MutexLock lock(log_->mutex_);
-  return log_->state_.cut() == cut ? Status() : written;  // as the log has read it back
+  return log_->IsTruncationStored() ? Status() : written;
 }
 
 Status Truncation::Write(Commit commit) {
   std::promise<Status> promise;
   std::future<Status> written = promise.get_future();
-  commit.done = [promise = std::move(promise)](const Status& status) mutable {
-    promise.set_value(status);
-  };
+  RocksPartitionLog::Completion done =
+      [promise = std::move(promise)](const Status& status) mutable { promise.set_value(status); };
   {
     const MutexLock lock(log_->mutex_);
-    GNEISS_RETURN_IF_ERROR(log_->CheckThere());
-    GNEISS_ASSIGN_OR_RETURN(commit.admission, log_->committer().Admit(0));
-    log_->Enqueue(std::move(commit));
+    GNEISS_RETURN_IF_ERROR(log_->EnqueueAwaited(std::move(commit), done));
   }
   return written.get();
-}
-
-Status Truncation::TakeUpState(Offset end) {
-  Offset ended_at, watermark;
-  {
-    const MutexLock lock(log_->mutex_);
-    GNEISS_RETURN_IF_ERROR(log_->CheckThere());
-    ended_at = log_->log_end_;
-    const Offset old_watermark = log_->high_watermark_;
-    if (log_->replication_ == Replication::kReplicated && log_->follows_) {
-      log_->replicated_to_ =
-          begins_anew_ ? end : std::max(std::min(end, old_watermark), log_->state_.log_start());
-    }
-    log_->high_watermark_ = Offset(0);  // from which it rises to that, or to the log's end
-    if (begins_anew_ || end < old_watermark) {
-      log_->rewind_id_ = std::max(log_->rewind_id_ + 1, Clock::System().WallMs());
-    }
-    ++log_->cuts_;
-    log_->size_.Forget();
-    log_->size_.SetForecast({});
-    GNEISS_RETURN_IF_ERROR(log_->ReadBackLocked(log_->options_.ended_at));
-    end = log_->log_end_;
-    watermark = log_->high_watermark_;
-    EndWrite();
-  }
-  log_->watchers_.Lower(watermark);
-  log_->watchers_.Raise(watermark);  // a log that begins anew may have passed who waits
-  log_->end_watchers_.Lower(end);
-  log_->end_watchers_.Raise(end);
-  LOG(INFO) << (begins_anew_ ? "log fully truncated" : "log truncated")
-            << " partition=" << log_->topic_partition() << " end=" << end
-            << " ended_at=" << ended_at;
-  return {};
 }
 
 // ---- The files ----

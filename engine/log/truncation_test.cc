@@ -217,10 +217,13 @@ TEST_P(TruncationTest, InTheNextEpochNothingMoreIsCutOff) {
     std::future<Status> cut =
         std::async(std::launch::async, [&] { return TruncateAndWait(*log, follows, to); });
     for (int i = 0; i < 20 * round; ++i) std::this_thread::yield();  // at any time during the cut
-    ASSERT_TRUE(round % 2 == 0 ? log->BecomeLeader(next) : log->BecomeFollower(next));
-    const Offset end = log->offsets().log_end;
+    const Status role = round % 2 == 0 ? log->BecomeLeader(next) : log->BecomeFollower(next);
+    ASSERT_TRUE(role || role.error().code == Errc::kWouldBlock);
+    const LogOffsets then = log->offsets();
+    ASSERT_FALSE(round % 2 == 0 && role && then.has_earlier_writes);
     static_cast<void>(cut.get());  // which may have come too late
-    ASSERT_EQ(log->offsets().log_end, end) << "round " << round;
+    const bool waits = !role || then.has_earlier_writes;
+    ASSERT_EQ(log->offsets().log_end, waits ? to : then.log_end) << "round " << round;
   }
 }
 

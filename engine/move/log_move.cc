@@ -42,7 +42,7 @@ void LogMove::NoteFacts() {
 
 Result<LogMove::Held> LogMove::HoldWrites(const std::shared_ptr<Store>& next,
                                           const std::shared_ptr<Family>& copied) {
-  next->Register(log_->weak_from_this());
+  next->Register(log_->Shared());
   std::future<Status> written;
   {
     MutexLock lock(log_->mutex_);

@@ -309,20 +309,22 @@ Result<PartitionState> PartitionState::Load(const Family& state, const Family* f
       GNEISS_RETURN_IF_ERROR(loaded.StartAtFirstBatch(*family, replication));
     }
   }
-  loaded.next_offset_ = std::max(end, loaded.log_start());
-  loaded.found_end_ = loaded.next_offset_;
-  if (loaded.cut_ && ended_at <= loaded.cut_->ended_at) ended_at = Offset(0);
-  if (loaded.checkpoint_) ended_at = std::max(ended_at, loaded.checkpoint_->log_end);
-  if (loaded.tier_) ended_at = std::max(ended_at, loaded.tier_->end);
-  if (ended_at > loaded.next_offset_) {
-    LOG(ERROR) << "records are lost family=" << (family != nullptr ? family->name() : "none")
-               << " topic_id=" << ref.topic_id << " partition=" << ref.partition
-               << " first_lost=" << loaded.next_offset_ << " ended_at=" << ended_at
-               << " records_min=" << ended_at - loaded.next_offset_;
-    loaded.lost_at_end_ = ended_at - loaded.next_offset_;
-    loaded.next_offset_ = ended_at;
-  }
+  loaded.EndLoad(end, ended_at);
+  LOG_IF(ERROR, loaded.lost_at_end_ > 0)
+      << "records are lost family=" << (family != nullptr ? family->name() : "none")
+      << " topic_id=" << ref.topic_id << " partition=" << ref.partition
+      << " first_lost=" << loaded.found_end_ << " ended_at=" << loaded.next_offset_
+      << " records_min=" << loaded.lost_at_end_;
   return loaded;
+}
+
+void PartitionState::EndLoad(Offset end_of_batches, Offset ended_at) {
+  found_end_ = std::max(end_of_batches, log_start());
+  if (cut_ && ended_at <= cut_->ended_at) ended_at = Offset(0);
+  if (checkpoint_) ended_at = std::max(ended_at, checkpoint_->log_end);
+  if (tier_) ended_at = std::max(ended_at, tier_->end);
+  next_offset_ = std::max(found_end_, ended_at);
+  lost_at_end_ = next_offset_ - found_end_;
 }
 
 Status PartitionState::FactsSince(const Family& state, const std::shared_ptr<const Family>& family,

@@ -145,6 +145,8 @@ class PartitionState {
 
   // Takes one entry of the state column family, for who reads that without Load.
   Status TakeFact(std::string_view key, std::string_view value);
+  // Follows the last TakeFact, and sets the log end as Load does.
+  void EndLoad(Offset end_of_batches, Offset ended_at);
 
  private:
   Status LoadFacts(const Family& state, const SegmentList::Facts& told,

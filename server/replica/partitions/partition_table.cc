@@ -24,6 +24,7 @@
 #include "server/metadata/metadata_source.h"
 #include "server/replica/partitions/cache_limit.h"
 #include "server/replica/partitions/copied_transactions.h"
+#include "server/replica/partitions/log_role.h"
 #include "server/replica/partitions/replica_roles.h"
 #include "server/replica/partitions/tier_gate.h"
 
@@ -289,7 +290,7 @@ class OwnPartitions {
       missing.push_back({.tp = {topic.name, PartitionId(static_cast<std::int32_t>(i))},
                          .topic_id = topic.id,
                          .config = LimitedLogConfig(topic.name, *draft.config, topic.partitions[i]),
-                         .replication = CopiesOf(topic.partitions[i]),
+                         .replication = ReplicationOf(topic.partitions[i]),
                          .can_refetch = CanRefetch(topic.partitions[i])});
     }
   }
@@ -363,10 +364,6 @@ class OwnPartitions {
     return before != nullptr && index < before->partitions.size() &&
            IsHere(before->partitions[index]);
   }
-  static engine::Replication CopiesOf(const PartitionImage& partition) {
-    return partition.replicas.size() > 1 ? engine::Replication::kReplicated
-                                         : engine::Replication::kNone;
-  }
 
   // `next` is the result of opening for the next partition that had no log.
   template <class Iterator>
@@ -391,17 +388,16 @@ class OwnPartitions {
       tier_gate_.NoteOpened(*partition, image, origin_);
     }
     const Partition* const led = draft.Led(index) ? draft.old[index].get() : nullptr;
-    const bool is_held_back = !IsInternalTopic(draft.topic->name) &&
-                              tier_gate_.HoldsBack(*partition, image, led, config_.node_id);
-    if (is_held_back) partition->leads = false;
-    const Status begun = partition->leads ? Lead(*partition->log, image)
-                                          : partition->log->BecomeFollower(image.leader_epoch);
-    if (!begun) {
+    const bool lacks_tier = !IsInternalTopic(draft.topic->name) &&
+                            tier_gate_.HoldsBack(*partition, image, led, config_.node_id);
+    const Result<bool> leads = AssumeRole(*partition->log, image, partition->leads && !lacks_tier);
+    if (!leads) {
       LOG(ERROR) << "partition is not served partition=" << partition->tp
-                 << " error=" << begun.error().detail;
+                 << " error=" << leads.error().detail;
       if (roles_ != nullptr) roles_->Forget(partition->tp, partition->topic_id);
       return nullptr;
     }
+    const bool is_held_back = std::exchange(partition->leads, *leads) && !*leads;
     if (roles_ != nullptr && partition->leads) {
       partition->replicas = roles_->BecomeLeader(*partition, image);
     } else if (roles_ != nullptr && (is_held_back || HasFailedStore(*partition) ||
@@ -414,16 +410,6 @@ class OwnPartitions {
     }
     AbortCopiedTransactions(*partition, led);
     return partition;
-  }
-
-  // Followers refuse batches of a later epoch than their leader's.
-  static Status Lead(engine::PartitionLog& log, const PartitionImage& image) {
-    const Offset end = log.offsets().log_end;
-    if (image.replicas.size() > 1 && end > Offset(0) && log.EpochAt(end - 1) > image.leader_epoch) {
-      return Fail(Errc::kInvalidArgument,
-                  "its log has a later leader epoch than the metadata, which may be from a backup");
-    }
-    return log.BecomeLeader(image.leader_epoch, CopiesOf(image));
   }
 
   bool HasFailedStore(const Partition& partition) const {

@@ -78,8 +78,8 @@ class PartitionTable {
 
   // A replica that is assigned again while the earlier one is still being erased is opened later:
   // at a change of the metadata, or by this call on the thread that applies them. The result rises
-  // whenever such a replica has stopped waiting. The same holds for a leader that TierGate holds
-  // back.
+  // whenever such a replica has stopped waiting. The same holds for a leader that TierGate or a
+  // truncation holds back.
   virtual std::uint64_t OpenDeferred() { return 0; }
 
   // Goes through all names: not for event loops.
