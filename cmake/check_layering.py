@@ -49,7 +49,7 @@ FOLDERS = {
         "seed set_aside backup remote cluster/migration "
         "share delay "
         "coordinator/share coordinator/runtime coordinator/transaction/state "
-        "share/dead_letters internal_client replica/disks "
+        "share/dead_letters internal_client replica/disks replica/health "
         "upstream upstream/offsets upstream/client "
         "broker/join admin admin/telemetry admin/metrics coordinator/group "
         "coordinator/transaction replica/fetch replica/replication replica/partitions "
@@ -82,7 +82,7 @@ FOLDERS = {
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
-        "replica/verify backup <boost/asio>",
+        "replica/verify replica/health backup <boost/asio>",
     "server/backup":
         "remote upstream/offsets coordinator/group coordinator/group/share replica/partitions "
         "cluster/member cluster/controller net/dispatch security config metadata <boost/json>",
@@ -200,17 +200,18 @@ FOLDERS = {
     "server/replica/verify": "",
     "server/replica/disks":
         "replica/replication replica/partitions cluster/member config metadata engine/base "
-        "net/client/calls",
+        "net/client/calls replica/health",
     "server/replica/fetch":
         "replica/replication replica/partitions net/counters net/dispatch metadata base/loops "
         "<boost/asio>",
     "server/replica/replication":
         "replica/partitions net/client net/client/calls quota config metadata",
     "server/replica/partitions":
-        "net/counters security/authorizer config metadata base/loops <boost/asio>",
+        "replica/health net/counters security/authorizer config metadata base/loops <boost/asio>",
     "server/cluster/member":
         "cluster/controller/replication cluster/controller net/client config metadata base/loops "
-        "<boost/asio> net/client/calls",
+        "<boost/asio> net/client/calls replica/health",
+    "server/replica/health": "metadata",
     "server/cluster/raft": "cluster/controller net/client metadata",
     "server/cluster/controller/replication": "cluster/controller config metadata",
     "server/cluster/controller": "quota security config metadata base/loops <boost/asio>",

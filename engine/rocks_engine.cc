@@ -363,7 +363,7 @@ std::vector<Engine::OpenedPartition> RocksEngine::OpenPartitions(
       [&](std::size_t i) { opened[fresh[i]] = OpenLog(partitions[fresh[i]], places[i], logs[i]); });
   for (std::size_t i = 0; i < fresh.size(); ++i) {
     if (logs[i] == nullptr) continue;
-    const std::int64_t lost = logs[i]->records_lost_at_open();
+    const std::int64_t lost = logs[i]->health().records_lost_at_end;
     records_lost_ += static_cast<std::uint64_t>(lost);
     if (lost > 0) ++partitions_with_losses_;
     housekeeper_->Add(logs[i]);

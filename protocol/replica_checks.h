@@ -14,6 +14,8 @@ enum class ReplicaCheck : std::int8_t {
   // The result, for ListDamagedReplicas. These need Alter on the cluster.
   kMarkWrong = 4,
   kMarkRight = 5,
+  // After kMarkWrong: it was not just outvoted, and another replica is intact. Since 0.6.0.
+  kMarkProvenWrong = 6,
 };
 
 }  // namespace gneiss::protocol

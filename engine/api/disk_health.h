@@ -18,18 +18,6 @@ namespace gneiss::engine {
 // without EngineOptions::is_in_cluster. No I/O.
 std::vector<std::chrono::nanoseconds> WriteStalls(const Engine& engine);
 
-// Whether a read has met damage that is not repaired yet. No I/O.
-bool IsDamaged(const PartitionLog& log);
-
-// Whether damage has taken records that the replica has yet to fetch again. No I/O.
-bool HasLostRecords(const PartitionLog& log);
-// Whether a replica of a compacted topic lacked records when it was opened, of which the leader may
-// have removed tombstones since. It has to be fetched again from its start. No I/O.
-bool WasOutdatedAtOpen(const PartitionLog& log);
-// Marks a damaged replica that is to leave the ISR and be fetched again from its start. Not stored.
-void SetNeedsReplacement(const PartitionLog& log, bool is_needed);
-bool NeedsReplacement(const PartitionLog& log);
-
 // A sentence for each partition that is offline because of damage, though its store is online.
 std::vector<std::string> DescribeOfflineLogs(const Engine& engine);
 // kCorrupt: there is damage that opening the engine again repairs, and nothing else does. Reads the

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "engine/api/replica_health.h"
+
 namespace gneiss::engine {
 
 const char* ToText(LogStartReason reason) {
@@ -33,6 +35,12 @@ bool IsAbortedBatch(const PartitionLog& log, const ReadView& view,
   const auto aborted = log.AbortedTransactions(header.base_offset, header.next_offset());
   return std::ranges::find(aborted, header.producer_id, &AbortedTransaction::producer_id) !=
          aborted.end();
+}
+
+ReplicaHealth PartitionLog::health() const { return {}; }
+
+void PartitionLog::SetMark(ReplicaMark, bool, std::move_only_function<void(Status)> done) {
+  done(Fail(Errc::kUnsupportedVersion, "this log keeps no marks"));
 }
 
 }  // namespace gneiss::engine

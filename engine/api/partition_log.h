@@ -152,7 +152,9 @@ enum class Acks : std::uint8_t {
   kInSync,   // once it is below the high watermark
 };
 
-struct PreparedKeys;  // see key_index.h
+struct PreparedKeys;   // see key_index.h
+struct ReplicaHealth;  // see replica_health.h
+enum class ReplicaMark : std::uint8_t;
 
 // What an append has to keep to besides the rules for all.
 struct AppendTerms {
@@ -328,8 +330,11 @@ class PartitionLog {
   // For a replica that is to lead in `as` and may lack tiered records. Whether it has them all; if
   // not, it gets them in the background, while it follows in that epoch.
   virtual bool CheckAgainstTier(LeaderEpoch /*as*/) { return true; }
-  // Records that the log is known to have had, and had no more when it was opened.
-  virtual std::int64_t records_lost_at_open() const { return 0; }
+
+  // No I/O.
+  virtual ReplicaHealth health() const;
+  // Takes effect at once. `done` runs once, when the mark is fsynced, and must not block.
+  virtual void SetMark(ReplicaMark mark, bool is_set, std::move_only_function<void(Status)> done);
 
   // The first record below `upper_bound` with a timestamp of at least `target`. May block.
   virtual Result<std::optional<TimestampOffset>> FindTimestamp(TimestampMs target,

@@ -20,10 +20,6 @@ std::int64_t SeededHash(std::int64_t seed, std::string_view bytes);
 // Log compaction may have removed records below this offset, or be doing so.
 Offset CompactedEnd(const PartitionLog& log);
 
-// The result of the last comparison. Not stored.
-void SetFoundWrong(const PartitionLog& log, bool is_wrong);
-bool IsFoundWrong(const PartitionLog& log);
-
 // Half of producer.id.expiration.ms ago. Replicas expire producers independently, but none forgets
 // one that has written since then.
 TimestampMs RecentProducersSince(const PartitionLog& log);

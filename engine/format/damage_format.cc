@@ -25,6 +25,33 @@ std::string LossMarkerKey(std::string_view family_name) {
   return static_cast<char>(KeySpace::kLossMarker) + std::string(family_name);
 }
 
+std::string ReplicaMarksKey(const PartitionRef& ref) {
+  return static_cast<char>(KeySpace::kReplicaMarks) + PartitionPrefix(ref).substr(1);
+}
+
+Result<PartitionRef> DecodeReplicaMarksKey(std::string_view key) {
+  if (!key.starts_with(static_cast<char>(KeySpace::kReplicaMarks)))
+    return Fail(Errc::kCorrupt, "replica marks key: wrong key space");
+  ValueReader in(key.substr(1));
+  const PartitionRef ref{in.ReadUuid(), PartitionId(in.Read<std::int32_t>())};
+  GNEISS_RETURN_IF_ERROR(in.Finish("replica marks key"));
+  return ref;
+}
+
+std::string EncodeReplicaMarks(std::uint8_t marks) {
+  std::string out = NewValue();
+  Put(out, marks);
+  return out;
+}
+
+Result<std::uint8_t> DecodeReplicaMarks(std::string_view value) {
+  ValueReader in(value);
+  GNEISS_RETURN_IF_ERROR(in.ReadVersion("replica marks"));
+  const auto marks = in.Read<std::uint8_t>();
+  GNEISS_RETURN_IF_ERROR(in.Finish("replica marks"));
+  return marks;
+}
+
 std::string EncodeDamageNote(const DamageNote& note) {
   std::string out = NewValue();
   Put(out, static_cast<std::uint8_t>(note.cause));

@@ -45,6 +45,13 @@ Result<DamageNote> DecodeDamageNote(std::string_view value);
 // removed.
 std::string LossMarkerKey(std::string_view family_name);
 
+// In the state column family: the bits of ReplicaMark. Releases before 0.6.0 ignore it, since it is
+// outside the partition's prefix.
+std::string ReplicaMarksKey(const PartitionRef& ref);
+Result<PartitionRef> DecodeReplicaMarksKey(std::string_view key);
+std::string EncodeReplicaMarks(std::uint8_t marks);
+Result<std::uint8_t> DecodeReplicaMarks(std::string_view value);
+
 // In the metadata store: a copy of the partition state that cannot be rebuilt from the log.
 struct StateBackup {
   LogStart log_start{};

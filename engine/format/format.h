@@ -83,6 +83,7 @@ enum class KeySpace : std::uint8_t {
   kPendingClone = 3,
   kDamageNote = 10,
   kLossMarker = 12,
+  kReplicaMarks = 13,
 };
 
 // The byte behind topic id and partition. ON DISK: never renumber.

@@ -92,8 +92,7 @@ bool FileCompressor::VisitAll() {
 
 bool FileCompressor::Visit(Partition& partition, const RocksPartitionLog& log, const View& view) {
   // A repair, a move or a backup is at work on these files.
-  if (!log.read_failures().offsets().empty() || view.family->rules()->cleaning_paused())
-    return false;
+  if (log.health().is_unreadable || view.family->rules()->cleaning_paused()) return false;
   if (clock_.Now() < partition.paused_until) return false;
   const Result<bool> has_changed = partition.files.Refresh(view.family);
   if (!has_changed) return false;  // the housekeeper reports it

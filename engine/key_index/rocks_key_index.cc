@@ -55,7 +55,7 @@ bool RocksKeyIndex::NoteOpened(const RocksPartitionLog& log) {
   Progress& progress = progress_[PartitionOf(log)];
   if (progress.log.lock().get() == &log) return false;
   progress = {.log = std::static_pointer_cast<const RocksPartitionLog>(log.shared_from_this())};
-  return log.had_losses_at_open();
+  return log.health().had_losses;
 }
 
 Result<bool> RocksKeyIndex::Update(const PartitionLog& log) {

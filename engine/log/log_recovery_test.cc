@@ -4,6 +4,7 @@
 
 #include "engine/api/disk_health.h"
 #include "engine/api/producer_list.h"
+#include "engine/api/replica_health.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/repair/repair.h"
 #include "engine/testing/cleaner_fixture.h"
@@ -252,14 +253,14 @@ TEST_F(LogRecoveryTest, ACompactedReplicaIsOutdatedOnlyIfItHasLostRecords) {
   config_.cleanup_compact = true;
   Append({"first"});
   LoseState();
-  EXPECT_FALSE(WasOutdatedAtOpen(*OpenReplica()));
+  EXPECT_FALSE(OpenReplica()->health().was_outdated);
   Reopen();
   for (const char* value : {"second", "third"}) Append({value});
   Abandon();
   ASSERT_EQ(testing::FlipText(StorePath(), ".log", "second"), 1);
   for (int start = 0; start < 2; ++start) {
-    EXPECT_TRUE(WasOutdatedAtOpen(*OpenReplica()));
-    EXPECT_TRUE(HasLostRecords(*log_));
+    EXPECT_TRUE(OpenReplica()->health().was_outdated);
+    EXPECT_TRUE(log_->health().has_hole);
     Close();
   }
 }
@@ -335,7 +336,7 @@ TEST_P(SegmentFileMatrixTest, ALogIsRightOrShorterOrOffline) {
   ASSERT_EQ(opened.has_value(), is_index || replication == Replication::kReplicated);
   if (!opened) return;
   log_ = *opened;
-  EXPECT_EQ(HasLostRecords(*log_), !is_index);
+  EXPECT_EQ(log_->health().has_hole, !is_index);
   if (!is_index) all.resize(static_cast<std::size_t>(log_->offsets().log_end.value()));
   EXPECT_EQ(ReadAll(), all);
   const auto producers = log_->ActiveProducers();

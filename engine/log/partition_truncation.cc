@@ -200,6 +200,7 @@ Status ReplicaLog::CompleteTruncation(TruncationScope scope, Offset end) {
     size_.SetForecast({});
     GNEISS_RETURN_IF_ERROR(Reload());
     pending_cut_.reset();
+    if (is_reset && std::exchange(health_.marks, 0) != 0) EnqueueUnawaited({MarksFact()});
     after = OffsetsLocked();
   }
   watchers_.Lower(after.high_watermark);

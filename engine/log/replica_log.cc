@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/base/fault_point.h"
+#include "engine/format/damage_format.h"
 #include "engine/log/earlier_epochs.h"
 
 namespace gneiss::engine {
@@ -60,6 +61,7 @@ void ReplicaLog::ForgetEarlierTier() {
 Status ReplicaLog::Resume() {
   GNEISS_RETURN_IF_ERROR(Reload());
   if (!follows_ && role_epoch_ != kNoLeaderEpoch) KeepHole();
+  if (health_.marks != 0) EnqueueUnawaited({MarksFact()});
   return {};
 }
 
@@ -211,6 +213,47 @@ StateFacts ReplicaLog::ApplyMove(const Move& move) {
   size_.Shrink(known ? std::optional(move.bytes) : std::nullopt);
   std::ranges::move(state_.AdvanceLogStart(to), std::back_inserter(facts));
   return facts;
+}
+
+// ---- Health ----
+
+ReplicaHealth ReplicaLog::health() const {
+  const bool is_unreadable = !read_failures_.offsets().empty();
+  const MutexLock lock(mutex_);
+  ReplicaHealth health = health_;
+  health.is_unreadable = is_unreadable;
+  health.has_hole = state_.hole().has_value();
+  return health;
+}
+
+void ReplicaLog::SetMark(ReplicaMark mark, bool is_set,
+                         std::move_only_function<void(Status)> done) {
+  Completion stored = std::move(done);
+  Status queued;
+  {
+    const MutexLock lock(mutex_);
+    auto bits = std::to_underlying(mark);
+    if (mark == ReplicaMark::kFoundWrong && !is_set)
+      bits |= std::to_underlying(ReplicaMark::kProvenWrong);
+    health_.marks =
+        static_cast<std::uint8_t>(is_set ? health_.marks | bits : health_.marks & ~bits);
+    // An empty log has no column family, with which the entry would be deleted.
+    if (mark != ReplicaMark::kNeedsReplacement && log_end_ > Offset(0)) {
+      Commit commit;
+      commit.facts = {MarksFact()};
+      commit.sync = true;
+      queued = EnqueueAwaited(std::move(commit), stored);
+      if (queued) return;
+    }
+  }
+  stored(queued);
+}
+
+format::StateFact ReplicaLog::MarksFact() const {
+  const auto marks = static_cast<std::uint8_t>(health_.marks &
+                                               ~std::to_underlying(ReplicaMark::kNeedsReplacement));
+  return {format::ReplicaMarksKey(ref_),
+          marks != 0 ? std::optional(format::EncodeReplicaMarks(marks)) : std::nullopt};
 }
 
 // ---- Watches ----

@@ -8,6 +8,7 @@
 
 #include "engine/api/headroom_policy.h"
 #include "engine/api/partition_log.h"
+#include "engine/api/replica_health.h"
 #include "engine/log/log_size.h"
 #include "engine/log/read_failures.h"
 #include "engine/log/replica_waits.h"
@@ -50,6 +51,8 @@ class ReplicaLog : public PartitionLog,
   const Uuid& topic_id() const final { return options_.topic_id; }
   LogOffsets offsets() const override;
   LeaderEpoch leader_epoch() const final;
+  ReplicaHealth health() const final;
+  void SetMark(ReplicaMark mark, bool is_set, std::move_only_function<void(Status)> done) final;
 
   using PartitionLog::BecomeLeader;
   Status BecomeLeader(LeaderEpoch epoch, Replication replication) final EXCLUDES(mutex_);
@@ -126,6 +129,7 @@ class ReplicaLog : public PartitionLog,
   Status CheckOpen() const REQUIRES(mutex_);          // CheckThere, and it is not being truncated
   LogOffsets OffsetsLocked() const REQUIRES(mutex_);  // of the local log
   format::StateFact CheckpointFact() const REQUIRES(mutex_);
+  format::StateFact MarksFact() const REQUIRES(mutex_);
   // For a commit without a batch. `done` is taken unless it fails.
   Status EnqueueAwaited(Commit commit, Completion& done) REQUIRES(mutex_);
   void EnqueueUnawaited(StateFacts facts) REQUIRES(mutex_);
@@ -164,6 +168,7 @@ class ReplicaLog : public PartitionLog,
   mutable Mutex mutex_;
   LogConfig config_ GUARDED_BY(mutex_);
   PartitionState state_ GUARDED_BY(mutex_);
+  ReplicaHealth health_ GUARDED_BY(mutex_);  // the marks, and what was found at the open
   mutable LogSize size_ GUARDED_BY(mutex_);  // counted on first use
   struct Keys {
     std::uint64_t generation = 0;

@@ -18,6 +18,7 @@
 #include "engine/log/time_lookup.h"
 #include "engine/log/truncation.h"
 #include "engine/state/holes.h"
+#include "engine/state/read_fact.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_iterator.h"
 
@@ -91,7 +92,7 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
       GNEISS_RETURN_IF_ERROR(SyncRecoveredSegments(*log->family_, config));
     }
     GNEISS_RETURN_IF_ERROR(log->LoadAndRecover(recovery, replayed.get()));
-    log->records_lost_at_open_ = config.is_mirrored ? 0 : log->state_.lost_at_end();
+    log->health_.records_lost_at_end = config.is_mirrored ? 0 : log->state_.lost_at_end();
     log->end_at_open_ = log->log_end_;
     log->FillGap();
     log->WriteEventsFact();
@@ -112,11 +113,17 @@ Status RocksPartitionLog::LoadAndRecover(const RecoveryOptions& options, Produce
                         .now = options_.clock->WallMs()});
   GNEISS_RETURN_IF_ERROR(recovery.RestoreBackup());
   GNEISS_RETURN_IF_ERROR(ReadBackLocked(replayed));
+  if (family_ != nullptr) {
+    GNEISS_ASSIGN_OR_RETURN(
+        const auto marks,
+        ReadFact(place_.store->state(), format::ReplicaMarksKey(ref_), format::DecodeReplicaMarks));
+    health_.marks = marks.value_or(0);
+  }
   if (state_.lacks_start())
     GNEISS_RETURN_IF_ERROR(NoteHole(place_.store->state(), ref_, state_.log_start()));
   GNEISS_ASSIGN_OR_RETURN(const bool has_changed, recovery.Run(state_));
-  was_outdated_at_open_ = recovery.is_outdated();
-  had_losses_at_open_ = recovery.has_lost_records();
+  health_.was_outdated = recovery.is_outdated();
+  health_.had_losses = recovery.has_lost_records();
   return has_changed || state_.lacks_start() ? Reload() : Status();
 }
 
@@ -125,11 +132,6 @@ format::StateBackup RocksPartitionLog::BackUpState() const {
   return {.log_start = state_.log_start_fact(),
           .tier = state_.tier(),
           .earlier_epochs = state_.earlier_epochs().value_or(format::EarlierEpochs())};
-}
-
-bool RocksPartitionLog::HasHole() const {
-  const MutexLock lock(mutex_);
-  return state_.hole().has_value();
 }
 
 Status RocksPartitionLog::ReadBackLocked(ProducerCache* replayed) {

@@ -29,8 +29,6 @@ inline constexpr std::int64_t kSmallSegmentBytes = std::int64_t{64} << 20;
 // Threads: any. Lock order: mutex_, then those of Committer, FamilyMaker and Store.
 class RocksPartitionLog final : public ReplicaLog, public Recoverable {
  public:
-  std::int64_t records_lost_at_open() const override { return records_lost_at_open_; }
-
   struct Options {
     TopicPartition tp;
     Uuid topic_id;
@@ -71,11 +69,6 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
 
   std::weak_ptr<Store> store() const EXCLUDES(mutex_);
   format::StateBackup BackUpState() const EXCLUDES(mutex_);
-  // See engine/api/disk_health.h.
-  bool HasHole() const EXCLUDES(mutex_);
-  bool was_outdated_at_open() const { return was_outdated_at_open_; }
-  std::atomic<bool>& needs_replacement() const { return needs_replacement_; }
-  std::atomic<bool>& is_found_wrong() const { return is_found_wrong_; }
 
   struct View {
     std::shared_ptr<Family> family;
@@ -150,7 +143,6 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     std::uint64_t generation = 0;   // another one: what was read of the log's end may be wrong
     std::shared_ptr<KeyTail> tail;  // null: appends of records are refused
   };
-  bool had_losses_at_open() const { return had_losses_at_open_; }  // anywhere in the log
   KeyView key_view() const EXCLUDES(mutex_);
   // `tail` has the keys up to `end`, and gets all later ones. False if the log has moved on.
   bool InstallKeyTail(std::shared_ptr<KeyTail> tail, Offset end, std::uint64_t generation) const
@@ -283,11 +275,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
   void AskForAttention(AttentionList::Look look) const;
 
   const std::shared_ptr<AttentionList> attention_;
-  std::int64_t records_lost_at_open_ = 0;
   Offset end_at_open_{0};
-  bool was_outdated_at_open_ = false;
-  bool had_losses_at_open_ = false;
-  mutable std::atomic<bool> needs_replacement_ = false, is_found_wrong_ = false;
 
   Place place_ GUARDED_BY(mutex_);
   std::shared_ptr<Family> family_ GUARDED_BY(mutex_);

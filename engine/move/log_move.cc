@@ -68,9 +68,10 @@ Result<LogMove::Held> LogMove::HoldWrites(const std::shared_ptr<Store>& next,
     return std::unexpected(std::move(status.error()));
   }
   MutexLock lock(log_->mutex_);
-  Held held{.log_end = log_->log_end_, .facts = {}};
+  Held held{.log_end = log_->log_end_, .facts = {log_->MarksFact()}};
+  const std::string prefix = format::PartitionPrefix(log_->ref_);
   for (auto& [key, value] : *log_->moving_.noted_facts) {
-    held.facts.push_back({key, std::move(value)});
+    if (key.starts_with(prefix)) held.facts.push_back({key, std::move(value)});
   }
   log_->moving_.noted_facts.reset();
   return held;

@@ -191,10 +191,7 @@ Status PartitionCopy::Complete(const LogMove::Held& held) {
     }
   }
   GNEISS_RETURN_IF_ERROR(check_.ReadBack(family_));
-  const std::string prefix = format::PartitionPrefix(log_->ref());
-  StateFacts facts = held.facts;
-  std::erase_if(facts, [&](const auto& fact) { return !fact.key.starts_with(prefix); });
-  return Write(std::move(facts), /*sync=*/true);
+  return Write(held.facts, /*sync=*/true);
 }
 
 Result<std::chrono::microseconds> PartitionCopy::HandOver(

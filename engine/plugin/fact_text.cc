@@ -235,6 +235,7 @@ std::optional<std::string> KeyText(std::string_view key) {
     return PartitionText(*of) + " state-backup";
   if (IsDamageNoteKey(key)) return "damage-note family=" + std::string(key.substr(1));
   if (IsLossMarkerKey(key)) return "loss-marker family=" + std::string(key.substr(1));
+  if (const auto of = format::DecodeReplicaMarksKey(key)) return PartitionText(*of) + " marks";
   if (const auto moving = format::DecodeMoveKey(key)) return PartitionText(*moving) + " move";
   if (const auto copy = format::DecodeCopyKey(key)) {
     return PartitionText(copy->partition) + " copy " + PlaceText(copy->place);
@@ -269,6 +270,10 @@ std::optional<std::string> ValueText(std::string_view key, std::string_view valu
   if (IsDamageNoteKey(key))
     return Words<format::DamageNote>(format::DecodeDamageNote(value), DamageNoteText);
   if (IsLossMarkerKey(key)) return Words<Offset>(format::DecodeHole(value), OffsetText);
+  if (format::DecodeReplicaMarksKey(key)) {
+    return Words<std::uint8_t>(format::DecodeReplicaMarks(value),
+                               [](std::uint8_t marks) { return std::to_string(marks); });
+  }
   if (format::DecodeMoveKey(key)) {
     return Words<Uuid>(format::DecodeMove(value),
                        [](const Uuid& id) { return "directory_id=" + id.ToString(); });

@@ -33,29 +33,6 @@ LogFile NamedLogFile(const std::string& name, Offset first_key, Offset last_key)
 
 }  // namespace
 
-bool IsDamaged(const PartitionLog& log) {
-  return !dynamic_cast<const RocksPartitionLog&>(log).read_failures().offsets().empty();
-}
-
-bool HasLostRecords(const PartitionLog& log) {
-  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
-  return rocks != nullptr && rocks->HasHole();
-}
-
-bool WasOutdatedAtOpen(const PartitionLog& log) {
-  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
-  return rocks != nullptr && rocks->was_outdated_at_open();
-}
-
-void SetNeedsReplacement(const PartitionLog& log, bool is_needed) {
-  dynamic_cast<const RocksPartitionLog&>(log).needs_replacement() = is_needed;
-}
-
-bool NeedsReplacement(const PartitionLog& log) {
-  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
-  return rocks != nullptr && rocks->needs_replacement();
-}
-
 Status RefetchDamaged(const std::shared_ptr<PartitionLog>& log,
                       const std::vector<ReplicaReader>& replicas) {
   const auto own = std::dynamic_pointer_cast<RocksPartitionLog>(log);

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <fstream>
 #include "engine/api/disk_health.h"
+#include "engine/api/replica_health.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/damage.h"
@@ -92,7 +93,7 @@ class FileRefetchTest : public testing::FaultyDiskFixture {
   void ExpectRepairBy(const std::vector<ReplicaReader>& replicas) {
     const Status repaired = Refetch(replicas);
     ASSERT_TRUE(repaired) << repaired.error().detail;
-    EXPECT_FALSE(IsDamaged(*log_));
+    EXPECT_FALSE(log_->health().is_unreadable);
     EXPECT_TRUE(ReadAll() == all_);
     EXPECT_TRUE(testing::ComesTrue([&] {
       return TableList().Current(store().db(), family()) != nullptr;
@@ -111,7 +112,7 @@ TEST_F(FileRefetchTest, EachBlockComesFromAReplicaThatHasIt) {
   Append({all_.emplace_back("in the memtable")});
   for (const int offset : {0, 10, 19}) Damage(offset);
   EXPECT_FALSE(Refetch({Replica(0, 1)}));
-  EXPECT_TRUE(IsDamaged(*log_));
+  EXPECT_TRUE(log_->health().is_unreadable);
   EXPECT_EQ(CountUnreadable(), 3);
   ExpectRepairBy({Replica(0, 1), Replica(10, 11), Replica(19, 20)});
 }

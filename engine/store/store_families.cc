@@ -236,6 +236,7 @@ void Store::EraseFamily(const format::PartitionRef& ref, std::shared_ptr<Family>
   commit.facts = {{format::BindingKey(family->name()), std::nullopt},
                   {format::DamageNoteKey(family->name()), std::nullopt},
                   {format::LossMarkerKey(family->name()), std::nullopt},
+                  {format::ReplicaMarksKey(ref), std::nullopt},
                   {format::PendingCloneKey(ref), format::EncodePendingClone(family->name())}};
   commit.sync = true;
   commit.done = [this, ref, family](const Status& status) {

@@ -54,14 +54,6 @@ Offset CompactedEnd(const PartitionLog& log) {
                   view.config.cleanup_compact ? view.offsets.last_stable : Offset(0));
 }
 
-void SetFoundWrong(const PartitionLog& log, bool is_wrong) {
-  dynamic_cast<const RocksPartitionLog&>(log).is_found_wrong() = is_wrong;
-}
-
-bool IsFoundWrong(const PartitionLog& log) {
-  return dynamic_cast<const RocksPartitionLog&>(log).is_found_wrong();
-}
-
 TimestampMs RecentProducersSince(const PartitionLog& log) {
   const auto& rocks = dynamic_cast<const RocksPartitionLog&>(log);
   return rocks.ProducerDeadline() + rocks.cleaning_view().config.producer_id_expiration_ms / 2;

@@ -16,6 +16,7 @@
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/stray_partitions.h"
 #include "server/net/client/peer_security.h"
+#include "server/replica/health/replica_plan.h"
 
 namespace gneiss::server {
 namespace {
@@ -216,12 +217,17 @@ std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
   const auto store = engine.StoreOf(topic.id, id);
   const auto log_dir = static_cast<std::size_t>(replica->log->log_dir_index());
   const StoreFitness fitness = store ? stores_.FitnessOf(store->number) : StoreFitness::kFit;
+  const engine::ReplicaHealth health = replica->log->health();
+  const ReplicaPlan plan =
+      PlanForReplica(health, topic.partitions[static_cast<std::size_t>(id.value())],
+                     config_.node_id, *replica->config);
   return DirectoryReports::LocalReplica{
       .log_dir = log_dir,
       .fitness = fitness == StoreFitness::kFit ? disks_.FitnessOf(log_dir) : fitness,
-      .is_damaged = disks_.ShouldHandOver(*replica),
-      .needs_replacement = engine::NeedsReplacement(*replica->log),
-      .min_insync_replicas = static_cast<std::size_t>(replica->config->min_insync_replicas)};
+      .is_damaged = plan.hands_over || disks_.HasDamagedCoordinator(*replica),
+      .needs_replacement = plan.leaves_isr,
+      .min_insync_replicas = static_cast<std::size_t>(replica->config->min_insync_replicas),
+      .has_intact_peer = health.Has(engine::ReplicaMark::kProvenWrong)};
 }
 
 void ClusterNode::Start() {

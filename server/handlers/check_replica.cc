@@ -5,8 +5,9 @@
 
 #include <glog/logging.h>
 
-#include "engine/api/verification.h"
+#include "engine/api/replica_health.h"
 #include "protocol/replica_checks.h"
+#include "server/base/loops/await_callback.h"
 #include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
@@ -37,12 +38,18 @@ boost::asio::awaitable<CheckReplicaHandler::Response> CheckReplicaHandler::Handl
   }
   using enum protocol::ReplicaCheck;
   if (const protocol::ReplicaCheck check{request.check};
-      check == kMarkWrong || check == kMarkRight) {
+      check == kMarkWrong || check == kMarkRight || check == kMarkProvenWrong) {
     if (!access.MayCluster(AclOperation::kAlter)) co_return UnauthorizedForCluster<Response>();
     LOG_IF(ERROR, check == kMarkWrong)
         << "gneiss cluster verify has found a replica wrong partition=" << found.partition->tp;
-    engine::SetFoundWrong(*found.partition->log, check == kMarkWrong);
-    co_return Response();
+    const auto mark = check == kMarkProvenWrong ? engine::ReplicaMark::kProvenWrong
+                                                : engine::ReplicaMark::kFoundWrong;
+    const Status stored = co_await AwaitCallback<Status>([&](auto done) {
+      found.partition->log->SetMark(mark, check != kMarkRight, std::move(done));
+    });
+    Response response;
+    if (!stored) response.error_code = ToWire(ToKafka(stored.error().code));
+    co_return response;
   }
   auto work = [&found, &request] { return CheckReplica(*found.partition->log, request); };
   co_return co_await broker.storage().Run(std::move(work));

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/api/disk_health.h"
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
 #include "server/base/loops/storage_pool.h"
@@ -29,6 +28,7 @@
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/fetch/fetch_waiter.h"
 #include "server/replica/fetch/follower_fetch.h"
+#include "server/replica/health/replica_plan.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
 
@@ -141,11 +141,12 @@ BrokerId ReplicaNear(const Partition& partition, const FetchTarget& target, cons
 
 // A consumer without a rack was not sent here, and would stay with a replica that has stopped
 // fetching. Only a fetch at its leader starts a cache.
-bool MayReadFollower(const Partition& replica, bool is_in_sync, const Terms& terms) {
+bool MayReadFollower(const Partition& replica, const PartitionImage& image, BrokerId self,
+                     const Terms& terms) {
   if (terms.limits.bound == FetchBound::kLogEnd) return true;  // a tool
-  if (!terms.knows_followers || engine::HasLostRecords(*replica.log)) return false;
-  if (terms.has_rack) return is_in_sync || !engine::WasOutdatedAtOpen(*replica.log);
-  return is_in_sync && !replica.config->link.IsCopy();
+  return terms.knows_followers &&
+         (terms.has_rack || (image.IsInSync(self) && !replica.config->link.IsCopy())) &&
+         PlanForReplica(replica.log->health(), image, self, *replica.config).serves_as_follower;
 }
 
 // What a partition that another broker leads is answered with. As in Kafka a wrong leader epoch is
@@ -162,7 +163,7 @@ PartitionLookup LookAtFollowed(const Broker& broker, const FetchTarget& target,
   PartitionPtr replica = broker.partitions().FindReplica(topic->name, target.partition);
   if (replica == nullptr || replica->topic_id != topic->id)
     return {nullptr, ErrorCode::kNotLeaderOrFollower};
-  if (MayReadFollower(*replica, topic->partitions[index].IsInSync(broker.config().node_id), terms))
+  if (MayReadFollower(*replica, topic->partitions[index], broker.config().node_id, terms))
     return {std::move(replica)};
   const LeaderEpoch asked = std::max(target.current_leader_epoch, kNoLeaderEpoch);
   const ErrorCode wrong = CheckLeaderEpoch(*replica, asked);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/list_damaged_replicas.h"
 
-#include "engine/api/disk_health.h"
-#include "engine/api/verification.h"
+#include "engine/api/engine.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/replica/health/replica_plan.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -20,9 +20,14 @@ void AddIfDamaged(const Broker& broker, const TopicImage& topic, PartitionId id,
   if (!store) return;  // a new replica that is about to be opened
   const bool is_offline = broker.partitions().IsOffline(topic.name, id) ||
                           store->health == engine::StoreHealth::kFailed;
-  const bool is_wrong = replica != nullptr && engine::IsFoundWrong(*replica->log);
-  if (is_offline || is_wrong || (replica != nullptr && engine::IsDamaged(*replica->log)))
-    response.replicas.push_back({topic.name, id.value(), is_offline, is_wrong});
+  const auto health = replica != nullptr ? replica->log->health() : engine::ReplicaHealth();
+  const PartitionImage& image = topic.partitions[static_cast<std::size_t>(id.value())];
+  if (is_offline || (replica != nullptr &&
+                     PlanForReplica(health, image, broker.config().node_id, *replica->config)
+                         .is_listed_as_damaged)) {
+    response.replicas.push_back(
+        {topic.name, id.value(), is_offline, health.Has(engine::ReplicaMark::kFoundWrong)});
+  }
 }
 
 }  // namespace

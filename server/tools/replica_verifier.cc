@@ -53,11 +53,16 @@ ReplicaFindings ReplicaVerifier::Verify(const TopicPartition& name,
     const bool is_wrong =
         findings.contains(id) && findings[id].kind == ReplicaFinding::Kind::kWrong;
     if (!is_wrong && !(findings.empty() && HasReplica(partition.differing, id))) continue;
-    const auto mark = static_cast<std::int8_t>(is_wrong ? kMarkWrong : kMarkRight);
-    if (Call(id, {name.topic, name.partition, mark, 0, 0, 0, {}}).error_code != 0)
+    const auto mark = [&](protocol::ReplicaCheck check) {
+      return Call(id, {name.topic, name.partition, std::to_underlying(check), 0, 0, 0, {}});
+    };
+    if (mark(is_wrong ? kMarkWrong : kMarkRight).error_code != 0)
       std::cerr << "Broker " << id
                 << " has not taken the result, so status will not show it. That needs Alter on the "
                    "cluster.\n";
+    // A broker of 0.5.0 refuses this one.
+    if (is_wrong && !findings[id].is_by_vote && findings.size() < partition.replicas.size())
+      mark(kMarkProvenWrong);
   }
   ++verified_;
   return findings;

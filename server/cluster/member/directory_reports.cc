@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kRetryPause{1};
 // In one request; Kafka's brokers send as many.
 constexpr std::size_t kReplicasMax = 2250;
 // Between two handovers after which the replica rejoins the ISR: all replicas may be as bad.
-constexpr std::chrono::minutes kHandOverPause{10};
+constexpr std::chrono::minutes kHandOverPause{10}, kHandOverPauseWithIntactPeer{1};
 
 // Between the replicas of a partition, so that each sees whether another has left the ISR.
 constexpr std::chrono::seconds kLeaveStagger{1};
@@ -152,7 +152,8 @@ bool DirectoryReports::LeavesIsr(const Replica& replica, const PartitionImage& p
   if (stays_out) return true;
   if (is_hung && waited < kLeaveReluctance) return false;
   TimePoint& last = handed_over_at_.try_emplace(replica, now).first->second;
-  if (now - last >= kHandOverPause) last = now;
+  if (now - last >= (local.has_intact_peer ? kHandOverPauseWithIntactPeer : kHandOverPause))
+    last = now;
   return now - last < waited;  // the same handover, until the metadata show it
 }
 

@@ -38,9 +38,10 @@ class DirectoryReports {
   struct LocalReplica {
     std::optional<std::size_t> log_dir{};  // its place in log.dirs; none: it cannot be read either
     StoreFitness fitness = StoreFitness::kFit;
-    bool is_damaged = false;         // some of its records cannot be read
-    bool needs_replacement = false;  // see engine::NeedsReplacement
+    bool is_damaged = false;         // see ReplicaPlan::hands_over
+    bool needs_replacement = false;  // see ReplicaPlan::leaves_isr
     std::size_t min_insync_replicas = 1;
+    bool has_intact_peer = false;  // another replica was verified
   };
   // None: it is not there. Called on the thread that calls Compare.
   using ReplicaOf =

@@ -7,9 +7,9 @@
 #include <chrono>
 #include <utility>
 
-#include "engine/api/disk_health.h"
 #include "server/cluster/controller/replication/election_plans.h"
 #include "server/metadata/recovery_plan.h"
+#include "server/replica/health/replica_plan.h"
 
 namespace gneiss::server {
 namespace {
@@ -85,10 +85,13 @@ bool LogEndReporter::Report(const MetadataImage& image, const FindLog& find_log)
     is_awaited = true;
     if (const auto log = find_log(offline.topic, offline.partition)) {
       auto& report = request.partitions.emplace_back(DescribeLogEnd(*log, offline.leader_epoch));
-      // One that has lost records is a candidate only once all others can be compared with it.
+      const PartitionImage& partition =
+          image.FindTopic(offline.topic_id)
+              ->partitions[static_cast<std::size_t>(offline.partition.value())];
       const auto runs = [&image](BrokerId id) { return IsUnfenced(image, id); };
       if (catch_up_.IsBlank({offline.topic_id, offline.partition}) ||
-          (engine::HasLostRecords(*log) && !std::ranges::all_of(offline.replicas, runs))) {
+          (PlanForReplica(log->health(), partition, self_, {}).is_last_resort &&
+           !std::ranges::all_of(offline.replicas, runs))) {
         report.blank_log_end_offset = std::exchange(report.log_end_offset, kNoOffset.value());
       }
     } else {

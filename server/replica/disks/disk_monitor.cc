@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <random>
 
+#include "engine/api/await_log.h"
 #include "engine/api/disk_health.h"
 #include "server/config/disk_keys.h"
 #include "server/config/properties.h"
-#include "server/metadata/lost_replicas.h"
 #include "server/replica/disks/replica_reader.h"
 
 namespace gneiss::server {
@@ -19,8 +19,6 @@ constexpr std::chrono::milliseconds kStallCheckInterval{500};
 constexpr std::chrono::seconds kRepairInterval{1}, kRepairBackoffMax{15}, kRefetchTimeout{5};
 // A repair that fails may have copied most of a file: it gets a tenth of the time at most.
 constexpr int kRepairIdleFactor = 10;
-// After so many failures of the preferred way to repair, the other one is tried too.
-constexpr int kPreferredAttempts = 3;
 // For a replica to leave the ISR and be discarded. Controllers without KIP-858 never let it.
 constexpr std::chrono::seconds kReplacementTimeout{30};
 constexpr std::size_t kScanReadBytes = std::size_t{1} << 20;
@@ -74,8 +72,7 @@ StoreFitness DiskMonitor::FitnessOf(std::size_t log_dir) const {
   return log_dirs_[log_dir].fitness();
 }
 
-bool DiskMonitor::ShouldHandOver(const Partition& partition) const {
-  if (engine::IsDamaged(*partition.log)) return true;
+bool DiskMonitor::HasDamagedCoordinator(const Partition& partition) const {
   const MutexLock lock(mutex_);
   const auto found = damaged_coordinators_.find(partition.tp);
   return found != damaged_coordinators_.end() && found->second == partition.leader_epoch;
@@ -163,17 +160,18 @@ bool DiskMonitor::Scan(const engine::PartitionLog& log) {
 void DiskMonitor::RepairAll(const PartitionTable& partitions) {
   std::vector<PartitionPtr> damaged = Replicas(partitions);
   std::erase_if(damaged, [this](const PartitionPtr& one) {
-    auto retry = retries_.find(one->tp);
-    if (retry != retries_.end() && retry->second.log.lock() != one->log) retry = retries_.end();
-    return !engine::IsDamaged(*one->log) && (retry == retries_.end() || !retry->second.is_patched);
+    const ReplicaPlan plan = PlanOf(*one);
+    if (plan.leaves_isr || plan.hands_over) ++changes_;
+    return !plan.needs_repair();
   });
-  const auto is_unreadable = [](const PartitionPtr& one) { return engine::IsDamaged(*one->log); };
+  const auto is_unreadable = [](const PartitionPtr& one) {
+    return one->log->health().is_unreadable;
+  };
   {
     const MutexLock lock(mutex_);
     stats_.damaged_replicas =
         static_cast<std::uint64_t>(std::ranges::count_if(damaged, is_unreadable));
     for (const PartitionPtr& one : damaged) {
-      if (engine::NeedsReplacement(*one->log)) ++changes_;
       if (IsInternalTopic(one->tp.topic) && one->replicas != nullptr && is_unreadable(one))
         damaged_coordinators_[one->tp] = one->leader_epoch;
     }
@@ -188,7 +186,7 @@ void DiskMonitor::RepairAll(const PartitionTable& partitions) {
     const auto& [tp, retry] = entry;
     const PartitionPtr now = partitions.FindReplica(tp.topic, tp.partition);
     if (now != nullptr && now->log == retry.log.lock()) return false;
-    if (retry.is_being_replaced && !retry.is_patched) CountRepair(tp);
+    if (retry.is_being_replaced && !retry.is_counted) CountRepair(tp);
     return true;
   });
   for (const PartitionPtr& partition : damaged) {
@@ -200,16 +198,23 @@ void DiskMonitor::RepairAll(const PartitionTable& partitions) {
   }
 }
 
+ReplicaPlan DiskMonitor::PlanOf(const Partition& partition, int failed_repairs) const {
+  const auto topic = member_.image()->FindTopic(partition.topic_id);
+  if (topic == nullptr) return {};
+  const auto index = static_cast<std::size_t>(partition.tp.partition.value());
+  return PlanForReplica(partition.log->health(), topic->partitions[index], config_.node_id,
+                        *partition.config, failed_repairs);
+}
+
 // Nothing is discarded before another replica in the ISR has shown that it can read its whole log.
-Status DiskMonitor::CheckCanReplace(const PartitionPtr& partition, const PartitionImage& state) {
-  std::vector<BrokerId> others = state.isr;
-  std::erase(others, config_.node_id);
+Status DiskMonitor::CheckCanReplace(const PartitionPtr& partition, const PartitionImage& state,
+                                    ReplicaPlan::Replacement replacement) {
+  using enum ReplicaPlan::Replacement;
+  if (replacement == kAwaitsStore) return Fail(Errc::kStorage, "the store is not writable");
   Status readable = Fail(Errc::kWouldBlock, "too few other replicas are in the ISR");
-  if (state.leader < BrokerId(0) || (IsInIsrOrElr(state, config_.node_id) &&
-                                     std::ssize(others) < partition->config->min_insync_replicas))
-    return readable;
-  if (IsLost(state, config_.node_id)) return Fail(Errc::kStorage, "the store is not writable");
-  for (const BrokerId id : others) {
+  if (replacement == kAwaitsIsr) return readable;
+  for (const BrokerId id : state.isr) {
+    if (id == config_.node_id) continue;
     readable = ReadWholeReplica(peers_, id, partition);
     if (readable) break;
   }
@@ -223,6 +228,13 @@ Status DiskMonitor::RepairInPlace(const PartitionPtr& partition, const Partition
   std::vector<engine::ReplicaReader> readers;
   for (const BrokerId id : others)
     readers.emplace_back(std::bind_front(ReadReplica, std::ref(peers_), id, partition));
+  if (partition->config->cleanup_compact && !others.empty()) {  // first, in case of a crash
+    GNEISS_RETURN_IF_ERROR(engine::AwaitLog(
+        [&](auto done) {
+          partition->log->SetMark(engine::ReplicaMark::kPatched, true, std::move(done));
+        },
+        [this] { return repair_thread_.is_stopping(); }));
+  }
   return engine::RefetchDamaged(partition->log, readers);
 }
 
@@ -232,37 +244,39 @@ void DiskMonitor::CountRepair(const TopicPartition& tp) {
   ++stats_.repairs;
 }
 
-// Replicas compact independently, so parts of two may combine to a log that has a deleted key.
 void DiskMonitor::Repair(const PartitionPtr& partition, Retry& retry) {
   const auto topic = member_.image()->FindTopic(partition->topic_id);
   if (topic == nullptr) return;
   const PartitionImage& state =
       topic->partitions[static_cast<std::size_t>(partition->tp.partition.value())];
   const TimePoint began = Clock::System().Now();
-  if (std::exchange(retry.is_being_replaced, false)) retry.failures = kPreferredAttempts;
-  engine::SetNeedsReplacement(*partition->log, false);
-  const bool is_compacted = partition->config->cleanup_compact;
-  const bool tries_both = retry.failures >= kPreferredAttempts;
+  const auto set_replaced = [&](bool is_set) {
+    retry.is_being_replaced = is_set;
+    partition->log->SetMark(engine::ReplicaMark::kNeedsReplacement, is_set, [](const Status&) {});
+  };
+  if (retry.is_being_replaced) retry.failures = kPreferredRepairAttempts;
+  set_replaced(false);
+  const ReplicaPlan plan = PlanOf(*partition, retry.failures);
   Status repaired;
-  if (engine::IsDamaged(*partition->log) && (!is_compacted || tries_both)) {
+  if (plan.patches) {
     repaired = RepairInPlace(partition, state);
     if (repaired) {
-      retry = {.log = partition->log, .is_patched = is_compacted};
+      retry = {.log = partition->log, .is_counted = partition->config->cleanup_compact};
       return CountRepair(partition->tp);
     }
   }
-  if (is_compacted || tries_both) {
-    Status possible = CheckCanReplace(partition, state);
+  if (plan.replacement != ReplicaPlan::Replacement::kNone) {
+    Status possible = CheckCanReplace(partition, state, plan.replacement);
     if (possible) {
       LOG(WARNING) << "a damaged replica is set aside and fetched again partition="
                    << partition->tp;
-      engine::SetNeedsReplacement(*partition->log, retry.is_being_replaced = true);
+      set_replaced(true);
       retry.at = Clock::System().Now() + kReplacementTimeout;
       return;
     }
     if (repaired) repaired = std::move(possible);
   }
-  if (!repaired && engine::IsDamaged(*partition->log)) {
+  if (!repaired && partition->log->health().is_unreadable) {
     LOG_EVERY_T(ERROR, 10) << "a damaged replica is not repaired yet partition=" << partition->tp
                            << " error=\"" << repaired.error().detail << '"';
   }

@@ -10,6 +10,7 @@
 #include "server/cluster/member/cluster_member.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/cluster/member/store_watch.h"
+#include "server/replica/health/replica_plan.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -38,9 +39,9 @@ class DiskMonitor {
 
   // kFit, kHung or kRecovering.
   StoreFitness FitnessOf(std::size_t log_dir) const EXCLUDES(mutex_);
-  // Whether another replica should lead because of damage. For an internal topic that lasts beyond
-  // the repair: a coordinator that has failed to load tries again only in a new leader epoch.
-  bool ShouldHandOver(const Partition& partition) const EXCLUDES(mutex_);
+  // Whether it is of an internal topic, and was unreadable in this leader epoch. Another replica
+  // should lead even after the repair: a coordinator tries to load only once in each epoch.
+  bool HasDamagedCoordinator(const Partition& partition) const EXCLUDES(mutex_);
   // Rises steadily while anything is hung or damaged, and once more afterwards.
   std::uint64_t changes() const { return changes_; }
   DiskStats stats() const EXCLUDES(mutex_);
@@ -52,7 +53,7 @@ class DiskMonitor {
     std::weak_ptr<engine::PartitionLog> log{};
     int failures = 0;
     bool is_being_replaced = false;
-    bool is_patched = false;  // repaired in place, though compacted: it is still to be replaced
+    bool is_counted = false;  // as repaired, though it may still have to be replaced
   };
 
   std::vector<PartitionPtr> Replicas(const PartitionTable& partitions) const;
@@ -61,7 +62,9 @@ class DiskMonitor {
   bool Scan(const engine::PartitionLog& log) EXCLUDES(mutex_);
   void RepairAll(const PartitionTable& partitions) EXCLUDES(mutex_);
   void Repair(const PartitionPtr& partition, Retry& retry) EXCLUDES(mutex_);
-  Status CheckCanReplace(const PartitionPtr& partition, const PartitionImage& state);
+  ReplicaPlan PlanOf(const Partition& partition, int failed_repairs = 0) const;
+  Status CheckCanReplace(const PartitionPtr& partition, const PartitionImage& state,
+                         ReplicaPlan::Replacement replacement);
   Status RepairInPlace(const PartitionPtr& partition, const PartitionImage& state);
   void CountRepair(const TopicPartition& tp) EXCLUDES(mutex_);
 

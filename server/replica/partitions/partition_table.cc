@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "engine/api/bucket.h"
-#include "engine/api/disk_health.h"
 #include "engine/api/engine.h"
 #include "protocol/base/mutex.h"
 #include "server/config/broker_config.h"
@@ -22,6 +21,7 @@
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/metadata_source.h"
+#include "server/replica/health/replica_plan.h"
 #include "server/replica/partitions/cache_limit.h"
 #include "server/replica/partitions/copied_transactions.h"
 #include "server/replica/partitions/log_role.h"
@@ -291,14 +291,8 @@ class OwnPartitions {
                          .topic_id = topic.id,
                          .config = LimitedLogConfig(topic.name, *draft.config, topic.partitions[i]),
                          .replication = ReplicationOf(topic.partitions[i]),
-                         .can_refetch = CanRefetch(topic.partitions[i])});
+                         .can_refetch = CanRefetch(topic.partitions[i], config_.node_id)});
     }
-  }
-
-  // Whether another broker leads, and nobody relies on this one to have the committed records.
-  bool CanRefetch(const PartitionImage& partition) const {
-    return partition.leader >= BrokerId(0) && !partition.IsInSync(config_.node_id) &&
-           std::ranges::count(partition.eligible_leader_replicas, config_.node_id) == 0;
   }
 
   // Whether what is stored of a partition that is about to be opened is not the replica for which
@@ -328,7 +322,7 @@ class OwnPartitions {
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
       if (IsOutdated(image, draft, i)) outdated_.emplace(topic.id, i);
       if (topic.partitions[i].leader < BrokerId(0) || outdated_.erase({topic.id, i}) == 0) continue;
-      if (!CanRefetch(topic.partitions[i])) continue;
+      if (!CanRefetch(topic.partitions[i], config_.node_id)) continue;
       if (!SetAside(topic, i, engine::SetAsideReason::kOutdated)) {
         outdated_.emplace(topic.id, i);
         deferred.insert({topic.name, PartitionId(static_cast<std::int32_t>(i))});
@@ -339,15 +333,16 @@ class OwnPartitions {
     }
   }
 
-  // Once the controllers know it as lost, no leader adds it to the ISR. After a failure it is
-  // reported again (DirectoryReports).
+  // After a failure it is reported again (DirectoryReports).
   void DiscardDamaged(Draft& draft) {
     const TopicImage& topic = *draft.topic;
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
       const PartitionImage& partition = topic.partitions[i];
-      if (!IsLost(partition, config_.node_id) || !CanRefetch(partition)) continue;
+      if (partition.IsInSync(config_.node_id)) continue;  // most are: their logs are not asked
       const auto log = draft.KnownLog(i);
-      if (log == nullptr || !engine::NeedsReplacement(*log)) continue;
+      if (log == nullptr ||
+          !PlanForReplica(log->health(), partition, config_.node_id, *draft.config).is_discarded)
+        continue;
       if (!log->BecomeFollower(partition.leader_epoch) ||
           !SetAside(topic, i, engine::SetAsideReason::kDamaged))
         continue;
@@ -383,7 +378,7 @@ class OwnPartitions {
       const auto& opened = *next++;
       if (!opened) return nullptr;
       partition->log = *opened;
-      if (engine::WasOutdatedAtOpen(**opened) && (image.leader < BrokerId(0) || CanRefetch(image)))
+      if (PlanForReplica((*opened)->health(), image, config_.node_id, *draft.config).is_outdated)
         outdated_.emplace(partition->topic_id, index);
       tier_gate_.NoteOpened(*partition, image, origin_);
     }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/api/producer_list.h"
+#include "engine/api/replica_health.h"
 #include "server/metadata/metadata_image.h"
 #include "server/replica/partitions/partition_table.h"
 
@@ -34,7 +35,7 @@ class TierGate {
     const bool may_lack =
         image.replicas.size() == 1 && log.tiered_end != kNoOffset
             ? std::ranges::any_of(engine::CachedProducers(*partition.log), is_unfinished)
-            : partition.log->records_lost_at_open() > 0 ||
+            : partition.log->health().records_lost_at_end > 0 ||
                   (origin == Origin::kStart && log.log_end == Offset(0));
     if (may_lack || origin == Origin::kUnknown) doubted_.insert(KeyOf(partition));
   }
