@@ -14,6 +14,10 @@ LedLinks::LedLinks(MetadataSource& metadata, const PartitionTable& partitions)
     const MutexLock lock(mutex_);
     if (listener_) Follow(before, after);
   });
+  partitions.SubscribeToDeferred([this] {
+    const MutexLock lock(mutex_);
+    if (listener_) Follow(MetadataImage(), *metadata_.image());
+  });
 }
 
 void LedLinks::Start(Listener listener) {

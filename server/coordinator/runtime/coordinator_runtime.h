@@ -151,7 +151,11 @@ class CoordinatorRuntime {
 
 template <class Shard>
 void CoordinatorRuntime<Shard>::Start() {
-  OnTopicChange(parts_.metadata.image()->FindTopic(parts_.topic).get());
+  const auto refresh = [this] {
+    OnTopicChange(parts_.metadata.image()->FindTopic(parts_.topic).get());
+  };
+  refresh();
+  parts_.partitions.SubscribeToDeferred(refresh);
   parts_.metadata.Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     const std::shared_ptr<const TopicImage> topic = after.FindTopic(parts_.topic);
     if (topic != before.FindTopic(parts_.topic)) OnTopicChange(topic.get());
@@ -237,7 +241,8 @@ auto CoordinatorRuntime<Shard>::MakeTable(const TopicImage& topic, const Table& 
     if (partition.HasReplica(parts_.node_id)) ++after.replicated;
     if (partition.leader != parts_.node_id) {
       after.slots.push_back({id, kNoLeaderEpoch, nullptr});
-    } else if (is_same_topic && before.slots[i].epoch == partition.leader_epoch) {
+    } else if (is_same_topic && before.slots[i].epoch == partition.leader_epoch &&
+               before.slots[i].shard != nullptr) {
       after.slots.push_back(before.slots[i]);
     } else {
       after.slots.push_back({id, partition.leader_epoch, MakeShard(id, partition.leader_epoch)});

@@ -47,7 +47,11 @@ struct LeaderPartitions final : PartitionTable {
   }
   bool IsOffline(std::string_view, PartitionId) const override { return log == nullptr; }
   ServedTopics Topics(std::size_t) const override { return {}; }
+  void SubscribeToDeferred(const std::function<void()>& listener) const override {
+    on_deferred = listener;
+  }
 
+  mutable std::function<void()> on_deferred;
   const MetadataSource& metadata;
   std::shared_ptr<engine::PartitionLog> log =
       std::make_shared<testing::FakePartitionLog>(TopicPartition{kStateTopic, PartitionId(0)});
@@ -127,6 +131,14 @@ TEST_F(CoordinatorRuntimeTest, OfflinePartitionHasNoShard) {
   partitions_.log = nullptr;
   metadata_.AddTopic(kStateTopic, {1});
   EXPECT_EQ(At(0), nullptr);
+}
+
+TEST_F(CoordinatorRuntimeTest, LeaderThatWasHeldBackGetsItsShardInTheSameEpoch) {
+  const auto log = std::exchange(partitions_.log, nullptr);
+  metadata_.AddTopic(kStateTopic, {1});
+  partitions_.log = log;
+  partitions_.on_deferred();
+  EXPECT_NE(At(0), nullptr);
 }
 
 TEST_F(CoordinatorRuntimeTest, ShardIsPublishedFirstAndLoadedOnceWhenItsLogIsReplicated) {

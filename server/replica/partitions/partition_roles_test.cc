@@ -15,6 +15,7 @@
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
 #include "engine/testing/comes_true.h"
+#include "engine/testing/replicated_log.h"
 #include "engine/testing/set_aside.h"
 #include "engine/testing/temp_dir.h"
 #include "server/config/broker_config.h"
@@ -358,6 +359,28 @@ TEST_F(EarlierReplicaTest, ACompactedOneDoesNotFetchBeforeItIsSetAside) {
   EXPECT_THAT(SetAside(), ElementsAre("old"));
   EXPECT_EQ(FindReplica(0)->log->offsets().log_end, Offset(0));
   EXPECT_EQ(roles_.Take().back(), "follow orders-0 by 2");
+}
+
+TEST_F(PartitionRolesTest, AReplicaThatIsElectedDuringATruncationLeadsAfterIt) {
+  int notified = 0;
+  table_->SubscribeToDeferred([&notified] { ++notified; });
+  MakeTopic({kOwnId});
+  const auto log = Find(0)->log;
+  while (Find(0) != nullptr) {  // until an election meets the truncation's write
+    ASSERT_TRUE(engine::testing::AppendAndWait(*log, engine::testing::BatchOf({"a"})));
+    Elect(0, 2);
+    auto truncated = std::async(std::launch::async, [&log, epoch = FindReplica(0)->leader_epoch] {
+      return engine::testing::TruncateAndWait(*log, epoch, Offset(0));
+    });
+    while (!log->offsets().has_earlier_writes && log->offsets().log_end > Offset(0))
+      std::this_thread::yield();
+    Elect(0, kOwnId);
+    ASSERT_TRUE(truncated.get());
+  }
+  EXPECT_EQ(notified, 0);
+  table_->OpenDeferred();
+  EXPECT_NE(Find(0), nullptr);
+  EXPECT_EQ(notified, 1);
 }
 
 }  // namespace

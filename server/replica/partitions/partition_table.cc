@@ -163,6 +163,11 @@ class OwnPartitions {
     return deferrals_ended_;
   }
 
+  void SubscribeToDeferred(const std::function<void()>& listener) {
+    const MutexLock lock(mutex_);
+    listeners_.push_back(listener);
+  }
+
  private:
   // What has changed of a topic.
   struct Touched {
@@ -255,9 +260,20 @@ class OwnPartitions {
       Replace(draft, std::move(fresh));
       for (const std::size_t i : gone) DropUnassigned(draft, i);
     }
-    const MutexLock lock(mutex_);
-    if (!std::ranges::includes(deferred, deferred_)) ++deferrals_ended_;
-    deferred_ = std::move(deferred);
+    SetDeferred(std::move(deferred));
+  }
+
+  void SetDeferred(std::set<TopicPartition> deferred) {
+    std::vector<std::function<void()>> listeners;
+    {
+      const MutexLock lock(mutex_);
+      if (!std::ranges::includes(deferred, deferred_)) {
+        ++deferrals_ended_;
+        listeners = listeners_;
+      }
+      deferred_ = std::move(deferred);
+    }
+    for (const auto& listener : listeners) listener();
   }
 
   static bool IsDeferred(const engine::Engine::OpenedPartition& opened) {
@@ -393,6 +409,10 @@ class OwnPartitions {
       return nullptr;
     }
     const bool is_held_back = std::exchange(partition->leads, *leads) && !*leads;
+    if (is_held_back && !lacks_tier) {
+      LOG_EVERY_T(WARNING, 10) << "a new leader waits until its truncation is written partition="
+                               << partition->tp;
+    }
     if (roles_ != nullptr && partition->leads) {
       partition->replicas = roles_->BecomeLeader(*partition, image);
     } else if (roles_ != nullptr && (is_held_back || HasFailedStore(*partition) ||
@@ -509,6 +529,7 @@ class OwnPartitions {
   std::set<TopicPartition> deferred_ GUARDED_BY(mutex_);  // see PartitionTable::OpenDeferred
   std::set<std::pair<Uuid, std::size_t>> outdated_;  // by topic id and index; see DiscardOutdated
   std::uint64_t deferrals_ended_ = 0;
+  std::vector<std::function<void()>> listeners_ GUARDED_BY(mutex_);
   TierGate tier_gate_;
   TierGate::Origin origin_ = OriginAtStart(config_);
 };
@@ -530,6 +551,9 @@ class MetadataPartitionTable final : public PartitionTable {
     return partitions_->HasNoLog(topic, partition);
   }
   std::uint64_t OpenDeferred() override { return partitions_->OpenDeferred(*metadata_.image()); }
+  void SubscribeToDeferred(const std::function<void()>& listener) const override {
+    partitions_->SubscribeToDeferred(listener);
+  }
   ServedTopics Topics(std::size_t shown_max) const override {
     return partitions_->Topics(shown_max);
   }

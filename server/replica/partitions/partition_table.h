@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -81,6 +82,8 @@ class PartitionTable {
   // whenever such a replica has stopped waiting. The same holds for a leader that TierGate or a
   // truncation holds back.
   virtual std::uint64_t OpenDeferred() { return 0; }
+  // `listener` runs on that thread after such a wait has ended, which no change of metadata shows.
+  virtual void SubscribeToDeferred(const std::function<void()>& /*listener*/) const {}
 
   // Goes through all names: not for event loops.
   virtual ServedTopics Topics(std::size_t shown_max) const = 0;
