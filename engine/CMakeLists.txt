@@ -139,7 +139,7 @@ gneiss_test(engine_cut_test SLOW
   SOURCES
     deadlines_test.cc log/damaged_copy_test.cc log/follower_state_test.cc log/truncation_test.cc
     set_aside/set_aside_test.cc store/store_families_test.cc stores/lost_directory_test.cc
-    state/producer_cache_test.cc
+    state/producer_cache_test.cc log/replica_marks_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_tier_test

@@ -65,6 +65,10 @@ class VerifyTest(ClusterToolCase):
         self.assertIn(
             "t-0 on broker 1 is wrong: it serves the aborted transaction at offset 0", out
         )
+        self.cluster.wait_for(lambda: self.cluster.leader("t") != 1, "the wrong leader to hand over")
+        self.cluster.brokers[1].kill()
+        self.cluster.start_and_wait(self.cluster.brokers[1])
+        self.cluster.wait_until_complete()
         self.assertIn("Wrong replicas on broker 1", self.tool("cluster status", NOT_OK))
         self.assertIn("intact replica", self.tool("cluster refetch 2 --topic t --partition 0", 1))
         self.tool(out.partition(": gneiss ")[2].splitlines()[0])

@@ -16,6 +16,7 @@
 #include <thread>
 #include <vector>
 
+#include "engine/api/await_log.h"
 #include "engine/cleaner/cleaner_pool.h"
 #include "engine/move/log_move.h"
 #include "engine/rocks_engine.h"
@@ -714,6 +715,15 @@ TEST_F(PowerCutWhileMovingTest, WhatHasMovedIsThere) {
   LosePower();
   EXPECT_EQ(Here(), there);
   EXPECT_EQ(PortraitOf(*log_), before);
+}
+
+TEST_F(PartitionMoverTest, AReplicaKeepsItsMarks) {
+  Append({"a"});
+  ASSERT_TRUE(AwaitLog(
+      [this](auto done) { log_->SetMark(ReplicaMark::kFoundWrong, true, std::move(done)); }));
+  MoveAndWait(Elsewhere());
+  Reopen();
+  EXPECT_TRUE(log_->health().Has(ReplicaMark::kFoundWrong));
 }
 
 }  // namespace
