@@ -91,6 +91,14 @@ bool BumpsLeaderEpoch(const PartitionChange& change) {
          !HasAllBrokers(target.isr, current.isr);
 }
 
+// A Gneiss broker may replace a lost replica by an empty one, and keeps its broker epoch. Without a
+// new leader epoch, a delayed fetch of the old replica would add the empty one to the ISR.
+bool RestoresLostReplica(const PartitionChange& change) {
+  return change.assigned && change.assigned->directory != kLostDirectory &&
+         IsLost(change.current, change.assigned->replica) && change.target.leader != kNoBrokerId &&
+         !change.target.IsInSync(change.assigned->replica);
+}
+
 void UpdateLastKnownLeader(PartitionChange& change) {
   if (change.target.leader != kNoBrokerId) {
     change.target.last_known_elr.clear();
@@ -155,7 +163,8 @@ std::optional<protocol::PartitionChangeRecord> BuildPartitionChange(PartitionCha
     // Without an ELR, only the ISR remembers who may lead again.
     if (change.target.isr.empty()) change.target.isr = change.current.isr;
   }
-  const bool bumps_epoch = BumpsLeaderEpoch(change);
+  const bool bumps_epoch =
+      BumpsLeaderEpoch(change) || (uses_recovery && RestoresLostReplica(change));
   if (uses_recovery) {
     TrimLastKnownElr(change);
   } else if (change.elr_enabled && (bumps_epoch || change.target.leader != kNoBrokerId)) {
@@ -164,6 +173,7 @@ std::optional<protocol::PartitionChangeRecord> BuildPartitionChange(PartitionCha
 
   protocol::PartitionChangeRecord record = ChangedFields(change);
   if (bumps_epoch) record.leader = change.target.leader.value();
+  if (change.bumps_partition_epoch) record.isr = ToWireIds(change.target.isr);
   if (record == protocol::PartitionChangeRecord()) return std::nullopt;
   record.topic_id = change.topic_id;
   record.partition_id = change.id.value();

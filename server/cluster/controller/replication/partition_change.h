@@ -69,6 +69,7 @@ struct PartitionChange {
   std::optional<ReplicaDirectory> assigned{};
   std::span<const ReportedLogEnd> log_ends{};
   std::span<const BrokerId> absent{};  // brokers that are neither running nor starting
+  bool bumps_partition_epoch = false;  // even if nothing changes
 
   void RemoveFromIsr(BrokerId broker) {
     leaving = broker;

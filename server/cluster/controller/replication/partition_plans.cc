@@ -76,6 +76,22 @@ void RecordNewDirectory(PartitionChange& change) {
   }
 }
 
+// After a refusal the leader no longer waits for the replica. A delayed copy of its request would
+// be accepted once the broker is unfenced, and add a replica that lacks committed records.
+void MakeRefusalFinal(PartitionPlanner& planner, const TopicImage& topic,
+                      const PartitionChange& refused) {
+  const auto is_fenced = [&refused](BrokerId id) {
+    const BrokerImage* const broker = refused.image.FindBroker(id);
+    return broker != nullptr && broker->fenced;
+  };
+  if (!UsesUncleanRecovery(refused.image, refused.current) ||
+      std::ranges::none_of(refused.target.isr, is_fenced))
+    return;
+  PartitionChange change = planner.Begin(topic, refused.id);
+  change.bumps_partition_epoch = true;
+  planner.Add(std::move(change));
+}
+
 ErrorCode AlterIsr(PartitionPlanner& planner, const TopicImage& topic, BrokerId sender,
                    std::int16_t version, const ProposedState& proposal, AlteredState& result) {
   const PartitionId id(proposal.partition_index);
@@ -85,6 +101,7 @@ ErrorCode AlterIsr(PartitionPlanner& planner, const TopicImage& topic, BrokerId 
   change.target.is_recovering = proposal.leader_recovery_state != 0;
   ErrorCode error = CheckProposalEpochs(change.current, sender, proposal);
   if (error == ErrorCode::kNone) error = CheckProposedIsr(change, proposal);
+  if (error == ErrorCode::kIneligibleReplica) MakeRefusalFinal(planner, topic, change);
   if (error != ErrorCode::kNone) return error;
   RecordNewDirectory(change);
   planner.Add(std::move(change));

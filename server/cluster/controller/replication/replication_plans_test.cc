@@ -235,6 +235,26 @@ TEST_F(ReplicationPlansTest, ALostFollowerIsNotWaitedFor) {
   EXPECT_EQ(State(), "leader=3 isr=3 elr= recovering");
 }
 
+TEST_F(ReplicationPlansTest, ALostReplicaReturnsInANewLeaderEpoch) {
+  const LeaderEpoch before = partition().leader_epoch;
+  Assign(3, kLostDirectory);
+  EXPECT_EQ(partition().leader_epoch, before);
+  for (int report = 0; report < 2; ++report) {
+    Assign(3, broker(3).log_dirs.front());
+    EXPECT_EQ(State(), "leader=1 isr=12 elr=");
+    EXPECT_EQ(partition().leader_epoch, before + 1);
+  }
+}
+
+TEST_F(ReplicationPlansTest, RefusingAFencedReplicaFencesCopiesOfThatRequest) {
+  Fence({3});
+  const PartitionImage before = partition();
+  EXPECT_EQ(AlterIsr({1, 2, 3}), ErrorCode::kIneligibleReplica);
+  EXPECT_EQ(State(), "leader=1 isr=12 elr=");
+  EXPECT_EQ(partition().leader_epoch, before.leader_epoch);
+  EXPECT_EQ(partition().partition_epoch, before.partition_epoch + 1);
+}
+
 TEST_F(ReplicationPlansTest, RecoveryNeedsALogThatHadAllCommittedRecords) {
   const Uuid volume = broker(3).log_dirs.front();
   Start(1, Restart::kUnclean);  // 2 and 3 may commit more
