@@ -34,6 +34,8 @@ struct LogOffsets {
   // `log_end` is no position to fetch from, or to load state up to. Appends cannot make it true
   // again in the same role and epoch.
   bool has_earlier_writes = false;
+  // Rises when a truncation takes effect, and when the state is read back after a failed write.
+  std::uint64_t reloads = 0;
 };
 
 enum class Tiering : std::uint8_t {

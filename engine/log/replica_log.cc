@@ -28,10 +28,11 @@ ReplicaLog::ReplicaLog(Options options, const LogConfig& config)
 
 void ReplicaLog::Restore(PartitionState stored) {
   state_ = std::move(stored);
+  ++reloads_;
   ForgetEarlierTier();
   if (replication_ == Replication::kReplicated || config_.is_mirrored) state_.EndWhereFound();
-  // An epoch in which nothing was written yet is in memory only.
-  if (!follows_) state_.BeginEpoch(role_epoch_);
+  // An epoch without records is in memory only, unless it was stored with a new log start offset.
+  follows_ ? state_.ForgetEmptyEpochs() : state_.BeginEpoch(role_epoch_);
   log_end_ = state_.next_offset();
   earlier_appends_end_ = Offset(0);
   // A damaged disk may have lost either end of the log.
@@ -128,7 +129,8 @@ LogOffsets ReplicaLog::OffsetsLocked() const {
           .log_end = log_end_,
           .clean_end = state_.first_dirty(),
           .rewind_id = rewind_id_,
-          .has_earlier_writes = HasEarlierAppends() || (follows_ && pending_cut_)};
+          .has_earlier_writes = HasEarlierAppends() || (follows_ && pending_cut_),
+          .reloads = reloads_};
 }
 
 LeaderEpoch ReplicaLog::leader_epoch() const {

@@ -28,7 +28,7 @@ class KeyTail;
 // ReplicaLog is the state machine of one replica: pending appends, duplicates, acknowledgements,
 // high watermark, last stable offset, leader epochs, truncation and changes of role. It does no I/O
 // and never waits. A subclass stores its commits and completes them in order: RocksPartitionLog in
-// the broker, MemoryPartitionLog in the replication simulation.
+// the broker, SteppedLog in the replication simulation.
 //
 // An append takes effect in memory when it is enqueued and in the log when it is committed:
 // log_start <= last_stable <= high_watermark <= log_end <= next_offset. When a write fails, what
@@ -279,6 +279,7 @@ class ReplicaLog : public PartitionLog,
   TimestampMs producers_checked_ GUARDED_BY(mutex_) = 0;  // when idle ones were last looked for
   std::size_t producers_left_ GUARDED_BY(mutex_) = 0;     // by that check
   std::optional<format::Cut> pending_cut_ GUARDED_BY(mutex_);  // a truncation that is being written
+  std::uint64_t reloads_ GUARDED_BY(mutex_) = 0;               // see LogOffsets
   std::int64_t rewind_id_ GUARDED_BY(mutex_) = 0;              // see LogOffsets
 };
 
