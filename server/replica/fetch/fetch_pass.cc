@@ -31,6 +31,28 @@ bool MayComeFromNewerLeader(const FetchItem& item, Offset log_end) {
           item.target->last_fetched_epoch > item.partition->leader_epoch);
 }
 
+// A read may stall for long. Records that were deleted meanwhile look like a gap. After a
+// truncation the view may have other records than the checked ones, or lack its abort markers.
+bool HasChangedUnderRead(const FetchItem& item, const engine::LogOffsets& before) {
+  const engine::LogOffsets now = item.partition->log->offsets();
+  return now.reloads != before.reloads || now.log_start > item.target->fetch_offset;
+}
+
+// Then the records and the high watermark that were read may be those of the next leader.
+bool HasLeadershipEnded(const FetchItem& item) {
+  return item.partition != nullptr && item.partition->replicas != nullptr &&
+         item.partition->replicas->is_closed();
+}
+
+// Whether a follower has only records that this log has deleted, together with their leader epoch.
+// They may have diverged, so its position counts only when it has deleted them too.
+bool CannotCompare(const FetchItem& item, Offset log_start) {
+  const FetchTarget& target = *item.target;
+  return target.fetch_offset == log_start && target.log_start >= Offset(0) &&
+         target.log_start < log_start && target.last_fetched_epoch != kNoLeaderEpoch &&
+         target.last_fetched_epoch < item.partition->log->EpochAt(log_start);
+}
+
 // One for each item; without a partition any.
 std::vector<Offset> StableAtOnce(std::span<const FetchItem> items) {
   std::vector<const engine::PartitionLog*> logs;
@@ -76,6 +98,11 @@ FetchPass::Progress FetchPass::Run(engine::ReadTier tier) {
   while (next_ < items_.size()) {
     const Outcome outcome = ReadOne(items_[next_], tier, answers_[next_]);
     if (outcome == Outcome::kRead) {
+      if (limits_.follower >= BrokerId(0) && HasLeadershipEnded(items_[next_]) &&
+          answers_[next_].error == ErrorCode::kNone) {
+        answers_[next_] = FetchedPartition();
+        Refuse(ErrorCode::kNotLeaderOrFollower, answers_[next_]);
+      }
       ++next_;
       continue;
     }
@@ -105,6 +132,12 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
     answer.error = ErrorCode::kNotLeaderOrFollower;
     return Outcome::kRead;
   }
+  // It would truncate what this log is about to have, and a delayed fetch would count for that.
+  if (limits_.follower >= BrokerId(0) && offsets.has_earlier_writes &&
+      item.target->fetch_offset > offsets.log_end) {
+    Refuse(ErrorCode::kNotLeaderOrFollower, answer);
+    return Outcome::kRead;
+  }
   // The leader epochs of a copy say nothing about upstream's log.
   const bool has_epochs = !item.may_be_ahead || limits_.bound == FetchBound::kLogEnd;
   const LeaderEpoch last = item.target->last_fetched_epoch;
@@ -132,7 +165,8 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
     return Outcome::kRead;
   }
   // A log that has parted from ours says nothing of how much of ours is there.
-  if (limits_.replica != nullptr && !answer.diverging_epoch) {
+  if (limits_.replica != nullptr && !answer.diverging_epoch &&
+      !CannotCompare(item, offsets.log_start)) {
     if (const ErrorCode error = TellProgress(item); error != ErrorCode::kNone) {
       Refuse(error, answer);
       return Outcome::kRead;
@@ -158,7 +192,7 @@ FetchPass::Outcome FetchPass::ReadForFollower(const FetchItem& item, engine::Rea
                                               const engine::LogOffsets& offsets,
                                               FetchedPartition& answer) {
   const ReplicaSet& replicas = *item.partition->replicas;
-  const TimePoint now = Clock::System().Now();
+  const TimePoint now = limits_.clock->Now();
   answer.pause = replicas.PauseOf(limits_.follower, now);
   if (answer.pause.count() > 0) return Outcome::kRead;
   const Outcome outcome = ReadBatches(item, tier, offsets, answer);
@@ -198,7 +232,7 @@ ErrorCode FetchPass::TellProgress(const FetchItem& item) const {
   if (replicas == nullptr) return ErrorCode::kUnknownLeaderEpoch;  // not assigned, or not yet
   return replicas->OnFetch(*limits_.replica,
                            {.end = target.fetch_offset, .log_start = target.log_start},
-                           Clock::System().Now());
+                           limits_.clock->Now());
 }
 
 // KIP-595: a reader that knows the epoch of the record before its offset learns here that its log
@@ -268,6 +302,7 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   if (view->batches.empty() && read.bytes_max < wanted) return Outcome::kWouldBlock;
   answer.view = std::move(*view);
   if (answer.aborted && !ListAborted(item, offsets, answer)) return Outcome::kOutdated;
+  if (HasChangedUnderRead(item, offsets)) return Outcome::kOutdated;
   bytes_ += answer.view.bytes;
   const engine::BatchList& batches = answer.view.batches;
   if (!batches.empty()) ++views_;

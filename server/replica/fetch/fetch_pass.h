@@ -32,6 +32,7 @@ struct FetchLimits {
   // The replica that asks, whose progress this pass tells the partitions of. Null: nobody's.
   const ReplicaSet::Fetcher* replica = nullptr;
   BrokerId follower{-1};  // the replica whose records these are to be; -1: a client's
+  const Clock* clock = &Clock::System();
 };
 
 // One partition of a fetch, looked up. With an error there is no partition.

@@ -36,6 +36,11 @@ void ReplicaSet::Close() {
   closed_ = true;
 }
 
+bool ReplicaSet::is_closed() const {
+  const MutexLock lock(mutex_);
+  return closed_;
+}
+
 void ReplicaSet::Resign() {
   {
     const MutexLock lock(mutex_);

@@ -48,7 +48,8 @@ class ReplicaSet : public std::enable_shared_from_this<ReplicaSet> {
       EXCLUDES(mutex_);
   // The epoch is over, or there is no other replica any more: the log hears nothing from now on.
   void Close() EXCLUDES(mutex_);
-  // The same before the epoch is over: the log refuses appends, and those that wait for replicas.
+  bool is_closed() const EXCLUDES(mutex_);
+  // As Close before the epoch is over: the log refuses appends, and those that wait for replicas.
   void Resign() EXCLUDES(mutex_);
 
   // As LeaderState::OnFetch. FENCED_LEADER_EPOCH when the epoch is over.
