@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/replica_health.h"
 #include "server/replica/replication/fetched_batches.h"
 
 namespace gneiss::server {
@@ -22,12 +23,34 @@ constexpr std::chrono::milliseconds kSettlingTime{1};
 
 std::string Numeral(Offset offset) { return std::to_string(offset.value()); }
 
+LeaderEpoch EpochBefore(const engine::PartitionLog& log, Offset end) {
+  return end > Offset(0) ? log.EpochAt(end - 1) : kNoLeaderEpoch;
+}
+
 }  // namespace
 
 std::size_t LeaderAnswer::bytes() const {
   std::size_t bytes = records.size();
   for (const engine::ShippedBatch& batch : shipped) bytes += batch.bytes.size();
   return bytes;
+}
+
+void StartLogWork(LogWork work, engine::PartitionLog& log, LeaderEpoch epoch,
+                  engine::PartitionLog::FetchedDone done) {
+  // A diverged log must not take the leader's high watermark for its own records.
+  CHECK(!work.replicated_to || work.kind == LogWork::Kind::kNone ||
+        work.kind == LogWork::Kind::kAppend);
+  if (work.replicated_to) log.ReplicatedTo(epoch, *work.replicated_to);
+  switch (work.kind) {
+    case LogWork::Kind::kNone:
+      return;
+    case LogWork::Kind::kAppend:
+      return log.AppendFetched(epoch, std::move(work.batches), std::move(done));
+    case LogWork::Kind::kTruncate:
+      return log.Truncate(epoch, work.to, std::move(done));
+    case LogWork::Kind::kRestart:
+      return log.TruncateFullyAndStartAt(epoch, work.to, std::move(done));
+  }
 }
 
 void FollowerState::AwaitEarlierWrites(const engine::PartitionLog& log, TimePoint now) {
@@ -39,19 +62,35 @@ void FollowerState::AwaitEarlierWrites(const engine::PartitionLog& log, TimePoin
 
 FollowerState::Position FollowerState::Next(const engine::PartitionLog& log) {
   const engine::LogOffsets own = log.offsets();
-  const bool begun = own.log_end > Offset(0);
   return {.offset = own.log_end,
-          .last_epoch = begun ? log.EpochAt(own.log_end - 1) : kNoLeaderEpoch,
-          .log_start = own.log_start,
+          .last_epoch = EpochBefore(log, own.log_end),
+          // See LeaderState::Position.
+          .log_start = log.health().has_hole ? own.log_end + 1 : own.log_start,
           .high_watermark = own.high_watermark};
 }
 
 LogWork FollowerState::Answered(const LeaderAnswer& answer, const engine::PartitionLog& log,
                                 TimePoint now) {
+  needs_response_ = false;
   if (answer.error != ErrorCode::kNone) return Refused(answer.error, now);
   if (answer.diverging) return TruncateToDivergingEpoch(*answer.diverging, log, now);
   leader_log_start_ = std::max(leader_log_start_, answer.log_start);
-  LogWork work = answer.bytes() > 0 ? Append(answer, log, now) : LogWork();
+  const engine::LogOffsets own = log.offsets();
+  // The leader has forgotten the epochs of its deleted records, so it has compared nothing. An
+  // uncommitted tail may have diverged, and with it the state of producers and transactions.
+  if (answer.log_start == own.log_end && own.high_watermark < own.log_end &&
+      EpochBefore(log, own.log_end) != epoch_) {
+    phase_ = Phase::kWriting;
+    needs_response_ = true;
+    return {.kind = LogWork::Kind::kRestart, .to = own.log_end};
+  }
+  LogWork work;
+  if (answer.bytes() > 0) {
+    work = Append(answer, log, now);
+  } else if (answer.high_watermark <= own.log_end && log.health().has_hole) {
+    phase_ = Phase::kLookingForEnds;  // the response may also be empty because of a limit
+    needs_response_ = true;
+  }
   // The leader has compared the epochs, so all up to the offset that was asked for is what it has
   // itself; and what comes behind is its own.
   if (work.problem.empty() && answer.high_watermark >= Offset(0)) {
@@ -83,9 +122,10 @@ LogWork FollowerState::Refused(ErrorCode error, TimePoint now) {
 
 LogWork FollowerState::Append(const LeaderAnswer& answer, const engine::PartitionLog& log,
                               TimePoint now) {
-  const Position at = Next(log);
-  const LogTail tail{
-      .log_end = at.offset, .last_epoch = at.last_epoch, .empty = at.log_start == at.offset};
+  const engine::LogOffsets own = log.offsets();
+  const LogTail tail{.log_end = own.log_end,
+                     .last_epoch = EpochBefore(log, own.log_end),
+                     .empty = own.log_start == own.log_end};
   Result<std::vector<SharedBytes>> batches =
       answer.shipped.empty()
           ? CheckFetchedBatches(answer.records, tail, epoch_)
@@ -131,6 +171,11 @@ LogWork FollowerState::OnLeaderOffsets(Offset log_start, Offset log_end,
   if (own.log_end < log_start) {
     phase_ = Phase::kWriting;
     return {.kind = LogWork::Kind::kRestart, .to = log_start};
+  }
+  if (log.health().has_hole) {
+    if (own.log_end < log_end) return Pause({}, now);  // until the leader sends what is missing
+    phase_ = Phase::kWriting;
+    return {.kind = LogWork::Kind::kAppend};
   }
   return Pause("the leader has offsets " + Numeral(log_start) + " to " + Numeral(log_end) +
                    " but rejects a fetch at " + Numeral(own.log_end),

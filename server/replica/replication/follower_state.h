@@ -37,12 +37,16 @@ struct LeaderAnswer {
 struct LogWork {
   enum class Kind : std::uint8_t { kNone, kAppend, kTruncate, kRestart };
   Kind kind = Kind::kNone;
-  std::vector<SharedBytes> batches = {};               // kAppend
-  Offset to = kNoOffset;                               // kTruncate, kRestart
+  std::vector<SharedBytes> batches = {};  // kAppend; none: it only truncates at the hole
+  Offset to = kNoOffset;                  // kTruncate, kRestart
   std::optional<Offset> replicated_to = std::nullopt;  // the leader's high watermark; told first
   std::string problem = {};                            // for the log of the broker; empty: none
   bool refused = false;                                // the records were damaged, or others
 };
+
+// Hands the work to a log that follows in `epoch`. `done` runs once, unless its kind is kNone.
+void StartLogWork(LogWork work, engine::PartitionLog& log, LeaderEpoch epoch,
+                  engine::PartitionLog::FetchedDone done);
 
 // FollowerState is one partition that follows a leader, for one leader epoch: what it asks, and
 // what the answers mean for its log. The log is cut where its epochs part from the leader's, never
@@ -65,6 +69,8 @@ class FollowerState {
   LeaderEpoch epoch() const { return epoch_; }
   Phase phase() const { return phase_; }
   TimePoint pause_end() const { return pause_end_; }
+  // After a pause it needs the last response again, which a fetch session would not repeat.
+  bool needs_response() const { return needs_response_; }
 
   struct Position {
     Offset offset;
@@ -107,6 +113,7 @@ class FollowerState {
   const std::chrono::milliseconds pause_max_;
   Phase phase_ = Phase::kFetching;
   TimePoint pause_end_;
+  bool needs_response_ = false;
   int failures_ = 0;                          // one after the other
   std::chrono::milliseconds write_pause_{0};  // the last one of AwaitEarlierWrites
   Offset leader_log_start_ = kNoOffset;

@@ -96,8 +96,8 @@ ErrorCode LeaderState::OnFetch(const Fetcher& who, const Position& at, Offset lo
   replica->log_start = at.log_start;
   replica->asked_at = now;
   replica->leader_end = log_end;
-  replica->may_join =
-      who.may_join && !replica->is_lost && !Includes(isr_, who.id) && now >= propose_after_;
+  replica->may_join = who.may_join && at.log_start <= at.end && !replica->is_lost &&
+                      !Includes(isr_, who.id) && now >= propose_after_;
   replica->awaited = replica->may_join && now - replica->caught_up_at <= kJoinPatience;
   return ErrorCode::kNone;
 }

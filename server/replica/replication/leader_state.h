@@ -62,7 +62,8 @@ class LeaderState {
     std::int64_t registered_epoch = kNoBrokerEpoch;  // as registered; none: unknown
     bool may_join = false;                           // neither fenced nor about to stop
   };
-  // What a replica has: all from `log_start` to `end`.
+  // What a replica has: all from `log_start` to `end`. One with a hole at `end` reports a higher
+  // `log_start`, and does not join the ISR.
   struct Position {
     Offset end;
     Offset log_start = kNoOffset;

@@ -154,6 +154,7 @@ void ReplicaFetcher::EndPauses(TimePoint now) {
     pauses_.erase(pauses_.begin());
     Slot* const slot = Find(ticket);
     if (slot == nullptr) continue;
+    if (slot->state.needs_response()) session_.Lost();
     slot->state.EndPause();
     GoOn(ticket.key, *slot);
   }
@@ -363,8 +364,6 @@ void ReplicaFetcher::TakeAnswer(const PartitionKey& key, const LeaderAnswer& ans
 }
 
 void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) {
-  engine::PartitionLog& log = *slot.partition->log;
-  const LeaderEpoch epoch = slot.state.epoch();
   if (RefusesTruncation(slot, work)) {
     slot.has_refused_truncation = true;
     slot.state.OnWriteDone(Fail(Errc::kInvalidArgument, "the truncation is refused"), Now());
@@ -374,11 +373,7 @@ void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) 
     LOG_EVERY_T(WARNING, 10) << "replica fetch failed, will retry partition=" << slot.partition->tp
                              << " leader=" << options_.leader << " why=\"" << work.problem << '"';
   }
-  // A diverged log must not take the leader's high watermark for its own records.
-  CHECK(!work.replicated_to || work.kind == LogWork::Kind::kNone ||
-        work.kind == LogWork::Kind::kAppend);
   if (work.refused) refused_.fetch_add(1, std::memory_order_relaxed);
-  if (work.replicated_to) log.ReplicatedTo(epoch, *work.replicated_to);
   if (work.kind != LogWork::Kind::kNone) {
     ++writing_;
     ++awaited_;
@@ -387,36 +382,25 @@ void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) 
   auto done = [mailbox = mailbox_, ticket = LinkMailbox::Ticket{key, slot.number}](Status status) {
     mailbox->TellWorked(ticket, std::move(status));
   };
-  switch (work.kind) {
-    case LogWork::Kind::kNone:
-      break;
-    case LogWork::Kind::kAppend:
-      log.AppendFetched(epoch, std::move(work.batches), std::move(done));
-      break;
-    case LogWork::Kind::kTruncate:
-    case LogWork::Kind::kRestart:
-      ReportCut(slot, work);
-      if (work.kind == LogWork::Kind::kTruncate) {
-        log.Truncate(epoch, work.to, std::move(done));
-      } else {
-        log.TruncateFullyAndStartAt(epoch, work.to, std::move(done));
-      }
-      break;
-  }
+  if (work.kind == LogWork::Kind::kTruncate || work.kind == LogWork::Kind::kRestart)
+    ReportCut(slot, work);
+  StartLogWork(std::move(work), *slot.partition->log, slot.state.epoch(), std::move(done));
   GoOn(key, slot);
 }
 
 bool ReplicaFetcher::RefusesTruncation(const Slot& slot, const LogWork& work) const {
-  if (work.kind != LogWork::Kind::kTruncate && work.kind != LogWork::Kind::kRestart) return false;
+  const bool is_at_hole = work.kind == LogWork::Kind::kAppend && work.batches.empty();
+  if (work.kind != LogWork::Kind::kTruncate && work.kind != LogWork::Kind::kRestart && !is_at_hole)
+    return false;
   const engine::LogOffsets own = slot.partition->log->offsets();
   // A new replica of a compacted log does not know the epochs that compaction has removed, so it
   // reports a divergence although it lacks nothing.
-  if (slot.partition->config->cleanup_compact && !slot.has_refused_truncation &&
+  if (slot.partition->config->cleanup_compact && !slot.has_refused_truncation && !is_at_hole &&
       slot.leader_high_watermark >= std::max(own.high_watermark, Offset(1))) {
     return false;
   }
   // After a crash the high watermark is some seconds old, and that of a new partition still 0.
-  const bool loses_committed = work.to < own.high_watermark || work.to == Offset(0);
+  const bool loses_committed = is_at_hole || work.to < own.high_watermark || work.to == Offset(0);
   if (!loses_committed || !options_.distrusts_leader ||
       !options_.distrusts_leader(slot.partition->tp)) {
     return false;
