@@ -407,7 +407,9 @@ void BrokerImpl::OpenCoordinators() {
       others->WriteMarkers(leader, marker, partitions, std::move(done));
     };
     markers.lacks_replicas = [](const Partition& partition) {
-      return LacksReplicas(partition.replicas);
+      // A stalled disk must not keep the marker from the next leader.
+      return LacksReplicas(partition.replicas) ||
+             (partition.replicas != nullptr && partition.replicas->is_closed());
     };
   }
   transaction_markers_ = std::make_unique<TransactionMarkers>(
