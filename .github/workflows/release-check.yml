@@ -20,7 +20,7 @@ jobs:
       matrix:
         steps:
           - "test-.* long-.* lint package"
-          - "last-release-.* upgrade"
+          - "last-release-.* upgrade mutations"
           - "asan-.*"
           - "tsan-.*"
           - "kafka-tests-.*"

@@ -18,7 +18,7 @@ FakeLeader::FakeLeader(std::string topic, const Uuid& topic_id, int partitions)
     : topic_(std::move(topic)), topic_id_(topic_id) {
   for (int i = 0; i < partitions; ++i) {
     logs_.push_back(
-        std::make_unique<MemoryPartitionLog>(TopicPartition{topic_, PartitionId(i)}, topic_id));
+        std::make_shared<MemoryPartitionLog>(TopicPartition{topic_, PartitionId(i)}, topic_id));
     (void)logs_.back()->BecomeLeader(LeaderEpoch(1));
   }
   node_.On<Request, Response>(

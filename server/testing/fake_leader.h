@@ -89,7 +89,7 @@ class FakeLeader {
 
   const std::string topic_;
   const Uuid topic_id_;
-  std::vector<std::unique_ptr<MemoryPartitionLog>> logs_;
+  std::vector<std::shared_ptr<MemoryPartitionLog>> logs_;
   mutable Mutex mutex_;
   CondVar changed_;
   std::map<std::int32_t, Session> sessions_ GUARDED_BY(mutex_);

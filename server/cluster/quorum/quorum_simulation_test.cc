@@ -12,7 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "server/cluster/member/log_end_reporter.h"
-#include "server/testing/replication_simulation.h"
+#include "server/testing/replication/simulation.h"
 #include "server/testing/simulation_seeds.h"
 #include "server/testing/test_quorum.h"
 
@@ -337,11 +337,13 @@ struct SimulationResult {
 SimulationResult Simulate(std::uint32_t seed, Safeguard bypassed) {
   const int log_level = std::exchange(FLAGS_minloglevel, google::GLOG_FATAL);
   SimulatedQuorum quorum(seed, bypassed);
-  replication_simulation::Simulation brokers(seed, replication_simulation::Rule::kNone, &quorum);
-  const std::string of_brokers = brokers.Run(3000);
+  replication_simulation::Coverage reached;
+  const std::string of_brokers = replication_simulation::Simulate(
+      {.seed = seed, .duration = std::chrono::seconds(12), .controller = &quorum}, reached);
   const std::string of_quorum = quorum.Finish();
   FLAGS_minloglevel = log_level;
-  return {of_quorum.empty() ? of_brokers : of_quorum, brokers.acknowledged()};
+  return {of_quorum.empty() ? of_brokers : of_quorum,
+          static_cast<std::size_t>(reached.acknowledged)};
 }
 
 TEST(QuorumSimulationTest, NoAcknowledgedRecordIsLostWhateverFails) {

@@ -13,6 +13,7 @@ target_sources(gneiss_server PRIVATE
 gneiss_test(fetch_test
   SOURCES
     fetch_pass_test.cc
+    fetch_pass_replica_test.cc
     fetch_memory_budget_test.cc
     fetch_session_cache_test.cc
     fetch_session_test.cc

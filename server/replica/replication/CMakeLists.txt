@@ -21,7 +21,6 @@ gneiss_test(replication_test
     fetched_batches_test.cc
     follower_state_test.cc
     link_session_test.cc
-    replication_simulation_test.cc
   DEPS gneiss_server_testing)
 
 gneiss_test(leader_test

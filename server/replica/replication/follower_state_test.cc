@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/replica/partitions/log_role.h"
 #include "server/testing/memory_partition_log.h"
 
 namespace gneiss::server {
@@ -40,15 +41,14 @@ class FollowerStateTest : public ::testing::Test {
 
   // A leader that has what we have and `more` records behind it.
   SharedBytes Records(int more = 1) {
-    MemoryPartitionLog leader(log_.topic_partition());
-    leader.Restart(Offset(0), Offset(0));
-    EXPECT_TRUE(leader.BecomeLeader(kPresentEpoch).has_value());
+    const auto leader = std::make_shared<MemoryPartitionLog>(log_.topic_partition());
+    EXPECT_TRUE(leader->BecomeLeader(kPresentEpoch).has_value());
     const std::int64_t own = log_.offsets().log_end.value();
-    if (own > 0) leader.Put(static_cast<int>(own));
+    if (own > 0) leader->Put(static_cast<int>(own));
     std::string bytes;
     for (int i = 0; i < more; ++i) {
-      leader.Put();
-      bytes += leader.batches().back().bytes.text();
+      leader->Put();
+      bytes += leader->batches().back().bytes.text();
     }
     return SharedBytes::Own(std::move(bytes));
   }
@@ -62,7 +62,9 @@ class FollowerStateTest : public ::testing::Test {
     return std::chrono::duration_cast<milliseconds>(state_.pause_end() - now_);
   }
 
-  MemoryPartitionLog log_{TopicPartition{"t", PartitionId(0)}};
+  const std::shared_ptr<MemoryPartitionLog> owner_ =
+      std::make_shared<MemoryPartitionLog>(TopicPartition{"t", PartitionId(0)});
+  MemoryPartitionLog& log_ = *owner_;
   FollowerState state_{kPresentEpoch, kPauseMax};
   TimePoint now_{std::chrono::hours(1)};
 };
@@ -219,6 +221,62 @@ TEST_F(FollowerStateTest, TakesOverTheLeadersLogStartUpToItsOwnWatermark) {
   EXPECT_EQ(state_.NewLogStart(log_), Offset(8));
   log_.AdvanceLogStart(Offset(8), [](const Result<Offset>&) {});
   EXPECT_EQ(state_.NewLogStart(log_), std::nullopt);
+}
+
+TEST_F(FollowerStateTest, ATailThatTheLeaderCannotCompareIsNotKept) {
+  const LeaderAnswer deleted{.high_watermark = Offset(15), .log_start = Offset(15)};
+  const LogWork work = Answered(deleted);
+  EXPECT_EQ(work.kind, Kind::kRestart);
+  EXPECT_EQ(work.to, Offset(15));
+  EXPECT_EQ(work.replicated_to, std::nullopt);
+
+  state_.OnWriteDone({}, now_);
+  log_.ReplicatedTo(kPresentEpoch, Offset(15));  // a committed one has not diverged
+  EXPECT_EQ(Answered(deleted).kind, Kind::kNone);
+}
+
+TEST_F(FollowerStateTest, AHoleIsReportedAndTruncatedIfTheLeaderEndsThere) {
+  namespace format = engine::format;
+  log_.store().Apply({.facts = {{format::HoleKey(log_.ref()), format::EncodeHole(Offset(12))}}});
+  log_.ResumeStore();
+  EXPECT_EQ(FollowerState::Next(log_).offset, Offset(12));
+  EXPECT_EQ(FollowerState::Next(log_).log_start, Offset(13));
+  EXPECT_EQ(Answered({.high_watermark = Offset(13)}).kind, Kind::kNone);
+  Answered({.high_watermark = Offset(12)});
+  EXPECT_EQ(state_.OnLeaderOffsets(Offset(0), Offset(13), log_, now_).kind, Kind::kNone);
+  EXPECT_TRUE(state_.needs_response());
+  state_.EndPause();
+  Answered({.high_watermark = Offset(12)});
+  EXPECT_EQ(state_.phase(), Phase::kLookingForEnds);
+  StartLogWork(state_.OnLeaderOffsets(Offset(0), Offset(12), log_, now_), log_, kPresentEpoch,
+               [](const Status& status) { EXPECT_TRUE(status); });
+  EXPECT_EQ(log_.store().end(), Offset(12));
+  EXPECT_EQ(FollowerState::Next(log_).log_start, Offset(0));
+}
+
+TEST_F(FollowerStateTest, AStoredEpochWithoutRecordsDoesNotReturnAfterAFailedWrite) {
+  Lead(4, 0);
+  log_.AdvanceLogStart(Offset(1), [](const Result<Offset>&) {});
+  ASSERT_TRUE(log_.BecomeFollower(LeaderEpoch(5)));
+  log_.ResumeStore();
+  log_.AppendFetched(LeaderEpoch(5), {Records()}, [](const Status&) {});
+  EXPECT_EQ(FollowerState::Next(log_).last_epoch, kPresentEpoch);
+}
+
+TEST_F(FollowerStateTest, AStalledTruncationDelaysTheNextFetchAndAnElection) {
+  log_.HoldWork();
+  log_.Truncate(kPresentEpoch, Offset(10), [](const Status& status) { EXPECT_TRUE(status); });
+  log_.StepTruncation();
+  log_.store().Complete();
+  log_.StepTruncation();
+  state_.AwaitEarlierWrites(log_, now_);
+  EXPECT_EQ(state_.phase(), Phase::kPausing);
+  PartitionImage elected;
+  elected.leader_epoch = kPresentEpoch + 1;
+  EXPECT_FALSE(AssumeRole(log_, elected, true).value());
+  log_.FinishWork();
+  EXPECT_TRUE(AssumeRole(log_, elected, true).value());
+  EXPECT_EQ(log_.offsets().log_end, Offset(10));
 }
 
 }  // namespace

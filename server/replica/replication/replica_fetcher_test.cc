@@ -239,10 +239,10 @@ TEST_P(ReplicaFetcherTest, ALogThatGrowsAfterTheRequestIsAskedForAnew) {
   EXPECT_TRUE(log(0).BecomeFollower(kNext).has_value());
   Follow(0, 0, kNext);
   leader_.AwaitWaiting();
-  MemoryPartitionLog last(log(0).topic_partition());
-  EXPECT_TRUE(last.BecomeLeader(kEpoch).has_value());
-  last.Put(5);
-  log(0).AppendFetched(kNext, {last.batches().front().bytes},
+  const auto last = std::make_shared<MemoryPartitionLog>(log(0).topic_partition());
+  EXPECT_TRUE(last->BecomeLeader(kEpoch).has_value());
+  last->Put(5);
+  log(0).AppendFetched(kNext, {last->batches().front().bytes},
                        [](const Status& written) { EXPECT_TRUE(written.has_value()); });
   leader_.Put(0, 3);
   AwaitWatermark(log(0), 3);

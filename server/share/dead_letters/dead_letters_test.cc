@@ -44,7 +44,9 @@ class DeadLetterBatchTest : public ::testing::Test {
     return values;
   }
 
-  testing::MemoryPartitionLog log_{TopicPartition{"jobs", PartitionId(2)}};
+  const std::shared_ptr<testing::MemoryPartitionLog> owner_ =
+      std::make_shared<testing::MemoryPartitionLog>(TopicPartition{"jobs", PartitionId(2)});
+  testing::MemoryPartitionLog& log_ = *owner_;
   DeadLetterFormat format_{.copy_record = true, .batch_bytes_max = 2000, .now = 5};
   DeadLetterBatch batch_;
   LetterTexts headers_;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "engine/api/partition_log.h"
+#include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_image.h"
 #include "server/replica/replication/leader_state.h"
 
@@ -45,6 +46,13 @@ class PartitionController {
   virtual void AlterPartition(int sender, std::int64_t broker_epoch, const IsrProposal& asked,
                               IsrResponder respond) = 0;
 
+  // An operator moves the leadership, if that broker is in the ISR.
+  virtual void Elect(int /*id*/) {}
+  // AssignReplicasToDirs, with the lost directory or a real one.
+  virtual bool has_lost_replicas() const { return false; }
+  virtual void SetLost(int /*id*/, bool /*is_lost*/) {}
+
+  virtual std::int32_t min_isr() const { return 2; }
   virtual bool elects_longest_log() const { return false; }
   virtual void ReportLogEnd(int /*id*/, std::int64_t /*broker_epoch*/,
                             const engine::PartitionLog& /*log*/) {}
@@ -59,11 +67,10 @@ class PartitionController {
 class SimulatedController final : public PartitionController {
  public:
   static constexpr int kBrokers = 3;
-  static constexpr std::int32_t kMinInSync = 2;
 
   // `raises_epoch_on_shrink`: as levels before 3.6 do.
-  explicit SimulatedController(bool raises_epoch_on_shrink)
-      : raises_epoch_on_shrink_(raises_epoch_on_shrink) {
+  SimulatedController(std::int32_t min_isr, bool raises_epoch_on_shrink)
+      : min_isr_(min_isr), raises_epoch_on_shrink_(raises_epoch_on_shrink) {
     now_.partition.leader = BrokerId(0);
     for (int id = 0; id < kBrokers; ++id) {
       now_.partition.replicas.push_back(BrokerId(id));
@@ -74,6 +81,7 @@ class SimulatedController final : public PartitionController {
   }
 
   const std::vector<SimulatedImage>& images() const override { return images_; }
+  std::int32_t min_isr() const override { return min_isr_; }
 
   void Fence(int id) override {
     if (fenced(id)) return;
@@ -88,7 +96,6 @@ class SimulatedController final : public PartitionController {
     fenced(id) = true;
     Change(Without(now_.partition.isr, broker),
            clean ? Reason{.gone = broker} : Reason{.unclean = broker});
-    if (!clean) eligible_ = Without(eligible_, broker);
     epoch(id) = ++last_epoch_;
     images_.push_back(now_);
     return epoch(id);
@@ -108,6 +115,28 @@ class SimulatedController final : public PartitionController {
     respond(Alter(sender, broker_epoch, asked));
   }
 
+  void Elect(int id) override {
+    PartitionImage& partition = now_.partition;
+    if (!partition.IsInSync(BrokerId(id)) || IsLost(partition, BrokerId(id))) return;
+    partition.leader = BrokerId(id);
+    partition.leader_epoch += 1;
+    ++partition.partition_epoch;
+    images_.push_back(now_);
+  }
+
+  bool has_lost_replicas() const override { return true; }
+  void SetLost(int id, bool is_lost) override {
+    PartitionImage& partition = now_.partition;
+    const Ids others = Without(partition.isr, BrokerId(id));
+    if (is_lost == IsLost(partition, BrokerId(id)) || (is_lost && others.empty())) return;
+    partition.directories.resize(kBrokers);
+    partition.directories[static_cast<std::size_t>(id)] = is_lost ? kLostDirectory : Uuid();
+    ++partition.partition_epoch;
+    if (!is_lost) partition.leader_epoch += 1;  // as our own controllers do
+    Change(is_lost ? others : partition.isr, {});
+    images_.push_back(now_);
+  }
+
  private:
   IsrAnswer Alter(int sender, std::int64_t broker_epoch, const IsrProposal& asked) {
     const PartitionImage& partition = now_.partition;
@@ -123,6 +152,10 @@ class SimulatedController final : public PartitionController {
       const int id = member.id.value();
       const bool other_life =
           member.broker_epoch != kNoBrokerEpoch && member.broker_epoch != epoch(id);
+      if (fenced(id)) {  // as our own controllers do
+        ++now_.partition.partition_epoch;
+        images_.push_back(now_);
+      }
       if (fenced(id) || other_life) return {.error = ErrorCode::kIneligibleReplica, .isr = {}};
       isr.push_back(member.id);
     }
@@ -153,9 +186,9 @@ class SimulatedController final : public PartitionController {
     PartitionImage& partition = now_.partition;
     const PartitionImage before = partition;
     Ids eligible;
-    if (isr.size() < kMinInSync) {
+    if (std::ssize(isr) < min_isr_) {
       for (const BrokerId id : partition.replicas) {
-        const bool was = Has(eligible_, id) || Has(before.isr, id);
+        const bool was = Has(partition.eligible_leader_replicas, id) || Has(before.isr, id);
         if (was && !Has(isr, id) && id != reason.unclean) eligible.push_back(id);
       }
     }
@@ -163,6 +196,7 @@ class SimulatedController final : public PartitionController {
     const auto may_lead = [&](BrokerId id) {
       if (id < BrokerId(0) || id == reason.gone || id == reason.unclean) return false;
       if (id != reason.back && fenced(id.value())) return false;
+      if (IsLost(partition, id)) return false;
       if (!isr.empty()) return Has(isr, id);
       return eligible.empty() ? id == last_leader_ : Has(eligible, id);
     };
@@ -174,7 +208,7 @@ class SimulatedController final : public PartitionController {
       isr = {partition.leader};
       std::erase(eligible, partition.leader);
     }
-    eligible_ = std::move(eligible);
+    partition.eligible_leader_replicas = std::move(eligible);
     partition.isr = std::move(isr);
     const bool shrinks = std::ranges::any_of(
         before.isr, [&partition](BrokerId id) { return !Has(partition.isr, id); });
@@ -184,9 +218,9 @@ class SimulatedController final : public PartitionController {
     if (partition != before) ++partition.partition_epoch;
   }
 
+  const std::int32_t min_isr_;
   const bool raises_epoch_on_shrink_;
   SimulatedImage now_;
-  Ids eligible_;
   BrokerId last_leader_{0};
   std::int64_t last_epoch_ = 10;
   std::vector<SimulatedImage> images_;

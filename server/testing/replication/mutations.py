@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Puts each fault of mutations.toml into a copy of the source, and requires that the replication
+simulation fails. It needs a Ninja build of replication_simulation_test, which it does not change.
+"""
+
+import argparse
+import concurrent.futures
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+import tomllib
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+PROGRAM = "tests/all_replication_simulation_tests"
+FOLDERS = ("engine/log", "engine/state", "server/replica", "server/testing/replication")
+# In a unity build these have inlined code that is edited.
+CALLERS = ("partition_state.cc", "clients.cc", "faults.cc", "simulation.cc")
+RARE_FAULT_SEEDS = 100_000
+
+
+@dataclasses.dataclass(frozen=True)
+class Mutation:
+    name: str
+    edits: list[list[str]]
+    seed: int | None = None
+
+    def sources(self) -> dict[str, str]:
+        """The edited files by name."""
+        edited: dict[str, str] = {}
+        for file, text, replacement in self.edits:
+            pattern = r"\s*".join(map(re.escape, text.split()))
+            edited[file], count = re.subn(pattern, replacement, edited.get(file) or source(file))
+            if count != 1:
+                sys.exit(f"mutations.toml: {self.name}: {file} has {text!r} {count} times")
+        return edited
+
+
+def source(file: str) -> str:
+    (path,) = [path for folder in FOLDERS for path in (ROOT / folder).rglob(file)]
+    return path.read_text()
+
+
+class Builder:
+    """Links the test program again, with other objects before its own."""
+
+    def __init__(self, build: pathlib.Path, work: pathlib.Path) -> None:
+        self.build, self.work = build, work
+        entries = json.loads((build / "compile_commands.json").read_text())
+        command = next(e["command"] for e in entries if "gneiss_simulation.dir" in e["command"])
+        self.compiler = [*shlex.split(command.partition(" -o ")[0]), "-w", "-O1"]
+        link = subprocess.check_output(["ninja", "-t", "commands", "-s", PROGRAM], cwd=build, text=True)
+        self.linker = shlex.split(link.split("&&")[1])
+
+    def compile(self, file: str, text: str) -> str:
+        path = self.work / file
+        path.write_text(text)
+        subprocess.run([*self.compiler, "-c", path, "-o", f"{path}.o"], cwd=self.build, check=True)
+        return f"{path}.o"
+
+    def link(self, name: str, objects: list[str]) -> pathlib.Path:
+        program = self.work / name / pathlib.Path(PROGRAM).name
+        program.parent.mkdir()
+        linker, *words = [str(program) if word == PROGRAM else word for word in self.linker]
+        command = [linker, "-Wl,--allow-multiple-definition", *objects, *words]
+        subprocess.run(command, cwd=self.build, check=True)
+        return program
+
+
+def simulate(mutation: Mutation, builder: Builder, unchanged: dict[str, str]) -> str | None:
+    """What the simulation has found, if anything."""
+    edited = {
+        file: builder.compile(f"{mutation.name}-{file}", text)
+        for file, text in mutation.sources().items()
+    }
+    program = builder.link(mutation.name, list((unchanged | edited).values()))
+    env = {name: value for name, value in os.environ.items() if "_SEED" not in name}
+    if mutation.seed is not None:
+        env["GNEISS_REPLICATION_SEED"] = str(mutation.seed)
+        env["GNEISS_REPLICATION_SEEDS"] = str(RARE_FAULT_SEEDS)
+    run = subprocess.run([program, "--gtest_filter=*NothingIsLost*"], env=env, capture_output=True, text=True, check=False)
+    program.unlink()
+    if found := re.search(r'Which is: "(.+?)".*?SEED=(\d+)', run.stdout, re.DOTALL):
+        return f"seed {found[2]}: {found[1]}"
+    found = re.search(r"Check failed.*", run.stderr)
+    return found[0] if found else None
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build_dir", type=pathlib.Path, default=ROOT / "build")
+    parser.add_argument("--jobs", type=int, default=2)
+    parser.add_argument("--check", action="store_true", help="only check that the edits apply")
+    parser.add_argument("patterns", nargs="*", help="regular expressions for names of faults")
+    flags = parser.parse_args()
+    table = tomllib.loads((HERE / "mutations.toml").read_text())
+    mutations = [Mutation(name, **entry) for name, entry in table.items()]
+    files = sorted({*CALLERS, *(file for mutation in mutations for file in mutation.sources())})
+    if flags.check:
+        return 0
+    mutations = [one for one in mutations if re.search("|".join(flags.patterns), one.name)]
+    missed = 0
+    with tempfile.TemporaryDirectory() as work, concurrent.futures.ThreadPoolExecutor(flags.jobs) as pool:
+        builder = Builder(flags.build_dir.resolve(), pathlib.Path(work))
+        objects = pool.map(builder.compile, files, map(source, files))
+        unchanged = dict(zip(files, objects, strict=True))
+        if problem := simulate(Mutation("none", []), builder, unchanged):
+            sys.exit(f"The simulation fails without a fault: {problem}")
+        problems = pool.map(lambda mutation: simulate(mutation, builder, unchanged), mutations)
+        for mutation, problem in zip(mutations, problems, strict=True):
+            print(f"{mutation.name}: {problem or 'NOT NOTICED'}", flush=True)
+            missed += problem is None
+    print(f"{len(mutations) - missed} passed, {missed} failed")
+    return 1 if missed or not mutations else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
