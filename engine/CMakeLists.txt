@@ -2,7 +2,8 @@
 
 # Replacements for functions of RocksDB. They act on the whole process, so only our own executables
 # get them, and as object files (rocks/rocksdb_crc32c.cc says why).
-add_library(gneiss_rocksdb_crc32c OBJECT rocks/rocksdb_file_locks.cc rocks/rocksdb_crc32c.cc)
+add_library(gneiss_rocksdb_crc32c OBJECT rocks/rocksdb_file_locks.cc rocks/rocksdb_crc32c.cc
+  rocks/rocksdb_memtable_switch.cc)
 target_link_libraries(gneiss_rocksdb_crc32c PUBLIC gneiss_base)
 
 # What runs for each batch or record, or for each partition at startup.

@@ -322,7 +322,24 @@ TEST_F(FullDiskTest, InodesThatAreUsedUpAreNoReasonToRestart) {
   EXPECT_EQ(ReadAll(), written);
 }
 
-TEST_F(FullDiskTest, NorDoTheyKeepTheEngineFromClosing) {
+// A full XFS refuses new files too. Truncations and deletions leave range tombstones.
+TEST_F(FullDiskTest, AMemtableWithARangeTombstoneSurvivesAWalThatCannotBeCreated) {
+  Append({"a"});
+  rocksdb::DB& db = store().db();
+  rocksdb::ColumnFamilyHandle* const state = store().state().handle();
+  ASSERT_TRUE(db.Put(rocksdb::WriteOptions(), state, "y", "deleted").ok());
+  ASSERT_TRUE(db.DeleteRange(rocksdb::WriteOptions(), state, "y", "z").ok());
+  disk().FailWrites(On::kOthers, NoSpace());
+  EXPECT_FALSE(FlushFamily(store().state()).ok());
+  EXPECT_EQ(ReadAll(), Values{"a"});
+  EndFaults();
+  ExpectAppendsGoOn("b");
+  std::string value;
+  EXPECT_TRUE(db.Get(rocksdb::ReadOptions(), state, "y", &value).IsNotFound());
+  EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
+}
+
+TEST_F(FullDiskTest, UsedUpInodesDoNotKeepTheEngineFromClosing) {
   Append({"a"});
   disk().FailWrites(On::kOthers, NoSpace());
   EXPECT_FALSE(store().db().Flush(rocksdb::FlushOptions(), family()).ok());

@@ -19,6 +19,7 @@
 #include "engine/files/mapped_table.h"
 #include "engine/files/table_mappings.h"
 #include "engine/files/unreadable_table.h"
+#include "engine/rocks/rocksdb_memtable_switch.h"
 
 namespace gneiss::engine {
 namespace {
@@ -254,18 +255,24 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
   if (!options_allowed_ && NameStartsWith(name, "OPTIONS-")) {
     return rocksdb::IOStatus::NotSupported("written at clean shutdown only");
   }
-  if (gives_up_) return rocksdb::IOStatus::IOError("the database is closing");
+  const auto fail = [&](rocksdb::IOStatus status) {
+    const MutexLock lock(mutex_);
+    memtable_switch_fails = !opening_ && name.ends_with(".log");
+    return status;
+  };
+  if (gives_up_) return fail(rocksdb::IOStatus::IOError("the database is closing"));
   if (name.ends_with(".log") && fail_next_wal_.exchange(false)) {
     rocksdb::IOStatus played = rocksdb::IOStatus::IOError("played, to be recovered from");
     played.SetRetryable(true);
     is_recovering_ = true;
-    return played;
+    return fail(played);
   }
   rocksdb::IOStatus opened = target()->NewWritableFile(name, options, file, debug);
   if (!opened.ok() && name.ends_with(".log") && opened.GetRetryable()) is_recovering_ = true;
-  if (opened.ok() && (name.ends_with(".log") || NameStartsWith(name, "MANIFEST-")))
+  if (!opened.ok()) return fail(opened);
+  if (name.ends_with(".log") || NameStartsWith(name, "MANIFEST-"))
     *file = std::make_unique<TrackedLogFile>(std::move(*file), name, synced_sizes_);
-  if (!opened.ok() || !NameStartsWith(name, "MANIFEST-")) return opened;
+  if (!NameStartsWith(name, "MANIFEST-")) return opened;
   std::shared_ptr<rocksdb::FSWritableFile> manifest = std::move(*file);
   const MutexLock lock(manifest_mutex_);
   // CURRENT names the previous one for a while yet, and SyncManifest can no longer reach it.
