@@ -126,6 +126,16 @@ TEST_F(FullDiskTest, AFlushAfterAFailedWriteDoesNotPreventTheRecovery) {
   EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
 }
 
+TEST_F(FullDiskTest, RefusedCommitsDoNotPostponeTheRecovery) {
+  Append({"a"});
+  Committer& committer = store().committer();
+  committer.ReportFailure(NoSpace());
+  EXPECT_TRUE(ComesTrue([&] {
+    committer.Withdraw(committer.AdmitAlways());  // wakes its thread, as a refused commit does
+    return committer.health().has_value();
+  }));
+}
+
 TEST_F(FullDiskTest, NoFlushIsQueuedBetweenAttemptsToResume) {
   Append({"a"});
   const auto written = store().PartitionFamilies().at(0);

@@ -301,7 +301,9 @@ std::optional<Committer::Task> Committer::Sleep() {
   const std::uint64_t groups = counters_.groups;
   std::optional<Task> task;
   if (health_ == Health::kDiskFull) {
-    if (!work_.WaitFor(mutex_, kResumeInterval)) task = Task::kResume;
+    // A deadline, because commits that are refused meanwhile end each wait early.
+    const auto left = resume_at_ - Clock::System().Now();
+    if (left.count() <= 0 || !work_.WaitFor(mutex_, left)) task = Task::kResume;
   } else if (sync_by_.has_value()) {
     work_.WaitFor(mutex_, std::max(*sync_by_ - options_.clock->Now(), TimePoint::duration(1)));
   } else if (written_) {
@@ -313,6 +315,7 @@ std::optional<Committer::Task> Committer::Sleep() {
   waiting_ = false;
   if (written_elsewhere_ || !queue_.empty() || Finished()) task.reset();
   if (task == Task::kIdle) written_ = false;
+  if (task == Task::kResume) resume_at_ = Clock::System().Now() + kResumeInterval;
   return task;
 }
 
@@ -525,6 +528,7 @@ void Committer::Refuse(const rocksdb::Status& status) {
   const bool known = passes && health_ == Health::kDiskFull;
   health_ = passes ? Health::kDiskFull : Health::kFailed;
   failure_ = status.ToString();
+  if (!known) resume_at_ = Clock::System().Now() + kResumeInterval;
   LOG_IF(ERROR, !known) << "store is read-only"
                         << (passes ? " until disk space or file descriptors are free"
                                    : " until it is reopened")

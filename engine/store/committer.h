@@ -195,6 +195,7 @@ class Committer final : private CommitBurst::Sleeper {
   int parks_ GUARDED_BY(mutex_) = 0;
   bool resting_ GUARDED_BY(mutex_) = false;  // the thread writes nothing until parks_ is 0
   std::optional<TimePoint> sync_by_ GUARDED_BY(mutex_);
+  TimePoint resume_at_ GUARDED_BY(mutex_);   // the next attempt after a full disk
   bool written_ GUARDED_BY(mutex_) = false;  // something, since on_idle was called
   Counters counters_ GUARDED_BY(mutex_);
   // Of writes by the thread of a burst.
