@@ -118,6 +118,11 @@ rocksdb::Status FlushFamilies(const Family& any, const rocksdb::FlushOptions& op
   // A flush is what saves the records of a WAL that is missing.
   if (HasDamagedEnd(any.db(), any.file_system()).value_or(false))
     return rocksdb::Status::NoSpace("a write to the WAL has failed");
+  // A background job may have failed since the last write. Only a write reports that.
+  rocksdb::WriteOptions probe;
+  probe.disableWAL = probe.no_slowdown = true;
+  rocksdb::WriteBatch empty;
+  if (rocksdb::Status stopped = any.db().Write(probe, &empty); stopped.IsIOError()) return stopped;
   return any.db().Flush(options, handles);
 }
 

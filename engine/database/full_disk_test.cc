@@ -194,6 +194,19 @@ TEST_F(FullDiskTest, AStoreRecoversWithARangeTombstoneInItsStateMemtable) {
   EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
 }
 
+TEST_F(FullDiskTest, NoFlushIsQueuedAfterABackgroundError) {
+  Append({"a"});
+  disk().FailWrites(On::kManifest, NoSpace());
+  EXPECT_FALSE(FlushFamily(store().state()).ok());
+  EXPECT_FALSE(FlushFamily(*store().PartitionFamilies().at(0)).ok());
+  std::uint64_t queued = 1;
+  store().db().GetIntProperty(family(), rocksdb::DB::Properties::kNumImmutableMemTable, &queued);
+  EXPECT_EQ(queued, 0U);
+  EndFaults();
+  ExpectAppendsGoOn("b");
+  EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
+}
+
 TEST_F(FullDiskTest, PartitionsWhoseFirstRecordsFindTheDiskFullGetThemLater) {
   const Uuid topic_id = Uuid::Random();
   disk().FailWrites(On::kManifest, NoSpace());

@@ -188,9 +188,20 @@ Status RocksMetadataLog::SwitchTo(const format::MetadataSnapshot& snapshot, Offs
 
 // RocksDB would wait for more files before it looks at what was deleted.
 void RocksMetadataLog::GiveBackSpace() {
-  rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = false;
-  const rocksdb::Status compacted = database_->db().CompactRange(options, nullptr, nullptr);
+  {
+    // Not by CompactRange: RocksDB loses a flush if a write fails before the job starts, and then
+    // never resumes (docs/rocksdb-bugs.md). The next write reports a failure.
+    const MutexLock lock(write_mutex_);
+    if (full_ || failed_ || !db().Flush(FlushAtOnce()).ok()) return;
+  }
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db().GetLiveFilesMetaData(&files);
+  std::vector<std::string> names;
+  names.reserve(files.size());
+  for (const rocksdb::LiveFileMetaData& file : files) names.push_back(file.name);
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;  // that of the column family
+  const rocksdb::Status compacted = db().CompactFiles(options, names, db().NumberLevels() - 1);
   LOG_IF(WARNING, !compacted.ok())
       << "metadata log: disk space will be reclaimed later error=" << compacted.ToString();
 }

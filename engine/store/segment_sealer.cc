@@ -16,6 +16,7 @@
 #include "engine/base/parallel.h"
 #include "engine/base/rocks_status.h"
 #include "engine/base/rocksdb_releases.h"
+#include "engine/database/flush.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/store/segment_indexer.h"
 #include "protocol/base/process_memory.h"
@@ -616,7 +617,7 @@ Status SegmentSealer::FlushOlder(const std::vector<Item>& items) {
   }
   if (handles.empty()) return {};
   GNEISS_RETURN_IF_ERROR(committer_.health());
-  const rocksdb::Status flushed = database_->db().Flush(FlushAtOnce(), handles);
+  const rocksdb::Status flushed = FlushFamilies(*items.front().family, FlushAtOnce(), handles);
   // Who writes into open segments alone would not hear of it from RocksDB.
   if (HasStopped(flushed)) committer_.ReportFailure(flushed);
   GNEISS_RETURN_IF_ERROR(FromRocks(flushed, "flush before segment ingestion"));
