@@ -138,6 +138,7 @@ void JointWrite::Enqueue() {
     part.committed = log.WillCommit(part.batch, part.terms.acks);
     Commit commit = log.MakeCommit(std::move(part.batch), part.marker, *part.admission);
     commit.batch->family = log.family_;
+    commit.sync = commit.sync || part.terms.sync;
     if (!log.state_.bound()) log.AddBinding(commit);
     log.NoteFacts(commit);
     commit.done = [](const Status&) {};

@@ -9,6 +9,7 @@
 #include <glog/logging.h>
 
 #include "engine/api/commit_burst.h"
+#include "engine/api/sync_header.h"
 #include "engine/log/log_invariants.h"
 #include "engine/log/replica_log.h"
 #include "protocol/records/control_record.h"
@@ -231,7 +232,8 @@ void ReplicaLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
 // that reaches it waits for one, as in Kafka. flush.ms makes one happen in time.
 void ReplicaLog::ScheduleSync(const records::BatchHeader& header, Commit& commit) {
   unsynced_records_ += std::int64_t{header.last_offset_delta} + 1;
-  if (unsynced_records_ >= config_.flush_messages) {
+  if (unsynced_records_ >= config_.flush_messages ||
+      HasSyncHeader(options_.tp.topic, commit.batch->records.text())) {
     commit.sync = true;
     unsynced_records_ = 0;
   } else if (config_.flush_ms < std::numeric_limits<std::int32_t>::max()) {

@@ -94,7 +94,8 @@ engine::JointAppend TransactionMarkers::AppendOf(const TransactionMarker& marker
           .batch = MakeMarkerBatch(marker, *partition.config, parts_.clock.WallMs()),
           .terms = {.as = partition.leader_epoch,
                     .acks = engine::Acks::kInSync,
-                    .transaction_version = marker.transaction_version},
+                    .transaction_version = marker.transaction_version,
+                    .sync = marker.sync},
           .done = std::move(done)};
 }
 

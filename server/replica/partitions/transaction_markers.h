@@ -32,6 +32,7 @@ struct TransactionMarker {
   bool committed = false;
   std::int32_t coordinator_epoch = 0;
   std::int16_t transaction_version = 0;  // by which the transaction's client went (KIP-890)
+  bool sync = false;                     // fsynced in the partitions that this broker leads
 };
 
 // The same with the partitions that are to hear of it.
